@@ -22,27 +22,26 @@ import (
 
 type key = types.NamespacedName
 
-// Controller applies KafkaTopics to Kafka while it leads.
+// Controller applies KafkaTopics to Kafka while this process is the leader.
 type Controller struct {
 	opts     Options
 	cache    cache.Cache
 	recorder events.Recorder
-	// kafkas serves Kafka resources; nil where they are not served.
+	// kafkas starts and stops loops for Kafka resources. It is nil unless Options.Kafkas is set.
 	kafkas      *kafkas
 	connections *connection.Pool
 	reconcile   *reconcile.Config
 
-	// mu is held while a resource changes loops, and while loops are added or removed.
+	// mu is held while a KafkaTopic moves from one loop to another, and while loops are added or removed.
 	mu sync.Mutex
 	// loops are sorted by the IDs of their clusters.
 	loops []*loop
-	// unassigned are the resources that belong to no loop, as the informer has them: their cluster
-	// may be served later.
+	// unassigned has the KafkaTopics that belong to no loop. They are kept because their cluster may get a loop later.
 	unassigned map[key]*apiv1.KafkaTopic
-	// deletedKafkas releases the unassigned resources that are being deleted.
+	// deletedKafkas removes the finalizer from unassigned KafkaTopics that are being deleted.
 	deletedKafkas *deletedKafkas
 	running       *running
-	// watch is the informer of the resources; nil before the controller leads.
+	// watch is the KafkaTopic informer. It is nil until this process becomes the leader.
 	watch stopper
 }
 
@@ -75,7 +74,7 @@ func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 			return err
 		}
 	}
-	// The manager starts the informers that are known at that time, and waits for them.
+	// Register the informer now, because the manager only waits for informers that exist when it starts.
 	if _, err := c.informer(context.Background()); err != nil {
 		return err
 	}
@@ -137,7 +136,8 @@ func (c *Controller) Start(ctx context.Context) error {
 	c.mu.Lock()
 	c.watch = informer
 	c.mu.Unlock()
-	// A standby stores nothing: the handler gets all resources when it is added.
+	// The handler is added only after leader election, so a standby keeps no state. A new handler receives all existing
+	// resources.
 	registration, err := informer.AddEventHandler(c.handler())
 	if err != nil {
 		return fmt.Errorf("watching KafkaTopics: %w", err)
@@ -154,8 +154,8 @@ func (c *Controller) Start(ctx context.Context) error {
 	return c.run(ctx)
 }
 
-// warnOfMissedDeletions warns about a limitation without finalizers: deletions are lost while
-// nobody watches.
+// warnOfMissedDeletions warns about a limitation without finalizers: a deletion is missed if it happens while no operator is
+// the leader.
 func (c *Controller) warnOfMissedDeletions(ctx context.Context) {
 	if !c.opts.UseFinalizers {
 		ctrl.LoggerFrom(ctx).Info("Finalizers are disabled: topics whose KafkaTopics are deleted while no operator leads stay in Kafka")
@@ -163,8 +163,7 @@ func (c *Controller) warnOfMissedDeletions(ctx context.Context) {
 }
 
 func (c *Controller) run(ctx context.Context) error {
-	// The first statuses should be complete. If the schema cannot be read, they are completed
-	// later.
+	// Read the schema first, so that the first statuses have all fields. If that fails, the missing fields are written later.
 	pause := c.reconcile.Schema.Read(ctx)
 	var work sync.WaitGroup
 	defer work.Wait()

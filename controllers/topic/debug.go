@@ -5,8 +5,7 @@ import (
 	"net/http"
 )
 
-// pathResync is where a full resync can be requested, at the address of the metrics. The flag that
-// enables /debug/pprof also enables this.
+// pathResync is the path on the metrics server that triggers a full resync. It is enabled by the same flag as /debug/pprof.
 const pathResync = "/debug/resync"
 
 // clusterProgress is the progress of the topics of a cluster.
@@ -14,8 +13,8 @@ type clusterProgress struct {
 	Cluster string `json:"cluster"`
 	// Topics is the number of known resources; zero on a replica that does not lead.
 	Topics int `json:"topics"`
-	// Waiting topics could be reconciled now, Delayed ones wait for a later time, InFlight ones are
-	// being reconciled.
+	// Waiting topics are ready to be reconciled, Delayed topics are scheduled for later, and InFlight topics are being
+	// reconciled.
 	Waiting  int `json:"waiting"`
 	Delayed  int `json:"delayed"`
 	InFlight int `json:"inFlight"`

@@ -18,9 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// deletedKafkas releases resources that are being deleted, still have our finalizer, and belong to
-// no served cluster because their Kafka was deleted. It asks the API server first: if the Kafka
-// exists, somebody else may manage its topics. It also gives a status to a resource that has none because its Kafka is missing.
+// deletedKafkas handles KafkaTopics that belong to no loop because their Kafka does not exist. If such a KafkaTopic is being
+// deleted, Sluice's finalizer is removed. If it has no status, it gets a status that reports the missing Kafka. The API server
+// is asked first, because another operator may manage the topics of a Kafka that does exist.
 type deletedKafkas struct {
 	c     *Controller
 	queue *batch.Queue[key]
@@ -37,8 +37,8 @@ func newDeletedKafkas(c *Controller) *deletedKafkas {
 	}
 }
 
-// observed takes a new state of a resource; unassigned reports that it belongs to no loop. Where
-// Kafka resources are not served, no resource had its cluster from one.
+// observed queues a new version of a KafkaTopic if it needs handling. unassigned is true if it belongs to no loop. Nothing is
+// queued unless the controller manages the topics of Kafka resources.
 func (d *deletedKafkas) observed(t *apiv1.KafkaTopic, unassigned bool) {
 	k := client.ObjectKeyFromObject(t)
 	held := t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) && topicplan.OwnsFinalizer(t)
@@ -57,7 +57,8 @@ func (d *deletedKafkas) observed(t *apiv1.KafkaTopic, unassigned bool) {
 	}
 }
 
-// missingKafkaDelay is the time for a Kafka that is applied after its topics, and for a standalone operator to write a status.
+// missingKafkaDelay is how long to wait before reporting a missing Kafka. The Kafka may be applied after its topics, or a
+// standalone topic operator may write a status.
 const missingKafkaDelay = 10 * time.Second
 
 func (d *deletedKafkas) forget(k key) {
@@ -78,7 +79,7 @@ func (d *deletedKafkas) run(ctx context.Context) {
 	}
 }
 
-// release asks once for each Kafka.
+// release handles a batch of KafkaTopics. It asks the API server only once whether each Kafka exists.
 func (d *deletedKafkas) release(ctx context.Context, keys []key) {
 	orphans := d.c.reconcile.NewOrphans()
 	byKafka := d.byKafka(keys)
@@ -123,7 +124,7 @@ func (d *deletedKafkas) released(t *apiv1.KafkaTopic) {
 	k := client.ObjectKeyFromObject(t)
 	d.mu.Lock()
 	if now, known := d.topics[k]; known && now.UID == t.UID && (now == t || t.DeletionTimestamp != nil) {
-		delete(d.topics, k) // not a later state that waits for its turn, or the next resource of its name
+		delete(d.topics, k) // the condition preserves a newer queued version, or a new resource with the same name
 	}
 	d.mu.Unlock()
 	d.queue.Forget(k)

@@ -27,7 +27,7 @@ func (c *Controller) Healthy() error {
 	return errors.Join(errs...)
 }
 
-// Running returns an error unless the resources were read and their loops run.
+// Running returns an error unless the KafkaTopics have been listed and the loops are running.
 func (c *Controller) Running() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

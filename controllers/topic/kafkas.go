@@ -28,13 +28,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// kafkas adds and removes loops for the Kafka resources with the annotation.
+// kafkas starts and stops a loop for each Kafka resource whose annotations hand its topics over to Sluice.
 type kafkas struct {
 	c      *Controller
 	cache  cache.Cache
 	cached client.Reader
 	mapper meta.RESTMapper
-	// reported has the reports about Kafkas whose topics somebody else manages.
+	// reported prevents repeated Events about Kafkas whose topics are managed elsewhere.
 	reported events.Once[key]
 }
 
@@ -50,7 +50,7 @@ func (r *kafkas) prepare() error {
 	return nil
 }
 
-// run works until ctx ends.
+// run watches and reconciles Kafka resources until ctx ends.
 func (r *kafkas) run(ctx context.Context) error {
 	work, err := controller.NewTypedUnmanaged("topic-clusters", controller.TypedOptions[key]{
 		Reconciler:              r,
@@ -106,8 +106,9 @@ func (r *kafkas) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
 	return again, nil
 }
 
-// podSets are those from which Strimzi runs a Kafka; none where they make no difference. They do not count beside pods
-// of Sluice: Strimzi cannot take these, and never gets as far as its topic operator.
+// podSets returns the StrimziPodSets from which Strimzi runs a Kafka, or nil if they cannot affect who manages the topics. They
+// are ignored if Sluice has pods in the cluster, because Strimzi cannot take over those pods and so never deploys its topic
+// operator.
 func (r *kafkas) podSets(ctx context.Context, k key, kafka *apiv1.Kafka) ([]string, error) {
 	if kafka == nil || !wantsStrimzi(kafka) || !kafka.TopicsHandedOver() && r.c.serving(k.String()) == nil {
 		return nil, nil
@@ -154,8 +155,7 @@ func (r *kafkas) serve(ctx context.Context, k key, kafka *apiv1.Kafka) {
 	l := r.c.serving(k.String())
 	if l != nil {
 		if was, _ := l.connection.Cluster(); was.UID != kafka.UID {
-			// This is another Kafka with the same name: nothing that is known about the old one
-			// applies.
+			// The Kafka was recreated with the same name, so the state of the old loop no longer applies.
 			r.c.abandon(k.String(), false)
 			l = nil
 		} else if blocker != nil && blocker.Temporary && len(was.BootstrapServers) > 0 {
@@ -167,11 +167,11 @@ func (r *kafkas) serve(ctx context.Context, k key, kafka *apiv1.Kafka) {
 		ctrl.LoggerFrom(ctx).Info("Reconciling the topics of a Kafka", "kafka", k.String())
 	}
 	if l = r.c.serve(cluster, blocker); conditions.Ready(kafka.Status.Conditions) && !l.connection.Connected() {
-		l.connection.Recheck() // it may just have started
+		l.connection.Recheck() // Kafka may have just started
 	}
 }
 
-// report reports once that somebody else manages the topics of a Kafka.
+// report records one Event when the topics of a Kafka are managed by Strimzi or through an external cluster.
 func (r *kafkas) report(ctx context.Context, k key, kafka *apiv1.Kafka, others *connection.BlockedError) {
 	if !r.reported.IsNew(k, others.Message) {
 		return

@@ -19,8 +19,8 @@ import (
 // served: about the timeout of two calls to Kafka.
 const drainTimeout = time.Minute
 
-// loop reconciles the topics of one Kafka cluster. Clusters share nothing, so one that does not
-// answer does not delay the others.
+// loop reconciles the topics of one Kafka cluster. Clusters share nothing, so an unreachable cluster does not delay other
+// clusters.
 type loop struct {
 	c          *Controller
 	cluster    connection.Cluster
@@ -33,7 +33,7 @@ type loop struct {
 
 	// tried is closed after the first try to connect.
 	tried chan struct{}
-	// predecessor is the previous loop for the same topics, until it has ended.
+	// predecessor is the previous loop for the same cluster. This loop waits for it to end, and then clears the field.
 	predecessor *loop
 	// closing reports that no resource belongs to this loop any more. The controller's lock
 	// protects it.
@@ -64,7 +64,7 @@ func newLoop(c *Controller, cluster connection.Cluster, blocker *connection.Bloc
 	return l
 }
 
-// measure reports the queue and the topics. A standby has loops, too, but would report them as empty.
+// measure registers the metrics of the queue and the topics. Only the leader calls it, because a standby would report zeros.
 func (l *loop) measure() {
 	l.c.opts.Metrics.WatchQueue(l.id(), l.queue)
 	l.c.opts.Metrics.WatchTopics(l.id(), l.index.CountByState)
@@ -72,8 +72,8 @@ func (l *loop) measure() {
 
 func (l *loop) id() string { return l.connection.ID }
 
-// run works until ctx ends, at once, or until the loop is stopped: then batches in progress
-// have drainTimeout to end.
+// run reconciles topics. When ctx ends, it returns immediately. When the loop is stopped, batches in progress get drainTimeout
+// to finish.
 func (l *loop) run(ctx context.Context) {
 	defer l.connection.Close()
 	log := ctrl.LoggerFrom(ctx).WithValues("controller", "topic", "kafkaCluster", l.id())
@@ -107,7 +107,8 @@ func (l *loop) run(ctx context.Context) {
 	workers.Wait()
 }
 
-// awaitStop ends what was begun once the loop is stopped.
+// awaitStop waits until the loop is stopped. It then calls stop to prevent new batches, and cutOff after drainTimeout to cancel
+// the batches in progress.
 func (l *loop) awaitStop(work context.Context, stop, cutOff func()) {
 	select {
 	case <-work.Done():
@@ -168,8 +169,8 @@ func (l *loop) reconcileBatches(begin, work context.Context, heart *batch.Heartb
 	}
 }
 
-// reconcileBatch reconciles a batch, and decides what follows from an outage. A short outage is not
-// the fault of any topic: only if it lasts, resources report that they are not ready.
+// reconcileBatch reconciles a batch. A short outage of Kafka leaves the statuses unchanged. Only after UnreachableAfter are the
+// waiting resources marked as not ready.
 func (l *loop) reconcileBatch(ctx context.Context, b batch.Batch[key], heart *batch.Heartbeat) {
 	defer l.c.opts.Metrics.BeginBatch(l.id())()
 	lease := l.connection.Lease()

@@ -21,48 +21,46 @@ import (
 type Options struct {
 	// Clusters that are always served.
 	Clusters []connection.Cluster
-	// Kafkas also serves the Kafka resources with the annotation, while they have it.
+	// Kafkas enables managing the topics of Kafka resources, for as long as their annotations hand the topics over to Sluice.
 	Kafkas bool
-	// RunsClusters reports that this process runs clusters, too, and may read the certificates with
-	// which it connects to them.
+	// RunsClusters is set if this process also runs Kafka clusters, and may therefore read the operator's certificates for
+	// them.
 	RunsClusters bool
 	// MaxBatchSize is the largest number of topics in a batch.
 	MaxBatchSize int
-	// MaxBatchLinger closes a smaller batch this long after its first topic.
+	// MaxBatchLinger is how long a batch that is not full waits for more topics.
 	MaxBatchLinger time.Duration
 	// ResyncInterval is how often every topic is reconciled.
 	ResyncInterval time.Duration
-	// UnreachableAfter is how long a cluster may be unreachable before resources that are not
-	// ready say so.
+	// UnreachableAfter is how long a cluster may be unreachable before the statuses of waiting resources report the outage.
 	UnreachableAfter time.Duration
 	// Workers is the number of batches of one cluster in progress at a time.
 	Workers int
-	// Alterable are the options of topics that may be altered.
+	// Alterable are the configs of topics that may be altered.
 	Alterable topicplan.Alterable
 	// UseFinalizers keeps a resource until its topic is deleted. Without finalizers, a topic is
 	// deleted after its resource, if the deletion is observed.
 	UseFinalizers bool
-	// OrphanUnreachable releases resources that are being deleted, although their topics are not,
-	// when Kafka has been unreachable for OrphanAfter. The annotation sluice.dev/on-unreachable of
-	// a namespace takes precedence.
+	// OrphanUnreachable lets the deletion of a KafkaTopic finish without deleting its topic once Kafka has been unreachable for
+	// OrphanAfter. The annotation sluice.dev/on-unreachable of a namespace takes precedence.
 	OrphanUnreachable bool
 	// OrphanAfter is how long Kafka has to be unreachable without interruption.
 	OrphanAfter time.Duration
-	// SkipClusterConfigReview disables the check of the brokers' own options, which only gives
+	// SkipClusterConfigReview disables the check of the brokers' own configs, which only gives
 	// warnings.
 	SkipClusterConfigReview bool
-	// Selector of resources; all if nil.
+	// Selector limits the KafkaTopics that are reconciled. Nil selects all.
 	Selector labels.Selector
 	// TopicOnly is set if the process runs only this controller, and may read and write only
 	// KafkaTopics: it logs Events instead of creating them, and is ready only while its loops run.
 	TopicOnly bool
 	// Namespaced is set if the process may not read Namespaces.
 	Namespaced bool
-	// Metrics to record in; none are recorded if nil.
+	// Metrics receives the controller's metrics. If it is nil, no metrics are recorded.
 	Metrics *metrics.Topic
 	// Debug serves /debug/resync at the address of the metrics.
 	Debug bool
-	// Clock; the real one if nil.
+	// Clock defaults to the real clock.
 	Clock clock.Clock
 }
 

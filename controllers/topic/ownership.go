@@ -29,23 +29,23 @@ func wantsStrimzi(k *apiv1.Kafka) bool { return effective.OperatorOf(k, true) ==
 type action int
 
 const (
-	// forgetTopics of a Kafka that was deleted or is being deleted.
+	// forgetTopics stops managing the topics, because the Kafka was deleted or is being deleted.
 	forgetTopics action = iota
-	// releaseTopics of a Kafka without the annotation.
+	// releaseTopics removes Sluice's finalizers, because the Kafka's topics are no longer handed over to Sluice.
 	releaseTopics
-	// returnTopics of a Kafka without the annotation to Strimzi's topic operator. Its finalizer has the same
-	// name as Sluice's, which therefore stays: a resource that is deleted before that operator has started
-	// would otherwise leave its topic in Kafka.
+	// returnTopics hands the topics back to Strimzi's topic operator. The finalizers stay, because Strimzi uses the same
+	// finalizer name. Without them, a KafkaTopic that is deleted before Strimzi's operator starts would leave its topic in
+	// Kafka.
 	returnTopics
-	// leaveTopics to somebody else.
+	// leaveTopics does not manage the topics, because Strimzi or an entry of externalClusters already does.
 	leaveTopics
-	// serveTopics of a Kafka.
+	// serveTopics manages the topics.
 	serveTopics
 )
 
-// decideAction decides what to do with the topics of a Kafka, nil if it does not exist, and says
-// why somebody else manages them. external reports that an external cluster has its name and
-// namespace, podSets are those from which Strimzi runs it.
+// decideAction decides what to do with the topics of a Kafka. k is nil if the Kafka does not exist. external is true if an
+// external cluster has the same name and namespace, and podSets are the StrimziPodSets that run the Kafka. For leaveTopics, the
+// error says who manages the topics instead.
 func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *connection.BlockedError) {
 	switch operator := effective.OperatorOf(k, len(podSets) > 0); {
 	case k == nil || k.DeletionTimestamp != nil:
@@ -55,8 +55,8 @@ func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *con
 	case operator == effective.Nobody:
 		return releaseTopics, nil
 	case external:
-		// It is not known which of the two the user means, and the external cluster was there first:
-		// nothing changes for the topics of its other namespaces.
+		// The user could mean either the Kafka or the external cluster. The external cluster wins because it was configured
+		// first, and the topics in its other namespaces are not disturbed.
 		return leaveTopics, &connection.BlockedError{Reason: reasonTopicsInExternalClusters, Message: fmt.Sprintf(
 			"the chart's externalClusters has an entry named %s with the namespace %s, which is used for the topics of this Kafka. "+
 				"Remove the namespace from the entry, or the annotation %s from this Kafka", k.Name, k.Namespace, apiv1.AnnotationSluiceTopics)}

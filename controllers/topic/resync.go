@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// resync queues every topic once per interval, in slices of a batch that are distributed evenly.
-// Topics that exist at the start were queued when they were first observed.
+// resync queues every topic once per interval, in batch-sized chunks that are spread evenly over the interval. Topics that
+// exist at the start were queued when they were first observed.
 func (l *loop) resync(ctx context.Context) {
 	interval, size := l.c.opts.ResyncInterval, l.c.opts.MaxBatchSize
 	if l.sleep(ctx, interval) != nil {
@@ -18,7 +18,7 @@ func (l *loop) resync(ctx context.Context) {
 	for {
 		all := slices.Collect(slices.Chunk(l.index.Keys(), size))
 		if len(all) == 0 {
-			all = [][]key{nil} // nothing to queue: wait as long
+			all = [][]key{nil} // no topics: still wait for one interval
 		}
 		for _, slice := range all {
 			l.queue.Add(batch.Resync, slice...)

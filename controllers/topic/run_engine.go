@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// turnTimeout bounds one turn of an engine, which asks all brokers.
+// turnTimeout limits one call of Engine.Turn, which may query every broker.
 const turnTimeout = 5 * time.Minute
 
 // replicaMoves makes the engine of a cluster carry out the changes of replication factors that
@@ -20,7 +20,7 @@ const turnTimeout = 5 * time.Minute
 type replicaMoves struct {
 	connection *connection.Connection
 	clock      clock.Clock
-	// engine moved replicas last. Only run uses it.
+	// engine is the engine that moved replicas most recently. Only run uses it.
 	engine connection.Engine
 	begun  chan struct{}
 }
@@ -29,8 +29,8 @@ func newReplicaMoves(c *connection.Connection, clock clock.Clock) *replicaMoves 
 	return &replicaMoves{connection: c, clock: clock, begun: make(chan struct{}, 1)}
 }
 
-// run works until begin ends, because the cluster is no longer served. Then it ends the moves, as
-// far as work allows. The next engine of the cluster finds what is left.
+// run drives the engine until begin is canceled because the cluster is no longer managed. It then stops the moves in progress,
+// until work is canceled too. The cluster's next engine picks up any remaining moves.
 func (m *replicaMoves) run(begin, work context.Context) {
 	for failures := 0; begin.Err() == nil; {
 		pause, failed := m.turn(work, false, failures)
@@ -48,15 +48,16 @@ func (m *replicaMoves) run(begin, work context.Context) {
 	m.use(nil)
 }
 
-// wake makes the engine take a turn immediately.
+// wake makes run call the engine immediately.
 func (m *replicaMoves) wake() {
 	select {
 	case m.begun <- struct{}{}:
-	default: // it will
+	default: // a signal is already pending
 	}
 }
 
-// turn returns the pause before the next turn; zero if there is nothing to do.
+// turn calls Engine.Turn once. It returns the pause before the next call, which is zero if there is nothing to do, and the new
+// count of consecutive failures.
 func (m *replicaMoves) turn(ctx context.Context, stop bool, failures int) (pause time.Duration, failed int) {
 	lease := m.connection.Lease()
 	defer lease.Release()
@@ -73,8 +74,8 @@ func (m *replicaMoves) turn(ctx context.Context, stop bool, failures int) (pause
 	return batch.Backoff(failures), failures + 1
 }
 
-// use makes another engine move replicas from now on. The previous one, whose connection was
-// replaced or closed, must not prevent others from moving them.
+// use switches to another engine. It releases the previous engine, whose connection was replaced or closed, so that its lock
+// does not block other replica moves.
 func (m *replicaMoves) use(engine connection.Engine) {
 	if m.engine != nil && m.engine != engine {
 		m.engine.Release()
@@ -82,7 +83,7 @@ func (m *replicaMoves) use(engine connection.Engine) {
 	m.engine = engine
 }
 
-// wait waits until the next turn is due; without a pause until there is something to do.
+// wait returns after pause, or when wake is called. A zero pause waits only for wake.
 func (m *replicaMoves) wait(ctx context.Context, pause time.Duration) {
 	var due <-chan time.Time
 	if pause > 0 {

@@ -16,13 +16,13 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 )
 
-// running is what loops are started in, from when the controller leads.
+// running has the context and wait group in which loops are started. It exists only after leader election.
 type running struct {
 	ctx   context.Context
 	loops *sync.WaitGroup
 }
 
-// begin starts all loops, and those that are added later, until ctx ends.
+// begin starts the existing loops, and lets later loops start as they are added. All loops run until ctx ends.
 func (c *Controller) begin(ctx context.Context, loops *sync.WaitGroup) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,7 +73,7 @@ func (c *Controller) serve(cluster connection.Cluster, blocker *connection.Block
 	l := newLoop(c, cluster, blocker)
 	for _, other := range c.loops {
 		if other.id() == l.id() {
-			// It would write to the same resources.
+			// The old loop must end first, because both loops would write to the same resources.
 			l.predecessor = other
 			other.stop()
 		}
@@ -104,9 +104,8 @@ func (c *Controller) forgetElsewhere(home *loop, k key) {
 	}
 }
 
-// abandon stops managing the topics of a cluster, which stay as they are in Kafka. With release,
-// our finalizers are removed first, because somebody else manages the topics from now on, or
-// nobody.
+// abandon stops managing the topics of a cluster, which stay as they are in Kafka. With release, Sluice's finalizers are removed
+// first, because Sluice will no longer delete these topics.
 func (c *Controller) abandon(id string, release bool) (found bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -125,7 +124,7 @@ func (c *Controller) abandon(id string, release bool) (found bool) {
 			c.deletedKafkas.observed(t, true)
 		}
 	}
-	// Resources that were already being released still are.
+	// The loop keeps running until the resources that it is releasing are done.
 	if l.index.Len() == 0 || c.running == nil {
 		l.stop()
 	}
@@ -158,8 +157,8 @@ func (c *Controller) all() []*loop {
 	return slices.Clone(c.loops)
 }
 
-// changeCluster handles a resource whose label names another Kafka cluster now. Its topic stays in the old
-// one, and it manages nothing in the new one yet.
+// changeCluster handles a resource whose label now names another Kafka cluster. Its topic stays in the old cluster, and the
+// resource manages no topic in the new cluster yet.
 func (c *Controller) changeCluster(t *apiv1.KafkaTopic, from, to *loop) {
 	to.index.SetMoved(t)
 	c.recorder.Eventf(t, nil, corev1.EventTypeNormal, "ClusterChanged", "Reconcile",

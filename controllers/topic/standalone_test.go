@@ -33,7 +33,7 @@ func TestUnlabelledClusterServesWhatTheSelectorMatches(t *testing.T) {
 	if got := e.kafka.Topics(); len(got) != 1 {
 		t.Errorf("Kafka has %v", got)
 	}
-	// One that leaves the selector loses our finalizer, and its topic stays.
+	// One that leaves the selector loses Sluice's finalizer, and its topic stays.
 	e.Change("mine", func(kt *apiv1.KafkaTopic) { kt.Labels = nil })
 	e.settle()
 	if kt := e.Get("mine"); len(kt.Finalizers) > 0 {

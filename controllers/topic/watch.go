@@ -10,8 +10,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// handler wakes the loops when KafkaTopics change. The informer is not filtered by label: in a
-// filtered one a resource whose label changed would seem deleted.
+// handler wakes the loops when KafkaTopics change. The informer is not filtered by label, because a resource whose label
+// changed would then appear to be deleted.
 func (c *Controller) handler() toolscache.ResourceEventHandler {
 	return toolscache.ResourceEventHandlerDetailedFuncs{
 		AddFunc: func(obj any, initial bool) {

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// ReviewInterval is how often the brokers' own options are checked. They change when brokers
+// ReviewInterval is how often the brokers' own configs are checked. They change when brokers
 // restart, without a notification.
 const ReviewInterval = 10 * time.Minute
 
@@ -26,7 +26,7 @@ type finding struct {
 	reason, message string
 }
 
-// ReviewBrokerOptions warns about options of the brokers that create or delete topics independently
+// ReviewBrokerOptions warns about configs of the brokers that create or delete topics independently
 // of their resources. It reads them as soon as Kafka answers, and then regularly until ctx ends.
 func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	if cluster, _ := c.Cluster(); cluster.SkipReview {
@@ -39,7 +39,7 @@ func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 			failures = 0
 			c.reportFinding(ctx, found)
 		} else {
-			// The batches report it if Kafka does not answer.
+			// An unreachable Kafka is reported by the batches, so it is only logged here.
 			ctrl.LoggerFrom(ctx).V(1).Info("Failed to read the brokers' options: trying again", "error", err.Error())
 			pause = batch.Backoff(failures)
 			failures++
@@ -54,14 +54,14 @@ func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	}
 }
 
-// reviewBrokerOptions returns an error if the options cannot be read.
+// reviewBrokerOptions returns an error if the configs cannot be read.
 func (c *Connection) reviewBrokerOptions(ctx context.Context) (finding, error) {
 	lease := c.Lease()
 	lease.Release() // the connection need not be kept open for this call
 	options, err := lease.Admin.BrokerOptions(ctx, []string{optionAutoCreate})
 	switch {
 	case errors.Is(err, kafka.ErrUnsupportedVersion):
-		return finding{}, nil // a service that does not show them; asking again soon would not help
+		return finding{}, nil // this service hides broker configs, so retrying would not help
 	case errors.Is(err, kafka.ErrAuthorization):
 		return finding{reason: "PermissionMissing", message: fmt.Sprintf(
 			"Sluice has no permission to read whether the brokers of the Kafka cluster %s have %s=true: %v. Everything else works: "+

@@ -17,13 +17,13 @@ type Clients struct {
 	Engine Engine
 }
 
-// Admin has the calls of the topic controller to a Kafka cluster, each for a whole batch. Answers
-// have an entry for every requested name. The last error is only set if nothing was answered.
-// If it also implements loss.DefaultsReader, configs of protected topics can be reset to a harmless default.
+// Admin is the set of Kafka calls that the topic controller makes, each for a whole batch. Results have an entry for every
+// requested name, and the returned error is set only if the whole call failed. If an Admin also implements loss.DefaultsReader,
+// configs of protected topics can be reset to a harmless default.
 type Admin interface {
 	DescribeTopics(ctx context.Context, names []string) (map[string]kafka.TopicDescription, error)
-	// DescribeTopicConfigs returns at least the options that are set on each topic, and the named
-	// options; all options if none are named.
+	// DescribeTopicConfigs returns at least the configs that are set on each topic, and the named
+	// configs; all configs if none are named.
 	DescribeTopicConfigs(ctx context.Context, names []string, options ...string) (map[string]kafka.TopicConfig, error)
 	CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[string]kafka.CreatedTopic, error)
 	CreatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error)
@@ -33,17 +33,15 @@ type Admin interface {
 	ValidatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error)
 	ValidateTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error)
 	DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) (map[string]error, error)
-	// Written reports whether anything was ever written to topics. The argument has their numbers
-	// of partitions.
+	// Written reports whether any record was ever written to each topic. topics maps topic names to partition counts.
 	Written(ctx context.Context, topics map[string]int32) (map[string]observed.Value[bool], error)
 	// DescribeCluster returns the registered brokers.
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
-	// BrokerOptions is not for batches: it reads the effective options of one broker, and omits
-	// those that this version of Kafka does not have.
+	// BrokerOptions reads the effective configs of one broker, and omits the configs that this Kafka version does not have.
 	BrokerOptions(ctx context.Context, names []string) (map[string]string, error)
 	// ClusterID returns Kafka's own ID of the cluster, with one request.
 	ClusterID(ctx context.Context) (string, error)
-	// Reassignments returns those in progress; topics without any have no entry.
+	// Reassignments returns the reassignments in progress, by topic. Topics that are not being reassigned have no entry.
 	Reassignments(ctx context.Context, topics []string) (map[string][]observed.Partition, error)
 	// Close ends all calls.
 	Close()
@@ -51,8 +49,8 @@ type Admin interface {
 
 var _ Admin = (*kafka.Client)(nil)
 
-// Engine changes replication factors, each call for a whole batch. Answers have an entry for every
-// requested topic. The last error is only set if nothing was answered.
+// Engine changes replication factors. Each call covers a whole batch. Results have an entry for every requested topic, and the
+// returned error is set only if the whole call failed.
 type Engine interface {
 	// ChangeReplicas starts to change topics to the given replication factors.
 	ChangeReplicas(ctx context.Context, targets map[string]int16) (map[string]replicationfactor.Started, error)
@@ -60,18 +58,17 @@ type Engine interface {
 	PollReplicas(ctx context.Context, sessions map[string]string) (map[string]replicationfactor.Progress, error)
 	// Withdraw drops the change of a topic as far as that is still possible.
 	Withdraw(topic string)
-	// Turn continues the changes, and returns when the next turn is due; zero if nothing is left to
-	// do until another change starts. With stop, it ends what can be ended, and leaves no throttle
-	// behind.
+	// Turn advances the changes in progress, and returns the time until it should be called again, or zero if nothing is left
+	// to do. If stop is true, Turn ends the changes that can be ended and removes their replication throttles.
 	Turn(ctx context.Context, stop bool) (time.Duration, error)
-	// Release lets others move replicas.
+	// Release gives up the engine's lock on the cluster, so that other components can move replicas.
 	Release()
 }
 
-// notConnected is the client of a cluster without a connection.
+// notConnected is an Admin whose calls all fail. It is used while a cluster has no connection.
 type notConnected struct{ why error }
 
-// err returns ErrUnreachable. The cause is only text, so that callers do not handle it a second time.
+// err returns ErrUnreachable. The cause is included as text instead of being wrapped, so that callers do not handle it again.
 func (n notConnected) err() error {
 	if n.why == nil {
 		return fmt.Errorf("%w: there is no connection yet", kafka.ErrUnreachable)

@@ -17,7 +17,7 @@ import (
 
 // Cluster is a Kafka cluster whose topics are reconciled.
 type Cluster struct {
-	// Name in the label strimzi.io/cluster of the resources.
+	// Name is the value of the label strimzi.io/cluster on the cluster's KafkaTopics.
 	Name string
 	// Namespaces whose resources are reconciled.
 	Namespaces []string
@@ -30,34 +30,33 @@ type Cluster struct {
 	Kafka *types.NamespacedName
 	// UID of that resource.
 	UID types.UID
-	// ListenerNamed is set if the resource names the listener: a password may then be sent there
+	// ListenerNamed is set if the Kafka resource explicitly names a listener, which permits sending a password to it
 	// unencrypted.
 	ListenerNamed bool
 	// OwnCertificate is set if Sluice may run the cluster, and the resource names neither a listener
 	// nor credentials: the operator's own certificate is used if the brokers accept it.
 	OwnCertificate bool
-	// Security of the connections, as far as it is known without Secrets. Their contents are added
-	// when the cluster is dialled.
+	// Security has the settings that are known without reading Secrets. The contents of the Secrets are added before dialing.
 	Security security.Config
 	// CA, if set, is the location of the certificates that verify the brokers.
 	CA *SecretKey
 	// Credentials, if set, names a Secret whose data security.Parse reads.
 	Credentials *types.NamespacedName
-	// Login, if set, replaces all of these: it reads how to connect with each call. Its errors
-	// contain no secrets.
+	// Login, if set, replaces Security, CA and Credentials. It reads the current settings on each call. Its errors contain no
+	// secrets.
 	Login func(ctx context.Context) (security.Config, error)
 	// NoEngine says why no engine changes replication factors, and how to get one: see
 	// NoEngineExternal. If it is empty, a general message is used.
 	NoEngine string
-	// Alterable are the options of topics that may be altered in this cluster; nil for those of
-	// the operator.
+	// Alterable lists the topic configs that may be altered in this cluster. If it is nil, the operator-wide list applies.
 	Alterable *topicplan.Alterable
-	// SkipReview leaves out the check of the brokers' own options for this cluster.
+	// SkipReview leaves out the check of the brokers' own configs for this cluster.
 	SkipReview bool
-	// Distinct states that no other name leads to this cluster, even if one has the same cluster ID.
+	// Distinct declares that this is a separate Kafka cluster, even if another configured cluster has the same cluster ID.
 	Distinct bool
 
-	// listeners are those of a Kafka whose Secret is still to be read.
+	// listeners are the listeners of the Kafka resource. They are kept until its Secret has been read and a listener can be
+	// chosen.
 	listeners *adminlistener.Listeners
 }
 

@@ -25,10 +25,10 @@ type Pool struct {
 	Recorder events.Recorder
 	Metrics  *metrics.Topic
 	Clock    clock.Clock
-	// RunsClusters reports that this process runs clusters, too, and may read the certificates with
-	// which it connects to them.
+	// RunsClusters is set if this process also runs Kafka clusters, and may therefore read the operator's certificates for
+	// them.
 	RunsClusters bool
-	// UnreachableAfter is how long a cluster does not answer before this is reported.
+	// UnreachableAfter is how long a cluster must be unreachable before the outage is reported.
 	UnreachableAfter time.Duration
 
 	identities identities
@@ -38,8 +38,7 @@ type Pool struct {
 type Owner interface {
 	// Connected is called after a new connection was made.
 	Connected()
-	// OutageReported is called after an Event has reported that Kafka does not answer;
-	// message says the same.
+	// OutageReported is called after an Event has reported that Kafka is unreachable. message describes the outage.
 	OutageReported(ctx context.Context, message string)
 }
 
@@ -65,7 +64,7 @@ type Connection struct {
 	servers []string
 }
 
-// subject of an Event about a state that may last.
+// subject identifies a lasting problem, so that its Event is recorded only once.
 type subject int
 
 const (
@@ -73,8 +72,8 @@ const (
 	aboutBrokerOptions
 )
 
-// New returns the connection of a cluster, which Check or Maintain connects. blocker says why the
-// cluster cannot be connected to yet; nil if it can.
+// New returns an unconnected Connection, which Check or Maintain connects. blocker is the problem that prevents connecting, or
+// nil.
 func (p *Pool) New(cluster Cluster, blocker *BlockedError, owner Owner) *Connection {
 	return &Connection{ID: cluster.ID(), pool: p, owner: owner, cluster: cluster, blocker: blocker, recheck: make(chan struct{}, 1)}
 }
@@ -103,7 +102,7 @@ func (c *Connection) setServers(servers []string) {
 	c.servers = servers
 }
 
-// lastServers returns the addresses that messages name.
+// lastServers returns the bootstrap addresses to show in messages.
 func (c *Connection) lastServers() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -117,14 +116,14 @@ func (c *Connection) lastServers() []string {
 func (c *Connection) Recheck() {
 	select {
 	case c.recheck <- struct{}{}:
-	default: // it will
+	default: // a signal is already pending
 	}
 }
 
 // RequestTimeout bounds a request to the API server.
 const RequestTimeout = 30 * time.Second
 
-// BlockedError is why the topics of a cluster are not reconciled until somebody fixes it.
+// BlockedError describes a problem that prevents the topics of a cluster from being reconciled until it is fixed.
 type BlockedError struct {
 	// Reason of the Event.
 	Reason string

@@ -58,7 +58,8 @@ func withSecrets(ctx context.Context, live client.Reader, cluster Cluster) (Clus
 	return cluster, nil
 }
 
-// readCredentials returns the cluster at the listener that accepts its credentials, and these.
+// readCredentials reads the credentials Secret. It returns the credentials, and the cluster with the address of a listener that
+// accepts them.
 func readCredentials(ctx context.Context, live client.Reader, cluster Cluster) (Cluster, security.Config, error) {
 	data, err := secret(ctx, live, cluster, *cluster.Credentials)
 	if err != nil {
@@ -70,7 +71,7 @@ func readCredentials(ctx context.Context, live client.Reader, cluster Cluster) (
 			"the Secret %s does not hold credentials for the Kafka cluster %s: %v", cluster.Credentials, cluster.ID(), err)}
 	}
 	cluster, blocker := cluster.atListenerFor(own)
-	// This comes first: another listener would not help.
+	// Refused credentials are reported before a listener problem, because another listener would not help.
 	if why := refusedLogin(cluster, own); why != "" {
 		return cluster, own, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
 			"the credentials in the Secret %s are not used for the Kafka cluster %s: %s", cluster.Credentials, cluster.ID(), why)}
@@ -81,12 +82,12 @@ func readCredentials(ctx context.Context, live client.Reader, cluster Cluster) (
 	return cluster, own, nil
 }
 
-// refusedLogin says why the credentials of a Kafka resource are not used, and what to do. Users who
-// can write its Secret must not use the operator's own identity or make it send requests to any
-// address, and passwords are not sent unencrypted.
+// refusedLogin returns why the credentials of a Kafka resource must not be used and how to fix that, or "" if they are allowed.
+// A user who can write the Secret must not be able to borrow the operator's identity or make the operator send requests to an
+// arbitrary address. Passwords must not be sent unencrypted.
 func refusedLogin(cluster Cluster, own security.Config) string {
 	if cluster.Kafka == nil || own.SASL == nil {
-		return "" // an administrator's, or a certificate alone
+		return "" // an administrator configured the cluster, or only a certificate is used
 	}
 	switch login := own.SASL; {
 	case login.UsesProcessIdentity():
@@ -102,7 +103,8 @@ func refusedLogin(cluster Cluster, own security.Config) string {
 	return ""
 }
 
-// withLogin replaces Login, which cannot be compared, by the settings that it reads.
+// withLogin calls Login and stores the result in Security. It clears Login, because clusters are compared and functions cannot
+// be.
 func (c Cluster) withLogin(ctx context.Context) (Cluster, error) {
 	own, err := c.Login(ctx)
 	if err != nil {
@@ -113,7 +115,7 @@ func (c Cluster) withLogin(ctx context.Context) (Cluster, error) {
 	return c, nil
 }
 
-// secret reads a Secret from the API server: none is watched or cached.
+// secret reads a Secret directly from the API server, because Secrets are neither watched nor cached.
 func secret(ctx context.Context, live client.Reader, cluster Cluster, name types.NamespacedName) (map[string][]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 	defer cancel()
@@ -131,7 +133,7 @@ func secret(ctx context.Context, live client.Reader, cluster Cluster, name types
 	return nil, fmt.Errorf("reading the Secret %s of the Kafka cluster %s: %w", name, cluster.ID(), err)
 }
 
-// forbidden says how to let the operator read a Secret.
+// forbidden returns a message that explains how to grant the operator access to a Secret.
 func forbidden(cluster Cluster, name types.NamespacedName) string {
 	if cluster.Kafka == nil {
 		return fmt.Sprintf("the operator has no permission to get the Secret %s of the Kafka cluster %s: give the cluster in the chart's value externalClusters, "+

@@ -1,6 +1,6 @@
 package connection
 
-// Reasons by the names that earlier releases have.
+// These are the names that the reasons had in earlier releases.
 const (
 	// Deprecated: Use ReasonTopicsListenerMissing.
 	ReasonNoListener = ReasonTopicsListenerMissing

@@ -6,8 +6,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// foreignAddress is why a Kafka resource is not connected whose brokers give an address outside its
-// own pods: whoever may write the resource could lead the operator to somebody else's Kafka.
+// foreignAddress returns the error for a Kafka resource whose brokers advertise an address outside its own pods. Sluice refuses
+// to connect, because anyone who can edit the resource could otherwise direct the operator to another tenant's Kafka.
 func foreignAddress(cluster string, address string) *BlockedError {
 	return &BlockedError{Reason: ReasonTopicsAddressForeign, Message: fmt.Sprintf(
 		"the Kafka cluster %s gives its address as %s, and for a Kafka resource Sluice connects only to its own pods, in its own namespace: "+

@@ -10,16 +10,15 @@ import (
 // topic, and deleting one of them would delete the topic of the other. Only one of the connections
 // is used.
 //
-// One of the two is always an external cluster. Two Kafka resources have different pods, and the ID
-// that the pods of one report must not stop the topics of the other.
+// At least one of the two must be an external cluster. Two Kafka resources always have different pods, and the cluster ID that
+// one Kafka reports must not block the topics of another Kafka.
 type identities struct {
 	mu sync.Mutex
-	// of the connections that know their cluster, by Kafka's own ID of it.
+	// of maps each connection to the cluster ID that its brokers reported.
 	of map[*Connection]string
 }
 
-// use makes a connection use clients of the Kafka cluster with this ID, unless another connection
-// takes precedence.
+// use installs the clients in a connection, unless another connection with the same cluster ID takes precedence.
 func (x *identities) use(c *Connection, id string, clients Clients) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -65,9 +64,8 @@ func (c *Connection) excludes(other *Connection) bool {
 	return other.ID != c.ID && (other.external() || c.external()) && !c.distinct() && !other.distinct()
 }
 
-// distinct reports whether the ID says nothing about this cluster. The image apache/kafka, for
-// instance, gives all clusters the same one unless CLUSTER_ID is set (configureDefaults in Kafka's
-// docker/resources/common-scripts).
+// distinct reports whether the cluster ID does not identify this cluster. For example, the image apache/kafka gives all
+// clusters the same ID unless CLUSTER_ID is set (configureDefaults in Kafka's docker/resources/common-scripts).
 func (c *Connection) distinct() bool {
 	cluster, _ := c.Cluster()
 	return cluster.Distinct
@@ -89,7 +87,7 @@ func (x *identities) known(c *Connection) string {
 	return x.of[c]
 }
 
-// forget has the others checked that had to give way.
+// forget removes a connection, and triggers a check of the connections with the same cluster ID, which it may have blocked.
 func (x *identities) forget(c *Connection) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -11,9 +11,9 @@ var errClosed = errors.New("the topics of the Kafka cluster are no longer manage
 type leases struct {
 	mu      sync.Mutex
 	current *Lease
-	// why there are no clients.
+	// why is the reason why there are no clients.
 	why error
-	// users are the batches in progress on any clients of the cluster.
+	// users counts the batches in progress, including batches that still use replaced clients.
 	users int
 }
 
@@ -26,8 +26,8 @@ type Lease struct {
 	replaced bool
 }
 
-// Lease returns the clients. If there are none, every call of the returned ones fails. The caller
-// has to release them.
+// Lease lends out the current clients, which the caller must release. Without a connection, it returns clients whose calls all
+// fail.
 func (c *Connection) Lease() *Lease {
 	l := &c.leases
 	l.mu.Lock()
@@ -41,7 +41,7 @@ func (c *Connection) Lease() *Lease {
 	return lease
 }
 
-// Release returns the clients.
+// Release ends the caller's use of the clients.
 func (l *Lease) Release() {
 	l.of.mu.Lock()
 	defer l.of.mu.Unlock()
@@ -74,7 +74,7 @@ func (l *leases) set(next *Lease, why error) {
 	l.current, l.why = next, why
 }
 
-// Connected reports whether there are clients. They may not work.
+// Connected reports whether the connection has clients. It does not check that Kafka is reachable.
 func (c *Connection) Connected() bool {
 	c.leases.mu.Lock()
 	defer c.leases.mu.Unlock()

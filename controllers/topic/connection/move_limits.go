@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
-// MoveLimits returns what the moves.Policy of a Kafka means for changes of replication factors. Everything is read from
-// the API server, because a replica on a broker that has just been closed would have to move again.
+// MoveLimits returns a function that reads a Kafka's moves.Policy and converts it to limits on replication factor changes. The
+// function bypasses the cache, because a replica placed on a broker that was just cordoned would have to move again.
 func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Context) (replicationfactor.Limits, error) {
 	return func(ctx context.Context) (replicationfactor.Limits, error) {
 		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)

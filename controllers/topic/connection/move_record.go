@@ -17,8 +17,7 @@ import (
 )
 
 const (
-	// recordKey of the ConfigMap has what an engine stores, clusterKey the cluster's name for
-	// those who read it.
+	// recordKey is the ConfigMap key with the engine's state. clusterKey has the cluster's name, for human readers.
 	recordKey, clusterKey = "copying", "cluster"
 )
 
@@ -32,8 +31,7 @@ type record struct {
 	cluster string
 }
 
-// MoveRecord returns the store for the engine of a cluster. It exists only while replicas are being
-// copied.
+// MoveRecord returns the store for the engine of a cluster. Its ConfigMap exists only while replicas are being copied.
 func MoveRecord(live client.Reader, writer client.Client, namespace string, of Cluster) replicationfactor.Store {
 	// The name of a cluster may not be a valid name for a ConfigMap.
 	sum := sha256.Sum256([]byte(of.ID()))

@@ -7,9 +7,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 )
 
-// target returns the cluster with the address to connect to. If Sluice runs the cluster and its brokers are
-// encrypted, they accept the operator's own certificate, whatever the listeners of the Kafka require. A new
-// cluster may become one of these, so nobody is asked for a listener before its brokers exist.
+// target returns the cluster with the address to connect to. If Sluice runs the cluster and its brokers use TLS, they accept
+// the operator's own certificate, whatever the Kafka's listeners require. A new cluster may turn out to be such a cluster, so a
+// missing listener is not reported before its brokers exist.
 func (c *Connection) target(ctx context.Context) (Cluster, error) {
 	cluster, blocker := c.Cluster()
 	if cluster.OwnCertificate && c.pool.RunsClusters {

@@ -18,9 +18,9 @@ import (
 // PodInterval is how often a Kafka without pods is checked for them.
 const PodInterval = 5 * time.Second
 
-// Maintain connects, and reconnects when the settings or Secrets of the cluster change. A problem
-// of one cluster must not stop the others, so it keeps trying until the connection is no longer
-// needed: until ctx ends, or closed is closed. It calls tried after the first try.
+// Maintain connects, and reconnects when the settings or Secrets of the cluster change. A problem of one cluster must not stop
+// the others, so it keeps trying until the connection is no longer needed: until ctx ends, or closed is closed. It calls tried
+// after each attempt.
 func (c *Connection) Maintain(ctx context.Context, closed <-chan struct{}, tried func()) {
 	for failures := 0; ; {
 		pause := credentialsInterval
@@ -59,9 +59,8 @@ func (c *Connection) wait(ctx context.Context, closed <-chan struct{}, pause tim
 	return true
 }
 
-// Check connects if there is no connection, or if the current one has other settings. The old
-// connection is kept until a new one works, because settings that could not be read may not have
-// changed. Check reports once what prevents the connection.
+// Check connects if there is no connection, or if the settings have changed. The old connection is kept until a new connection
+// works, because settings that could not be read may still be the same. A problem that prevents connecting is reported once.
 func (c *Connection) Check(ctx context.Context) error {
 	err := c.check(ctx)
 	if err != nil && ctx.Err() == nil {
@@ -123,9 +122,8 @@ func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, e
 	return "", err
 }
 
-// leadsElsewhere reports whether the connection leads to another Kafka cluster than the one that
-// was checked: it was created again, or another cluster has its address now. The batches notice if
-// it does not answer at all.
+// leadsElsewhere reports whether the connection now reaches a different Kafka cluster, because the cluster was recreated or
+// another cluster has taken its address. Outages are detected by the batches, not here.
 func (c *Connection) leadsElsewhere(ctx context.Context) bool {
 	lease := c.Lease()
 	lease.Release() // the connection need not be kept open for this call
@@ -133,7 +131,7 @@ func (c *Connection) leadsElsewhere(ctx context.Context) bool {
 	return err == nil && id != c.pool.identities.known(c) || errors.Is(err, kafka.ErrForeignAddress)
 }
 
-// report reports once what prevents the connection.
+// report logs the problem that prevents connecting, and records one Event for it.
 func (c *Connection) report(ctx context.Context, err error) {
 	had := c.Connected()
 	if !had {
@@ -156,7 +154,7 @@ func (c *Connection) report(ctx context.Context, err error) {
 	}
 }
 
-// Close disconnects for good, because the cluster is no longer served.
+// Close disconnects permanently. It is called when the cluster's topics are no longer managed.
 func (c *Connection) Close() {
 	c.Disconnect(errClosed)
 	c.pool.identities.forget(c)

@@ -14,17 +14,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// outage is the time for which a Kafka cluster has not answered.
+// outage tracks a period during which a Kafka cluster is unreachable.
 type outage struct {
 	mu       sync.Mutex
 	since    time.Time // zero while the cluster answers
-	last     time.Time // of the calls without an answer
+	last     time.Time // time of the latest unanswered call
 	reported bool
 }
 
-// outageGap is the longest time between two calls without an answer that belong to the same outage:
-// longer than a backoff and a call. Work that waits for Kafka is retried all the time. Without such
-// work, nobody knows whether Kafka answered in the meantime.
+// outageGap is the longest gap between two failed calls of the same outage. It exceeds one backoff plus one call, so pending
+// work, which is retried continuously, keeps an outage going. After a longer gap, Kafka may have been reachable in between.
 const outageGap = 5 * time.Minute
 
 // begins records a call without an answer, and reports whether it is the first of an
@@ -67,7 +66,7 @@ func (c *Connection) Unanswered(ctx context.Context, err error) time.Duration {
 
 // reportOutage reports an outage once it has lasted for a while.
 func (c *Connection) reportOutage(ctx context.Context, err error) time.Duration {
-	// Problems that somebody has to fix were already reported.
+	// A blocking problem, such as a missing Secret, has already been reported with its own Event.
 	_, blocked := c.disconnectedBy()
 	o := &c.outage
 	o.mu.Lock()
@@ -98,7 +97,7 @@ func (c *Connection) reportOutage(ctx context.Context, err error) time.Duration 
 	return lasts
 }
 
-// UnreachableMessage says why topics wait. It does not change while the outage lasts.
+// UnreachableMessage explains why the topics are not being reconciled. The text stays the same throughout an outage.
 func (c *Connection) UnreachableMessage() string {
 	if blocker, ok := c.disconnectedBy(); ok {
 		return fmt.Sprintf("the topics of the Kafka cluster %s are not reconciled: %s", c.ID, blocker.Message)

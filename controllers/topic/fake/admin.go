@@ -31,13 +31,13 @@ type Topic struct {
 type Admin struct {
 	mu     sync.Mutex
 	topics map[string]Topic
-	// behind are the topics that the brokers show between FallBehind and CatchUp; else nil.
+	// behind is the stale view of the topics that the brokers return between FallBehind and CatchUp. Otherwise it is nil.
 	behind map[string]Topic
 	nextID int
 	calls  []string
 	closed int
 
-	// These errors fail the next call of a kind as a whole, once.
+	// Each of these errors makes the next call of its kind fail entirely, and is then cleared.
 	NextDescribeTopicsErr, NextDescribeConfigsErr, NextCreateTopicsErr error
 	NextCreatePartitionsErr, NextAlterConfigsErr, NextDeleteTopicsErr  error
 	NextReassignmentsErr                                               error
@@ -47,29 +47,29 @@ type Admin struct {
 	TopicErrs map[string]error
 	// Shown overrides the descriptions of topics.
 	Shown map[string]kafka.TopicDescription
-	// ShownConfigs overrides which options DescribeTopicConfigs shows as set on a
+	// ShownConfigs overrides which configs DescribeTopicConfigs shows as set on a
 	// topic.
 	ShownConfigs map[string]map[string]string
 	// Moving are the reassignments in flight, by topic.
 	Moving map[string][]observed.Partition
 	// MinInSync is the cluster's min.insync.replicas; 1 if empty.
 	MinInSync string
-	// HidesDefaults never shows an option as set on a topic if it has the value of the cluster's
+	// HidesDefaults never shows a config as set on a topic if it has the value of the cluster's
 	// default, as Redpanda does (override_if_not_default in its config_response_utils.cc).
 	HidesDefaults bool
 	// Normalise is applied to the values that are set.
 	Normalise func(option, value string) string
-	// OwnOptions are accepted with any value, beside the options of Apache Kafka.
+	// OwnOptions are accepted with any value, beside the configs of Apache Kafka.
 	OwnOptions []string
-	// Brokers is how many are registered; three. A new topic cannot have more replicas.
+	// Brokers is the number of registered brokers, three by default. A new topic cannot have more replicas.
 	Brokers int
-	// OnlyRunning makes them the running ones, as Kafka 3 lists them.
+	// OnlyRunning makes DescribeCluster report that it lists only running brokers, as Kafka 3 does.
 	OnlyRunning bool
 	// OptionsOfBroker are set on single brokers, by ID. Another broker describes the topics.
 	OptionsOfBroker map[int32]map[string]string
 	// BrokerOptionsErr fails BrokerOptions until it is nil.
 	BrokerOptionsErr error
-	// ID is the cluster's own.
+	// ID is the Kafka cluster ID.
 	ID string
 	// NextClusterIDErr fails the next ClusterID, once.
 	NextClusterIDErr error
@@ -92,7 +92,7 @@ func NewAdmin() *Admin {
 	return a
 }
 
-// Reset forgets calls and errors. It keeps the topics, the reassignments and the cluster's options.
+// Reset forgets calls and errors. It keeps the topics, the reassignments and the cluster's configs.
 func (a *Admin) Reset() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -141,16 +141,15 @@ func (a *Admin) RemoveTopic(name string) {
 	delete(a.topics, name)
 }
 
-// FallBehind has the brokers show the topics as they are at this moment, until CatchUp. Changes are
-// still judged by, and made to, the latest state: Kafka's controller answers them before the brokers
-// have read them from the metadata log (KIP-631).
+// FallBehind freezes the topics that the brokers report, until CatchUp. Changes are still validated against and applied to the
+// latest state, because Kafka's controller answers them before the brokers have read them from the metadata log (KIP-631).
 func (a *Admin) FallBehind() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.behind = maps.Clone(a.shown())
 }
 
-// CatchUp has the brokers show all changes, and later ones at once.
+// CatchUp ends FallBehind, so that the brokers report the latest state again.
 func (a *Admin) CatchUp() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -165,14 +164,14 @@ func (a *Admin) shown() map[string]Topic {
 	return a.topics
 }
 
-// SetBrokerOption sets an option of all brokers.
+// SetBrokerOption sets a config of all brokers.
 func (a *Admin) SetBrokerOption(name, value string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.brokerOptions[name] = value
 }
 
-// RemoveBrokerOption restores the default of an option of all brokers.
+// RemoveBrokerOption restores the default of a config of all brokers.
 func (a *Admin) RemoveBrokerOption(name string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -200,7 +199,7 @@ func (a *Admin) Closed() int {
 	return a.closed
 }
 
-// begin records a call; the caller holds the lock afterwards.
+// begin records a call and returns the error that the test injected, if any. It locks a.mu, which the caller must unlock.
 func (a *Admin) begin(ctx context.Context, call string, names []string, next *error) error {
 	a.BeforeCall(call, names)
 	a.mu.Lock()
@@ -252,7 +251,7 @@ func answer(code int16, name string) error {
 	return &kafka.Error{Code: code, Name: name, Message: "as a test wants it"}
 }
 
-// about names the topic in an error of Kafka, as the client does; nil stays nil.
+// about wraps a Kafka error with the topic name, as the real client does. It returns nil if err is nil.
 func about(verb, name string, err error) error {
 	if err == nil {
 		return nil

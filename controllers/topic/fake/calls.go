@@ -24,7 +24,7 @@ const (
 	Reassignments    = "Reassignments"
 	Written          = "Written"
 
-	// A validation has the errors of the change that it validates.
+	// In TopicErrs, a validation call uses the errors of the change that it validates.
 	ValidatePartitions = "ValidatePartitions"
 	ValidateConfigs    = "ValidateTopicConfigs"
 )

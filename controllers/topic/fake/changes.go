@@ -178,7 +178,7 @@ func (a *Admin) DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) 
 	return answer, nil
 }
 
-// delete ignores the name if there is an ID, which is then all that the client sends.
+// delete deletes by ID if there is one, because the real client then sends only the ID.
 func (a *Admin) delete(d kafka.TopicDeletion) error {
 	if t, exists := a.topics[d.Name]; exists && (d.ID == "" || d.ID == t.ID) {
 		delete(a.topics, d.Name)

@@ -19,7 +19,7 @@ type Engine struct {
 	changes  []map[string]int16
 	polls    []map[string]string
 
-	// These errors fail the next call of a kind as a whole, once.
+	// Each of these errors makes the next call of its kind fail entirely, and is then cleared.
 	NextChangeErr, NextPollErr error
 	// Errs are the errors of changes of single topics, until removed.
 	Errs map[string]error
@@ -27,8 +27,7 @@ type Engine struct {
 	Progress map[string]replicationfactor.Progress
 	// Withdrawn are the topics of all calls of Withdraw.
 	Withdrawn []string
-	// Left is the number of turns until nothing is left to do; each is due after a second.
-	// NextTurnErr fails the next one, once.
+	// Left is the number of calls of Turn until the work is done. NextTurnErr makes the next Turn fail once.
 	Left        int
 	NextTurnErr error
 	turns       []bool
@@ -109,8 +108,7 @@ func (e *Engine) Release() {
 	e.released++
 }
 
-// Turns are the calls of Turn, each with whether it was to stop, and how often the cluster
-// was released.
+// Turns returns the stop argument of each call of Turn, and the number of calls of Release.
 func (e *Engine) Turns() (stops []bool, released int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -34,17 +34,16 @@ type Kubernetes struct {
 	writes []string
 	// Events as "reason: message".
 	Events []string
-	// FailWrite, if set, may fail a write, named as TakeWrites does.
+	// FailWrite, if set, can make a write fail. Its argument names the write in the format of TakeWrites.
 	FailWrite func(write string) error
 	// AfterWrite, if set, is called when a write was done but not answered yet.
 	AfterWrite func(write string)
-	// FailRead, if set, fails the next read of metadata, which bypass the cache. Reads counts
-	// them.
+	// FailRead, if set, makes the next metadata-only read fail. Such reads bypass the cache. Reads counts them.
 	FailRead error
 	Reads    int
 }
 
-// NewKubernetes makes an empty one, whose schema has all fields.
+// NewKubernetes returns an empty fake API server whose schema has all status fields.
 func NewKubernetes(t testing.TB) *Kubernetes {
 	t.Helper()
 	k := &Kubernetes{T: t, Schema: &Schema{Fields: []string{"partitions", "replicas"}}}
@@ -232,11 +231,11 @@ func (k *Kubernetes) changed() {
 	}
 }
 
-// Patience bounds a wait for another goroutine. It only passes in a test that fails, so it is long
-// enough for a very slow machine.
+// Patience limits a wait for another goroutine. It expires only in a failing test, so it can be long enough for a very slow
+// machine.
 const Patience = 2 * time.Minute
 
-// Await polls for what another goroutine does, for Patience at most.
+// Await polls a condition until it is true, and fails the test after Patience.
 func (k *Kubernetes) Await(what string, holds func() bool) {
 	k.T.Helper()
 	for deadline := time.Now().Add(Patience); !holds(); {
@@ -276,7 +275,7 @@ func MainCondition(kt *apiv1.KafkaTopic) apiv1.Condition {
 	return kt.Status.Conditions[0]
 }
 
-// WithoutWaiting returns a context that ends as soon as somebody waits for it. cancel ends ctx.
+// WithoutWaiting returns a context that is canceled as soon as its Done method is called. cancel must cancel ctx.
 func WithoutWaiting(ctx context.Context, cancel context.CancelFunc) context.Context {
 	return withoutWaiting{ctx, cancel}
 }

@@ -11,7 +11,7 @@ var validName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 func isValidName(name string) bool { return validName.MatchString(name) && name != "." && name != ".." }
 
-// absent is the answer about a topic that the brokers do not have.
+// absent returns Kafka's error for a topic that does not exist.
 func absent(name string) error {
 	if !isValidName(name) {
 		return ErrInvalidTopic

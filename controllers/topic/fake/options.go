@@ -13,16 +13,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// KafkaVersion is the version whose options the cluster has.
+// KafkaVersion is the version whose configs the cluster has.
 const KafkaVersion = "4.3.2"
 
-// TieredStorage is the option of brokers without which topics cannot use tiered storage. Unlike in
+// TieredStorage is the config of brokers without which topics cannot use tiered storage. Unlike in
 // Kafka it is true until SetBrokerOption changes it.
 const TieredStorage = "remote.log.storage.system.enable"
 
 const minInSync = "min.insync.replicas"
 
-// definitions are the options of topics by name.
+// definitions are the configs of topics by name.
 var definitions = sync.OnceValue(func() map[string]configdef.Option {
 	all := map[string]configdef.Option{}
 	for _, name := range configdef.TopicNames() {
@@ -42,8 +42,8 @@ var configTypes = map[configdef.Type]kafka.ConfigType{
 	configdef.List:    kafka.ConfigTypeList,
 }
 
-// entries returns the options in effect for a topic on which these are set. If some are named, the
-// other defaults are left out.
+// entries returns the effective configs of a topic whose overrides are in config. If named is not empty, only the named
+// defaults are included.
 func (a *Admin) entries(config map[string]string, named []string) map[string]kafka.ConfigEntry {
 	if len(named) == 0 {
 		named = slices.Collect(maps.Keys(definitions()))
@@ -112,7 +112,7 @@ func distinctItems(list string) string {
 	return strings.Join(items, ",")
 }
 
-// javaDouble is Java's Double.toString for numbers from 0 to 1, as all options of topics are.
+// javaDouble is Java's Double.toString for numbers from 0 to 1, as all configs of topics are.
 func javaDouble(n float64) string {
 	digits, exponent := strconv.FormatFloat(n, 'f', -1, 64), ""
 	if n > 0 && n < 0.001 {
@@ -125,7 +125,7 @@ func javaDouble(n float64) string {
 	return digits + exponent
 }
 
-// altered returns the options of a topic after a change, or why Kafka refuses all of it.
+// altered returns the configs of a topic after a change, or why Kafka refuses all of it.
 func (a *Admin) altered(before map[string]string, ops []kafka.ConfigOp) (map[string]string, error) {
 	after := make(map[string]string, len(before))
 	maps.Copy(after, before)
@@ -195,7 +195,7 @@ func (a *Admin) validateTiered(is inEffect) error {
 	return nil
 }
 
-// inEffect reads the options of a topic, with the defaults for those that are not set.
+// inEffect reads the configs of a topic, with the defaults for those that are not set.
 type inEffect struct {
 	cluster *Admin
 	config  map[string]string
@@ -211,7 +211,7 @@ func (e inEffect) value(option string) string {
 
 func (e inEffect) on(option string) bool { return e.value(option) == "true" }
 
-// number is zero for a value that a test has put there and that is no number.
+// number returns zero if a test has stored a value that is not a number.
 func (e inEffect) number(option string) int64 {
 	n, _ := strconv.ParseInt(e.value(option), 10, 64)
 	return n

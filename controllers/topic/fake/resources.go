@@ -57,7 +57,7 @@ func Annotation(name, value string) func(*apiv1.KafkaTopic) {
 	}
 }
 
-// Config sets an option, in JSON.
+// Config sets a config, in JSON.
 func Config(option, json string) func(*apiv1.KafkaTopic) {
 	return func(kt *apiv1.KafkaTopic) {
 		if kt.Spec.Config == nil {
@@ -72,10 +72,10 @@ func InCluster(name string) func(*apiv1.KafkaTopic) {
 	return func(kt *apiv1.KafkaTopic) { kt.Labels = map[string]string{apiv1.LabelCluster: name} }
 }
 
-// Finalized has a topic begin with our finalizer.
+// Finalized adds Sluice's finalizer to a new KafkaTopic.
 func Finalized(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{apiv1.FinalizerTopic} }
 
-// FinalizedByStrimzi has a topic begin with the finalizer as Strimzi's topic operator adds it.
+// FinalizedByStrimzi adds the finalizer to a new KafkaTopic, with Strimzi's topic operator as its field manager.
 func FinalizedByStrimzi(kt *apiv1.KafkaTopic) {
 	Finalized(kt)
 	kt.ManagedFields = []metav1.ManagedFieldsEntry{{
@@ -84,7 +84,7 @@ func FinalizedByStrimzi(kt *apiv1.KafkaTopic) {
 	}}
 }
 
-// HasFinalizer reports whether a topic has our finalizer.
+// HasFinalizer reports whether a topic has Sluice's finalizer.
 func HasFinalizer(kt *apiv1.KafkaTopic) bool {
 	return slices.Contains(kt.Finalizers, apiv1.FinalizerTopic)
 }

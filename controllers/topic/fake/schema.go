@@ -12,10 +12,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Schema is what the API server publishes of KafkaTopics. Like the API server, it drops the
-// optional fields of a status that it does not have.
+// Schema is the OpenAPI schema of KafkaTopics. Like the API server, the fake drops the status fields that the schema lacks.
 type Schema struct {
-	// Fields are the optional ones that it has.
+	// Fields are the optional status fields that the schema has.
 	Fields []string
 	// Err, if set, fails each reading of the document.
 	Err error
@@ -52,7 +51,7 @@ func (s *Schema) SchemaWithContext(context.Context, string) ([]byte, error) {
 	}}})
 }
 
-// prune drops from a written status what the schema does not have, before it is answered.
+// prune removes the fields that the schema lacks from a written status, before the write returns.
 func (s *Schema) prune(ctx context.Context, c client.Client, kt *apiv1.KafkaTopic) error {
 	pruned := kt.DeepCopy()
 	if !slices.Contains(s.Fields, "partitions") {

@@ -7,10 +7,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// claims is what is known of a topic name.
+// claims has the KafkaTopics that claim one topic name, and records which of them manages the topic.
 type claims struct {
-	// by are the resources with this name, in order. Nearly always there is one, for which a map would
-	// take as much memory as the resource.
+	// by lists the resources that claim the name, sorted by key. There is nearly always just one, and a map would take as much
+	// memory as the resource itself.
 	by []*entry
 	// manager is the zero value unless a resource is known to manage the topic.
 	manager Manager
@@ -53,7 +53,7 @@ func (x *Index) appendClaims(all []topicplan.Claim, c *claims) []topicplan.Claim
 			continue
 		}
 		if claim, ok := topicplan.ClaimOf(e.topic, c.manager.UID); ok {
-			claim.Proven = claim.Proven && x.moved[e.key()] != e.topic.UID // else it is another cluster's status
+			claim.Proven = claim.Proven && x.moved[e.key()] != e.topic.UID // a moved resource's status refers to another cluster
 			all = append(all, claim)
 		}
 	}
@@ -75,7 +75,7 @@ func (c *claims) protector(t *apiv1.KafkaTopic) *apiv1.KafkaTopic {
 	return nil
 }
 
-// claim returns the topic name that other resources must not have.
+// claim returns the topic name that the resource claims. It returns false for a deleted, released or unmanaged resource.
 func (e *entry) claim() (string, bool) {
 	if e.topic == nil || e.releasing || e.topic.DeletionTimestamp != nil || !e.topic.Managed() {
 		return "", false
@@ -83,13 +83,13 @@ func (e *entry) claim() (string, bool) {
 	return e.topic.ClaimedName(), true
 }
 
-// rivals returns the other resources that claim a name when a resource releases or claims it: one
-// of them may be older than the manager.
+// rivals returns the other resources that must be reconciled because this resource has claimed, given up or stopped protecting
+// a topic name. One of them may be older than the resource that manages the topic.
 func (x *Index) rivals(before, after entry) []key {
 	was, claimed := before.claim()
 	is, claiming := after.claim()
 	var rivals []key
-	if before.topic.Protected() && !after.topic.Protected() { // one of them may have a config that is held back
+	if before.topic.Protected() && !after.topic.Protected() { // protection may have held back their config changes
 		rivals = x.claimants(before.topic.ClaimedName(), before.key())
 	}
 	if claimed == claiming && was == is {
@@ -104,7 +104,7 @@ func (x *Index) rivals(before, after entry) []key {
 	return rivals
 }
 
-// claimants returns the resources that claim a name, except for one, in order.
+// claimants returns the sorted keys of the resources that claim a name, without the key except.
 func (x *Index) claimants(name string, except key) []key {
 	c := x.claims.get(name)
 	if c == nil {

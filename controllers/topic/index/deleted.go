@@ -11,14 +11,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// lastState is the last state of a resource that was deleted without our finalizer. Only this state
-// says which topic to delete, so it is kept in memory until that is done.
+// lastState is the last state of a resource that was deleted without Sluice's finalizer. Only this state says which topic to delete,
+// so it is kept in memory until the topic is deleted.
 type lastState struct {
 	topic *apiv1.KafkaTopic
 	// manager is the zero value unless this process observed the resource manage its
 	// topic.
 	manager Manager
-	// moved reports that it came from another cluster and managed nothing here.
+	// moved is set if the resource came from another Kafka cluster and never managed a topic in this cluster.
 	moved bool
 	// unconfirmed reports that the deletion itself was not observed.
 	unconfirmed bool
@@ -31,15 +31,14 @@ func (x *Index) Delete(final *apiv1.KafkaTopic, unconfirmed bool) (kept bool, ri
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	k := client.ObjectKeyFromObject(final)
-	// If our finalizer was the last one, the event has the state before it was removed.
+	// If Sluice's finalizer was the last finalizer, the delete event has the state from before its removal.
 	finalizing := isFinalizing(final)
 	var manager Manager
 	if old := x.entries.get(k); old != nil && old.topic.UID == final.UID {
 		finalizing = finalizing || old.finalizing
 		manager = old.manager()
 		if compareAge(final, old.topic) < 0 {
-			// The answer to our own write was faster than the watch, and has the name that is
-			// managed.
+			// The response to Sluice's own write arrived before the watch event, and it has the name of the managed topic.
 			final = old.topic
 		}
 	}
@@ -87,8 +86,8 @@ func (x *Index) Deleted() []*apiv1.KafkaTopic {
 	return topics
 }
 
-// deletedSubject ignores the claim of a later resource with the same name: its topic is created
-// after this one was deleted.
+// deletedSubject returns the planning input for a deleted resource. It ignores the claim of a new resource with the same name,
+// whose topic is created after the old topic has been deleted.
 func (x *Index) deletedSubject(s lastState) topicplan.ActionInput {
 	k := client.ObjectKeyFromObject(s.topic)
 	claims := slices.DeleteFunc(x.appendClaims(nil, x.claims.get(s.topic.ClaimedName())), func(c topicplan.Claim) bool { return c.Resource == k })
@@ -96,7 +95,7 @@ func (x *Index) deletedSubject(s lastState) topicplan.ActionInput {
 		c.Recorded, c.Deleting = s.manager.UID != "", true
 		claims = append(claims, c)
 	}
-	// It was selected when it was deleted.
+	// The resource matched the selector when it was deleted.
 	return topicplan.ActionInput{
 		Topic: s.topic, Selected: true, Gone: true, Moved: s.moved, Claims: claims, ProtectedBy: x.claims.get(s.topic.ClaimedName()).protector(s.topic),
 	}

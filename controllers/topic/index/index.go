@@ -16,14 +16,13 @@ import (
 
 type key = types.NamespacedName
 
-// Index holds the resources of one cluster by key and by claimed topic name, so that a batch is
-// decided from one snapshot. It has the writes of this process before the informer does.
+// Index holds the resources of one cluster by key and by claimed topic name, so that a batch is decided from one snapshot. The
+// index sees this process's writes before the informer does.
 type Index struct {
 	mu      sync.Mutex
 	entries sortedMap[key, entry]
 	claims  sortedMap[string, claims]
-	// moved are the resources that came from other clusters and have managed nothing
-	// here since.
+	// moved has the resources that came from another Kafka cluster and have not managed a topic in this cluster yet.
 	moved map[key]types.UID
 	// deleted holds, by key and oldest first, the resources that no longer exist and
 	// whose topics still have to be deleted.
@@ -36,11 +35,11 @@ type Index struct {
 // changed.
 type entry struct {
 	topic *apiv1.KafkaTopic
-	// claims to the resource's topic name, among them its own.
+	// claims has all claims to the resource's topic name, including this resource's claim.
 	claims *claims
 	// releasing marks a resource that no longer belongs to this cluster.
 	releasing bool
-	// finalizing marks a resource that was deleted while it had our finalizer: its topic
+	// finalizing marks a resource that was deleted while it had Sluice's finalizer: its topic
 	// is deleted before the finalizer is removed.
 	finalizing bool
 	// state that the resource is counted in.
@@ -58,7 +57,7 @@ func New() *Index {
 	}
 }
 
-// Update is what a new state of a resource changes.
+// Update describes the effect of storing a new version of a resource.
 type Update struct {
 	// Old is the state before; nil if the resource was not known.
 	Old *apiv1.KafkaTopic
@@ -79,7 +78,7 @@ func (x *Index) Put(t *apiv1.KafkaTopic, releasing bool) (Update, bool) {
 		case age < 0:
 			return Update{}, false
 		case age == 0:
-			// The informer's copy replaces ours, so that only one is held.
+			// Replace the index's copy with the informer's copy, so that only one stays in memory.
 			x.set(t, releasing)
 			return Update{}, false
 		}
@@ -88,12 +87,10 @@ func (x *Index) Put(t *apiv1.KafkaTopic, releasing bool) (Update, bool) {
 	return Update{Old: old.topic, WasReleasing: old.releasing, Rivals: x.rivals(old, entry{topic: t, releasing: releasing})}, true
 }
 
-// PutWritten stores the answer to a write of this process, unless the resource was deleted or
-// changed in the meantime: the watch may already have shown the next resource with the same name. If it
-// has shown this state, the informer's copy stays, so that only one is held.
-// The answer to a write that deletes a resource, by removing its last finalizer, has the old
-// resource version (deleteWithoutFinalizers in k8s.io/apiserver's generic registry), but is stored,
-// too.
+// PutWritten stores the API server's response to one of this process's writes. It does nothing if the resource was deleted,
+// replaced or changed in the meantime. If the watch has already delivered this version, the informer's copy is kept to save
+// memory. The exception is a write that deletes a resource by removing its last finalizer: its response is stored although it
+// has the old resource version (deleteWithoutFinalizers in k8s.io/apiserver's generic registry).
 func (x *Index) PutWritten(t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -210,8 +207,8 @@ func (x *Index) Topics() []*apiv1.KafkaTopic {
 	return topics
 }
 
-// KeysByUrgency returns all resources in the order of a full resync: first those that are being
-// deleted, then those with a change that was not reconciled yet, then the others.
+// KeysByUrgency returns all keys in the order of a full resync: resources that are being deleted, then resources with an
+// unreconciled change, then all other resources.
 func (x *Index) KeysByUrgency() []types.NamespacedName {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -12,7 +12,7 @@ type Manager struct {
 	UID types.UID
 	// TopicID is the ID of the topic; empty if this Kafka has no topic IDs.
 	TopicID string
-	// Heir marks a resource that was given the topic by another one and has not taken it over yet.
+	// Heir is set if a deleted resource has handed the topic to this resource, which has not adopted the topic yet.
 	Heir bool
 }
 
@@ -24,7 +24,7 @@ func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 	k := client.ObjectKeyFromObject(t)
 	if e := x.entries.get(k); e != nil && e.topic.UID == t.UID {
 		if m.TopicID == e.topic.Status.TopicID {
-			m.TopicID = e.topic.Status.TopicID // so that it is held once
+			m.TopicID = e.topic.Status.TopicID // share the string to save memory
 		}
 		c := e.claims
 		if e.topic.ClaimedName() != name {

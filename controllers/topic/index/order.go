@@ -28,8 +28,8 @@ func CompareKeys(a, b types.NamespacedName) int {
 	return strings.Compare(a.Name, b.Name)
 }
 
-// compareAge compares two states of a resource; the result is positive if a is newer. An object
-// with another UID is newer than the known one, and so is one whose version cannot be compared.
+// compareAge compares two versions of a resource, and returns a positive number if a is newer. If the UIDs differ or the
+// resource versions cannot be compared, a counts as newer.
 func compareAge(a, b *apiv1.KafkaTopic) int {
 	if a.UID != b.UID {
 		return 1

@@ -21,10 +21,9 @@ type Subject struct {
 	Unconfirmed bool
 }
 
-// Snapshot returns the state at one moment, from which a batch is decided. If resources with a key
-// were deleted and their topics still have to be, the key stands for the first of them, and
-// otherwise for the existing resource. Unknown keys are omitted, and those that now stand for
-// another topic name than in the batch.
+// Snapshot returns a consistent view of the resources of a batch. If a key has deleted resources whose topics still have to be
+// deleted, it refers to the oldest of them, and otherwise to the existing resource. A key is omitted if it is unknown, or if
+// its topic name has changed since the batch was formed.
 func (x *Index) Snapshot(b batch.Batch[types.NamespacedName]) []Subject {
 	subjects := make([]Subject, 0, len(b.Keys))
 	for s := range x.Subjects(b) {
@@ -34,8 +33,8 @@ func (x *Index) Snapshot(b batch.Batch[types.NamespacedName]) []Subject {
 	return subjects
 }
 
-// Subjects is Snapshot without its memory. The index is locked during the loop, and the claims of a subject
-// are valid only until the next one.
+// Subjects is like Snapshot, but iterates without copying. The index is locked during the iteration, and the Claims of a
+// subject are valid only until the next subject is yielded.
 func (x *Index) Subjects(b batch.Batch[types.NamespacedName]) iter.Seq[Subject] {
 	return func(yield func(Subject) bool) {
 		x.mu.Lock()
@@ -67,7 +66,7 @@ func (x *Index) All() []Subject {
 	return subjects
 }
 
-// subject appends the claims to a list.
+// subject returns the planning input for an entry. It appends to claims, so that callers can reuse the slice.
 func (x *Index) subject(e *entry, claims []topicplan.Claim) topicplan.ActionInput {
 	return topicplan.ActionInput{
 		Topic: e.topic, Selected: !e.releasing, Moved: x.moved[e.key()] == e.topic.UID, Claims: x.appendClaims(claims, e.claims),
@@ -75,8 +74,7 @@ func (x *Index) subject(e *entry, claims []topicplan.Claim) topicplan.ActionInpu
 	}
 }
 
-// NameOf is the topic name that a key stands for, as in Snapshot. It is empty if nothing
-// is known.
+// NameOf returns the topic name of the resource that Snapshot would return for a key, or "" if the key is unknown.
 func (x *Index) NameOf(k types.NamespacedName) string {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -20,18 +20,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// adoption is how a resource starts to manage a topic, or options of it, that it did not create.
+// adoption is the state of a resource's takeover of an existing topic, or of configs that the resource did not set.
 type adoption struct {
-	// listing has the options that are set on the topic and absent from the resource.
+	// listing has the configs that are set on the topic and absent from the resource.
 	listing topicplan.Listing
 	// done reports that the topic was adopted in this batch.
 	done bool
-	// refused reports that admission does not allow the listing.
+	// refused is set if admission rejected the annotation that lists these configs.
 	refused bool
 }
 
-// decideOwners decides whether resources manage the observed topics. One that does not will try to
-// adopt its topic.
+// decideOwners decides whether each resource already manages its existing topic. If not, the resource will try to adopt the
+// topic.
 func (r *reconciliation) decideOwners(context.Context) {
 	for _, w := range r.works {
 		if w.observed != nil {
@@ -44,10 +44,10 @@ func (r *reconciliation) decideOwnership(w *work) {
 	w.managed = w.managedBefore(w.observed.ID)
 	w.noteRecreated(false)
 	if !w.managed {
-		// What became of earlier writes says nothing about this topic.
+		// The results of earlier writes do not apply to this topic, so keep only the writes that Kafka may not show yet.
 		maps.DeleteFunc(w.memory.Writes, func(_ string, write topicplan.Write) bool { return !write.Unsettled(r.now) })
 	}
-	// In topic-only mode a takeover resets what is not named, as Strimzi does.
+	// In topic-only mode, a takeover resets the configs that are missing from spec.config, as Strimzi does.
 	if topicplan.LostListing(w.topic) || !w.managed && !r.config.TopicOnly {
 		w.adoption.listing = w.desired.Keep(w.observed, topicplan.ListFor(w.topic))
 	}
@@ -69,14 +69,13 @@ func (w *work) managedBefore(id string) bool {
 	return recorded || !w.moved && topicplan.Manages(w.topic, id)
 }
 
-// takesOver reports whether the resource does not manage its existing topic, and nothing is known
-// that keeps it from doing so.
+// takesOver reports whether the resource is about to adopt an existing topic, and no problem has been found so far.
 func (w *work) takesOver() bool {
 	return w.observed != nil && !w.managed && !w.next.retry && len(w.problems()) == 0
 }
 
-// checkTakeovers finds out whether Kafka would accept the changes of the resources that want an
-// existing topic. A resource that does not fit probably means another topic.
+// checkTakeovers asks Kafka whether it would accept the changes of resources that are about to adopt a topic. If a resource
+// does not fit the existing topic, its author probably meant a different topic.
 func (r *reconciliation) checkTakeovers(ctx context.Context) {
 	for _, w := range r.planned(func(w *work) bool { return w.takesOver() && w.protectedBy != nil }) {
 		_, held := r.checkWrite(ctx, w, w.plan.Ops)
@@ -88,7 +87,7 @@ func (r *reconciliation) checkTakeovers(ctx context.Context) {
 				"spec.replicas: %d replicas need as many brokers, and Kafka has %d. Lower the number, or add brokers", w.desired.Replicas, brokers)}
 		}
 	}
-	// If Kafka refuses all options together, it may still accept those that are required.
+	// If Kafka refuses all configs together, it may still accept those that are required.
 	all := func(w *work) []topicplan.ConfigOp { return w.plan.Ops }
 	required := func(w *work) []topicplan.ConfigOp { return w.plan.Required(w.plan.Ops) }
 	refusals := r.validateOptions(ctx, r.planned(func(w *work) bool { return w.takesOver() && len(w.plan.Ops) > 0 }), all)
@@ -106,7 +105,8 @@ func (r *reconciliation) checkTakeovers(ctx context.Context) {
 	r.grow(ctx, r.planned(func(w *work) bool { return w.takesOver() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
 }
 
-// validateOptions returns Kafka's refusals. Works without an answer are postponed.
+// validateOptions asks Kafka to validate config changes, and returns the refusals. Topics with a temporary error are retried
+// later.
 func (r *reconciliation) validateOptions(ctx context.Context, works []*work, opsOf func(*work) []topicplan.ConfigOp) map[*work]error {
 	refusals := map[*work]error{}
 	if len(works) == 0 {
@@ -130,9 +130,8 @@ func (r *reconciliation) validateOptions(ctx context.Context, works []*work, ops
 	return refusals
 }
 
-// adopt makes resources manage topics that existed before. One write adds the finalizer and lists
-// the options that are left alone. Until the topic is in the status, too, each batch starts the
-// adoption again, and removes nothing.
+// adopt makes resources manage existing topics. A single patch adds the finalizer and the annotation that lists the configs to
+// leave unchanged. Until the status names the topic, each batch restarts the adoption and removes no config.
 func (r *reconciliation) adopt(ctx context.Context) {
 	var adopts, written []*work
 	patches := map[*work]map[string]any{}
@@ -161,8 +160,8 @@ func (r *reconciliation) adopt(ctx context.Context) {
 	}
 }
 
-// takeRefusedListing reports whether admission has refused to leave configs unmanaged, as a policy that limits them does.
-// Only the user can resolve that, so it belongs in the status.
+// takeRefusedListing reports whether admission has refused to leave configs unmanaged, as a policy that limits them does. Only
+// the user can resolve that, so the refusal is reported in the status.
 func (w *work) takeRefusedListing(err error) bool {
 	refusal, ok := errors.AsType[*apierrors.StatusError](err)
 	if !ok || !rule.IsRefusal(err) || len(w.adoption.listing.Options) == 0 || w.adoption.refused {
@@ -179,7 +178,7 @@ func (w *work) takeRefusedListing(err error) bool {
 	return true
 }
 
-// adoptionPatch returns nil if there is nothing to write.
+// adoptionPatch returns the patch that adds the finalizer and the annotation, or nil if neither is needed.
 func (r *reconciliation) adoptionPatch(w *work) (map[string]any, *topicplan.Problem) {
 	finalizers := w.topic.Finalizers
 	if r.config.UseFinalizers && !hasFinalizer(w.topic) {
@@ -198,8 +197,8 @@ func (r *reconciliation) adoptionPatch(w *work) (map[string]any, *topicplan.Prob
 	return patch, nil
 }
 
-// recordTakeovers writes adopted topics to the statuses before they are changed. The write fails if
-// the resource has changed meanwhile, and then the topic stays as it is.
+// recordTakeovers writes each adopted topic to its resource's status before the topic is changed. If the resource has changed
+// in the meantime, the write fails and the topic is left unchanged.
 func (r *reconciliation) recordTakeovers(ctx context.Context) {
 	works := r.changes(func(w *work) bool {
 		return w.adoption.done && (len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 || w.replicas.Start)
@@ -212,8 +211,8 @@ func (r *reconciliation) recordTakeovers(ctx context.Context) {
 	})
 }
 
-// reportRecreated reports a new topic once: the status of a resource that cannot take it over keeps
-// the old ID.
+// reportRecreated records an Event that the topic was recreated. It avoids repeating the Event for a resource that cannot adopt
+// the new topic, and whose status therefore keeps the old topic ID.
 func (r *reconciliation) reportRecreated(ctx context.Context, w *work) {
 	if w.recreated == nil || !w.plan.Create && topicplan.Warned(w.topic, *w.recreated) {
 		return
@@ -222,14 +221,14 @@ func (r *reconciliation) reportRecreated(ctx context.Context, w *work) {
 	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, apiv1.ReasonTopicRecreated, "Reconcile", "%s", w.recreated.Message)
 }
 
-// recordManagers records which resource manages which topic. A resource that could not
-// adopt a topic is no longer its heir.
+// recordManagers records in the index which resource manages each topic. A resource that failed to adopt a topic loses any
+// right to it from a handover.
 func (r *reconciliation) recordManagers(context.Context) {
 	for _, w := range r.works {
 		switch {
 		case w.adoption.done && !topicplan.Manages(w.topic, w.observed.ID):
-			// An adoption is not over until the topic is in the status. With a record, the deletion of
-			// the resource would delete the topic.
+			// The adoption is incomplete until the status names the topic. If the manager were recorded now, deleting the
+			// resource would delete the topic.
 		case w.managed:
 			r.index.SetManager(w.name, index.Manager{UID: w.topic.UID, TopicID: w.observed.ID}, w.topic)
 		case w.observed != nil && w.failed:

@@ -12,12 +12,12 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-// compacted are the options of a topic that existed before its resource.
+// compacted are the configs of a topic that existed before its resource.
 func compacted() map[string]string {
 	return map[string]string{"cleanup.policy": "compact", "retention.ms": "-1"}
 }
 
-// wantUnmanaged wants the annotation of a resource, and a condition that names options.
+// wantUnmanaged wants the annotation of a resource, and a condition that names configs.
 func (e *env) wantUnmanaged(name, annotation string, options ...string) {
 	e.T.Helper()
 	kt := e.Get(name)

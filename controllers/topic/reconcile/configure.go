@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// configureTopics sets and deletes options: with one call, and with more for the topics whose changes
-// Kafka refuses together.
+// configureTopics sets and deletes topic configs in one call. If Kafka refuses a topic's changes, they are split and sent
+// again.
 func (r *reconciliation) configureTopics(ctx context.Context) {
 	works := r.changes(func(w *work) bool { return len(w.plan.Ops) > 0 })
 	alterations := make(map[*work]*topicplan.Alteration, len(works))
@@ -43,7 +43,8 @@ func (r *reconciliation) configureTopics(ctx context.Context) {
 	}
 }
 
-// nextWrite returns the next request that is not held back entirely, and whether there is one.
+// nextWrite returns the next request for a topic, without the changes that protection holds back. It returns false if no
+// request is left.
 func (r *reconciliation) nextWrite(ctx context.Context, w *work, a *topicplan.Alteration) (checkedWrite, bool) {
 	for a.Next() != nil {
 		write, held := r.checkWrite(ctx, w, a.Next())
@@ -63,7 +64,7 @@ func configChange(w *work, ops []topicplan.ConfigOp) kafka.TopicConfigChange {
 	return change
 }
 
-// takeAlteration reports whether more has to be sent.
+// takeAlteration processes Kafka's answer to a config change, and reports whether more requests have to be sent.
 func (r *reconciliation) takeAlteration(ctx context.Context, w *work, a *topicplan.Alteration, err error) bool {
 	ops, denied := a.Next(), errors.Is(err, kafka.ErrAuthorization)
 	switch {
@@ -88,7 +89,7 @@ func (r *reconciliation) takeAlteration(ctx context.Context, w *work, a *topicpl
 	return a.Next() != nil
 }
 
-// configProblem is Kafka's refusal of changes of options, because of which others were held back.
+// configProblem describes Kafka's refusal of the config changes in ops. held are the changes that were withheld as a result.
 func configProblem(ops, held []topicplan.ConfigOp, err error) topicplan.Problem {
 	problem := topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf("spec.config[%s]: %v", topicplan.Names(ops), err)}
 	switch {
@@ -105,9 +106,9 @@ func configProblem(ops, held []topicplan.ConfigOp, err error) topicplan.Problem 
 	return problem
 }
 
-// keepDefaults sets options that topics have only as the cluster's defaults. Nothing depends on it at
-// the moment, so it delays nothing, and no status mentions it. Some Kafka services refuse it: options
-// are set one at a time, so that it is known which one was refused.
+// keepDefaults explicitly sets the configs that have the desired value only because it is the cluster's default. The effective
+// values do not change, so a failure neither delays the topic nor appears in its status. Some Kafka services refuse such
+// writes, so configs are set one at a time to learn which config was refused.
 func (r *reconciliation) keepDefaults(ctx context.Context) {
 	if r.unreachable {
 		return
@@ -146,7 +147,7 @@ func (r *reconciliation) keepDefaults(ctx context.Context) {
 			logged = true
 			r.log(ctx, w, "Kafka refuses to set an option that the topic has as the cluster's default", "option", op.Name, "error", err.Error())
 		}
-		// What it leaves is known: the same value.
+		// The result needs no later check, because the effective value stays the same.
 		w.memory.Record(op.Name, topicplan.Write{
 			Value: op.Value, At: r.now, Refused: err != nil, Checked: true, Left: w.observed.Options[op.Name].Value,
 		})

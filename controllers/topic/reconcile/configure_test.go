@@ -312,7 +312,7 @@ func TestRefusedOptionsThatAreTheClustersDefaultCostLittle(t *testing.T) {
 	}
 }
 
-// refusing refuses some options of some topics, and counts the calls in which it did.
+// refusing refuses some configs of some topics, and counts the calls in which it did.
 type refusing struct {
 	*fake.Admin
 	refuse   func(topic, option string) error

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// createTopics creates missing topics. Kafka's answer describes them.
+// createTopics creates the missing topics, and takes their observed state from Kafka's response.
 func (r *reconciliation) createTopics(ctx context.Context) {
 	works, topics := r.planned(func(w *work) bool { return w.plan.Create }), []kafka.NewTopic(nil)
 	for _, w := range works {
@@ -35,7 +35,7 @@ func (r *reconciliation) takeCreation(ctx context.Context, w *work, created kafk
 	switch err := created.Err; {
 	case err == nil:
 		r.log(ctx, w, "Created a topic", "partitions", created.Partitions, "replicas", created.ReplicationFactor)
-		// Kafka omits the numbers for a principal that may not describe the options of the
+		// Kafka omits the numbers for a principal that may not describe the configs of the
 		// topic (KIP-525).
 		partitions := max(created.Partitions, w.desired.Partitions, 0)
 		replicas := max(created.ReplicationFactor, w.desired.Replicas, 0)
@@ -45,14 +45,14 @@ func (r *reconciliation) takeCreation(ctx context.Context, w *work, created kafk
 		}
 		w.managed = true
 		w.noteRecreated(true)
-		// Options that the resource did not ask for are the service's own.
+		// Configs that the resource did not ask for were added by the Kafka service, and are left unchanged.
 		w.adoption.listing = w.desired.Keep(w.observed, apiv1.AnnotationKeptConfig)
 		w.plan.Warnings = topicplan.CreatedWarnings(w.desired, w.observed)
 		w.memory = topicplan.RecentWrites{At: r.config.Clock.Now(), ID: created.ID, Partitions: partitions}
 		r.remember(w)
 	case errors.Is(err, kafka.ErrTopicExists):
-		// Somebody else was faster, or an earlier answer was lost: describe the topic. With
-		// ZooKeeper it may also be waiting for its deletion, which only the message says.
+		// Another client created the topic first, or an earlier response was lost, so describe the topic again. With ZooKeeper,
+		// the topic may also be awaiting deletion, which only the error message reveals.
 		w.memory = topicplan.RecentWrites{At: r.config.Clock.Now(), Exists: err.Error()}
 		r.remember(w)
 		w.finish("the topic already exists")
@@ -64,8 +64,8 @@ func (r *reconciliation) takeCreation(ctx context.Context, w *work, created kafk
 	}
 }
 
-// claimCreated makes a resource manage the topic that was created for it, even if its topic name
-// was changed before the first one was in the status: otherwise nobody would manage the topic.
+// claimCreated records a new topic in its resource's status if spec.topicName was changed before the first status could be
+// written. Otherwise no resource would manage the new topic.
 func (r *reconciliation) claimCreated(ctx context.Context) {
 	var works []*work
 	for _, w := range r.works {

@@ -18,10 +18,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// disabledWait is how long a deletion waits if the brokers do not allow any.
+// disabledWait is how long to wait before retrying a deletion if the brokers have delete.topic.enable=false.
 const disabledWait = 10 * time.Minute
 
-// deletions are the works whose topics still have to be deleted.
+// deletions returns the work items whose topics still have to be deleted.
 func (r *reconciliation) deletions() []*work {
 	var list []*work
 	for w := range r.in(topicplan.Delete) {
@@ -122,9 +122,8 @@ func (r *reconciliation) takeDeletion(ctx context.Context, w *work, err error) {
 	}
 }
 
-// refuseDeletion reports that Kafka refuses to delete a topic: in the status or, if the resource no
-// longer exists, in an Event. It is tried again in the next resync, or later if the settings of the
-// brokers have to change first.
+// refuseDeletion reports that Kafka refuses to delete a topic: in the status or, if the resource no longer exists, in an Event.
+// The deletion is retried after the resync interval, or after disabledWait if the brokers disable deletions.
 func (r *reconciliation) refuseDeletion(ctx context.Context, w *work, err error) {
 	w.failed = true
 	problem, wait := kafkaProblem(err), r.config.ResyncInterval

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// describeTopics reads the topics and then the options of those that exist: two calls for the whole
+// describeTopics reads the topics and then the configs of those that exist: two calls for the whole
 // batch.
 func (r *reconciliation) describeTopics(ctx context.Context) {
 	works := slices.AppendSeq(make([]*work, 0, len(r.works)), r.in(topicplan.Reconcile))
@@ -46,7 +46,7 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 	}
 }
 
-// optionsToDescribe are the options that plans and checkWrite need even if they are not set on the topic.
+// optionsToDescribe are the configs that plans and checkWrite need even if they are not set on the topic.
 func optionsToDescribe(works []*work) []string {
 	options := map[string]struct{}{topicplan.MinInSync: {}}
 	for _, name := range loss.Configs {
@@ -60,7 +60,7 @@ func optionsToDescribe(works []*work) []string {
 	return slices.Sorted(maps.Keys(options))
 }
 
-// takeDescription reports whether the topic exists.
+// takeDescription stores Kafka's description of a topic, and reports whether the topic exists.
 func (w *work) takeDescription(d kafka.TopicDescription) bool {
 	switch {
 	case d.Err == nil:
@@ -86,7 +86,7 @@ func (w *work) takeConfig(c kafka.TopicConfig) {
 	case kafka.IsRetriable(c.Err):
 		w.await(c.Err.Error(), kafka.Wait(c.Err))
 	default:
-		// Partitions can be added anyway.
+		// The configs cannot be read, but partitions can still be added.
 		w.faults.config = append(w.faults.config, *kafkaProblem(c.Err))
 		w.desired.Config = nil
 	}
@@ -100,8 +100,8 @@ func observedOf(d kafka.TopicDescription) topicplan.Observed {
 	return observed
 }
 
-// optionsOf returns the options that a plan needs: those that are set on the topic, and those in
-// the resource. A desired one whose value Kafka hides counts as not shown.
+// optionsOf returns the configs that planning needs: the topic's overrides, the configs in the resource, and
+// min.insync.replicas. A desired config is omitted if Kafka hides its value.
 func (w *work) optionsOf(entries map[string]kafka.ConfigEntry) map[string]topicplan.Option {
 	options, desired := w.spare.options, w.desired.Config
 	for name, e := range entries {

@@ -227,7 +227,7 @@ func (e *env) elapse(d time.Duration) {
 	e.turn()
 }
 
-// wantOptions wants exactly these options to be set on a topic.
+// wantOptions wants exactly these configs to be set on a topic.
 func (e *env) wantOptions(name string, want map[string]string) {
 	e.T.Helper()
 	if got := e.kafka.Topics()[name].Config; !maps.Equal(got, want) {
@@ -252,7 +252,7 @@ func (e *env) resync() []string {
 	return e.kafka.Calls()
 }
 
-// configure gives a topic other options, as somebody else would.
+// configure gives a topic other configs, as somebody else would.
 func (e *env) configure(name string, options map[string]string) {
 	e.T.Helper()
 	topic, exists := e.kafka.Topics()[name]

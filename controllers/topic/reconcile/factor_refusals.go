@@ -19,11 +19,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// factorPatience is how long a refused replication factor is not reported. A broker that is
-// stopping or starting accepts no replicas, and Kafka refuses with INVALID_REPLICATION_FACTOR until
-// the broker is back (StripedReplicaPlacer in Kafka's sources: it omits brokers in controlled
-// shutdown, and places nothing if all are fenced). While a cluster is restarted one broker at a
-// time, this happens to every new topic that needs all of them.
+// factorPatience is how long Sluice retries a refused replication factor before reporting it. A broker that is stopping or
+// starting accepts no replicas, and Kafka refuses with INVALID_REPLICATION_FACTOR until the broker is back
+// (StripedReplicaPlacer in Kafka's sources: it omits brokers in controlled shutdown, and places nothing if all are fenced).
+// While a cluster is restarted one broker at a time, this happens to every new topic that needs all of them.
 const factorPatience = time.Minute
 
 // factorRefusals records since when Kafka has refused replication factors although enough brokers
@@ -33,7 +32,7 @@ type factorRefusals struct {
 	since map[refusedFactor]time.Time
 }
 
-// refusedFactor is the refusal for one generation of a resource.
+// refusedFactor identifies a refusal by topic name and resource generation.
 type refusedFactor struct {
 	name       string
 	generation int64
@@ -70,11 +69,11 @@ func (r *reconciliation) refusal(ctx context.Context, w *work, err error) *topic
 	return problem
 }
 
-// factorMayFitSoon reports whether Kafka refused a replication factor that does not have to be
-// reported yet: enough brokers are registered for it, or their number is not known.
+// factorMayFitSoon reports whether err is a refused replication factor that should be retried before it is reported. That is
+// the case if enough brokers are registered, or if the number of brokers is unknown.
 func (r *reconciliation) factorMayFitSoon(ctx context.Context, w *work, err error) bool {
 	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) || r.shortageOfBrokers(ctx) != "" || reportedNotReady(w.topic) {
-		return false // what is missing is known, or was reported
+		return false // another error, a known shortage of brokers, or already reported
 	}
 	factor := w.desired.Replicas
 	if w.observed != nil {
@@ -103,8 +102,8 @@ func (r *reconciliation) registeredBrokers(ctx context.Context) (n int, known bo
 	return len(r.registration.Brokers), len(r.registration.Brokers) > 0
 }
 
-// shortageOfBrokers says which brokers of the cluster accept no new replicas; empty if none is
-// known. It asks once per batch.
+// shortageOfBrokers returns a message that lists the brokers that accept no new replicas, or "". The result is cached for the
+// batch.
 func (r *reconciliation) shortageOfBrokers(ctx context.Context) string {
 	if r.shortage == nil {
 		why := ""
@@ -116,7 +115,7 @@ func (r *reconciliation) shortageOfBrokers(ctx context.Context) string {
 	return *r.shortage
 }
 
-// facts are those that the cluster controller published about the cluster.
+// facts returns the facts that the cluster controller has published about this cluster.
 func (r *reconciliation) facts(ctx context.Context) (facts.Cluster, bool) {
 	if r.cluster.Kafka == nil {
 		return facts.Cluster{}, false

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// removeUnusedFinalizers removes our finalizer if finalizers are disabled. Resources that are being
+// removeUnusedFinalizers removes Sluice's finalizer if finalizers are disabled. Resources that are being
 // deleted keep it until their topics are deleted.
 func (r *reconciliation) removeUnusedFinalizers(ctx context.Context) {
 	if r.config.UseFinalizers {
@@ -28,7 +28,7 @@ func (r *reconciliation) removeUnusedFinalizers(ctx context.Context) {
 	r.removeFinalizers(ctx, works)
 }
 
-// addFinalizers adds our finalizer to the resources whose topics will be created, and to those that
+// addFinalizers adds Sluice's finalizer to the resources whose topics will be created, and to those that
 // manage a topic but have lost it.
 func (r *reconciliation) addFinalizers(ctx context.Context) {
 	if !r.config.UseFinalizers {
@@ -39,7 +39,7 @@ func (r *reconciliation) addFinalizers(ctx context.Context) {
 	}))
 }
 
-// releaseFinalizers removes our finalizer from the resources whose topics were deleted or are
+// releaseFinalizers removes Sluice's finalizer from the resources whose topics were deleted or are
 // no longer ours.
 func (r *reconciliation) releaseFinalizers(ctx context.Context) {
 	var released, finalized []*work
@@ -62,16 +62,15 @@ func (r *reconciliation) releaseFinalizers(ctx context.Context) {
 			r.orphans.report(ctx, w.topic, r.cluster.ID(), w.orphaned)
 		}
 		if w.decision.Action == topicplan.Release && !w.deleted {
-			// It no longer matches the selector, and is forgotten even if another finalizer keeps
-			// it.
+			// The resource no longer belongs to this cluster, so it is forgotten even if it still exists.
 			r.index.RemoveReleased(w.topic)
 		}
 	}
 }
 
-// handOver gives a topic to the next resource that claims it before the one that managed it is
-// released. It adds the finalizer first: if both resources were deleted at the same time, the
-// deletion of the next one could be missed, and nobody would manage the topic.
+// handOver transfers a deleted resource's topic to the next resource that claims it, before the deleted resource is released.
+// The successor gets the finalizer first. Otherwise, if both resources were deleted together, the successor's deletion could be
+// missed and the topic would be left behind.
 func (r *reconciliation) handOver(ctx context.Context) {
 	var heirs []*work
 	given := map[*work]*work{}

@@ -11,9 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// reportWaiting updates the statuses of resources that have waited for Kafka for UnreachableAfter,
-// although Kafka answers: they say what they wait for. Those that are ready at their generation
-// stay as they are, unless their topics are known to differ.
+// reportWaiting writes the cause to the status of each resource whose request a reachable Kafka has not completed for
+// UnreachableAfter. A resource that is ready at its current generation keeps its status, unless its topic is known to differ.
 func (r *reconciliation) reportWaiting(context.Context) {
 	for _, w := range r.works {
 		if !w.next.awaitsKafka || w.deleted || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) && !w.differs() ||
@@ -38,8 +37,8 @@ func (w *work) differs() bool {
 		topicplan.AsksForReassignments(w.desired, w.observed, nil, false))
 }
 
-// MarkUnready writes the reason to the statuses of all resources of a cluster that wait for Kafka.
-// Those that are ready at their generation stay as they are, and so do invalid ones, which do not wait.
+// MarkUnready writes the reason to the statuses of all resources of a cluster that wait for Kafka. Invalid resources, and
+// resources that are ready at their current generation, keep their statuses.
 func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster, heart *batch.Heartbeat, why string) {
 	c := r.newReconciliation(slices.Values(r.index.All()), cluster, heart)
 	for _, w := range c.works {

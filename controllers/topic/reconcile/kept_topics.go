@@ -16,11 +16,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// keepUnprovenTopics keeps topics that the deleted resources are not known to manage: an operator
-// may have stopped between creating a topic and writing the status, or Kafka's answer was lost.
-// Such a topic may belong to somebody else. It is deleted only if nothing was ever written to it
-// and its resource has no status yet, which would name the topic or a refusal. Otherwise it is
-// kept, and an Event says so.
+// keepUnprovenTopics protects topics that a deleted resource is not known to manage. This happens if the operator stopped
+// between creating the topic and writing the status, or if Kafka's response was lost. Such a topic may belong to someone else,
+// so it is deleted only if it never had records and the resource has no status yet. Otherwise the topic is kept, and an Event
+// says so.
 func (r *reconciliation) keepUnprovenTopics(ctx context.Context) {
 	var works []*work
 	for _, w := range r.deletions() {
@@ -60,8 +59,8 @@ func (w *work) proven() bool {
 	return w.managedID() != "" || w.manager.UID != "" && !w.manager.Heir || topicplan.ProvesOwnership(w.topic)
 }
 
-// needsRecordCheck reports whether the topic is deleted only if it has no records. For all other
-// topics it decides.
+// needsRecordCheck reports whether the deletion depends on the topic never having had records. In all other cases, it decides
+// right away whether to delete the topic, keep it or retry.
 func (r *reconciliation) needsRecordCheck(ctx context.Context, w *work, d kafka.TopicDescription) bool {
 	switch {
 	case errors.Is(d.Err, kafka.ErrUnknownTopic):
@@ -113,8 +112,8 @@ func (r *reconciliation) release(ctx context.Context, w *work) {
 		"The topic %s is %s and is not deleted with its resource", w.name, why)
 }
 
-// reportUnknownClusters updates the statuses of resources whose cluster label was changed to a Kafka
-// that does not exist: nobody else may say that their topics are no longer managed.
+// reportUnknownClusters updates the statuses of resources whose cluster label was changed to a Kafka that does not exist: there
+// may be no other operator to report that their topics are no longer managed.
 func (r *reconciliation) reportUnknownClusters(ctx context.Context) {
 	missing := map[key]string{}
 	var works []*work
@@ -145,14 +144,14 @@ func (r *reconciliation) reportUnknownClusters(ctx context.Context) {
 	})
 }
 
-// leftCluster reports whether a resource has the label of another cluster, or none, although it
-// still matches the selector: other resources are those of another operator.
+// leftCluster reports whether a resource's cluster label was changed or removed while the resource still matches the selector.
+// Resources outside the selector belong to another operator.
 func (r *reconciliation) leftCluster(t *apiv1.KafkaTopic) bool {
 	return !r.config.TopicOnly && t.Labels[apiv1.LabelCluster] != r.cluster.Name &&
 		(r.config.Selector == nil || r.config.Selector.Matches(labels.Set(t.Labels)))
 }
 
-// missingKafka says that a Kafka does not exist; it is empty if it does, or if that is not known.
+// missingKafka returns a message if a Kafka does not exist. It returns "" if the Kafka exists or cannot be read.
 func (r *reconciliation) missingKafka(ctx context.Context, k key) string {
 	if k.Name == "" {
 		return "the label is missing"

@@ -22,13 +22,12 @@ import (
 type orphaning struct {
 	// reason is one of the Orphan constants of the metrics.
 	reason string
-	// message is for people.
+	// message is the explanation for logs and Events.
 	message string
 }
 
-// orphanWithoutKafka releases resources that are being deleted if the Kafka of their topics is
-// deleted or being deleted: neither they nor their namespaces have to wait for a Kafka that will
-// never answer. It makes one request per batch.
+// orphanWithoutKafka releases deleted resources without deleting their topics if their Kafka is deleted or being deleted.
+// Otherwise the resources and their namespaces would wait forever for Kafka. It makes one request per batch.
 func (r *reconciliation) orphanWithoutKafka(ctx context.Context) {
 	works := r.deletions()
 	if len(works) == 0 || r.cluster.Kafka == nil {
@@ -56,23 +55,23 @@ func (r *reconciliation) orphanWithoutKafka(ctx context.Context) {
 // one batch.
 type Orphans struct {
 	config *Config
-	// namespaces that were read, each once.
+	// namespaces caches the namespaces that have been read.
 	namespaces map[string]namespace
 }
 
-// namespace is what all namespaces have, or why it was not read.
+// namespace is the metadata of a namespace, or the error from reading it.
 type namespace struct {
 	*metav1.PartialObjectMetadata
 	err error
 }
 
-// NewOrphans begins a batch.
+// NewOrphans returns the Orphans for one batch.
 func (c *Config) NewOrphans() *Orphans {
 	return &Orphans{config: c, namespaces: map[string]namespace{}}
 }
 
-// KafkaGone asks the API server, not the cache, whether a Kafka is deleted or being deleted, and
-// says which. The answer is empty if it exists.
+// KafkaGone asks the API server, not the cache, whether a Kafka is deleted or being deleted, and returns a message that says
+// which. It returns "" if the Kafka exists.
 func (o *Orphans) KafkaGone(ctx context.Context, k types.NamespacedName) (string, error) {
 	object, err := readMetadata(ctx, o.config.Live, apiv1.GroupVersion.WithKind(apiv1.KindKafka), k)
 	switch {
@@ -86,7 +85,7 @@ func (o *Orphans) KafkaGone(ctx context.Context, k types.NamespacedName) (string
 	return "", nil
 }
 
-// Release removes our finalizer from a resource whose Kafka is gone, as KafkaGone says. It returns
+// Release removes Sluice's finalizer from a resource whose Kafka is gone, as KafkaGone says. It returns
 // false if this has to be tried again.
 func (o *Orphans) Release(ctx context.Context, t *apiv1.KafkaTopic, kafka types.NamespacedName, gone string) bool {
 	_, err := patch(ctx, o.config.Client, client.ObjectKeyFromObject(t), finalizerPatch(t, otherFinalizers(t)), false)
@@ -122,9 +121,8 @@ func (o *Orphans) report(ctx context.Context, t *apiv1.KafkaTopic, cluster strin
 	}
 }
 
-// terminating reports whether a namespace is being deleted, because no Event can be created there
-// (NamespaceLifecycle in Kubernetes' admission plugins). If the namespace cannot be read, the
-// attempt will show it.
+// terminating reports whether a namespace is being deleted, because no Event can be created there (NamespaceLifecycle in
+// Kubernetes' admission plugins). If the namespace cannot be read, it returns false, so the Event is attempted.
 func (o *Orphans) terminating(ctx context.Context, name string) bool {
 	if o.config.Namespaced {
 		return false

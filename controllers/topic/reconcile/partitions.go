@@ -7,7 +7,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// addPartitions adds partitions.
 func (r *reconciliation) addPartitions(ctx context.Context) {
 	works := r.changes(func(w *work) bool { return w.plan.GrowTo > 0 })
 	for _, w := range r.grow(ctx, works, r.kafka.CreatePartitions) {
@@ -18,7 +17,7 @@ func (r *reconciliation) addPartitions(ctx context.Context) {
 	}
 }
 
-// grow makes a call that adds or validates partitions, and returns the works that Kafka accepted.
+// grow makes a call that adds or validates partitions, and returns the work items that Kafka accepted.
 func (r *reconciliation) grow(ctx context.Context, works []*work, call func(context.Context, []kafka.PartitionGrowth) (map[string]error, error)) []*work {
 	if len(works) == 0 {
 		return nil
@@ -38,8 +37,8 @@ func (r *reconciliation) grow(ctx context.Context, works []*work, call func(cont
 		case err == nil:
 			accepted = append(accepted, w)
 		case errors.Is(err, kafka.ErrInvalidPartitions):
-			// The description may be older than the partitions that we added: only the answer after a
-			// new one counts.
+			// The description may predate partitions that Sluice has already added, so the refusal counts only if a new
+			// description shows the same partition count.
 			w.memory.GrowthRefused, w.memory.GrowthError = w.observed.Partitions, err.Error()
 			r.remember(w)
 			w.postpone(err)

@@ -52,7 +52,7 @@ func (r *reconciliation) patchAll(ctx context.Context, works []*work, kind strin
 	})
 	if err := ctx.Err(); err != nil {
 		for _, w := range works {
-			w.retry(err.Error(), 0) // the rest was not begun
+			w.retry(err.Error(), 0) // some patches may not have been sent
 		}
 	}
 }
@@ -90,7 +90,7 @@ func finalizerPatch(t *apiv1.KafkaTopic, finalizers []string) map[string]any {
 	return map[string]any{"metadata": map[string]any{"resourceVersion": t.ResourceVersion, "finalizers": value}}
 }
 
-// orNull makes a merge patch remove a field without a value.
+// orNull returns nil for a zero value, which makes a merge patch remove the field.
 func orNull[T comparable](value T) any {
 	var zero T
 	if value == zero {

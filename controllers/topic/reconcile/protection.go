@@ -18,13 +18,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Reasons of the Events that every loss of records leaves.
+// Reasons of the Events that are recorded whenever Sluice deletes records.
 const (
 	reasonRecordsDeleted = "ConfigDeletesRecords"
 	reasonTopicDeleted   = "TopicDeleted"
 )
 
-// checkedWrite is a request for one topic that has passed checkWrite. alterConfigs sends no other.
+// checkedWrite is a request for one topic that has passed checkWrite. alterConfigs accepts only such requests.
 type checkedWrite struct {
 	work *work
 	ops  []topicplan.ConfigOp
@@ -101,8 +101,8 @@ func (r *reconciliation) alterConfigs(ctx context.Context, writes []checkedWrite
 	return answers, err
 }
 
-// reportLoss records an Event unless Kafka has refused the request. One that failed in another way may have been applied,
-// and then a later batch finds nothing left to do.
+// reportLoss records an Event about deleted records, unless Kafka has refused the request. A request that failed in another way
+// is reported too, because it may have been applied, and a later batch would then find nothing to report.
 func (r *reconciliation) reportLoss(w *work, reason string, answer error, message string) {
 	_, answered := errors.AsType[*kafka.Error](answer)
 	switch {
@@ -116,7 +116,7 @@ func (r *reconciliation) reportLoss(w *work, reason string, answer error, messag
 	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, reason, "Reconcile", "%s", message)
 }
 
-// reportHeldBack says in the status which changes are not applied, and how to go on.
+// reportHeldBack says in the status which changes are not applied, and how the user can proceed.
 func (r *reconciliation) reportHeldBack(w *work, reason string, held []loss.Change) {
 	protector := ""
 	if by := w.protectedBy; by != nil && by.UID != w.topic.UID {

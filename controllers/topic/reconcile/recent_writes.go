@@ -11,20 +11,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// recentWrites has, by topic name, the writes of this process to topics that Kafka may not show
-// yet.
+// recentWrites remembers, by topic name, the writes of this process that Kafka may not show yet.
 type recentWrites struct {
 	mu     sync.Mutex
 	byName map[string]remembered
-	// defaults has when the next topic may try to set an option that is the cluster's default; the zero
-	// time if Kafka has accepted it.
+	// defaults has, for each config, the earliest time at which another topic may try to set it to the cluster's default value.
+	// The time is zero once Kafka has accepted such a write.
 	defaults map[string]time.Time
-	// swept is when old memories were last dropped.
+	// swept is when expired entries were last removed.
 	swept time.Time
 }
 
-// remembered is the memory of a topic. What was refused or written counts only for the spec
-// that it was written for.
+// remembered has the recent writes to a topic, with the UID and generation of the resource for which they were made.
 type remembered struct {
 	topicplan.RecentWrites
 	uid        types.UID
@@ -35,9 +33,9 @@ func newRecentWrites() *recentWrites {
 	return &recentWrites{byName: map[string]remembered{}, defaults: map[string]time.Time{}}
 }
 
-// recall returns what is remembered of a topic for the current generation of its resource. What was
-// written for another generation, or for another resource, still counts if Kafka may not show it
-// yet. What was refused is tried again after a day.
+// recall returns the recent writes to a topic that apply to the current generation of its resource. Writes for another
+// generation or resource are included only while Kafka may not show them yet. Refused writes are forgotten after a day, so that
+// they are retried.
 func (r *recentWrites) recall(name string, t *apiv1.KafkaTopic, now time.Time) topicplan.RecentWrites {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -59,7 +57,7 @@ func (r *recentWrites) recall(name string, t *apiv1.KafkaTopic, now time.Time) t
 	return known.RecentWrites
 }
 
-// keep stores the memory of a topic, or drops it if it is no longer needed.
+// keep stores the recent writes to a topic, or removes them if they have expired.
 func (r *recentWrites) keep(name string, t *apiv1.KafkaTopic, memory topicplan.RecentWrites, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -70,8 +68,8 @@ func (r *recentWrites) keep(name string, t *apiv1.KafkaTopic, memory topicplan.R
 	r.byName[name] = remembered{RecentWrites: memory, uid: t.UID, generation: t.Generation}
 }
 
-// forgetOld drops the memories that are no longer needed. It does not look after every batch, or the cost
-// of a batch would grow with the number of all topics.
+// forgetOld removes expired entries. It scans at most once per BeliefTime, so that the cost of a batch does not grow with the
+// total number of topics.
 func (r *recentWrites) forgetOld(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,8 +80,8 @@ func (r *recentWrites) forgetOld(now time.Time) {
 	maps.DeleteFunc(r.byName, func(_ string, known remembered) bool { return known.Expired(now) })
 }
 
-// mayKeepDefault reports whether to set an option on a topic that has it as the cluster's default. Until
-// Kafka has accepted that once, only one topic an hour tries it.
+// mayKeepDefault reports whether a topic may explicitly set a config to the cluster's default value. Until Kafka has accepted
+// such a write once, only one topic per hour may try.
 func (r *recentWrites) mayKeepDefault(option string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -97,12 +95,12 @@ func (r *recentWrites) mayKeepDefault(option string, now time.Time) bool {
 	return true
 }
 
-// keepsDefault records that Kafka accepted such an option.
+// keepsDefault records that Kafka accepted setting a config to its default value.
 func (r *recentWrites) keepsDefault(option string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.defaults[option] = time.Time{}
 }
 
-// remember stores a write immediately, so that it is not lost with the rest of the batch.
+// remember stores a topic's recent writes immediately, so that they survive if the rest of the batch fails.
 func (r *reconciliation) remember(w *work) { r.recent.keep(w.name, w.topic, w.memory, r.now) }

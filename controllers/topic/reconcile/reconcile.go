@@ -35,9 +35,9 @@ type Config struct {
 	Clock    clock.Clock
 	Schema   *StatusSchema
 
-	// Selector of the resources; all if nil.
+	// Selector limits the KafkaTopics that are reconciled. Nil selects all.
 	Selector labels.Selector
-	// Alterable are the options of topics that may be altered.
+	// Alterable are the configs of topics that may be altered.
 	Alterable topicplan.Alterable
 	// UseFinalizers keeps a resource until its topic is deleted.
 	UseFinalizers bool
@@ -47,8 +47,7 @@ type Config struct {
 	Namespaced bool
 	// ResyncInterval is how often every topic is reconciled.
 	ResyncInterval time.Duration
-	// UnreachableAfter is how long Kafka may take to complete a request before resources that are
-	// not ready say so.
+	// UnreachableAfter is how long Kafka may take to complete a request before the statuses of waiting resources report it.
 	UnreachableAfter time.Duration
 	// OrphanUnreachable releases resources that are being deleted when Kafka has been unreachable
 	// for OrphanAfter, unless their namespaces say otherwise.
@@ -56,8 +55,7 @@ type Config struct {
 	OrphanAfter       time.Duration
 }
 
-// Reconciler reconciles the topics of one Kafka cluster, and remembers between batches what
-// Kafka may not show yet.
+// Reconciler reconciles the topics of one Kafka cluster, and remembers between batches the writes that Kafka may not show yet.
 type Reconciler struct {
 	config   *Config
 	index    *index.Index
@@ -105,16 +103,14 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 		c.decideOwners,
 		c.listReassignments,
 		c.plan,
-		// Without the finalizer a resource could be deleted unnoticed; a resource with it
-		// manages its topic, or will create it now.
+		// The finalizer is added before the topic is created, because the resource's deletion could otherwise go unnoticed.
 		c.addFinalizers,
 		c.createTopics,
-		// A resource changes only a topic that its status names, and takes one over only if nothing
-		// stands in the way of its changes.
+		// A topic is changed only after the resource's status names it, and is adopted only if the changes would be accepted.
 		c.checkTakeovers,
 		c.adopt,
 		c.recordTakeovers,
-		// What cannot be taken back comes last.
+		// Irreversible changes come last.
 		c.configureTopics,
 		c.addPartitions,
 		c.changeReplicas,
@@ -152,7 +148,7 @@ func (r *reconciliation) measure(ctx context.Context, b batch.Batch[key]) {
 		"failed", counts.Failed, "retried", counts.Retried, "setAside", b.SetAside, "left", b.Left, "duration", d.String())
 }
 
-// decideWithoutKafka ends the steps for the resources that need nothing from Kafka.
+// decideWithoutKafka completes the resources that need no call to Kafka.
 func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 	for _, w := range r.works {
 		if w.next.done {

@@ -49,8 +49,7 @@ func (r *reconciliation) pollReplicas(ctx context.Context) {
 	}
 }
 
-// engineError is what a status says of an error of the engine: nothing where it will pass by
-// itself.
+// engineError returns the status message for an engine error, or "" if the error is temporary.
 func engineError(err error) string {
 	if kafka.IsRetriable(err) {
 		return ""
@@ -78,7 +77,7 @@ func (r *reconciliation) listReassignments(ctx context.Context) {
 	}
 	for _, w := range works {
 		switch {
-		case err == nil, errors.Is(err, kafka.ErrUnsupportedVersion): // without the request there are none
+		case err == nil, errors.Is(err, kafka.ErrUnsupportedVersion): // a Kafka without this API has no reassignments
 			w.observed.MovingKnown, w.observed.Moving = true, movingOf(moving[w.name])
 		case kafka.IsRetriable(err):
 			w.postpone(err)
@@ -88,8 +87,8 @@ func (r *reconciliation) listReassignments(ctx context.Context) {
 	}
 }
 
-// movingOf counts the replicas that partitions will have: added replicas are in the list from the
-// start (KIP-455).
+// movingOf returns each partition's replica count after its reassignment. Replicas that are being added are already listed
+// (KIP-455).
 func movingOf(partitions []observed.Partition) map[int32]int {
 	moving := make(map[int32]int, len(partitions))
 	for _, p := range partitions {

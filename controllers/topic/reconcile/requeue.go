@@ -28,7 +28,7 @@ func (r *Reconciler) Observe(t *apiv1.KafkaTopic, initial bool) {
 	r.queue.Add(batch.Change, update.Rivals...)
 }
 
-// Release queues a resource that no longer belongs to this cluster, to remove our finalizer. It is
+// Release queues a resource that no longer belongs to this cluster, to remove Sluice's finalizer. It is
 // forgotten after that.
 func (r *Reconciler) Release(t *apiv1.KafkaTopic) {
 	if update, fresh := r.index.Put(t, true); fresh {
@@ -52,8 +52,8 @@ func (r *Reconciler) Delete(t *apiv1.KafkaTopic, unconfirmed bool) {
 	r.queue.Add(batch.Change, rivals...)
 }
 
-// needsReconcile reports whether a change has to be reconciled. A change of the status alone does
-// not, nor does our finalizer being added.
+// needsReconcile reports whether a change has to be reconciled. Status updates and the addition of Sluice's finalizer are
+// ignored.
 func needsReconcile(old, t *apiv1.KafkaTopic) bool {
 	return old.UID != t.UID ||
 		old.Generation != t.Generation ||
@@ -63,21 +63,21 @@ func needsReconcile(old, t *apiv1.KafkaTopic) bool {
 		hasFinalizer(old) && !hasFinalizer(t)
 }
 
-// next is what happens to a key after its batch.
+// next says whether and when a key is queued again after its batch.
 type next struct {
-	// done ends the steps for this key.
+	// done skips the remaining steps for this key.
 	done bool
-	// retry queues it after its backoff, but not before wait.
+	// retry queues the key again after its backoff or after wait, whichever is longer.
 	retry bool
 	wait  time.Duration
-	// later also queues it after its backoff, but its status is written.
+	// later is like retry, but the status is still written.
 	later bool
-	// unanswered queues it unchanged, because Kafka did not answer at all.
+	// unanswered queues the key again without a backoff of its own, because Kafka did not answer at all.
 	unanswered bool
 	// awaitsKafka reports that the key is queued again because Kafka has not completed a request,
 	// or does not show its result yet.
 	awaitsKafka bool
-	// after queues it once more after this time; 0 does not.
+	// after, if not zero, queues the key again after this delay.
 	after time.Duration
 	why   string
 }
@@ -91,7 +91,7 @@ func (w *work) retry(why string, wait time.Duration) {
 	w.next.retry, w.next.wait = true, max(w.next.wait, wait)
 }
 
-// await is retry for requests that Kafka has not completed, or whose results it does not show yet.
+// await is like retry, for a request that Kafka has not completed or whose result it does not show yet.
 func (w *work) await(why string, wait time.Duration) {
 	w.retry(why, wait)
 	w.next.awaitsKafka = true
@@ -110,8 +110,8 @@ func requeueUnanswered(works []*work, why string) {
 	}
 }
 
-// requeue queues the keys that have to be tried again. It runs before the batch is done, so that no
-// key seems to be neither in progress nor queued.
+// requeue queues the keys that have to be tried again. It runs before the batch is marked done, so that such a key always
+// counts as either in progress or queued.
 func (r *reconciliation) requeue(b batch.Batch[key]) {
 	worked := r.works // in the order of the keys
 	for i, k := range b.Keys {
@@ -119,7 +119,7 @@ func (r *reconciliation) requeue(b batch.Batch[key]) {
 		case len(worked) > 0 && worked[0].key() == k:
 			worked = worked[1:]
 		case r.index.NameOf(k) != "":
-			r.queue.Add(b.Priorities[i], k) // it stands for another name by now
+			r.queue.Add(b.Priorities[i], k) // the topic name has changed since the batch was formed
 		default:
 			r.queue.Forget(k)
 		}

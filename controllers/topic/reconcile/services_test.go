@@ -24,15 +24,15 @@ import (
 // service imitates what hosted services do by their manuals and sources.
 type service struct {
 	connection.Admin
-	// added options are set on each new topic, fixed ones cannot be changed, and hidden ones are not
+	// added configs are set on each new topic, fixed ones cannot be changed, and hidden ones are not
 	// shown.
 	added         map[string]string
 	fixed, hidden []string
-	// terse omits the options from the answer to a creation, as before KIP-525.
+	// terse omits the configs from the answer to a creation, as before KIP-525.
 	terse bool
 	// noReplicas lists none for any partition.
 	noReplicas bool
-	// sent are all changes of options, accepted or not.
+	// sent are all changes of configs, accepted or not.
 	sent []kafka.ConfigOp
 }
 
@@ -252,7 +252,7 @@ func (e *env) embeddedKafka(brokers int, versions *kversion.Versions) (*kfake.Cl
 	return cluster, e.hostedBy(&service{Admin: client})
 }
 
-// Azure Event Hubs lists no replicas, and has no request to change options or to list reassignments.
+// Azure Event Hubs lists no replicas, and has no request to change configs or to list reassignments.
 func TestServiceWithoutReplicasAndChangesOfOptions(t *testing.T) {
 	e := newEnv(t)
 	versions := kversion.V1_0_0()

@@ -26,8 +26,8 @@ func (r *reconciliation) decideStatuses(ctx context.Context) {
 			r.remember(w)
 		}
 		if w.next.retry && (len(problems) == 0 || w.partitionsUnclear() && reportedNotReady(w.topic)) {
-			// There is no final result to report yet, or less than was already reported. But the
-			// next batch has to know about a session that was started.
+			// The result is not final yet, or says less than the current status, so the conditions stay. A newly started
+			// session is still recorded, because the next batch needs it.
 			if w.managed {
 				s := topicplan.ChangeStatus(w.topic, w.replicas.Next)
 				w.setStatus(s)
@@ -42,7 +42,7 @@ func (r *reconciliation) decideStatuses(ctx context.Context) {
 	}
 }
 
-// mayRecover reports whether the problems may end without a user: they are Kafka's, and are tried again soon.
+// mayRecover reports whether the problems may end without user action, because they are Kafka errors that will be retried soon.
 func (w *work) mayRecover(problems []topicplan.Problem) bool {
 	if len(problems) == 0 || problems[0].Reason != apiv1.ReasonKafkaError {
 		return false
@@ -50,7 +50,7 @@ func (w *work) mayRecover(problems []topicplan.Problem) bool {
 	return w.next.retry || w.next.later || w.managed && len(w.problems()) == 0 // a change of the replication factor waits for its turn
 }
 
-// verdict is why the resource is not ready, and what it warns of.
+// verdict returns the problems that keep the resource from being ready, and its warnings.
 func (w *work) verdict() (problems, warnings []topicplan.Problem) {
 	problems, warnings = w.problems(), w.plan.Warnings
 	if w.observed != nil && !w.managed {
@@ -102,7 +102,7 @@ func (r *reconciliation) writeStatuses(ctx context.Context) {
 		return statusPatch(w.topic, *w.status, r.kept), true
 	})
 	for _, w := range works {
-		// Where the write succeeded, the topic is what the API server made of it.
+		// After a successful write, w.topic is the API server's response. If its status differs, the CRD has pruned a field.
 		if !w.next.done && !topicplan.SameStatus(w.topic.Status, *w.status, r.kept) {
 			r.config.Schema.Recheck()
 			return
@@ -110,8 +110,8 @@ func (r *reconciliation) writeStatuses(ctx context.Context) {
 	}
 }
 
-// statusPatch has every field that is decided here, with a null to remove it: another manager may
-// own it.
+// statusPatch returns a merge patch with every status field that this controller sets. Empty fields are set to null, so that
+// they are removed even if another field manager owns them.
 func statusPatch(t *apiv1.KafkaTopic, s apiv1.KafkaTopicStatus, kept topicplan.KeptFields) map[string]any {
 	fields := map[string]any{
 		"conditions":         s.Conditions,
@@ -129,8 +129,7 @@ func statusPatch(t *apiv1.KafkaTopic, s apiv1.KafkaTopicStatus, kept topicplan.K
 	return map[string]any{"metadata": map[string]any{"resourceVersion": t.ResourceVersion}, "status": fields}
 }
 
-// changeFields has every field, too: a merge patch does not change fields that it does not have,
-// even within an object.
+// changeFields returns all fields of status.replicasChange, because a merge patch would keep the old values of omitted fields.
 func changeFields(change *apiv1.ReplicasChange) any {
 	if change == nil {
 		return nil

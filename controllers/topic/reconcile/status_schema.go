@@ -15,9 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Names of the status fields that Strimzi's CRD does not have. It has replicasChange
-// in every release that serves the version v1: the field is from 0.41, v1 from 0.49
-// (Strimzi's CHANGELOG).
+// Names of the status fields that Strimzi's CRD does not have. replicasChange is not among them: Strimzi added that field in
+// 0.41, before it added the API version v1 in 0.49 (Strimzi's CHANGELOG).
 const (
 	fieldPartitions = "partitions"
 	fieldReplicas   = "replicas"
@@ -39,8 +38,7 @@ type StatusSchema struct {
 	documents openapi.ClientWithContext
 	clock     clock.Clock
 	recheck   chan struct{}
-	// location of the document that was read last; it has a hash of the content. Used by one
-	// goroutine at a time.
+	// location is the URL of the last document read, which includes a hash of its content. One goroutine uses it at a time.
 	location string
 	failures int
 
@@ -48,7 +46,7 @@ type StatusSchema struct {
 	fields topicplan.KeptFields
 }
 
-// NewStatusSchema returns one that has only the fields of all schemas, until Read is called.
+// NewStatusSchema returns a StatusSchema that assumes no optional fields until Read is called.
 func NewStatusSchema(d openapi.ClientWithContext, c clock.Clock) *StatusSchema {
 	return &StatusSchema{documents: d, clock: c, recheck: make(chan struct{}, 1)}
 }
@@ -65,7 +63,7 @@ func (s *StatusSchema) Kept() topicplan.KeptFields {
 func (s *StatusSchema) Recheck() {
 	select {
 	case s.recheck <- struct{}{}:
-	default: // it will
+	default: // a signal is already pending
 	}
 }
 
@@ -110,7 +108,7 @@ func (s *StatusSchema) Read(ctx context.Context) time.Duration {
 	return SchemaInterval
 }
 
-// read returns false if the document is the one that was read before.
+// read returns the optional status fields in the schema. Its boolean result is false if the schema document is unchanged.
 func (s *StatusSchema) read(ctx context.Context) (topicplan.KeptFields, bool, error) {
 	document, err := served.Read(ctx, s.documents, s.location)
 	if err != nil || document == nil {

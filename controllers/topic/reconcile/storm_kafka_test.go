@@ -26,7 +26,7 @@ const (
 
 var stormTiered = []string{"remote.storage.enable", "redpanda.remote.write"}
 
-// stormValues are the valid values of the options.
+// stormValues are the valid values of the configs.
 var stormValues = map[string][]string{
 	"cleanup.policy":    {"compact", "delete"},
 	"retention.ms":      {"1000", "604800000", "2592000000"}, // the second is the default
@@ -43,7 +43,7 @@ var stormMistakes = map[string]string{"cleanup.policy": "compat", "max.message.b
 
 // stormService is how a Kafka differs from Apache's.
 type stormService struct {
-	// adds are options that every new topic gets.
+	// adds are configs that every new topic gets.
 	adds                                                      map[string]string
 	hides, normalises, refuses, lacksRequest, listsNoReplicas bool
 }
@@ -62,9 +62,9 @@ type stormKafka struct {
 	unseen []stormTopicChange
 	// downUntil is the end of an outage.
 	downUntil time.Time
-	// meddling is how many more of Sluice's writes of options somebody undoes at once.
+	// meddling is how many more of Sluice's writes of configs somebody undoes at once.
 	meddling int
-	// described has the topics as they were last described to Sluice, with the options set on them.
+	// described has the topics as they were last described to Sluice, with the configs set on them.
 	described map[string]fake.Topic
 }
 
@@ -97,7 +97,7 @@ func newStormKafka(s *storm) *stormKafka {
 
 func (k *stormKafka) calm() { k.lag, k.meddling, k.downUntil = 0, 0, time.Time{} }
 
-// stored returns what the service makes of a value; empty if it drops the option.
+// stored returns what the service makes of a value; empty if it drops the config.
 func (v stormService) stored(option, value string) string {
 	switch {
 	case v.hides && option == stormHidden:
@@ -108,12 +108,12 @@ func (v stormService) stored(option, value string) string {
 	return value
 }
 
-// unalterable reports whether the service lets no client change an option of an existing topic.
+// unalterable reports whether the service lets no client change a config of an existing topic.
 func (v stormService) unalterable(option string) bool {
 	return v.lacksRequest || v.refuses && option == stormFrozen
 }
 
-// atCreation returns the options that a new topic gets.
+// atCreation returns the configs that a new topic gets.
 func (v stormService) atCreation(asked map[string]string) map[string]string {
 	options := map[string]string{}
 	maps.Copy(options, v.adds)
@@ -133,7 +133,7 @@ func (k *stormKafka) changed(name string) {
 	k.storm.oracle.topicChanged(topic.ID, name)
 }
 
-// set changes an option as somebody else; an empty value removes it.
+// set changes a config as somebody else; an empty value removes it.
 func (k *stormKafka) set(name, option, value string) {
 	topic := k.Topics()[name]
 	options := map[string]string{}
@@ -146,7 +146,7 @@ func (k *stormKafka) set(name, option, value string) {
 	k.changed(name)
 }
 
-// options returns what a broker shows of the options of a topic.
+// configs returns what a broker shows of the configs of a topic.
 func (k *stormKafka) options(broker *fake.Admin, name string, asked ...string) kafka.TopicConfig {
 	configs, err := broker.DescribeTopicConfigs(context.Background(), []string{name}, asked...)
 	if err != nil {
@@ -286,7 +286,7 @@ func (k *stormKafka) CreateTopics(ctx context.Context, topics []kafka.NewTopic) 
 				return failed(fake.ErrInvalidConfig)
 			}
 		}
-		// The fake would check the options against each other. A storm combines them freely.
+		// The fake would check the configs against each other. A storm combines them freely.
 		options := k.atCreation(t.Config)
 		t.Config = nil
 		answers, err := k.Admin.CreateTopics(ctx, []kafka.NewTopic{t})

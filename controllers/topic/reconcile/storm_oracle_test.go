@@ -37,7 +37,7 @@ type stormOracle struct {
 	*storm
 	histories map[*stormResource]*stormHistory
 	backups   []*stormHistory
-	// idle counts the accepted writes of each option while nothing should happen; nil at other times.
+	// idle counts the accepted writes of each config while nothing should happen; nil at other times.
 	idle map[string]int
 }
 
@@ -53,7 +53,7 @@ type stormHistory struct {
 	// created for it, until a status names the topic.
 	had     map[string]bool
 	created string
-	// kept are the options that its takeover of the topic keptOn must keep, each with whether the
+	// kept are the configs that its takeover of the topic keptOn must keep, each with whether the
 	// annotation that last listed it is unmanaged-config.
 	kept   map[string]bool
 	keptOn string
@@ -104,7 +104,7 @@ func stormWarnsOfReplacement(kt *apiv1.KafkaTopic) bool {
 	return stormWarns(kt, func(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonTopicRecreated })
 }
 
-// stormWanted returns the options in spec.config that are not ignored.
+// stormWanted returns the configs in spec.config that are not ignored.
 func stormWanted(kt *apiv1.KafkaTopic) map[string]string {
 	options := stormConfig(kt)
 	for _, option := range stormListed(kt, stormUnmanagedConfig) {
@@ -113,7 +113,7 @@ func stormWanted(kt *apiv1.KafkaTopic) map[string]string {
 	return options
 }
 
-// mayAlter reports whether the operator is allowed to change an option of an existing topic.
+// mayAlter reports whether the operator is allowed to change a config of an existing topic.
 func (o *stormOracle) mayAlter(option string) bool {
 	return o.alterable == "" || slices.Contains(strings.Split(o.alterable, ","), option)
 }
@@ -169,7 +169,7 @@ func (o *stormOracle) restored(r *stormResource, backup *stormHistory) {
 	}
 }
 
-// topicChanged ends the protection of options that are gone: if one is set again, that is drift.
+// topicChanged ends the protection of configs that are gone: if one is set again, that is drift.
 func (o *stormOracle) topicChanged(id, name string) {
 	var entries map[string]kafka.ConfigEntry
 	for _, h := range slices.AppendSeq(slices.Clone(o.backups), maps.Values(o.histories)) {
@@ -232,7 +232,7 @@ func (o *stormOracle) takenOver(r *stormResource, h *stormHistory) {
 		o.violated(stormRuleTakeover, "%s took over %s although %s", r.Name, id, why)
 	}
 	if o.env.config.TopicOnly || o.kafka.Topics()[name].ID != id {
-		return // the manual: in topic-only mode a takeover resets options
+		return // the manual: in topic-only mode a takeover resets configs
 	}
 	h.kept, h.keptOn = map[string]bool{}, id
 	for option := range shown.Config {
@@ -294,7 +294,7 @@ func (o *stormOracle) writers(name string) []*stormResource {
 	}
 	writers := having(id)
 	if shown := o.kafka.described[name].ID; shown != id && shown != "" {
-		// The manual: Kafka changes options and partitions by the name of a topic, not by its ID.
+		// The manual: Kafka changes configs and partitions by the name of a topic, not by its ID.
 		if writers = append(writers, having(shown)...); len(writers) > 0 {
 			o.happened("limit: the topic was replaced after its description", "%s", name)
 		}
@@ -398,7 +398,7 @@ func (o *stormOracle) deleted(name string, topic fake.Topic) {
 
 // What holds at rest.
 
-// stormDifference is an option that Kafka does not have as the resource says.
+// stormDifference is a config that Kafka does not have as the resource says.
 type stormDifference struct {
 	option, want, have string
 	// cause is why it may stay so; empty if it may not.
@@ -409,7 +409,7 @@ func (o *stormOracle) differences(kt *apiv1.KafkaTopic) []stormDifference {
 	k, name, wanted := o.kafka, *kt.Spec.TopicName, stormConfig(kt)
 	entries := k.options(k.Admin, name).Entries
 	for option, e := range entries {
-		// The manual: throttles are left alone, and so are the options that Kafka gave an internal topic.
+		// The manual: throttles are left alone, and so are the configs that Kafka gave an internal topic.
 		if e.Dynamic && wanted[option] == "" && option != stormThrottle && !slices.Contains(stormInternalTopics, name) {
 			wanted[option] = ""
 		}

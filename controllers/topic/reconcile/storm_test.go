@@ -54,7 +54,7 @@ type storm struct {
 	kafka  *stormKafka
 	users  *stormUsers
 	oracle *stormOracle
-	// alterable is the operator's --alterable-topic-config; empty for all options.
+	// alterable is the operator's --alterable-topic-config; empty for all configs.
 	alterable string
 	// rough is the share of the calls that go wrong; zero at rest.
 	rough float64

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-// The annotations that list options, as the manual spells them.
+// The annotations that list configs, as the manual spells them.
 const (
 	stormUnmanagedConfig = "sluice.dev/unmanaged-config"
 	stormKeptConfig      = "sluice.dev/kept-config"
@@ -118,7 +118,7 @@ func (u *stormUsers) actOn(f *stormFile, r *stormResource) {
 	}
 }
 
-// option draws an option with a valid value, and prefers those that the service treats in its own way.
+// config draws a config with a valid value, and prefers those that the service treats in its own way.
 func (u *stormUsers) option() (name, value string) {
 	names := append(stormKeys(stormValues), "cleanup.policy", "retention.ms", "retention.ms")
 	for _, name := range names {
@@ -268,7 +268,7 @@ func (u *stormUsers) toggle(r *stormResource, kind, name, value string) {
 	})
 }
 
-// takeNameOut resets an option as the manual says: its name goes, and the annotation stays.
+// takeNameOut resets a config as the manual says: its name goes, and the annotation stays.
 func (u *stormUsers) takeNameOut(r *stormResource) {
 	list := stormPick(u.storm, stormUnmanagedConfig, stormKeptConfig)
 	names := stormListed(r.KafkaTopic, list)
@@ -281,7 +281,7 @@ func (u *stormUsers) takeNameOut(r *stormResource) {
 	u.oracle.nameTakenOut(r, option)
 }
 
-// stormListed returns the options in an annotation.
+// stormListed returns the configs in an annotation.
 func stormListed(kt *apiv1.KafkaTopic, list string) []string {
 	return strings.FieldsFunc(kt.Annotations[list], func(r rune) bool { return r == ',' || r == ' ' })
 }

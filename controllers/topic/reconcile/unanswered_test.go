@@ -401,7 +401,7 @@ func TestTooLongNameBlocksNoOtherTopic(t *testing.T) {
 	e.WantReady("orders")
 	e.WantReason("endless", apiv1.ReasonKafkaError)
 
-	// One that had another name before has our finalizer.
+	// One that had another name before has Sluice's finalizer.
 	e.kafka.TopicErrs[fake.CreateTopics+" renamed"] = fake.ErrInvalidConfig
 	e.Create(aTopic("renamed"))
 	e.turn()

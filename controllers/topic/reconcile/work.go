@@ -40,11 +40,10 @@ type reconciliation struct {
 	works   []*work
 	// kept are the optional status fields that may be written.
 	kept topicplan.KeptFields
-	// answered reports that Kafka answered a call, and unreachable that it does not answer: then no
-	// further call is made.
+	// answered is set once Kafka has answered a call. unreachable is set once a call got no answer, and prevents further calls.
 	answered, unreachable bool
-	// registration of the brokers, and shortage, which says which of them accept no new replicas,
-	// are read once per batch, and only if Kafka refused a replication factor.
+	// registration lists the registered brokers, and shortage names the brokers that accept no new replicas. Both are read on
+	// demand, at most once per batch.
 	registration *observed.Registration
 	shortage     *string
 	refusals     *factorRefusals
@@ -54,19 +53,18 @@ type reconciliation struct {
 	result      Result
 }
 
-// work is a resource of a batch, with what is known about it and what to do.
+// work is a work item: one resource of a batch, with its observed state and the planned changes.
 type work struct {
 	topic    *apiv1.KafkaTopic
 	priority batch.Priority
 	name     string
 	decision topicplan.ActionPlan
-	// deleted reports that the resource no longer exists, and unconfirmed that its deletion
-	// was not observed.
+	// deleted is set if the resource no longer exists. unconfirmed is set if the watch missed the deletion.
 	deleted, unconfirmed bool
 	// moved reports that the resource came from another cluster and has managed nothing in
 	// this one since.
 	moved bool
-	// manager is what this process knows of the resource as the manager of its topic.
+	// manager is the index's record that this resource manages its topic, if there is such a record.
 	manager index.Manager
 	// managed reports that the resource manages the observed topic.
 	managed  bool
@@ -86,17 +84,16 @@ type work struct {
 	written []topicplan.ConfigOp
 	spare   spare
 	plan    topicplan.Plan
-	// progress of the session that changes the replication factor; nil if it is not known,
-	// and then sessionError says why.
+	// progress is the progress of the replication factor change. If it is unknown, it is nil and sessionError has the reason.
 	progress     *replicationfactor.Progress
 	sessionError string
 	replicas     topicplan.ReplicasPlan
 
 	faults faults
 	failed bool
-	// conflict reports that the resource was changed by somebody else, and not written to.
+	// conflict is set if a write failed because the resource had been changed concurrently.
 	conflict bool
-	// released reports that our finalizer can be removed.
+	// released reports that Sluice's finalizer can be removed.
 	released bool
 	// orphaned says why the topic stays in Kafka; empty if it does not.
 	orphaned orphaning
@@ -104,14 +101,13 @@ type work struct {
 	next     next
 }
 
-// faults are permanent: Kafka will answer the same until something is changed.
+// faults are permanent errors: Kafka will repeat them until the resource or the cluster is changed.
 type faults struct {
 	topic, partitions, replicas *topicplan.Problem
 	config                      []topicplan.Problem
 }
 
-// problems of the resource, in the order in which a status names them: those of the topic
-// itself, of its options, its partitions and its replicas.
+// problems returns the resource's problems in the order of the status message: topic, configs, partitions, replicas.
 func (w *work) problems() []topicplan.Problem {
 	var list []topicplan.Problem
 	add := func(problems ...*topicplan.Problem) {
@@ -131,8 +127,8 @@ func (w *work) problems() []topicplan.Problem {
 
 func (w *work) key() key { return client.ObjectKeyFromObject(w.topic) }
 
-// managedID is the ID of the topic that the resource manages, empty if that is not known.
-// What this process did may not be in the status yet.
+// managedID returns the ID of the topic that the resource manages, or "" if it is unknown. The index is preferred, because the
+// status may lag behind.
 func (w *work) managedID() string { return cmp.Or(w.manager.TopicID, w.topic.Status.TopicID) }
 
 // newReconciliation collects the state from which a batch is decided.
@@ -153,30 +149,30 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 	}
 	for _, w := range c.works {
 		w.memory = r.recent.recall(w.name, w.topic, c.now)
-		w.replicas.Next = w.memory.Change(w.topic) // as it was, until it is decided
+		w.replicas.Next = w.memory.Change(w.topic) // unchanged unless decideReplicas replaces it
 	}
 	return c
 }
 
-// spareWorks are used again by later batches. Works are a quarter of what a comparison allocates, and
-// each garbage collection visits all topics.
+// spareWorks pools work items for later batches. They make up a quarter of a resync's allocations, and garbage collections are
+// expensive because each one visits all topics.
 var spareWorks = sync.Pool{New: func() any {
 	return &work{spare: spare{desired: map[string]string{}, options: map[string]topicplan.Option{}}}
 }}
 
-// spare is the memory for what nearly every work needs.
+// spare has the buffers that nearly every work item needs, so that they can be reused.
 type spare struct {
-	// desired and options are empty.
+	// desired and options are cleared before they are reused.
 	desired  map[string]string
 	options  map[string]topicplan.Option
 	observed topicplan.Observed
 	status   apiv1.KafkaTopicStatus
 }
 
-// setStatus decides the status of the resource.
+// setStatus stores the status that writeStatuses will write.
 func (w *work) setStatus(s apiv1.KafkaTopicStatus) { w.spare.status, w.status = s, &w.spare.status }
 
-// end gives the works of a reconciliation to later ones.
+// end returns the batch's work items to the pool.
 func (r *reconciliation) end() {
 	for _, w := range r.works {
 		clear(w.spare.desired)
@@ -186,7 +182,7 @@ func (r *reconciliation) end() {
 	}
 }
 
-// in returns the works in progress that need an action.
+// in iterates over the unfinished work items with the given action.
 func (r *reconciliation) in(action topicplan.Action) iter.Seq[*work] {
 	return func(yield func(*work) bool) {
 		for _, w := range r.works {
@@ -197,7 +193,7 @@ func (r *reconciliation) in(action topicplan.Action) iter.Seq[*work] {
 	}
 }
 
-// alterable are the options that may be altered in the cluster of the batch.
+// alterable are the configs that may be altered in the cluster of the batch.
 func (r *reconciliation) alterable() topicplan.Alterable {
 	return *cmp.Or(r.cluster.Alterable, &r.config.Alterable)
 }
@@ -219,14 +215,14 @@ func hasFinalizer(t *apiv1.KafkaTopic) bool {
 	return controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic)
 }
 
-// reportedNotReady reports whether the status says so at the present generation.
+// reportedNotReady reports whether the status has Ready=False for the current generation.
 func reportedNotReady(t *apiv1.KafkaTopic) bool {
 	s := &t.Status
 	return s.ObservedGeneration == t.Generation && len(s.Conditions) > 0 &&
 		s.Conditions[0].Type == apiv1.ConditionReady && s.Conditions[0].Status == "False"
 }
 
-// Monitor records whether Kafka answers, and decides what happens then.
+// Monitor is told whether Kafka answers, and reacts to outages.
 type Monitor interface {
 	Answered(ctx context.Context)
 	// Unanswered returns how long Kafka has not answered; zero if the process is being stopped.
@@ -235,8 +231,8 @@ type Monitor interface {
 	ReplicasChanging()
 }
 
-// planned are the works in progress that need a call to Kafka. If Kafka does not answer, they are
-// queued again unchanged, and their plans are dropped.
+// planned returns the unfinished, described work items that match needs. If Kafka is unreachable, it queues them again instead
+// and returns nil.
 func (r *reconciliation) planned(needs func(*work) bool) []*work {
 	var list []*work
 	for w := range r.in(topicplan.Reconcile) {
@@ -251,13 +247,13 @@ func (r *reconciliation) planned(needs func(*work) bool) []*work {
 	return list
 }
 
-// changes are the planned works that may change their topics.
+// changes is like planned, but returns only resources that manage their topics and may therefore change them.
 func (r *reconciliation) changes(needs func(*work) bool) []*work {
 	return r.planned(func(w *work) bool { return w.managed && needs(w) })
 }
 
-// perTopic turns the error of a request that this Kafka lacks into its refusal of each topic: trying
-// again would not help, and Kafka is not unreachable.
+// perTopic converts an "unsupported version" error of a whole call into a refusal for each topic, because the error is not an
+// outage and retrying would not help.
 func perTopic[T any](works []*work, answers map[string]T, err error, refusal func(error) T) (map[string]T, error) {
 	if !errors.Is(err, kafka.ErrUnsupportedVersion) {
 		return answers, err
@@ -269,7 +265,7 @@ func perTopic[T any](works []*work, answers map[string]T, err error, refusal fun
 	return answers, nil
 }
 
-// answers reports whether Kafka answered a call that changes topics, and returns its error for each.
+// answers returns the per-topic errors of a call that changes topics, and whether Kafka answered the call.
 func (r *reconciliation) answers(ctx context.Context, works []*work, doing string, answers map[string]error, err error) (map[string]error, bool) {
 	answers, err = perTopic(works, answers, err, func(err error) error { return err })
 	return answers, r.changed(ctx, works, doing, err)
@@ -297,7 +293,7 @@ func (r *reconciliation) changed(ctx context.Context, works []*work, doing strin
 		r.monitor.Answered(ctx)
 		return true
 	}
-	// The statuses quote it, so it must not contain the number of other topics in the call.
+	// This error appears in statuses, so it must not mention how many topics were in the call.
 	err = fmt.Errorf("%s topics: %w", doing, err)
 	if errors.Is(err, kafka.ErrUnreachable) {
 		r.noAnswer(ctx, works, err)
@@ -312,8 +308,8 @@ func (r *reconciliation) changed(ctx context.Context, works []*work, doing strin
 	return false
 }
 
-// noAnswer ends the steps for works whose call was not answered. If Kafka answered an earlier call,
-// it is reachable. Only these works are then retried, with growing delays.
+// noAnswer ends the steps for work items whose call got no answer. If Kafka answered an earlier call of the batch, this is not
+// an outage, and only these items are retried with a backoff.
 func (r *reconciliation) noAnswer(ctx context.Context, works []*work, err error) {
 	r.unreachable = true
 	if !r.answered {

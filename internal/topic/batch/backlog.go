@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// backlog has keys of a resync that wait behind all others. As a plain list they need a sixth of the
-// memory, and the garbage collector has nothing to follow.
+// backlog has resync keys that wait behind all other keys. A plain slice needs a sixth of the memory of queue items, and gives
+// the garbage collector no item pointers to follow.
 type backlog[K comparable] struct {
 	keys  []K
 	since time.Time
 }
 
-// AddAll is Add with the priority Resync for many batches of keys, and keeps the slice. A key that is
-// also added by other means before its turn may be handed out twice.
+// AddAll queues a large number of keys with the priority Resync, and takes ownership of the slice. A key that is also added by
+// another method before its turn may be handed out twice.
 func (q *Queue[K]) AddAll(keys []K) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -44,8 +44,8 @@ func (q *Queue[K]) Forget(k K) {
 	delete(q.failing, k)
 }
 
-// ResetFailing records that the last retry of a key was not due to a failure: Failing starts over,
-// the backoff goes on.
+// ResetFailing records that the last retry of a key was not due to a failure. It resets the result of Failing, but not the
+// backoff.
 func (q *Queue[K]) ResetFailing(k K) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -55,8 +55,7 @@ func (q *Queue[K]) ResetFailing(k K) {
 	}
 }
 
-// Failing is how long a key has been failing without a break: since the first retry after
-// it was last forgotten or excused; 0 if there was none.
+// Failing returns how long a key has been failing: the time since its first Retry after the last Forget or ResetFailing, or 0.
 func (q *Queue[K]) Failing(k K) time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -67,8 +66,8 @@ func (q *Queue[K]) Failing(k K) time.Duration {
 	return q.clock.Since(failures.since)
 }
 
-// Pause hands out no batch for a backoff, which it returns, and which grows with every
-// Pause since the last Resume.
+// Pause stops handing out batches for a backoff period, which it returns. The backoff grows with each call until Resume is
+// called.
 func (q *Queue[K]) Pause() time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()

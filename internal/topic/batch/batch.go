@@ -2,11 +2,9 @@
 // changes, so memory is bounded by the number of keys and there is no limit
 // that could stop the operator.
 //
-// The work queues of client-go and controller-runtime hand out one key at a
-// time and know one lock, the key itself. Here a batch opens a window and
-// closes at a size or a time, and two keys that stand for the same thing (two
-// resources of one topic) must not be in flight together. Both need to know
-// what waits, which those queues do not allow.
+// The work queues of client-go and controller-runtime hand out one key at a time, and lock only that key. This queue closes a
+// batch at a size or time limit, and keeps related keys, such as two resources for one topic, from being in flight together.
+// Both features need to inspect the waiting keys, which those queues do not allow.
 package batch
 
 import (
@@ -23,7 +21,7 @@ type Priority int
 
 // Priorities, the most urgent first.
 const (
-	// Change is a changed resource; its batch waits for more keys.
+	// Change is the priority of a changed resource. Its batch lingers to collect more keys.
 	Change Priority = iota
 	// Resync is the periodic check of every key; it never makes a batch linger.
 	Resync
@@ -37,8 +35,7 @@ type Batch[K comparable] struct {
 	Priorities []Priority
 	// Locks are the names that the keys hold, by index; empty for none.
 	Locks []string
-	// SetAside counts the keys that had to wait for another one in flight since the
-	// last batch.
+	// SetAside counts the keys that were deferred since the last batch because their key or lock was in flight.
 	SetAside int
 	// Left is how many keys are still waiting, including those with a delay.
 	Left int
@@ -53,7 +50,7 @@ type Queue[K comparable] struct {
 	mu       sync.Mutex
 	seq      uint64
 	waiting  map[K]*item[K]
-	grown    bool // waiting has held many batches
+	grown    bool // waiting has grown large, and should be reallocated when it drains
 	ready    lines[K]
 	backlog  backlog[K]
 	delayed  dueHeap[K]
@@ -66,9 +63,8 @@ type Queue[K comparable] struct {
 	changed  chan struct{}
 }
 
-// NewQueue makes a queue. Keys for which lockOf answers the same non-empty name
-// are never in flight together; it is asked when a batch closes, under the
-// queue's lock, and must not call the queue.
+// NewQueue returns an empty queue. Keys for which lockOf returns the same non-empty name are never in flight together. lockOf
+// is called under the queue's mutex when a batch is formed, and must not call the queue.
 func NewQueue[K comparable](c clock.Clock, lockOf func(K) string) *Queue[K] {
 	return &Queue[K]{
 		clock:   c,
@@ -81,9 +77,8 @@ func NewQueue[K comparable](c clock.Clock, lockOf func(K) string) *Queue[K] {
 	}
 }
 
-// Add queues keys. One that waits already keeps its place, unless p is more
-// urgent than what it waits with; a Change also ends a delay. A key in flight
-// is handed out again after its batch is done.
+// Add queues keys. A key that is already queued keeps its position, unless p raises its priority. The priority Change also ends
+// a key's delay. A key in flight is handed out again after its batch is done.
 func (q *Queue[K]) Add(p Priority, keys ...K) {
 	if len(keys) == 0 {
 		return
@@ -126,8 +121,7 @@ func (q *Queue[K]) add(k K, p Priority, now time.Time) {
 	}
 }
 
-// AddAfter queues a key once d has passed, unless it waits already: then the
-// earlier of the two holds.
+// AddAfter queues a key after the delay d. If the key is already queued, the earlier time applies.
 func (q *Queue[K]) AddAfter(k K, p Priority, d time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -174,8 +168,8 @@ func (q *Queue[K]) Len() int {
 	return q.len()
 }
 
-// Counts is the number of keys in each state at one moment. A key that is queued again from a
-// batch is always in one of the three.
+// Counts is the number of keys in each state at one moment. A key that is queued again from a batch is always counted in one of
+// the three states.
 type Counts struct {
 	// Waiting keys can be processed now, or as soon as another key is no longer in
 	// flight.
@@ -228,7 +222,7 @@ func (q *Queue[K]) next() uint64 {
 	return q.seq
 }
 
-// signal wakes every Next.
+// signal wakes all goroutines that are blocked in Next.
 func (q *Queue[K]) signal() {
 	close(q.changed)
 	q.changed = make(chan struct{})

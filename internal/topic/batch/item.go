@@ -15,12 +15,12 @@ type item[K comparable] struct {
 	key      K
 	priority Priority
 	seq      uint64
-	// since is when the item became ready, or will.
+	// since is when the item became ready or, for a delayed item, when it will become ready.
 	since time.Time
 	place place
 	// index of a delayed item in its heap.
 	index int
-	// before and behind are the neighbours of a ready item in its line.
+	// before and behind are the previous and next items in the list of ready items.
 	before, behind *item[K]
 }
 

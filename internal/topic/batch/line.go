@@ -1,13 +1,13 @@
 package batch
 
-// line holds the ready items of one priority in the order of their sequence numbers. Unlike in a
-// heap, the time to take the first does not grow with their number.
+// line is a linked list of the ready items of one priority, ordered by sequence number. Unlike a heap, it yields its first item
+// in constant time.
 type line[K comparable] struct {
 	first, last *item[K]
 	len         int
 }
 
-// insert is quick for the newest item, and for one of the oldest that was set aside.
+// insert adds an item in sequence order. It is fast in the two common cases: a new item, and an old item that was set aside.
 func (l *line[K]) insert(it *item[K]) {
 	it.before, it.behind = l.last, nil
 	if l.last != nil && l.last.seq > it.seq {
@@ -27,7 +27,7 @@ func (l *line[K]) remove(it *item[K]) {
 	l.len--
 }
 
-// link makes two items neighbours; nil stands for an end of the line.
+// link makes two items neighbors. A nil item stands for the start or end of the list.
 func (l *line[K]) link(before, behind *item[K]) {
 	if before == nil {
 		l.first = behind

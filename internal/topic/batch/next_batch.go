@@ -9,18 +9,17 @@ import (
 
 // Window says when a batch closes.
 type Window struct {
-	// MaxSize is the number of keys that close a batch at once.
+	// MaxSize is the number of keys at which a batch closes immediately.
 	MaxSize int
 	// Linger is how long after its first key a smaller batch closes.
 	Linger time.Duration
 }
 
-// forever means to wait for a change of the queue.
+// forever is the wait time that means "until the queue changes".
 const forever = time.Duration(-1)
 
-// Next waits for a batch: until MaxSize keys are there, or Linger has passed
-// since the first, or a resync is among them. It returns early only
-// with the error of ctx. The caller must call Done with the batch.
+// Next blocks until a batch is ready: MaxSize keys are waiting, Linger has passed since the first key, or a resync key is
+// waiting. Its only error is the error of ctx. The caller must call Done with the batch.
 func (q *Queue[K]) Next(ctx context.Context, w Window) (Batch[K], error) {
 	for {
 		if err := ctx.Err(); err != nil {
@@ -52,8 +51,8 @@ func (q *Queue[K]) sleep(ctx context.Context, wait time.Duration, changed <-chan
 	return nil
 }
 
-// tryTake returns a batch, or how long to wait for one unless the queue changes
-// before.
+// tryTake returns a batch if one is ready. Otherwise it returns how long to wait, and a channel that is closed when the queue
+// changes.
 func (q *Queue[K]) tryTake(w Window) (Batch[K], time.Duration, <-chan struct{}) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -88,7 +87,7 @@ func (q *Queue[K]) promote(now time.Time) {
 	}
 }
 
-// opening is how much longer the window of the first ready key stays open.
+// opening returns how much longer the next batch should wait for more keys.
 func (q *Queue[K]) opening(w Window, now time.Time) time.Duration {
 	if q.ready.len() >= w.MaxSize || q.ready[Resync].len > 0 {
 		return 0
@@ -132,8 +131,7 @@ func (q *Queue[K]) take(size int) Batch[K] {
 	return b
 }
 
-// shrink gives back the memory of a queue that held many batches, as it does at the start: a map never
-// gets smaller by itself.
+// shrink reallocates the map of waiting keys after a large backlog has drained, as after startup, because Go maps never shrink.
 func (q *Queue[K]) shrink(size int) {
 	if len(q.waiting) > 2*size {
 		q.grown = true
@@ -142,13 +140,11 @@ func (q *Queue[K]) shrink(size int) {
 	}
 }
 
-// shareOfResync is the part of a batch with changes that keys of the resync may fill: enough
-// for the resync to go on however many changes come, and few enough for a change not to wait
-// for a thousand others.
+// shareOfResync limits resync keys to a tenth of the batch size in a batch that has changes. That lets the resync progress
+// under any rate of changes, without making a change wait for a thousand resync keys.
 const shareOfResync = 10
 
-// room is how many keys a batch with so many changes may have if the next ready key is
-// added.
+// room returns the size limit of a batch that already has this many changes, given the priority of the next ready key.
 func (q *Queue[K]) room(changes, size int) int {
 	if changes == 0 || q.ready.first().priority == Change {
 		return size

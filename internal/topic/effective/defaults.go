@@ -25,7 +25,7 @@ func UnknownDefaults(config string) Value {
 	return BuiltIn(config)
 }
 
-// DefaultsOf returns what the topics of a Kafka inherit. kafka may be nil.
+// DefaultsOf returns the config defaults that the topics of a Kafka inherit. kafka may be nil.
 func DefaultsOf(kafka *apiv1.Kafka) Values {
 	if kafka == nil {
 		return UnknownDefaults
@@ -57,7 +57,7 @@ func DefaultCount(kafka *apiv1.Kafka, brokerConfig string) Value {
 	return Value{Text: strconv.Itoa(n), Known: true, BrokerConfig: brokerConfig}
 }
 
-// DefaultsFrom returns what topics inherit from a broker with these configs.
+// DefaultsFrom returns the config defaults that topics inherit from a broker with these configs.
 func DefaultsFrom(brokerConfig func(name string) (value string, set bool)) Values {
 	return func(config string) Value {
 		option, _ := configdef.NewestTopic(config)
@@ -77,8 +77,9 @@ func DefaultsFrom(brokerConfig func(name string) (value string, set bool)) Value
 	}
 }
 
-// DefaultsAfter returns what the topics of a running cluster inherit once a Kafka is applied. A default that the change
-// leaves alone stays as Kafka reports it, because someone may have set it dynamically. old and kafka may be nil.
+// DefaultsAfter returns the config defaults that the topics of a running cluster inherit once a Kafka is applied. A default
+// that the change leaves alone stays as Kafka reports it, because someone may have set it dynamically. old and kafka may be
+// nil.
 func DefaultsAfter(running Values, old, kafka *apiv1.Kafka) Values {
 	return func(config string) Value {
 		v, was, now := DefaultsOf(kafka)(config), DefaultsOf(old)(config), running(config)
@@ -93,8 +94,8 @@ func DefaultsAfter(running Values, old, kafka *apiv1.Kafka) Values {
 	}
 }
 
-// LastingDefaults is DefaultsAfter if the running values that the old Kafka does not explain stay in effect, as a dynamic
-// broker config does that overrides the manifest.
+// LastingDefaults is like DefaultsAfter, but assumes that running values that differ from the old Kafka's manifest stay in
+// effect, as they do if a dynamic broker config overrides the manifest.
 func LastingDefaults(running Values, old, kafka *apiv1.Kafka) Values {
 	after := DefaultsAfter(running, old, kafka)
 	return func(config string) Value {

@@ -8,12 +8,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Operator is who applies KafkaTopics to a cluster.
+// Operator identifies the operator that applies KafkaTopics to a cluster.
 type Operator int
 
 // Operators of topics.
 const (
-	// Nobody is known to manage the topics. A standalone Topic Operator may, or Sluice in its place.
+	// Nobody means that no operator is known to manage the topics. A standalone topic operator, Strimzi's or Sluice's, still
+	// might.
 	Nobody Operator = iota
 	// Sluice checks every write against the values in Kafka.
 	Sluice

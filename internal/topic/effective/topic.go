@@ -48,9 +48,9 @@ func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
 	}
 }
 
-// Update returns the values of a topic before and after an update of its resource. They are equal for a config that the
-// update does not reach. One that stays inherited has the new default in both, because that is a change of the Kafka.
-// old may be nil.
+// Update returns the config values of a topic before and after an update of its resource. Both are equal for a config that the
+// update does not affect. A config that stays inherited has the new default in both results, because a change of the default is
+// attributed to the Kafka resource. old may be nil.
 func (c Cluster) Update(present Values, old, t *apiv1.KafkaTopic) (before, after Values) {
 	desired := c.Of(t)
 	before = func(config string) Value {

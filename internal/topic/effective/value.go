@@ -65,10 +65,10 @@ func (v Values) RetentionApplies() bool {
 	return policy.Has(Delete) || v(RemoteStorage).True() && !policy.Has(Compact)
 }
 
-// Unlimited is the Limit of a retention of -1.
+// Unlimited is the result of Value.Limit for a retention of -1.
 const Unlimited = math.MaxInt64
 
-// Limit reads a known retention, in which a negative number is the longest.
+// Limit parses a known retention value. A negative number means Unlimited.
 func (v Value) Limit() int64 {
 	n, err := strconv.ParseInt(v.Text, 10, 64)
 	if err != nil || n < 0 {
@@ -83,8 +83,8 @@ func (v Value) Has(item string) bool { return slices.Contains(configdef.Items(v.
 // True reports whether a boolean is known to be true.
 func (v Value) True() bool { return strings.EqualFold(v.Text, "true") }
 
-// parse returns an unknown value for text that Kafka cannot read, such as a placeholder. A number that is out of range
-// counts, because Kafka services have their own ranges.
+// parse returns an unknown value for text that Kafka cannot read, such as a placeholder. A number that is out of range is
+// accepted, because Kafka services have their own ranges.
 func parse(config, text string, source Source) Value {
 	if option, ok := configdef.NewestTopic(config); ok {
 		if err := option.Check(text); errors.Is(err, configdef.ErrType) || err != nil && option.Type == configdef.List {

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-// Admin is the part of the Kafka client that counting needs. All of it only reads.
+// Admin is the part of the Kafka client that is needed to count lost records. All its methods are read-only.
 type Admin interface {
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
@@ -26,11 +26,11 @@ type Admin interface {
 
 // Cluster has the topics of a running Kafka.
 type Cluster struct {
-	// Partitions are by topic. They lack the topics that the user may not describe.
+	// Partitions maps topic names to their partitions. Topics that the user may not describe are missing.
 	Partitions map[string][]observed.Partition
 	// Configs are by topic, for the topics that were asked for and may exist.
 	Configs map[string]observed.Value[observed.TopicConfigs]
-	// Defaults are what topics inherit. DefaultsErr is why some of them may be unknown.
+	// Defaults are the config defaults that topics inherit. DefaultsErr explains why some of them may be unknown.
 	Defaults    effective.Brokers
 	DefaultsErr error
 
@@ -92,8 +92,8 @@ func (c *Cluster) Count(ctx context.Context, clk clock.Clock, lists [][]Change) 
 	return figures
 }
 
-// Unchecked says why a change of the cluster's defaults may reach topics that were not compared. It is empty if all
-// topics were. Kafka leaves the topics that the user may not describe out of its metadata without an error.
+// Unchecked returns why some topics could not be checked against a change of the cluster's defaults, or "" if all were checked.
+// Kafka silently omits from its metadata the topics that the user may not describe.
 func (c *Cluster) Unchecked(ctx context.Context) string {
 	switch pattern, err := c.admin.HiddenPattern(ctx); {
 	case errors.Is(err, observed.ErrAuthorization):
@@ -113,7 +113,8 @@ func (c *Cluster) Unchecked(ctx context.Context) string {
 	return ""
 }
 
-// uncountable says why nothing is known about the records of these topics. Some of several may not exist yet.
+// uncountable returns why the records that these changes delete cannot be counted, or "" if they can. It is enough that one of
+// the topics exists.
 func (c *Cluster) uncountable(changes []Change) string {
 	reason := "this cluster has no such topic"
 	for _, change := range changes {

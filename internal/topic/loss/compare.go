@@ -42,8 +42,8 @@ type Change struct {
 	Topic    string
 	Config   string
 	From, To effective.Value
-	// Likely reports that records are deleted if each unknown default is Kafka's built-in one. Otherwise a loss
-	// only cannot be ruled out.
+	// Likely reports that records are deleted if each unknown default is Kafka's built-in one. If Likely is false, a loss is
+	// merely possible.
 	Likely bool
 	// CleanupPolicy, RetentionMs and RetentionBytes are the values after the change.
 	CleanupPolicy, RetentionMs, RetentionBytes effective.Value
@@ -91,7 +91,8 @@ func Merge(changes, more []Change) []Change {
 	return changes
 }
 
-// causes follow UnifiedLog.deleteOldSegments and LogCleanerManager in Kafka. All values that they get are known.
+// causes lists the config changes that delete records, following UnifiedLog.deleteOldSegments and LogCleanerManager in Kafka.
+// The loses functions are only called with known values.
 var causes = []struct {
 	cause  Cause
 	config string
@@ -126,8 +127,8 @@ func compacts(values effective.Values) bool {
 	return values(effective.CleanupPolicy).Has(effective.Compact)
 }
 
-// mayLose tries the worst cases for the unknown values: a topic kept all records before a change, and keeps none after it.
-// Tiered storage can make a change worse both when it is on and when it is off.
+// mayLose reports whether records are lost in the worst case for the unknown values, in which the topic kept all records before
+// the change and keeps none after it. Tiered storage is tried both on and off, because either can be worse.
 func mayLose(loses func(before, after effective.Values) bool, before, after effective.Values) bool {
 	for _, was := range keepsAll {
 		for _, is := range deletesAll {
@@ -139,7 +140,7 @@ func mayLose(loses func(before, after effective.Values) bool, before, after effe
 	return false
 }
 
-// assuming replaces the unknown values.
+// assuming returns values in which each unknown value is replaced by the assumed value.
 func assuming(assumed, values effective.Values) effective.Values {
 	return func(config string) effective.Value {
 		if v := values(config); v.Known {

@@ -19,24 +19,24 @@ type partitionLog struct {
 	// offsets are the results of searches, by timestamp.
 	offsets map[int64]observed.Value[observed.Offset]
 	bytes   observed.Value[int64]
-	// grew reports that the end moved while the log was observed.
+	// grew is set if the log end offset advanced during the observation.
 	grew bool
 }
 
-// reader is what one consumer group does with one topic.
+// reader is the state of one consumer group in one topic.
 type reader struct {
 	group   string
 	active  bool
 	commits map[int32]int64
 }
 
-// observation is what is needed to count a loss.
+// observation has the offsets, sizes and consumer groups from which a loss is counted.
 type observation struct {
 	now time.Time
 	// logs and readers are by topic.
 	logs    map[string][]*partitionLog
 	readers map[string][]*reader
-	// readersErr is why there may be more readers.
+	// readersErr explains why the list of readers may be incomplete.
 	readersErr error
 }
 
@@ -86,8 +86,8 @@ type partitionLoss struct {
 //     offset of the first such record bounds the records.
 //   - By size, it never leaves less than the limit. So the excess bounds the bytes.
 //
-// The other figure assumes records of equal size. Kafka does not report where in a log a byte lies, so a limit on the
-// size can reach any offset: many small records may be followed by one large record.
+// The remaining figure, bytes or records, is an estimate that assumes records of equal size. Kafka does not report where in a
+// log a byte lies, so a limit on the size can reach any offset: many small records may be followed by one large record.
 func (o *observation) lossOf(c Change, log *partitionLog) (partitionLoss, error) {
 	ms, limit, err := c.retention()
 	search := func(timestamp int64) int64 {
@@ -198,7 +198,8 @@ type groupLoss struct {
 	hasCommits bool
 }
 
-// addTo adds the most that the reader can miss of one partition. Without a commit there, it has read none of that partition.
+// addTo adds to the group's total the most unread records that it can lose in one partition. A group without a committed offset
+// is assumed to have read nothing of the partition.
 func (r *reader) addTo(groups map[string]*groupLoss, partition int32, lost partitionLoss, topicDeleted bool) {
 	unread := max(lost.safe-max(r.commits[partition], lost.first), 0)
 	if affected := unread > 0 || topicDeleted && r.active; !affected {

@@ -17,9 +17,10 @@ type DefaultsReader interface {
 	OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error)
 }
 
-// ReadDefaults returns what topics inherit on each broker. The synonyms of a topic config would need no permission on the
-// cluster, but Kafka omits log.retention.hours from them (ConfigHelper.configSynonyms). The fallback stands in for
-// what a broker does not show, so the result is never empty. The error says why it may be incomplete.
+// ReadDefaults returns the config defaults that topics inherit on each broker. Reading the synonyms of a topic config instead
+// would need no permission on the cluster, but Kafka omits log.retention.hours from them (ConfigHelper.configSynonyms). The
+// fallback stands in for what a broker does not show, so the result is never empty. The error says why the result may be
+// incomplete.
 func ReadDefaults(ctx context.Context, reader DefaultsReader, fallback effective.Values) (effective.Brokers, error) {
 	var names []string
 	for _, config := range Configs {
@@ -72,7 +73,8 @@ func agree(a, b effective.Values) bool {
 	})
 }
 
-// lacksDefault ignores the configs of compaction, which some hosted services do not have.
+// lacksDefault reports whether a cleanup or retention default is unknown. It ignores the compaction configs, which some hosted
+// services do not have.
 func lacksDefault(defaults effective.Values) bool {
 	return !defaults(effective.CleanupPolicy).Known || !defaults(effective.RetentionMs).Known || !defaults(effective.RetentionBytes).Known
 }

@@ -82,7 +82,7 @@ type leader struct {
 	id       int32
 	logs     []*partitionLog
 	searches map[string][]int64
-	// failed is the first error. The broker is not asked again after it, so that a frozen one costs one timeout.
+	// failed is the first error. The broker is not asked again after it, so that a hung broker costs only one timeout.
 	failed error
 }
 
@@ -119,7 +119,7 @@ func (l *leader) missing(log *partitionLog) error {
 	return cmp.Or(l.failed, fmt.Errorf("broker %d did not report partition %s-%d", l.id, log.Topic, log.Partition))
 }
 
-// watchWrites reads the ends of the topics that are deleted a second time.
+// watchWrites detects writes to the topics that are to be deleted, by reading their end offsets again after writeWindow.
 func (l *leader) watchWrites(ctx context.Context, clk clock.Clock) {
 	deleted := slices.DeleteFunc(slices.Clone(l.logs), func(log *partitionLog) bool { return !slices.Contains(l.searches[log.Topic], observed.NewestRecord) })
 	if len(deleted) > 0 && l.failed == nil {
@@ -150,7 +150,7 @@ func (l *leader) readSizes(ctx context.Context) error {
 	return l.failed
 }
 
-// readGroups returns why some groups may be missing.
+// readGroups adds the consumer groups to the observation. Its error explains why some groups may be missing.
 func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
 	registration, err := c.admin.DescribeCluster(ctx)
 	var brokers []int32

@@ -31,8 +31,8 @@ func OfWrite(topic string, present observed.TopicConfigs, ops []topicplan.Config
 	return changes
 }
 
-// HoldBack divides a request into the writes that cannot delete records, and the changes that can. It checks what is left
-// again, because a write may be harmless only together with one that is held back.
+// HoldBack divides a request into the writes that cannot delete records, and the changes that can. It checks the remaining
+// writes again, because a write may be harmless only together with another write that is held back.
 func HoldBack(topic string, present observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers) (harmless []topicplan.ConfigOp, held []Change) {
 	harmless = slices.Clone(ops)
 	for {

@@ -23,7 +23,7 @@ import (
 // bound limits the value of a topic config, or the number of partitions or replicas. All values are as Kafka reads them.
 type bound struct {
 	configdef.Option
-	// min and max are empty if they are not set. lowest and highest are their numbers.
+	// min and max are empty if they are not set. lowest and highest are their numeric values.
 	min, max        string
 	lowest, highest float64
 	oneOf, noneOf   []string
@@ -39,7 +39,8 @@ func (b *bound) numeric() bool {
 	return b.Type == configdef.Short || b.Type == configdef.Int || b.Type == configdef.Long || b.Type == configdef.Double
 }
 
-// number orders the values, with an unlimited retention as the highest. It is NaN for text that is no number.
+// number converts a value for comparison, with an unlimited retention as the highest. It returns NaN if the value is not a
+// number.
 func (b *bound) number(value string) float64 {
 	if n, err := strconv.Atoi(value); err == nil && n >= 0 { // far quicker than ParseFloat
 		return float64(n)
@@ -71,15 +72,15 @@ func (b *bound) same(x, y string) bool {
 	return b.Type.Same(x, y)
 }
 
-// breach is how a value fails a bound. The zero value means that it passes.
+// breach describes how a value violates a bound. The zero value means that there is no violation.
 type breach struct {
-	// limit continues "the policy NAME".
+	// limit is the part of the message after "the policy NAME", such as "allows at most 30 days".
 	limit string
 	// excess is the distance to a minimum or maximum.
 	excess float64
-	// value is set if any other wrong value is a new violation.
+	// value is the offending value. It is set if changing to a different invalid value should count as a new violation.
 	value string
-	// direction continues "set it to value".
+	// direction is " or more" or " or less". It follows the suggested value in the message.
 	direction string
 }
 
@@ -137,7 +138,7 @@ func (b *bound) describe(values ...string) string {
 	return words.OneOf(described)
 }
 
-// summary says what passes: "at least 1 hour and at most 30 days".
+// summary describes the allowed values, as in "at least 1 hour and at most 30 days".
 func (b *bound) summary() string {
 	var parts []string
 	for _, part := range []struct {
@@ -151,7 +152,7 @@ func (b *bound) summary() string {
 	return strings.Join(parts, " and ")
 }
 
-// units are by the ending of a config's name.
+// units maps the suffix of a config name to the units that its values may use.
 var units = map[string]map[string]int64{
 	".ms": {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000, "w": 604_800_000, "y": 365 * 86_400_000},
 	".bytes": {

@@ -17,7 +17,7 @@ func (s Set) HasBudget() bool {
 	return slices.ContainsFunc(s, func(p *Policy) bool { return p.budget != nil })
 }
 
-// Charge is what one resource takes from a budget.
+// Charge is the number of partitions that one resource counts against a namespace's partition budget.
 type Charge struct {
 	// Topic is equal for the resources that stand for the same topic in Kafka, as two do during a handover. It is empty
 	// if that is not certain, and the resource then counts by itself.
@@ -78,13 +78,13 @@ func (l *Ledger) Set(resource string, c Charge) {
 // Empty reports whether no resource is charged.
 func (l *Ledger) Empty() bool { return len(l.charges) == 0 }
 
-// Usage is how much of a budget all resources of a namespace use, except for one.
+// Usage is how much of a partition budget is used by the other resources in a resource's namespace.
 type Usage struct {
 	// SameTopic are the partitions that are counted for the topic of that resource, and OtherTopics are the rest.
 	SameTopic, OtherTopics int64
 }
 
-// Without returns the usage of all resources but one, which is to have this Charge.Topic. l may be nil.
+// Without returns the usage of all resources except the named resource, whose new Charge.Topic is topic. l may be nil.
 func (l *Ledger) Without(resource, topic string) Usage {
 	if l == nil {
 		return Usage{}
@@ -107,7 +107,7 @@ func (l *Ledger) highest(topic, except string) (partitions int64) {
 	return partitions
 }
 
-// Used is Ledger.Without for the ledger of a policy in one namespace.
+// Used returns the result of Ledger.Without for a policy's ledger in the request's namespace.
 type Used func(p *Policy, resource, topic string) Usage
 
 func (c *checker) checkBudget() {
@@ -117,7 +117,8 @@ func (c *checker) checkBudget() {
 	charge := chargeOf(c.topic, c.Status)
 	used := c.usage(charge)
 	budget, wanted, others := *c.policy.budget, charge.Partitions, used.OtherTopics
-	// The partitions that are counted for the topic already can be handed over even if the namespace is over its budget.
+	// Partitions that are already counted for this topic can pass to another resource, even if the namespace is over its
+	// budget.
 	left := max(budget-others, used.SameTopic)
 	v := Violation{Aspect: Budget}
 	switch {

@@ -38,7 +38,7 @@ type Violation struct {
 	Suggestion string
 
 	breach
-	// state says what the value is, and fix what to do.
+	// state describes the current value, and fix tells the user what to do.
 	state, fix string
 }
 
@@ -129,7 +129,7 @@ type checker struct {
 	topic     *apiv1.KafkaTopic
 	policy    *Policy
 	effective effective.Values
-	// values has the results of effective, which many policies ask for.
+	// values caches the results of effective, because many policies ask for the same configs.
 	values map[string]effective.Value
 	found  []Violation
 }
@@ -239,7 +239,7 @@ func (c *checker) checkProtection() {
 			Suggestion: apiv1.DeletionPolicyProtect, state: "the topic is not protected", fix: fix,
 		})
 	}
-	// A new resource could then take the topic over with any retention.
+	// An unmanaged resource can be deleted, and a new resource could then adopt the topic with any retention.
 	if !c.topic.Managed() {
 		c.add(Violation{
 			Aspect: Protection, Key: apiv1.AnnotationManaged, Value: c.topic.Annotations[apiv1.AnnotationManaged], breach: required,

@@ -20,7 +20,7 @@ type namePattern struct {
 	compiled *lru.Cache
 }
 
-// maxCompiled bounds the memory of a pattern where namespaces come and go.
+// maxCompiled limits the cache of compiled expressions, so that short-lived namespaces do not make it grow forever.
 const maxCompiled = 256
 
 func newNamePattern(text string) (*namePattern, error) {
@@ -64,7 +64,7 @@ func (p *namePattern) matches(namespace, name string) bool {
 	return compiled.(*regexp.Regexp).MatchString(name)
 }
 
-// example returns a matching name that contains the given one if it can. It is empty if none was found.
+// example returns a topic name that matches the pattern and, if possible, resembles name. It returns "" if it finds none.
 func (p *namePattern) example(namespace, name string) string {
 	parsed, err := syntax.Parse(p.in(namespace), syntax.Perl)
 	if err != nil {
@@ -81,7 +81,7 @@ func (p *namePattern) example(namespace, name string) string {
 
 var legalName = regexp.MustCompile(`^[\w.-]{1,249}$`)
 
-// sample returns the shortest text of an expression, with the filler in each open-ended part that accepts it.
+// sample returns a short text that matches an expression. It puts filler into each repeated part that accepts it.
 func sample(re *syntax.Regexp, filler string) string {
 	switch re.Op { //nolint:exhaustive // the others match empty text
 	case syntax.OpLiteral:

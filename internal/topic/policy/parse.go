@@ -162,7 +162,8 @@ func readExceptions(n node) []selector {
 	return all
 }
 
-// wildcardPattern has only what can match a name, so that a regular expression does not silently match nothing.
+// wildcardPattern allows only name characters and wildcards, so that a regular expression is rejected instead of silently
+// matching nothing.
 var wildcardPattern = regexp.MustCompile(`^[\w.*?-]+$`)
 
 func readPatterns(n node) patterns {
@@ -206,7 +207,7 @@ func readLabels(n node) []labelBound {
 	return all
 }
 
-// servicePrefixes begin the topic configs of Kafka services.
+// servicePrefixes are the prefixes of vendor-specific topic configs.
 var servicePrefixes = []string{"confluent.", "redpanda."}
 
 func readConfigs(n node) []*bound {
@@ -227,7 +228,7 @@ func readConfigs(n node) []*bound {
 	return all
 }
 
-// readBound takes a value or a list for oneOf.
+// readBound reads the limits on one value. A single value or a list is shorthand for oneOf.
 func readBound(n node, option configdef.Option) *bound {
 	b, before := &bound{Option: option}, len(n.file.mistakes)
 	value := func(n node) string {

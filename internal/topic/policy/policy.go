@@ -46,7 +46,7 @@ type patterns []string
 
 func (p patterns) match(name string) bool {
 	return len(p) == 0 || slices.ContainsFunc(p, func(pattern string) bool {
-		// A name or a prefix, as nearly all patterns are, is compared faster without path.Match.
+		// Nearly all patterns are plain names or prefixes, which are faster to compare without path.Match.
 		if prefix, open := strings.CutSuffix(pattern, "*"); !strings.Contains(prefix, "*") && !strings.Contains(prefix, "?") {
 			return name == prefix || open && strings.HasPrefix(name, prefix)
 		}

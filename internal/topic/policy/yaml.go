@@ -24,7 +24,7 @@ type node struct {
 type file struct {
 	name     string
 	mistakes []error
-	// visited counts the nodes, of which aliases can make very many.
+	// visited counts the nodes read so far, because YAML aliases can expand to a huge number of nodes.
 	visited int
 }
 
@@ -68,7 +68,7 @@ func (n node) oneOf(values ...string) string {
 
 func (n node) boolean() bool { return n.oneOf("true", "false") == "true" }
 
-// items takes a single value for a list of one.
+// items returns the items of a list. A single value counts as a list with one item.
 func (n node) items() []node {
 	if n.Kind != yaml.SequenceNode {
 		return []node{n}
@@ -80,7 +80,7 @@ func (n node) items() []node {
 	return items
 }
 
-// choices are items of which there must be some. An empty list could mean all or nothing.
+// choices is like items, but rejects an empty list, which could mean either "all" or "none".
 func (n node) choices() []node {
 	items := n.items()
 	if len(items) == 0 {

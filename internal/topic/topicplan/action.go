@@ -8,9 +8,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// DecideAction decides what a resource needs. The order of the checks is part of their
-// meaning: a resource that is being deleted is deleted even if it is paused, and for a
-// paused one no conflict is reported.
+// DecideAction decides what a resource needs. The order of the checks matters: a resource that is being deleted is deleted even
+// if it is paused, and no conflict is reported for a paused resource.
 func DecideAction(s ActionInput) ActionPlan {
 	for _, check := range []func(ActionInput) (ActionPlan, bool){
 		checkSelection,
@@ -59,18 +58,18 @@ type Problem struct {
 // ActionInput is a resource with what is known about it at one moment.
 type ActionInput struct {
 	Topic *apiv1.KafkaTopic
-	// Selected reports whether the resource is managed here.
+	// Selected reports whether the resource belongs to this Kafka cluster and matches the operator's selector.
 	Selected bool
 	// Gone reports whether the resource was deleted without waiting for Sluice's finalizer:
 	// Topic is its last state, and nothing can be written to it.
 	Gone bool
-	// Moved reports whether the resource was one of another Kafka cluster and has managed
-	// nothing in this one: its status and finalizer are from there.
+	// Moved reports whether the resource came from another Kafka cluster and has managed no topic in this cluster yet. Its
+	// status and finalizer then refer to the other cluster.
 	Moved bool
 	// Claims of all resources to the same topic name, including its own.
 	Claims []Claim
-	// ProtectedBy is a resource with the same topic name that protects the topic, whether it is managed or not. It is this
-	// resource if that is protected, and nil if none is.
+	// ProtectedBy is a resource with the same topic name that protects the topic, whether it is managed or not. It is Topic
+	// itself if Topic is protected, and nil if the topic is unprotected.
 	ProtectedBy *apiv1.KafkaTopic
 }
 
@@ -81,9 +80,9 @@ type ActionPlan struct {
 	Reason string
 	// Keeps reports whether a Release keeps a topic that a user may expect to be deleted.
 	Keeps bool
-	// KeptFor of a Release is the resource that the topic is kept for.
+	// KeptFor is the resource that takes over the topic after a Release, if there is one.
 	KeptFor types.NamespacedName
-	// Problem of a Refuse.
+	// Problem is set if Action is Refuse.
 	Problem Problem
 }
 

@@ -11,19 +11,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Alterable is the set of topic options that the operator may set and delete. Some
+// Alterable is the set of topic configs that the operator may set and delete. Some
 // managed services let their users alter only a few. The zero value lets it alter
 // all.
 type Alterable struct {
 	limited bool
 	names   map[string]bool
-	// entry is the name of the external cluster that has this list; empty for the operator's.
+	// entry is the name of the external cluster that this list belongs to. It is empty for the operator-wide list.
 	entry string
 }
 
-// ParseAlterable reads AlterableAll, AlterableNone or the names of options with
+// ParseAlterable reads AlterableAll, AlterableNone or the names of configs with
 // commas between them; an empty list means AlterableAll. Case and spaces do
-// not matter: all topic options are in lower case.
+// not matter: all topic configs are in lower case.
 func ParseAlterable(list string) (Alterable, error) {
 	if strings.TrimSpace(list) == "" {
 		return Alterable{}, nil
@@ -43,13 +43,13 @@ func ParseAlterable(list string) (Alterable, error) {
 	return a, nil
 }
 
-// Special values of a list of alterable options.
+// Special values of a list of alterable configs.
 const (
 	AlterableAll  = "ALL"
 	AlterableNone = "NONE"
 )
 
-// OfEntry returns the same options as the list of an entry of externalClusters.
+// OfEntry returns a copy that is attributed to the named entry of externalClusters in messages.
 func (a Alterable) OfEntry(name string) Alterable {
 	a.entry = name
 	return a
@@ -63,12 +63,12 @@ func (a Alterable) Setting() string {
 	return fmt.Sprintf("alterableConfig of the entry %s in the chart's externalClusters", a.entry)
 }
 
-// Allows reports whether an option may be altered.
+// Allows reports whether a config may be altered.
 func (a Alterable) Allows(option string) bool {
 	return !a.limited || a.names[strings.ToLower(option)]
 }
 
-// String describes the options for a message.
+// String describes the configs for a message.
 func (a Alterable) String() string {
 	switch {
 	case !a.limited:
@@ -80,7 +80,7 @@ func (a Alterable) String() string {
 	}
 }
 
-// warning warns that options in spec.config are applied only when the topic is created.
+// warning warns that configs in spec.config are applied only when the topic is created.
 func (a Alterable) warning(forbidden []string) []Problem {
 	if len(forbidden) == 0 {
 		return nil

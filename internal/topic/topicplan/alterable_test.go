@@ -67,7 +67,7 @@ func TestParseAlterable(t *testing.T) {
 	}
 }
 
-// resource builds a KafkaTopic from options in JSON.
+// resource builds a KafkaTopic from configs in JSON.
 func resource(options map[string]string, edits ...func(*apiv1.KafkaTopic)) *apiv1.KafkaTopic {
 	kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "orders"}}
 	kt.Spec.Config = apiv1.Config{}
@@ -92,7 +92,7 @@ func TestWhatIsLeftAlone(t *testing.T) {
 		topic     *apiv1.KafkaTopic
 		alterable string
 		seen      map[string]Option
-		// wantCreated are the options given at creation.
+		// wantCreated are the configs given at creation.
 		wantCreated  map[string]string
 		wantOps      []ConfigOp
 		wantWarnings []string

@@ -8,27 +8,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxApart is how many changes of one topic are sent apart at most: each takes a request. It is
-// more than a topic has options.
+// maxApart is the most config changes of one topic that are split into separate requests. It exceeds the number of topic
+// configs in Kafka.
 const maxApart = 40
 
-// Alteration decides in which requests the Ops of a plan are sent. They go together, because Kafka
-// checks some options against each other. Kafka applies all of a request or nothing, so after a
-// refusal they go apart, and one option blocks no other. The exception are the options that decide
-// how long records live: a short retention.ms without the cleanup.policy that was meant to come with
-// it deletes records, and so does the removal of retention.ms in favour of a misspelt name.
+// Alteration groups the Ops of a plan into requests. They are first sent together, because Kafka validates some configs against
+// each other. Kafka applies a request entirely or not at all, so after a refusal the Ops are sent separately, and one bad
+// config does not block the rest. Configs that control retention stay together: a short retention.ms without its intended
+// cleanup.policy deletes records, and so does replacing retention.ms with a misspelled name.
 type Alteration struct {
 	plan     *Plan
 	observed *Observed
 	parts    [][]ConfigOp
 }
 
-// NewAlteration begins with all Ops of a plan.
+// NewAlteration returns an Alteration whose first request has all Ops of the plan.
 func NewAlteration(p *Plan, observed *Observed) *Alteration {
 	return &Alteration{plan: p, observed: observed, parts: [][]ConfigOp{p.Ops}}
 }
 
-// Next are the changes to send now; nil if none is left.
+// Next returns the changes to send now, or nil if none are left.
 func (a *Alteration) Next() []ConfigOp {
 	if len(a.parts) == 0 {
 		return nil
@@ -39,14 +38,14 @@ func (a *Alteration) Next() []ConfigOp {
 // Accepted records that Kafka accepted Next.
 func (a *Alteration) Accepted() { a.parts = a.parts[1:] }
 
-// Narrow replaces Next by some of its changes. Without any, the following part becomes Next.
+// Narrow reduces the next request to ops. If ops is empty, the request is skipped.
 func (a *Alteration) Narrow(ops []ConfigOp) {
 	if a.parts[0] = ops; len(ops) == 0 {
 		a.parts = a.parts[1:]
 	}
 }
 
-// Split replaces Next, which Kafka refused, by smaller parts. It reports whether there are any.
+// Split divides the request that Kafka refused into smaller requests. It returns false if the request cannot be divided.
 func (a *Alteration) Split() bool {
 	parts := a.plan.apart(a.Next())
 	if len(parts) < 2 {
@@ -56,8 +55,8 @@ func (a *Alteration) Split() bool {
 	return true
 }
 
-// Tolerate gives Next up, which Kafka refused, if none of it is required. The plan then warns of it,
-// and the memory keeps it from being sent in each comparison.
+// Tolerate drops the request that Kafka refused if all its changes are optional, and reports whether it did. It adds a warning
+// to the plan, and records the refusal in recent, so that the request is not repeated in every reconciliation.
 func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 	if len(a.plan.Required(a.Next())) > 0 {
 		return false
@@ -76,8 +75,8 @@ func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 	return true
 }
 
-// Refused gives Next up, and with it the options that are not safe without it, which it returns. An
-// option that Kafka does not show may be any other one, misspelt.
+// Refused drops the request that Kafka refused. It also drops, and returns, the retention changes that are unsafe without that
+// request. A config that Kafka does not show may be a misspelled retention config, and is treated as one.
 func (a *Alteration) Refused() (held []ConfigOp) {
 	holds := slices.ContainsFunc(a.Next(), func(op ConfigOp) bool {
 		_, shown := a.observed.Options[op.Name]
@@ -93,7 +92,7 @@ func (a *Alteration) Refused() (held []ConfigOp) {
 	return held
 }
 
-// Required are those changes without which the topic is not ready.
+// Required returns the changes in ops that must succeed for the topic to be ready.
 func (p *Plan) Required(ops []ConfigOp) []ConfigOp {
 	return slices.DeleteFunc(slices.Clone(ops), func(op ConfigOp) bool {
 		_, optional := p.optional[op.Name]
@@ -101,7 +100,7 @@ func (p *Plan) Required(ops []ConfigOp) []ConfigOp {
 	})
 }
 
-// apart divides changes, in the order in which they are sent: whatever can hold others back is first.
+// apart splits changes into requests, in sending order. A request whose refusal can hold back other requests comes first.
 func (p *Plan) apart(ops []ConfigOp) [][]ConfigOp {
 	if len(ops) > maxApart {
 		return nil
@@ -132,14 +131,14 @@ func (p *Plan) apart(ops []ConfigOp) [][]ConfigOp {
 	return parts
 }
 
-// DecidesRetention reports whether an option has a say in how long records live, or where.
+// DecidesRetention reports whether a config affects how long or where records are stored.
 func DecidesRetention(option string) bool {
 	return slices.ContainsFunc([]string{"cleanup.policy", "retention", "compaction.lag", "remote."}, func(part string) bool {
 		return strings.Contains(option, part)
 	})
 }
 
-// Names lists the options that are changed, for a message.
+// Names lists the configs that are changed, for a message.
 func Names(ops []ConfigOp) string {
 	names := make([]string, len(ops))
 	for i, op := range ops {

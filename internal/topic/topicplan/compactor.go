@@ -27,9 +27,8 @@ type Compactor struct {
 	numbers             shared[*int64]
 }
 
-// Compact reduces the size of a resource. Of managedFields, which are nearly half of it,
-// only the owner of Sluice's finalizer is kept: nothing else is read. Nor is the copy of the
-// whole resource that kubectl keeps in an annotation.
+// Compact reduces the size of a resource. Of managedFields, which are nearly half of it, only the owner of Sluice's finalizer
+// is kept: nothing else is read. The annotation in which kubectl keeps a copy of the whole resource is removed too.
 func (c *Compactor) Compact(t *apiv1.KafkaTopic) {
 	owners := compactOwners(t.ManagedFields)
 	t.ManagedFields = c.owners.one(owners, textOfOwners(owners))
@@ -55,9 +54,8 @@ func (c *Compactor) Compact(t *apiv1.KafkaTopic) {
 	t.Spec.Config = c.config.one(t.Spec.Config, textOf(t.Spec.Config, func(v apiextensionsv1.JSON) string { return string(v.Raw) }))
 }
 
-// joinNames stores the strings that only this resource has in one piece of memory, because every
-// garbage collection visits each piece. The resource's name, the one that it asks for and the one
-// that it manages are mostly the same, and then stored once.
+// joinNames packs the strings that are unique to a resource into one allocation, because each garbage collection visits every
+// allocation. metadata.name, spec.topicName and status.topicName are usually equal, and are then stored once.
 func joinNames(t *apiv1.KafkaTopic) {
 	names := []*string{&t.Name, (*string)(&t.UID), &t.ResourceVersion, &t.Status.TopicID, &t.Status.TopicName}
 	if t.Spec.TopicName != nil {
@@ -77,7 +75,7 @@ func joinNames(t *apiv1.KafkaTopic) {
 
 func itself(s string) string { return s }
 
-// withoutLastApplied does not change its argument, which is shared if the resource is compact already.
+// withoutLastApplied returns a copy of the annotations without lastApplied. The argument may be shared, so it is not modified.
 func withoutLastApplied(annotations map[string]string) map[string]string {
 	var rest map[string]string // even an empty map would take a third of a KiB
 	for name, value := range annotations {
@@ -96,11 +94,10 @@ func withoutLastApplied(annotations map[string]string) map[string]string {
 // lastApplied is LastAppliedConfigAnnotation in k8s.io/api/core/v1.
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
-// maxShared bounds how many values of a kind are kept that may no longer be in use.
+// maxShared limits the size of each cache of shared values, because the cached values may no longer be in use.
 const maxShared = 1000
 
-// shared has one copy of each of the last values that were observed. Topics are mostly
-// made from a few patterns: their labels, annotations and options repeat.
+// shared deduplicates recently seen values. Most topics follow a few patterns, so their labels, annotations and configs repeat.
 type shared[M any] struct {
 	mu     sync.Mutex
 	byText map[string]M
@@ -113,7 +110,7 @@ func (s *shared[M]) one(m M, text string) M {
 		return same
 	}
 	if s.byText == nil || len(s.byText) >= maxShared {
-		s.byText = map[string]M{} // start over: those in use stay valid
+		s.byText = map[string]M{} // clear the cache; values in use stay valid
 	}
 	s.byText[text] = m
 	return m
@@ -122,7 +119,7 @@ func (s *shared[M]) one(m M, text string) M {
 // textOf returns a key that is the same for equal maps only.
 func textOf[V any](m map[string]V, text func(V) string) string {
 	if m == nil {
-		return "" // the key of an empty map
+		return "" // differs from the key of an empty map
 	}
 	var b strings.Builder
 	for _, k := range slices.Sorted(maps.Keys(m)) {
@@ -153,20 +150,18 @@ func textOfOwners(owners []metav1.ManagedFieldsEntry) string {
 	return b.String()
 }
 
-// fieldsType is the only one that Kubernetes knows.
+// fieldsType is the only format of managedFields that Kubernetes supports.
 const fieldsType = "FieldsV1"
 
-// finalizerOwned is what is left of the fields of an owner. It is shared, so
-// nobody may change it.
+// finalizerOwned replaces the field set of a manager that owns Sluice's finalizer. It is shared and must not be modified.
 var finalizerOwned = metav1.NewFieldsV1(`{"f:metadata":{"f:finalizers":{` + strconv.Quote(ownedFinalizer) + `:{}}}}`)
 
-// mentionsFinalizers spares the decoding of the many fields that do not.
+// mentionsFinalizers is a quick check that avoids decoding the many managedFields entries without finalizers.
 func mentionsFinalizers(e metav1.ManagedFieldsEntry) bool {
 	return e.FieldsV1 != nil && bytes.Contains(e.FieldsV1.GetRawBytes(), []byte("f:finalizers"))
 }
 
-// share replaces a string by the one copy of it that the process holds for as
-// long as anybody does.
+// share interns a string, so that equal strings use the same memory.
 func share(s *string) {
 	if *s != "" {
 		*s = unique.Make(*s).Value()

@@ -10,7 +10,7 @@ import (
 
 func decideConfig(p *Plan, w Desired, observed *Observed, recent RecentWrites, now time.Time) {
 	for name, write := range recent.Writes {
-		if write.Unsettled(now) { // and shown, or nothing would be decided
+		if write.Unsettled(now) { // Decide has already checked that Kafka shows this write
 			write.Shown = true
 			p.keep(name, write)
 		}
@@ -30,7 +30,7 @@ func decideConfig(p *Plan, w Desired, observed *Observed, recent RecentWrites, n
 	}
 }
 
-// comparedOptions fills an empty list with the desired options and the surplus ones, sorted.
+// comparedOptions returns the sorted names of the desired configs and the configs to remove. names is an empty slice to reuse.
 func comparedOptions(names []string, w Desired, observed *Observed) []string {
 	names = append(names, w.surplus(observed)...)
 	for name := range w.Config {
@@ -40,14 +40,15 @@ func comparedOptions(names []string, w Desired, observed *Observed) []string {
 	return names
 }
 
-// difference is a write of an option, with what Kafka shows without it.
+// difference is a planned change of a config, together with the value that Kafka currently shows.
 type difference struct {
 	op    ConfigOp
 	have  Option
 	shown bool
 }
 
-// decideDefault decides about an option that has the desired value.
+// decideDefault handles a config that already has the desired value. If the value is only inherited, it plans to set it on the
+// topic.
 func decideDefault(p *Plan, d difference, last Write) {
 	switch {
 	case d.have.Dynamic, d.have.ReadOnly, d.op.Name == MinInSync:
@@ -55,24 +56,24 @@ func decideDefault(p *Plan, d difference, last Write) {
 		// leader replicas (ConfigurationControlManager.createClearElrRecordsAsNeeded). A partition
 		// without replicas in sync then has no leader until an unclean election.
 	case last.same(d.op):
-		// Some Kafka services never show such an option as set on the topic, and others refuse it.
+		// Some Kafka services never show such a config as set on the topic, and others refuse it.
 		p.keep(d.op.Name, Write{Value: last.Value, At: last.At, Refused: last.Refused, Checked: true, Left: d.have.Value})
 	default:
 		p.Defaults = append(p.Defaults, d.op)
 	}
 }
 
-// decideOption decides about an option that differs. One description cannot show whether Kafka
-// changed the last write or somebody else came after it. So the write is repeated, and the topic is
-// not ready meanwhile. If the result stays the same, it is Kafka's: a warning names it, and the
-// write is repeated only now and then.
+// decideOption handles a config that differs from the desired value. After a write, one description cannot tell whether Kafka
+// altered the value or another client overwrote it. The write is therefore repeated, and the topic is not ready in the
+// meantime. If the result stays the same, Kafka is the cause: the status gets a warning, and the write is repeated only
+// occasionally.
 func decideOption(p *Plan, w Desired, d difference, last Write, now time.Time) {
 	name, warning := d.op.Name, d.warning()
 	switch {
 	case last.same(d.op) && !last.Shown:
 		last = last.missed(d)
 	case w.warned(warning):
-		// The status remembers what another process, or one for another generation, found out.
+		// The warning in the status shows that an earlier process or generation already found that Kafka keeps this difference.
 		last = d.settled(now.Add(-longestRetry))
 	default:
 		last = Write{}
@@ -98,20 +99,20 @@ func decideOption(p *Plan, w Desired, d difference, last Write, now time.Time) {
 	}
 }
 
-// mayStay reports whether a refusal of the write would be a habit of this Kafka, and no mistake in
-// the resource.
+// mayStay reports whether a refusal of the write would be a limitation of this Kafka service rather than a mistake in the
+// resource.
 func (d difference) mayStay(w Desired) bool {
 	switch {
 	case d.op.Delete:
-		return true // nobody asked for it by name
+		return true // the resource does not name this config
 	case !d.shown:
-		return w.applied // as Redpanda's options that count only when a topic is created
+		return w.applied // for example, Redpanda's configs that apply only at creation
 	default:
 		return d.have.ReadOnly && !DecidesRetention(d.op.Name)
 	}
 }
 
-// settled is the record of a write that is known to leave the difference.
+// settled returns the record of a write that is known not to remove the difference.
 func (d difference) settled(at time.Time) Write {
 	return Write{Value: d.op.Value, Delete: d.op.Delete, At: at, Checked: true, Left: d.have.Value, Misses: certainAfter}
 }
@@ -123,7 +124,7 @@ func (p *Plan) keep(option string, w Write) {
 	p.Writes[option] = w
 }
 
-// warning names a difference that Kafka keeps.
+// warning returns the warning about a difference that Kafka keeps despite all writes.
 func (d difference) warning() Problem {
 	var message string
 	switch name, have := d.op.Name, d.have.Value; {
@@ -142,7 +143,7 @@ func (d difference) warning() Problem {
 	return Problem{apiv1.ReasonInvalidConfig, message}
 }
 
-// doubt names a difference that is still there after a write.
+// doubt returns the problem for a difference that remains after a write, while its cause is still unknown.
 func (d difference) doubt() Problem {
 	written := fmt.Sprintf("%q", d.op.Value)
 	if d.op.Delete {
@@ -153,7 +154,7 @@ func (d difference) doubt() Problem {
 		d.op.Name, written, d.have.Value)}
 }
 
-// CreatedWarnings are the warnings of a topic that Kafka's answer to its creation describes.
+// CreatedWarnings returns the warnings for a new topic. observed comes from Kafka's response to the creation.
 func CreatedWarnings(w Desired, observed *Observed) []Problem {
 	warnings := Warnings(w, observed)
 	for name, value := range w.Config {

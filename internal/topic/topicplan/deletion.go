@@ -57,26 +57,26 @@ func retained(t *apiv1.KafkaTopic) bool {
 	return policy != "" && !strings.EqualFold(policy, apiv1.DeletionPolicyDelete)
 }
 
-// everManaged reports whether this resource may have managed the topic. If not, the topic is kept. If so, it
-// is still deleted only if that is proven: see ProvesOwnership.
+// everManaged reports whether this resource may have managed the topic. If not, the topic is kept. If so, the topic is deleted
+// only after further checks: see ProvesOwnership.
 func everManaged(s ActionInput) bool {
 	recorded := slices.ContainsFunc(s.Claims, func(c Claim) bool { return c.Recorded && c.Resource == keyOf(s.Topic) })
 	switch {
 	case recorded:
-		// This process has observed that it manages the topic, whatever reached the status.
+		// This process has seen the resource manage the topic, even if the status does not say so yet.
 		return true
 	case s.Moved:
-		// Its status and its finalizer are from another Kafka cluster.
+		// The resource's status and finalizer come from another Kafka cluster.
 		return false
 	case gaveUp(s.Topic):
-		// The name that it claims since then may be that of another resource's topic.
+		// The resource manages no topic, and the name that it now claims may belong to another resource's topic.
 		return false
 	case s.Topic.Status.TopicName != "":
 		return true
 	default:
-		// Sluice adds its finalizer right before it creates a topic, or once it has taken one over, and writes
-		// the status after that. One that somebody else added means nothing: a manifest that was exported
-		// from a cluster has it, and the topic may be older than the resource.
+		// Sluice adds its finalizer right before it creates a topic, or once it has taken one over, and writes the status after
+		// that. A finalizer that someone else added proves nothing: manifests that are exported from a cluster include it, and
+		// the topic may be older than the resource.
 		return OwnsFinalizer(s.Topic)
 	}
 }
@@ -92,16 +92,15 @@ func gaveUp(t *apiv1.KafkaTopic) bool {
 	})
 }
 
-// ProvesOwnership reports whether the status of a resource proves that the topic of its name is
-// the one that it manages, without asking Kafka.
+// ProvesOwnership reports whether the status alone, without asking Kafka, proves that the resource manages the topic that it
+// names.
 func ProvesOwnership(t *apiv1.KafkaTopic) bool {
 	return t.Status.TopicName != "" && (t.Status.TopicID != "" || wasReady(t))
 }
 
-// Manages reports whether the status of a resource says that it manages the topic with
-// this ID. An ID is empty where Kafka has none. Strimzi's topic operator does not always
-// write one: there the resource has to have been ready, since it names topics too that it
-// never reached.
+// Manages reports whether the status says that the resource manages the topic with this ID. id is empty if Kafka has no topic
+// IDs. Strimzi's topic operator does not always write an ID, and also names topics that it never reached, so a status without
+// an ID counts only if it is Ready.
 func Manages(t *apiv1.KafkaTopic, id string) bool {
 	s := t.Status
 	switch {
@@ -114,31 +113,29 @@ func Manages(t *apiv1.KafkaTopic, id string) bool {
 	}
 }
 
-// wasReady reports whether the status says so, of whatever generation.
+// wasReady reports whether the status has Ready=True, for any generation.
 func wasReady(t *apiv1.KafkaTopic) bool {
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
 		return c.Type == apiv1.ConditionReady && c.Status == "True"
 	})
 }
 
-// OwnsFinalizer reports whether our finalizer was put on by Sluice. Strimzi's topic
-// operator has one of the same name.
+// OwnsFinalizer reports whether Sluice added the finalizer. Strimzi's topic operator uses a finalizer with the same name.
 func OwnsFinalizer(t *apiv1.KafkaTopic) bool {
 	return slices.ContainsFunc(t.ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
 		return e.Manager == apiv1.FieldManager && coversFinalizer(e)
 	})
 }
 
-// ownedFinalizer stands for our finalizer among the fields that somebody owns.
+// ownedFinalizer is the key of Sluice's finalizer in managedFields.
 const ownedFinalizer = `v:"` + apiv1.FinalizerTopic + `"`
 
-// coversFinalizer reports whether our finalizer is among what a manager owns.
+// coversFinalizer reports whether a managedFields entry includes Sluice's finalizer.
 func coversFinalizer(e metav1.ManagedFieldsEntry) bool {
 	if e.FieldsV1 == nil {
 		return false
 	}
-	// A value of a set has a key of its own, a list that is owned as one has
-	// none (FieldsV1 in Kubernetes' apimachinery).
+	// Each item of a set has its own key, whereas an atomic list has no keys (FieldsV1 in Kubernetes' apimachinery).
 	var fields struct {
 		Metadata struct {
 			Finalizers map[string]json.RawMessage `json:"f:finalizers"`

@@ -25,19 +25,19 @@ type Desired struct {
 	Replicas int16
 	// Internal reports whether the topic is internal to Kafka.
 	Internal bool
-	// Config has the options that are kept as desired, in Kafka's form.
+	// Config has the configs that Sluice keeps in sync, rendered as Kafka expects them.
 	Config map[string]string
-	// Initial are the options that are set when the topic is created, and that the
+	// Initial are the configs that are set when the topic is created, and that the
 	// operator may not alter later.
 	Initial map[string]string
-	// Warnings about options that are ignored.
+	// Warnings about configs that are ignored.
 	Warnings []Problem
 
 	scope scope
-	// refused is what is wrong with Initial: it matters only when the topic is created.
+	// refused has the problems with the configs in Initial. They matter only when the topic is created.
 	refused []Problem
-	// conditions are those of the status, and applied reports that they say that Kafka has accepted
-	// every option of this generation.
+	// conditions are the resource's status conditions. applied is set if they show that Kafka has accepted every config of this
+	// generation.
 	conditions []apiv1.Condition
 	applied    bool
 }
@@ -45,7 +45,7 @@ type Desired struct {
 // warned reports whether the status has this warning.
 func (d Desired) warned(p Problem) bool { return hasWarning(d.conditions, p) }
 
-// AtCreation are all options that the topic is created with.
+// AtCreation returns all configs with which the topic is created.
 func (d Desired) AtCreation() map[string]string {
 	if len(d.Initial) == 0 {
 		return d.Config
@@ -55,14 +55,13 @@ func (d Desired) AtCreation() map[string]string {
 	return all
 }
 
-// DesiredOf reads the desired topic from a resource. A resource with problems must not be
-// acted on: admission refuses it, but it may be older than the rules. Options that are not
-// changed cause no problem.
+// DesiredOf reads the desired topic from a resource. A resource with problems must not be acted on: admission refuses it, but
+// it may be older than the rules. Configs that Sluice does not change cause no problems.
 func DesiredOf(t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	return DesiredIn(map[string]string{}, t, alterable)
 }
 
-// DesiredIn is DesiredOf for callers that have an empty map for Config.
+// DesiredIn is like DesiredOf, but reuses the empty map config for Desired.Config.
 func DesiredIn(config map[string]string, t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	spec := t.Spec
 	w := Desired{
@@ -94,10 +93,10 @@ func DesiredIn(config map[string]string, t *apiv1.KafkaTopic, alterable Alterabl
 	return w, problems
 }
 
-// usualOptions is how many names of options fit into a list that needs no allocation.
+// usualOptions is a slice capacity that fits the config names of most topics without a heap allocation.
 const usualOptions = 16
 
-// take renders the options, except for those that are not changed.
+// take renders spec.config into Config and Initial, and skips unmanaged configs.
 func (d *Desired) take(config apiv1.Config) []Problem {
 	var problems []Problem
 	set := make([]string, 0, usualOptions)

@@ -6,25 +6,22 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// internalTopics are those that Kafka creates and writes itself
-// (INTERNAL_TOPICS in org.apache.kafka.common.internals.Topic), and those of tiered storage. Its
-// controller lets anybody delete them, and with them the offsets of every consumer group, the
-// state of every transaction, or the only record of where the remote segments are.
+// internalTopics are the topics that Kafka itself creates and writes (INTERNAL_TOPICS in
+// org.apache.kafka.common.internals.Topic), and the topics of tiered storage. Kafka does not protect them from deletion, which
+// would lose all consumer group offsets, all transaction state, or the only record of where the remote segments are.
 var internalTopics = map[string]bool{
 	"__consumer_offsets":  true,
 	"__transaction_state": true,
 	"__share_group_state": true,
-	// REMOTE_LOG_METADATA_TOPIC_NAME in TopicBasedRemoteLogMetadataManagerConfig, and what takes its
-	// place in Confluent Platform.
+	// REMOTE_LOG_METADATA_TOPIC_NAME in TopicBasedRemoteLogMetadataManagerConfig, and its counterpart in Confluent Platform.
 	"__remote_log_metadata": true,
 	"_confluent-tier-state": true,
 }
 
-// IsInternal reports whether a topic is internal to Kafka. Of such a topic only options
-// that a resource names are changed. It is not deleted; not created, since Kafka
-// gives it options, compaction above all, that it does not work without; and not
-// grown, since a group or transaction finds its partition by the number of them
-// (partitionFor in Kafka's GroupCoordinatorService and TransactionStateManager).
+// IsInternal reports whether a topic is internal to Kafka. Sluice changes only the configs that a resource sets on such a
+// topic, and never deletes it. Sluice does not create it, because Kafka gives it essential configs such as compaction. Sluice
+// does not add partitions either, because groups and transactions are mapped to partitions by the partition count (partitionFor
+// in Kafka's GroupCoordinatorService and TransactionStateManager).
 func IsInternal(name string) bool { return internalTopics[name] }
 
 func internalAbsent() Problem {

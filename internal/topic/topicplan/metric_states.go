@@ -9,19 +9,19 @@ type State string
 const (
 	// StateDeleting is a resource that is being deleted.
 	StateDeleting State = "deleting"
-	// StateUnmanaged is one whose topic is left alone.
+	// StateUnmanaged is a resource whose topic is left alone.
 	StateUnmanaged State = "unmanaged"
-	// StatePaused is one whose reconciliation is paused.
+	// StatePaused is a resource whose reconciliation is paused.
 	StatePaused State = "paused"
-	// StatePending is one whose present generation was not reconciled yet.
+	// StatePending is a resource whose current generation was not reconciled yet.
 	StatePending State = "pending"
-	// StateReady is one whose topic is as desired.
+	// StateReady is a resource whose topic is as desired.
 	StateReady State = "ready"
-	// StateNotReady is one whose topic is not as desired.
+	// StateNotReady is a resource whose topic is not as desired.
 	StateNotReady State = "not_ready"
 )
 
-// States are all of them, in the order in which the first that fits counts.
+// States lists all states in order of precedence: a resource is in the first state that applies.
 var States = []State{StateDeleting, StateUnmanaged, StatePaused, StatePending, StateReady, StateNotReady}
 
 // StateOf reads the state of a resource from its metadata and status.

@@ -9,14 +9,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// MinInSync is the option for how many replicas must have a record before it is
+// MinInSync is the config for how many replicas must have a record before it is
 // acknowledged to a producer with acks=all.
 const MinInSync = "min.insync.replicas"
 
-// inSyncWarning warns of a replication factor below min.insync.replicas, the
-// topic's own or the cluster's. Kafka takes it, and then asks for as many replicas
-// in sync as there are (effectiveMinIsr in kafka.cluster.Partition): whoever raised
-// the option to stay able to write with a broker down is not.
+// inSyncWarning warns if the replication factor is below the effective min.insync.replicas. Kafka accepts this, and then
+// requires all replicas to be in the ISR (effectiveMinIsr in kafka.cluster.Partition), so writes with acks=all fail while any
+// replica is down.
 func inSyncWarning(w Desired, observed *Observed) []Problem {
 	factor, least, whose := int64(w.Replicas), int64(0), ""
 	if w.Replicas == BrokerDefault {
@@ -39,8 +38,8 @@ func lowest(observed *Observed) int64 {
 	return int64(slices.Min(observed.Replicas))
 }
 
-// minInSync is the value that will be in effect and whose it is; 0 if not known. A
-// description shows what is in effect, the cluster's value where the topic has none.
+// minInSync returns the min.insync.replicas that will be in effect, or 0 if it is unknown, and where the value comes from.
+// Kafka describes the cluster's default if the topic has no override.
 func minInSync(w Desired, observed *Observed) (int64, string) {
 	if value, set := w.Config[MinInSync]; set {
 		return parseCount(value), "in spec.config"

@@ -26,9 +26,8 @@ func decidePartitions(p *Plan, w Desired, observed *Observed, recent RecentWrite
 	}
 }
 
-// maxGrowth is how many partitions Kafka adds to a topic with one request
-// (MAX_RECORDS_PER_USER_OP in its QuorumController). It does not refuse more: it places
-// all of them in memory first, however many, then adds as many as fit and answers
-// UNKNOWN_SERVER_ERROR (observed on 4.3.1). So with a number that was mistyped each try
-// would add that many, or end the controllers.
+// maxGrowth is the most partitions that Kafka adds to a topic in one request (MAX_RECORDS_PER_USER_OP in its QuorumController).
+// Kafka does not refuse a larger request. It places all partitions in memory, adds as many as fit, and answers
+// UNKNOWN_SERVER_ERROR (observed on 4.3.1). With a mistyped number, each retry would add that many partitions or crash the
+// controllers.
 const maxGrowth = 10_000

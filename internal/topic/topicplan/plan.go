@@ -34,26 +34,26 @@ func Decide(w Desired, observed *Observed, recent RecentWrites, now time.Time) P
 // Plan lists the changes that make a topic match its resource. It is empty if nothing
 // differs.
 type Plan struct {
-	// Create the topic; nothing else is planned then.
+	// Create is set if the topic has to be created. Nothing else is planned in that case.
 	Create bool
 	// GrowTo is the number of partitions to grow to, or 0.
 	GrowTo int32
-	// Ops on the topic's options, sorted by name.
+	// Ops are the changes to the topic's configs, sorted by name.
 	Ops []ConfigOp
-	// Defaults are options that have the desired value, but only as the cluster's default. They
+	// Defaults are configs that have the desired value, but only as the cluster's default. They
 	// are set on the topic, too, so that they stay when the default changes.
 	Defaults []ConfigOp
 	// Problems keep the topic from being ready, whatever Kafka answers to the calls.
 	Problems []Problem
 	// Warnings to show beside the main condition.
 	Warnings []Problem
-	// Writes is what remains of the writes of options to be remembered.
+	// Writes are the earlier config writes that still have to be remembered.
 	Writes Writes
 	// Stale says why the observed state is not reliable yet; nothing else is
 	// planned then.
 	Stale string
 
-	// optional are the Ops whose refusal is only a warning, by option.
+	// optional are the Ops whose refusal is only a warning, by config.
 	optional map[string]difference
 }
 
@@ -78,29 +78,29 @@ func (p *Plan) RequireDefaults(options []string) {
 type Observed struct {
 	ID         string
 	Partitions int32
-	// Replicas counts the replicas of each partition, by partition, those that a
-	// reassignment adds or removes included; 0 where Kafka lists none, as Azure Event Hubs does.
+	// Replicas has the replica count of each partition, including replicas that a reassignment adds or removes. The count is 0
+	// if Kafka lists no replicas, as with Azure Event Hubs.
 	Replicas []int16
-	// Moving is how many replicas the partitions that are being reassigned will have,
-	// by partition. It is not known unless MovingKnown, which has to be asked for.
+	// Moving has the target replica count of each partition that is being reassigned. It needs an extra request, and is valid
+	// only if MovingKnown is set.
 	Moving      map[int32]int
 	MovingKnown bool
-	// Options holds at least those that are set on the topic, those that the
-	// resource names, and MinInSync; nil where they are not known.
+	// Options has at least the topic's overrides, the configs that the resource sets, and MinInSync. It is nil if the configs
+	// are unknown.
 	Options map[string]Option
 }
 
-// Option is the observed value of an option.
+// Option is the observed value of a config.
 type Option struct {
 	Value string
 	Type  configdef.Type
 	// Dynamic reports whether it is set on the topic itself.
 	Dynamic bool
-	// ReadOnly options cannot be altered.
+	// ReadOnly configs cannot be altered.
 	ReadOnly bool
 }
 
-// ConfigOp sets or deletes an option.
+// ConfigOp sets or deletes a config.
 type ConfigOp struct {
 	Name   string
 	Value  string

@@ -10,15 +10,14 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// SettleTime is how long after the write of an option Sluice checks whether it took
-// effect. It is short, so that the check comes before anybody else changes the option.
+// SettleTime is how long after the write of a config Sluice checks whether it took
+// effect. It is short, so that the check comes before anybody else changes the config.
 const SettleTime = time.Second
 
-// BeliefTime is how long Sluice trusts its own write more than an observation that
-// contradicts it. An idle broker shows a write in well under half a second; on
-// an overloaded machine it took up to twenty seconds. After it the description is
-// believed: somebody else may have deleted or created the topic, or changed the
-// option, or Kafka made something else of the value.
+// BeliefTime is how long Sluice trusts its own write more than an observation that contradicts it. An idle broker shows a write
+// in well under half a second; on an overloaded machine it took up to twenty seconds. After this time, Sluice trusts the
+// description: another client may have deleted or created the topic, or changed the config, or Kafka may have altered the
+// value.
 const BeliefTime = 30 * time.Second
 
 // RecentWrites are Sluice's writes to one topic that may not be observable yet:
@@ -27,28 +26,27 @@ const BeliefTime = 30 * time.Second
 type RecentWrites struct {
 	// At is when the last creation, growth or deletion succeeded.
 	At time.Time
-	// Deleted reports whether it was a deletion.
+	// Deleted reports whether that last write was a deletion.
 	Deleted bool
 	// ID of the topic that was created, grown or deleted, where that is known.
 	ID string
-	// Partitions is how many partitions the topic has had since.
+	// Partitions is the topic's partition count after that write.
 	Partitions int32
-	// GrowthRefused is the number of partitions that was observed when Kafka refused
-	// to grow the topic, and GrowthError what it said.
+	// GrowthRefused is the number of partitions that was observed when Kafka refused to grow the topic, and GrowthError is
+	// Kafka's error message.
 	GrowthRefused int32
 	GrowthError   string
 	// Exists is Kafka's answer to a creation, if it said that the topic exists.
 	Exists string
-	// Writes of options that are recent, or that Kafka does not show.
+	// Writes of configs that are recent, or that Kafka does not show.
 	Writes Writes
-	// Begun is the change of the replication factor that was begun at BegunAt, until
-	// the status of the resource tells of it.
+	// Begun is a replication factor change that started at BegunAt. It is kept until it appears in the resource's status.
 	Begun   *apiv1.ReplicasChange
 	BegunAt time.Time
 }
 
-// Wrote records that Kafka accepted the write of an option. The result of one that has missed often
-// enough is not waited for.
+// Wrote records that Kafka accepted the write of a config. If the same write has repeatedly had no effect, Sluice does not
+// wait for its result.
 func (r *RecentWrites) Wrote(op ConfigOp, at time.Time) {
 	w := Write{Value: op.Value, Delete: op.Delete, At: at}
 	if last := r.Writes[op.Name]; last.same(op) && !last.Shown {
@@ -61,7 +59,7 @@ func (r *RecentWrites) Wrote(op ConfigOp, at time.Time) {
 	r.Record(op.Name, w)
 }
 
-// Record stores a write of an option.
+// Record stores a write of a config.
 func (r *RecentWrites) Record(option string, w Write) {
 	if r.Writes == nil {
 		r.Writes = Writes{}
@@ -69,11 +67,11 @@ func (r *RecentWrites) Record(option string, w Write) {
 	r.Writes[option] = w
 }
 
-// begunTime is how long a change is remembered that found no way into a status.
+// begunTime is how long a started replication factor change is remembered if it cannot be written to the status.
 const begunTime = time.Hour
 
-// Change is what is known of a change of the replication factor: what the status
-// says, unless that is behind what was begun.
+// Change returns the current replication factor change: Begun if the status does not show it yet, and otherwise
+// status.replicasChange.
 func (r RecentWrites) Change(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
 	if r.Begun != nil {
 		return r.Begun
@@ -81,16 +79,16 @@ func (r RecentWrites) Change(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
 	return t.Status.ReplicasChange
 }
 
-// Expired reports whether nothing is left to compare with.
+// Expired reports whether the record can be discarded, because none of its writes matters any more.
 func (r RecentWrites) Expired(now time.Time) bool {
 	return now.Sub(r.At) >= BeliefTime && r.Writes.over(now) && r.GrowthError == "" &&
 		(r.Begun == nil || now.Sub(r.BegunAt) >= begunTime)
 }
 
-// Writes holds the last write of each option.
+// Writes holds the last write of each config.
 type Writes map[string]Write
 
-// over reports whether all writes were shown, and every broker has had time to show them.
+// over reports whether all writes have been observed, and every broker has had time to apply them.
 func (writes Writes) over(now time.Time) bool {
 	for _, w := range writes {
 		if !w.Shown || w.Unsettled(now) {
@@ -100,26 +98,26 @@ func (writes Writes) over(now time.Time) bool {
 	return true
 }
 
-// Write is the last write of an option.
+// Write is the last write of a config.
 type Write struct {
 	Value  string
 	Delete bool
 	At     time.Time
-	// Refused reports that it is one of the Defaults of a Plan, which Kafka refused.
+	// Refused is set if the write was one of Plan.Defaults and Kafka refused it.
 	Refused bool
-	// Shown reports that a description has shown it: another value is somebody else's.
+	// Shown is set once a description has shown the written value. A different value after that was written by another client.
 	Shown bool
-	// Checked reports that its result is known, and is Left.
+	// Checked is set once the result of the write is known. Left is the value that Kafka showed afterward.
 	Checked bool
 	Left    string
-	// Misses counts the writes in a row that had this result.
+	// Misses counts the consecutive writes after which Kafka showed Left instead of the written value.
 	Misses int
 }
 
-// certainAfter is after how many misses the result is taken for Kafka's own.
+// certainAfter is the number of misses after which Sluice concludes that Kafka itself alters or ignores the value.
 const certainAfter = 3
 
-// A write whose result is certain is repeated after times that double from shortestRetry on.
+// A write that Kafka keeps altering or ignoring is repeated at intervals that double from shortestRetry to longestRetry.
 const (
 	shortestRetry = 5 * time.Minute
 	longestRetry  = time.Hour
@@ -127,19 +125,18 @@ const (
 
 func (w Write) certain() bool { return w.Misses >= certainAfter }
 
-// due reports whether a write whose result is certain is repeated.
+// due reports whether it is time to repeat a write that Kafka keeps altering or ignoring.
 func (w Write) due(now time.Time) bool {
 	doublings := min(w.Misses-certainAfter, 4)
 	return now.Sub(w.At) >= min(shortestRetry<<doublings, longestRetry)
 }
 
-// Unsettled reports whether an observation that contradicts the write is not reliable
-// yet.
+// Unsettled reports whether the write is so recent that a broker may still show the old value.
 func (w Write) Unsettled(now time.Time) bool {
 	return !w.Checked && now.Sub(w.At) < BeliefTime
 }
 
-// missed returns the write after a description that still has the difference.
+// missed returns the write, updated for a description that still differs from the written value.
 func (w Write) missed(d difference) Write {
 	if w.Left != d.have.Value {
 		w.Misses = 0
@@ -149,14 +146,14 @@ func (w Write) missed(d difference) Write {
 	case d.shown:
 		w.Misses++
 	default:
-		w.Misses = certainAfter // nobody but Kafka can hide an option
+		w.Misses = certainAfter // nobody but Kafka can hide a config
 	}
 	w.Checked, w.Left = true, d.have.Value
 	return w
 }
 
-// shownBy reports whether a description shows the write. Only what was set is set
-// on the topic itself.
+// shownBy reports whether a description reflects the write. A deletion is reflected once the config is no longer set on the
+// topic.
 func (w Write) shownBy(o Option, shown bool) bool {
 	if w.Delete {
 		return !shown || !o.Dynamic
@@ -164,12 +161,11 @@ func (w Write) shownBy(o Option, shown bool) bool {
 	return shown && o.Type.Same(w.Value, o.Value)
 }
 
-// unshown names the first write of an option that cannot be observed yet, whether or not
-// the value is still desired: the value that is desired now may equal an outdated
-// observation.
+// unshown returns a message about the first recent config write that Kafka does not show yet, or "". It includes writes whose
+// values are no longer desired, because the new desired value may equal a stale observation.
 func (writes Writes) unshown(observed *Observed, now time.Time) string {
 	if len(writes) == 0 {
-		return "" // as for nearly all topics, and without an allocation
+		return "" // the common case, which needs no allocation
 	}
 	for _, name := range slices.Sorted(maps.Keys(writes)) {
 		o, shown := observed.Options[name]
@@ -184,7 +180,7 @@ func (w Write) same(op ConfigOp) bool {
 	return !w.At.IsZero() && w.Delete == op.Delete && w.Value == op.Value
 }
 
-// staleness says which write an observation contradicts; empty if none.
+// staleness returns a message if the observation contradicts a recent creation, growth or deletion, and otherwise "".
 func staleness(observed *Observed, recent RecentWrites, now time.Time) string {
 	if recent.At.IsZero() || now.Sub(recent.At) >= BeliefTime {
 		return ""

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// surplus are the options that are set on the topic, not desired, and not left alone.
+// surplus returns the configs to remove: those that are set on the topic, missing from the resource, and managed by Sluice.
 func (d Desired) surplus(observed *Observed) []string {
 	var names []string
 	for name, o := range observed.Options {
@@ -18,15 +18,15 @@ func (d Desired) surplus(observed *Observed) []string {
 	return names
 }
 
-// removes reports whether an option that is set on the topic and not desired goes.
+// removes reports whether Sluice removes a config that is set on the topic but missing from the resource.
 func (d Desired) removes(option string) bool {
 	return !IsThrottle(option) && !d.Internal && !d.scope.leaves(option)
 }
 
-// scope is which options of one topic are touched: set, changed or deleted.
+// scope says which configs of a topic Sluice may set, change or delete.
 type scope struct {
 	alterable Alterable
-	// unmanaged options are not touched at all; kept ones are not deleted.
+	// unmanaged configs are never changed. kept configs may be set, but are not deleted.
 	unmanaged, kept map[string]bool
 }
 
@@ -42,15 +42,15 @@ func (s scope) leaves(option string) bool {
 	return s.unmanages(option) || s.keeps(option) || !s.alterable.Allows(option)
 }
 
-// keepsTiered reports whether the removal of an option could stop tiered storage for the topic, and
+// keepsTiered reports whether the removal of a config could stop tiered storage for the topic, and
 // with it cut off or delete the records that only the remote store has.
 func keepsTiered(option, value string) bool {
 	switch option {
 	case "remote.storage.enable", "confluent.tier.enable", "diskless.enable":
 		return !configdef.Boolean.Same(value, "false")
 	case "redpanda.remote.write", "redpanda.remote.read", "redpanda.storage.mode":
-		// Redpanda copies its default to each new topic, and shows the copy once the default has
-		// changed (override_if_not_default in its sources). A removal would apply the new one.
+		// Redpanda copies its default to each new topic, and shows the copy once the default has changed
+		// (override_if_not_default in its sources). A removal would apply the new default.
 		return true
 	default:
 		return false
@@ -63,14 +63,13 @@ func tieredWarning(option, value string) Problem {
 			"Add %s: %q to keep it, or another value to change it", option, option, value)}
 }
 
-// IsThrottle reports whether an option belongs to those who move replicas.
+// IsThrottle reports whether a config is a replication throttle, which the tools that move replicas manage.
 func IsThrottle(name string) bool {
 	return name == optionLeaderThrottled || name == optionFollowerThrottled
 }
 
-// Options that a tool which moves replicas sets on a topic meanwhile (KIP-73). It does
-// so before it submits the reassignment, so the options do not show that one is in
-// flight.
+// These are the topic configs of a replication throttle (KIP-73). Tools set them before they submit a reassignment, so their
+// presence does not prove that a reassignment is in progress.
 const (
 	optionLeaderThrottled   = "leader.replication.throttled.replicas"
 	optionFollowerThrottled = "follower.replication.throttled.replicas"

@@ -10,14 +10,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
-// DecideReplicas decides what is done about the number of replicas. The state of a
-// change is what the status says and no more, so that an operator can be replaced by
-// another at any time.
+// DecideReplicas decides what to do about a topic's replication factor. All state of a change is in the status, so that another
+// operator can take over at any time.
 func DecideReplicas(in ReplicasInput) ReplicasPlan {
 	off := differing(in.Desired, in.Observed)
 	switch {
 	case in.blind(off):
-		// A reassignment may be fixing what differs: not known is not absent.
+		// A reassignment may already be fixing the difference, so wait until the reassignments are known.
 		return in.keep("the reassignments in flight are not known", AfterBackoff)
 	case !in.Engine && len(off) == 0:
 		return ReplicasPlan{}
@@ -34,12 +33,12 @@ func DecideReplicas(in ReplicasInput) ReplicasPlan {
 	}
 }
 
-// States of a change of the replication factor: those of Strimzi's
-// status.replicasChange. Without a change there is no status of one.
+// These are the states of a replication factor change, as in Strimzi's status.replicasChange. The field is absent if there is
+// no change.
 const (
 	// ChangePending is a change that has not been started yet.
 	ChangePending = "pending"
-	// ChangeOngoing is a change in progress, by the session in the status.
+	// ChangeOngoing is a change in progress. The status has the ID of its session.
 	ChangeOngoing = "ongoing"
 )
 
@@ -52,9 +51,8 @@ func Session(change *apiv1.ReplicasChange) string {
 	return change.SessionID
 }
 
-// AsksForReassignments reports whether the reassignments in flight decide what
-// happens to the number of replicas: where it differs from what is desired, and where
-// it is being changed, since replicas that are added count from the start.
+// AsksForReassignments reports whether DecideReplicas needs the reassignments in progress. It does if the replication factor
+// differs, and also during a change, because Kafka lists new replicas before they have been copied.
 func AsksForReassignments(w Desired, observed *Observed, was *apiv1.ReplicasChange, engine bool) bool {
 	return observed != nil && (engine && was != nil || len(differing(w.Replicas, observed)) > 0)
 }
@@ -69,8 +67,8 @@ type ReplicasInput struct {
 	// Engine reports whether something can move replicas, and NoEngine says why not.
 	Engine   bool
 	NoEngine string
-	// Progress of the session in Current, requested before Observed was; nil if it is not
-	// known, and then Fault says why.
+	// Progress is the progress of the session in Current, read before Observed. If it is unknown, it is nil and Fault has the
+	// reason.
 	Progress *replicationfactor.Progress
 	Fault    string
 }
@@ -80,25 +78,24 @@ type Recheck int
 
 // Times of the next observation.
 const (
-	// AtResync leaves it to the resync.
+	// AtResync checks the topic only at the next resync.
 	AtResync Recheck = iota
 	// Soon is within seconds, to report the progress.
 	Soon
-	// AfterBackoff is after a time that grows with each observation of this kind.
+	// AfterBackoff checks the topic after a delay that grows with each retry.
 	AfterBackoff
 )
 
-// ReplicasPlan is what is done about the number of replicas. It is the zero value
-// where nothing differs.
+// ReplicasPlan says what to do about a topic's replication factor. The zero value means that nothing has to be done.
 type ReplicasPlan struct {
-	// Next is what the status is to say of a change; nil ends it. If Start is set, it
-	// depends on the answer: see Started and NotStarted.
+	// Next is the new status.replicasChange, or nil if there is no change. If Start is set, Started or NotStarted updates Next
+	// with the engine's answer.
 	Next *apiv1.ReplicasChange
 	// Start asks the engine for Next.TargetReplicas.
 	Start bool
 	// Recheck is when to check again.
 	Recheck Recheck
-	// Problem that no engine will fix.
+	// Problem is set if the replication factor differs and there is no engine to change it.
 	Problem *Problem
 	// Reason is for the log.
 	Reason string
@@ -110,9 +107,9 @@ func (in ReplicasInput) blind(off []int) bool {
 	return !in.Observed.MovingKnown && (len(off) > 0 || pending)
 }
 
-// ongoing decides about a change that an engine was asked for. While it works on
-// that, it may finish even if the desired number has changed; while nothing of it is in
-// flight, the change to the new number is started instead. Only the engine says that its goal is met.
+// ongoing handles a change that the engine has accepted. A running change may finish even if the desired replication factor has
+// changed. A change that is still waiting is replaced by a change to the new factor. Only the engine decides when a change is
+// done.
 func (in ReplicasInput) ongoing(off []int) ReplicasPlan {
 	switch {
 	case in.Progress == nil:
@@ -130,11 +127,11 @@ func (in ReplicasInput) ongoing(off []int) ReplicasPlan {
 	}
 }
 
-// over decides when a session is over, or nobody knows it any more.
+// over handles a session that has ended, or that the engine no longer knows.
 func (in ReplicasInput) over(off []int) ReplicasPlan {
 	switch {
 	case len(off) == 0 && !in.Observed.MovingKnown && in.Desired != BrokerDefault:
-		// Replicas that are added count from the start: not known is not absent.
+		// Kafka lists new replicas before they have been copied, so wait until the reassignments are known.
 		return in.keep("the reassignments in flight are not known", AfterBackoff)
 	case len(off) == 0 && len(in.Observed.Moving) == 0:
 		return ReplicasPlan{Reason: "the session is over and nothing differs"}
@@ -145,8 +142,7 @@ func (in ReplicasInput) over(off []int) ReplicasPlan {
 	case in.Progress.State == replicationfactor.Failed:
 		return in.pending(in.Progress.Message, "the session failed", AfterBackoff)
 	case in.Progress.State == replicationfactor.Done:
-		// A broker may show the end of a move a little late: begun again only if the
-		// next observation says the same.
+		// A broker may show the end of a move late, so the change is restarted only if the next observation still differs.
 		return in.pending("", "the session is over and partitions "+ranges(off)+" differ", AfterBackoff)
 	default:
 		return in.begin("the engine does not know the session", "")
@@ -171,7 +167,8 @@ func (in ReplicasInput) keep(reason string, again Recheck) ReplicasPlan {
 	return ReplicasPlan{Next: in.Current.DeepCopy(), Recheck: again, Reason: reason}
 }
 
-// message of the same change, as it was: it stays until there is an answer.
+// message returns the status message of the current change if its target is unchanged. The message stays until the engine
+// answers.
 func (in ReplicasInput) message() string {
 	if in.Current == nil || in.Current.TargetReplicas != int64(in.Desired) {
 		return ""
@@ -179,7 +176,7 @@ func (in ReplicasInput) message() string {
 	return in.Current.Message
 }
 
-// Started is the plan after the change was started; the message names what was left out.
+// Started returns the plan after the engine has started the change. message says what the engine left out, if anything.
 func (p ReplicasPlan) Started(session, message string) ReplicasPlan {
 	p.Next = &apiv1.ReplicasChange{TargetReplicas: p.Next.TargetReplicas, State: ChangeOngoing, SessionID: session, Message: message}
 	p.Start, p.Recheck = false, Soon
@@ -197,8 +194,7 @@ func (p ReplicasPlan) NotStarted(message string) ReplicasPlan {
 	return p
 }
 
-// differing are the partitions whose number of replicas will not be the desired one
-// once what is known to be in flight is done.
+// differing returns the partitions that will not have the desired replica count after the known reassignments finish.
 func differing(desired int16, observed *Observed) []int {
 	if desired == BrokerDefault {
 		return nil
@@ -239,8 +235,8 @@ func hiddenReplicasWarning(w Desired, observed *Observed) []Problem {
 		"spec.replicas: this Kafka does not show replicas, so it is not known how many the topic has. Remove the field"}}
 }
 
-// Unfinished is what the conditions say of a change that is not over. While it makes its way, the
-// topic is ready, as with Strimzi, and a warning names it. One that cannot start is a problem.
+// Unfinished returns the condition for an unfinished change. A change in progress is a warning, and the topic stays ready, as
+// with Strimzi. A change that cannot start is a problem.
 func (p ReplicasPlan) Unfinished() (problem, warning *Problem) {
 	switch c := p.Next; {
 	case c == nil:

@@ -28,11 +28,11 @@ type Claim struct {
 	Resource types.NamespacedName
 	// Created is when the resource was created, to the second.
 	Created time.Time
-	// Recorded reports whether this process observed that the resource manages the name.
+	// Recorded reports whether this process has seen the resource manage the topic.
 	Recorded bool
 	// Proven reports whether the resource's status says that it manages the topic.
 	Proven bool
-	// Ready reports whether the resource's status says so.
+	// Ready reports whether the resource is ready at its current generation.
 	Ready bool
 	// Deleting reports whether the resource is being deleted.
 	Deleting bool
@@ -54,12 +54,10 @@ func ClaimOf(t *apiv1.KafkaTopic, recorded types.UID) (Claim, bool) {
 	}, true
 }
 
-// Manager chooses among the claims to one name: a resource that stays before one that is
-// being deleted, then one that manages the topic already, then the oldest, then the one
-// that was observed to manage the name, then a Ready one, then the first by namespace and name.
-// Age alone does not suffice: a resource that was created long ago for something else could
-// be given the name of another tenant's topic, and change its options. It returns false if
-// there is no claim.
+// Manager chooses which of the resources that claim a topic name manages the topic, and returns false if there are no claims.
+// In this order, it prefers a resource that is not being deleted, already manages the topic, is older, was seen to manage the
+// topic by this process, is Ready, or sorts first by namespace and name. Age alone does not suffice, because an old resource
+// could be given the name of another tenant's topic and then change its configs.
 func Manager(claims []Claim) (Claim, bool) {
 	if len(claims) == 0 {
 		return Claim{}, false

@@ -13,14 +13,13 @@ import (
 // StatusInput is what is known of the topic when the status is written. Fields that
 // were not observed this time are kept from the old status.
 type StatusInput struct {
-	// Name that the resource manages, and ID of that topic; empty where that is not
-	// settled.
+	// Name and ID identify the topic that the resource manages. They are empty if it is not known to manage a topic.
 	Name, ID string
-	// Partitions and Replicas as Kafka showed them, if Known.
+	// Known reports whether the topic was observed. Partitions, Replicas and Change are valid only if Known is set.
 	Known      bool
 	Partitions int64
 	Replicas   int64
-	// Change of the replication factor, as it is now, if Known.
+	// Change is the current replication factor change.
 	Change *apiv1.ReplicasChange
 	// Notices are warnings that are kept although their cause is over: see Notices.
 	Notices []Problem
@@ -34,8 +33,8 @@ func ReadyStatus(t *apiv1.KafkaTopic, o StatusInput, problems, warnings []Proble
 	return statusOf(t, o, readyCondition(problems), warnings, now)
 }
 
-// TakeoverStatus records that a resource manages a topic which does not match it yet. The generation
-// is not observed until its changes have been tried.
+// TakeoverStatus records that a resource manages a topic which does not match it yet. observedGeneration is not updated until
+// the changes have been attempted.
 func TakeoverStatus(t *apiv1.KafkaTopic, o StatusInput, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
 	next := statusOf(t, o, apiv1.Condition{
 		Type: apiv1.ConditionReady, Status: "Unknown", Reason: apiv1.ReasonTakingOver,
@@ -53,7 +52,7 @@ func statusOf(t *apiv1.KafkaTopic, o StatusInput, main apiv1.Condition, warnings
 	if o.Known {
 		next.Partitions, next.Replicas, next.ReplicasChange = o.Partitions, o.Replicas, o.Change
 	}
-	// In which order warnings were found must not cause a write.
+	// Sort the warnings, so that a different order does not cause a status write.
 	warnings = slices.Clone(warnings)
 	slices.SortFunc(warnings, func(a, b Problem) int { return strings.Compare(a.Message, b.Message) })
 	next.Conditions = conditionsOf(t, main, o.Waiting, append(warnings, o.Notices...), now)
@@ -68,9 +67,8 @@ func ChangeStatus(t *apiv1.KafkaTopic, change *apiv1.ReplicasChange) apiv1.Kafka
 	return next
 }
 
-// RefusedStatus is the status of a resource that was refused before its topic
-// was checked. One that lost its name to another resource no longer has it in the status,
-// so that it can be given a new one.
+// RefusedStatus is the status of a resource that was refused before its topic was checked. If another resource manages the
+// topic, status.topicName is cleared, so that spec.topicName can be changed.
 func RefusedStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTopicStatus {
 	next := base(t)
 	notices := Notices(t, now)
@@ -87,9 +85,8 @@ func WaitingStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTop
 	return ReadyStatus(t, StatusInput{Notices: Notices(t, now), Waiting: true}, []Problem{p}, nil, now)
 }
 
-// UnmanagedStatus is the status of a resource whose topic is left alone. The name and ID
-// of the topic that it managed stay, for a deletion after it is managed again, unless it
-// asks for another topic by now.
+// UnmanagedStatus returns the status of an unmanaged resource. It keeps the topic's name and ID, so that the topic can be
+// deleted if the resource is managed again. Both are cleared if the resource now names another topic.
 func UnmanagedStatus(t *apiv1.KafkaTopic, now time.Time) apiv1.KafkaTopicStatus {
 	next := base(t)
 	forget(&next)
@@ -100,9 +97,8 @@ func UnmanagedStatus(t *apiv1.KafkaTopic, now time.Time) apiv1.KafkaTopicStatus 
 	return next
 }
 
-// PausedStatus is the status of a resource whose reconciliation is paused. It
-// keeps its name, and so its claim, and the ID, by which its topic is deleted, unless it
-// moved here from another Kafka cluster, where they are from.
+// PausedStatus returns the status of a paused resource. It keeps the topic name, which preserves the resource's claim, and the
+// topic ID, which is needed for deletion. Both are cleared if the resource has moved here from another Kafka cluster.
 func PausedStatus(t *apiv1.KafkaTopic, moved bool, now time.Time) apiv1.KafkaTopicStatus {
 	next := base(t)
 	if moved {
@@ -112,23 +108,21 @@ func PausedStatus(t *apiv1.KafkaTopic, moved bool, now time.Time) apiv1.KafkaTop
 	return next
 }
 
-// leftAlone is Strimzi's condition for a topic that is not changed because of an annotation. The
-// reason, which Strimzi leaves out, is for kubectl get: there is no condition Ready.
+// leftAlone is Strimzi's condition for a topic that is not changed because of an annotation. Unlike Strimzi, Sluice sets a
+// reason, so that kubectl get has something to show without a Ready condition.
 func leftAlone(condition, annotation, value string) apiv1.Condition {
 	return conditions.True(condition, condition, fmt.Sprintf(
 		"changes are not applied to the topic while the annotation %s is %q", annotation, value))
 }
 
-// KeptFields says which of the status fields beyond Strimzi's the API server keeps:
-// it drops what the schema of the installed CRD does not name. A field that is
-// not kept, or may not be, is neither written nor compared.
+// KeptFields says which of Sluice's additional status fields the API server keeps. It prunes the fields that the installed CRD
+// lacks, so a field that is not known to be kept is neither written nor compared.
 type KeptFields struct {
 	Partitions bool
 	Replicas   bool
 }
 
-// SameStatus reports whether two statuses differ in nothing but times and what is
-// not kept.
+// SameStatus reports whether two statuses are equal, ignoring transition times and the fields that the API server prunes.
 func SameStatus(a, b apiv1.KafkaTopicStatus, kept KeptFields) bool {
 	if a.ObservedGeneration != b.ObservedGeneration || a.TopicName != b.TopicName || a.TopicID != b.TopicID ||
 		kept.Partitions && a.Partitions != b.Partitions || kept.Replicas && a.Replicas != b.Replicas ||
@@ -152,8 +146,8 @@ func sameChange(a, b *apiv1.ReplicasChange) bool {
 	return *a == *b
 }
 
-// base keeps what is not decided here: another part of the operator may own it.
-// base is the status of the present generation, without conditions.
+// base returns a copy of the status for the current generation, without conditions. It keeps the other fields, because another
+// part of the operator may own them.
 func base(t *apiv1.KafkaTopic) apiv1.KafkaTopicStatus {
 	next := t.Status
 	next.ObservedGeneration, next.Conditions, next.ReplicasChange = t.Generation, nil, t.Status.ReplicasChange.DeepCopy()
@@ -175,18 +169,19 @@ func readyCondition(problems []Problem) apiv1.Condition {
 	return conditions.Unready(problems[0].Reason, strings.Join(messages, "; "))
 }
 
-// isFault reports whether the main condition does not end by itself. A refusal stays one while it is tried again.
+// isFault reports whether the main condition is a problem that will not resolve itself. A fault stays a fault while it is
+// retried.
 func isFault(t *apiv1.KafkaTopic, main apiv1.Condition, waiting bool) bool {
 	old := t.Status.Conditions
 	return main.Status == "False" && (!waiting || conditions.HasFault(old) && old[0].Message == main.Message)
 }
 
-// conditionsOf are the main condition of a resource, its warnings, and those of a fault.
+// conditionsOf returns the main condition of a resource, its warnings and, after a fault, the conditions that mark the fault.
 func conditionsOf(t *apiv1.KafkaTopic, main apiv1.Condition, waiting bool, warnings []Problem, now time.Time) []apiv1.Condition {
 	fault := isFault(t, main, waiting)
 	if old := t.Status.Conditions; !fault && len(old) == 1 && len(warnings) == 0 && old[0].LastTransitionTime != "" {
 		if main.LastTransitionTime = old[0].LastTransitionTime; main == old[0] {
-			return slices.Clip(old) // as for nearly all topics, and without an allocation
+			return slices.Clip(old) // the common case, which needs no allocation
 		}
 	}
 	list := []apiv1.Condition{main}
@@ -204,8 +199,9 @@ func ReadyNow(t *apiv1.KafkaTopic) bool {
 	return t.Status.ObservedGeneration == t.Generation && conditions.Ready(t.Status.Conditions)
 }
 
-// HasReport reports whether an operator has written about a resource's topic. The report that a new resource has no Kafka says
-// nothing about the topic, and stays if the Kafka is then created without an operator for its topics.
+// HasReport reports whether an operator has written a status that describes the resource's topic. The report that a new
+// resource has no Kafka says nothing about the topic, and stays if the Kafka is then created without an operator for its
+// topics.
 func HasReport(t *apiv1.KafkaTopic) bool {
 	return len(t.Status.Conditions) > 0 && (t.Status.TopicName != "" || t.Status.Conditions[0].Reason != apiv1.ReasonKafkaNotFound)
 }

@@ -7,7 +7,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Unlisted returns the options that an update takes out of an annotation, so that they are reset if
+// Unlisted returns the configs that an update takes out of an annotation, so that they are reset if
 // the topic has them; sorted. An annotation that is removed as a whole resets nothing: see LostListing.
 func Unlisted(old, t *apiv1.KafkaTopic, annotation string, alterable Alterable) []string {
 	if _, stays := t.Annotations[annotation]; !stays {

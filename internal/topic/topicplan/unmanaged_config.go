@@ -42,8 +42,8 @@ func (s scope) unmanages(option string) bool { return s.unmanaged[strings.ToLowe
 
 func (s scope) keeps(option string) bool { return s.kept[strings.ToLower(option)] }
 
-// listedWarnings name the options that the topic has only because an annotation lists them. They
-// are also the record that the annotation is needed: see lost.
+// listedWarnings returns warnings about the configs that stay on the topic only because an annotation lists them. These
+// warnings also record that the annotation is needed: see LostListing.
 func listedWarnings(t *apiv1.KafkaTopic, w Desired, observed *Observed) []Problem {
 	var unmanaged, kept []string
 	for name, o := range observed.Options {
@@ -94,7 +94,7 @@ func ReportsKept(t *apiv1.KafkaTopic, config string) bool {
 	})
 }
 
-// ignoredWarning warns that options in spec.config are ignored because of the annotation.
+// ignoredWarning warns that configs in spec.config are ignored because of the annotation.
 func ignoredWarning(unmanaged []string) []Problem {
 	if len(unmanaged) == 0 {
 		return nil
@@ -103,16 +103,16 @@ func ignoredWarning(unmanaged []string) []Problem {
 		ignoredPrefix+"%s, so the value here is ignored. Remove it from one of the two", words.List(unmanaged, maxListed))}}
 }
 
-// Listing is an annotation that has to list more options.
+// Listing has the config names that must be added to an annotation, so that Sluice leaves those configs unchanged.
 type Listing struct {
 	Annotation string
 	// Options to add, sorted; empty if there is nothing to write.
 	Options []string
 }
 
-// ListFor is the annotation in which a resource lists the options that it finds on its topic. If
-// it has sluice.dev/unmanaged-config already, that may come from a manifest, and the next apply
-// would take out what was added to it.
+// ListFor returns the annotation in which to list the configs that are found on an existing topic. It avoids
+// sluice.dev/unmanaged-config if the resource already has that annotation, because it may come from a manifest, and the next
+// apply would undo Sluice's additions.
 func ListFor(t *apiv1.KafkaTopic) string {
 	if _, there := t.Annotations[apiv1.AnnotationUnmanagedConfig]; there || lost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig) {
 		return apiv1.AnnotationKeptConfig
@@ -120,8 +120,8 @@ func ListFor(t *apiv1.KafkaTopic) string {
 	return apiv1.AnnotationUnmanagedConfig
 }
 
-// Keep leaves alone what is set on the topic and absent from the resource, as if the annotation
-// listed it already: the user has not agreed to reset it.
+// Keep preserves the configs that are set on the topic but missing from the resource, because the user has not agreed to reset
+// them. It treats them as already listed in the annotation, and returns the names to add to it.
 func (d *Desired) Keep(observed *Observed, annotation string) Listing {
 	names := d.surplus(observed)
 	slices.Sort(names)
@@ -138,8 +138,7 @@ func (d *Desired) Keep(observed *Observed, annotation string) Listing {
 	return Listing{Annotation: annotation, Options: names}
 }
 
-// Value is that of the annotation with the options: what it has stays as it is. There is a problem
-// where that would be too long.
+// Value returns the annotation's current value with the config names appended, or a problem if the result is too long.
 func (l Listing) Value(t *apiv1.KafkaTopic) (string, *Problem) {
 	value := strings.Join(l.Options, ",")
 	if have := strings.TrimRight(t.Annotations[l.Annotation], ", \t\r\n"); have != "" {
@@ -154,14 +153,13 @@ func (l Listing) Value(t *apiv1.KafkaTopic) (string, *Problem) {
 	return value, nil
 }
 
-// maxListing bounds what Sluice writes into an annotation, in bytes. The names of all options that
-// topics have in Kafka take a fifth of it.
+// maxListing limits the bytes that Sluice writes into an annotation. The names of all Kafka topic configs take a fifth of the
+// limit.
 const maxListing = 4096
 
-// LostListing reports whether an annotation is gone though the status says that options are left
-// alone for it. A manifest that lacks it removes it, without the user's intention to reset the
-// options: with `kubectl replace`, or with `kubectl apply` after a restore. To reset them, a user
-// keeps the annotation and removes their names.
+// LostListing reports whether an annotation is missing although the status says that it preserves configs. `kubectl replace`,
+// or `kubectl apply` after a restore, can remove the annotation by accident. To reset the configs on purpose, a user keeps the
+// annotation and removes their names.
 func LostListing(t *apiv1.KafkaTopic) bool {
 	return lost(t, apiv1.ReasonUnmanagedConfig, apiv1.AnnotationUnmanagedConfig) ||
 		lost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig)

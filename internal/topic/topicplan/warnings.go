@@ -10,16 +10,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxListed bounds what a condition lists.
+// maxListed is the most names that a condition's message lists.
 const maxListed = 20
 
-// Warnings are those that do not depend on what is planned; observed is nil where
-// nothing is known of the topic.
+// Warnings returns the warnings that do not depend on the planned changes. observed is nil if nothing is known about the topic.
 func Warnings(w Desired, observed *Observed) []Problem {
 	return slices.Concat(w.Warnings, throttleWarnings(w), inSyncWarning(w, observed), hiddenReplicasWarning(w, observed))
 }
 
-// warnings name the options in spec.config that are ignored, or applied only when the topic
+// warnings name the configs in spec.config that are ignored, or applied only when the topic
 // is created.
 func (s scope) warnings(set []string) []Problem {
 	var unmanaged, forbidden []string
@@ -56,18 +55,18 @@ func Notices(t *apiv1.KafkaTopic, now time.Time) []Problem {
 	return notices
 }
 
-// Finding is what the description of an existing topic reveals about its past.
+// Finding says how an existing topic relates to the topic in the resource's status.
 type Finding struct {
 	// Moved reports that the resource came from another Kafka cluster, and its status with
 	// it.
 	Moved bool
-	// Managed reports that the resource manages this very topic.
+	// Managed reports that the resource manages the observed topic.
 	Managed bool
 	// Recreated is the warning that the topic is not the one that the resource managed; nil if it is.
 	Recreated *Problem
 }
 
-// NoticesAfter are the Notices of a resource after an observation of its topic.
+// NoticesAfter returns the Notices of a resource, updated with a new observation of its topic.
 func NoticesAfter(t *apiv1.KafkaTopic, w Desired, observed *Observed, f Finding, now time.Time) []Problem {
 	var listings, recreated []Problem
 	for _, n := range Notices(t, now) {
@@ -131,7 +130,7 @@ func Recreated(t *apiv1.KafkaTopic, observed *Observed, created bool) *Problem {
 		bracketed(was), bracketed(observed.ID), options, recreatedDays)}
 }
 
-// lostOptions are those that the annotations list and that the new topic does not have.
+// lostOptions returns the configs that the annotations list but the recreated topic does not have.
 func lostOptions(t *apiv1.KafkaTopic, observed *Observed) []string {
 	names := optionNames(t.Annotations[apiv1.AnnotationUnmanagedConfig] + "," + t.Annotations[apiv1.AnnotationKeptConfig])
 	unmanaged := UnmanagedOptions(t)
