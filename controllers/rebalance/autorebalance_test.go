@@ -195,7 +195,7 @@ func TestNewBrokerWithOneNewTopicIsNotFilled(t *testing.T) {
 	}
 }
 
-func TestBrokerThatStaysAfterAllIsFilledAgain(t *testing.T) {
+func TestBrokerIsRefilledAfterItsScaleDownIsCanceled(t *testing.T) {
 	t.Parallel()
 	for name, when := range map[string]func(*scaledEnv) bool{
 		"late in the removal": func(e *scaledEnv) bool { return e.held(0) <= 8 },

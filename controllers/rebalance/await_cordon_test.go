@@ -100,7 +100,7 @@ func TestDiskThatIsNotCordonedIsEmptiedWithAWarning(t *testing.T) {
 }
 
 // Kafka cancels no move out of a cordoned directory: the cordon is lifted first.
-func TestEmptyingIsStopped(t *testing.T) {
+func TestStoppingADiskRemovalLiftsTheCordonFirst(t *testing.T) {
 	e := emptying(t, 1)
 	e.kafka.Cordon(0, fullDir)
 	for e.kafka.Writes() == 0 {
@@ -119,7 +119,7 @@ func TestEmptyingIsStopped(t *testing.T) {
 }
 
 // All directories of a broker are never cordoned: nothing can leave them.
-func TestNobodyWaitsForTheCordonOfAllDisks(t *testing.T) {
+func TestRemovingAllDisksFailsWithoutWaitingForACordon(t *testing.T) {
 	e := emptying(t, 0, 1)
 	began := e.clock.Now()
 	if r := e.settle("disk"); r.State() != apiv1.RebalanceNotReady || e.clock.Since(began) > 10*time.Second {

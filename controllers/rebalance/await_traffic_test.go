@@ -34,7 +34,7 @@ func (e *env) windowOf(r *apiv1.KafkaRebalance) time.Duration {
 	return result.Traffic.Window.Length()
 }
 
-func TestRebalanceHasItsClusterSampledUntilItEnds(t *testing.T) {
+func TestTrafficIsSampledUntilTheRebalanceEnds(t *testing.T) {
 	e := newEnv(t, newRebalance("r", apiv1.AnnotationTraffic, "true"))
 	s := e.sampled()
 	for range 5 {
@@ -65,7 +65,7 @@ func TestRebalanceHasItsClusterSampledUntilItEnds(t *testing.T) {
 	s.wantNothingKept()
 }
 
-func TestWhoWaitsForTrafficThatIsNeverMeasured(t *testing.T) {
+func TestRebalanceReportsTrafficThatCannotBeMeasured(t *testing.T) {
 	for name, tc := range map[string]struct {
 		annotations []string
 		mode        string
@@ -98,7 +98,7 @@ func TestWhoWaitsForTrafficThatIsNeverMeasured(t *testing.T) {
 	}
 }
 
-func TestCopiesArePlannedOnALongerMeanThanLeaders(t *testing.T) {
+func TestReplicaMovesUseALongerTrafficAverageThanLeaderChanges(t *testing.T) {
 	removal := newRebalance("removal")
 	removal.Spec.Mode, removal.Spec.Brokers = apiv1.ModeRemoveBrokers, []int64{1}
 	e := newEnv(t, removal, newRebalance("r", apiv1.AnnotationTraffic, "false"))
@@ -138,7 +138,7 @@ func TestPlansGiveADemotedBrokerNoLeaders(t *testing.T) {
 	}
 }
 
-func TestTrafficBesideStrimzi(t *testing.T) {
+func TestRequestBesideStrimziWaitsForTrafficSamples(t *testing.T) {
 	e := newStrimziEnv(t)
 	s := e.sampled()
 	e.askForTraffic()

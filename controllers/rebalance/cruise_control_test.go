@@ -18,7 +18,7 @@ import (
 )
 
 // Each fault lasts for ten minutes, before the proposal and again after the approval.
-func TestCruiseControlFailuresThatPass(t *testing.T) {
+func TestRebalanceRecoversFromTemporaryCruiseControlFailures(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fault        stub.Fault
 		reason, says string
@@ -52,7 +52,7 @@ func TestCruiseControlFailuresThatPass(t *testing.T) {
 	}
 }
 
-func TestCruiseControlRefusals(t *testing.T) {
+func TestCruiseControlRefusalsAreReported(t *testing.T) {
 	for recording, says := range map[string]string{
 		"refused-unknown-goal": "Goals [NoSuchGoal] are not supported", "refused-hard-goals-missing": "Missing hard goals", "refused-unknown-parameter": "Unrecognized",
 	} {
@@ -71,7 +71,7 @@ func TestCruiseControlRefusals(t *testing.T) {
 	}
 }
 
-func TestCruiseControlWithAnUnknownBroker(t *testing.T) {
+func TestUnknownBrokerMakesACruiseControlRebalanceNotReady(t *testing.T) {
 	r := newRemoval("it", 99)
 	r.Spec.Mode = apiv1.ModeAddBrokers
 	e := newEnvWith(t, apiv1.EngineCruiseControl, r)
@@ -79,7 +79,7 @@ func TestCruiseControlWithAnUnknownBroker(t *testing.T) {
 	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResourceException, "Broker [99] does not exist")
 }
 
-func TestCruiseControlIsAskedOnce(t *testing.T) {
+func TestSlowOrLostAnswerDoesNotRepeatTheCruiseControlRequest(t *testing.T) {
 	for name, fault := range map[string]stub.Fault{"it calculates for long": {Slow: true}, "the answer is lost": {LostAnswer: true}} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
@@ -93,7 +93,7 @@ func TestCruiseControlIsAskedOnce(t *testing.T) {
 }
 
 // The list of tasks shows such a refusal like an execution that failed.
-func TestCruiseControlLacksWindowsAfterCalculating(t *testing.T) {
+func TestLateRefusalForMissingMetricWindowsIsNotAFailedExecution(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.until("it", apiv1.RebalanceRebalancing)
 	e.balancer.Fail(stub.Fault{Refusal: "not-enough-windows", Slow: true})
@@ -103,7 +103,7 @@ func TestCruiseControlLacksWindowsAfterCalculating(t *testing.T) {
 	e.wantEmptied("it", 1)
 }
 
-func TestCruiseControlForgetsItsTaskAndLeavesThrottles(t *testing.T) {
+func TestThrottlesAreRemovedAfterCruiseControlForgetsItsTask(t *testing.T) {
 	for name, tc := range map[string]struct{ restart, stop bool }{
 		"alone": {}, "with the operator": {restart: true}, "and is stopped": {stop: true}, "with the operator, and is stopped": {true, true},
 	} {
@@ -140,7 +140,7 @@ func TestCruiseControlForgetsItsTaskAndLeavesThrottles(t *testing.T) {
 	}
 }
 
-func TestCruiseControlExecutesForSomebodyElse(t *testing.T) {
+func TestRebalanceWaitsWhileCruiseControlRunsAnotherTask(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("stopped"), newRemoval("it", 0))
 	e.settle("stopped")
 	_, err := e.remote.Submit(t.Context(), cruisecontrol.Request{Endpoint: cruisecontrol.Rebalance, Execute: true}, "")
@@ -158,7 +158,7 @@ func TestCruiseControlExecutesForSomebodyElse(t *testing.T) {
 	e.wantEmptied("it", 2)
 }
 
-func TestCruiseControlIsStoppedBySomebodyElse(t *testing.T) {
+func TestRebalanceIsNotReadyIfSomeoneElseStopsCruiseControl(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.untilInFlight("it")
 	e.must(e.remote.Stop(t.Context()))
@@ -168,7 +168,7 @@ func TestCruiseControlIsStoppedBySomebodyElse(t *testing.T) {
 }
 
 // The environment fails the test if the builtin engine moves anything.
-func TestCruiseControlStopsAnsweringDuringARun(t *testing.T) {
+func TestBuiltinEngineDoesNotTakeOverFromAnUnreachableCruiseControl(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0), newRebalance("next", approved, "true"))
 	e.untilInFlight("it")
 	e.balancer.Fail(stub.Fault{Down: true})
@@ -184,7 +184,7 @@ func TestCruiseControlStopsAnsweringDuringARun(t *testing.T) {
 	e.wantEmptied("it", 1)
 }
 
-func TestCruiseControlDoesNotBlockADeletion(t *testing.T) {
+func TestUnreachableCruiseControlDoesNotBlockADeletion(t *testing.T) {
 	for _, fault := range []stub.Fault{{Down: true}, {Hung: true}} {
 		e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 		e.untilInFlight("it")
@@ -197,7 +197,7 @@ func TestCruiseControlDoesNotBlockADeletion(t *testing.T) {
 	}
 }
 
-func TestCruiseControlCalculatesForeverDuringADeletion(t *testing.T) {
+func TestDeletionFinishesAlthoughCruiseControlCalculatesForever(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.until("it", apiv1.RebalanceRebalancing)
 	e.balancer.Fail(stub.Fault{Hung: true})
@@ -223,7 +223,7 @@ func TestCruiseControlRunIsDeletedDuringAnotherReassignment(t *testing.T) {
 	}
 }
 
-func TestCruiseControlForgetsALongTaskWhenItEnds(t *testing.T) {
+func TestOutcomeIsDeterminedAfterCruiseControlForgetsALongTask(t *testing.T) {
 	for stopped, want := range map[bool]apiv1.RebalanceState{false: apiv1.RebalanceReady, true: apiv1.RebalanceNotReady} {
 		e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it", approved, "true"))
 		e.untilInFlight("it")
@@ -259,7 +259,7 @@ func TestCruiseControlDoesNotBalanceACordonedBroker(t *testing.T) {
 	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResourceException, "broker 1 is cordoned")
 }
 
-func TestCruiseControlLearnsOfANewCordon(t *testing.T) {
+func TestCruiseControlRunReactsToANewCordon(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.kafka.Add(simulated.Broker{ID: 3})
 	e.untilInFlight("it")
@@ -272,14 +272,14 @@ func TestCruiseControlLearnsOfANewCordon(t *testing.T) {
 	}
 }
 
-func TestCruiseControlLeavesReplicasBehind(t *testing.T) {
+func TestReplicasThatCruiseControlLeavesBehindAreMovedToo(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.untilInFlight("it")
 	e.kafka.Create("late", [][]int32{{0}}, 1)
 	e.wantEmptied("it", 2)
 }
 
-func TestCruiseControlOfAnotherKafka(t *testing.T) {
+func TestCruiseControlOfAnotherKafkaIsRefused(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.balancer.Host = "other-brokers-0.other-kafka-brokers.kafka.svc"
 	e.settle("it")
@@ -302,7 +302,7 @@ func TestCruiseControlGetsTheGoals(t *testing.T) {
 	e.wantCondition("it", apiv1.RebalanceProposalReady, "", "Cruise Control proposes")
 }
 
-func TestCruiseControlDoesNotBlockAStop(t *testing.T) {
+func TestUnreachableCruiseControlDoesNotBlockAStop(t *testing.T) {
 	for says, fault := range map[string]stub.Fault{"may still be moving": {Down: true}, "restart it": {Hung: true}} {
 		e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 		e.untilInFlight("it")
@@ -328,7 +328,7 @@ func TestCruiseControlCompletesATaskThatLeftTheDiskAsItWas(t *testing.T) {
 }
 
 // The operator has not received the answer with the moves, or no longer knows it.
-func TestCruiseControlsMovesAreChecked(t *testing.T) {
+func TestCruiseControlMovesAreVerifiedAfterARestartOrALostAnswer(t *testing.T) {
 	for name, fault := range map[string]stub.Fault{"after a restart": {}, "it calculates for long": {Slow: true}, "the answer is lost": {LostAnswer: true}} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it"))
@@ -350,7 +350,7 @@ func TestCruiseControlsMovesAreChecked(t *testing.T) {
 	}
 }
 
-func TestCruiseControlDoesNotListItsMoves(t *testing.T) {
+func TestGoalIsUnknownIfCruiseControlDoesNotListItsMoves(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it", approved, "true"))
 	e.until("it", apiv1.RebalanceRebalancing)
 	e.balancer.Fail(stub.Fault{LongList: true})
@@ -382,7 +382,7 @@ func TestCruiseControlStopsItsTaskAtANewCordon(t *testing.T) {
 	e.wantUnreached("it", "CruiseControlFailed", "broker 0 is cordoned")
 }
 
-func TestCruiseControlGoesOnBesideAListThatCannotBeCleared(t *testing.T) {
+func TestCruiseControlContinuesIfAThrottledReplicaListCannotBeCleared(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.fixedTopic = "audit"
 	list := observed.ThrottledReplicas{Followers: []string{"0:1"}}
@@ -399,7 +399,7 @@ func TestCruiseControlGoesOnBesideAListThatCannotBeCleared(t *testing.T) {
 	}
 }
 
-func TestStandingThrottleSurvivesCruiseControl(t *testing.T) {
+func TestExistingThrottleSurvivesACruiseControlRun(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.kafka.Create("audit", [][]int32{{1}}, 1)
 	e.kafka.SetLists("audit", "0:1", "")
@@ -413,7 +413,7 @@ func TestStandingThrottleSurvivesCruiseControl(t *testing.T) {
 }
 
 // Cruise Control counts nothing for minutes in all cases.
-func TestCruiseControlsStalledCopiesAreNamed(t *testing.T) {
+func TestStalledCopiesOfCruiseControlAreReportedWithTheirCause(t *testing.T) {
 	for says, cause := range map[string]func(*simulated.Cluster){
 		"":                             func(*simulated.Cluster) {},
 		"written faster":               func(c *simulated.Cluster) { c.Write("large", 0, 150e6) },
@@ -445,7 +445,7 @@ func TestCruiseControlsStalledCopiesAreNamed(t *testing.T) {
 	}
 }
 
-func TestCruiseControlsCopyThatLosesInBurstsIsNamed(t *testing.T) {
+func TestCruiseControlCopyThatFallsBehindInWriteBurstsIsReported(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.kafka.Delete("orders")
 	e.kafka.Create("large", [][]int32{{0, 1}}, 100e9)

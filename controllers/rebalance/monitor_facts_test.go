@@ -43,7 +43,7 @@ func (m *monitored) facts() facts.Cluster {
 	return published
 }
 
-func TestMonitorPublishesWhatStrimzisBrokersHold(t *testing.T) {
+func TestMonitorPublishesTheReplicasAndDiskUsageOfStrimziBrokers(t *testing.T) {
 	m := monitoredBesideStrimzi(t)
 	m.run(0)
 	published := m.facts()
@@ -63,7 +63,7 @@ func TestMonitorPublishesWhatStrimzisBrokersHold(t *testing.T) {
 	}
 }
 
-func TestFactsOfAClusterAtRestNeverExpireAndCauseFewWrites(t *testing.T) {
+func TestFactsOfAnIdleClusterNeverExpireAndCauseFewWrites(t *testing.T) {
 	m := monitoredBesideStrimzi(t)
 	for end := m.clock.Now().Add(2 * time.Hour); m.clock.Now().Before(end); {
 		if m.run(0); !m.facts().ExpiresAt.After(m.clock.Now().Add(time.Minute)) {

@@ -61,7 +61,7 @@ func (r withoutPods) List(ctx context.Context, list client.ObjectList, opts ...c
 	return r.Reader.List(ctx, list, opts...)
 }
 
-func TestPodsThatCannotBeListedEndNoRisk(t *testing.T) {
+func TestMachineRiskStaysReportedWhilePodsCannotBeListed(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.schedule("node-a", "node-a", "node-b")
 	e.monitored().want(health.Healthy)

@@ -87,7 +87,7 @@ func TestUnchangedHealthIsWrittenOnceAlsoAcrossRestarts(t *testing.T) {
 	}
 }
 
-func TestRestartOfABrokerIsNoWarning(t *testing.T) {
+func TestBrokerRestartCausesNoWarningEvent(t *testing.T) {
 	m := newEnv(t).monitored()
 	m.want(health.Healthy)
 	for broker := range int32(2) {
@@ -159,7 +159,7 @@ func TestHealthIsUnknownWithHiddenTopicsOrOtherBrokers(t *testing.T) {
 	}
 }
 
-func TestThrottlesOfARunAreNoLeftovers(t *testing.T) {
+func TestThrottlesOfARunningRebalanceAreNotReportedAsLeftovers(t *testing.T) {
 	m := newEnv(t).monitored()
 	m.kafka.SetLists("orders", "0:0", "0:2")
 	m.shared.Locks.Acquire(simulated.ClusterID, "a run")

@@ -130,7 +130,7 @@ var scenariosOfEveryMover = map[string]func(*world, mover){
 	},
 }
 
-func TestEveryMoverInEveryScenario(t *testing.T) {
+func TestEveryKindOfReplicaMovePassesTheCommonScenarios(t *testing.T) {
 	for _, m := range allMovers() {
 		for name, scenario := range scenariosOfEveryMover {
 			t.Run(m.name+"/"+name, func(t *testing.T) {
@@ -146,7 +146,7 @@ func TestEveryMoverInEveryScenario(t *testing.T) {
 }
 
 // What the second mover does to the first is derived from their states alone, and compared with the table of priorities.
-func TestEveryPairOfMovers(t *testing.T) {
+func TestConcurrentReplicaMovesFollowThePriorityTable(t *testing.T) {
 	for where, besideStrimzi := range map[string]bool{"alone": false, "beside Strimzi": true} {
 		// Cruise Control excludes the builtin engine, and the command is not part of the operator.
 		movers := slices.DeleteFunc(allMovers(), func(m mover) bool {
@@ -170,7 +170,7 @@ func TestEveryPairOfMovers(t *testing.T) {
 	}
 }
 
-func TestTheCommandAndTheOperator(t *testing.T) {
+func TestCommandAndOperatorFollowThePrioritiesOfReplicaMoves(t *testing.T) {
 	for name, c := range map[string]struct {
 		first, second mover
 		want          moves.Priority
@@ -252,7 +252,7 @@ func TestADemotionWaitsWithoutAWarningForPartitionsThatAScaleDownWillMove(t *tes
 }
 
 // Before Kafka 4.3 no cordon protects the broker until Strimzi's next reconciliation.
-func TestAHigherFactorSparesABrokerThatStrimziRemoves(t *testing.T) {
+func TestHigherReplicationFactorAvoidsABrokerThatStrimziIsRemoving(t *testing.T) {
 	w := newWorld(t, true, apiv1.EngineBuiltin)
 	w.strimzi.removed = map[int32]bool{} // Strimzi does not get to it
 	w.begin(scaling())

@@ -61,7 +61,7 @@ func TestOutOfDateProposalIsReplaced(t *testing.T) {
 	}
 }
 
-func TestModes(t *testing.T) {
+func TestEachRebalanceModeEndsInTheExpectedState(t *testing.T) {
 	tests := map[string]struct {
 		change func(*apiv1.KafkaRebalance)
 		want   apiv1.RebalanceState
@@ -98,7 +98,7 @@ func TestModes(t *testing.T) {
 	}
 }
 
-func TestKafkaSaysHowFullDisksMayGet(t *testing.T) {
+func TestDiskLimitOfTheKafkaAppliesToProposals(t *testing.T) {
 	for limit, want := range map[string]apiv1.RebalanceState{"99%": apiv1.RebalanceProposalReady, "full": apiv1.RebalanceNotReady} {
 		t.Run(limit, func(t *testing.T) {
 			e := newEnv(t, newRebalance("even"))

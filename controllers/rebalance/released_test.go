@@ -53,7 +53,7 @@ func (e *env) finishReleased(executions int) {
 	}
 }
 
-func TestAReleasedRebalanceInFlightIsFinished(t *testing.T) {
+func TestRunningRebalanceFromAnEarlierReleaseIsFinished(t *testing.T) {
 	e := releasedEnv(t, apiv1.EngineBuiltin)
 	before := e.presetThrottles()
 	// Only the proposal says that broker 1 had other rates before the rebalance.
@@ -67,13 +67,13 @@ func TestAReleasedRebalanceInFlightIsFinished(t *testing.T) {
 	}
 }
 
-func TestAReleasedProposalOfCruiseControlCanBeApproved(t *testing.T) {
+func TestCruiseControlProposalFromAnEarlierReleaseCanBeApproved(t *testing.T) {
 	e := releasedEnv(t, apiv1.EngineCruiseControl)
 	e.annotate("it", apiv1.RebalanceApprove)
 	e.finishReleased(1)
 }
 
-func TestAReleasedScalingOfStrimziIsFinished(t *testing.T) {
+func TestStrimziScalingFromAnEarlierReleaseIsFinished(t *testing.T) {
 	e := newStrimziEnv(t)
 	for _, cm := range stored.Objects[corev1.ConfigMap](t, stored.Second, "strimzi-scaling.jsonl") {
 		cm.ResourceVersion = ""

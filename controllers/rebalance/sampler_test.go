@@ -82,7 +82,7 @@ func (s sampled) wantNothingKept() {
 	}
 }
 
-func TestNothingIsSampledUnasked(t *testing.T) {
+func TestTrafficIsNotSampledUnlessRequested(t *testing.T) {
 	e := newEnv(t, newRebalance("plain"), newRebalance("template", apiv1.AnnotationTraffic, "true", apiv1.AnnotationRebalanceTemplate, "true"))
 	s := e.sampled()
 	if s.run(time.Minute); len(e.kafka.Calls()) > 0 {
@@ -117,7 +117,7 @@ func TestTrafficIsExportedWhileOthersMoveReplicas(t *testing.T) {
 	}
 }
 
-func TestSamplingEnds(t *testing.T) {
+func TestSamplingStopsWhenItIsNoLongerRequested(t *testing.T) {
 	for name, change := range map[string]func(*env){
 		"with the annotation":     func(e *env) { e.editKafka(func(k *apiv1.Kafka) { delete(k.Annotations, apiv1.AnnotationTraffic) }) },
 		"with the Kafka":          func(e *env) { e.must(e.store.Delete(e.user(), newKafka())) },
@@ -137,7 +137,7 @@ func TestSamplingEnds(t *testing.T) {
 	}
 }
 
-func TestStaleMeasurementIsNone(t *testing.T) {
+func TestStaleTrafficMeasurementIsDiscarded(t *testing.T) {
 	e := newEnv(t)
 	s := e.sampled()
 	e.askForTraffic()

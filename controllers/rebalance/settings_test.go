@@ -126,7 +126,7 @@ func TestAnnotationsChangeLeaders(t *testing.T) {
 	})
 }
 
-func TestAnnotationsHaveTrafficSampled(t *testing.T) {
+func TestAnnotationsEnableTrafficSampling(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.TrafficIsSampled, func(t *testing.T, c settings.Case) string {
 		e := newEnv(t)

@@ -80,7 +80,7 @@ func TestEndedRebalanceStaysEnded(t *testing.T) {
 	}
 }
 
-func TestStopCoversTheEditBeforeIt(t *testing.T) {
+func TestStopAlsoAppliesToAnEarlierEditOfTheSpec(t *testing.T) {
 	e := newEnv(t, newRemoval("it", 2))
 	e.settle("it")
 	e.edit("it", func(r *apiv1.KafkaRebalance) { r.Spec.Brokers = []int64{0} })
@@ -92,7 +92,7 @@ func TestStopCoversTheEditBeforeIt(t *testing.T) {
 	}
 }
 
-func TestStopWithoutItsProposalStartsNoOther(t *testing.T) {
+func TestStopCreatesNoNewProposalIfTheStoredProposalIsMissing(t *testing.T) {
 	e := newEnv(t, newRemoval("it", 0))
 	e.untilInFlight("it")
 	e.restart()
@@ -104,7 +104,7 @@ func TestStopWithoutItsProposalStartsNoOther(t *testing.T) {
 }
 
 // Strimzi leaves no session ID in a resource that is Ready.
-func TestEditOfARebalanceFromStrimzi(t *testing.T) {
+func TestRebalanceFinishedByStrimziRunsAgainOnlyAfterAnEdit(t *testing.T) {
 	r := newRemoval("it", 1)
 	r.Status = apiv1.KafkaRebalanceStatus{ObservedGeneration: 1, Conditions: []apiv1.Condition{{Type: "Ready", Status: "True"}}}
 	e := newEnv(t, r)

@@ -121,7 +121,7 @@ func (e *strimziEnv) untilPartlyEmptied() {
 	e.t.Fatalf("nothing leaves broker 3: %s", e.message())
 }
 
-func TestBrokerEndsUpFilledInEveryOrderOfStrimzi(t *testing.T) {
+func TestBrokerEndsUpFilledWhateverTheOrderOfStrimzisUpdates(t *testing.T) {
 	const emptied, cancelled, filled = "Started:Emptying Finished:Emptying ", "Started:Emptying Stopped:Emptying ", "Started:Filling Finished:Filling"
 	drain := func(e *strimziEnv, p pace) {
 		e.resize(3)
@@ -190,7 +190,7 @@ func TestBrokerEndsUpFilledInEveryOrderOfStrimzi(t *testing.T) {
 }
 
 // Strimzi removes a broker as soon as it is empty, while Sluice may still have other work to do.
-func TestRemovalThatOvertakesSluiceIsReportedAsFinished(t *testing.T) {
+func TestScaleDownIsFinishedIfStrimziRemovesTheEmptyBrokerEarly(t *testing.T) {
 	for name, demoted := range map[string][]int32{"throttles are left": nil, "changes of leaders are left": {0, 1}} {
 		t.Run(name, func(t *testing.T) {
 			e := newEvenEnv(t)
@@ -239,7 +239,7 @@ func TestThrottledReplicasThatStrimziDeletesAreWrittenAgain(t *testing.T) {
 	}
 }
 
-func TestCordonDuringAFillIsNoFailure(t *testing.T) {
+func TestCordonWhileABrokerIsFilledCausesAWaitInsteadOfAFailure(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(5)
 	e.apply(pace{}, e.strimzi())
@@ -253,7 +253,7 @@ func TestCordonDuringAFillIsNoFailure(t *testing.T) {
 	}
 }
 
-func TestBrokerThatComesWithTheAnnotationIsFilled(t *testing.T) {
+func TestBrokerAddedTogetherWithTheAnnotationIsFilled(t *testing.T) {
 	e := newEvenEnv(t)
 	e.must(e.store.Delete(e.user(), e.configMap(ownConfigMap)))
 	e.restart()

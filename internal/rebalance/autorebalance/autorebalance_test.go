@@ -20,7 +20,7 @@ const (
 	up   = apiv1.AutoRebalanceOnScaleUp
 )
 
-func TestDecide(t *testing.T) {
+func TestDecideChoosesTheNextAutoRebalanceAction(t *testing.T) {
 	t.Parallel()
 	both34 := []int64{3, 4}
 	for name, tc := range map[string]struct {
@@ -159,7 +159,7 @@ func fenced(id int32) change {
 	}
 }
 
-func TestCreatedRebalance(t *testing.T) {
+func TestCreatedRebalanceTakesItsSettingsFromTheTemplate(t *testing.T) {
 	t.Parallel()
 	gentle := rebalance("gentle", "", nil, func(r *apiv1.KafkaRebalance) {
 		r.Labels = nil
@@ -185,7 +185,7 @@ func TestCreatedRebalance(t *testing.T) {
 
 // A rebalance that fails is tried again after pauses that grow; for other brokers at
 // once.
-func TestPausesAfterFailures(t *testing.T) {
+func TestFailedRebalanceIsRetriedAfterGrowingPauses(t *testing.T) {
 	t.Parallel()
 	at, memory := start, autorebalance.Attempts{}
 	look := func(changes ...change) autorebalance.Decision {
@@ -215,7 +215,7 @@ func TestPausesAfterFailures(t *testing.T) {
 
 // Replicas that came to brokers after the plan was made are moved, too. The first observation
 // after the end may be older than it.
-func TestReplicasThatCameBack(t *testing.T) {
+func TestReplicasAddedToALeavingBrokerAfterThePlanAreMovedToo(t *testing.T) {
 	t.Parallel()
 	in := input(was(down), going(3, 4), rebalance(removal, "Ready", []int64{3, 4}))
 	d := autorebalance.Decide(in)
@@ -229,7 +229,7 @@ func TestReplicasThatCameBack(t *testing.T) {
 }
 
 // Brokers that do not start keep others from their share for a quarter of an hour.
-func TestBrokersThatDoNotStart(t *testing.T) {
+func TestBrokersThatDoNotStartDelayFillingOnlyForALimitedTime(t *testing.T) {
 	t.Parallel()
 	in := input(queued(3, 4), fenced(4))
 	d := autorebalance.Decide(in)
@@ -242,7 +242,7 @@ func TestBrokersThatDoNotStart(t *testing.T) {
 	}
 }
 
-func TestRemovalWaits(t *testing.T) {
+func TestBrokerRemovalWaitsBrieflyForAConflictingRebalance(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in    []change
@@ -273,7 +273,7 @@ func TestRemovalWaits(t *testing.T) {
 	}
 }
 
-func TestStory(t *testing.T) {
+func TestStatusMessageDescribesTheAutoRebalance(t *testing.T) {
 	t.Parallel()
 	far := func(r *apiv1.KafkaRebalance) {
 		r.Status.Progress = &apiv1.RebalanceProgress{Moved: "42%", Rate: "12 MB/s", TimeLeft: "6m"}
@@ -301,7 +301,7 @@ func TestStory(t *testing.T) {
 }
 
 // Without the controller that carries KafkaRebalances out one would wait for ever.
-func TestNobodyMovesReplicas(t *testing.T) {
+func TestScalingDoesNotWaitForeverWithoutARebalanceController(t *testing.T) {
 	t.Parallel()
 	holds := func(r *apiv1.KafkaRebalance) { r.Finalizers = append(r.Finalizers, apiv1.FinalizerRebalance) }
 	for name, tc := range map[string]struct {
@@ -334,7 +334,7 @@ func TestNobodyMovesReplicas(t *testing.T) {
 	}
 }
 
-func TestImbalance(t *testing.T) {
+func TestImbalanceModeStartsARebalanceForUnevenDisks(t *testing.T) {
 	t.Parallel()
 	const balance = "c-auto-rebalancing-imbalance"
 	on := configured(apiv1.AutoRebalance{Mode: "imbalance"}, apiv1.AutoRebalance{Mode: "remove-brokers"}, apiv1.AutoRebalance{Mode: "add-brokers"})

@@ -28,7 +28,7 @@ func TestBrokersAreUnconfirmedUntilStrimziHasActedOnTheirPool(t *testing.T) {
 	}
 }
 
-func TestScalingOf(t *testing.T) {
+func TestScalingOfDerivesTheScalingFromStrimziNodePools(t *testing.T) {
 	t.Parallel()
 	chosen := strimzisPool("a", 2, 0, 1, 2)
 	chosen.Annotations[apiv1.AnnotationRemoveNodeIDs] = "[0]"

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestOneReplicaOfAPartitionAtATime(t *testing.T) {
+func TestOnlyOneReplicaOfAPartitionMovesAtATime(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(6, 1000*gb)})
 	w.Create("t", [][]int32{{0, 1, 2}}, gb)
@@ -24,7 +24,7 @@ func TestOneReplicaOfAPartitionAtATime(t *testing.T) {
 }
 
 // From Kafka 4.3.2 on a list in between that still names a cordoned broker is refused.
-func TestCordonedBrokersLeaveAtOnce(t *testing.T) {
+func TestReplicasOnCordonedBrokersAreReplacedInOneReassignment(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(6, 1000*gb)})
 	w.Create("t", [][]int32{{0, 1, 2}}, gb)
@@ -37,7 +37,7 @@ func TestCordonedBrokersLeaveAtOnce(t *testing.T) {
 	}
 }
 
-func TestAnotherOrderMovesNothing(t *testing.T) {
+func TestReorderingReplicasCopiesNoData(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})
 	w.Create("t", [][]int32{{0, 1, 2}}, gb)
@@ -47,7 +47,7 @@ func TestAnotherOrderMovesNothing(t *testing.T) {
 	}
 }
 
-func TestOtherNumberOfReplicas(t *testing.T) {
+func TestStepsCanChangeTheReplicaCount(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ from, to []int32 }{
 		"more":                  {[]int32{0}, []int32{0, 1, 2}},
@@ -109,7 +109,7 @@ func TestStopWaitsWhereNoOldReplicaIsInSync(t *testing.T) {
 }
 
 // What others changed after the proposal is judged partition by partition.
-func TestStepsThatNoLongerApply(t *testing.T) {
+func TestStepsOutdatedByOtherChangesAreHandledPerPartition(t *testing.T) {
 	t.Parallel()
 	reassign := func(w *world, to ...int32) {
 		if _, err := w.Cluster.Reassign(context.Background(), map[string]map[int32][]int32{"t": {0: to}}); err != nil {
@@ -159,7 +159,7 @@ func TestStepsThatNoLongerApply(t *testing.T) {
 
 // A partition that is not shown may have been deleted, or the broker that was asked is
 // behind: only time tells.
-func TestDeletedTopic(t *testing.T) {
+func TestMissingTopicCountsAsDeletedOnlyAfterAWait(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
 	w.Create("t", [][]int32{{0, 1}}, gb)

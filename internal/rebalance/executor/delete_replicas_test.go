@@ -80,7 +80,7 @@ func TestStopEndsThoughThePartitionIsOffline(t *testing.T) {
 	w.wantThrottled()
 }
 
-func TestShorterListWaitsForTheReplicaThatStays(t *testing.T) {
+func TestReplicaRemovalWaitsUntilTheRemainingReplicaIsInSync(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})
 	w.Create("t", [][]int32{{0, 1, 2}}, gb)
@@ -94,7 +94,7 @@ func TestShorterListWaitsForTheReplicaThatStays(t *testing.T) {
 	w.wantNoDamage()
 }
 
-func TestOlderAnswerDoesNotUndoAStep(t *testing.T) {
+func TestStaleMetadataDoesNotUndoAStep(t *testing.T) {
 	t.Parallel()
 	for name, restarts := range map[string]bool{"one process": false, "a new process for each turn": true} {
 		t.Run(name, func(t *testing.T) {

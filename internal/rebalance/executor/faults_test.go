@@ -46,7 +46,7 @@ func (w *world) restarted(p *proposal.Proposal, s settings) time.Duration {
 	return 0
 }
 
-func TestRestartedAtEveryTurn(t *testing.T) {
+func TestRunFinishesIfTheExecutorRestartsAtEveryTurn(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	_, took := w.run(w.executor(w.propose(to)), settings{Throttle: 100 * mb})
@@ -60,7 +60,7 @@ func TestRestartedAtEveryTurn(t *testing.T) {
 
 // In every other turn or so all calls of one kind fail, or have an effect and are not
 // answered.
-func TestCallsFail(t *testing.T) {
+func TestRunFinishesDespiteFailingKafkaCalls(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.run(w.executor(w.propose(to)), settings{})
@@ -95,7 +95,7 @@ func TestCallsFail(t *testing.T) {
 }
 
 // A broker that dies stops only the partitions that need it.
-func TestBrokerDies(t *testing.T) {
+func TestDeadBrokerBlocksOnlyThePartitionsThatNeedIt(t *testing.T) {
 	t.Parallel()
 	for id, needed := range map[int32]bool{0: true, 4: false} {
 		w, to := drained(t)
@@ -123,7 +123,7 @@ func TestBrokerDies(t *testing.T) {
 }
 
 // A topic that was deleted and created again is another one, whatever is in flight.
-func TestTopicIsMadeAgain(t *testing.T) {
+func TestRecreatedTopicIsNotMoved(t *testing.T) {
 	t.Parallel()
 	for _, behind := range []time.Duration{0, 3 * time.Second} {
 		w := newWorld(t, simulated.Options{Brokers: brokers(4, 100*gb), Behind: behind})
@@ -145,7 +145,7 @@ func TestTopicIsMadeAgain(t *testing.T) {
 }
 
 // What somebody else moves is waited for, and stays as they want it.
-func TestSomebodyElseReassigns(t *testing.T) {
+func TestRunWaitsForAnotherToolsReassignmentAndKeepsItsResult(t *testing.T) {
 	t.Parallel()
 	bandwidth := brokers(4, 100*gb)
 	bandwidth[3].Bandwidth = 10 * mb
@@ -171,7 +171,7 @@ func TestSomebodyElseReassigns(t *testing.T) {
 }
 
 // A cancelled reassignment of somebody else leaves the partition to the run.
-func TestSomebodyElseCancels(t *testing.T) {
+func TestRunContinuesAfterAnotherToolCancelsAReassignment(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(4, 100*gb)})
 	w.Create("t", [][]int32{{0, 1}}, 10*gb)

@@ -48,7 +48,7 @@ func (w *world) dirOf(broker int32, topic string, partition int32) string {
 
 // A disk fills up half-way: the newest copies are cancelled in time, the others end, and
 // all goes on when there is room again.
-func TestDiskFillsUp(t *testing.T) {
+func TestCopiesAreCanceledBeforeADiskFillsUpAndResumeLater(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
 	var from [][]int32
@@ -79,7 +79,7 @@ func TestDiskFillsUp(t *testing.T) {
 
 // Disks are read every ten seconds, and copies end in between. What was still missing of them at the
 // last reading is no room for the next one, whichever process began them.
-func TestACopyThatHasJustEndedTakesItsWholeSize(t *testing.T) {
+func TestFreeSpaceAccountsForACopyThatHasJustFinished(t *testing.T) {
 	t.Parallel()
 	for _, rate := range []int64{600 * mb, 700 * mb, 800 * mb, 900 * mb} {
 		for _, restarted := range []bool{false, true} {
@@ -106,7 +106,7 @@ func TestACopyThatHasJustEndedTakesItsWholeSize(t *testing.T) {
 }
 
 // A broker fetches until it has learnt of a cancellation. The copies that go on leave room for that.
-func TestCancelledCopiesStillTakeSomeRoom(t *testing.T) {
+func TestFreeSpaceAccountsForCanceledCopies(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		replicas                 int32
@@ -221,7 +221,7 @@ func (w *world) emptied(path, into string) *proposal.Proposal {
 	return p
 }
 
-func TestMovesWithinABroker(t *testing.T) {
+func TestReplicasMoveBetweenLogDirsOfOneBroker(t *testing.T) {
 	t.Parallel()
 	w := twoDisks(t)
 	w.Create("t", [][]int32{{0, 1}, {1, 2}, {2, 1}, {1, 0}, {0, 1}, {1, 2}}, 10*gb)
@@ -260,7 +260,7 @@ func TestSmallReplicasMoveWithinABroker(t *testing.T) {
 	}
 }
 
-func TestMovesWithinABrokerStop(t *testing.T) {
+func TestMovesWithinABrokerCanBeStopped(t *testing.T) {
 	t.Parallel()
 	for name, cordoned := range map[string]bool{"at once": false, "when they end, as Kafka cancels none out of a cordoned directory": true} {
 		t.Run(name, func(t *testing.T) {

@@ -43,7 +43,7 @@ func TestRefusedMoveWithinABrokerIsShown(t *testing.T) {
 	}
 }
 
-func TestLongNames(t *testing.T) {
+func TestMovesWithinABrokerHandleVeryLongTopicNames(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	if p := w.runFor(w.executor(w.fromAToB(longName, 1, gb)), settings{}, 5*time.Minute); p.State != executor.Failed || !containsAll(p.Note, []string{"/b of broker 0"}) {
@@ -69,7 +69,7 @@ func TestBusyPartitionMovesWithinABroker(t *testing.T) {
 	w.wantThrottled()
 }
 
-func TestMoveWithinABrokerThatGainsNothingIsNamed(t *testing.T) {
+func TestStalledMoveWithinABrokerIsReported(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	e := w.executor(w.fromAToB("t", 1, 100*gb))
@@ -85,7 +85,7 @@ func TestMoveThatWaitsForItsTurnInTheBrokerIsNotStalled(t *testing.T) {
 	}
 }
 
-func TestMoveWithinABrokerNeedsItsThrottle(t *testing.T) {
+func TestMoveWithinABrokerWaitsUntilItsThrottleIsSet(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	e := w.executor(w.fromAToB("t", 1, 100*gb))

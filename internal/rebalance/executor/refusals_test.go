@@ -71,7 +71,7 @@ func TestTopicThatCannotBeThrottledFailsAlone(t *testing.T) {
 	w.wantThrottled()
 }
 
-func TestListThatCannotBeClearedEndsWithAWarning(t *testing.T) {
+func TestRunEndsWithAWarningIfAThrottledReplicaListCannotBeCleared(t *testing.T) {
 	t.Parallel()
 	for _, stop := range []bool{false, true} {
 		w := newWorld(t, simulated.Options{Brokers: brokers(2, 1000*gb)})

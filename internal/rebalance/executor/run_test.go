@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestDrain(t *testing.T) {
+func TestDrainMovesAllReplicasAndReportsFullProgress(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	p, _ := w.run(w.executor(w.propose(to)), settings{Throttle: 50 * mb})
@@ -68,7 +68,7 @@ func (k withoutControllers) SetThrottleRates(ctx context.Context, id int32, rate
 }
 
 // Strimzi stops a broker as soon as it is empty, before the run has restored its throttle.
-func TestDoesNotWaitForABrokerThatWasRemoved(t *testing.T) {
+func TestRunDoesNotWaitForABrokerThatWasRemoved(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	e := executor.New(withoutControllers{w, 4}, w.propose(to), w.clock)
@@ -80,7 +80,7 @@ func TestDoesNotWaitForABrokerThatWasRemoved(t *testing.T) {
 	w.wantReplicas("orders", to["orders"])
 }
 
-func TestDoneWritesNothing(t *testing.T) {
+func TestRepeatingAFinishedRunWritesNothing(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	proposal := w.propose(to)
@@ -93,7 +93,7 @@ func TestDoneWritesNothing(t *testing.T) {
 
 // Killed at every write in turn, or with its answer lost, a run goes on in another process
 // as if nothing had happened.
-func TestKilledAtEveryWrite(t *testing.T) {
+func TestRunResumesAfterACrashAtAnyWrite(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.run(w.executor(w.propose(to)), settings{Throttle: 100 * mb})

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestBusyPartitionsAtTheirRetentionArrive(t *testing.T) {
+func TestCopiesOfBusyPartitionsAtTheirRetentionLimitFinish(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		check    time.Duration
@@ -37,7 +37,7 @@ func TestBusyPartitionsAtTheirRetentionArrive(t *testing.T) {
 	}
 }
 
-func TestCopyThatGainsNothingIsNamed(t *testing.T) {
+func TestStalledCopyIsReportedWithItsCause(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		bandwidth int64
@@ -72,7 +72,7 @@ func TestCopyThatGainsNothingIsNamed(t *testing.T) {
 	}
 }
 
-func TestEachTopicKnowsWhatItWaitsFor(t *testing.T) {
+func TestWaitReasonsAreReportedPerTopic(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(2, 1000*gb)})
 	w.Create("a", [][]int32{{0}}, gb)
@@ -88,7 +88,7 @@ func TestEachTopicKnowsWhatItWaitsFor(t *testing.T) {
 	}
 }
 
-func TestOnlyAFollowerThatFetchesLowersTheRate(t *testing.T) {
+func TestThrottleIsLoweredOnlyForALaggingFollowerThatStillFetches(t *testing.T) {
 	t.Parallel()
 	start := func(bandwidth int64) (*world, *executor.Executor) {
 		all := brokers(3, 1000*gb)
@@ -108,7 +108,7 @@ func TestOnlyAFollowerThatFetchesLowersTheRate(t *testing.T) {
 }
 
 // Up to Kafka 4.2 a reassignment waits for every replica, also for one on a broker that is down.
-func TestCopiesInSyncFreeTheirPlaces(t *testing.T) {
+func TestCopiesThatAreInSyncDoNotCountTowardTheConcurrencyLimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(4, 1000*gb), WaitsForAllReplicas: true})
 	w.Create("blocked", slices.Repeat([][]int32{{0, 1, 2}}, 5), 5*gb)

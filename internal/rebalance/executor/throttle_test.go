@@ -28,7 +28,7 @@ func (w *world) throttleReplicas(topic string, leaders ...string) {
 }
 
 // What people set is there again after the run, also if that is stopped.
-func TestThrottleOfBeforeIsRestored(t *testing.T) {
+func TestPreviousThrottleIsRestoredAfterTheRun(t *testing.T) {
 	t.Parallel()
 	for _, stop := range []bool{false, true} {
 		w, to := drained(t)
@@ -87,7 +87,7 @@ func TestThrottleOfTheRunIsKnownAfterARestart(t *testing.T) {
 }
 
 // Only the user knows whether entries that were there before are still needed.
-func TestListsAndRatesOfOthersSurvive(t *testing.T) {
+func TestThrottlesSetByOthersSurviveTheRun(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.Create("other", [][]int32{{0, 1}}, gb)
@@ -101,7 +101,7 @@ func TestListsAndRatesOfOthersSurvive(t *testing.T) {
 	w.wantThrottled("broker 1: leader 7000000", "topic orders: leaders 2:2", "topic other: leaders 0:0,0:1,0:2")
 }
 
-func TestThrottleOfAnotherMoverAtWorkStays(t *testing.T) {
+func TestThrottleOfAnotherRunningReassignmentIsKept(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.Create("other", [][]int32{{0, 1}}, 100*gb)
@@ -114,7 +114,7 @@ func TestThrottleOfAnotherMoverAtWorkStays(t *testing.T) {
 	w.wantThrottled("broker 0: leader 1000000", "topic other: leaders 0:0")
 }
 
-func TestThrottleChangesDuringARun(t *testing.T) {
+func TestThrottleCanBeChangedDuringARun(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	e := w.executor(w.propose(to))
@@ -154,7 +154,7 @@ func TestRestartedBrokersCatchUpWithoutThrottle(t *testing.T) {
 }
 
 // Copies end though more is written than the throttle allows.
-func TestThrottleLeavesRoomForWhatIsWritten(t *testing.T) {
+func TestThrottleIsRaisedByTheProduceRate(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})
 	w.Create("t", [][]int32{{0, 1}}, gb)
@@ -166,7 +166,7 @@ func TestThrottleLeavesRoomForWhatIsWritten(t *testing.T) {
 
 // Without a throttle of the user's the rate rises, and falls where followers that are not
 // being moved suffer.
-func TestRateAdapts(t *testing.T) {
+func TestDefaultThrottleAdaptsToFollowerLag(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		bandwidth int64
@@ -225,7 +225,7 @@ func TestThrottleOfADeadBrokerIsLifted(t *testing.T) {
 }
 
 // A plan that is made right after a run would take a rate that a broker still shows for the user's own.
-func TestRunEndsOnlyWhenBrokersShowTheirRatesOfBefore(t *testing.T) {
+func TestRunEndsOnlyWhenBrokersShowTheirPreviousThrottleRates(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.Delay(0, 5*time.Second)
@@ -237,7 +237,7 @@ func TestRunEndsOnlyWhenBrokersShowTheirRatesOfBefore(t *testing.T) {
 	}
 }
 
-func TestACopyDoesNotRelyOnARateThatABrokerStillShows(t *testing.T) {
+func TestCopyDoesNotRelyOnAStaleThrottleRate(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	p, rate := w.propose(to), 50*mb

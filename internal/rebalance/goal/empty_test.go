@@ -12,7 +12,7 @@ func removal(brokers ...int32) goal.Goal {
 	return goal.Goal{Operation: placement.Operation{Mode: placement.RemoveBrokers, Brokers: brokers}}
 }
 
-func TestRemovedBrokerIsEmpty(t *testing.T) {
+func TestRemovalGoalIsMetOnlyIfTheBrokerIsEmpty(t *testing.T) {
 	for name, c := range map[string]struct {
 		given func(world)
 		want  want
@@ -125,14 +125,14 @@ func TestRemovedBrokerIsEmpty(t *testing.T) {
 	}
 }
 
-func TestEveryRemovedBrokerCounts(t *testing.T) {
+func TestRemovalGoalRequiresEveryRemovedBrokerToBeEmpty(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, gb, 3)
 	w.check(removal(1, 2), want{answer: goal.Met})
 	w.check(removal(1, 3, 2), want{answer: goal.NotMet, why: "broker 3 still holds"})
 }
 
-func TestRemovedLogDirectoryIsEmpty(t *testing.T) {
+func TestDiskRemovalGoalIsMetOnlyIfTheLogDirIsEmpty(t *testing.T) {
 	for name, c := range map[string]struct {
 		path  string
 		given func(world)

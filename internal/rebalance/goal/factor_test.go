@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestTopicHasItsReplicationFactor(t *testing.T) {
+func TestFactorGoalIsMetOnlyIfTheTopicHasItsReplicationFactor(t *testing.T) {
 	raised := func(w world) { w.reassign("orders", 0, 1, 2); w.Step(time.Minute) }
 	missing := want{answer: goal.Unknown, why: "Kafka does not show topic orders", settling: true}
 	for name, c := range map[string]struct {

@@ -85,7 +85,7 @@ func TestAPromotedBrokerGetsItsShareBesideAnEmptyBroker(t *testing.T) {
 	}
 }
 
-func TestAFewLeadersAreNotTheShareOfAPromotedBroker(t *testing.T) {
+func TestPromotionGoalIsNotMetWithTooFewLeaders(t *testing.T) {
 	afterDemotion(t).check(goal.Goal{Operation: promote(1)}, want{answer: goal.NotMet, why: "leads 2 partitions, and its share is 10", settling: true})
 }
 
@@ -100,7 +100,7 @@ func TestOneHotPartitionCanBeTheShareOfAPromotedBroker(t *testing.T) {
 	w.check(goal.Of(p), want{answer: goal.Met})
 }
 
-func TestAPromotionBesideACordonedBroker(t *testing.T) {
+func TestPromotionGoalAccountsForACordonedBroker(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 12, gb, 0, 2, 1)
 	w.Cordon(2, "*")
@@ -109,7 +109,7 @@ func TestAPromotionBesideACordonedBroker(t *testing.T) {
 	w.check(goal.Of(w.reorder(promote(1), nil, nil)), want{answer: goal.Met, warning: "1 partition instead of 4"})
 }
 
-func TestLeadersChangeBesideReassignments(t *testing.T) {
+func TestLeaderGoalsAccountForRunningReassignments(t *testing.T) {
 	demote := placement.Operation{Mode: placement.DemoteBrokers, Brokers: []int32{1}}
 	met := want{answer: goal.Met}
 	type ids = []int32

@@ -12,7 +12,7 @@ func addition(brokers ...int32) goal.Goal {
 	return goal.Goal{Operation: placement.Operation{Mode: placement.AddBrokers, Brokers: brokers}}
 }
 
-func TestAddedBrokerIsRegisteredAndOpen(t *testing.T) {
+func TestAddBrokersGoalRequiresARegisteredUncordonedBroker(t *testing.T) {
 	const closed = "broker 3 takes no replicas"
 	for name, c := range map[string]struct {
 		given   func(world)
@@ -46,7 +46,7 @@ func TestAddedBrokerIsRegisteredAndOpen(t *testing.T) {
 	}
 }
 
-func TestAddedBrokerHasItsShare(t *testing.T) {
+func TestAddBrokersGoalRequiresAFairShareOfReplicas(t *testing.T) {
 	met := want{answer: goal.Met}
 	lacks := func(why string) want { return want{answer: goal.NotMet, why: "broker 3 holds " + why} }
 	// In each case the others hold "orders", 100 partitions of 1 GB with one replica.

@@ -27,14 +27,14 @@ func TestCancelledCheckIsNoSuccess(t *testing.T) {
 	want{answer: goal.Unknown, why: "Kafka could not be asked", settling: true}.compare(t, goal.Check(ctx, w, removal(3)))
 }
 
-func TestWhatIsLeftOutweighsWhatIsNotKnown(t *testing.T) {
+func TestRemainingReplicasMakeAGoalUnmetEvenIfABrokerIsSilent(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, gb, 0)
 	w.Kill(3)
 	w.check(removal(0, 3), want{answer: goal.NotMet, why: "broker 3 does not say", obstacle: true})
 }
 
-func TestFewReasonsAreNamedAndObstaclesFirst(t *testing.T) {
+func TestVerdictListsOnlyAFewReasonsWithObstaclesFirst(t *testing.T) {
 	w := worldOf(t)
 	brokers := []int32{0, 1, 2, 3, 4, 5, 6, 7}
 	for _, id := range brokers {
@@ -49,7 +49,7 @@ func TestFewReasonsAreNamedAndObstaclesFirst(t *testing.T) {
 	}
 }
 
-func TestSettlingVerdictIsWaitedForOnlySoLong(t *testing.T) {
+func TestWaitForASettlingVerdictIsLimited(t *testing.T) {
 	settling, lasting, met := goal.Verdict{Answer: goal.Unknown, Settling: true}, goal.Verdict{Answer: goal.NotMet}, goal.Verdict{Answer: goal.Met}
 	var watch goal.Watch
 	now := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)

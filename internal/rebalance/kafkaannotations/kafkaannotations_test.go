@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-func TestEachValueIsReadOrNamedAsAProblem(t *testing.T) {
+func TestEachAnnotationIsParsedOrReportedAsAProblem(t *testing.T) {
 	const request, approve, throttle, pause = apiv1.AnnotationRebalanceRequest, apiv1.AnnotationRebalanceApprove,
 		apiv1.AnnotationReplicationThrottle, apiv1.AnnotationPauseRebalance
 	full, relief := placement.Operation{Mode: placement.Full}, placement.Operation{Mode: placement.Relieve, DiskLimit: 0.7}

@@ -39,7 +39,7 @@ func action(value string) func(*apiv1.KafkaRebalance) {
 	return annotate(apiv1.AnnotationRebalance, value)
 }
 
-func TestDecide(t *testing.T) {
+func TestDecideChoosesTheNextStateOfAKafkaRebalance(t *testing.T) {
 	const (
 		isNew, pending, proposed, moving = apiv1.RebalanceNew, apiv1.RebalancePendingProposal, apiv1.RebalanceProposalReady, apiv1.RebalanceRebalancing
 		stopped, ready, notReady, asleep = apiv1.RebalanceStopped, apiv1.RebalanceReady, apiv1.RebalanceNotReady, apiv1.RebalancePaused
@@ -153,7 +153,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func TestSessionIsReadAsWritten(t *testing.T) {
+func TestSessionIDSurvivesARoundTrip(t *testing.T) {
 	for _, s := range []Session{
 		{Kafka: "my.cluster-1", Request: "0123456789abcdef", Plan: Plan{First: 12, Count: 3, Hash: digits}},
 		{Kafka: "k", Request: "0123456789abcdef"},
@@ -170,7 +170,7 @@ func TestSessionIsReadAsWritten(t *testing.T) {
 }
 
 // What moves replicas of one Kafka does so until it has stopped, whatever the label says.
-func TestKafkaOfARunStays(t *testing.T) {
+func TestRunningRebalanceKeepsItsKafkaIfTheLabelChanges(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
 	r.Labels[apiv1.LabelCluster] = "other"
 	if got := KafkaOf(r); got != "my-cluster" {

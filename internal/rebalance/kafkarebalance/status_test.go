@@ -17,7 +17,7 @@ var now = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
 // Strimzi's CRD drops the fields of the progress that it does not know: they must not be
 // written again and again.
-func TestWhatStrimzisCRDDropsIsNotWrittenAgain(t *testing.T) {
+func TestStatusFieldsPrunedByStrimzisCRDAreNotWrittenAgain(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
 	report, _ := Moving(executor.Progress{Partitions: 10, Finished: 4, Bytes: 100e9, Copied: 42e9, Rate: 95e6, Left: time.Hour})
 	report.Progress.RebalanceProgressConfigMap = "even"
@@ -61,7 +61,7 @@ func TestStatusKeepsTheTimeOfItsState(t *testing.T) {
 }
 
 // The annotation is gone by then, so the warning has to last until the next state.
-func TestRejectedAnnotationIsSaidUntilTheNextState(t *testing.T) {
+func TestRejectedAnnotationIsReportedUntilTheStateChanges(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceProposalReady)
 	r.Status = Status(r, Report{State: apiv1.RebalanceProposalReady, Warnings: map[string]string{ReasonInvalidAnnotation: "aprove"}}, now)
 	for state, want := range map[apiv1.RebalanceState]bool{apiv1.RebalanceProposalReady: true, apiv1.RebalanceRebalancing: false} {
@@ -75,7 +75,7 @@ func TestRejectedAnnotationIsSaidUntilTheNextState(t *testing.T) {
 	}
 }
 
-func TestStalledCopiesComeFirst(t *testing.T) {
+func TestProgressListsStalledCopiesFirst(t *testing.T) {
 	waits := slices.Repeat([]executor.Wait{{Reason: executor.DiskFull, Message: "no room", Partitions: 9}}, 3)
 	report, _ := Moving(executor.Progress{Stalled: 1, Waits: append(waits, executor.Wait{Reason: executor.Stalled, Message: "orders-3", Partitions: 1})})
 	if !strings.Contains(report.Warnings[reasonStalled], "orders-3") || report.Progress.WaitingFor != "orders-3" {
@@ -90,7 +90,7 @@ func TestStalledCopiesComeFirst(t *testing.T) {
 }
 
 // The operator may die between the status and the removal of the finalizer.
-func TestReleaseKeepsWhyItHasEnded(t *testing.T) {
+func TestRemovingTheFinalizerKeepsTheFailureReason(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
 	report, _ := Outcome(r, moves.Result{State: moves.Failed, Progress: executor.Progress{State: executor.Failed, Note: "a permission is missing"}})
 	r.Status = Status(r, report, now)

@@ -98,7 +98,7 @@ func when(is bool) float64 {
 
 // The topics swing by half of their mean, each with its own hour. Every measurement of a partition has an error of
 // 15 %. Two partitions have bursts, which exceed the traffic of the whole cluster or fall into two windows of three.
-func TestInAWeekItActsOnTheShiftAlone(t *testing.T) {
+func TestOnlyALastingShiftTriggersBalancingInAWeekOfNoisyTraffic(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			const topics = 15
@@ -151,7 +151,7 @@ func TestInAWeekItActsOnTheShiftAlone(t *testing.T) {
 
 func shifted(i int, _ time.Duration) float64 { return mib * (1 + when(i%6 == 0)) }
 
-func TestWhatComesOfTraffic(t *testing.T) {
+func TestTrafficPatternDeterminesTheBalancingAction(t *testing.T) {
 	bursts := func(size float64, period time.Duration) rates {
 		return func(i int, at time.Duration) float64 { return mib * (1 + size*when(i%6 == 0)*burst(at, period)) }
 	}
@@ -193,7 +193,7 @@ func TestWhatComesOfTraffic(t *testing.T) {
 	}
 }
 
-func TestItHoldsStill(t *testing.T) {
+func TestLeadersAreNotBalancedWhileTheClusterIsUnstable(t *testing.T) {
 	for want, spoil := range map[string]func(*proposal.Snapshot, *traffic.Measurement){
 		"broker 2 is down":      func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Brokers[2].Fenced = true },
 		"does not answer":       func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Brokers[2].Unread = "timeout" },
@@ -244,7 +244,7 @@ func TestCopyingIsNotProposedWhileTheLastHoursAreEven(t *testing.T) {
 	}
 }
 
-func TestAPlanThatCopiesIsRefused(t *testing.T) {
+func TestReorderRefusesAPlanThatMovesReplicas(t *testing.T) {
 	if p, err := Reorder(newCluster(5, 3), placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}); p != nil || !strings.Contains(fmt.Sprint(err), "would move a replica") {
 		t.Errorf("error: %v", err)
 	}

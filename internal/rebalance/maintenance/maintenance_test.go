@@ -47,7 +47,7 @@ func TestExpressionsMatchWhatTheyMatchInQuartz(t *testing.T) {
 	}
 }
 
-func TestNextWindow(t *testing.T) {
+func TestNextMaintenanceWindowFollowsTheCronExpressions(t *testing.T) {
 	t.Parallel()
 	const now = "2027-01-01 12:00:30" // a Friday
 	for name, tc := range map[string]struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-func TestLocksKnowWhoWaits(t *testing.T) {
+func TestLocksReportWhoIsWaiting(t *testing.T) {
 	var l moves.Locks
 	want := func(cluster, waiting string) {
 		t.Helper()

@@ -68,7 +68,7 @@ func TestBalanceEvensOutReplicasOnEvenDisks(t *testing.T) {
 	}
 }
 
-func TestBrokerWithoutARackAttractsNothing(t *testing.T) {
+func TestBrokerWithoutARackIsNotPreferredForReplicas(t *testing.T) {
 	w := world{inRacks("a", "b", "a", "b", ""), inTurn("a", 40, 3, 10*gigabyte, 1, 2, 3, 4), placement.Operation{Mode: placement.Full}}
 	made, after := w.planned(t)
 	if replicas, _ := after.held(); replicas["a"][5] < 20 || replicas["a"][5] > 24 || len(made.LeftOut) > 0 {
@@ -76,7 +76,7 @@ func TestBrokerWithoutARackAttractsNothing(t *testing.T) {
 	}
 }
 
-func TestAddedBrokerThatStaysShortIsReported(t *testing.T) {
+func TestAddedBrokerThatDoesNotGetItsShareIsReported(t *testing.T) {
 	const frozen = "it does not get its share: Kafka refuses any change of 30 of the partitions, such as those with a replica on broker 2, which is "
 	everywhere := inTurn("a", 30, 2, gigabyte, 1, 2)
 	for name, tc := range map[string]struct {

@@ -118,7 +118,7 @@ func TestAPromotedBrokerGetsItsShareInALargeCluster(t *testing.T) {
 	}
 }
 
-func TestADemotionSaysWhatCannotBeHandedOver(t *testing.T) {
+func TestDemotionReportsPartitionsWhoseLeaderCannotChange(t *testing.T) {
 	w := world{
 		brokers: brokers(4, func(b []placement.Broker) { b[3].Cordoned = true }),
 		op:      placement.Operation{Mode: placement.DemoteBrokers, Brokers: []int32{0}},

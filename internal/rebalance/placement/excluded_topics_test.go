@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestParseShare(t *testing.T) {
+func TestParseShareAcceptsOnlyValidPercentages(t *testing.T) {
 	for text, want := range map[string]float64{
 		"85%": 0.85, " 4.2% ": 0.042, "100%": 1,
 		"": 0, "%": 0, "85": 0, "0.85": 0, "0%": 0, "-1%": 0, "101%": 0, "NaN%": 0, "Inf%": 0, "85 %": 0, "85%%": 0,
@@ -17,7 +17,7 @@ func TestParseShare(t *testing.T) {
 	}
 }
 
-func TestParseTopics(t *testing.T) {
+func TestParseTopicsAcceptsOnlyValidRegularExpressions(t *testing.T) {
 	for text, want := range map[string]string{
 		"audit-.*|orders": "audit-1 orders", "orders": "orders", "(?i)ORDERS": "orders", "": "",
 		"(?!orders).*": "refused", "(": "refused", ")|(.*": "refused",

@@ -164,7 +164,7 @@ func TestRemovedDisksAreEmptiedWithinTheirBrokers(t *testing.T) {
 	}
 }
 
-func TestLogDirs(t *testing.T) {
+func TestPlanAssignsReplicasToLogDirs(t *testing.T) {
 	// Broker 1 has two log directories, the second one larger.
 	two := func(change ...func([]placement.Broker)) []placement.Broker {
 		b := brokers(2, func(b []placement.Broker) {

@@ -31,7 +31,7 @@ func assigned(id int32, replicas ...int32) placement.Assignment {
 	return placement.Assignment{Topic: "t", Partition: id, Replicas: replicas}
 }
 
-func TestMake(t *testing.T) {
+func TestMakeProducesTheExpectedPlans(t *testing.T) {
 	remove := func(ids ...int32) placement.Operation {
 		return placement.Operation{Mode: placement.RemoveBrokers, Brokers: ids}
 	}
@@ -190,7 +190,7 @@ func TestMakeRefusesContradictions(t *testing.T) {
 }
 
 // Four times the partitions may take little more than four times the effort.
-func TestEffortGrowsWithTheNumberOfPartitions(t *testing.T) {
+func TestPlanningEffortGrowsAboutLinearlyWithPartitions(t *testing.T) {
 	steps := func(count int32, op placement.Operation) int {
 		r := rand.New(rand.NewPCG(1, 1))
 		b := brokers(30, func(b []placement.Broker) {

@@ -178,7 +178,7 @@ func forWorldsFrom(t *testing.T, first uint64, check func(t *testing.T, w world,
 	}
 }
 
-func TestPlanKeepsTheRules(t *testing.T) {
+func TestRandomPlansObeyThePlacementRules(t *testing.T) {
 	forRandomWorlds(t, func(t *testing.T, w world, made placement.Plan) {
 		after := w.apply(made)
 		for i, p := range after.partitions {
@@ -223,7 +223,7 @@ func (w world) checkAssignment(t *testing.T, before []int32, p placement.Partiti
 	}
 }
 
-func TestPlanOnItsResultIsEmpty(t *testing.T) {
+func TestPlanningAgainAfterAPlanChangesNothing(t *testing.T) {
 	forRandomWorlds(t, func(t *testing.T, w world, made placement.Plan) {
 		after := w.apply(made)
 		again, err := placement.Make(after.brokers, after.partitions, after.op)

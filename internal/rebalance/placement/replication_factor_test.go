@@ -78,7 +78,7 @@ func isSubsequence(part, whole []int32) bool {
 	return i == len(part)
 }
 
-func TestChangedFactorsKeepTheRules(t *testing.T) {
+func TestReplicationFactorChangesObeyThePlacementRules(t *testing.T) {
 	lists, left := 0, 0
 	forRandomWorlds(t, func(t *testing.T, w world, made placement.Plan) {
 		if w.op.Mode != placement.ChangeReplicas {
@@ -142,7 +142,7 @@ func inSync(p placement.Partition, ids ...int32) placement.Partition {
 	return p
 }
 
-func TestChangeReplicas(t *testing.T) {
+func TestChangeReplicasChoosesBrokersOrExplainsWhyNot(t *testing.T) {
 	for name, tc := range map[string]struct {
 		brokers   []placement.Broker
 		partition placement.Partition

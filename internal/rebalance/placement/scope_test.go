@@ -140,7 +140,7 @@ func TestChosenTopicsAreSpreadOverTheChosenBrokers(t *testing.T) {
 	}
 }
 
-func TestScope(t *testing.T) {
+func TestScopeLimitsWhichReplicasMove(t *testing.T) {
 	without := func(scope placement.Scope) placement.Operation {
 		return placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}, Scope: scope}
 	}
@@ -188,7 +188,7 @@ func TestScope(t *testing.T) {
 	}
 }
 
-func TestTopicFilter(t *testing.T) {
+func TestTopicFilterAppliesIncludedAndExcludedPatterns(t *testing.T) {
 	includes, err := placement.Scope{Topics: []string{"shop.orders", "logs-.*"}, ExcludedTopics: []string{".*-old"}}.TopicFilter()
 	if err != nil {
 		t.Fatal(err)

@@ -103,7 +103,7 @@ func TestNewSamplesOfTheSameTrafficChangeNothing(t *testing.T) {
 	}
 }
 
-func TestHeavyPartitionsChangePlaces(t *testing.T) {
+func TestBusyPartitionsAreSwappedIfNoSingleMoveHelps(t *testing.T) {
 	for _, factor := range []int{1, 2} {
 		w := busyWorld(2, factor, 2, placement.Full)
 		for i, rate := range []float64{6, 4, 6, 4} { // no single change helps
@@ -116,7 +116,7 @@ func TestHeavyPartitionsChangePlaces(t *testing.T) {
 	}
 }
 
-func TestAHotPartitionIsNamedAndExcusesNoOtherBroker(t *testing.T) {
+func TestHotPartitionIsReportedAndOtherBrokersAreStillBalanced(t *testing.T) {
 	w := busyWorld(4, 4, 12, placement.Leaders)
 	w.partitions[1].BytesIn, w.partitions[1].BytesOut = 12*mb, 12*mb
 	made, _ := w.planned(t)
@@ -131,7 +131,7 @@ func TestAHotPartitionIsNamedAndExcusesNoOtherBroker(t *testing.T) {
 	}
 }
 
-func TestATrickleMovesNothing(t *testing.T) {
+func TestNegligibleTrafficCausesNoMoves(t *testing.T) {
 	w := busyWorld(3, 1, 6, placement.Full)
 	for i := range w.partitions {
 		w.partitions[i].BytesIn /= 1e4

@@ -24,7 +24,7 @@ const (
 		"\n\nProposed partition reassignment configuration\n" + goodFile + "\n"
 )
 
-func TestFormsOfAnAssignment(t *testing.T) {
+func TestAssignmentIsReadInEverySupportedFormat(t *testing.T) {
 	want := []proposal.Target{{Topic: "a", Replicas: []int32{1, 2}, LogDirs: map[int32]string{2: "/b"}}}
 	written, err := proposal.KafkaJSON(want)
 	if err != nil {
@@ -118,7 +118,7 @@ func TestAnEndlessFileIsRefused(t *testing.T) {
 	}
 }
 
-func TestFilesAsWindowsSavesThem(t *testing.T) {
+func TestFilesWithWindowsEncodingsAreRead(t *testing.T) {
 	given := func(data []byte) (any, error) { return proposal.ReadGiven(bytes.NewReader(data)) }
 	for name, c := range map[string]struct {
 		clean []byte
@@ -142,7 +142,7 @@ func TestFilesAsWindowsSavesThem(t *testing.T) {
 	}
 }
 
-func TestAPlanIsOnlyForItsCluster(t *testing.T) {
+func TestPlanForAnotherClusterIsRefused(t *testing.T) {
 	given, err := proposal.ReadGiven(bytes.NewReader(stored.Second.File(t, "plan.json")))
 	if err != nil {
 		t.Fatal(err)

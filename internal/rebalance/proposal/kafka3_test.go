@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestPlanBesideABrokerThatKafka3DoesNotList(t *testing.T) {
+func TestPlanHandlesADownBrokerThatKafka3DoesNotList(t *testing.T) {
 	for name, test := range map[string]struct {
 		removed int32
 		want    []int32

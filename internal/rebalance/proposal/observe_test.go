@@ -87,7 +87,7 @@ func held(topic string, partition int32, bytes int64) observed.Replica {
 	return observed.Replica{TopicPartition: observed.TopicPartition{Topic: topic, Partition: partition}, Bytes: bytes}
 }
 
-func TestLook(t *testing.T) {
+func TestObserveBuildsASnapshotOfTheCluster(t *testing.T) {
 	now := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 	rate := int64(1000)
 	future := held("a", 0, 1)
@@ -160,7 +160,7 @@ func TestLook(t *testing.T) {
 }
 
 // A throttle that was not observed could not be restored.
-func TestLookFailsWhereThrottlesCannotBeRead(t *testing.T) {
+func TestObserveFailsIfThrottlesCannotBeRead(t *testing.T) {
 	kafka := &cluster{
 		partitions: []observed.Partition{{Topic: "a", Replicas: []int32{0}}},
 		throttled:  map[string]observed.Value[observed.ThrottledReplicas]{"a": observed.Unknown[observed.ThrottledReplicas](errors.New("not authorized"))},

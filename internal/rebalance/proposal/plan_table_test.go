@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestWrite(t *testing.T) {
+func TestProposalIsWrittenAsATable(t *testing.T) {
 	const gb = 1_000_000_000
 	load := func(bytes, replicas, leaders int64) proposal.Load {
 		return proposal.Load{Bytes: bytes * gb, Replicas: replicas, Leaders: leaders}

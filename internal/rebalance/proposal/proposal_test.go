@@ -14,7 +14,7 @@ func disk(total, usable int64) []proposal.LogDir {
 	return []proposal.LogDir{{Path: "/", Total: total, Usable: usable}}
 }
 
-func TestMake(t *testing.T) {
+func TestMakeBuildsAProposalFromASnapshot(t *testing.T) {
 	rate := int64(1000)
 	s := &proposal.Snapshot{
 		ClusterID: "id",
@@ -113,7 +113,7 @@ func TestMakeGivesANewBrokerItsShareOfASharedDisk(t *testing.T) {
 }
 
 // New brokers with disks of their own look alike as long as these are empty.
-func TestMakeTakesEmptyDisksForSeparateOnes(t *testing.T) {
+func TestMakeTreatsIdenticalEmptyDisksAsSeparateDisks(t *testing.T) {
 	s := &proposal.Snapshot{Brokers: []proposal.BrokerSnapshot{
 		{ID: 0, LogDirs: disk(100_000, 35_000)}, {ID: 1, LogDirs: disk(100_000, 95_000)}, {ID: 2, LogDirs: disk(100_000, 95_000)}, {ID: 3, LogDirs: disk(100_000, 95_000)},
 	}}
@@ -131,7 +131,7 @@ func TestMakeTakesEmptyDisksForSeparateOnes(t *testing.T) {
 	}
 }
 
-func TestMakeKnowsLogDirs(t *testing.T) {
+func TestMakeAssignsLogDirs(t *testing.T) {
 	s := &proposal.Snapshot{
 		Brokers: []proposal.BrokerSnapshot{
 			{ID: 0, LogDirs: disk(1000, 850)},

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestAReleasedPlanFileOpensWhole(t *testing.T) {
+func TestPlanFileFromAnEarlierReleaseIsReadCompletely(t *testing.T) {
 	got, err := proposal.Decode(stored.Second.File(t, "rebalance.plan"))
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +25,7 @@ func TestAReleasedPlanFileOpensWhole(t *testing.T) {
 }
 
 // The release has to read it after a rollback.
-func TestAPlanWithoutAScopeIsStoredAsByTheRelease(t *testing.T) {
+func TestPlanWithoutAScopeIsStoredInTheEarlierFormat(t *testing.T) {
 	unpacked := func(data []byte) []byte {
 		r, err := gzip.NewReader(bytes.NewReader(data[1:]))
 		if err != nil {
@@ -46,7 +46,7 @@ func TestAPlanWithoutAScopeIsStoredAsByTheRelease(t *testing.T) {
 	}
 }
 
-func TestAReleasedSnapshotOpensWhole(t *testing.T) {
+func TestSnapshotFromAnEarlierReleaseIsReadCompletely(t *testing.T) {
 	got, err := proposal.ReadSnapshot(bytes.NewReader(stored.Second.File(t, "snapshot.jsonl")))
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +69,7 @@ func TestAReleasedSnapshotOpensWhole(t *testing.T) {
 	}
 }
 
-func TestAPlanThatAReleasePrintedRuns(t *testing.T) {
+func TestPlanPrintedByAnEarlierReleaseCanBeRun(t *testing.T) {
 	printed := stored.Second.File(t, "plan.json")
 	s, errSnapshot := proposal.ReadSnapshot(bytes.NewReader(stored.Second.File(t, "plan-snapshot.jsonl")))
 	given, err := proposal.ReadGiven(bytes.NewReader(printed))

@@ -207,7 +207,7 @@ func FuzzDecode(f *testing.F) {
 }
 
 // A ConfigMap holds 1 MiB, and a plan has to fit into few.
-func TestLargeProposalIsSmall(t *testing.T) {
+func TestLargeProposalIsEncodedCompactly(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	p := example()
 	p.Steps = nil

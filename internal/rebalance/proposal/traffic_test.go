@@ -23,7 +23,7 @@ func withRates(fields ...string) (*proposal.Snapshot, error) {
 	return proposal.ReadSnapshot(strings.NewReader(text.String()))
 }
 
-func TestRatesThatCannotBeAreRefused(t *testing.T) {
+func TestImpossibleTrafficRatesAreRefused(t *testing.T) {
 	for field, want := range map[string]string{
 		`"bytesIn":-1`: `t-0: "bytesIn" is -1`, `"bytesOut":1e300`: `t-0: "bytesOut" is 1e+300`, `"bytesIn":"5MB"`: "bytesIn", `"bytesOut":1e999`: "bytesOut",
 	} {
@@ -64,7 +64,7 @@ func TestPlansShowRatesThatWereAddedToASnapshot(t *testing.T) {
 }
 
 // The snapshots are of four real brokers with 34 partitions.
-func TestFullPlansOfRealTraffic(t *testing.T) {
+func TestFullPlansHandleTrafficRecordedFromRealBrokers(t *testing.T) {
 	for name, holds := range map[string]func(p *proposal.Proposal, text string) bool{
 		// Bytes in are at 1.06, and the last hundredth would cost a tenth of the cluster.
 		"leaders-suffice": func(p *proposal.Proposal, _ string) bool {

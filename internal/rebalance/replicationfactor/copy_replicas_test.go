@@ -147,7 +147,7 @@ func never() error { return nil }
 
 // Killed at every write in turn, or with its answer lost, another process goes on as if
 // nothing had happened; what somebody else had throttled is as it was.
-func TestKilledAtEveryWrite(t *testing.T) {
+func TestFactorChangeResumesAfterACrashAtAnyWrite(t *testing.T) {
 	t.Parallel()
 	e, before := changes(t)
 	start := e.kafka.Writes()
@@ -183,7 +183,7 @@ func TestKilledAtEveryWrite(t *testing.T) {
 	}
 }
 
-func TestRestartedEveryMinute(t *testing.T) {
+func TestFactorChangeFinishesIfTheOperatorRestartsEveryMinute(t *testing.T) {
 	t.Parallel()
 	e, before := changes(t)
 	began := e.clock.Now()
@@ -198,7 +198,7 @@ func TestRestartedEveryMinute(t *testing.T) {
 }
 
 // The KafkaTopic may be gone, or be as before, while the operator was down.
-func TestWhatWasBegunEndsThoughNobodyAsks(t *testing.T) {
+func TestStartedChangeFinishesEvenIfItIsNoLongerPolled(t *testing.T) {
 	for name, then := range map[string]func(*engine){
 		"the process is another one": func(e *engine) { e.restart() },
 		"the topic was deleted":      func(e *engine) { e.kafka.Delete("a") },
@@ -232,7 +232,7 @@ func TestWhatWasBegunEndsThoughNobodyAsks(t *testing.T) {
 	}
 }
 
-func TestWhatIsStoredMustFit(t *testing.T) {
+func TestStoredPlanOfAnotherClusterIsNotRun(t *testing.T) {
 	other := newEngine(t, 3)
 	other.topic("t", gb, []int32{0})
 	other.begin("t", 3)
@@ -258,7 +258,7 @@ func withOtherID(t *testing.T, data []byte) []byte {
 	return data
 }
 
-func TestStopsWhereTheClusterIsNotServedAnyMore(t *testing.T) {
+func TestChangeStopsWhenTheClusterIsNoLongerManaged(t *testing.T) {
 	e, before := changes(t)
 	e.begin("a", 3)
 	e.turns(4)
@@ -278,7 +278,7 @@ func TestStopsWhereTheClusterIsNotServedAnyMore(t *testing.T) {
 	}
 }
 
-func TestNobodyElseWaitsForACallThatFails(t *testing.T) {
+func TestFailedCallDoesNotKeepTheClusterLocked(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	session := e.begin("t", 2)
@@ -295,7 +295,7 @@ func TestNobodyElseWaitsForACallThatFails(t *testing.T) {
 }
 
 // What somebody asks for no more is not begun; what is in flight ends.
-func TestWhatNobodyWantsAnyMoreIsNotBegun(t *testing.T) {
+func TestChangeThatIsNoLongerRequestedIsNotStarted(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	e.locks.Acquire(e.clusterID(), aRebalance)
@@ -307,7 +307,7 @@ func TestWhatNobodyWantsAnyMoreIsNotBegun(t *testing.T) {
 	e.wantProgress("t", session, replicationfactor.Unknown)
 }
 
-func TestAnotherFactorTakesThePlaceOfOneThatWaits(t *testing.T) {
+func TestNewReplicationFactorReplacesAWaitingChange(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.topic("large", 300*gb, []int32{0})
@@ -321,7 +321,7 @@ func TestAnotherFactorTakesThePlaceOfOneThatWaits(t *testing.T) {
 	e.wantFactor("t", 2)
 }
 
-func TestNothingInFlightIsReplaced(t *testing.T) {
+func TestRunningReassignmentIsNotReplaced(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", 50*gb, []int32{0}, []int32{1})
 	e.begin("t", 2)
@@ -360,7 +360,7 @@ func TestASmallTopicDoesNotWaitForALargeOne(t *testing.T) {
 	}
 }
 
-func TestWhatIsLeftOutIsSaid(t *testing.T) {
+func TestSkippedPartitionsAreReported(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0}, []int32{3}, []int32{3})
 	e.limits.Cordons = moves.Closed{3: moves.CordonedByAnnotation}
@@ -382,7 +382,7 @@ func TestWhatIsLeftOutIsSaid(t *testing.T) {
 	e.wantProgress("t", session, replicationfactor.Done)
 }
 
-func TestBrokersThatTakeNoReplicas(t *testing.T) {
+func TestClosedBrokersGetNoReplicasAndAreReported(t *testing.T) {
 	for name, tc := range map[string]struct {
 		set  func(*engine)
 		want string
@@ -420,7 +420,7 @@ func TestAFencedBrokerIsNotEvenAsked(t *testing.T) {
 	}
 }
 
-func TestWholeCallsThatFailAnswerNothing(t *testing.T) {
+func TestFailedKafkaCallFailsTheWholeBatch(t *testing.T) {
 	passing := errors.New("no answer")
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
@@ -578,7 +578,7 @@ func TestAMissingPermissionEndsTheRunAndIsTriedAgainLater(t *testing.T) {
 	e.wantFactor("t", 2)
 }
 
-func TestACopyThatGainsNothingIsNamed(t *testing.T) {
+func TestStalledCopyIsReported(t *testing.T) {
 	e := newEngine(t, 2)
 	e.topic("t", 100*gb, []int32{0})
 	session := e.begin("t", 2)

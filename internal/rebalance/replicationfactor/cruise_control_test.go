@@ -146,7 +146,7 @@ func TestARevertStopsCruiseControlFromRemovingReplicas(t *testing.T) {
 	e.wantFactor("mistake", 3)
 }
 
-func TestARevertWhileTheRequestForCruiseControlIsStored(t *testing.T) {
+func TestRevertWhileTheCruiseControlRequestIsStoredRemovesNoReplica(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()
 	e.topic("mistake", gb, []int32{0, 1, 2})
@@ -169,7 +169,7 @@ func TestCruiseControlRemovesNoReplicasWhileOneIsOutOfSync(t *testing.T) {
 	}
 }
 
-func TestRestartsWhileCruiseControlChangesFactors(t *testing.T) {
+func TestCruiseControlFactorChangeSurvivesRestarts(t *testing.T) {
 	for name, restart := range map[string]func(*engine, *stub.Server){
 		"the operator":                 func(e *engine, _ *stub.Server) { e.restart() },
 		"the operator without a store": func(e *engine, _ *stub.Server) { e.store.data = nil; e.restart() },

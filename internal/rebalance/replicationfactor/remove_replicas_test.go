@@ -74,7 +74,7 @@ func TestALowerFactorWaitsForTheReplicasThatStay(t *testing.T) {
 	e.wantReplicas("t", []int32{1, 2}, []int32{1, 2})
 }
 
-func TestTheEndOfAMoveIsNotAHigherFactor(t *testing.T) {
+func TestFinishingReassignmentIsNotMistakenForAHigherFactor(t *testing.T) {
 	for name, onDisk := range map[string]bool{"the old replica is deleted": false, "the old replica is still on its disk": true} {
 		t.Run(name, func(t *testing.T) {
 			all := brokers(4)
@@ -118,7 +118,7 @@ func TestAReplicaThatStaysOutOfSyncIsRemovedAfterAWhile(t *testing.T) {
 	e.wantReplicas("t", []int32{0, 2})
 }
 
-func TestAnOldListOfReplicasIsNotChanged(t *testing.T) {
+func TestStaleReplicaAssignmentIsNotUsedForAChange(t *testing.T) {
 	for name, tc := range map[string]struct {
 		shown  []int32
 		factor int16

@@ -347,7 +347,7 @@ func (e *engine) clusterID() string {
 	return r.ClusterID
 }
 
-func TestAChangeThatIsBegunTwiceIsBegunOnce(t *testing.T) {
+func TestChangeRequestedTwiceIsStartedOnce(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 10*gb, []int32{0}, []int32{1})
 	first := e.change("t", 2)
@@ -385,7 +385,7 @@ func TestAnotherProcessFindsTheSessionAgain(t *testing.T) {
 	}
 }
 
-func TestSessionsThatHaveToBeBegunAnew(t *testing.T) {
+func TestInvalidOrOutdatedSessionsMustBeRestarted(t *testing.T) {
 	for name, tc := range map[string]struct {
 		session string
 		// then is what somebody does after the change was done.
@@ -436,7 +436,7 @@ func TestACancelledCopyIsBegunAnew(t *testing.T) {
 	e.wantProgress("t", session, replicationfactor.Done)
 }
 
-func TestATopicThatCannotBeReadIsNotOver(t *testing.T) {
+func TestChangeKeepsRunningWhileItsTopicCannotBeRead(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	session := e.begin("t", 3)
@@ -466,7 +466,7 @@ func TestABrokerThatIsBehindCausesNoSecondChange(t *testing.T) {
 	}
 }
 
-func TestTopicsOfABatchFareEachOnTheirOwn(t *testing.T) {
+func TestTopicsOfABatchSucceedOrFailIndependently(t *testing.T) {
 	no, forbidden := errors.New("no"), errors.New("forbidden")
 	e := newEngine(t, 5)
 	e.topic("well", gb, []int32{1, 2})

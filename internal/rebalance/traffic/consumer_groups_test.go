@@ -71,7 +71,7 @@ func TestAbandonedGroupsCostLittle(t *testing.T) {
 	expect(t, s.Measurement(), 1, 2) // with the group that has woken up
 }
 
-func TestGroupsAboveTheLimitAreABlindSpot(t *testing.T) {
+func TestGroupsAboveTheLimitAreReportedAsUnmeasured(t *testing.T) {
 	w := newWorld(nil)
 	w.kafka.Create("events", slices.Repeat([][]int32{{2}}, 1000))
 	for i := range 501 {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-func TestHistoryHasTheMeanOfHours(t *testing.T) {
+func TestHistoryAveragesTrafficOverHours(t *testing.T) {
 	t.Parallel()
 	type rates = map[observed.TopicPartition]traffic.Rate
 	a, b := observed.TopicPartition{Topic: "a"}, observed.TopicPartition{Topic: "b"}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestMeter(t *testing.T) {
+func TestMeterEstimatesTheRateFromOffsetsAndSizes(t *testing.T) {
 	// A reading is the broker, the start, the end and the size. They are a second apart.
 	for name, c := range map[string]struct {
 		readings         [][4]int64

@@ -115,9 +115,9 @@ func readRecording(t *testing.T) (samples []recorded) {
 	return samples
 }
 
-// TestRecording measures each window of two minutes. The estimate of each topic is within 5 % of the broker's count,
+// TestEstimatesMatchTrafficRecordedFromRealBrokers measures each window of two minutes. The estimate of each topic is within 5 % of the broker's count,
 // or of a limit that is listed with its reason.
-func TestRecording(t *testing.T) {
+func TestEstimatesMatchTrafficRecordedFromRealBrokers(t *testing.T) {
 	// Records become ten times as large while a segment is deleted.
 	const resized = "resize-retention"
 	for name, c := range map[string]struct {
@@ -196,8 +196,8 @@ func sampleRecording(t *testing.T, r *replay, samples []recorded, cycle int) *tr
 }
 
 // The topics whose groups lag or replay are included here.
-func TestRecordedReadsAreRightOrMarked(t *testing.T) {
-	// TestRecording explains the first. For the others, the broker counted about 20% more bytes than the committed
+func TestRecordedConsumerTrafficIsAccurateOrMarkedAsUncertain(t *testing.T) {
+	// TestEstimatesMatchTrafficRecordedFromRealBrokers explains the first. For the others, the broker counted about 20% more bytes than the committed
 	// records have, which no commit can show.
 	limits := map[string]float64{"resize-retention": 25, "lagging": 20, "lagging-resize": 25}
 	worst, marked := map[string]float64{}, map[string]int{}

@@ -111,7 +111,7 @@ func retaining(c *simulated.Cluster) {
 	c.Configure("orders", simulated.TopicConfig{RecordBytes: 100, RetentionBytes: 5 * mb})
 }
 
-func TestMeasure(t *testing.T) {
+func TestMeasureEstimatesRatesDuringClusterEvents(t *testing.T) {
 	moving := func(replicas ...int32) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {
 			_, err := c.Reassign(t.Context(), map[string]map[int32][]int32{"orders": {0: replicas}})
@@ -172,7 +172,7 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
-func TestMeasureTakesItsWindow(t *testing.T) {
+func TestMeasureLastsForTheRequestedWindow(t *testing.T) {
 	for _, window := range []time.Duration{traffic.MinWindow, 10 * time.Second, 37 * time.Second, time.Hour, traffic.MaxWindow} {
 		w := newWorld(events{0: retaining})
 		m := w.measure(t, w.kafka, window)
@@ -183,7 +183,7 @@ func TestMeasureTakesItsWindow(t *testing.T) {
 	}
 }
 
-func TestMeasureFailsAtOnce(t *testing.T) {
+func TestMeasureFailsImmediatelyOnAnInvalidWindowOrMissingPermission(t *testing.T) {
 	w := newWorld(events{0: failing("Replicas", simulated.Denied("DESCRIBE on the cluster"))})
 	if _, err := traffic.Measure(t.Context(), w.kafka, traffic.Options{Window: time.Second, Clock: w}); err == nil || len(w.kafka.Calls()) > 0 {
 		t.Errorf("a short window: %v after %v", err, w.kafka.Calls())
@@ -207,13 +207,13 @@ func (s *slow) EndOffsets(ctx context.Context, broker int32, of []observed.Topic
 	return s.Cluster.EndOffsets(ctx, broker, of)
 }
 
-func TestSlowAnswersKeepTheirOwnTime(t *testing.T) {
+func TestSlowAnswersDoNotDistortTheRates(t *testing.T) {
 	w := newWorld(nil)
 	expect(t, w.measure(t, &slow{Cluster: w.kafka, more: time.Second}, 30*time.Second), 1, 1)
 	expect(t, w.measure(t, &slow{w.kafka, 4 * time.Second, -time.Minute}, traffic.MinWindow), 1, 1)
 }
 
-func TestSpellsMissNoBurst(t *testing.T) {
+func TestIntermittentSamplingMissesNoBurst(t *testing.T) {
 	// With so many replicas a pair of samples begins every 30 s, as each burst does.
 	for phase := 1; phase < 27; phase += 5 {
 		e := events{0: retaining}
@@ -230,7 +230,7 @@ func TestSpellsMissNoBurst(t *testing.T) {
 	}
 }
 
-func TestTheWindowSlides(t *testing.T) {
+func TestSlidingWindowFollowsAChangeInTraffic(t *testing.T) {
 	const window = 10 * time.Minute
 	w := newWorld(events{1800: writing(3 * mb)})
 	s := traffic.NewSampler(w.kafka, traffic.Options{Window: window, Clock: w})

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-func TestNoPlanRestsOnAMeasurementThatLacksABroker(t *testing.T) {
+func TestNoPlanUsesATrafficMeasurementThatLacksABroker(t *testing.T) {
 	clock := clocktesting.NewFakeClock(time.Now())
 	m, wait := NewMeasurements(clock), &Wait{}
 	plan := func(mode placement.Mode) (*traffic.Measurement, error) {

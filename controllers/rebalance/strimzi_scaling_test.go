@@ -105,7 +105,7 @@ func (e *strimziEnv) settled(why string) {
 	}
 }
 
-func TestStrimziScalesWithoutAStepByHand(t *testing.T) {
+func TestStrimziScalingNeedsNoManualStep(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 
@@ -147,7 +147,7 @@ func TestStrimziScalesWithoutAStepByHand(t *testing.T) {
 
 // Strimzi gives the ID of a removed broker to the next one, which may happen between two
 // reconciliations.
-func TestStrimziReplacesABrokerThatWasEmptied(t *testing.T) {
+func TestNewBrokerThatReusesTheIDOfAnEmptiedBrokerIsFilled(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 	e.scale(2)
@@ -176,7 +176,7 @@ func (e *strimziEnv) wantSaid(part string) {
 }
 
 // Strimzi writes the node ID before it creates the pod, and lifts the cordon of a reused ID after its start.
-func TestBrokerOfStrimziIsFilledWhenItTakesReplicas(t *testing.T) {
+func TestStrimziBrokerIsFilledOnceItAcceptsReplicas(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 	e.editPool(func(p *apiv1.KafkaNodePool) {
@@ -260,7 +260,7 @@ func TestBrokerOfStrimziThatCannotBeEmptiedOrFilledIsReported(t *testing.T) {
 }
 
 // The ConfigMap of a run that an earlier release began does not say for which brokers it was planned.
-func TestRunOfStrimziContinuesWithoutItsStayingBrokers(t *testing.T) {
+func TestScalingContinuesIfItsRecordLacksTheRemainingBrokers(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 	e.scale(2)
@@ -275,7 +275,7 @@ func TestRunOfStrimziContinuesWithoutItsStayingBrokers(t *testing.T) {
 	}
 }
 
-func TestScaleDownOfStrimziIsTakenBack(t *testing.T) {
+func TestStrimziScaleDownCanBeCanceled(t *testing.T) {
 	for name, change := range map[string]func(*strimziEnv){
 		"replicas are set back":     func(e *strimziEnv) { e.scale(3) },
 		"the annotation is removed": func(e *strimziEnv) { e.editKafka(func(k *apiv1.Kafka) { k.Annotations = nil }) },
@@ -307,7 +307,7 @@ func TestScaleDownOfStrimziIsTakenBack(t *testing.T) {
 }
 
 // Whatever write the operator dies at, another one empties the broker.
-func TestOperatorDiesWhileStrimziScales(t *testing.T) {
+func TestStrimziScaleDownFinishesAfterAnOperatorCrashAtAnyWrite(t *testing.T) {
 	for n := 1; ; n++ {
 		e := newStrimziEnv(t)
 		e.kafka.Delete("orders")
@@ -340,7 +340,7 @@ func TestOperatorDiesWhileStrimziScales(t *testing.T) {
 	}
 }
 
-func TestLeavesOthersAlone(t *testing.T) {
+func TestStrimziScalingIgnoresClustersThatSluiceDoesNotRebalance(t *testing.T) {
 	for name, change := range map[string]func(*apiv1.Kafka){
 		"not asked for":           func(k *apiv1.Kafka) { k.Annotations = nil },
 		"Cruise Control is there": func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} },

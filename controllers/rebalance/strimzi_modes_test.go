@@ -41,7 +41,7 @@ func (e *strimziEnv) wantNoMoves(when string) {
 	}
 }
 
-func TestScaleDownOfStrimziWithoutItsModeSaysThatItWaitsForTheUser(t *testing.T) {
+func TestStrimziScaleDownWaitsForTheUserIfRemoveBrokersIsDisabled(t *testing.T) {
 	e := withModes(t, "none")
 	e.scale(2)
 	e.wantNoMoves("without the mode")
@@ -61,7 +61,7 @@ func TestScaleDownOfStrimziWithoutItsModeSaysThatItWaitsForTheUser(t *testing.T)
 	}
 }
 
-func TestScaleDownOfStrimziThatNobodyBeganIsCanceledWithoutMoves(t *testing.T) {
+func TestStrimziScaleDownThatNeverStartedIsCanceledWithoutMoves(t *testing.T) {
 	e := withModes(t, "add-brokers")
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Annotations = nil }) // broker 2 leaves, which lacks its share
 	e.kafka.Create("payments", [][]int32{{2, 0}}, 1000)
@@ -76,7 +76,7 @@ func TestScaleDownOfStrimziThatNobodyBeganIsCanceledWithoutMoves(t *testing.T) {
 	}
 }
 
-func TestBrokerThatStrimziAddsWithoutTheModeIsNotFilledLaterEither(t *testing.T) {
+func TestBrokerAddedWhileAddBrokersIsDisabledIsNotFilledLater(t *testing.T) {
 	e := withModes(t, "remove-brokers")
 	e.addBroker3()
 	e.wantNoMoves("without the mode")
@@ -86,7 +86,7 @@ func TestBrokerThatStrimziAddsWithoutTheModeIsNotFilledLaterEither(t *testing.T)
 	e.wantSaid("Idle: no broker needs to be emptied")
 }
 
-func TestBrokerThatComesWithTheFirstAnnotationsIsNotFilledWithoutTheMode(t *testing.T) {
+func TestBrokerAddedWithTheFirstAnnotationsIsNotFilledIfAddBrokersIsDisabled(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.setModes("none")
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Spec.Replicas, p.Status.NodeIDs = new(int64(4)), []int64{0, 1, 2, 3} })
@@ -105,7 +105,7 @@ func TestNewBrokerOfStrimziIsFilledWhileAScaleDownWaitsForTheUser(t *testing.T) 
 	}
 }
 
-func TestDrainBesideStrimziStopsWithoutItsModeAndContinuesWithIt(t *testing.T) {
+func TestDrainBesideStrimziPausesWhileRemoveBrokersIsDisabled(t *testing.T) {
 	e := withModes(t, "remove-brokers")
 	e.scale(2)
 	e.until("% of")
@@ -120,7 +120,7 @@ func TestDrainBesideStrimziStopsWithoutItsModeAndContinuesWithIt(t *testing.T) {
 	e.settled("after the drain")
 }
 
-func TestFillingBesideStrimziEndsWithoutItsMode(t *testing.T) {
+func TestFillingBesideStrimziStopsWhenAddBrokersIsDisabled(t *testing.T) {
 	e := withModes(t, "add-brokers")
 	e.addBroker3()
 	e.until("% of")

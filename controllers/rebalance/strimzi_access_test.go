@@ -29,7 +29,7 @@ func (e *strimziEnv) reconcileBlindly(d time.Duration) {
 	}
 }
 
-func TestMissingAccessIsOneWarningWithTheFix(t *testing.T) {
+func TestMissingAccessCausesOneWarningWithTheFix(t *testing.T) {
 	for name, test := range map[string]struct {
 		secret string
 		fail   func(*strimziEnv)
@@ -83,7 +83,7 @@ func TestSlowBrokersAreAwaitedForAMinuteBeforeAPlanFails(t *testing.T) {
 	}
 }
 
-func TestShortOutageIsNoWarning(t *testing.T) {
+func TestShortOutageCausesNoWarning(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.failCalls(kafka.ErrUnreachable, "")
 	e.reconcileBlindly(15 * time.Second)
@@ -93,7 +93,7 @@ func TestShortOutageIsNoWarning(t *testing.T) {
 	}
 }
 
-func TestLoginThatFailsDuringARunIsReportedAndTheRunGoesOn(t *testing.T) {
+func TestAuthenticationFailureDuringARunIsReportedAndTheRunContinues(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.until("% of")

@@ -90,7 +90,7 @@ func TestRequestRunsOnceAfterItsApproval(t *testing.T) {
 	}
 }
 
-func TestRequestThatIsMadeDuringAPauseIsNotTheRestOfTheLastOne(t *testing.T) {
+func TestRequestMadeDuringAPauseIsTreatedAsANewRequest(t *testing.T) {
 	e, _ := newRunningRequest(t)
 	e.untilReady()
 	e.set(apiv1.AnnotationPauseRebalance, "true")
@@ -186,7 +186,7 @@ func TestPausedRequestGoesOnWithoutAnotherApproval(t *testing.T) {
 	}
 }
 
-func TestScalingGoesBeforeARequestWhichThenNeedsAnotherApproval(t *testing.T) {
+func TestScalingInterruptsARequestWhichThenNeedsAnotherApproval(t *testing.T) {
 	e, id := newRunningRequest(t)
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Annotations = nil })
 	e.resize(4)
@@ -230,7 +230,7 @@ func TestStaleProposalIsReplacedByOneThatNeedsApproval(t *testing.T) {
 	}
 }
 
-func TestRequestWithoutTheAnnotationThatEnablesItIsAWarning(t *testing.T) {
+func TestRequestCausesAWarningIfRebalancingIsNotEnabled(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.set(apiv1.AnnotationRebalanceRequest, "full")
 	e.set(apiv1.AnnotationSluiceRebalance, "")
@@ -242,7 +242,7 @@ func TestRequestWithoutTheAnnotationThatEnablesItIsAWarning(t *testing.T) {
 }
 
 // Whatever write the operator dies at, the one approval leads to the end.
-func TestOperatorDiesDuringARequest(t *testing.T) {
+func TestApprovedRequestFinishesAfterAnOperatorCrashAtAnyWrite(t *testing.T) {
 	for n, died := 1, true; died; n++ {
 		e := newStrimziEnv(t)
 		e.kafka.Delete("orders")

@@ -226,7 +226,7 @@ func TestMissingPermissionEndsTheRun(t *testing.T) {
 	e.wantUnlocked()
 }
 
-func TestThrottlesThatWereLeftBehindAreNamed(t *testing.T) {
+func TestLeftoverThrottlesAreReportedInAWarning(t *testing.T) {
 	e := newEnv(t, newRemoval("it", 0))
 	e.kafka.Create("audit", [][]int32{{1, 2}}, 1)
 	e.kafka.SetLists("audit", "0:1", "0:2")

@@ -145,7 +145,7 @@ func (e *keeperEnv) told(want string) {
 	}
 }
 
-func TestKeeperLeavesOtherClustersAlone(t *testing.T) {
+func TestLeaderControllerIgnoresClustersWithoutItsAnnotations(t *testing.T) {
 	withEitherOperator(t, func(t *testing.T, e *keeperEnv) {
 		if after, err := e.once(); after != 0 || err != nil || len(e.writes)+len(e.kafka.Calls()) > 0 {
 			t.Errorf("again after %v, error %v, writes %q, calls %v", after, err, e.writes, e.kafka.Calls())
@@ -153,7 +153,7 @@ func TestKeeperLeavesOtherClustersAlone(t *testing.T) {
 	})
 }
 
-func TestKeeperDemotesUntilTheAnnotationIsRemoved(t *testing.T) {
+func TestBrokerStaysDemotedUntilTheAnnotationIsRemoved(t *testing.T) {
 	withEitherOperator(t, func(t *testing.T, e *keeperEnv) {
 		e.set(apiv1.AnnotationDemote, "1")
 		e.pass(time.Minute)
@@ -181,7 +181,7 @@ func TestKeeperDemotesUntilTheAnnotationIsRemoved(t *testing.T) {
 	})
 }
 
-func TestKeeperNamesWhatCannotBeHandedOver(t *testing.T) {
+func TestDemotionReportsPartitionsWhoseLeaderCannotChange(t *testing.T) {
 	for want, prepare := range map[string]func(*keeperEnv){
 		"single-1:": func(e *keeperEnv) { e.createTopic("single", 1) },
 		"cordon":    func(e *keeperEnv) { e.kafka.Cordon(1, "*") },
@@ -197,7 +197,7 @@ func TestKeeperNamesWhatCannotBeHandedOver(t *testing.T) {
 	}
 }
 
-func TestKeeperPromotesNobodyForWhatItCannotRead(t *testing.T) {
+func TestInvalidDemoteAnnotationPromotesNoBroker(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.set(apiv1.AnnotationDemote, "1")
 	e.pass(time.Minute)
@@ -216,7 +216,7 @@ func TestKeeperPromotesNobodyForWhatItCannotRead(t *testing.T) {
 	}
 }
 
-func TestKeeperDemotesNobodyWithoutARecord(t *testing.T) {
+func TestNoBrokerIsDemotedIfTheRecordCannotBeWritten(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.set(apiv1.AnnotationDemote, "1")
 	e.beforeWrite = func(string) error { return errors.New("exceeded quota") }
@@ -230,7 +230,7 @@ func TestKeeperDemotesNobodyWithoutARecord(t *testing.T) {
 	}
 }
 
-func TestKeeperSaysThatItCannotSeeConsumers(t *testing.T) {
+func TestLeaderBalancingReportsHiddenConsumerGroups(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.blindSpots = []traffic.BlindSpot{{Reason: traffic.HiddenGroups}}
 	e.overload("events")
@@ -244,7 +244,7 @@ func TestKeeperSaysThatItCannotSeeConsumers(t *testing.T) {
 
 // The controller has ended another tool's reassignment, but for three more seconds the brokers show the old and the
 // new replica together.
-func TestKeeperCopiesNothingAfterTheMoveOfAnotherTool(t *testing.T) {
+func TestLeaderChangeCopiesNoDataAfterAnotherToolsReassignment(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.kafka.Create("theirs", [][]int32{{1, 0}}, 1<<33)
 	for id := range int32(3) {
@@ -266,7 +266,7 @@ func TestKeeperCopiesNothingAfterTheMoveOfAnotherTool(t *testing.T) {
 	}
 }
 
-func TestKeeperLeavesTheMovesAndThrottlesOfOthersAlone(t *testing.T) {
+func TestLeaderChangeLeavesOtherReassignmentsAndThrottlesAlone(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.kafka.Create("theirs", [][]int32{{1, 0}}, 1<<35)
 	e.kafka.SetLists("theirs", "*", "*")
@@ -288,7 +288,7 @@ func TestKeeperLeavesTheMovesAndThrottlesOfOthersAlone(t *testing.T) {
 	}
 }
 
-func TestKeeperSaysWhyItsOfferIsRefused(t *testing.T) {
+func TestLeaderBalancingReportsWhyItCannotCreateAKafkaRebalance(t *testing.T) {
 	e := newKeeperEnv(newEnv(t, newRebalance(offered)), nil)
 	e.createTopic("single", 1)
 	e.overload("single")
@@ -301,7 +301,7 @@ func TestKeeperSaysWhyItsOfferIsRefused(t *testing.T) {
 	}
 }
 
-func TestKeeperBalancesWhatLastsAndThenPauses(t *testing.T) {
+func TestLeadersAreBalancedAfterALastingImbalanceAndThenLeftAlone(t *testing.T) {
 	withEitherOperator(t, func(t *testing.T, e *keeperEnv) {
 		e.overload("events")
 		e.pass(lasts - time.Minute)
@@ -322,7 +322,7 @@ func TestKeeperBalancesWhatLastsAndThenPauses(t *testing.T) {
 	})
 }
 
-func TestKeeperHoldsStill(t *testing.T) {
+func TestLeaderBalancingReportsWhyItMakesNoChange(t *testing.T) {
 	for want, prepare := range map[string]func(*keeperEnv){
 		"pause-rebalance":       func(e *keeperEnv) { e.set(apiv1.AnnotationPauseRebalance, "true") },
 		"neither":               func(e *keeperEnv) { e.set(apiv1.AnnotationPauseRebalance, "yes") },
@@ -374,7 +374,7 @@ func (e *keeperEnv) awaitOffer() {
 	}
 }
 
-func TestKeeperOffersToCopyOnce(t *testing.T) {
+func TestLeaderBalancingProposesAReplicaMoveOnlyOnce(t *testing.T) {
 	withEitherOperator(t, func(_ *testing.T, e *keeperEnv) {
 		e.awaitOffer()
 		e.staysQuiet(3 * lasts)
@@ -399,7 +399,7 @@ func TestKeeperOffersToCopyOnce(t *testing.T) {
 	})
 }
 
-func TestKeeperWithdrawsItsOffer(t *testing.T) {
+func TestLeaderBalancingWithdrawsAnOutdatedProposal(t *testing.T) {
 	for name, outdate := range map[string]func(*keeperEnv){
 		"without the annotation": func(e *keeperEnv) { e.set(apiv1.AnnotationKeepBalanced, "false") },
 		"when leaders help":      func(e *keeperEnv) { e.overload("events") },
@@ -422,7 +422,7 @@ func TestKeeperWithdrawsItsOffer(t *testing.T) {
 	}
 }
 
-func TestAChangeOfLeadersKeepsARateThatSomebodyChangesMeanwhile(t *testing.T) {
+func TestLeaderChangePreservesAConcurrentChangeOfTheThrottleRate(t *testing.T) {
 	rate := int64(1 << 20)
 	set := observed.ThrottleRates{Leader: &rate, Follower: &rate}
 	for name, c := range map[string]struct{ before, after observed.ThrottleRates }{"set": {after: set}, "removed": {before: set}} {
@@ -474,7 +474,7 @@ func TestADemotionDoesNotWaitForTheThrottleOfASlowBroker(t *testing.T) {
 	e.says("demotion", "Demoted: ")
 }
 
-func TestKeeperBalancesAlthoughAnAnswerIsLateNowAndThen(t *testing.T) {
+func TestLeadersAreBalancedDespiteOccasionalLateAnswers(t *testing.T) {
 	for _, request := range []string{"Replicas", "Partitions"} {
 		t.Run(request, func(t *testing.T) {
 			e := newKeeperEnv(newEnv(t), nil)
