@@ -33,7 +33,7 @@ func (e *env) askResync(method string) (int, []clusterProgress) {
 	return answer.Code, progress
 }
 
-// settled makes n topics that are as desired.
+// settled creates n topics that already match their resources.
 func (e *env) settled(n int) {
 	e.T.Helper()
 	for i := range n {
@@ -123,7 +123,7 @@ func TestChangeIsInTheNextBatchDuringAResync(t *testing.T) {
 	if at := slices.IndexFunc(calls, func(c string) bool { return strings.HasPrefix(c, "AlterTopicConfigs") }); at != 4 {
 		t.Errorf("the change is the call number %d of %v, want it to be the fifth", at+1, calls)
 	}
-	// Five batches carry the nine and the change: it cost no further describe.
+	// Five batches cover the nine topics and the change, so the change needed no extra describe call.
 	if n := len(calls); n != 2*5+1 {
 		t.Errorf("%d calls to Kafka: %v", n, calls)
 	}

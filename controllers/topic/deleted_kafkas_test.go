@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-func TestDeletedResourceOfADeletedKafkaIsReleased(t *testing.T) {
+func TestDeletedTopicResourceLosesItsFinalizerIfItsKafkaIsGone(t *testing.T) {
 	ours := func(kt *apiv1.KafkaTopic) {
 		fake.FinalizedByStrimzi(kt)
 		kt.ManagedFields[0].Manager = apiv1.FieldManager
@@ -60,7 +60,7 @@ func TestDeletedResourceOfADeletedKafkaIsReleased(t *testing.T) {
 				t.Error("it is still queued")
 			}
 			if test.kafka && !test.want {
-				// It is released once that is deleted too.
+				// The resource is released once its Kafka is deleted too.
 				e.DeleteObject(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "nobodys"}})
 				e.clock.Step(batch.MaxBackoff)
 				e.sweep()

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Short names of what most tests build resources with.
+// Short aliases for the resource builders that most tests use.
 var (
 	aTopic, partitions, replicas, config = fake.KafkaTopic, fake.Partitions, fake.Replicas, fake.Config
 	topicName, createdAfter, annotation  = fake.TopicName, fake.CreatedAfter, fake.Annotation
@@ -25,22 +25,23 @@ var (
 
 func withoutFinalizers(o *Options) { o.UseFinalizers = false }
 
-// env is a controller of the clusters east and west, between a fake API server and a fake Kafka.
-// Nothing runs on its own: tests show it changes, and have it reconcile batches.
+// env is a controller of the clusters east and west, between a fake API server and a fake Kafka. Nothing runs on its own: tests
+// deliver changes to the controller and trigger each batch.
 type env struct {
 	*fake.Kubernetes
 	ctx   context.Context
 	clock *testingclock.FakeClock
-	// kafka is the cluster east, and westKafka the other. If they were one, their loops would compete for it.
+	// kafka is the cluster east, and westKafka is the cluster west. They must differ, or their loops would compete for one
+	// cluster.
 	kafka, westKafka *fake.Admin
 	// engine of the cluster east; nil for none.
 	engine *fake.Engine
 	c      *Controller
-	// loop is the one that turn works with, at first that of east. other is that of west.
+	// loop is the loop that turn drives, initially the loop of east. other is the loop of west.
 	loop, other *loop
-	// dial, if set, makes connections in place of one to kafka.
+	// dial, if set, replaces the default connection to kafka.
 	dial func(connection.Cluster) (connection.Clients, error)
-	// unwatched, if set, has changes of resources go unnoticed.
+	// unwatched, if set, hides resource changes from the controller.
 	unwatched bool
 }
 
@@ -66,7 +67,7 @@ func newEnv(t testing.TB, change ...func(*Options)) *env {
 	return e
 }
 
-// start makes a controller that knows nothing.
+// start creates a controller with empty state.
 func (e *env) start(opts Options) {
 	e.T.Helper()
 	c, err := newController(e.Client, e.Client, e, e.Schema, opts, e.connect)
@@ -94,7 +95,7 @@ func (e *env) useClients() {
 	e.loop.connection.Use(clients)
 }
 
-// setLive replaces what reads from the API server itself.
+// setLive replaces the reader that bypasses the cache.
 func (e *env) setLive(live client.Reader) {
 	e.c.connections.Live, e.c.reconcile.Live = live, live
 }
@@ -109,7 +110,7 @@ func (e *env) connect(c connection.Cluster) (connection.Clients, error) {
 	return connection.Clients{Admin: e.kafka}, nil
 }
 
-// sync shows the controller what the API server has, as the informer would.
+// sync delivers the API server's current resources to the controller, as the informer would.
 func (e *env) sync() {
 	e.T.Helper()
 	if e.unwatched {
@@ -159,7 +160,7 @@ func (e *env) next(from *batch.Queue[key]) (b batch.Batch[key], ready bool) {
 	return b, err == nil
 }
 
-// settle turns, and waits out what is checked later.
+// settle reconciles all batches, and advances the clock so that delayed checks run too.
 func (e *env) settle() {
 	e.T.Helper()
 	e.turn()

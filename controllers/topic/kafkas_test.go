@@ -27,13 +27,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 )
 
-// kafkasEnv is a controller that serves no cluster but those of Kafkas.
+// kafkasEnv is a controller that manages the topics of Kafka resources.
 type kafkasEnv struct {
 	*env
 	kafkas *kafkas
-	// podSets and sluicesPods are in the namespace.
+	// podSets and sluicesPods name the StrimziPodSets and Sluice's pods that exist in the namespace.
 	podSets, sluicesPods []string
-	// clusters by bootstrap server, made when first dialled.
+	// clusters has the fake clusters by bootstrap server. Each is created when it is first dialed.
 	clusters map[string]*fake.Admin
 	dialled  []connection.Cluster
 }
@@ -109,7 +109,7 @@ func (e *kafkasEnv) put(k *apiv1.Kafka) time.Duration {
 	return e.reconcile(k.Name)
 }
 
-// use has the env's turns be those of the loop of a Kafka, connected.
+// use connects the loop of a Kafka, and makes it the loop that turn drives.
 func (e *kafkasEnv) use(name string) {
 	e.T.Helper()
 	e.loop = e.c.serving("ns/" + name)
@@ -214,7 +214,7 @@ func TestTopicsOfADeletedKafkaAreForgotten(t *testing.T) {
 	}
 }
 
-func TestNewKafkaOfTheSameNameStartsAgain(t *testing.T) {
+func TestRecreatedKafkaGetsANewLoop(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")))
 	e.put(fake.Kafka("k"))
@@ -254,7 +254,7 @@ func TestTopicsAreLeftToStrimziWhileItManagesThem(t *testing.T) {
 		t.Errorf("checks again after %v", again)
 	}
 	e.use("k")
-	// It is reported again when that changes again.
+	// The Event is recorded again when Strimzi takes the topics back.
 	e.put(fake.Kafka("k", withStrimzisOperator))
 	e.wantEvents(reasonTopicsLeftToStrimzi)
 }
@@ -298,7 +298,7 @@ func TestTopicsAreNotLeftToAStrimziThatCannotRunTheCluster(t *testing.T) {
 	}
 }
 
-func TestExternalClusterPrecedesAKafkaOfItsName(t *testing.T) {
+func TestExternalClusterTakesPrecedenceOverAKafkaWithTheSameName(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.put(fake.Kafka("east"))
 	e.reconcile("east")
@@ -402,7 +402,7 @@ func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
 	}
 }
 
-// fail checks the connection, which is blocked for a reason.
+// fail checks the connection, and expects it to be blocked with this reason.
 func (e *kafkasEnv) fail(reason string) {
 	e.T.Helper()
 	err := e.loop.connection.Check(e.ctx)
@@ -551,7 +551,7 @@ func TestLoopEndsThoughReleasedResourcesHaveOtherFinalizers(t *testing.T) {
 	}
 }
 
-func TestServedTopicsAreNotReleasedElsewhere(t *testing.T) {
+func TestTopicsOfAManagedKafkaAreNotReleasedAsUnassigned(t *testing.T) {
 	e := newKafkasEnv(t, func(o *Options) { o.Kafkas = true })
 	e.Create(aTopic("orders", fake.InCluster("k")))
 	e.put(fake.Kafka("k"))

@@ -42,7 +42,7 @@ func TestNextClaimantManagesTheTopicAtOnce(t *testing.T) {
 	}
 }
 
-func TestResourceThatLeavesAllClustersLosesOurFinalizer(t *testing.T) {
+func TestResourceThatLeavesAllClustersLosesItsFinalizer(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"), aTopic("stranger", func(kt *apiv1.KafkaTopic) {
 		kt.Labels = nil
@@ -62,8 +62,8 @@ func TestResourceThatLeavesAllClustersLosesOurFinalizer(t *testing.T) {
 	}
 }
 
-// Nobody else says that a topic is no longer managed if its label leads nowhere.
-func TestResourceThatIsRelabelledToNoKafkaSaysSo(t *testing.T) {
+// If the label names no Kafka, no other operator would report that the topic is no longer managed.
+func TestResourceRelabeledToAMissingKafkaReportsItInItsStatus(t *testing.T) {
 	const because = "and this operator does not manage this topic. Unless another one does, set the label back to \"east\", or to the name of another Kafka"
 	selector, err := labels.Parse("team=a")
 	if err != nil {
@@ -121,7 +121,7 @@ func TestResourceThatIsRelabelledToNoKafkaSaysSo(t *testing.T) {
 	}
 }
 
-func TestResourceThatMovesToAnotherClusterKeepsOurFinalizer(t *testing.T) {
+func TestResourceThatMovesToAnotherClusterKeepsItsFinalizer(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -171,9 +171,8 @@ func TestResourceThatReturnsDuringItsReleaseIsKept(t *testing.T) {
 	}
 }
 
-// A tenant may have resources that are older than those of another, and give them the
-// names of the other's topics.
-func TestOlderResourceTakesNoTopicFromItsManager(t *testing.T) {
+// A tenant could give its old resources the topic names of another tenant.
+func TestOlderResourceCannotTakeATopicFromTheResourceThatManagesIt(t *testing.T) {
 	spoil := func(kt *apiv1.KafkaTopic) {
 		topicName("orders")(kt)
 		config("retention.ms", "1")(kt)
@@ -262,8 +261,7 @@ func TestPausedResourceThatMovedDeletesNoTopicOfItsNewCluster(t *testing.T) {
 	}
 }
 
-// The ID stays with the resource whatever is done to it, and a topic of that name in
-// another Kafka cluster has another one.
+// The resource keeps its topic ID through all changes, and a topic with the same name in another cluster has a different ID.
 func TestTopicOfTheSameNameInAnotherClusterIsKept(t *testing.T) {
 	paused, unmanaged := annotation(apiv1.AnnotationPauseReconciliation, "true"), annotation(apiv1.AnnotationManaged, "false")
 	for name, before := range map[string][]func(*apiv1.KafkaTopic){
@@ -344,7 +342,7 @@ func TestTopicCreatedInANewClusterIsNotReportedAsRecreated(t *testing.T) {
 	}
 }
 
-func TestResourceThatReturnsAfterATypoKeepsItsWarning(t *testing.T) {
+func TestResourceKeepsItsWarningAfterAMistypedClusterLabelIsCorrected(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: map[string]string{"cleanup.policy": "compact"}})

@@ -1,7 +1,7 @@
-// Package topic applies KafkaTopic resources to the topics in Kafka, never the other way round. It
-// decides which Kafka clusters are served, runs a loop for each, and wakes the loops when resources
-// change. Package connection keeps their clusters connected, package index has the known state of
-// the resources, and package reconcile reconciles one batch of them.
+// Package topic applies KafkaTopic resources to the topics in Kafka, never the other way around. It decides which Kafka
+// clusters have their topics managed ("are served"), runs a loop for each, and wakes the loops when resources change. Package
+// connection keeps the Kafka clusters connected, package index has the known state of the resources, and package reconcile
+// reconciles one batch of them.
 package topic
 
 import (

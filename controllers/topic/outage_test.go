@@ -67,7 +67,7 @@ func TestLongOutageIsReportedByResourcesThatAreNotReady(t *testing.T) {
 }
 
 // An invalid resource does not wait for Kafka, and says what is wrong with it.
-func TestLongOutageHidesNoProblemOfAResource(t *testing.T) {
+func TestInvalidResourceKeepsItsOwnErrorDuringALongOutage(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("ready"))
 	e.turn()
@@ -87,7 +87,7 @@ func TestLongOutageHidesNoProblemOfAResource(t *testing.T) {
 }
 
 // Only an uninterrupted outage counts: Kafka may have been reachable while nothing was asked of it.
-func TestInterruptedOutageOrphansNothing(t *testing.T) {
+func TestTopicsAreNotOrphanedIfTheOutageWasInterrupted(t *testing.T) {
 	unreachable := fmt.Errorf("%w: %w", kafka.ErrUnreachable, fake.ErrOutage)
 	for name, breakIt := range map[string]func(e *env){
 		"it answered": func(e *env) {
@@ -149,7 +149,7 @@ func TestDeletionWithoutFinalizersWaitsForKafka(t *testing.T) {
 	}
 }
 
-// unreachableFor lets an outage last.
+// unreachableFor simulates an outage of the given duration.
 func (e *env) unreachableFor(d time.Duration) {
 	e.T.Helper()
 	for ; d > 0; d -= time.Minute {

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
-// changing makes a topic of two replicas whose resource has three by now.
+// changing creates a topic with two replicas, and then changes its resource to three replicas.
 func changing(t *testing.T) *env {
 	t.Helper()
 	e := newEnv(t)
@@ -48,7 +48,7 @@ func (e *env) wantTurns(want int) {
 	})
 }
 
-func TestEngineTakesTurnsWhileReplicasMove(t *testing.T) {
+func TestEngineIsCalledRepeatedlyWhileReplicasMove(t *testing.T) {
 	e := changing(t)
 	e.moving()
 	e.wantTurns(1) // something may be left from before
@@ -78,7 +78,7 @@ func TestMovesAreEndedWhenTheirClusterIsNoLongerServed(t *testing.T) {
 	}
 }
 
-func TestMovesAreLeftToTheNextProcess(t *testing.T) {
+func TestShutdownLeavesReplicaMovesToTheNextProcess(t *testing.T) {
 	e := changing(t)
 	_, kill, ended := e.moving()
 	e.wantTurns(1)

@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-func TestResyncComesInSlicesAtEvenDistances(t *testing.T) {
+func TestResyncQueuesTopicsInEvenlySpacedBatches(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.MaxBatchSize = 2; o.ResyncInterval = time.Minute })
 	for i := range 5 {
 		e.Create(aTopic(fmt.Sprintf("t%d", i)))
@@ -58,7 +58,7 @@ func TestControllerRunsUntilItIsStopped(t *testing.T) {
 		ctx, cancel := context.WithCancel(e.ctx)
 		ended := make(chan struct{})
 		go func() { defer close(ended); _ = e.c.run(ctx) }()
-		// The clock moves only while all workers wait: one that is at work meanwhile would seem to be stuck.
+		// The clock advances only while all workers are idle, because a busy worker would appear to be stuck.
 		synctest.Wait()
 		e.clock.Step(e.c.opts.MaxBatchLinger)
 		synctest.Wait()
@@ -100,7 +100,7 @@ func TestLoopWithoutProgressIsUnhealthy(t *testing.T) {
 	}
 }
 
-func TestOptions(t *testing.T) {
+func TestInvalidControllerOptionsAreRefused(t *testing.T) {
 	good := connection.Cluster{Name: "east", Namespaces: []string{"ns"}, BootstrapServers: []string{"k:9092"}}
 	with := func(edit func(*connection.Cluster)) []connection.Cluster {
 		c := good

@@ -23,7 +23,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// withCA has the external clusters verified by what a Secret holds.
+// withCA makes the external clusters use a CA from a Secret.
 func withCA(o *Options) {
 	for i := range o.Clusters {
 		o.Clusters[i].CA = &connection.SecretKey{NamespacedName: types.NamespacedName{Namespace: "sluice", Name: "ca"}, Key: "ca.crt"}
@@ -137,7 +137,7 @@ func TestConnectionIsKeptWhileNewSettingsCannotBeUsed(t *testing.T) {
 	}
 }
 
-// running has the controller work as it would, with the time of a real clock.
+// running runs the controller with a real clock.
 func (e *env) running(run func()) {
 	e.T.Helper()
 	ctx, cancel := context.WithCancel(e.ctx)
@@ -156,7 +156,7 @@ func fast(o *Options) {
 	o.Clock, o.MaxBatchLinger, o.Workers = clock.RealClock{}, time.Millisecond, 4
 }
 
-func TestAuthenticationFailureHasTheSecretReadAtOnce(t *testing.T) {
+func TestAuthenticationFailureCausesTheSecretToBeReadImmediately(t *testing.T) {
 	e := newEnv(t, withCA, fast)
 	dials := e.recordDials()
 	e.setSecret("one")
@@ -190,7 +190,7 @@ func TestLoopEndsAfterTheBatchInProgress(t *testing.T) {
 			t.Error("the loop ended with a batch in progress")
 		default:
 		}
-		// Served again, it waits for its turn: both would write to the same resource.
+		// The cluster's new loop waits for the old loop, because both would write to the same resource.
 		second := e.c.serve(l.cluster, nil)
 		closed := e.kafka.Closed()
 		close(goOn)
@@ -334,7 +334,7 @@ func (e *env) tryChange(name string, edit func(*apiv1.KafkaTopic)) {
 	})
 }
 
-func TestDisabledReviewOfBrokerOptionsMakesNoCall(t *testing.T) {
+func TestDisabledBrokerConfigReviewMakesNoCall(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.SkipClusterConfigReview = true })
 	e.loop.reviewBrokerOptions(e.ctx) // returns
 	if calls := e.kafka.Calls(); len(calls) > 0 {
@@ -342,7 +342,7 @@ func TestDisabledReviewOfBrokerOptionsMakesNoCall(t *testing.T) {
 	}
 }
 
-func TestReviewWithoutPermissionBlocksNoTopic(t *testing.T) {
+func TestBrokerConfigReviewWithoutPermissionBlocksNoTopic(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.BrokerOptionsErr = fake.ErrClusterNotAuthorized
 	ctx, cancel := context.WithCancel(e.ctx)

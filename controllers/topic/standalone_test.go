@@ -21,7 +21,7 @@ func unlabelled(selector string) func(*Options) {
 	}
 }
 
-func TestUnlabelledClusterServesWhatTheSelectorMatches(t *testing.T) {
+func TestUnlabeledClusterManagesAllTopicsThatMatchTheSelector(t *testing.T) {
 	e := newEnv(t, unlabelled("team=a"))
 	mine, theirs, elsewhere := aTopic("mine"), aTopic("theirs"), aTopic("elsewhere")
 	mine.Labels = map[string]string{"team": "a"}
@@ -33,7 +33,7 @@ func TestUnlabelledClusterServesWhatTheSelectorMatches(t *testing.T) {
 	if got := e.kafka.Topics(); len(got) != 1 {
 		t.Errorf("Kafka has %v", got)
 	}
-	// One that leaves the selector loses Sluice's finalizer, and its topic stays.
+	// A resource that no longer matches the selector loses Sluice's finalizer, and its topic stays.
 	e.Change("mine", func(kt *apiv1.KafkaTopic) { kt.Labels = nil })
 	e.settle()
 	if kt := e.Get("mine"); len(kt.Finalizers) > 0 {
@@ -60,7 +60,7 @@ func TestControllerIsReadyWhileItRuns(t *testing.T) {
 	}
 }
 
-func TestEventLog(t *testing.T) {
+func TestEventLogWritesEventsToTheLog(t *testing.T) {
 	var out bytes.Buffer
 	log, err := logging.New(options.Log{Level: "info", Format: options.LogFormatJSON}, &out)
 	if err != nil {
@@ -77,7 +77,7 @@ func TestEventLog(t *testing.T) {
 	}
 }
 
-// watching is an informer that runs until it does not.
+// watching is a fake informer that is running if true, and stopped if false.
 type watching bool
 
 func (w watching) IsStopped() bool { return !bool(w) }

@@ -16,7 +16,7 @@ import (
 
 // Whoever may create a Kafka decides what its brokers report.
 
-func TestKafkaWithTheIDOfAnotherDoesNotStopItsTopics(t *testing.T) {
+func TestKafkaThatReportsAnotherKafkasClusterIDDoesNotBlockItsTopics(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("victim")))
 	e.put(fake.Kafka("victim"))
@@ -38,7 +38,7 @@ func TestKafkaWithTheIDOfAnotherDoesNotStopItsTopics(t *testing.T) {
 	}
 }
 
-func TestExternalClusterPrecedesAKafkaOfTheSameID(t *testing.T) {
+func TestExternalClusterTakesPrecedenceOverAKafkaWithTheSameID(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.put(fake.Kafka("aaa"))
 	e.cluster("aaa-kafka-bootstrap.ns.svc:9092").ID = "same"
@@ -88,7 +88,7 @@ func TestKafkaWithAForeignAddressIsNotConnected(t *testing.T) {
 	e.WantReady("orders")
 }
 
-// nowhere knows no host.
+// nowhere is a host lookup that finds no host.
 type nowhere struct{}
 
 func (nowhere) Check(context.Context, string) error { return kafka.ErrForeignAddress }

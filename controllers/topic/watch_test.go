@@ -111,8 +111,8 @@ func TestUnreconciledChangesComeFirstAtTheStart(t *testing.T) {
 	}
 }
 
-// Of four workers of a running controller one waits for Kafka until all events have happened.
-func TestTwoResourcesOfOneTopicWithFourWorkers(t *testing.T) {
+// One of four workers is blocked in a Kafka call until all events have happened.
+func TestTwoResourcesShareATopicCorrectlyWithFourWorkers(t *testing.T) {
 	// "+" creates a resource, "-" deletes it.
 	for _, order := range []string{"+a +b -a -b", "+a +b -b -a", "+a -a +b -b", "+b +a -a -b", "+b +a -b -a", "+b -b +a -a"} {
 		for mode, change := range map[string]func(*Options){"finalizers": func(*Options) {}, "none": withoutFinalizers} {
@@ -142,7 +142,7 @@ func TestTwoResourcesOfOneTopicWithFourWorkers(t *testing.T) {
 						<-held
 					}
 				}
-				// The others reconcile other topics.
+				// The other workers reconcile other topics.
 				e.Create(aTopic("free"))
 				e.Await("another topic is made", func() bool { return e.kafka.Topics()["free"].ID != "" })
 				close(release)

@@ -20,8 +20,7 @@ func newConnectedEnv(t *testing.T) *env {
 	return e
 }
 
-// reviewing runs the review until the test ends, and returns a function that
-// has it run again.
+// reviewing runs the broker config review until the test ends, and returns a function that triggers another review.
 func (e *env) reviewing() (again func()) {
 	e.T.Helper()
 	ctx, cancel := context.WithCancel(e.ctx)
@@ -38,7 +37,7 @@ func (e *env) reviewing() (again func()) {
 	}
 }
 
-func TestAutomaticTopicCreationIsWarnedOfOnce(t *testing.T) {
+func TestAutomaticTopicCreationCausesOneWarning(t *testing.T) {
 	for name, test := range map[string]struct {
 		value string
 		want  int
@@ -68,7 +67,7 @@ func TestAutomaticTopicCreationIsWarnedOfOnce(t *testing.T) {
 	}
 }
 
-func TestWarningReturnsWithItsCause(t *testing.T) {
+func TestBrokerConfigWarningIsRepeatedWhenTheProblemReturns(t *testing.T) {
 	e := newConnectedEnv(t)
 	again := e.reviewing()
 	for _, value := range []string{"true", "false", "true"} {
@@ -80,7 +79,7 @@ func TestWarningReturnsWithItsCause(t *testing.T) {
 	}
 }
 
-func TestReviewWithoutPermissionNamesIt(t *testing.T) {
+func TestBrokerConfigReviewReportsAMissingPermission(t *testing.T) {
 	e := newConnectedEnv(t)
 	e.kafka.BrokerOptionsErr = fmt.Errorf("describe the configuration of broker 0: %w (the principal needs DESCRIBE_CONFIGS on the cluster)", fake.ErrClusterNotAuthorized)
 	again := e.reviewing()
@@ -98,7 +97,7 @@ func TestReviewWithoutPermissionNamesIt(t *testing.T) {
 	}
 }
 
-func TestAnEntryCanDisableItsReview(t *testing.T) {
+func TestExternalClusterCanDisableTheBrokerConfigReview(t *testing.T) {
 	e := newEnv(t, func(c *Cluster) { c.SkipReview = true })
 	e.east.ReviewBrokerOptions(e.ctx) // returns
 	if calls := e.kafka.Calls(); len(calls) > 0 {
@@ -114,7 +113,7 @@ func TestAnEntryCanDisableItsReview(t *testing.T) {
 	}
 }
 
-func TestReviewOfAKafkaThatLacksTheRequestIsNotRetriedEarly(t *testing.T) {
+func TestUnsupportedBrokerConfigReviewIsNotRetriedEarly(t *testing.T) {
 	e := newConnectedEnv(t)
 	e.kafka.BrokerOptionsErr = kafka.ErrUnsupportedVersion
 	e.reviewing()
@@ -125,7 +124,7 @@ func TestReviewOfAKafkaThatLacksTheRequestIsNotRetriedEarly(t *testing.T) {
 	}
 }
 
-func TestReviewOfAnUnreachableKafkaIsRetried(t *testing.T) {
+func TestBrokerConfigReviewIsRetriedWhileKafkaIsUnreachable(t *testing.T) {
 	e := newConnectedEnv(t)
 	e.kafka.SetBrokerOption("auto.create.topics.enable", "true")
 	e.kafka.Unreachable = fmt.Errorf("%w: %w", kafka.ErrUnreachable, fake.ErrOutage)

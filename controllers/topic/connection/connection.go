@@ -1,5 +1,5 @@
-// Package connection keeps a Kafka cluster connected: it reads credentials, checks that
-// no other connection leads to the same cluster, and notices when it does not answer.
+// Package connection keeps a Kafka cluster connected: it reads credentials, checks that no other connection reaches the same
+// cluster, and detects outages.
 package connection
 
 import (

@@ -72,7 +72,7 @@ func readCredentials(ctx context.Context, live client.Reader, cluster Cluster) (
 	}
 	cluster, blocker := cluster.atListenerFor(own)
 	// Refused credentials are reported before a listener problem, because another listener would not help.
-	if why := refusedLogin(cluster, own); why != "" {
+	if why := whyCredentialsAreRefused(cluster, own); why != "" {
 		return cluster, own, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
 			"the credentials in the Secret %s are not used for the Kafka cluster %s: %s", cluster.Credentials, cluster.ID(), why)}
 	}
@@ -82,10 +82,10 @@ func readCredentials(ctx context.Context, live client.Reader, cluster Cluster) (
 	return cluster, own, nil
 }
 
-// refusedLogin returns why the credentials of a Kafka resource must not be used and how to fix that, or "" if they are allowed.
-// A user who can write the Secret must not be able to borrow the operator's identity or make the operator send requests to an
-// arbitrary address. Passwords must not be sent unencrypted.
-func refusedLogin(cluster Cluster, own security.Config) string {
+// whyCredentialsAreRefused returns why the credentials of a Kafka resource must not be used and how to fix that, or "" if they
+// are allowed. A user who can write the Secret must not be able to borrow the operator's identity or make the operator send
+// requests to an arbitrary address. Passwords must not be sent unencrypted.
+func whyCredentialsAreRefused(cluster Cluster, own security.Config) string {
 	if cluster.Kafka == nil || own.SASL == nil {
 		return "" // an administrator configured the cluster, or only a certificate is used
 	}
@@ -128,13 +128,13 @@ func secret(ctx context.Context, live client.Reader, cluster Cluster, name types
 		return nil, &BlockedError{Reason: ReasonTopicsCredentialsMissing, Message: fmt.Sprintf(
 			"the Secret %s with the credentials for the Kafka cluster %s does not exist: create it", name, cluster.ID())}
 	case apierrors.IsForbidden(err):
-		return nil, &BlockedError{Reason: ReasonTopicsCredentialsForbidden, Message: forbidden(cluster, name)}
+		return nil, &BlockedError{Reason: ReasonTopicsCredentialsForbidden, Message: forbiddenMessage(cluster, name)}
 	}
 	return nil, fmt.Errorf("reading the Secret %s of the Kafka cluster %s: %w", name, cluster.ID(), err)
 }
 
-// forbidden returns a message that explains how to grant the operator access to a Secret.
-func forbidden(cluster Cluster, name types.NamespacedName) string {
+// forbiddenMessage returns a message that explains how to grant the operator access to a Secret.
+func forbiddenMessage(cluster Cluster, name types.NamespacedName) string {
 	if cluster.Kafka == nil {
 		return fmt.Sprintf("the operator has no permission to get the Secret %s of the Kafka cluster %s: give the cluster in the chart's value externalClusters, "+
 			"which brings that right along, or bind it to the operator's service account", name, cluster.ID())

@@ -21,10 +21,10 @@ type env struct {
 	ctx   context.Context
 	clock *testingclock.FakeClock
 	pool  *Pool
-	// kafka is the cluster that the name east leads to, and westKafka the other.
+	// kafka is the cluster east, and westKafka is the cluster west.
 	kafka, westKafka *fake.Admin
 	east, west       *Connection
-	// dialled are the settings of each dial.
+	// dialled records the settings of each dial.
 	dialled []Cluster
 }
 

@@ -35,11 +35,11 @@ func (x *identities) use(c *Connection, id string, clients Clients) error {
 			continue
 		}
 		if other.precedes(c) {
-			c.Disconnect(sameKafka(c, other, id))
-			return sameKafka(c, other, id)
+			c.Disconnect(sameClusterError(c, other, id))
+			return sameClusterError(c, other, id)
 		}
 		if other.Connected() {
-			other.Disconnect(sameKafka(other, c, id))
+			other.Disconnect(sameClusterError(other, c, id))
 			other.Recheck()
 		}
 		if other.busy() {
@@ -103,7 +103,7 @@ func (x *identities) recheck(id string, except *Connection) {
 	}
 }
 
-func sameKafka(c, first *Connection, id string) *BlockedError {
+func sameClusterError(c, first *Connection, id string) *BlockedError {
 	entry := c
 	if !c.external() {
 		entry = first

@@ -11,7 +11,7 @@ import (
 func TestKafkaClusterWithTwoNamesIsConnectedOnce(t *testing.T) {
 	e := newEnv(t)
 	e.westKafka.ID = e.kafka.ID
-	// The second in order is connected first.
+	// west connects first, although east takes precedence.
 	if err := e.west.Check(e.ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +37,7 @@ func TestKafkaClusterWithTwoNamesIsConnectedOnce(t *testing.T) {
 	if events := e.TakeEvents(); len(events) != 1 || !strings.HasPrefix(events[0], ReasonSameKafkaClusterTwice) {
 		t.Errorf("events: %q", events)
 	}
-	// When the first is closed, the second is checked at once.
+	// When east is closed, west is checked immediately.
 	drain(e.west.recheck)
 	e.east.Close()
 	if !drain(e.west.recheck) {
@@ -71,8 +71,7 @@ func drain(c chan struct{}) bool {
 	}
 }
 
-// The address of one cluster may begin to lead to another's Kafka, or a new Kafka be created
-// behind it.
+// A cluster's address may start to reach another Kafka, or the Kafka behind the address may be recreated.
 func TestTwoNamesThatBecomeOneKafkaClusterAreNoticed(t *testing.T) {
 	e := newEnv(t)
 	for _, c := range []*Connection{e.east, e.west} {

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-func TestClusterOf(t *testing.T) {
+func TestClusterOfDerivesConnectionSettingsFromAKafka(t *testing.T) {
 	second := apiv1.KafkaListener{Name: "tls", Port: 9093, Type: apiv1.ListenerInternal, TLS: true}
 	secondStatus := apiv1.ListenerStatus{Name: "tls", BootstrapServers: "a:9093,b:9093", Certificates: []string{"one", "two"}}
 	addSecond := func(k *apiv1.Kafka) {
@@ -29,7 +29,7 @@ func TestClusterOf(t *testing.T) {
 		edits []func(*apiv1.Kafka)
 		want  []string
 		ca    string
-		// waits is the reason, and says parts of the message.
+		// waits is the expected reason of the blocker, and says has parts of its message.
 		waits string
 		says  []string
 	}{
@@ -103,7 +103,7 @@ func TestClusterOf(t *testing.T) {
 	}
 }
 
-func TestEngineOfAKafka(t *testing.T) {
+func TestKafkaResourceDeterminesWhetherAnEngineIsAvailable(t *testing.T) {
 	cruiseControl := func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }
 	for name, test := range map[string]struct {
 		kafka *apiv1.Kafka

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-// securedKafka names the Secret login, and has a listener with TLS for each type of authentication.
+// securedKafka returns a Kafka that names the Secret "login" and has a TLS listener for each authentication type.
 func securedKafka(types ...string) *apiv1.Kafka {
 	k := fake.Kafka("k", fake.Annotated(apiv1.AnnotationTopicsCredentials, "login"))
 	k.Spec.Kafka.Listeners, k.Status.Listeners = nil, nil

@@ -27,7 +27,7 @@ const (
 	listenerAddress = "k-kafka-bootstrap.ns.svc:9092"
 )
 
-func TestAddressOfAClusterThatSluiceRuns(t *testing.T) {
+func TestAddressOfAManagedClusterDependsOnItsEncryption(t *testing.T) {
 	managed := fake.Annotated(apiv1.AnnotationSluiceManaged, "true")
 	noListener := func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners, k.Status.Listeners = nil, nil }
 	encrypted := []*corev1.Pod{broker("k-brokers-0", brokerconfig.PortsEncrypted), broker("k-brokers-1", brokerconfig.Encrypted)}
@@ -38,7 +38,7 @@ func TestAddressOfAClusterThatSluiceRuns(t *testing.T) {
 		// another reports that another process runs the clusters.
 		another bool
 		want    string
-		// blocked is the reason why there is none.
+		// blocked is the expected reason if there is no address.
 		blocked string
 		err     error
 	}{

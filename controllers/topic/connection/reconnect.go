@@ -80,7 +80,7 @@ func (c *Connection) check(ctx context.Context) error {
 		return err
 	}
 	had, same := c.Connected(), reflect.DeepEqual(cluster, c.connectedWith)
-	if had && same && !c.leadsElsewhere(ctx) {
+	if had && same && !c.reachesAnotherCluster(ctx) {
 		c.reported.End(aboutBlocker) // what was wrong is fixed
 		return nil
 	}
@@ -122,9 +122,9 @@ func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, e
 	return "", err
 }
 
-// leadsElsewhere reports whether the connection now reaches a different Kafka cluster, because the cluster was recreated or
+// reachesAnotherCluster reports whether the connection now reaches a different Kafka cluster, because the cluster was recreated or
 // another cluster has taken its address. Outages are detected by the batches, not here.
-func (c *Connection) leadsElsewhere(ctx context.Context) bool {
+func (c *Connection) reachesAnotherCluster(ctx context.Context) bool {
 	lease := c.Lease()
 	lease.Release() // the connection need not be kept open for this call
 	id, err := lease.Admin.ClusterID(ctx)

@@ -43,7 +43,7 @@ func TestSecretThatIsMissingAgainIsReportedAgain(t *testing.T) {
 	}
 }
 
-func TestChangedLoginIsConnectedWith(t *testing.T) {
+func TestChangedCredentialsCauseAReconnect(t *testing.T) {
 	user, failure := "one", error(nil)
 	e := newEnv(t, func(c *Cluster) {
 		c.Login = func(context.Context) (security.Config, error) {

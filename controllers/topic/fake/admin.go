@@ -1,6 +1,5 @@
-// Package fake holds a Kafka cluster for tests of the topic controller. It
-// answers like the real client does, records every call, and fails on demand.
-// kafkatest.ImitationContract holds it to what real brokers answer.
+// Package fake provides a fake Kafka cluster for tests of the topic controller. It answers like the real client, records every
+// call, and fails on demand. kafkatest.ImitationContract checks that it behaves like real brokers.
 package fake
 
 import (

@@ -10,11 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// A call that the controller gains must be in the contract.
+// Every method of connection.Admin must be covered by the contract test.
 var _ connection.Admin = kafkatest.TopicAdmin(nil)
 
-// TestContract runs on the fake what test/integration runs on real brokers.
-func TestContract(t *testing.T) {
+// TestFakeKafkaMeetsTheContractOfRealBrokers runs on the fake what test/integration runs on real brokers.
+func TestFakeKafkaMeetsTheContractOfRealBrokers(t *testing.T) {
 	if fake.KafkaVersion != kafkatest.Real.Version {
 		t.Fatalf("the fake has the options of Kafka %s, and real brokers are of %s", fake.KafkaVersion, kafkatest.Real.Version)
 	}

@@ -37,7 +37,7 @@ func resource(name, topicName, version string) *apiv1.KafkaTopic {
 	}
 }
 
-func TestOnlyTheInformersCopyOfAWrittenResourceIsHeld(t *testing.T) {
+func TestIndexKeepsOnlyTheInformersCopyOfAWrittenResource(t *testing.T) {
 	for _, first := range []string{"answer", "watch"} {
 		x := New()
 		x.Put(resource("a", "a", "1"), false)
@@ -55,7 +55,7 @@ func TestOnlyTheInformersCopyOfAWrittenResourceIsHeld(t *testing.T) {
 	}
 }
 
-func TestClaimsFollowTheirResourcesAndLeaveNothingBehind(t *testing.T) {
+func TestTopicNameClaimsAreUpdatedAndRemovedWithTheirResources(t *testing.T) {
 	x := New()
 	a, b, c := key{Namespace: "ns", Name: "a"}, key{Namespace: "ns", Name: "b"}, key{Namespace: "ns", Name: "c"}
 	x.Put(resource("c", "orders", "1"), false)

@@ -160,9 +160,9 @@ func (r *reconciliation) adopt(ctx context.Context) {
 	}
 }
 
-// takeRefusedListing reports whether admission has refused to leave configs unmanaged, as a policy that limits them does. Only
+// handleRefusedListing reports whether admission has refused to leave configs unmanaged, as a policy that limits them does. Only
 // the user can resolve that, so the refusal is reported in the status.
-func (w *work) takeRefusedListing(err error) bool {
+func (w *work) handleRefusedListing(err error) bool {
 	refusal, ok := errors.AsType[*apierrors.StatusError](err)
 	if !ok || !rule.IsRefusal(err) || len(w.adoption.listing.Options) == 0 || w.adoption.refused {
 		return false

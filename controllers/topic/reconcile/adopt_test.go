@@ -17,7 +17,7 @@ func compacted() map[string]string {
 	return map[string]string{"cleanup.policy": "compact", "retention.ms": "-1"}
 }
 
-// wantUnmanaged wants the annotation of a resource, and a condition that names configs.
+// wantUnmanaged checks the annotation of a resource, and that a condition names the given configs.
 func (e *env) wantUnmanaged(name, annotation string, options ...string) {
 	e.T.Helper()
 	kt := e.Get(name)
@@ -32,7 +32,7 @@ func (e *env) wantUnmanaged(name, annotation string, options ...string) {
 	}
 }
 
-func TestAdoptedTopicKeepsItsOptions(t *testing.T) {
+func TestAdoptedTopicKeepsItsConfigs(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("orders"))
@@ -64,8 +64,8 @@ func TestAdoptedTopicKeepsItsOptions(t *testing.T) {
 	}
 }
 
-// As `kubectl replace` does with a manifest that knows nothing of the annotation.
-func TestAdoptedTopicKeepsItsOptionsWithoutTheAnnotation(t *testing.T) {
+// `kubectl replace` removes the annotation if the manifest lacks it.
+func TestAdoptedTopicKeepsItsConfigsIfTheAnnotationIsRemoved(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		t.Run(fmt.Sprintf("restarted %v", restarted), func(t *testing.T) {
 			e := newEnv(t)
@@ -96,7 +96,7 @@ func TestAdoptedTopicKeepsItsOptionsWithoutTheAnnotation(t *testing.T) {
 	}
 }
 
-func TestAdoption(t *testing.T) {
+func TestAdoptionListsExistingConfigsInTheAnnotation(t *testing.T) {
 	retained := annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyRetain)
 	for name, test := range map[string]struct {
 		prepare func(e *env)
@@ -171,7 +171,7 @@ func TestAdoption(t *testing.T) {
 	}
 }
 
-func TestInterruptedAdoptionLosesNoOption(t *testing.T) {
+func TestInterruptedAdoptionLosesNoConfig(t *testing.T) {
 	for _, write := range []string{"finalizer", "status"} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("at the %s/killed %v", write, killed), func(t *testing.T) {
@@ -203,7 +203,7 @@ func TestInterruptedAdoptionLosesNoOption(t *testing.T) {
 	}
 }
 
-func TestFullAnnotationBlocksTheAdoption(t *testing.T) {
+func TestAdoptionFailsIfTheAnnotationWouldBeTooLong(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, ""), annotation(apiv1.AnnotationKeptConfig, strings.Repeat("x", 4090))))
@@ -216,7 +216,7 @@ func TestFullAnnotationBlocksTheAdoption(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyModeResetsOptionsAsStrimziDoes(t *testing.T) {
+func TestTopicOnlyModeResetsConfigsAsStrimziDoes(t *testing.T) {
 	e := newEnv(t, func(e *env) { e.config.TopicOnly = true })
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("orders"))

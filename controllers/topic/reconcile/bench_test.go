@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// steady answers every describe as a Kafka does whose topics are as desired.
+// steady is a Kafka that describes every topic as matching its resource.
 type steady struct {
 	connection.Admin
 	topics  map[string]kafka.TopicDescription
@@ -30,7 +30,7 @@ func (s steady) DescribeTopicConfigs(context.Context, []string, ...string) (map[
 	return s.configs, nil
 }
 
-// BenchmarkResync is what a batch costs that finds no difference, without the time of Kafka and its client.
+// BenchmarkResync measures a batch that finds no drift, excluding the time of Kafka and its client.
 func BenchmarkResync(b *testing.B) {
 	const n = 1000
 	kafkaSide := steady{topics: map[string]kafka.TopicDescription{}, configs: map[string]kafka.TopicConfig{}}

@@ -38,7 +38,7 @@ func (r *reconciliation) configureTopics(ctx context.Context) {
 			return
 		}
 		works = slices.DeleteFunc(works, func(w *work) bool {
-			return !r.takeAlteration(ctx, w, alterations[w], answers[w.name])
+			return !r.handleAlteration(ctx, w, alterations[w], answers[w.name])
 		})
 	}
 }
@@ -64,8 +64,8 @@ func configChange(w *work, ops []topicplan.ConfigOp) kafka.TopicConfigChange {
 	return change
 }
 
-// takeAlteration processes Kafka's answer to a config change, and reports whether more requests have to be sent.
-func (r *reconciliation) takeAlteration(ctx context.Context, w *work, a *topicplan.Alteration, err error) bool {
+// handleAlteration processes Kafka's answer to a config change, and reports whether more requests have to be sent.
+func (r *reconciliation) handleAlteration(ctx context.Context, w *work, a *topicplan.Alteration, err error) bool {
 	ops, denied := a.Next(), errors.Is(err, kafka.ErrAuthorization)
 	switch {
 	case err == nil:
@@ -139,7 +139,7 @@ func (r *reconciliation) keepDefaults(ctx context.Context) {
 		op, err := write.ops[0], cmp.Or(failed, answers[w.name])
 		switch {
 		case err == nil:
-			r.recent.keepsDefault(op.Name)
+			r.recent.defaultAccepted(op.Name)
 			r.log(ctx, w, "Set an option that the topic had as the cluster's default", "option", op.Name, "value", op.Value)
 		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
 			continue

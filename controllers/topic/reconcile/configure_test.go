@@ -30,7 +30,7 @@ func (e *env) wantWarnings(name string, parts ...string) {
 	}
 }
 
-func TestOptionsThatAreNotAlterableAreLeftAlone(t *testing.T) {
+func TestConfigsThatAreNotAlterableAreLeftAlone(t *testing.T) {
 	alterable, err := topicplan.ParseAlterable("cleanup.policy")
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func TestOptionsThatAreNotAlterableAreLeftAlone(t *testing.T) {
 	}
 }
 
-func TestUnmanagedOptionsAreLeftAlone(t *testing.T) {
+func TestUnmanagedConfigsAreLeftAlone(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, "retention.ms")))
 	e.turn()
@@ -135,7 +135,7 @@ func TestProblemsAreReportedInOrder(t *testing.T) {
 	}
 }
 
-func TestOptionThatIsDescribedLateIsNotWarnedOf(t *testing.T) {
+func TestConfigThatKafkaShowsLateCausesNoWarning(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -162,7 +162,7 @@ func TestOptionThatIsDescribedLateIsNotWarnedOf(t *testing.T) {
 	}
 }
 
-func TestOptionRevertedBeforeItIsDescribedIsReverted(t *testing.T) {
+func TestConfigChangeCanBeRevertedBeforeKafkaShowsIt(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -187,7 +187,7 @@ func TestOptionRevertedBeforeItIsDescribedIsReverted(t *testing.T) {
 const retention = "604800000"
 
 // Topics that existed before have the value only as the cluster's default, and would change with it.
-func TestOptionThatIsTheClustersDefaultIsSetOnce(t *testing.T) {
+func TestConfigThatEqualsTheClusterDefaultIsSetOnce(t *testing.T) {
 	const topics = 20
 	for name, hidden := range map[string]bool{"Kafka shows it": false, "Kafka never shows it as set on the topic": true} {
 		t.Run(name, func(t *testing.T) {
@@ -227,12 +227,12 @@ func TestOptionThatIsTheClustersDefaultIsSetOnce(t *testing.T) {
 	}
 }
 
-func TestRefusedOptionsThatAreTheClustersDefaultCostLittle(t *testing.T) {
+func TestRefusedWritesOfDefaultValuesAreRarelyRetried(t *testing.T) {
 	const topics = 20
 	for name, test := range map[string]struct {
 		refuse   func(topic, option string) error
 		readOnly bool
-		// calls that Kafka refuses in the first hour, at most.
+		// calls is the most calls that Kafka may refuse in the first hour.
 		calls int
 		// unset are how many topics do not have retention.ms and preallocate after eleven hours.
 		unset map[string]int
@@ -348,7 +348,7 @@ func (r *refusing) AlterTopicConfigs(ctx context.Context, changes []kafka.TopicC
 	return answers, err
 }
 
-func TestTemporaryErrorOfAnOptionThatIsTheClustersDefaultIsNotReported(t *testing.T) {
+func TestTemporaryErrorWhileSettingADefaultValueIsNotReported(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1})
 	e.kafka.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrTimedOut

@@ -29,7 +29,7 @@ func TestOldestResourceManagesASharedName(t *testing.T) {
 	e.WantReady("younger")
 }
 
-func TestPausedManagerKeepsItsClaim(t *testing.T) {
+func TestPausedResourceKeepsItsClaimToTheTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("older", topicName("orders")), aTopic("younger", topicName("orders"), createdAfter(time.Minute)))
 	e.turn()
@@ -64,7 +64,7 @@ func TestTopicIsDeletedWithAllOfItsResources(t *testing.T) {
 	}
 }
 
-func TestRenamedResourceKeepsAndDeletesItsOldName(t *testing.T) {
+func TestRenamedResourceStillManagesAndDeletesItsOriginalTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"), aTopic("payments"))
 	e.turn()
@@ -104,13 +104,13 @@ func TestUnmanagedResourceIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestReleasedResourceNeedsNothingMore(t *testing.T) {
+func TestDeletedResourceIsNotProcessedAgainAfterItsRelease(t *testing.T) {
 	e := newEnv(t)
 	dying := aTopic("orders")
 	deleted := metav1.NewTime(fake.Start)
 	dying.Finalizers, dying.DeletionTimestamp, dying.ResourceVersion = []string{apiv1.FinalizerTopic}, &deleted, "7"
 	e.observe(dying)
-	// What the API server answers; the deletion is observed later.
+	// This is the API server's response. The watch reports the deletion later.
 	answer := dying.DeepCopy()
 	answer.Finalizers = nil
 	e.index.PutWritten(answer)
@@ -121,13 +121,13 @@ func TestReleasedResourceNeedsNothingMore(t *testing.T) {
 	}
 }
 
-func TestLateAnswerDoesNotHideTheNextResourceOfTheName(t *testing.T) {
+func TestLateWriteResponseDoesNotHideARecreatedResource(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
 	e.WantReady("orders")
 	e.Delete("orders")
-	// The watch is faster than the answer to the write that ends the first one.
+	// The watch event arrives before the response to the write that deletes the first resource.
 	e.AfterWrite = func(string) {
 		e.AfterWrite = nil
 		e.sync()
@@ -147,7 +147,7 @@ func TestLateAnswerDoesNotHideTheNextResourceOfTheName(t *testing.T) {
 	e.WantReady("orders")
 }
 
-func TestOldestResourceComesFirstWhileNoneManagesTheTopic(t *testing.T) {
+func TestOldestResourceWinsWhileNoResourceManagesTheTopic(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 4, Replicas: 1})
 	e.Create(aTopic("younger", topicName("orders"), partitions(2)))

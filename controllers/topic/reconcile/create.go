@@ -27,11 +27,11 @@ func (r *reconciliation) createTopics(ctx context.Context) {
 		return
 	}
 	for _, w := range works {
-		r.takeCreation(ctx, w, answers[w.name])
+		r.handleCreation(ctx, w, answers[w.name])
 	}
 }
 
-func (r *reconciliation) takeCreation(ctx context.Context, w *work, created kafka.CreatedTopic) {
+func (r *reconciliation) handleCreation(ctx context.Context, w *work, created kafka.CreatedTopic) {
 	switch err := created.Err; {
 	case err == nil:
 		r.log(ctx, w, "Created a topic", "partitions", created.Partitions, "replicas", created.ReplicationFactor)

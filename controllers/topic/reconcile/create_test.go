@@ -26,7 +26,7 @@ func TestTopicThatAppearsJustBeforeItsCreationIsNoError(t *testing.T) {
 		t.Errorf("conditions: %+v, want none before the topic is described again", conditions)
 	}
 
-	// It needs no resync to go on.
+	// The reconciliation continues without waiting for a resync.
 	e.settle()
 	e.WantReady("orders")
 	if got := e.kafka.Topics()["orders"]; got.ID != "theirs" || got.Partitions != 3 {

@@ -81,7 +81,8 @@ func (r *reconciliation) deleteTopics(ctx context.Context) {
 		topics[i] = kafka.TopicDeletion{Name: w.name, ID: w.managedID()}
 	}
 	answers, err := r.kafka.DeleteTopics(ctx, topics)
-	// During an outage the topics are still there, and may be orphaned. If the request did arrive, the next attempt records TopicGone.
+	// During an outage the topics are still there, and may be orphaned. If the request did arrive, the next attempt records
+	// TopicGone.
 	if !errors.Is(err, kafka.ErrUnreachable) {
 		for _, w := range works {
 			r.reportLoss(w, reasonTopicDeleted, cmp.Or(err, answers[w.name]), fmt.Sprintf(
@@ -93,11 +94,11 @@ func (r *reconciliation) deleteTopics(ctx context.Context) {
 		return
 	}
 	for _, w := range works {
-		r.takeDeletion(ctx, w, answers[w.name])
+		r.handleDeletion(ctx, w, answers[w.name])
 	}
 }
 
-func (r *reconciliation) takeDeletion(ctx context.Context, w *work, err error) {
+func (r *reconciliation) handleDeletion(ctx context.Context, w *work, err error) {
 	switch {
 	case err == nil:
 		r.log(ctx, w, "Deleted a topic")

@@ -36,7 +36,7 @@ func TestTopicIsDeletedWithoutFinalizers(t *testing.T) {
 	e.wantNothingLeft()
 }
 
-func TestTopicsThatAreKeptWithoutFinalizers(t *testing.T) {
+func TestExemptTopicsSurviveTheDeletionOfTheirResourcesWithoutFinalizers(t *testing.T) {
 	paused := annotation(apiv1.AnnotationPauseReconciliation, "true")
 	for name, test := range map[string]struct {
 		edit func(*apiv1.KafkaTopic)
@@ -112,7 +112,7 @@ func TestDeletionPrecedesTheNextCreationWithoutFinalizers(t *testing.T) {
 	}
 }
 
-func TestLaterResourceOfTheNameIsReconciled(t *testing.T) {
+func TestRecreatedResourceIsReconciled(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -139,8 +139,8 @@ func (e *env) oneBatch() {
 	e.queue.Done(b)
 }
 
-// The later resource of the same name does not precede one that claims the topic already, though
-// both were created in the same second.
+// A recreated resource does not win against a resource that already claims the topic, even if both were created in the same
+// second.
 func TestClaimedTopicIsKeptThoughItsResourceIsCreatedAgain(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("a", topicName("orders")), aTopic("b", topicName("orders"), createdAfter(time.Minute)))
@@ -230,9 +230,9 @@ func TestFailedDeletionIsReportedAndRetriedWithoutFinalizers(t *testing.T) {
 	}
 }
 
-// A batch has a resource for a topic name. If it claims another one by then, which may be in
-// another batch, it waits for its next turn.
-func TestResourceRenamedAfterItsBatchClosedWaits(t *testing.T) {
+// A batch locks the topic name of each resource. If the resource has claimed another name since, which another batch may have
+// locked, it waits for the next batch.
+func TestResourceRenamedAfterItsBatchWasFormedWaitsForTheNextBatch(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("orders"))
 	b, err := e.queue.Next(e.ctx, batch.Window{MaxSize: 1})

@@ -29,7 +29,7 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 	}
 	existing := make([]*work, 0, len(works))
 	for _, w := range works {
-		if w.takeDescription(topics[w.name]) {
+		if w.storeDescription(topics[w.name]) {
 			existing = append(existing, w)
 		}
 	}
@@ -42,7 +42,7 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 		return
 	}
 	for _, w := range existing {
-		w.takeConfig(configs[w.name])
+		w.storeConfig(configs[w.name])
 	}
 }
 
@@ -60,8 +60,8 @@ func optionsToDescribe(works []*work) []string {
 	return slices.Sorted(maps.Keys(options))
 }
 
-// takeDescription stores Kafka's description of a topic, and reports whether the topic exists.
-func (w *work) takeDescription(d kafka.TopicDescription) bool {
+// storeDescription stores Kafka's description of a topic, and reports whether the topic exists.
+func (w *work) storeDescription(d kafka.TopicDescription) bool {
 	switch {
 	case d.Err == nil:
 		w.spare.observed = observedOf(d)
@@ -77,7 +77,7 @@ func (w *work) takeDescription(d kafka.TopicDescription) bool {
 	return false
 }
 
-func (w *work) takeConfig(c kafka.TopicConfig) {
+func (w *work) storeConfig(c kafka.TopicConfig) {
 	switch {
 	case c.Err == nil:
 		w.entries, w.observed.Options = c.Entries, w.optionsOf(c.Entries)

@@ -49,7 +49,7 @@ func TestChangeRightAfterSluicesWriteIsCorrected(t *testing.T) {
 	}
 }
 
-func TestValueThatKafkaChangesIsWarnedOfAndRarelyWritten(t *testing.T) {
+func TestValueThatKafkaAltersCausesAWarningAndIsRarelyRewritten(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -100,7 +100,7 @@ func TestReadyTopicThatCannotBeCorrectedIsNotReady(t *testing.T) {
 	}
 }
 
-func TestRefusedOptionHoldsBackOnlyWhatCouldDeleteRecords(t *testing.T) {
+func TestRefusedConfigHoldsBackOnlyChangesThatCouldDeleteRecords(t *testing.T) {
 	for name, test := range map[string]struct {
 		refused string
 		spec    map[string]string

@@ -26,7 +26,7 @@ import (
 
 type key = types.NamespacedName
 
-// Short names of what most tests build resources with.
+// Short aliases for the resource builders that most tests use.
 var (
 	aTopic, partitions, replicas, config = fake.KafkaTopic, fake.Partitions, fake.Replicas, fake.Config
 	topicName, createdAfter, annotation  = fake.TopicName, fake.CreatedAfter, fake.Annotation
@@ -52,7 +52,7 @@ type env struct {
 	// unansweredSince is when an outage began; zero where there is none.
 	unansweredSince time.Time
 	maxBatchSize    int
-	// unwatched, if set, has changes of resources go unnoticed.
+	// unwatched, if set, hides resource changes from the reconciler.
 	unwatched bool
 }
 
@@ -76,7 +76,7 @@ func newEnv(t testing.TB, change ...func(*env)) *env {
 	return e
 }
 
-// start makes a reconciler that knows nothing.
+// start creates a reconciler with empty state.
 func (e *env) start() {
 	e.config.Schema = reconcile.NewStatusSchema(e.Schema, e.clock)
 	e.config.Schema.Read(e.ctx)
@@ -117,7 +117,7 @@ func (e *env) Unanswered(ctx context.Context, err error) time.Duration {
 	return lasts
 }
 
-// sync shows the reconciler what the API server has, as the watch would.
+// sync delivers the API server's current resources to the reconciler, as the watch would.
 func (e *env) sync() {
 	e.T.Helper()
 	if e.unwatched {
@@ -195,7 +195,7 @@ func (e *env) next() (b batch.Batch[key], ready bool) {
 	return b, err == nil
 }
 
-// dieTurning works on one batch with a context that may end in the middle.
+// dieTurning reconciles one batch with a context that may be canceled midway, as in a crash.
 func (e *env) dieTurning() {
 	e.T.Helper()
 	b, err := e.queue.Next(e.T.Context(), batch.Window{MaxSize: e.maxBatchSize})
@@ -205,7 +205,7 @@ func (e *env) dieTurning() {
 	e.reconcile(b)
 }
 
-// settle turns, and waits out what is checked later.
+// settle reconciles all batches, and advances the clock so that delayed checks run too.
 func (e *env) settle() {
 	e.T.Helper()
 	e.turn()
@@ -213,7 +213,7 @@ func (e *env) settle() {
 	e.turn()
 }
 
-// elapse lets time pass, with a comparison of all topics in each resync interval.
+// elapse advances the clock, and resyncs all topics in each resync interval.
 func (e *env) elapse(d time.Duration) {
 	e.T.Helper()
 	const step = 5 * time.Second
@@ -276,7 +276,7 @@ func (e *env) wantCalls(got []string, want ...string) {
 	}
 }
 
-// wantNothingLeft wants nothing to wait, or to be kept in memory.
+// wantNothingLeft checks that nothing is queued or kept in memory.
 func (e *env) wantNothingLeft() {
 	e.T.Helper()
 	if n := e.queue.Len(); n > 0 || len(e.index.Deleted()) > 0 {

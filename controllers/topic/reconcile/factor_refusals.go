@@ -19,11 +19,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// factorPatience is how long Sluice retries a refused replication factor before reporting it. A broker that is stopping or
+// factorGracePeriod is how long Sluice retries a refused replication factor before reporting it. A broker that is stopping or
 // starting accepts no replicas, and Kafka refuses with INVALID_REPLICATION_FACTOR until the broker is back
 // (StripedReplicaPlacer in Kafka's sources: it omits brokers in controlled shutdown, and places nothing if all are fenced).
 // While a cluster is restarted one broker at a time, this happens to every new topic that needs all of them.
-const factorPatience = time.Minute
+const factorGracePeriod = time.Minute
 
 // factorRefusals records since when Kafka has refused replication factors although enough brokers
 // are registered.
@@ -38,11 +38,11 @@ type refusedFactor struct {
 	generation int64
 }
 
-// lasting reports whether a refusal has lasted for factorPatience.
+// lasting reports whether a refusal has lasted for factorGracePeriod.
 func (r *factorRefusals) lasting(f refusedFactor, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.since, func(_ refusedFactor, since time.Time) bool { return now.Sub(since) >= 2*factorPatience })
+	maps.DeleteFunc(r.since, func(_ refusedFactor, since time.Time) bool { return now.Sub(since) >= 2*factorGracePeriod })
 	since, known := r.since[f]
 	if !known {
 		if r.since == nil {
@@ -51,7 +51,7 @@ func (r *factorRefusals) lasting(f refusedFactor, now time.Time) bool {
 		since = now
 		r.since[f] = now
 	}
-	return now.Sub(since) >= factorPatience
+	return now.Sub(since) >= factorGracePeriod
 }
 
 // refusal is the problem to report if Kafka refused to create a topic or partitions. A replication

@@ -21,10 +21,10 @@ import (
 func TestFactorRefusedDuringABrokerRestartIsNotReported(t *testing.T) {
 	for name, test := range map[string]struct {
 		brokers int
-		// refused is for how long, and wrong reports whether the status says so.
+		// refused is how long Kafka refuses the factor, and wrong is whether the status should report the refusal.
 		refused time.Duration
 		wrong   bool
-		// onlyRunning brokers are listed.
+		// onlyRunning makes Kafka list only the running brokers.
 		onlyRunning bool
 	}{
 		"enough are registered, and one is restarted":    {3, 20 * time.Second, false, false},
@@ -79,7 +79,7 @@ func (e *env) publish(f facts.Cluster) {
 	e.CreateObject(cm)
 }
 
-func TestTooFewBrokersForAReplicationFactor(t *testing.T) {
+func TestRefusedReplicationFactorNamesTheCordonedBrokers(t *testing.T) {
 	brokers := func(cordoned *bool) facts.Cluster {
 		return facts.Cluster{ObservedAt: fake.Start, Brokers: []facts.Broker{{ID: 0}, {ID: 10, Cordoned: cordoned}, {ID: 2, Cordoned: cordoned}}}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// ordersOfTwo are those in which two resources of one topic are created (+) and deleted (-).
+// ordersOfTwo are the orders in which two resources for one topic can be created (+) and deleted (-).
 var ordersOfTwo = []string{"+a +b -a -b", "+a +b -b -a", "+a -a +b -b", "+b +a -a -b", "+b +a -b -a", "+b -b +a -a"}
 
 // pair plays an order of events on two resources of the topic "orders".
@@ -50,7 +50,7 @@ func left(events []string) []string {
 	return names
 }
 
-// check wants the state after some events: a topic that a resource manages, or nothing.
+// check verifies the state after some events: either a resource manages the topic, or nothing exists.
 func (p *pair) check(events []string, id string) {
 	e := p.e
 	e.T.Helper()
@@ -92,7 +92,7 @@ func eachPair(t *testing.T, test func(t *testing.T, p *pair, events []string)) {
 	}
 }
 
-func TestTwoResourcesOfOneTopicInEveryOrder(t *testing.T) {
+func TestTwoResourcesShareATopicCorrectlyInEveryOrderOfEvents(t *testing.T) {
 	eachPair(t, func(_ *testing.T, p *pair, events []string) {
 		id := ""
 		for i, event := range events {
@@ -107,7 +107,7 @@ func TestTwoResourcesOfOneTopicInEveryOrder(t *testing.T) {
 	})
 }
 
-func TestTwoResourcesOfOneTopicInOneBatch(t *testing.T) {
+func TestTwoResourcesShareATopicCorrectlyWithinOneBatch(t *testing.T) {
 	eachPair(t, func(_ *testing.T, p *pair, events []string) {
 		for _, event := range events {
 			p.play(event)
@@ -118,7 +118,7 @@ func TestTwoResourcesOfOneTopicInOneBatch(t *testing.T) {
 }
 
 // The next event happens during a call to Kafka, of each kind and in each batch.
-func TestTwoResourcesOfOneTopicDuringABatch(t *testing.T) {
+func TestTwoResourcesShareATopicCorrectlyIfTheyChangeDuringABatch(t *testing.T) {
 	for _, call := range []string{fake.DescribeTopics, fake.CreateTopics, fake.DescribeConfigs, fake.DeleteTopics} {
 		t.Run(call, func(t *testing.T) {
 			t.Parallel()
@@ -149,8 +149,7 @@ func TestTwoResourcesOfOneTopicDuringABatch(t *testing.T) {
 	}
 }
 
-// wantNothingHandedOut wants the keys of a topic to wait for the batch that works
-// on it.
+// wantNothingHandedOut checks that the keys of a topic wait while a batch works on that topic.
 func (e *env) wantNothingHandedOut() {
 	e.T.Helper()
 	if b, ready := e.next(); ready {
@@ -159,7 +158,7 @@ func (e *env) wantNothingHandedOut() {
 	}
 }
 
-func TestNextManagerHasTheFinalizerBeforeTheFirstIsReleased(t *testing.T) {
+func TestSuccessorGetsTheFinalizerBeforeTheDeletedResourceIsReleased(t *testing.T) {
 	for name, meanwhile := range map[string]func(e *env){
 		"nothing happens":      func(*env) {},
 		"the heir is deleted":  func(e *env) { e.Delete("heir") },

@@ -211,7 +211,7 @@ func TestTopicThatAResourceGaveUpIsKept(t *testing.T) {
 	}
 }
 
-// What is remembered of a write counts only for the topic that was written to.
+// A remembered write applies only to the topic that received it, not to a recreated topic.
 func TestTopicRecreatedBySomebodyElseIsDeletedWithItsResource(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.Normalise = func(_, value string) string { return value + "!" }
@@ -307,7 +307,7 @@ func TestExistingTopicIsKeptUnlessItWasAdopted(t *testing.T) {
 }
 
 // Until the status is written, only the operator knows which resource manages the topic.
-func TestResourceDeletedAfterTheOperatorWasKilled(t *testing.T) {
+func TestDeletionAfterAnOperatorCrashKeepsTopicsOfUnprovenOwnership(t *testing.T) {
 	for name, test := range map[string]struct {
 		// dies is the write during which the operator is killed.
 		dies string

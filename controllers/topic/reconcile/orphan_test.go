@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// ofAKafka has the cluster east come from a resource.
+// ofAKafka makes east the cluster of a Kafka resource instead of an external cluster.
 func ofAKafka(e *env) { e.cluster.Kafka = &key{Namespace: "ns", Name: "east"} }
 
 func (e *env) createKafka(finalizers ...string) {
@@ -112,7 +112,7 @@ func TestNoEventInATerminatingNamespace(t *testing.T) {
 	}
 }
 
-func TestKafkaIsReadOnceABatch(t *testing.T) {
+func TestKafkaResourceIsReadOncePerBatch(t *testing.T) {
 	e := newEnv(t, ofAKafka)
 	for i := range 5 {
 		e.Create(aTopic(fmt.Sprintf("t%d", i)))
@@ -131,7 +131,7 @@ func TestKafkaIsReadOnceABatch(t *testing.T) {
 	}
 }
 
-func TestOrphaningWhileKafkaIsUnreachable(t *testing.T) {
+func TestTopicIsOrphanedAfterALongOutageOnlyIfThePolicyAllowsIt(t *testing.T) {
 	orphan := func(e *env) { e.config.OrphanUnreachable = true }
 	forbidden := apierrors.NewForbidden(schema.GroupResource{Resource: "namespaces"}, "ns", errors.New("no right"))
 	for name, test := range map[string]struct {
@@ -193,7 +193,7 @@ func TestNamespaceIsReadOnceABatch(t *testing.T) {
 	}
 }
 
-// unreachableFor lets an outage last.
+// unreachableFor simulates an outage of the given duration.
 func (e *env) unreachableFor(d time.Duration, read error) {
 	e.T.Helper()
 	for ; d > 0; d -= time.Minute {

@@ -38,7 +38,7 @@ func (r *reconciliation) patchAll(ctx context.Context, works []*work, kind strin
 			w.topic = answer
 			return
 		}
-		if !status && w.takeRefusedListing(err) {
+		if !status && w.handleRefusedListing(err) {
 			return
 		}
 		w.retry(fmt.Sprintf("writing its %s: %v", kind, err), 0)

@@ -26,7 +26,7 @@ func withoutConfig(t *apiv1.KafkaTopic) { t.Spec.Config = nil }
 
 func unprotected(t *apiv1.KafkaTopic) { delete(t.Annotations, apiv1.AnnotationDeletionPolicy) }
 
-func TestLossIsHeldBackUntilTheProtectionIsLifted(t *testing.T) {
+func TestChangeThatDeletesRecordsIsHeldBackUntilProtectionIsLifted(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", protected, config("retention.ms", oneDay)))
 	e.settle()
@@ -85,7 +85,7 @@ func TestResetOfAProtectedTopicDependsOnTheDefaultsOfAllBrokers(t *testing.T) {
 	}
 }
 
-func TestValueBelowWhatAnotherBrokerInheritsIsHeldBack(t *testing.T) {
+func TestRetentionBelowTheDefaultOfAnyBrokerIsHeldBack(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.OptionsOfBroker = map[int32]map[string]string{2: {"log.retention.ms": "-1"}}
 	e.Create(aTopic("orders", protected))
@@ -108,7 +108,7 @@ func TestRetentionIsRaisedWithoutPermissionToReadTheDefaults(t *testing.T) {
 }
 
 // The shorter retention has no effect on a compacted topic, but the compaction is held back.
-func TestWriteThatIsHarmlessOnlyWithAHeldOneIsHeldToo(t *testing.T) {
+func TestChangeIsHeldBackIfItIsHarmlessOnlyWithAnotherHeldBackChange(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", protected))
 	e.settle()
@@ -191,7 +191,7 @@ func TestDeletionDuringAnOutageIsReportedWhenItHappens(t *testing.T) {
 	}
 }
 
-func TestLossLeavesAnEventUnlessKafkaRefusesTheWrite(t *testing.T) {
+func TestChangeThatDeletesRecordsCausesAnEventUnlessKafkaRefusesIt(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare func(*fake.Admin)
 		events  int

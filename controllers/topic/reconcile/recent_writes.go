@@ -95,8 +95,8 @@ func (r *recentWrites) mayKeepDefault(option string, now time.Time) bool {
 	return true
 }
 
-// keepsDefault records that Kafka accepted setting a config to its default value.
-func (r *recentWrites) keepsDefault(option string) {
+// defaultAccepted records that Kafka accepted setting a config to its default value.
+func (r *recentWrites) defaultAccepted(option string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.defaults[option] = time.Time{}

@@ -71,7 +71,7 @@ func TestBatchMakesOneCallOfEachKind(t *testing.T) {
 	e.WantReady("old-7", "new-7")
 }
 
-func TestChangedOptionsAreSetAndRemovedOnesDeleted(t *testing.T) {
+func TestChangedConfigsAreSetAndRemovedConfigsAreDeleted(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", config("retention.ms", "1000"), config("preallocate", "true")))
 	e.turn()
@@ -89,7 +89,7 @@ func TestChangedOptionsAreSetAndRemovedOnesDeleted(t *testing.T) {
 	e.wantCalls(e.resync(), fake.DescribeTopics, fake.DescribeConfigs)
 }
 
-func TestThrottleOptionsAreKept(t *testing.T) {
+func TestReplicationThrottleConfigsAreKept(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -123,7 +123,7 @@ func TestPartitionsGrowAndNeverShrink(t *testing.T) {
 	}
 }
 
-func TestReplicationFactorIsNotChanged(t *testing.T) {
+func TestReplicationFactorIsNotChangedWithoutAnEngine(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", partitions(2), replicas(1)))
 	e.turn()
@@ -218,7 +218,7 @@ func TestTopicDeletedBySomebodyElseIsCreatedAgain(t *testing.T) {
 	}
 }
 
-func TestResyncOfTenThousandTopicsWithoutDifferences(t *testing.T) {
+func TestResyncOfTenThousandUnchangedTopicsMakesFewCallsAndNoWrites(t *testing.T) {
 	e := newEnv(t)
 	for i := range 10_000 {
 		kt := aTopic(fmt.Sprintf("topic-%d", i), partitions(2))
@@ -238,7 +238,7 @@ func TestResyncOfTenThousandTopicsWithoutDifferences(t *testing.T) {
 	}
 }
 
-func TestOwnWritesQueueNothing(t *testing.T) {
+func TestSluicesOwnWritesTriggerNoReconciliation(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	if turns := e.turn(); turns != 1 {

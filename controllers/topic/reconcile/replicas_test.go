@@ -23,7 +23,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// changing makes topics of two replicas whose resources have three by now.
+// changing creates topics with two replicas, and then changes their resources to three replicas.
 func changing(t *testing.T, names ...string) *env {
 	t.Helper()
 	e := newEnv(t).withEngine()
@@ -39,8 +39,7 @@ func changing(t *testing.T, names ...string) *env {
 	return e
 }
 
-// move begins reassignments to a number of replicas: those that are added count from the
-// start.
+// move starts reassignments to a replication factor. As in Kafka, the new replicas are listed from the start.
 func (e *env) move(name string, factor int16) {
 	topic := e.kafka.Topics()[name]
 	before := topic.Replicas
@@ -55,7 +54,7 @@ func (e *env) move(name string, factor int16) {
 	e.kafka.Moving = map[string][]observed.Partition{name: {p}}
 }
 
-// arrive ends them.
+// arrive completes the reassignments that move started.
 func (e *env) arrive(name string, factor int16) {
 	topic := e.kafka.Topics()[name]
 	topic.Replicas = factor
@@ -167,7 +166,7 @@ func TestFactorChangeThatDoesNotStartIsRetriedWithBackoff(t *testing.T) {
 		e.clock.Step(4 * time.Second)
 		e.turn()
 	}
-	// 1, 2, 4, 8, 16 and 32 seconds fit into 100, with the first.
+	// The first attempt and the retries after 1, 2, 4, 8, 16 and 32 seconds fit into 100 seconds.
 	if n := len(e.engine.TakeChanges()); n != 7 {
 		t.Errorf("begun %d times in 100 s, want 7", n)
 	}
@@ -252,7 +251,7 @@ func TestFactorChangeOfStrimziIsContinued(t *testing.T) {
 	}
 }
 
-func TestSessionIsKeptThoughTheStatusCannotBeWritten(t *testing.T) {
+func TestFactorChangeSessionIsKeptIfTheStatusWriteFails(t *testing.T) {
 	e := changing(t, "orders")
 	e.FailWrite = func(string) error {
 		e.FailWrite = nil
@@ -265,7 +264,7 @@ func TestSessionIsKeptThoughTheStatusCannotBeWritten(t *testing.T) {
 	e.wantBegun(map[string]int16{"orders": 3})
 }
 
-func TestSessionIsWrittenThoughTheRestIsRetried(t *testing.T) {
+func TestFactorChangeSessionIsWrittenWhileOtherChangesAreRetried(t *testing.T) {
 	e := changing(t, "orders")
 	e.kafka.TopicErrs[fake.CreatePartitions+" orders"] = fake.Throttled(time.Minute)
 	e.Change("orders", partitions(2))
@@ -276,7 +275,7 @@ func TestSessionIsWrittenThoughTheRestIsRetried(t *testing.T) {
 	}
 }
 
-func TestNewFactorWaitsForTheSession(t *testing.T) {
+func TestNewReplicationFactorWaitsForTheRunningChange(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()
 	e.engine.TakeChanges()
@@ -293,7 +292,7 @@ func TestNewFactorWaitsForTheSession(t *testing.T) {
 	e.wantChange("orders", &apiv1.ReplicasChange{TargetReplicas: 4, State: "ongoing", SessionID: "session-2"})
 }
 
-func TestReplicasMovedBySomebodyElseAreNoDifference(t *testing.T) {
+func TestReassignmentByAnotherToolIsNotTreatedAsDrift(t *testing.T) {
 	for name, engine := range map[string]bool{"beside an engine": true, "without an engine": false} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
@@ -365,7 +364,7 @@ func TestMissingEngineIsExplained(t *testing.T) {
 	}
 }
 
-func TestFactorChangeOfPausedAndUnmanagedResources(t *testing.T) {
+func TestFactorChangeIsNotPolledForPausedOrUnmanagedResources(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()
 	e.Change("orders", annotation(apiv1.AnnotationPauseReconciliation, "true"))
@@ -397,7 +396,7 @@ func TestWaitingFactorChangeDoesNotProlongOtherErrors(t *testing.T) {
 	if c := mainCondition(e.Get("orders")); strings.Contains(c.Message, "REQUEST_TIMED_OUT") {
 		t.Errorf("a first REQUEST_TIMED_OUT was reported at once: %+v", c)
 	}
-	// A lasting one is reported.
+	// A lasting error is reported.
 	for range 50 {
 		e.clock.Step(4 * time.Second)
 		e.turn()
@@ -407,7 +406,7 @@ func TestWaitingFactorChangeDoesNotProlongOtherErrors(t *testing.T) {
 	}
 }
 
-func TestSessionIsKeptWhileOptionsCannotBeDescribed(t *testing.T) {
+func TestFactorChangeSessionIsKeptWhileConfigsCannotBeDescribed(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()
 	e.move("orders", 3)

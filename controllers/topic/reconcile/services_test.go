@@ -21,7 +21,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// service imitates what hosted services do by their manuals and sources.
+// service simulates the behavior of hosted Kafka services, according to their manuals and source code.
 type service struct {
 	connection.Admin
 	// added configs are set on each new topic, fixed ones cannot be changed, and hidden ones are not
@@ -30,7 +30,7 @@ type service struct {
 	fixed, hidden []string
 	// terse omits the configs from the answer to a creation, as before KIP-525.
 	terse bool
-	// noReplicas lists none for any partition.
+	// noReplicas lists no replicas for any partition.
 	noReplicas bool
 	// sent are all changes of configs, accepted or not.
 	sent []kafka.ConfigOp
@@ -131,7 +131,7 @@ func (e *env) wantOneWarning(name, part string) {
 	}
 }
 
-func TestOptionThatAServiceAddsBlocksNoChange(t *testing.T) {
+func TestConfigAddedByAHostedServiceBlocksNoChange(t *testing.T) {
 	for name, test := range map[string]struct{ option, value string }{
 		"MSK Serverless":            {"segment.bytes", "134217728"},
 		"Aiven with tiered storage": {"remote.storage.enable", "true"},
@@ -159,7 +159,7 @@ func TestOptionThatAServiceAddsBlocksNoChange(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyModeTakesOverATopicWithAnOptionThatCannotBeReset(t *testing.T) {
+func TestTopicOnlyModeTakesOverATopicWithAConfigThatCannotBeReset(t *testing.T) {
 	e := newEnv(t, func(e *env) { e.config.TopicOnly = true })
 	e.hostedBy(&service{fixed: []string{"segment.bytes"}})
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: map[string]string{"segment.bytes": "134217728", "preallocate": "true"}})
@@ -169,7 +169,7 @@ func TestTopicOnlyModeTakesOverATopicWithAnOptionThatCannotBeReset(t *testing.T)
 	e.wantOneWarning("orders", "segment.bytes")
 }
 
-func TestTieredStorageIsTurnedOffOnlyByName(t *testing.T) {
+func TestTieredStorageIsOnlyDisabledExplicitly(t *testing.T) {
 	const option = "remote.storage.enable"
 	e := newEnv(t)
 	s := e.hostedBy(&service{})
@@ -205,7 +205,7 @@ func TestNewDefaultOfRedpandaDoesNotStopUploads(t *testing.T) {
 	}
 }
 
-func TestOptionThatAServiceHidesIsNamedAndBlocksNoChange(t *testing.T) {
+func TestConfigHiddenByAHostedServiceIsReportedAndBlocksNoChange(t *testing.T) {
 	for name, test := range map[string]struct {
 		option, value string
 		fixed         bool
@@ -236,7 +236,7 @@ func TestOptionThatAServiceHidesIsNamedAndBlocksNoChange(t *testing.T) {
 	}
 }
 
-// embeddedKafka lets the real client talk to franz-go's imitation, with these versions of requests.
+// embeddedKafka connects the real client to franz-go's fake Kafka, which supports the given request versions.
 func (e *env) embeddedKafka(brokers int, versions *kversion.Versions) (*kfake.Cluster, *service) {
 	e.T.Helper()
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(brokers), kfake.MaxVersions(versions))
@@ -253,7 +253,7 @@ func (e *env) embeddedKafka(brokers int, versions *kversion.Versions) (*kfake.Cl
 }
 
 // Azure Event Hubs lists no replicas, and has no request to change configs or to list reassignments.
-func TestServiceWithoutReplicasAndChangesOfOptions(t *testing.T) {
+func TestTopicsWorkOnAServiceThatHidesReplicasAndCannotAlterConfigs(t *testing.T) {
 	e := newEnv(t)
 	versions := kversion.V1_0_0()
 	versions.SetMaxKeyVersion(int16(kmsg.DescribeConfigs), 2)
@@ -288,7 +288,7 @@ func TestServiceWithoutReplicasAndChangesOfOptions(t *testing.T) {
 	e.wantOneWarning("edited", "retention.ms")
 }
 
-func TestLifeOfATopicWithOlderRequests(t *testing.T) {
+func TestTopicLifecycleWorksWithOlderProtocolVersions(t *testing.T) {
 	withoutIDs := kversion.V2_7_0()
 	withoutIDs.SetMaxKeyVersion(int16(kmsg.Metadata), 8)
 	for name, versions := range map[string]*kversion.Versions{
@@ -323,7 +323,7 @@ func TestLifeOfATopicWithOlderRequests(t *testing.T) {
 }
 
 // With ZooKeeper, a topic whose deletion waits for a broker is not shown, and cannot be created.
-func TestStatusQuotesWhyATopicExistsThatIsNotShown(t *testing.T) {
+func TestStatusQuotesKafkaIfAnInvisibleTopicAlreadyExists(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.TopicErrs[fake.CreateTopics+" orders"] = &kafka.Error{Code: 36, Name: "TOPIC_ALREADY_EXISTS", Message: "Topic 'orders' is marked for deletion"}
 	e.Create(aTopic("orders"))

@@ -62,7 +62,7 @@ func TestOptionalFieldsStayWhileTheSchemaIsUnknown(t *testing.T) {
 	}
 }
 
-func TestDroppedFieldHasTheSchemaReadAgain(t *testing.T) {
+func TestPrunedStatusFieldCausesTheSchemaToBeReadAgain(t *testing.T) {
 	e := newEnv(t)
 	e.Schema.Fields = nil // the CRD is replaced after the schema was read
 	e.Create(aTopic("orders", partitions(3)))
@@ -91,7 +91,7 @@ func TestAnUnchangedSchemaIsNotDownloadedAgain(t *testing.T) {
 	}
 }
 
-func TestFailedReadingsBackOff(t *testing.T) {
+func TestFailedSchemaReadsAreRetriedWithBackoff(t *testing.T) {
 	e := newEnv(t)
 	e.Schema.Err, e.Schema.Fields = errors.New("the API server is busy"), nil
 	var pauses []time.Duration
@@ -106,7 +106,7 @@ func TestFailedReadingsBackOff(t *testing.T) {
 	}
 }
 
-func TestKeptFields(t *testing.T) {
+func TestSchemaDeterminesWhichStatusFieldsAreKept(t *testing.T) {
 	const kind = `"x-kubernetes-group-version-kind":[{"group":"kafka.strimzi.io","version":"v1","kind":"KafkaTopic"}]`
 	both := topicplan.KeptFields{Partitions: true, Replicas: true}
 	tests := map[string]struct {
@@ -136,7 +136,7 @@ func TestKeptFields(t *testing.T) {
 	}
 }
 
-// document is one that an API server publishes.
+// document is an OpenAPI document as an API server publishes it.
 type document struct {
 	*fake.Schema
 	content string

@@ -12,9 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Options with a part in the storm.
+// Topic configs that have a special role in the storm.
 const (
-	// stormHidden is accepted and dropped by a service that hides, as on Redpanda.
+	// stormHidden is a config that some services accept and then drop, as Redpanda does.
 	stormHidden = "min.insync.replicas"
 	// stormNormalised is raised to stormLeastSegmentMs by a service that normalises.
 	stormNormalised     = "segment.ms"
@@ -48,10 +48,10 @@ type stormService struct {
 	hides, normalises, refuses, lacksRequest, listsNoReplicas bool
 }
 
-// stormKafka is the fake Kafka with the habits of a service, behind a bad network. It shows the oracle
-// each write when it arrives.
+// stormKafka is the fake Kafka with the quirks of a hosted service, behind an unreliable network. It reports each write to the
+// oracle.
 type stormKafka struct {
-	// Admin has the topics as they are, and broker as they are described.
+	// Admin has the true state of the topics, and broker has the possibly stale state that is described.
 	*fake.Admin
 	broker *fake.Admin
 	stormService
@@ -62,7 +62,7 @@ type stormKafka struct {
 	unseen []stormTopicChange
 	// downUntil is the end of an outage.
 	downUntil time.Time
-	// meddling is how many more of Sluice's writes of configs somebody undoes at once.
+	// meddling is how many more of Sluice's config writes another client reverts immediately.
 	meddling int
 	// described has the topics as they were last described to Sluice, with the configs set on them.
 	described map[string]fake.Topic

@@ -49,8 +49,8 @@ type stormHistory struct {
 	seenGone bool
 	// lost reports that it disappeared although nobody deleted it.
 	lost bool
-	// had are the IDs of all topics that it ever had. created is that of a topic which may have been
-	// created for it, until a status names the topic.
+	// had has the IDs of all topics that the resource ever managed. created is the ID of a topic that may have been created for
+	// the resource, until a status names the topic.
 	had     map[string]bool
 	created string
 	// kept are the configs that its takeover of the topic keptOn must keep, each with whether the
@@ -59,8 +59,7 @@ type stormHistory struct {
 	keptOn string
 	// ownList is the annotation unmanaged-config of the manifest that was last written; nil for none.
 	ownList *string
-	// replaced reports that its status went from one topic to another, and announced that it has an
-	// Event about a replaced topic.
+	// replaced is set if the status switched to another topic, and announced is set if an Event reported the replacement.
 	replaced, announced bool
 }
 
@@ -160,7 +159,7 @@ func (o *stormOracle) backedUp(r *stormResource) *stormHistory {
 	return backup
 }
 
-// restored gives a resource the past that its status tells. Without one, it takes the topic over again.
+// restored rebuilds a resource's history from its status. A resource without a status takes the topic over again.
 func (o *stormOracle) restored(r *stormResource, backup *stormHistory) {
 	h := o.of(r)
 	h.ownList, h.announced = backup.ownList, stormWarnsOfReplacement(r.KafkaTopic)
@@ -244,7 +243,7 @@ func (o *stormOracle) takenOver(r *stormResource, h *stormHistory) {
 	o.topicChanged(id, name)
 }
 
-// misfit says why no Kafka can make a topic equal to a resource; empty if there is no such reason.
+// misfit returns why no Kafka could make a topic match a resource, or "" if there is no such reason.
 func (o *stormOracle) misfit(kt *apiv1.KafkaTopic, topic fake.Topic) string {
 	for option, value := range stormWanted(kt) {
 		if stormMistakes[option] == value && (topic.ID == "" || o.mayAlter(option)) {
@@ -396,12 +395,12 @@ func (o *stormOracle) deleted(name string, topic fake.Topic) {
 	}
 }
 
-// What holds at rest.
+// Rules that hold once all disturbances have ended.
 
 // stormDifference is a config that Kafka does not have as the resource says.
 type stormDifference struct {
 	option, want, have string
-	// cause is why it may stay so; empty if it may not.
+	// cause is why the difference may remain. It is empty if the difference is an error.
 	cause string
 }
 
@@ -442,7 +441,7 @@ func (o *stormOracle) differences(kt *apiv1.KafkaTopic) []stormDifference {
 	return list
 }
 
-// soonAfter judges the statuses some comparisons after the last disturbance.
+// soonAfter checks the statuses a few resyncs after the last disturbance.
 func (o *stormOracle) soonAfter() {
 	for _, r := range o.api.existing() {
 		topic := o.kafka.Topics()[*r.Spec.TopicName]
@@ -485,7 +484,7 @@ func (o *stormOracle) judgeReplacement(r *stormResource, topic fake.Topic) {
 	}
 }
 
-// atRest judges when everything that can be corrected must have been.
+// atRest checks the final state, when everything that can be corrected must have been corrected.
 func (o *stormOracle) atRest() {
 	o.soonAfter()
 	for _, r := range o.api.existing() {
@@ -546,7 +545,7 @@ func (o *stormOracle) judgeManager(kt *apiv1.KafkaTopic, topic fake.Topic) {
 	}
 }
 
-// whileIdle judges a time in which only comparisons happen.
+// whileIdle checks a period in which only resyncs happen.
 func (o *stormOracle) whileIdle(wait func() (comparisons int)) {
 	o.idle = map[string]int{}
 	comparisons := wait()

@@ -23,9 +23,9 @@ const stormDefaultSeeds = 250
 
 var stormSeeds = flag.Uint64("storm-seeds", stormDefaultSeeds, "how many runs TestStorm makes")
 
-// Users apply, replace, restore, pause and delete resources, while others change, delete and create
-// their topics. Writes to the API server fail, Kafka loses answers and lags, the operator restarts,
-// and the Kafka may be a service with habits of its own. stormoracle_test.go has what must hold.
+// Users apply, replace, restore, pause and delete resources, while others change, delete and create their topics. Writes to the
+// API server fail, Kafka loses answers and lags, the operator restarts, and the Kafka may be a service with its own quirks.
+// storm_oracle_test.go has the invariants.
 //
 // A failure prints what happened. -run 'TestStorm/^17$' repeats one seed, if -storm-seeds is above it.
 func TestStorm(t *testing.T) {
@@ -56,14 +56,14 @@ type storm struct {
 	oracle *stormOracle
 	// alterable is the operator's --alterable-topic-config; empty for all configs.
 	alterable string
-	// rough is the share of the calls that go wrong; zero at rest.
+	// rough is the share of calls that fail. It is zero once the disturbances have ended.
 	rough float64
 	// dead reports that the operator was killed in the current batch: nothing that it does arrives.
 	dead bool
 	// compared is when all topics were last queued.
 	compared time.Time
 
-	// mu guards what follows: a batch writes to its resources at the same time.
+	// mu guards the following fields, because a batch writes to its resources concurrently.
 	mu      sync.Mutex
 	trace   []string
 	reached map[string]int

@@ -65,7 +65,7 @@ func newStormUsers(s *storm) *stormUsers {
 	return u
 }
 
-// act does one thing between two batches.
+// act performs one random user action between two batches.
 func (u *stormUsers) act() {
 	if f := stormPick(u.storm, u.files...); f.backup != nil && u.oneIn(10) {
 		u.loseAndRestore(f)
@@ -74,7 +74,7 @@ func (u *stormUsers) act() {
 	u.actAtOnce()
 }
 
-// actAtOnce does one thing that can happen in the middle of a batch.
+// actAtOnce performs one random user action in the middle of a batch.
 func (u *stormUsers) actAtOnce() {
 	f := stormPick(u.storm, u.files...)
 	switch r := u.api.named(f.manifest.Name); {

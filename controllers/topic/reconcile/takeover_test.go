@@ -106,7 +106,7 @@ func TestTakeoverIsInTheStatusBeforeTheTopicIsChanged(t *testing.T) {
 		fake.ValidateConfigs, fake.ValidatePartitions, fake.AlterConfigs, fake.CreatePartitions)
 }
 
-func TestKeptOptionsSurviveWhatManifestsDoToAnnotations(t *testing.T) {
+func TestKeptConfigsSurviveManifestsThatChangeTheAnnotations(t *testing.T) {
 	const unmanaged, kept = apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig
 	for name, test := range map[string]struct {
 		// created are the annotations of the new resource, and applied those after each apply.
@@ -138,7 +138,7 @@ func TestKeptOptionsSurviveWhatManifestsDoToAnnotations(t *testing.T) {
 	}
 }
 
-func TestKeptOptionIsManagedBySpecAndResetByRemovingItsName(t *testing.T) {
+func TestKeptConfigCanBeSetInTheSpecOrResetByUnlistingIt(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, "segment.ms")))
@@ -206,7 +206,7 @@ func TestTopicOfTieredStorageIsNeitherGrownNorDeleted(t *testing.T) {
 
 func isWarning(c apiv1.Condition) bool { return c.Type == apiv1.ConditionWarning }
 
-func TestProtectedResourceTakesOverOnlyWithoutALoss(t *testing.T) {
+func TestProtectedResourceAdoptsATopicOnlyIfNoRecordsAreLost(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit             edit
 		topicOnly, loses bool

@@ -139,7 +139,7 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 		refusals: r.refusals,
 	}
 	for s := range subjects {
-		w := spareWorks.Get().(*work)
+		w := workPool.Get().(*work)
 		*w = work{
 			spare: w.spare,
 			topic: s.Topic, priority: s.Priority, name: s.Topic.ClaimedName(), decision: topicplan.DecideAction(s.ActionInput),
@@ -154,9 +154,9 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 	return c
 }
 
-// spareWorks pools work items for later batches. They make up a quarter of a resync's allocations, and garbage collections are
+// workPool pools work items for later batches. They make up a quarter of a resync's allocations, and garbage collections are
 // expensive because each one visits all topics.
-var spareWorks = sync.Pool{New: func() any {
+var workPool = sync.Pool{New: func() any {
 	return &work{spare: spare{desired: map[string]string{}, options: map[string]topicplan.Option{}}}
 }}
 
@@ -178,7 +178,7 @@ func (r *reconciliation) end() {
 		clear(w.spare.desired)
 		clear(w.spare.options)
 		*w = work{spare: spare{desired: w.spare.desired, options: w.spare.options}}
-		spareWorks.Put(w)
+		workPool.Put(w)
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestAllKeysComeInWholeBatchesBehindThoseThatWait(t *testing.T) {
+func TestAddAllQueuesFullBatchesBehindWaitingKeys(t *testing.T) {
 	q, clock := newTestQueue()
 	q.Add(Resync, "e")
 	q.AddAfter("b", Resync, time.Hour)

@@ -1,6 +1,5 @@
-// Package batch gathers keys into batches. A key waits once however often it
-// changes, so memory is bounded by the number of keys and there is no limit
-// that could stop the operator.
+// Package batch gathers keys into batches. A key is queued only once, however often it changes, so memory is bounded by the
+// number of keys and the queue cannot overflow.
 //
 // The work queues of client-go and controller-runtime hand out one key at a time, and lock only that key. This queue closes a
 // batch at a size or time limit, and keeps related keys, such as two resources for one topic, from being in flight together.
@@ -47,33 +46,33 @@ type Queue[K comparable] struct {
 	clock  clock.Clock
 	lockOf func(K) string
 
-	mu       sync.Mutex
-	seq      uint64
-	waiting  map[K]*item[K]
-	grown    bool // waiting has grown large, and should be reallocated when it drains
-	ready    lines[K]
-	backlog  backlog[K]
-	delayed  dueHeap[K]
-	aside    []*item[K]
-	setAside int // since the last batch
-	flying   map[K]string
-	locks    map[string]struct{}
-	failing  map[K]failing
-	pause    pause
-	changed  chan struct{}
+	mu            sync.Mutex
+	seq           uint64
+	waiting       map[K]*item[K]
+	grown         bool // waiting has grown large, and should be reallocated when it drains
+	ready         lines[K]
+	backlog       backlog[K]
+	delayed       dueHeap[K]
+	aside         []*item[K]
+	setAside      int // since the last batch
+	inFlightLocks map[K]string
+	locks         map[string]struct{}
+	failing       map[K]failing
+	pause         pause
+	changed       chan struct{}
 }
 
 // NewQueue returns an empty queue. Keys for which lockOf returns the same non-empty name are never in flight together. lockOf
 // is called under the queue's mutex when a batch is formed, and must not call the queue.
 func NewQueue[K comparable](c clock.Clock, lockOf func(K) string) *Queue[K] {
 	return &Queue[K]{
-		clock:   c,
-		lockOf:  lockOf,
-		waiting: map[K]*item[K]{},
-		flying:  map[K]string{},
-		locks:   map[string]struct{}{},
-		failing: map[K]failing{},
-		changed: make(chan struct{}),
+		clock:         c,
+		lockOf:        lockOf,
+		waiting:       map[K]*item[K]{},
+		inFlightLocks: map[K]string{},
+		locks:         map[string]struct{}{},
+		failing:       map[K]failing{},
+		changed:       make(chan struct{}),
 	}
 }
 
@@ -151,8 +150,8 @@ func (q *Queue[K]) Done(b Batch[K]) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, k := range b.Keys {
-		delete(q.locks, q.flying[k])
-		delete(q.flying, k)
+		delete(q.locks, q.inFlightLocks[k])
+		delete(q.inFlightLocks, k)
 	}
 	for _, it := range slices.Backward(q.aside) { // the oldest last, so that each goes to the front
 		q.putReady(it)
@@ -184,7 +183,7 @@ type Counts struct {
 func (q *Queue[K]) Counts() Counts {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return Counts{Waiting: q.len() - q.delayed.Len(), Delayed: q.delayed.Len(), InFlight: len(q.flying)}
+	return Counts{Waiting: q.len() - q.delayed.Len(), Delayed: q.delayed.Len(), InFlight: len(q.inFlightLocks)}
 }
 
 // OldestAge is how long the oldest key has been waiting that could be processed; 0 if

@@ -18,13 +18,13 @@ var (
 	window = Window{MaxSize: 3, Linger: 100 * time.Millisecond}
 )
 
-// newTestQueue locks "a1" and "a2" together: by the first letter.
+// newTestQueue returns a queue that locks keys by their first letter, so "a1" and "a2" share a lock.
 func newTestQueue() (*Queue[string], *testingclock.FakeClock) {
 	c := testingclock.NewFakeClock(start)
 	return NewQueue(c, func(k string) string { return k[:1] }), c
 }
 
-// take is what a worker would get now.
+// take returns the keys that a worker would get now.
 func take(q *Queue[string]) []string {
 	b, _, _ := q.tryTake(window)
 	return b.Keys
@@ -37,7 +37,7 @@ func wantKeys(t *testing.T, got []string, want ...string) {
 	}
 }
 
-func TestBatchCloses(t *testing.T) {
+func TestBatchClosesAtItsSizeOrLingerTime(t *testing.T) {
 	for name, test := range map[string]struct {
 		fill func(*Queue[string], *testingclock.FakeClock)
 		want []string
@@ -138,7 +138,7 @@ func TestBatchCloses(t *testing.T) {
 	}
 }
 
-func TestAChangeTakesOnlyAFewOfTheResyncAlong(t *testing.T) {
+func TestBatchWithChangesIncludesOnlyAFewResyncKeys(t *testing.T) {
 	q := NewQueue(testingclock.NewFakeClock(start), func(int) string { return "" })
 	for k := range 2500 {
 		q.Add(Resync, k)
@@ -171,7 +171,7 @@ func TestAChangeTakesOnlyAFewOfTheResyncAlong(t *testing.T) {
 	}
 }
 
-func TestWhatIsInFlightIsSetAside(t *testing.T) {
+func TestKeyIsSetAsideWhileItsLockIsInFlight(t *testing.T) {
 	q, _ := newTestQueue()
 	q.Add(Resync, "a1", "a2", "b1")
 	first, _, _ := q.tryTake(window)
@@ -198,7 +198,7 @@ func TestWhatIsInFlightIsSetAside(t *testing.T) {
 	}
 }
 
-func TestChangeOfWhatWasSetAsideBecomesUrgent(t *testing.T) {
+func TestChangeRaisesThePriorityOfAKeyThatWasSetAside(t *testing.T) {
 	q, _ := newTestQueue()
 	q.Add(Resync, "a1")
 	first, _, _ := q.tryTake(window)
@@ -273,7 +273,7 @@ func mustTake(t *testing.T, q *Queue[string]) Batch[string] {
 	return b
 }
 
-func TestOldestAgeCountsOnlyWhatCouldBeWorkedOn(t *testing.T) {
+func TestOldestAgeIgnoresDelayedKeys(t *testing.T) {
 	q, c := newTestQueue()
 	if age := q.OldestAge(); age != 0 {
 		t.Errorf("age of an empty queue: %s", age)
@@ -287,7 +287,7 @@ func TestOldestAgeCountsOnlyWhatCouldBeWorkedOn(t *testing.T) {
 	}
 }
 
-func TestNextWakesUp(t *testing.T) {
+func TestNextReturnsAsSoonAsABatchIsReady(t *testing.T) {
 	for name, wake := range map[string]func(*Queue[string], *testingclock.FakeClock, Batch[string]){
 		"when a batch is full":   func(q *Queue[string], _ *testingclock.FakeClock, _ Batch[string]) { q.Add(Change, "b", "c", "d") },
 		"when the other is done": func(q *Queue[string], _ *testingclock.FakeClock, b Batch[string]) { q.Add(Resync, "a2"); q.Done(b) },
@@ -304,7 +304,7 @@ func TestNextWakesUp(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				q, c := newTestQueue()
 				q.Add(Resync, "a1")
-				flying := mustTake(t, q)
+				inFlightLocks := mustTake(t, q)
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				defer cancel()
 				got := make(chan error, 1)
@@ -316,7 +316,7 @@ func TestNextWakesUp(t *testing.T) {
 					got <- err
 				}()
 				synctest.Wait()
-				wake(q, c, flying)
+				wake(q, c, inFlightLocks)
 				if err := <-got; err != nil {
 					t.Error(err)
 				}
@@ -340,9 +340,9 @@ func TestNextEndsWithItsContext(t *testing.T) {
 	}
 }
 
-// TestNothingIsLostOrDoubled lets several workers take from a queue that fills
+// TestConcurrentWorkersNeitherLoseNorDuplicateKeys lets several workers take from a queue that fills
 // meanwhile.
-func TestNothingIsLostOrDoubled(t *testing.T) {
+func TestConcurrentWorkersNeitherLoseNorDuplicateKeys(t *testing.T) {
 	const keys, workers = 2000, 4
 	q, _ := newTestQueue()
 	q.lockOf = func(k string) string { return k[:3] }
@@ -377,7 +377,7 @@ func TestNothingIsLostOrDoubled(t *testing.T) {
 	}
 }
 
-func TestHeartbeat(t *testing.T) {
+func TestHeartbeatFailsOnlyIfAWorkingLoopMakesNoProgress(t *testing.T) {
 	c := testingclock.NewFakeClock(start)
 	h := NewHeartbeat(c)
 	c.Step(time.Hour)

@@ -66,7 +66,7 @@ func (q *Queue[K]) tryTake(w Window) (Batch[K], time.Duration, <-chan struct{}) 
 		if q.ready.len() == 0 {
 			break // the rest of the backlog was delayed meanwhile
 		}
-		if wait := q.opening(w, now); wait > 0 {
+		if wait := q.remainingLinger(w, now); wait > 0 {
 			return Batch[K]{}, wait, q.changed
 		}
 		if b := q.take(w.MaxSize); len(b.Keys) > 0 {
@@ -87,8 +87,8 @@ func (q *Queue[K]) promote(now time.Time) {
 	}
 }
 
-// opening returns how much longer the next batch should wait for more keys.
-func (q *Queue[K]) opening(w Window, now time.Time) time.Duration {
+// remainingLinger returns how much longer the next batch should wait for more keys.
+func (q *Queue[K]) remainingLinger(w Window, now time.Time) time.Duration {
 	if q.ready.len() >= w.MaxSize || q.ready[Resync].len > 0 {
 		return 0
 	}
@@ -112,7 +112,7 @@ func (q *Queue[K]) take(size int) Batch[K] {
 			continue
 		}
 		delete(q.waiting, it.key)
-		q.flying[it.key] = lock
+		q.inFlightLocks[it.key] = lock
 		if lock != "" {
 			q.locks[lock] = struct{}{}
 		}
@@ -140,20 +140,20 @@ func (q *Queue[K]) shrink(size int) {
 	}
 }
 
-// shareOfResync limits resync keys to a tenth of the batch size in a batch that has changes. That lets the resync progress
+// resyncShareDivisor limits resync keys to a tenth of the batch size in a batch that has changes. That lets the resync progress
 // under any rate of changes, without making a change wait for a thousand resync keys.
-const shareOfResync = 10
+const resyncShareDivisor = 10
 
 // room returns the size limit of a batch that already has this many changes, given the priority of the next ready key.
 func (q *Queue[K]) room(changes, size int) int {
 	if changes == 0 || q.ready.first().priority == Change {
 		return size
 	}
-	return min(size, changes+max(1, size/shareOfResync))
+	return min(size, changes+max(1, size/resyncShareDivisor))
 }
 
 func (q *Queue[K]) inFlight(k K, lock string) bool {
-	if _, ok := q.flying[k]; ok {
+	if _, ok := q.inFlightLocks[k]; ok {
 		return true
 	}
 	_, ok := q.locks[lock]

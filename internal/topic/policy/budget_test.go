@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestALedgerAgreesWithCountingAgainAfterEveryChange(t *testing.T) {
+func TestLedgerMatchesAFullRecountAfterEveryChange(t *testing.T) {
 	t.Parallel()
 	r, topics := rand.New(rand.NewPCG(1, 0)), []string{"", "a", "b"}
 	ledger, charges := &Ledger{}, map[string]Charge{}

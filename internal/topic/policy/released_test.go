@@ -47,7 +47,7 @@ func releasedPolicies() Set {
 }
 
 // The operator does not start with policies that it cannot read.
-func TestReleasedPoliciesOpenWhole(t *testing.T) {
+func TestPoliciesFromAnEarlierReleaseAreReadCompletely(t *testing.T) {
 	operator := stored.Objects[appsv1.Deployment](t, stored.Fourth, "policies.jsonl")[0]
 	got, err := Parse("policies.yaml", strings.NewReader(operator.Spec.Template.Annotations[apiv1.AnnotationPolicies]))
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestTheWarningNamesTheListThatIsInForce(t *testing.T) {
+func TestWarningNamesTheSettingThatLimitsAlterableConfigs(t *testing.T) {
 	none, err := ParseAlterable(AlterableNone)
 	if err != nil {
 		t.Fatal(err)
@@ -28,7 +28,7 @@ func TestTheWarningNamesTheListThatIsInForce(t *testing.T) {
 	}
 }
 
-func TestParseAlterable(t *testing.T) {
+func TestParseAlterableAcceptsAllNoneOrConfigNames(t *testing.T) {
 	for name, test := range map[string]struct {
 		list            string
 		allows, forbids []string
@@ -86,7 +86,7 @@ func unmanaging(list string) func(*apiv1.KafkaTopic) {
 	}
 }
 
-func TestWhatIsLeftAlone(t *testing.T) {
+func TestUnmanagedAndUnalterableConfigsAreNotChanged(t *testing.T) {
 	dynamic := func(value string) Option { return Option{Value: value, Dynamic: true} }
 	for name, test := range map[string]struct {
 		topic     *apiv1.KafkaTopic
@@ -159,7 +159,7 @@ func TestWhatIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestValuesThatAreNone(t *testing.T) {
+func TestInvalidConfigValuesAreReportedAsProblems(t *testing.T) {
 	for name, test := range map[string]struct{ json, wantReason string }{
 		"null":                    {"null", apiv1.ReasonKafkaError},
 		"nothing":                 {"", apiv1.ReasonKafkaError},
@@ -199,9 +199,8 @@ func TestNumbersOutOfRangeAreProblems(t *testing.T) {
 	}
 }
 
-// Kafka closes the connection on a request with a longer text, and with it goes what
-// was asked for other topics.
-func TestTextsThatNoRequestCanHoldAreProblems(t *testing.T) {
+// Kafka closes the connection on a request with a longer string, which fails the request for all other topics too.
+func TestStringsTooLongForTheKafkaProtocolAreReportedAsProblems(t *testing.T) {
 	long := strings.Repeat("x", 32768)
 	for name, test := range map[string]struct {
 		config   map[string]string

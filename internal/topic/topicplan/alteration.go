@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxApart is the most config changes of one topic that are split into separate requests. It exceeds the number of topic
+// maxSplitOps is the most config changes of one topic that are split into separate requests. It exceeds the number of topic
 // configs in Kafka.
-const maxApart = 40
+const maxSplitOps = 40
 
 // Alteration groups the Ops of a plan into requests. They are first sent together, because Kafka validates some configs against
 // each other. Kafka applies a request entirely or not at all, so after a refusal the Ops are sent separately, and one bad
@@ -47,7 +47,7 @@ func (a *Alteration) Narrow(ops []ConfigOp) {
 
 // Split divides the request that Kafka refused into smaller requests. It returns false if the request cannot be divided.
 func (a *Alteration) Split() bool {
-	parts := a.plan.apart(a.Next())
+	parts := a.plan.splitOps(a.Next())
 	if len(parts) < 2 {
 		return false
 	}
@@ -66,7 +66,7 @@ func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 		if warning := d.warning(); !slices.Contains(a.plan.Warnings, warning) {
 			a.plan.Warnings = append(a.plan.Warnings, warning)
 		}
-		a.plan.Problems = slices.DeleteFunc(a.plan.Problems, func(p Problem) bool { return p == d.doubt() })
+		a.plan.Problems = slices.DeleteFunc(a.plan.Problems, func(p Problem) bool { return p == d.unresolvedProblem() })
 		write := d.settled(now)
 		write.Misses = max(write.Misses, recent.Writes[op.Name].Misses+1)
 		recent.Record(op.Name, write)
@@ -100,9 +100,9 @@ func (p *Plan) Required(ops []ConfigOp) []ConfigOp {
 	})
 }
 
-// apart splits changes into requests, in sending order. A request whose refusal can hold back other requests comes first.
-func (p *Plan) apart(ops []ConfigOp) [][]ConfigOp {
-	if len(ops) > maxApart {
+// splitOps splits changes into requests, in sending order. A request whose refusal can hold back other requests comes first.
+func (p *Plan) splitOps(ops []ConfigOp) [][]ConfigOp {
+	if len(ops) > maxSplitOps {
 		return nil
 	}
 	var parts [][]ConfigOp

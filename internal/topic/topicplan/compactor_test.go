@@ -34,7 +34,7 @@ func decoded(t *testing.T) *apiv1.KafkaTopic {
 	return kt
 }
 
-func TestACompactResourceSaysWhatItSaid(t *testing.T) {
+func TestCompactionPreservesTheContentOfAResource(t *testing.T) {
 	kt, want := decoded(t), decoded(t)
 	new(Compactor).Compact(kt)
 	if !OwnsFinalizer(kt) {
@@ -49,7 +49,7 @@ func TestACompactResourceSaysWhatItSaid(t *testing.T) {
 	}
 }
 
-func TestACompactResourceTellsEveryOwnerOfOurFinalizer(t *testing.T) {
+func TestCompactionKeepsTheOwnerOfTheFinalizer(t *testing.T) {
 	kt := decoded(t)
 	kt.ManagedFields[1].Manager = "somebody"
 	new(Compactor).Compact(kt)
@@ -64,7 +64,7 @@ func TestACompactResourceTellsEveryOwnerOfOurFinalizer(t *testing.T) {
 	}
 }
 
-func TestCompactTakesResourcesThatLackEverything(t *testing.T) {
+func TestCompactionAcceptsAnEmptyResource(t *testing.T) {
 	kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: []metav1.ManagedFieldsEntry{{Manager: apiv1.FieldManager}}}}
 	new(Compactor).Compact(kt)
 	if diff := cmp.Diff(&apiv1.KafkaTopic{}, kt); diff != "" {
@@ -72,7 +72,7 @@ func TestCompactTakesResourcesThatLackEverything(t *testing.T) {
 	}
 }
 
-func TestCompactResourcesShareWhatIsEqual(t *testing.T) {
+func TestCompactResourcesShareEqualValues(t *testing.T) {
 	c := new(Compactor)
 	a, b, other := decoded(t), decoded(t), decoded(t)
 	other.Labels["strimzi.io/cluster"] = "west"
@@ -92,7 +92,7 @@ func TestCompactResourcesShareWhatIsEqual(t *testing.T) {
 	}
 }
 
-func TestACompactResourceHasNoCopyOfItselfFromKubectl(t *testing.T) {
+func TestCompactionRemovesTheLastAppliedAnnotation(t *testing.T) {
 	c := new(Compactor)
 	alone, beside := decoded(t), decoded(t)
 	alone.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: stored}
@@ -118,7 +118,7 @@ func TestCompactResourcesKeepTheirOwnOwners(t *testing.T) {
 	}
 }
 
-func TestMapsThatAreSharedAreBounded(t *testing.T) {
+func TestCacheOfSharedMapsIsBounded(t *testing.T) {
 	c := new(Compactor)
 	for i := range 3 * maxShared {
 		kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"n": strconv.Itoa(i)}}}
@@ -132,7 +132,7 @@ func TestMapsThatAreSharedAreBounded(t *testing.T) {
 	}
 }
 
-func TestEqualTextsAreOfEqualMaps(t *testing.T) {
+func TestDifferentMapsHaveDifferentCacheKeys(t *testing.T) {
 	texts := map[string]map[string]string{}
 	for _, m := range []map[string]string{nil, {}, {"a": "b"}, {"a": "b", "c": "d"}, {"a": "b\"\n\"c\" \"d"}, {"a b": ""}, {"a": "b "}} {
 		text := textOf(m, itself)
@@ -143,7 +143,7 @@ func TestEqualTextsAreOfEqualMaps(t *testing.T) {
 	}
 }
 
-func TestNamesThatOverlapOrAreEmptyStayWhatTheyAre(t *testing.T) {
+func TestCompactionPreservesOverlappingAndEmptyNames(t *testing.T) {
 	for _, names := range [][5]string{
 		{"orders-1", "1", "orders", "s-11", "Orders_1"},
 		{"a", "", "aa", "", "aaa"},

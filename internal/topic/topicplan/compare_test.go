@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// Kafka shows what it made of a value when it parsed it.
+// Kafka shows the parsed form of a value, not the text that was written.
 func TestValuesAreComparedAsKafkaParsesThem(t *testing.T) {
 	for name, test := range map[string]struct {
 		kind           configdef.Type
@@ -40,7 +40,7 @@ func TestValuesAreComparedAsKafkaParsesThem(t *testing.T) {
 	}
 }
 
-func TestReplicasBelowTheMinimumInSync(t *testing.T) {
+func TestReplicationFactorBelowMinInSyncReplicasCausesAWarning(t *testing.T) {
 	minimum := func(value string, dynamic bool) map[string]Option {
 		return map[string]Option{MinInSync: {Value: value, Type: configdef.Int, Dynamic: dynamic}}
 	}

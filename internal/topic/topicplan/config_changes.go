@@ -15,12 +15,12 @@ func decideConfig(p *Plan, w Desired, observed *Observed, recent RecentWrites, n
 			p.keep(name, write)
 		}
 	}
-	for _, name := range comparedOptions(make([]string, 0, usualOptions), w, observed) {
+	for _, name := range comparedOptions(make([]string, 0, usualConfigCount), w, observed) {
 		value, set := w.Config[name]
 		have, shown := observed.Options[name]
 		d := difference{ConfigOp{Name: name, Value: value, Delete: !set}, have, shown}
 		switch {
-		case !set && keepsTiered(name, have.Value):
+		case !set && controlsTieredStorage(name, have.Value):
 			p.Warnings = append(p.Warnings, tieredWarning(name, have.Value))
 		case !set || !shown || !have.Type.Same(value, have.Value):
 			decideOption(p, w, d, recent.Writes[name], now)
@@ -32,7 +32,7 @@ func decideConfig(p *Plan, w Desired, observed *Observed, recent RecentWrites, n
 
 // comparedOptions returns the sorted names of the desired configs and the configs to remove. names is an empty slice to reuse.
 func comparedOptions(names []string, w Desired, observed *Observed) []string {
-	names = append(names, w.surplus(observed)...)
+	names = append(names, w.configsToRemove(observed)...)
 	for name := range w.Config {
 		names = append(names, name)
 	}
@@ -88,10 +88,10 @@ func decideOption(p *Plan, w Desired, d difference, last Write, now time.Time) {
 			return
 		}
 	case last.Misses > 0:
-		p.Problems = append(p.Problems, d.doubt())
+		p.Problems = append(p.Problems, d.unresolvedProblem())
 	}
 	p.Ops = append(p.Ops, d.op)
-	if last.certain() || d.mayStay(w) {
+	if last.certain() || d.mayBeRefused(w) {
 		if p.optional == nil {
 			p.optional = map[string]difference{}
 		}
@@ -99,9 +99,9 @@ func decideOption(p *Plan, w Desired, d difference, last Write, now time.Time) {
 	}
 }
 
-// mayStay reports whether a refusal of the write would be a limitation of this Kafka service rather than a mistake in the
+// mayBeRefused reports whether a refusal of the write would be a limitation of this Kafka service rather than a mistake in the
 // resource.
-func (d difference) mayStay(w Desired) bool {
+func (d difference) mayBeRefused(w Desired) bool {
 	switch {
 	case d.op.Delete:
 		return true // the resource does not name this config
@@ -114,7 +114,7 @@ func (d difference) mayStay(w Desired) bool {
 
 // settled returns the record of a write that is known not to remove the difference.
 func (d difference) settled(at time.Time) Write {
-	return Write{Value: d.op.Value, Delete: d.op.Delete, At: at, Checked: true, Left: d.have.Value, Misses: certainAfter}
+	return Write{Value: d.op.Value, Delete: d.op.Delete, At: at, Checked: true, Left: d.have.Value, Misses: maxMisses}
 }
 
 func (p *Plan) keep(option string, w Write) {
@@ -143,8 +143,8 @@ func (d difference) warning() Problem {
 	return Problem{apiv1.ReasonInvalidConfig, message}
 }
 
-// doubt returns the problem for a difference that remains after a write, while its cause is still unknown.
-func (d difference) doubt() Problem {
+// unresolvedProblem returns the problem for a difference that remains after a write, while its cause is still unknown.
+func (d difference) unresolvedProblem() Problem {
 	written := fmt.Sprintf("%q", d.op.Value)
 	if d.op.Delete {
 		written = "the removal"

@@ -68,7 +68,7 @@ func everManaged(s ActionInput) bool {
 	case s.Moved:
 		// The resource's status and finalizer come from another Kafka cluster.
 		return false
-	case gaveUp(s.Topic):
+	case managesNoTopic(s.Topic):
 		// The resource manages no topic, and the name that it now claims may belong to another resource's topic.
 		return false
 	case s.Topic.Status.TopicName != "":
@@ -81,8 +81,8 @@ func everManaged(s ActionInput) bool {
 	}
 }
 
-// gaveUp reports whether the status of a resource says that it manages no topic.
-func gaveUp(t *apiv1.KafkaTopic) bool {
+// managesNoTopic reports whether the status of a resource says that it manages no topic.
+func managesNoTopic(t *apiv1.KafkaTopic) bool {
 	hasNoTopic := t.Status.TopicName == ""
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
 		renamedWhileUnmanaged := c.Type == apiv1.ConditionUnmanaged && t.Status.TopicName != t.EffectiveName()

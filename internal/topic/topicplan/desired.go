@@ -93,13 +93,13 @@ func DesiredIn(config map[string]string, t *apiv1.KafkaTopic, alterable Alterabl
 	return w, problems
 }
 
-// usualOptions is a slice capacity that fits the config names of most topics without a heap allocation.
-const usualOptions = 16
+// usualConfigCount is a slice capacity that fits the config names of most topics without a heap allocation.
+const usualConfigCount = 16
 
 // take renders spec.config into Config and Initial, and skips unmanaged configs.
 func (d *Desired) take(config apiv1.Config) []Problem {
 	var problems []Problem
-	set := make([]string, 0, usualOptions)
+	set := make([]string, 0, usualConfigCount)
 	for name := range config {
 		set = append(set, name)
 	}

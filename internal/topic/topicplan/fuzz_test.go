@@ -63,7 +63,7 @@ func FuzzDecide(f *testing.F) {
 	})
 }
 
-// taken lets a topic be what a plan makes of it.
+// taken applies a plan to the observed topic.
 func taken(w Desired, p Plan, observed *Observed) {
 	observed.Options = maps.Clone(observed.Options)
 	for _, op := range slices.Concat(p.Ops, p.Defaults) {

@@ -19,7 +19,7 @@ const MinInSync = "min.insync.replicas"
 func inSyncWarning(w Desired, observed *Observed) []Problem {
 	factor, least, whose := int64(w.Replicas), int64(0), ""
 	if w.Replicas == BrokerDefault {
-		factor = lowest(observed)
+		factor = fewestReplicas(observed)
 	}
 	if least, whose = minInSync(w, observed); least <= factor || factor < 1 {
 		return nil
@@ -30,8 +30,8 @@ func inSyncWarning(w Desired, observed *Observed) []Problem {
 		factor, MinInSync, least, whose)}}
 }
 
-// lowest is the smallest number of replicas of any partition; 0 if not known.
-func lowest(observed *Observed) int64 {
+// fewestReplicas is the smallest number of replicas of any partition; 0 if not known.
+func fewestReplicas(observed *Observed) int64 {
 	if observed == nil || len(observed.Replicas) == 0 {
 		return 0
 	}

@@ -21,7 +21,7 @@ func Decide(w Desired, observed *Observed, recent RecentWrites, now time.Time) P
 	if observed == nil {
 		return Plan{Create: len(w.refused) == 0, Problems: w.refused, Warnings: Warnings(w, nil)}
 	}
-	if why := recent.Writes.unshown(observed, now); why != "" {
+	if why := recent.Writes.firstUnobserved(observed, now); why != "" {
 		return Plan{Stale: why, Writes: recent.Writes}
 	}
 	var p Plan

@@ -23,7 +23,7 @@ func observedWith(options map[string]Option) *Observed {
 	return &Observed{ID: "id", Partitions: 3, Replicas: []int16{2, 2, 2}, Options: options}
 }
 
-func TestDecide(t *testing.T) {
+func TestDecidePlansTheChangesToATopic(t *testing.T) {
 	long := func(value string, dynamic bool) Option {
 		return Option{Value: value, Type: configdef.Long, Dynamic: dynamic}
 	}
@@ -32,7 +32,7 @@ func TestDecide(t *testing.T) {
 		observed *Observed
 		memory   RecentWrites
 		want     Plan
-		// problems and warnings by a word of each
+		// wantProblems and wantWarnings have one word from each expected message.
 		wantProblems, wantWarnings []string
 	}{
 		"a topic that is missing is created": {

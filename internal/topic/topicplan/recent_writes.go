@@ -114,8 +114,8 @@ type Write struct {
 	Misses int
 }
 
-// certainAfter is the number of misses after which Sluice concludes that Kafka itself alters or ignores the value.
-const certainAfter = 3
+// maxMisses is the number of misses after which Sluice concludes that Kafka itself alters or ignores the value.
+const maxMisses = 3
 
 // A write that Kafka keeps altering or ignoring is repeated at intervals that double from shortestRetry to longestRetry.
 const (
@@ -123,11 +123,11 @@ const (
 	longestRetry  = time.Hour
 )
 
-func (w Write) certain() bool { return w.Misses >= certainAfter }
+func (w Write) certain() bool { return w.Misses >= maxMisses }
 
 // due reports whether it is time to repeat a write that Kafka keeps altering or ignoring.
 func (w Write) due(now time.Time) bool {
-	doublings := min(w.Misses-certainAfter, 4)
+	doublings := min(w.Misses-maxMisses, 4)
 	return now.Sub(w.At) >= min(shortestRetry<<doublings, longestRetry)
 }
 
@@ -146,7 +146,7 @@ func (w Write) missed(d difference) Write {
 	case d.shown:
 		w.Misses++
 	default:
-		w.Misses = certainAfter // nobody but Kafka can hide a config
+		w.Misses = maxMisses // nobody but Kafka can hide a config
 	}
 	w.Checked, w.Left = true, d.have.Value
 	return w
@@ -161,9 +161,9 @@ func (w Write) shownBy(o Option, shown bool) bool {
 	return shown && o.Type.Same(w.Value, o.Value)
 }
 
-// unshown returns a message about the first recent config write that Kafka does not show yet, or "". It includes writes whose
+// firstUnobserved returns a message about the first recent config write that Kafka does not show yet, or "". It includes writes whose
 // values are no longer desired, because the new desired value may equal a stale observation.
-func (writes Writes) unshown(observed *Observed, now time.Time) string {
+func (writes Writes) firstUnobserved(observed *Observed, now time.Time) string {
 	if len(writes) == 0 {
 		return "" // the common case, which needs no allocation
 	}

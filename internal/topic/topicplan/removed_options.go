@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// surplus returns the configs to remove: those that are set on the topic, missing from the resource, and managed by Sluice.
-func (d Desired) surplus(observed *Observed) []string {
+// configsToRemove returns the configs to remove: those that are set on the topic, missing from the resource, and managed by Sluice.
+func (d Desired) configsToRemove(observed *Observed) []string {
 	var names []string
 	for name, o := range observed.Options {
 		if _, set := d.Config[name]; !set && o.Dynamic && d.removes(name) {
@@ -42,9 +42,9 @@ func (s scope) leaves(option string) bool {
 	return s.unmanages(option) || s.keeps(option) || !s.alterable.Allows(option)
 }
 
-// keepsTiered reports whether the removal of a config could stop tiered storage for the topic, and
+// controlsTieredStorage reports whether the removal of a config could stop tiered storage for the topic, and
 // with it cut off or delete the records that only the remote store has.
-func keepsTiered(option, value string) bool {
+func controlsTieredStorage(option, value string) bool {
 	switch option {
 	case "remote.storage.enable", "confluent.tier.enable", "diskless.enable":
 		return !configdef.Boolean.Same(value, "false")

@@ -15,7 +15,7 @@ import (
 func DecideReplicas(in ReplicasInput) ReplicasPlan {
 	off := differing(in.Desired, in.Observed)
 	switch {
-	case in.blind(off):
+	case in.needsReassignments(off):
 		// A reassignment may already be fixing the difference, so wait until the reassignments are known.
 		return in.keep("the reassignments in flight are not known", AfterBackoff)
 	case !in.Engine && len(off) == 0:
@@ -101,8 +101,8 @@ type ReplicasPlan struct {
 	Reason string
 }
 
-// blind reports whether a decision would depend on reassignments that are not known.
-func (in ReplicasInput) blind(off []int) bool {
+// needsReassignments reports whether a decision would depend on reassignments that are not known.
+func (in ReplicasInput) needsReassignments(off []int) bool {
 	pending := in.Engine && in.Current != nil && Session(in.Current) == "" && in.Desired != BrokerDefault
 	return !in.Observed.MovingKnown && (len(off) > 0 || pending)
 }

@@ -29,7 +29,7 @@ func observedReplicas(moving map[int32]int, replicas ...int16) *Observed {
 	return &Observed{ID: "id", Partitions: int32(len(replicas)), Replicas: replicas, Moving: moving, MovingKnown: true}
 }
 
-func TestDecideReplicas(t *testing.T) {
+func TestDecideReplicasPlansTheNextStepOfAFactorChange(t *testing.T) {
 	two, three := observedReplicas(nil, 2, 2), observedReplicas(nil, 3, 3)
 	notAsked := &Observed{ID: "id", Partitions: 2, Replicas: []int16{2, 2}}
 	for name, test := range map[string]struct {
@@ -117,7 +117,7 @@ func TestDecideReplicas(t *testing.T) {
 	}
 }
 
-func TestReplicasWithoutAnEngine(t *testing.T) {
+func TestFactorChangeWithoutAnEngineIsNotSupported(t *testing.T) {
 	for name, test := range map[string]struct {
 		in   ReplicasInput
 		want []string
@@ -147,7 +147,7 @@ func TestReplicasWithoutAnEngine(t *testing.T) {
 	}
 }
 
-func TestAnswersOfAnEngine(t *testing.T) {
+func TestReplicasPlanRecordsWhetherTheEngineStartedTheChange(t *testing.T) {
 	plan := DecideReplicas(ReplicasInput{Current: pending(3, "old"), Desired: 3, Observed: observedReplicas(nil, 2), Engine: true})
 	if begun := plan.Started("s", "most"); begun.Start || begun.Recheck != Soon || !cmp.Equal(begun.Next, ongoing(3, "most")) {
 		t.Errorf("begun: %+v", begun)
@@ -160,9 +160,9 @@ func TestAnswersOfAnEngine(t *testing.T) {
 	}
 }
 
-// TestAnyChangeComesToItsEnd drives the decisions with an engine and a Kafka that do
+// TestFactorChangeAlwaysFinishesAfterRandomFaults drives the decisions with an engine and a Kafka that do
 // as they like for a while, with operators that die, and then behave.
-func TestAnyChangeComesToItsEnd(t *testing.T) {
+func TestFactorChangeAlwaysFinishesAfterRandomFaults(t *testing.T) {
 	for seed := range uint64(2000) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		m := model{r: r, replicas: []int16{2, 2, 2}, desired: 3}
@@ -203,8 +203,7 @@ func (m *model) met() bool {
 	return true
 }
 
-// look is one reconciliation, and what happens before it. It reports whether the
-// status changed.
+// look simulates random events followed by one reconciliation, and reports whether the status changed.
 func (m *model) look(quiet bool) bool {
 	if !quiet {
 		switch m.r.IntN(8) {

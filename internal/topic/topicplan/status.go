@@ -93,7 +93,7 @@ func UnmanagedStatus(t *apiv1.KafkaTopic, now time.Time) apiv1.KafkaTopicStatus 
 	if t.Status.TopicName == t.EffectiveName() {
 		next.TopicName, next.TopicID = t.Status.TopicName, t.Status.TopicID
 	}
-	next.Conditions = conditionsOf(t, leftAlone(apiv1.ConditionUnmanaged, apiv1.AnnotationManaged, "false"), false, Notices(t, now), now)
+	next.Conditions = conditionsOf(t, leftAloneCondition(apiv1.ConditionUnmanaged, apiv1.AnnotationManaged, "false"), false, Notices(t, now), now)
 	return next
 }
 
@@ -104,13 +104,13 @@ func PausedStatus(t *apiv1.KafkaTopic, moved bool, now time.Time) apiv1.KafkaTop
 	if moved {
 		forget(&next)
 	}
-	next.Conditions = conditionsOf(t, leftAlone(apiv1.ConditionReconciliationPaused, apiv1.AnnotationPauseReconciliation, "true"), false, Notices(t, now), now)
+	next.Conditions = conditionsOf(t, leftAloneCondition(apiv1.ConditionReconciliationPaused, apiv1.AnnotationPauseReconciliation, "true"), false, Notices(t, now), now)
 	return next
 }
 
-// leftAlone is Strimzi's condition for a topic that is not changed because of an annotation. Unlike Strimzi, Sluice sets a
+// leftAloneCondition is Strimzi's condition for a topic that is not changed because of an annotation. Unlike Strimzi, Sluice sets a
 // reason, so that kubectl get has something to show without a Ready condition.
-func leftAlone(condition, annotation, value string) apiv1.Condition {
+func leftAloneCondition(condition, annotation, value string) apiv1.Condition {
 	return conditions.True(condition, condition, fmt.Sprintf(
 		"changes are not applied to the topic while the annotation %s is %q", annotation, value))
 }

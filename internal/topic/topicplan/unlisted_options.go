@@ -30,7 +30,7 @@ func LeavesAlone(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
 }
 
 // NeverReset reports whether Sluice keeps a config that is removed from spec.config, because it controls tiered storage.
-func NeverReset(config string) bool { return keepsTiered(config, "true") }
+func NeverReset(config string) bool { return controlsTieredStorage(config, "true") }
 
 // ListedAgain reports whether a config was listed in an annotation that an update removes as a whole. Sluice then
 // restores the annotation instead of resetting the config. old may be nil.

@@ -123,7 +123,7 @@ func ListFor(t *apiv1.KafkaTopic) string {
 // Keep preserves the configs that are set on the topic but missing from the resource, because the user has not agreed to reset
 // them. It treats them as already listed in the annotation, and returns the names to add to it.
 func (d *Desired) Keep(observed *Observed, annotation string) Listing {
-	names := d.surplus(observed)
+	names := d.configsToRemove(observed)
 	slices.Sort(names)
 	list := &d.scope.kept
 	if annotation == apiv1.AnnotationUnmanagedConfig {

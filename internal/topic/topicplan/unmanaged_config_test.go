@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestManages(t *testing.T) {
+func TestManagesRequiresAMatchingTopicIDOrAReadyStatus(t *testing.T) {
 	ready := []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "True"}}
 	refused := []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "False", Reason: apiv1.ReasonKafkaError}}
 	for name, test := range map[string]struct {
@@ -31,7 +31,7 @@ func TestManages(t *testing.T) {
 	}
 }
 
-func TestWhatAnAdoptionKeeps(t *testing.T) {
+func TestAdoptionKeepsConfigsThatAreMissingFromTheSpec(t *testing.T) {
 	seen := map[string]Option{
 		"a": {Value: "1", Dynamic: true}, "b": {Value: "1", Dynamic: true}, "c": {Value: "1"},
 		optionLeaderThrottled: {Value: "*", Dynamic: true},
@@ -65,7 +65,7 @@ func TestWhatAnAdoptionKeeps(t *testing.T) {
 	}
 }
 
-func TestTheAnnotationKeepsWhatAUserWrote(t *testing.T) {
+func TestListingConfigsPreservesTheUsersAnnotationValue(t *testing.T) {
 	for before, want := range map[string]string{"": "a,b", "X, y": "X, y,a,b", " x ,, ": " x,a,b"} {
 		got, problem := Listing{apiv1.AnnotationUnmanagedConfig, []string{"a", "b"}}.Value(resource(nil, unmanaging(before)))
 		if got != want || problem != nil {
@@ -77,7 +77,7 @@ func TestTheAnnotationKeepsWhatAUserWrote(t *testing.T) {
 	}
 }
 
-func TestATopicThatIsCreatedWithABadOptionThatMayNotBeAltered(t *testing.T) {
+func TestInvalidUnalterableConfigBlocksOnlyTheCreationOfATopic(t *testing.T) {
 	alterable, err := ParseAlterable("a")
 	if err != nil {
 		t.Fatal(err)

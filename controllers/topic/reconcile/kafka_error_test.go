@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-func TestCallThatFailsAsAWholeLosesNothing(t *testing.T) {
+func TestChangesAreAppliedAfterAWholeKafkaCallFails(t *testing.T) {
 	fail := fmt.Errorf("%w: cut", kafka.ErrUnreachable)
 	for name, inject := range map[string]func(*fake.Admin){
 		"describing topics":  func(a *fake.Admin) { a.NextDescribeTopicsErr = fail },
@@ -266,9 +266,9 @@ func TestConflictingWriteAffectsOnlyThatTopic(t *testing.T) {
 	}
 }
 
-// TestProcessKilledAfterAnyWrite kills the process after each of its writes, to Kafka and to
+// TestReconciliationRecoversFromACrashAfterAnyWrite kills the process after each of its writes, to Kafka and to
 // Kubernetes, and starts another.
-func TestProcessKilledAfterAnyWrite(t *testing.T) {
+func TestReconciliationRecoversFromACrashAfterAnyWrite(t *testing.T) {
 	for n := range 12 {
 		t.Run(fmt.Sprintf("after write %d", n), func(t *testing.T) {
 			e := newEnv(t)
@@ -373,7 +373,7 @@ func TestRefusedPartitionsDoNotAffectTheNextResource(t *testing.T) {
 	e.kafka.TopicErrs[fake.CreatePartitions+" orders"] = fake.ErrInvalidPartitions
 	e.Change("older", partitions(9))
 	e.turn()
-	// Not known to be refused yet: it is tried again.
+	// The refusal is not confirmed yet, so the request is retried.
 	e.Create(aTopic("younger", topicName("orders"), createdAfter(time.Minute), partitions(2), func(kt *apiv1.KafkaTopic) { kt.Generation = 2 }))
 	delete(e.kafka.TopicErrs, fake.CreatePartitions+" orders")
 	e.Delete("older")
@@ -401,7 +401,7 @@ func TestTooLongNameBlocksNoOtherTopic(t *testing.T) {
 	e.WantReady("orders")
 	e.WantReason("endless", apiv1.ReasonKafkaError)
 
-	// One that had another name before has Sluice's finalizer.
+	// A resource that was renamed already has Sluice's finalizer.
 	e.kafka.TopicErrs[fake.CreateTopics+" renamed"] = fake.ErrInvalidConfig
 	e.Create(aTopic("renamed"))
 	e.turn()
@@ -413,7 +413,7 @@ func TestTooLongNameBlocksNoOtherTopic(t *testing.T) {
 	}
 }
 
-func TestReportOfAWaitingTopicDoesNotDependOnTheBatch(t *testing.T) {
+func TestStatusOfAWaitingTopicDoesNotDependOnOtherTopicsInTheBatch(t *testing.T) {
 	for name, fail := range map[string]func(a *fake.Admin, call string){
 		"a creation": func(a *fake.Admin, call string) {
 			if call == fake.CreateTopics {
