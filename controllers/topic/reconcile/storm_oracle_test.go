@@ -37,7 +37,7 @@ type stormOracle struct {
 	*storm
 	histories map[*stormResource]*stormHistory
 	backups   []*stormHistory
-	// idle counts the accepted writes of each option while nothing should happen; nil at other times.
+	// idle counts the accepted writes of each config while nothing should happen; nil at other times.
 	idle map[string]int
 }
 
@@ -49,18 +49,17 @@ type stormHistory struct {
 	seenGone bool
 	// lost reports that it disappeared although nobody deleted it.
 	lost bool
-	// had are the IDs of all topics that it ever had. created is that of a topic which may have been
-	// created for it, until a status names the topic.
+	// had has the IDs of all topics that the resource ever managed. created is the ID of a topic that may have been created for
+	// the resource, until a status names the topic.
 	had     map[string]bool
 	created string
-	// kept are the options that its takeover of the topic keptOn must keep, each with whether the
+	// kept are the configs that its takeover of the topic keptOn must keep, each with whether the
 	// annotation that last listed it is unmanaged-config.
 	kept   map[string]bool
 	keptOn string
 	// ownList is the annotation unmanaged-config of the manifest that was last written; nil for none.
 	ownList *string
-	// replaced reports that its status went from one topic to another, and announced that it has an
-	// Event about a replaced topic.
+	// replaced is set if the status switched to another topic, and announced is set if an Event reported the replacement.
 	replaced, announced bool
 }
 
@@ -104,7 +103,7 @@ func stormWarnsOfReplacement(kt *apiv1.KafkaTopic) bool {
 	return stormWarns(kt, func(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonTopicRecreated })
 }
 
-// stormWanted returns the options in spec.config that are not ignored.
+// stormWanted returns the configs in spec.config that are not ignored.
 func stormWanted(kt *apiv1.KafkaTopic) map[string]string {
 	options := stormConfig(kt)
 	for _, option := range stormListed(kt, stormUnmanagedConfig) {
@@ -113,7 +112,7 @@ func stormWanted(kt *apiv1.KafkaTopic) map[string]string {
 	return options
 }
 
-// mayAlter reports whether the operator is allowed to change an option of an existing topic.
+// mayAlter reports whether the operator is allowed to change a config of an existing topic.
 func (o *stormOracle) mayAlter(option string) bool {
 	return o.alterable == "" || slices.Contains(strings.Split(o.alterable, ","), option)
 }
@@ -160,7 +159,7 @@ func (o *stormOracle) backedUp(r *stormResource) *stormHistory {
 	return backup
 }
 
-// restored gives a resource the past that its status tells. Without one, it takes the topic over again.
+// restored rebuilds a resource's history from its status. A resource without a status takes the topic over again.
 func (o *stormOracle) restored(r *stormResource, backup *stormHistory) {
 	h := o.of(r)
 	h.ownList, h.announced = backup.ownList, stormWarnsOfReplacement(r.KafkaTopic)
@@ -169,7 +168,7 @@ func (o *stormOracle) restored(r *stormResource, backup *stormHistory) {
 	}
 }
 
-// topicChanged ends the protection of options that are gone: if one is set again, that is drift.
+// topicChanged ends the protection of configs that are gone: if one is set again, that is drift.
 func (o *stormOracle) topicChanged(id, name string) {
 	var entries map[string]kafka.ConfigEntry
 	for _, h := range slices.AppendSeq(slices.Clone(o.backups), maps.Values(o.histories)) {
@@ -232,7 +231,7 @@ func (o *stormOracle) takenOver(r *stormResource, h *stormHistory) {
 		o.violated(stormRuleTakeover, "%s took over %s although %s", r.Name, id, why)
 	}
 	if o.env.config.TopicOnly || o.kafka.Topics()[name].ID != id {
-		return // the manual: in topic-only mode a takeover resets options
+		return // the manual: in topic-only mode a takeover resets configs
 	}
 	h.kept, h.keptOn = map[string]bool{}, id
 	for option := range shown.Config {
@@ -244,7 +243,7 @@ func (o *stormOracle) takenOver(r *stormResource, h *stormHistory) {
 	o.topicChanged(id, name)
 }
 
-// misfit says why no Kafka can make a topic equal to a resource; empty if there is no such reason.
+// misfit returns why no Kafka could make a topic match a resource, or "" if there is no such reason.
 func (o *stormOracle) misfit(kt *apiv1.KafkaTopic, topic fake.Topic) string {
 	for option, value := range stormWanted(kt) {
 		if stormMistakes[option] == value && (topic.ID == "" || o.mayAlter(option)) {
@@ -294,7 +293,7 @@ func (o *stormOracle) writers(name string) []*stormResource {
 	}
 	writers := having(id)
 	if shown := o.kafka.described[name].ID; shown != id && shown != "" {
-		// The manual: Kafka changes options and partitions by the name of a topic, not by its ID.
+		// The manual: Kafka changes configs and partitions by the name of a topic, not by its ID.
 		if writers = append(writers, having(shown)...); len(writers) > 0 {
 			o.happened("limit: the topic was replaced after its description", "%s", name)
 		}
@@ -396,12 +395,12 @@ func (o *stormOracle) deleted(name string, topic fake.Topic) {
 	}
 }
 
-// What holds at rest.
+// Rules that hold once all disturbances have ended.
 
-// stormDifference is an option that Kafka does not have as the resource says.
+// stormDifference is a config that Kafka does not have as the resource says.
 type stormDifference struct {
 	option, want, have string
-	// cause is why it may stay so; empty if it may not.
+	// cause is why the difference may remain. It is empty if the difference is an error.
 	cause string
 }
 
@@ -409,7 +408,7 @@ func (o *stormOracle) differences(kt *apiv1.KafkaTopic) []stormDifference {
 	k, name, wanted := o.kafka, *kt.Spec.TopicName, stormConfig(kt)
 	entries := k.options(k.Admin, name).Entries
 	for option, e := range entries {
-		// The manual: throttles are left alone, and so are the options that Kafka gave an internal topic.
+		// The manual: throttles are left alone, and so are the configs that Kafka gave an internal topic.
 		if e.Dynamic && wanted[option] == "" && option != stormThrottle && !slices.Contains(stormInternalTopics, name) {
 			wanted[option] = ""
 		}
@@ -442,7 +441,7 @@ func (o *stormOracle) differences(kt *apiv1.KafkaTopic) []stormDifference {
 	return list
 }
 
-// soonAfter judges the statuses some comparisons after the last disturbance.
+// soonAfter checks the statuses a few resyncs after the last disturbance.
 func (o *stormOracle) soonAfter() {
 	for _, r := range o.api.existing() {
 		topic := o.kafka.Topics()[*r.Spec.TopicName]
@@ -485,7 +484,7 @@ func (o *stormOracle) judgeReplacement(r *stormResource, topic fake.Topic) {
 	}
 }
 
-// atRest judges when everything that can be corrected must have been.
+// atRest checks the final state, when everything that can be corrected must have been corrected.
 func (o *stormOracle) atRest() {
 	o.soonAfter()
 	for _, r := range o.api.existing() {
@@ -546,7 +545,7 @@ func (o *stormOracle) judgeManager(kt *apiv1.KafkaTopic, topic fake.Topic) {
 	}
 }
 
-// whileIdle judges a time in which only comparisons happen.
+// whileIdle checks a period in which only resyncs happen.
 func (o *stormOracle) whileIdle(wait func() (comparisons int)) {
 	o.idle = map[string]int{}
 	comparisons := wait()

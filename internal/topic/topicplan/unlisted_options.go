@@ -7,7 +7,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Unlisted returns the options that an update takes out of an annotation, so that they are reset if
+// Unlisted returns the configs that an update takes out of an annotation, so that they are reset if
 // the topic has them; sorted. An annotation that is removed as a whole resets nothing: see LostListing.
 func Unlisted(old, t *apiv1.KafkaTopic, annotation string, alterable Alterable) []string {
 	if _, stays := t.Annotations[annotation]; !stays {
@@ -30,7 +30,7 @@ func LeavesAlone(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
 }
 
 // NeverReset reports whether Sluice keeps a config that is removed from spec.config, because it controls tiered storage.
-func NeverReset(config string) bool { return keepsTiered(config, "true") }
+func NeverReset(config string) bool { return controlsTieredStorage(config, "true") }
 
 // ListedAgain reports whether a config was listed in an annotation that an update removes as a whole. Sluice then
 // restores the annotation instead of resetting the config. old may be nil.
