@@ -16,14 +16,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// Users bring a CA of their own in the two Secrets that Strimzi reads: one has the key, the published one the
-// certificate with its chain. They renew and replace it there, and the operator only reads them. It takes the place of
-// the CA that cert-manager issues. An Issuer needs key and certificate in one Secret, so a copy signs.
+// A "brought" CA is a CA that the user provides in place of the CA that cert-manager would generate. It is stored in the two
+// Secrets that Strimzi reads: one Secret has the key, and the published Secret has the certificate with its chain. The user
+// renews and replaces the CA in these Secrets, and the operator only reads them. A cert-manager Issuer needs the key and the
+// certificate in a single Secret, so the operator makes a copy for signing.
 
-// signingCopy is the Secret with the copy of a brought CA.
+// signingCopy returns the name of the Secret that holds the operator's copy of a user-provided CA.
 func signingCopy(ca string) string { return ca + "-signing" }
 
-// DeclaresCA reports whether a Kafka says that the user brings the CA to which one of NamesOfCAs belongs.
+// DeclaresCA reports whether a Kafka sets generateCertificateAuthority to false for the CA that a Secret belongs to. secret
+// is one of the names from NamesOfCAs.
 func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 	spec := k.Spec.ClusterCA
 	if name := clientsCAName(k.Name); secret == name || secret == publishedCA(name) {
@@ -55,7 +57,7 @@ func (c *cluster) isBrought(name, file string) bool {
 	})
 }
 
-// hasGeneratedCA reports whether the cluster publishes a generated CA or signs with one.
+// hasGeneratedCA reports whether the cluster publishes, or signs with, a CA that cert-manager generated for it.
 func (c *cluster) hasGeneratedCA(name, file string) bool {
 	current := c.liveCAs(file) // the one that signs is the first
 	if len(current) == 0 {
@@ -65,25 +67,25 @@ func (c *cluster) hasGeneratedCA(name, file string) bool {
 	return slices.ContainsFunc(all, func(ca *x509.Certificate) bool { return c.isGenerated(ca, name) })
 }
 
-// isOfOthers reports whether a Secret is meant for the cluster, and the operator has never written it.
+// isOfOthers reports whether a Secret has the cluster's label but has never been written by the operator.
 func (c *cluster) isOfOthers(secret string) bool {
 	s := c.Secrets[secret]
 	return s != nil && s.Labels[apiv1.LabelCluster] == c.Kafka.Name && !c.isOwn(s)
 }
 
-// isGenerated reports whether a CA has the subject that the operator requests. The namespace may have changed with a
-// restore.
+// isGenerated reports whether a CA has the subject that the operator requests from cert-manager. The namespace in the
+// subject is not compared, because the cluster may have been restored into another namespace.
 func (c *cluster) isGenerated(ca *x509.Certificate, name string) bool {
 	return ca.Subject.CommonName == strings.TrimPrefix(name, c.Kafka.Name+"-") && slices.Equal(ca.Subject.OrganizationalUnit, []string{c.Kafka.Name})
 }
 
-// withKey pairs a certificate, even an expired one, with the user's key; nil if they do not belong together.
+// withKey pairs a CA certificate, even an expired one, with the user's private key. It returns nil if they do not match.
 func (c *cluster) withKey(ca *x509.Certificate, name string) *keyPair {
 	return readCA(writeCertificates(ca), c.data(name, keyCAKey), time.Time{})
 }
 
-// broughtPair is the user's key with its latest certificate and the chain; nil if there is none. The bundle may have
-// other CAs, such as the next one.
+// broughtPair returns the user's private key with the latest matching certificate and its chain, or nil if no certificate
+// matches. The bundle may also contain unrelated CAs, such as the CA that the user will switch to next.
 func (c *cluster) broughtPair(name string) *keyPair {
 	bundle := slices.DeleteFunc(readCertificates(c.data(publishedCA(name), keyCA)), func(ca *x509.Certificate) bool {
 		c.recheckAt(ca.NotBefore)
@@ -98,7 +100,7 @@ func (c *cluster) broughtPair(name string) *keyPair {
 	return nil
 }
 
-// observeBrought reads the key pairs of a brought CA.
+// observeBrought reads the key pairs of a user-provided CA into a.
 func (c *cluster) observeBrought(a *authority) {
 	if a.users = c.broughtPair(a.name); a.users != nil {
 		a.usersChain = a.users.chain()
@@ -115,8 +117,8 @@ func (c *cluster) observeBrought(a *authority) {
 	}
 }
 
-// released are the Secrets of brought CAs that the operator wrote earlier, without the Kafka as their owner. They
-// still have its labels.
+// released returns the Secrets of user-provided CAs that the operator once wrote, with the owner reference to the Kafka
+// removed. The Secrets keep the operator's labels, so they are also protected from pruning by Argo CD.
 func (c *cluster) released(authorities ...*authority) []*corev1.Secret {
 	var released []*corev1.Secret
 	for _, a := range authorities {

@@ -13,15 +13,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// awaitInterval is how often the Secrets are read while no node can start without them. They are not watched.
+// awaitInterval is how often the Secrets of a user-provided CA are polled while the nodes wait for them. These Secrets are
+// not watched.
 const awaitInterval = 15 * time.Second
 
-// LabelCommand gives Secrets with the user's own CA the labels by which the operator finds them.
+// LabelCommand returns the kubectl command that labels the Secrets of a user-provided CA so that the operator finds them.
 func LabelCommand(k *apiv1.Kafka, secrets []string) string {
 	return words.Kubectl("label", "secret", secrets, k.Namespace, apiv1.LabelKind+"="+apiv1.KindKafka, apiv1.LabelCluster+"="+k.Name)
 }
 
-// broughtWarnings say that the user has to provide, repair or renew a CA.
+// broughtWarnings returns the warnings that ask the user to provide, repair or renew their own CA.
 func (c *cluster) broughtWarnings(a *authority) []Warning {
 	published := publishedCA(a.name)
 	if !a.brought {
@@ -42,7 +43,8 @@ func (c *cluster) broughtWarnings(a *authority) []Warning {
 	return all
 }
 
-// unreadable says why a brought CA cannot sign, and what follows; empty if it can, or is not meant to.
+// unreadable returns a message that explains why a user-provided CA cannot sign, and with what consequence. The message is
+// empty if the CA can sign, or if the user has left out the key on purpose.
 func (c *cluster) unreadable(a *authority) string {
 	onlyVerifies := len(a.usersChain) > 0 && a.next == nil
 	if a.users != nil || onlyVerifies && c.isKeyOmitted(a) {
@@ -61,7 +63,8 @@ func (c *cluster) unreadable(a *authority) string {
 	return message
 }
 
-// hasKey is false for the placeholder that Strimzi needs in place of a key that the user does not have.
+// hasKey reports whether the user has provided a private key. Strimzi requires a placeholder if the user has no key, and
+// such a placeholder does not count.
 func (c *cluster) hasKey(a *authority) bool {
 	return bytes.Contains(c.data(a.name, keyCAKey), []byte("PRIVATE KEY-----"))
 }

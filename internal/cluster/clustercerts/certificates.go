@@ -15,41 +15,42 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// Names of the two CAs of a cluster. Each is the name of the CA's Certificate, of the Issuer that signs
-// with it, and of the Secret with its key, which has this name in Strimzi, too. No
-// node has such a name: those end in a number.
+// clusterCAName and clientsCAName return the names of a cluster's two CAs. The CA's Certificate, the Issuer that signs with
+// the CA, and the Secret with its key all have this name, as the Secret does in Strimzi. The names cannot collide with the
+// name of a node, which always ends in a number.
 func clusterCAName(cluster string) string { return cluster + "-cluster-ca" }
 func clientsCAName(cluster string) string { return cluster + "-clients-ca" }
 
-// issuedCA is the Secret to which cert-manager writes a CA.
+// issuedCA returns the name of the Secret to which cert-manager writes a generated CA.
 func issuedCA(ca string) string { return ca + "-issued" }
 
-// publishedCA is the Secret with the certificates of a CA, without its key, as in Strimzi.
+// publishedCA returns the name of the Secret that has a CA's certificates but not its key, as in Strimzi.
 func publishedCA(ca string) string { return ca + "-cert" }
 
 func selfSigned(cluster string) string { return cluster + "-self-signed" }
 
-// certificate is one that cert-manager issues.
+// certificate is the desired and the observed state of a certificate that cert-manager issues.
 type certificate struct {
 	desired *certmanagerv1.Certificate
 	// live is the observed Certificate; nil if there is none.
 	live *certmanagerv1.Certificate
-	// found is what its Secret contains; nil if that cannot be used.
+	// found is the certificate that is currently in the Secret, or nil if the Secret has no usable certificate.
 	found *issued
-	// ofNode is set if a node uses it, and ofClusterCA if the cluster's own CA signs it.
+	// ofNode is true if a node uses the certificate. ofClusterCA is true if the cluster CA signs it.
 	ofNode, ofClusterCA bool
-	// node uses it, if ofNode is set.
+	// node is the node that uses the certificate. It is set only if ofNode is true.
 	node nodepool.Node
-	// chain has the user's CAs with which a client verifies what was found.
+	// chain lists the user's CAs through which a client verifies the certificate in the Secret.
 	chain []*x509.Certificate
-	// violatesConstraints is set if it has or needs a host that its CAs may not sign.
+	// violatesConstraints is true if the certificate has or needs a host that the name constraints of its CAs forbid.
 	violatesConstraints bool
 }
 
 // ofIssuer reports whether the user's own issuer signs a certificate.
 func (one *certificate) ofIssuer() bool { return one.ofNode && !one.ofClusterCA }
 
-// issuers are the one that signs the CAs, and one for each CA. A clients CA without a key has none.
+// issuers returns the desired Issuers: a self-signed Issuer that signs the CAs, and one Issuer for each CA. A clients CA
+// without a key gets no Issuer.
 func (c *cluster) issuers(clients *authority) []*certmanagerv1.Issuer {
 	own := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ClusterObject(c.Kafka, selfSigned(c.Kafka.Name))}
 	own.Spec.SelfSigned = &certmanagerv1.SelfSignedIssuer{}
@@ -65,7 +66,7 @@ func (c *cluster) issuers(clients *authority) []*certmanagerv1.Issuer {
 	return issuers
 }
 
-// desiredCertificates are those of the CAs, the operators and the nodes, with what is observed of them.
+// desiredCertificates returns the certificates of the CAs, the operators and the nodes, each with its observed state.
 func (c *cluster) desiredCertificates() []*certificate {
 	name := c.Kafka.Name
 	ofCluster, ofClients := lifetimeOf(c.Kafka.Spec.ClusterCA), lifetimeOf(c.Kafka.Spec.ClientsCA)
@@ -92,7 +93,7 @@ func (c *cluster) desiredCertificates() []*certificate {
 			shown.Spec.DNSNames = public
 			shown.Spec.CommonName = commonName(shown.Spec.DNSNames)
 			shown.Spec.Usages = append(shown.Spec.Usages, certmanagerv1.UsageKeyEncipherment, certmanagerv1.UsageServerAuth)
-			// Some issuers sign only RSA keys, the default of cert-manager. Users can set others.
+			// Some issuers sign only RSA keys, so cert-manager's default of RSA applies. Users can set another algorithm.
 			shown.Spec.PrivateKey.Algorithm, shown.Spec.PrivateKey.Size = "", 0
 			all = append(all, c.observedOfNode(shown, n))
 		}
@@ -101,9 +102,10 @@ func (c *cluster) desiredCertificates() []*certificate {
 	return all
 }
 
-// request is a Certificate that the cluster's own CA signs. Fields that it leaves out can be set by users.
+// request returns a Certificate that the cluster CA signs. Users can set the fields that it leaves empty.
 func (c *cluster) request(meta metav1.ObjectMeta, secret string, l lifetime) *certmanagerv1.Certificate {
-	// A change of it has fields that are no longer set removed.
+	// The annotation changes with the lifetime. The Certificate is then applied again, which removes fields that are no
+	// longer set.
 	meta.Annotations = map[string]string{annotationPrefix + "lifetime": l.String()}
 	return &certmanagerv1.Certificate{ObjectMeta: meta, Spec: certmanagerv1.CertificateSpec{
 		SecretName:     secret,
@@ -120,7 +122,7 @@ func (c *cluster) request(meta metav1.ObjectMeta, secret string, l lifetime) *ce
 	}}
 }
 
-// identify gives a certificate the subject by which the nodes recognise who connects.
+// identify sets the subject by which the nodes recognize the holder of a certificate.
 func (c *cluster) identify(to *certmanagerv1.Certificate, as string) {
 	to.Spec.CommonName = as
 	to.Spec.Subject = &certmanagerv1.X509Subject{OrganizationalUnits: []string{c.Kafka.Name}, Organizations: []string{c.Kafka.Namespace}}
@@ -133,8 +135,8 @@ func (c *cluster) client(name, as, secret string, l lifetime) *certmanagerv1.Cer
 	return client
 }
 
-// authority is the certificate of a CA. A renewed one keeps its key, so that clients can go on with the
-// certificate that they have.
+// authority returns the certificate of a generated CA. The CA keeps its key when it is renewed, so that clients can keep
+// using the CA certificate that they already have.
 func (c *cluster) authority(name string, l lifetime) *certificate {
 	ca := c.request(brokerpod.ClusterObject(c.Kafka, name), issuedCA(name), l)
 	c.identify(ca, strings.TrimPrefix(name, c.Kafka.Name+"-"))
@@ -144,7 +146,8 @@ func (c *cluster) authority(name string, l lifetime) *certificate {
 	return c.observed(ca, false)
 }
 
-// observed adds what is observed of a certificate. Nodes read key and certificate from one file.
+// observed combines a desired Certificate with the live Certificate and the contents of its Secret. For a node, the combined
+// PEM entry is read, because nodes read the key and the certificate from that one file.
 func (c *cluster) observed(desired *certmanagerv1.Certificate, ofNode bool) *certificate {
 	found := &certificate{
 		desired: desired, live: c.Certificates[desired.Name], ofNode: ofNode,
@@ -164,7 +167,8 @@ func (c *cluster) observedOfNode(desired *certmanagerv1.Certificate, n nodepool.
 	return one
 }
 
-// commonName is one of the server names: some issuers require one, and X.509 limits it to 64 characters.
+// commonName picks one of the server names as the common name. Some issuers require a common name, and X.509 limits it to 64
+// characters.
 func commonName(names []string) string {
 	const longest = 64
 	i := slices.IndexFunc(names, func(n string) bool { return len(n) <= longest && strings.Contains(n, ".") })

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// signer is how a certificate names the CA that signed it: the hashes of its subject and of its key identifier.
-// Signatures are not checked, because users choose the sizes of the keys, and with them how long that takes.
+// signer identifies the CA that signed a certificate, by the hashes of the CA's subject and key identifier. Signatures are
+// not verified, because users choose the key sizes and could make the verification arbitrarily slow.
 type signer struct{ subject, key [sha256.Size]byte }
 
 func signerOf(c *x509.Certificate) signer {
@@ -23,8 +23,9 @@ func (s signer) is(ca *x509.Certificate) bool {
 
 func isRoot(c *x509.Certificate) bool { return signerOf(c).is(c) }
 
-// chainAbove is the CA that signed a certificate, the one that signed this CA, and so on, as far as a bundle has them.
-// cert-manager does not sign with a chain that has anything else (ParseSingleCertificateChain).
+// chainAbove returns the CAs of a bundle that lead from a certificate towards its root, beginning with its issuer. Unrelated
+// certificates are left out, because cert-manager refuses to sign with a chain that contains any
+// (ParseSingleCertificateChain).
 func chainAbove(c *x509.Certificate, bundle []*x509.Certificate) []*x509.Certificate {
 	if isRoot(c) {
 		return nil
@@ -32,7 +33,8 @@ func chainAbove(c *x509.Certificate, bundle []*x509.Certificate) []*x509.Certifi
 	return chainFrom(signerOf(c), latestFirst(bundle))
 }
 
-// chainFrom is the chain that begins with a signer. Of several candidates for a CA, it takes the first.
+// chainFrom returns the chain of CAs that begins with the given signer. If several candidates match a signer, the first is
+// used.
 func chainFrom(next signer, candidates []*x509.Certificate) []*x509.Certificate {
 	var chain []*x509.Certificate
 	for left := slices.Clone(candidates); ; {
@@ -49,7 +51,7 @@ func chainFrom(next signer, candidates []*x509.Certificate) []*x509.Certificate 
 	}
 }
 
-// firstToExpire is nil if a chain is empty.
+// firstToExpire returns the certificate of a chain that expires first, or nil if the chain is empty.
 func firstToExpire(chain []*x509.Certificate) *x509.Certificate {
 	if len(chain) == 0 {
 		return nil
@@ -57,12 +59,13 @@ func firstToExpire(chain []*x509.Certificate) *x509.Certificate {
 	return slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 }
 
-// latestFirst returns a copy in which a renewed certificate comes before the one that it replaces.
+// latestFirst returns a copy of a bundle sorted by descending expiry, so that a renewed certificate comes before its
+// predecessor.
 func latestFirst(bundle []*x509.Certificate) []*x509.Certificate {
 	return slices.SortedStableFunc(slices.Values(bundle), func(a, b *x509.Certificate) int { return b.NotAfter.Compare(a.NotAfter) })
 }
 
-// endOf is when the first certificate of a chain expires; zero if it is empty.
+// endOf returns the earliest expiry in a chain, or the zero time if the chain is empty.
 func endOf(chain []*x509.Certificate) (end time.Time) {
 	for _, c := range chain {
 		end = earlier(end, c.NotAfter)
@@ -75,7 +78,7 @@ func sentChain(chain []*x509.Certificate) []*x509.Certificate {
 	return slices.DeleteFunc(slices.Clone(chain), isRoot)
 }
 
-// earlier is the earlier of two times, of which a zero one does not count.
+// earlier returns the earlier of two times, ignoring a zero time.
 func earlier(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b

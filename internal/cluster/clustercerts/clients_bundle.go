@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// readClientsBundle finds the CAs of users in the published Secret of the clients CA, those in ca.crt first. If the
-// Secret is damaged, the CAs that the nodes trust are added.
+// readClientsBundle reads the CAs that sign users' certificates from the published Secret of the clients CA, beginning with
+// ca.crt. If the Secret is damaged, the CAs that the nodes currently trust are kept as well.
 func (c *cluster) readClientsBundle(a *authority) {
 	s := c.Secrets[publishedCA(a.name)]
 	if s == nil {
@@ -34,9 +34,9 @@ func (c *cluster) readClientsBundle(a *authority) {
 	}
 }
 
-// lowestCAs are the CAs of an entry that are not above another one there or in the main entry: a parent signs for
-// others than the users of this cluster. A root beside an incomplete chain is ignored, because it may be the top of
-// that chain.
+// lowestCAs returns the CAs in a Secret entry that have not signed another CA in that entry or in main, which is ca.crt. A
+// parent CA must not be trusted, because it also signs for parties other than this cluster's users. If the entry has an
+// incomplete chain, its roots are returned as ignored, because any of them may be the top of that chain.
 func lowestCAs(entry, main []*x509.Certificate) (lowest, ignored []*x509.Certificate) {
 	all := slices.Concat(entry, main)
 	incomplete := slices.ContainsFunc(entry, func(ca *x509.Certificate) bool { return !slices.ContainsFunc(all, signerOf(ca).is) })
@@ -54,7 +54,8 @@ func lowestCAs(entry, main []*x509.Certificate) (lowest, ignored []*x509.Certifi
 	return lowest, ignored
 }
 
-// observeWithoutKey completes a brought clients CA that has no usable key. Brokers need only its certificate.
+// observeWithoutKey fills in the state of a user-provided clients CA that has no usable key. Brokers need only the CA's
+// certificate.
 func (c *cluster) observeWithoutKey(a *authority) {
 	bundle := cas(c.data(publishedCA(a.name), keyCA))
 	lowest, _ := lowestCAs(bundle, nil)
@@ -68,12 +69,12 @@ func (c *cluster) observeWithoutKey(a *authority) {
 	}
 }
 
-// isKeyOmitted reports whether the user has given no key, as opposed to one that cannot be used.
+// isKeyOmitted reports whether the user has provided no key at all, as opposed to a key that cannot be used.
 func (c *cluster) isKeyOmitted(a *authority) bool {
 	return !c.hasKey(a) && !slices.Contains(c.UnreadSecrets, a.name)
 }
 
-// ignoredWarning names a CA in the user's bundle whose users are refused.
+// ignoredWarning warns about a root CA in the user's bundle that the brokers do not trust. See lowestCAs.
 func (a *authority) ignoredWarning() Warning {
 	i := slices.IndexFunc(a.ignored, func(ca *x509.Certificate) bool { return !contains(a.trusted, ca) })
 	if i < 0 {

@@ -20,7 +20,7 @@ import (
 // Input is the observed state. Its objects are shared with caches and must not be changed.
 type Input struct {
 	Kafka *apiv1.Kafka
-	// Nodes of the cluster, those that are being removed included.
+	// Nodes lists the nodes of the cluster, including those that are being removed.
 	Nodes []nodepool.Node
 	// Domain is the DNS domain of the Kubernetes cluster; empty for the default.
 	Domain string
@@ -31,7 +31,8 @@ type Input struct {
 	Certificates map[string]*certmanagerv1.Certificate
 	Issuers      map[string]*certmanagerv1.Issuer
 	Secrets      map[string]*corev1.Secret
-	// UnreadSecrets are those of NamesOfCAs that exist, but lack the cluster's labels or belong to something else.
+	// UnreadSecrets lists the Secrets from NamesOfCAs that exist but were not read, because they lack the cluster's labels
+	// or have another owner.
 	UnreadSecrets []string
 	// IssuerCA is the user's Secret with the CA of the user's own issuer; nil if there is none.
 	IssuerCA *corev1.Secret
@@ -39,57 +40,59 @@ type Input struct {
 	Trust *corev1.ConfigMap
 	// NoCertManager reports that cert-manager is not installed.
 	NoCertManager bool
-	// ListenerCertificates are those that the user provides.
+	// ListenerCertificates lists the listeners for which the user provides a certificate.
 	ListenerCertificates []ListenerCertificate
 	// CanStartPlain reports that the cluster has never run, and that its Kafka asks for nothing that needs certificates.
 	CanStartPlain bool
-	// NodesReady reports that all pods are ready, so that their kubelets update their volumes.
+	// NodesReady reports that all pods are ready, which implies that the kubelets keep the pods' volumes up to date.
 	NodesReady bool
-	// Mounted are the names of the Secrets that pods use.
+	// Mounted is the set of the Secrets that pods mount, by name.
 	Mounted map[string]bool
 	Now     time.Time
 }
 
-// Object is any object of Kubernetes.
+// Object is any Kubernetes object.
 type Object interface {
 	metav1.Object
 	runtime.Object
 }
 
-// Decision is what the certificates of a cluster need.
+// Decision lists the changes that a cluster's certificates need, and describes their state.
 type Decision struct {
 	// Objects in their desired state, in the order in which they are needed: issuers,
 	// certificates, Secrets and the ConfigMap with the trusted CAs. The Kafka owns them.
 	Objects []Object
-	// Owned are the Secrets that cert-manager wrote, with the Kafka as their owner: cert-manager
-	// itself never deletes them.
+	// Owned lists Secrets that cert-manager wrote, updated to have the Kafka as their owner. Without an owner they would be
+	// left behind, because cert-manager never deletes them.
 	Owned []*corev1.Secret
-	// Released are the Secrets of the user's own CAs that had the Kafka as their owner, without it.
+	// Released lists Secrets of user-provided CAs, updated so that the Kafka no longer owns them.
 	Released []*corev1.Secret
-	// Reissue are the certificates that were issued by a CA that expires or is being replaced. See WithReissueRequest.
+	// Reissue lists the Certificates that must be issued again because their CA is expiring or being replaced. See
+	// WithReissueRequest.
 	Reissue []*certmanagerv1.Certificate
 	// Unused are certificates, issuers and Secrets that no node needs any more.
 	Unused []Object
 	// ClientsTrust are the CA certificates, in PEM form, by which clients verify the brokers.
 	ClientsTrust string
-	// Unverified are the names of the Secrets whose certificates clients would refuse with these CAs.
+	// Unverified names the Secrets whose certificates a client would reject if it trusts ClientsTrust.
 	Unverified []string
-	// CoversExternalHosts says by node ID whether the certificate in the node's Secret has all its ExternalHosts, if it
-	// has any. It is nil if Secrets cannot be read.
+	// CoversExternalHosts reports, by node ID, whether the certificate in the node's Secret includes all of the node's
+	// ExternalHosts. The map is nil if Secrets cannot be read.
 	CoversExternalHosts map[int32]bool
-	// ForbiddenHosts are needed, but left out of the certificates because of a CA's name constraints.
+	// ForbiddenHosts lists hosts that clients need but that a CA's name constraints forbid.
 	ForbiddenHosts []string
-	// ListenerChains replace ClientsTrust for the listeners, by name, whose certificates the user provides.
+	// ListenerChains has, by listener name, the chains of user-provided listener certificates. For these listeners, clients
+	// use the chain instead of ClientsTrust.
 	ListenerChains map[string]string
-	// Warnings say what is wrong, and until when the cluster can go on.
+	// Warnings describe what is wrong, and how long the cluster will keep working.
 	Warnings []Warning
 	// FirstExpiry is when the first of the certificates or of their CAs expires; zero if none was issued.
 	FirstExpiry time.Time
-	// RequeueAfter is when the decision may change without any event; zero if it does not.
+	// RequeueAfter is the time after which the decision may change without any event, or zero if it will not change.
 	RequeueAfter time.Duration
 }
 
-// Warning is about a certificate.
+// Warning describes a problem with a certificate or a CA.
 type Warning struct {
 	// Reason of the condition.
 	Reason string
@@ -97,7 +100,7 @@ type Warning struct {
 	Message string
 }
 
-// Decide returns what the certificates of a cluster need.
+// Decide returns the changes that a cluster's certificates need. It only computes them, and writes nothing.
 func Decide(in Input) Decision {
 	if in.Secrets == nil {
 		return Decision{Warnings: []Warning{secretsUnreadable}}
@@ -151,28 +154,29 @@ func Decide(in Input) Decision {
 	return d
 }
 
-// NamesOfCAs are the names of the Secrets that a CA has in Strimzi, too.
+// NamesOfCAs returns the names of the Secrets with the keys and certificates of a cluster's CAs. Strimzi uses the same
+// names.
 func NamesOfCAs(cluster string) []string {
 	nodes, clients := clusterCAName(cluster), clientsCAName(cluster)
 	return []string{nodes, publishedCA(nodes), clients, publishedCA(clients)}
 }
 
-// cluster is the observed state, and what follows from it.
+// cluster holds the Input and the values that Decide derives from it.
 type cluster struct {
 	Input
-	// issuer is the user's own; nil if there is none, or if the reference to it is invalid.
+	// issuer is the user's own issuer. It is nil if the Kafka names no issuer, or if the reference is invalid.
 	issuer        *brokerconfig.Issuer
 	invalidIssuer error
 	certificates  []*certificate
-	// brought says by the name of a CA whether it is the user's own.
+	// brought reports, by the name of a CA, whether the user provides that CA.
 	brought map[string]bool
-	// forbiddenHosts are those of the Decision.
+	// forbiddenHosts becomes Decision.ForbiddenHosts.
 	forbiddenHosts []string
 	// next is when the decision may change without any event.
 	next time.Time
 }
 
-// recheckAt has the cluster decided on again at a time.
+// recheckAt asks for another decision no later than t. Times in the past are ignored.
 func (c *cluster) recheckAt(t time.Time) {
 	if t.After(c.Now) && (c.next.IsZero() || t.Before(c.next)) {
 		c.next = t

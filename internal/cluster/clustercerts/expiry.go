@@ -7,7 +7,7 @@ import (
 	cmmeta "github.com/cert-manager/cert-manager/pkg/apis/meta/v1"
 )
 
-// state of a certificate.
+// state classifies a certificate as valid, missing, overdue for renewal, or expired.
 type state int
 
 const (
@@ -17,16 +17,16 @@ const (
 	expired
 )
 
-// affected are the certificates in a state.
+// affected summarizes the certificates that are in the same state, for use in a warning.
 type affected struct {
 	secrets []string
-	// first is when the first of them expired or will expire.
+	// first is the earliest expiry among the certificates.
 	first time.Time
-	// issuer has to issue the first of them.
+	// issuer names the issuer of the certificate in secrets[0].
 	issuer string
-	// reported is what cert-manager reports about one of them.
+	// reported is cert-manager's error message for one of the certificates.
 	reported string
-	// quoted is how many characters of that a message has at least.
+	// quoted is the minimum number of characters of reported that a warning keeps.
 	quoted int
 }
 
@@ -67,7 +67,7 @@ func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
 // stateOf returns the state of a certificate.
 func (c *cluster) stateOf(one *certificate) state {
 	if one.found == nil {
-		// cert-manager needs a few seconds.
+		// cert-manager needs a few seconds to issue a certificate, so a recently requested one does not count as missing.
 		patient := c.Now
 		if one.live != nil {
 			patient = requestedAt(one.live)
@@ -80,7 +80,7 @@ func (c *cluster) stateOf(one *certificate) state {
 		return missing
 	}
 	due := renewalTime(one)
-	// Renewals may take a while: an hour, or less if the certificate expires soon.
+	// A renewal may take a while. It counts as overdue after an hour, or sooner if the certificate is about to expire.
 	late := due.Add(min(time.Hour, one.found.notAfter.Sub(due)/10))
 	c.recheckAt(late)
 	c.recheckAt(one.found.notAfter)
@@ -101,7 +101,7 @@ func requestedAt(live *certmanagerv1.Certificate) time.Time {
 	return live.CreationTimestamp.Time
 }
 
-// issuingCondition is nil if cert-manager does not issue the certificate at the moment.
+// issuingCondition returns the Issuing condition while cert-manager is issuing the certificate, and nil otherwise.
 func issuingCondition(live *certmanagerv1.Certificate) *certmanagerv1.CertificateCondition {
 	for i, condition := range live.Status.Conditions {
 		if condition.Type == certmanagerv1.CertificateConditionIssuing && condition.Status == cmmeta.ConditionTrue {
@@ -111,8 +111,8 @@ func issuingCondition(live *certmanagerv1.Certificate) *certmanagerv1.Certificat
 	return nil
 }
 
-// renewalTime is when cert-manager renews a certificate. What it plans counts if it is about the certificate
-// that is in the Secret.
+// renewalTime returns when cert-manager will renew a certificate. The renewal time in the Certificate's status is used only
+// if that status describes the certificate that is in the Secret.
 func renewalTime(one *certificate) time.Time {
 	lifetime := one.found.notAfter.Sub(one.found.notBefore)
 	if one.live == nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// externalHosts are those of a node in one order and spelling, because every change of a Certificate has it issued again.
+// externalHosts returns a node's external hosts sorted and in canonical spelling, because cert-manager issues a Certificate
+// again after any change to its spec.
 func (c *cluster) externalHosts(n nodepool.Node) []string {
 	var hosts []string
 	for _, host := range c.ExternalHosts[n.ID] {
@@ -54,7 +55,8 @@ func addHosts(to *certmanagerv1.Certificate, hosts []string) {
 // usesIssuer reports whether a node serves clients with a certificate of the user's own issuer.
 func (c *cluster) usesIssuer(n nodepool.Node) bool { return c.issuer != nil && n.Broker }
 
-// coversExternalHosts says by node ID whether the certificate for clients was issued for all external hosts.
+// coversExternalHosts reports, by node ID, whether the certificate that the node presents to clients includes all of the
+// node's external hosts.
 func (c *cluster) coversExternalHosts() map[int32]bool {
 	bySecret := map[string]*issued{}
 	for _, one := range c.certificates {

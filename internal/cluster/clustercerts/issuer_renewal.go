@@ -10,9 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// The CA behind the user's issuer may be in a vault or in another namespace, so only a new certificate shows whether
-// it was renewed. While that CA is due for renewal, one broker's certificate is requested again from time to time.
-// The other brokers follow when a certificate has come with a chain that lasts longer.
+// The CA behind the user's issuer may be in a vault or in another namespace, so the only way to learn that it was renewed is
+// to request a new certificate. While that CA is due for renewal, the operator requests one broker's certificate again from
+// time to time. Once a certificate arrives with a longer-lived chain, the certificates of the other brokers are requested
+// again too.
 
 // Limits of the time between two such requests.
 const (
@@ -71,7 +72,8 @@ func (c *cluster) renewalAdvice(first *certificate, ca *x509.Certificate, retry 
 		words.Command("cmctl", "renew", first.desired.Name, "-n", c.Kafka.Namespace) + words.CutEnd(reportedBy(first.live), longest)
 }
 
-// nextRetry is soon after a CA has become due, which is when cert-manager renews one by default, and around its expiry.
+// nextRetry returns when to request the certificate again, given the time of the last request. Requests are most frequent
+// just after the CA becomes due, which is when cert-manager renews a CA by default, and around the CA's expiry.
 func nextRetry(ca *x509.Certificate, last time.Time) time.Time {
 	if last.Before(dueAt(ca)) {
 		return dueAt(ca)

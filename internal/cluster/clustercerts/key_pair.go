@@ -24,14 +24,17 @@ const (
 	mostHosts     = 256
 )
 
-// issued is what is needed of a certificate that has its private key. There is one for each node.
+// issued summarizes an issued certificate whose private key is present. It is kept small, because every node has a
+// certificate.
 type issued struct {
 	notBefore, notAfter time.Time
-	// signer is the hash of the identity of the CA that signed it.
+	// signer is the identityOf the CA that signed the certificate.
 	signer [sha256.Size]byte
-	// chainEnd is when the first of the CAs expires that are sent with it; zero if there is none.
+	// chainEnd is the earliest expiry among the intermediate CAs that are sent with the certificate, or zero if none are
+	// sent.
 	chainEnd time.Time
-	// signers have signed it and those CAs: a client has to trust one of them.
+	// signers identifies the issuers of the certificate and of those intermediate CAs. A client must trust one of these
+	// issuers.
 	signers []signer
 	// hosts are the hashes of its DNS names and IP addresses.
 	hosts []uint64
@@ -54,8 +57,8 @@ func hostsOf(c *x509.Certificate) []uint64 {
 	return hosts
 }
 
-// alreadyRead has the results of readIssued by the hashes of its input, because it takes most of the time of a
-// decision. The size of an entry is limited, whatever users write.
+// alreadyRead caches the results of readIssued by the hashes of its arguments, because parsing takes most of the time of a
+// decision. The size of an entry is bounded, whatever users write into the Secrets.
 var alreadyRead = lru.New(4096)
 
 // readIssued reads a certificate and its private key in PEM form. It returns nil if they are missing,
@@ -97,7 +100,7 @@ func IsUsable(s *corev1.Secret, now time.Time) bool {
 type keyPair struct {
 	ca  *x509.Certificate
 	key []byte
-	// above are the CAs between it and the root, and the root; none if it is a root itself.
+	// above is the chain from the issuer of ca up to and including the root. It is empty if ca is itself a root.
 	above []*x509.Certificate
 }
 
@@ -105,7 +108,8 @@ func (p *keyPair) chain() []*x509.Certificate {
 	return slices.Concat([]*x509.Certificate{p.ca}, p.above)
 }
 
-// readCA reads a key pair in PEM form that can sign until after a time; nil if it cannot.
+// readCA parses the certificate and the key of a CA in PEM form. It returns nil if they are invalid, if the certificate may
+// not sign other certificates, or if it has expired by now.
 func readCA(certificate, key []byte, now time.Time) *keyPair {
 	pair, err := tlskeys.Read(certificate, key)
 	if err != nil || !canSign(pair.Leaf) || !pair.Leaf.NotAfter.After(now) {
@@ -122,7 +126,7 @@ func readCA(certificate, key []byte, now time.Time) *keyPair {
 	return found
 }
 
-// cas are the certificates of CAs in a bundle.
+// cas returns the CA certificates in a PEM bundle.
 func cas(bundle []byte) []*x509.Certificate {
 	return slices.DeleteFunc(readCertificates(bundle), func(c *x509.Certificate) bool { return !canSign(c) })
 }
@@ -131,14 +135,15 @@ func canSign(c *x509.Certificate) bool {
 	return c.IsCA && (c.KeyUsage == 0 || c.KeyUsage&x509.KeyUsageCertSign != 0)
 }
 
-// identityOf a CA is what the certificates that it signs have in common with it. Java and OpenSSL do not
-// accept another CA certificate, even if it has the same key: the key identifier is not always computed in
-// the same way (Go 1.25 changed it).
+// identityOf returns a hash of the subject and the key identifier by which certificates refer to the CA that signed them.
+// Java and OpenSSL reject a CA certificate in which these differ, even if it has the same key. That can happen because key
+// identifiers are not always computed in the same way (Go 1.25 changed the method).
 func identityOf(ca *x509.Certificate) [sha256.Size]byte {
 	return sha256.Sum256(slices.Concat(ca.RawSubject, ca.SubjectKeyId))
 }
 
-// isSame reports whether certificates that one CA signed verify with the other, too.
+// isSame reports whether two CA certificates are interchangeable: a certificate signed by either also verifies with the
+// other.
 func isSame(a, b *x509.Certificate) bool {
 	return identityOf(a) == identityOf(b) && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo)
 }

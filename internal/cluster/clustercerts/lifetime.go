@@ -18,7 +18,7 @@ const day = 24 * time.Hour
 // nil, cert-manager decides: 90 days and 30 days.
 type lifetime struct{ duration, renewBefore *metav1.Duration }
 
-// String is empty if cert-manager decides.
+// String returns the durations that are set. It is empty if cert-manager's defaults apply.
 func (l lifetime) String() string {
 	var s string
 	for _, d := range []*metav1.Duration{l.duration, l.renewBefore} {
@@ -33,14 +33,15 @@ func (l lifetime) String() string {
 // certificates that it signs. If one of the two fields is set, the other has Strimzi's default.
 func lifetimeOf(ca *apiextensionsv1.JSON) lifetime {
 	var days struct{ ValidityDays, RenewalDays int64 }
-	// The schema of the CRD refuses what cannot be read.
+	// The CRD's schema already rejects values that cannot be decoded.
 	if ca == nil || json.Unmarshal(ca.Raw, &days) != nil || days.ValidityDays <= 0 && days.RenewalDays <= 0 {
 		return lifetime{}
 	}
 	const longest = 36500
 	validity := min(max(cmp.Or(days.ValidityDays, apiv1.DefaultValidityDays), 1), longest)
 	l := lifetime{duration: inDays(validity)}
-	// cert-manager refuses longer ones. Without it, a certificate is renewed after two thirds of its lifetime.
+	// cert-manager rejects a renewBefore that is not shorter than the validity. Without renewBefore, it renews a certificate
+	// after two thirds of its lifetime.
 	if renewal := max(cmp.Or(days.RenewalDays, apiv1.DefaultRenewalDays), 1); renewal < validity {
 		l.renewBefore = inDays(renewal)
 	}
@@ -51,8 +52,9 @@ func inDays(days int64) *metav1.Duration {
 	return &metav1.Duration{Duration: time.Duration(days) * day}
 }
 
-// orYears is for what is read only rarely. By default a CA is valid for ten years and is renewed after
-// five, so that clients can go on for at least five years with the certificate that they have read.
+// orYears returns l if the user has set it, and otherwise a long default for certificates that their readers rarely reload:
+// valid for ten years, and renewed after five. Clients can thus keep using a CA certificate for at least five years after
+// they have read it.
 func (l lifetime) orYears() lifetime {
 	if l.duration != nil {
 		return l

@@ -18,12 +18,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// ListenerCertificate is a listener with brokerCertChainAndKey.
+// ListenerCertificate is the input for a listener whose certificate the user provides with brokerCertChainAndKey.
 type ListenerCertificate struct {
 	Listener apiv1.KafkaListener
-	// Secret is the user's; nil if it does not exist.
+	// Secret is the user's Secret with the certificate, or nil if it does not exist.
 	Secret *corev1.Secret
-	// Hosts are those that the brokers advertise.
+	// Hosts lists the hosts that the brokers advertise on the listener.
 	Hosts []string
 }
 

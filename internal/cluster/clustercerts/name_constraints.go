@@ -20,7 +20,8 @@ import (
 
 const reasonNamesForbidden = "CertificateNamesForbidden"
 
-// applyNameConstraints removes the forbidden hosts from the desired certificates, and warns of those that are needed.
+// applyNameConstraints removes the hosts that name constraints forbid from the desired certificates, and returns warnings
+// about forbidden hosts that clients need.
 func (c *cluster) applyNameConstraints(nodes *authority) []Warning {
 	var ofClusterCA, ofIssuer []*certificate
 	var issuerChains []*x509.Certificate
@@ -41,7 +42,8 @@ func (c *cluster) applyNameConstraints(nodes *authority) []Warning {
 	return []Warning{c.constrain(ofClusterCA, nodes.chains(), "your own CA"), c.constrain(ofIssuer, issuerChains, "your issuer's CA")}
 }
 
-// addNoHosts keeps forbidden hosts out while running brokers have lost the Secrets from which the constraints are known.
+// addNoHosts limits the certificates of running brokers to the hosts that are already requested. The name constraints are
+// learned from the issued Secrets, so while those Secrets are lost, any additional host might be forbidden.
 func (c *cluster) addNoHosts(group []*certificate) {
 	for _, one := range group {
 		if one.live != nil && c.Mounted[one.desired.Spec.SecretName] {
@@ -51,7 +53,8 @@ func (c *cluster) addNoHosts(group []*certificate) {
 	}
 }
 
-// constrain applies the constraints of a chain to the certificates that it signs.
+// constrain removes the hosts that the name constraints of a chain forbid from a group of certificates that the chain signs.
+// whose names the CA in the warning.
 func (c *cluster) constrain(group []*certificate, chain []*x509.Certificate, whose string) Warning {
 	subject := "the name constraints of " + whose + " forbid "
 	if one := c.servedDespiteConstraints(group); one != nil {
@@ -72,7 +75,8 @@ func (c *cluster) constrain(group []*certificate, chain []*x509.Certificate, who
 				needed = append(needed, host)
 			}
 		}
-		// Without these, even clients that ignore the constraints could not connect.
+		// The needed internal hosts stay even if they are forbidden. Without them, even clients that ignore name constraints
+		// could not connect.
 		one.removeHosts(slices.DeleteFunc(hosts, func(host string) bool { return slices.Contains(internal, host) }))
 	}
 	if len(needed) == 0 {
@@ -90,9 +94,9 @@ func (d Decision) Forbids(host string) bool {
 	return slices.Contains(d.ForbiddenHosts, canonicalHost(host))
 }
 
-// servedDespiteConstraints returns one of the certificates if all running nodes serve forbidden names already. These
-// stay until the user decides, because clients may depend on them: a client does not check the CAs above the one that
-// it trusts.
+// servedDespiteConstraints returns the first certificate of the group if all running nodes already serve forbidden names,
+// and nil otherwise. Such names stay until the user removes them, because clients may depend on them: a client does not
+// check the constraints of CAs above the CA that it trusts.
 func (c *cluster) servedDespiteConstraints(group []*certificate) *certificate {
 	var first *certificate
 	for _, one := range group {
@@ -113,7 +117,8 @@ func (c *cluster) servedDespiteConstraints(group []*certificate) *certificate {
 	return first
 }
 
-// forbiddenByNewCA are addresses of nodes that the user's cluster CA may not sign, unless it signs for them already.
+// forbiddenByNewCA returns internal hosts of a node that the name constraints of the user's cluster CA forbid. It returns
+// nil if that CA has already signed a certificate of the cluster.
 func (c *cluster) forbiddenByNewCA(a *authority) []string {
 	if a.file != brokerconfig.FileClusterCA || c.isInUse(a.users.ca) {
 		return nil
@@ -154,7 +159,8 @@ func hostsIn(c *certmanagerv1.Certificate) []string {
 	return slices.Concat(c.Spec.DNSNames, c.Spec.IPAddresses)
 }
 
-// removeHosts does nothing if no host would be left, because cert-manager refuses such a Certificate.
+// removeHosts removes hosts from the desired Certificate. It does nothing if no host would be left, because cert-manager
+// rejects such a Certificate.
 func (one *certificate) removeHosts(hosts []string) {
 	if len(hosts) == len(hostsIn(one.desired)) {
 		return
@@ -168,7 +174,7 @@ func (one *certificate) removeHosts(hosts []string) {
 	}
 }
 
-// forbidden are the hosts that a CA of a chain may not sign.
+// forbidden returns the hosts that the name constraints of any CA in the chain forbid.
 func forbidden(chain []*x509.Certificate, hosts []string) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
 		return !slices.ContainsFunc(chain, func(ca *x509.Certificate) bool { return !permits(ca, host) })

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// ownedSecrets are the Secrets that cert-manager wrote for this cluster and that have no owner yet. A user's own
-// would be deleted with the Kafka.
+// ownedSecrets returns the Secrets that cert-manager wrote for this cluster and that have no owner yet, with the Kafka added
+// as their owner. A Secret that the user created must not be included, because it would be deleted with the Kafka.
 func (c *cluster) ownedSecrets() []*corev1.Secret {
 	var owned []*corev1.Secret
 	for _, one := range c.certificates {
@@ -34,8 +34,9 @@ func (c *cluster) ownedSecrets() []*corev1.Secret {
 	return owned
 }
 
-// unused are the certificates that nothing needs any more: the node was removed, the user's own issuer, or the
-// user operator. The Issuer of a clients CA without a key would sign with a CA that brokers no longer trust.
+// unused returns the objects to delete: the Certificates and Secrets of a removed node, of a removed issuer of the user, or
+// of a removed user operator. It also returns the Issuer of a clients CA that has no key, because that Issuer would sign
+// with a CA that the brokers no longer trust.
 func (c *cluster) unused(clients *authority) []Object {
 	var unused []Object
 	if issuer := c.Issuers[clients.name]; issuer != nil && c.isOwn(issuer) && clients.cannotSign() {
@@ -58,8 +59,8 @@ func (c *cluster) unused(clients *authority) []Object {
 	return unused
 }
 
-// neededSecrets are those of all nodes, and of the user operator. A pod that is missing may be created again as
-// it was.
+// neededSecrets returns the set of the Secrets that the nodes and the user operator need. Listener certificates count as
+// needed while any pod is not ready, because a missing pod may be recreated with its previous mounts.
 func (c *cluster) neededSecrets() map[string]bool {
 	needed := map[string]bool{}
 	if c.Kafka.Spec.HasUserOperator() {
@@ -75,15 +76,15 @@ func (c *cluster) neededSecrets() map[string]bool {
 	return needed
 }
 
-// canBeUnused reports whether an object was created for a node of the cluster or for the user operator. If no
-// node is known, none of theirs can be deleted.
+// canBeUnused reports whether the operator created an object for a node or for the user operator, so that it may be deleted
+// once it is not needed. While no node is known at all, the objects of nodes are never deleted.
 func (c *cluster) canBeUnused(o metav1.Object) bool {
 	ofNode := len(c.Nodes) > 0 && o.GetLabels()[apiv1.LabelPodName] != ""
 	ofUserOperator := o.GetName() == userOperatorCertificate(c.Kafka.Name) || slices.Contains(userOperatorSecrets(c.Kafka.Name), o.GetName())
 	return c.isOwn(o) && (ofNode || ofUserOperator)
 }
 
-// isOwn reports whether an object has the labels of the cluster's own.
+// isOwn reports whether an object has the labels that the operator puts on the objects of this cluster.
 func (c *cluster) isOwn(o metav1.Object) bool {
 	labels := o.GetLabels()
 	return labels[apiv1.LabelCluster] == c.Kafka.Name && labels[apiv1.LabelManagedBy] == apiv1.FieldManager

@@ -35,7 +35,8 @@ const (
 	annotationKeyGeneration         = "strimzi.io/ca-key-generation"
 )
 
-// signingSecret has the key pair that signs. The user operator signs with the same key.
+// signingSecret returns the Secret with the key pair that signs from now on, or nil if there is none yet. Strimzi's user
+// operator signs with the same key.
 func (c *cluster) signingSecret(a *authority) *corev1.Secret {
 	if a.next == nil {
 		return nil
@@ -52,14 +53,15 @@ func (c *cluster) signingSecret(a *authority) *corev1.Secret {
 	s.Data[keyCAKey] = a.next.key
 	c.countGeneration(s, annotationKeyGeneration, keyCAKey)
 	if live := c.Secrets[s.Name]; live != nil && len(live.OwnerReferences) == 0 {
-		// A CA that a user has kept is not deleted with the Kafka.
+		// The existing Secret has no owner because the user chose to keep the CA, so it must not be deleted with the Kafka.
 		s.OwnerReferences, s.Annotations = nil, brokerpod.NotPruned(s.Annotations)
 	}
 	return s
 }
 
-// clientsTrust are the CAs by which clients verify the brokers, beginning with the one that signs what they see. There
-// are none while they are not all known: clients that started with a part of them would refuse the brokers.
+// clientsTrust returns the CAs with which clients verify the brokers, beginning with the CA that signs the certificates that
+// clients see. It returns nil until all of these CAs are known, because a client that started with only some of them would
+// reject the brokers.
 func (c *cluster) clientsTrust(a *authority) []*x509.Certificate {
 	ofIssuer := c.issuerCAs()
 	if len(a.trusted) == 0 || c.invalidIssuer != nil || c.issuer != nil && len(ofIssuer) == 0 && !c.hasIssued() {
@@ -72,8 +74,8 @@ func (c *cluster) clientsTrust(a *authority) []*x509.Certificate {
 	return all
 }
 
-// publishedClusterCA has all CAs that clients trust in ca.crt. It is nil, and the Secret stays as it is, while they are
-// not known.
+// publishedClusterCA returns the published Secret of the cluster CA, whose ca.crt has all CAs that clients must trust. It
+// returns nil, which leaves the Secret unchanged, if these CAs are not known yet or the user provides the CA.
 func (c *cluster) publishedClusterCA(a *authority, all []*x509.Certificate) *corev1.Secret {
 	if len(all) == 0 || a.brought {
 		return nil
@@ -81,9 +83,10 @@ func (c *cluster) publishedClusterCA(a *authority, all []*x509.Certificate) *cor
 	return c.publish(a, all, writeCertificates(all...))
 }
 
-// publishedClientsCA has only the CA that signs in ca.crt: the user operator issues all certificates again
-// when this entry changes, and accepts a second certificate there only if it signed the first
-// (KafkaUserModel and CertificateUtils in Strimzi). The others have entries of their own.
+// publishedClientsCA returns the published Secret of the clients CA. Its ca.crt has only the CA that signs, and each other
+// trusted CA gets an entry of its own. The reason is that the user operator issues all certificates again when ca.crt
+// changes, and accepts a second certificate there only if it signed the first (KafkaUserModel and CertificateUtils in
+// Strimzi).
 func (c *cluster) publishedClientsCA(a *authority) *corev1.Secret {
 	if a.next == nil || a.brought {
 		return nil
@@ -109,9 +112,9 @@ func (c *cluster) publish(a *authority, all []*x509.Certificate, first []byte) *
 	return s
 }
 
-// addTrustStore keeps the live trust store if it was made from the same certificates: new ones differ,
-// because they are encrypted with random numbers. The live one is not read, because a changed one could
-// take arbitrarily long to decrypt.
+// addTrustStore adds a PKCS #12 trust store to a Secret. It keeps the existing store if that was built from the same
+// certificates, because the encryption is randomized and a new store would always differ. The existing store is compared by
+// a checksum and never parsed, because a tampered store could take arbitrarily long to decrypt.
 func (c *cluster) addTrustStore(s *corev1.Secret, entries []pkcs12.TrustStoreEntry) {
 	password := c.data(s.Name, keyPassword)
 	s.Data[keyTrustStore], s.Data[keyPassword] = c.data(s.Name, keyTrustStore), password
@@ -122,7 +125,7 @@ func (c *cluster) addTrustStore(s *corev1.Secret, entries []pkcs12.TrustStoreEnt
 	if !isPassword(password) {
 		password = []byte(rand.Text())
 	}
-	// It fails only for passwords that are not Unicode.
+	// Encoding fails only for passwords that are not valid Unicode.
 	store, err := pkcs12.Modern2023.EncodeTrustStoreEntries(entries, string(password))
 	if err != nil {
 		delete(s.Data, keyTrustStore)
@@ -132,7 +135,8 @@ func (c *cluster) addTrustStore(s *corev1.Secret, entries []pkcs12.TrustStoreEnt
 	s.Annotations[annotationChecksum] = checksum(s, entries)
 }
 
-// isPassword reports whether clients can go on with a password.
+// isPassword reports whether an existing trust store password is usable, so that it can be kept for the clients that know
+// it.
 func isPassword(p []byte) bool {
 	const shortest, longest = 6, 128 // the shortest that keytool accepts
 	return len(p) >= shortest && len(p) <= longest && !bytes.ContainsFunc(p, func(r rune) bool { return r <= ' ' || r > '~' })
@@ -162,7 +166,7 @@ func (c *cluster) countGeneration(s *corev1.Secret, annotation, key string) {
 	s.Annotations = map[string]string{annotation: strconv.Itoa(generation)}
 }
 
-// givenCAs are the CA certificates of the user's own issuer that the user gave.
+// givenCAs returns the CA certificates that the user has provided for their own issuer.
 func (c *cluster) givenCAs() []*x509.Certificate {
 	if c.issuer == nil || c.IssuerCA == nil {
 		return nil
@@ -170,13 +174,15 @@ func (c *cluster) givenCAs() []*x509.Certificate {
 	return readCertificates(c.IssuerCA.Data[c.issuer.CAKey])
 }
 
-// hasIssued reports whether the user's own issuer has issued a certificate. Some issuers add no CA to it.
+// hasIssued reports whether the user's own issuer has issued any certificate. Some issuers add no CA to the Secret, so
+// issuerCAs may be empty even then.
 func (c *cluster) hasIssued() bool {
 	return slices.ContainsFunc(c.certificates, func(one *certificate) bool { return one.ofIssuer() && one.found != nil })
 }
 
-// issuerCAs are the CA certificates of the user's own issuer: those that the user gave, or else those in the
-// issued certificates. After the issuer was removed, brokers show its certificates until they restart.
+// issuerCAs returns the CA certificates of the user's own issuer: those that the user provided, or else those in the issued
+// Secrets. They are still needed after the issuer is removed from the Kafka, because brokers present its certificates until
+// they restart.
 func (c *cluster) issuerCAs() []*x509.Certificate {
 	if given := c.givenCAs(); len(given) > 0 {
 		return given
@@ -190,7 +196,7 @@ func (c *cluster) issuerCAs() []*x509.Certificate {
 		}
 		bundle := c.data(secret, keyCA)
 		if len(bundle) == 0 {
-			// Without a CA, the last certificate of the chain is the one closest to it.
+			// The issuer returned no CA, so use the last certificate of the chain, which is closest to the root.
 			bundle = c.data(secret, corev1.TLSCertKey)
 			bundle = bundle[max(0, bytes.LastIndex(bundle, []byte("-----BEGIN"))):]
 		}

@@ -10,8 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// clusterCA is the CA of the nodes. An old one stays trusted until no certificate of it is left. More people can
-// write ConfigMaps than Secrets, so the ConfigMap says which ones are known only if the Secret is lost.
+// clusterCA returns the observed state of the CA that signs the nodes' certificates. An old CA stays trusted until none of
+// its certificates is left. The list of trusted CAs comes from the signing Secret. The ConfigMap is used only if that Secret
+// is lost, because more people can write ConfigMaps than Secrets.
 func (c *cluster) clusterCA() *authority {
 	a := c.observedAuthority(clusterCAName(c.Kafka.Name), brokerconfig.FileClusterCA)
 	a.known = readCertificates(c.data(c.signingName(a.name), keyTrusted))
@@ -27,8 +28,8 @@ func (c *cluster) clusterCA() *authority {
 	return a
 }
 
-// issuingCAs are the CAs beside the certificates that they issued. The root above such a CA is not one of them: it
-// has signed for others, too.
+// issuingCAs recovers the CAs that signed the cluster's certificates from the Secrets of those certificates. The root above
+// such a CA is left out, because it also signs for other parties.
 func (c *cluster) issuingCAs() []*x509.Certificate {
 	var found []*x509.Certificate
 	for _, one := range c.certificates {
@@ -44,9 +45,9 @@ func (c *cluster) issuingCAs() []*x509.Certificate {
 	return found
 }
 
-// clientsCA is the CA of the users. An old one stays trusted until it expires, because users have
-// certificates of it. An administrator who wants the brokers to refuse these at once deletes the Secret
-// CLUSTER-clients-ca-cert, in which the old CAs are kept: it is created again without them.
+// clientsCA returns the observed state of the CA that signs users' certificates. An old CA stays trusted until it expires,
+// because users still hold certificates from it. To make the brokers reject those certificates at once, an administrator
+// deletes the Secret CLUSTER-clients-ca-cert, which stores the old CAs. The Secret is then recreated without them.
 func (c *cluster) clientsCA() *authority {
 	a := c.observedAuthority(clientsCAName(c.Kafka.Name), brokerconfig.FileClientsCA)
 	c.readClientsBundle(a)
@@ -54,7 +55,7 @@ func (c *cluster) clientsCA() *authority {
 		c.observeWithoutKey(a)
 	}
 	for _, pair := range []*keyPair{a.users, a.signing} {
-		// The CAs above have signed for others than the users of this cluster.
+		// Do not trust the parent CAs, which also sign for parties other than this cluster's users.
 		a.known = slices.DeleteFunc(a.known, func(ca *x509.Certificate) bool { return pair != nil && contains(pair.above, ca) })
 	}
 	a.needed = func(ca *x509.Certificate) bool {
@@ -81,7 +82,8 @@ func (c *cluster) observedAuthority(name, file string) *authority {
 		// Strimzi has the key in the same Secret, and the certificate in the published one.
 		a.signing = readCA(c.data(publishedCA(name), keyCA), c.data(name, keyCAKey), c.Now)
 	}
-	// Nobody but the operator writes this Secret: a CA that the nodes do not trust must not sign.
+	// The operator lets a CA sign only after the nodes trust it. Someone else must have written an untrusted CA into the
+	// Secret, so that CA is ignored.
 	if a.signing != nil && len(a.live) > 0 && !contains(a.live, a.signing.ca) {
 		a.signing = nil
 	}
@@ -96,7 +98,7 @@ func (c *cluster) liveCAs(file string) []*x509.Certificate {
 	return readCertificates([]byte(c.Trust.Data[file]))
 }
 
-// pairIn is the CA in a Secret of the form that cert-manager has; nil if it cannot sign.
+// pairIn returns the CA in the tls.crt and tls.key entries of a Secret, or nil if that CA cannot sign.
 func (c *cluster) pairIn(secret string) *keyPair {
 	return readCA(c.data(secret, corev1.TLSCertKey), c.data(secret, corev1.TLSPrivateKeyKey), c.Now)
 }
@@ -109,7 +111,8 @@ func (c *cluster) signingName(ca string) string {
 	return ca
 }
 
-// data is an entry of a Secret of the cluster. A user's Secret that only has such a name is left alone.
+// data returns an entry of one of the cluster's Secrets. A Secret that has the name but lacks the cluster's label is
+// ignored.
 func (c *cluster) data(secret, key string) []byte {
 	if s := c.Secrets[secret]; s != nil && s.Labels[apiv1.LabelCluster] == c.Kafka.Name {
 		return s.Data[key]

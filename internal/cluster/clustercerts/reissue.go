@@ -9,9 +9,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// isOutdated reports whether a certificate has to be issued by the CA that signs now. One that cannot be
-// read may still be in use: nodes keep the last one that they could read. One that comes with a CA that
-// has been renewed since would fail when the earlier certificate of that CA expires.
+// isOutdated reports whether a certificate of the cluster CA must be issued again. That is so if another CA than the current
+// one signed it. It is also so if the certificate is unreadable, because a node keeps using the last certificate that it
+// could read. Finally, it is so if the certificate comes with an intermediate CA that has since been renewed, because it
+// would fail when the old intermediate certificate expires.
 func (a *authority) isOutdated(one *certificate) bool {
 	if !one.ofClusterCA || one.found == nil {
 		return one.ofClusterCA
@@ -20,7 +21,7 @@ func (a *authority) isOutdated(one *certificate) bool {
 	return one.found.signer != identityOf(a.signing.ca) || !end.IsZero() && end.Before(endOf(sentChain(a.signing.chain())))
 }
 
-// reissued are the certificates of a CA that no longer signs.
+// reissued returns the outdated Certificates that cert-manager should issue again now.
 func (c *cluster) reissued(a *authority) []*certmanagerv1.Certificate {
 	var reissue []*certmanagerv1.Certificate
 	if !a.signs() {
@@ -37,8 +38,8 @@ func (c *cluster) reissued(a *authority) []*certmanagerv1.Certificate {
 	return reissue
 }
 
-// isUpdating reports whether a node may not trust the CA that signs: while its Secret is missing, it gets no
-// change of the trusted CAs either.
+// isUpdating reports whether a node may not trust the signing CA yet, because its Secret is missing or was written only
+// recently. While a node's Secret is missing, the kubelet does not update the trusted CAs in the same volume either.
 func (c *cluster) isUpdating(a *authority) bool {
 	for _, one := range c.certificates {
 		if !one.ofNode || one.found != nil && a.isOutdated(one) {
@@ -55,7 +56,7 @@ func (c *cluster) isUpdating(a *authority) bool {
 	return false
 }
 
-// isBeingIssued reports whether cert-manager issues a certificate already, or has just failed to.
+// isBeingIssued reports whether cert-manager is already issuing a certificate, or has just failed to issue it.
 func (c *cluster) isBeingIssued(live *certmanagerv1.Certificate) bool {
 	if failed := live.Status.LastFailureTime; failed != nil && c.Now.Before(failed.Add(updateTime)) {
 		c.recheckAt(failed.Add(updateTime))
@@ -64,11 +65,12 @@ func (c *cluster) isBeingIssued(live *certmanagerv1.Certificate) bool {
 	return issuingCondition(live) != nil
 }
 
-// conditionRequested records on a Certificate when the operator last had it issued again. The certificate itself does
-// not tell, because issuers backdate it, and cert-manager removes its own condition when it is done.
+// conditionRequested records on a Certificate when the operator last asked for it to be issued again. That time cannot be
+// found elsewhere: issuers backdate certificates, and cert-manager removes its own Issuing condition when it is done.
 const conditionRequested certmanagerv1.CertificateConditionType = "ReissueRequested"
 
-// WithReissueRequest returns a Certificate with the status that has cert-manager issue it again, as `cmctl renew` sets it.
+// WithReissueRequest returns a copy of a Certificate with the status conditions that make cert-manager issue it again, as
+// `cmctl renew` does.
 func WithReissueRequest(live *certmanagerv1.Certificate, now time.Time) *certmanagerv1.Certificate {
 	changed := live.DeepCopy()
 	for _, kind := range []certmanagerv1.CertificateConditionType{certmanagerv1.CertificateConditionIssuing, conditionRequested} {

@@ -15,56 +15,61 @@ import (
 //  3. All certificates of the old one are issued again.
 //  4. The nodes no longer trust the old one.
 //
-// A renewed CA with the same key needs no phases: certificates that one signed verify with the other.
+// A CA that is renewed with the same key needs no phases, because the old and the new CA certificate are interchangeable.
 
 // updateTime is how long a change needs to reach the nodes. Kubelets update volumes within about two
 // minutes: once a minute, with caches of up to a minute
 // (https://kubernetes.io/docs/concepts/configuration/configmap/#mounted-configmaps-are-updated-automatically).
 const updateTime = 5 * time.Minute
 
-// authority is one of the two CAs of a cluster.
+// authority is the state of one of a cluster's two CAs: the cluster CA or the clients CA.
 type authority struct {
-	// name of its Certificate, its Issuer and the Secret with its key.
+	// name is the name of the CA's Certificate, of its Issuer, and of the Secret with its key.
 	name string
-	// brought is set if it is the user's own. users is then the user's key pair, even an expired one; nil if it cannot
-	// be read.
+	// brought is true if the user provides the CA. users is then the user's key pair, even if it has expired, or nil if it
+	// cannot be read.
 	brought bool
 	users   *keyPair
-	// usersChain is the user's current CA with those above it. A clients CA has one even without a key.
+	// usersChain is the user's current CA certificate, followed by its chain. For a clients CA it is set even if there is no
+	// key.
 	usersChain []*x509.Certificate
-	// forbiddenHosts keep the user's key pair from signing: the nodes need them, and its name constraints forbid them.
+	// forbiddenHosts lists hosts that the nodes need and that the name constraints of the user's CA forbid. If there are
+	// any, the user's key pair does not sign.
 	forbiddenHosts []string
-	// ignored are the CAs in the user's bundle of which it is unclear whether they are meant to be trusted.
+	// ignored lists the roots in the user's bundle that are not trusted, because they may only be the top of an incomplete
+	// chain.
 	ignored []*x509.Certificate
-	// file has the trusted CAs in the ConfigMap.
+	// file is the key in the trust ConfigMap that holds the trusted certificates of this CA.
 	file string
-	// issued is the key pair that cert-manager or the user wrote, and signing the one that signs; nil if it is
-	// missing or cannot be used.
+	// issued is the key pair that cert-manager or the user last wrote, and signing is the key pair that currently signs.
+	// Each is nil if it is missing or unusable.
 	issued, signing *keyPair
-	// live are the CAs that the nodes trust, and known those that they may still need.
+	// live lists the CAs that the nodes currently trust, and known lists the CAs that they may still need.
 	live, known []*x509.Certificate
 	// needed decides which of the known CAs stay trusted.
 	needed func(*x509.Certificate) bool
 
 	// next is the key pair that signs from now on; nil if none can yet.
 	next *keyPair
-	// waits is set if the issued key pair signs as soon as all nodes trust it, or from latest on.
+	// waits is true if the issued key pair is waiting for all nodes to trust it. From the time latest on, it no longer waits
+	// for nodes that are not ready.
 	waits  bool
 	latest time.Time
-	// keepsOld is set if a CA whose key signs nothing any more is still trusted.
+	// keepsOld is true if an old CA that no longer signs is still trusted.
 	keepsOld bool
-	// clientsUntil is until when clients can go on with what they have from the old CA; zero if there is no other.
+	// clientsUntil is the time until which clients can keep using certificates of the old CA. It is zero if no CA is being
+	// replaced.
 	clientsUntil time.Time
-	// trusted are the CAs that the nodes trust from now on, that of next first.
+	// trusted lists the CAs that the nodes trust from now on, beginning with the CA of next.
 	trusted []*x509.Certificate
-	// newTrusted and oldUnused are since when all nodes can have received the new CA, and since when no
-	// certificate of an old one is left. They are in annotations of the ConfigMap.
+	// newTrusted is the time since which all nodes have been able to receive the new CA. oldUnused is the time since which
+	// no certificate of an old CA has been left. Both are stored in annotations of the trust ConfigMap.
 	newTrusted, oldUnused string
 }
 
-// nodesUpdate reports whether all nodes get changes of their volume, which has all certificates. The
-// kubelet updates no part of it while a Secret is missing. The outage of a node that ended just before the
-// operator started is not noticed.
+// nodesUpdate reports whether the kubelets are able to update the certificate volume of every node. A kubelet updates no
+// part of that volume while one of its Secrets is missing. A node outage that ended just before the operator started goes
+// unnoticed.
 func (c *cluster) nodesUpdate() bool {
 	return c.NodesReady && !slices.ContainsFunc(c.certificates, func(one *certificate) bool { return one.ofNode && one.found == nil })
 }
@@ -96,7 +101,7 @@ func (c *cluster) isReplaceable(a *authority) bool {
 	trusted := contains(a.live, a.issued.ca)
 	switch {
 	case a.signing == nil:
-		// Without another CA, nobody has to wait.
+		// If the nodes know no other CA, the issued CA can sign without waiting.
 		others := slices.ContainsFunc(a.known, func(ca *x509.Certificate) bool { return !isSame(ca, a.issued.ca) })
 		a.waits = !c.lasts(&a.newTrusted, trusted && (c.nodesUpdate() || c.isUrgent(a))) && others
 		return !a.waits
@@ -112,8 +117,8 @@ func (c *cluster) isReplaceable(a *authority) bool {
 	return !a.waits
 }
 
-// lastDays of a CA are when all its certificates have to be issued again, even if a node is never ready: when the CA
-// expires, nobody accepts them any more.
+// lastDays returns the time from which all certificates of a CA must be issued again, even if some node never becomes ready.
+// Once the CA has expired, nobody accepts its certificates.
 func lastDays(ca *x509.Certificate) time.Time {
 	return ca.NotAfter.Add(-min(7*day, ca.NotAfter.Sub(ca.NotBefore)/24))
 }
@@ -123,12 +128,12 @@ func (c *cluster) isEnding(ca *x509.Certificate) bool {
 	return !c.Now.Before(lastDays(ca))
 }
 
-// isKept reports whether a CA goes on signing although there is another one: the one that Strimzi created,
-// or one whose Secret CA-issued was lost, so that cert-manager made a new key. Clients have until it has to be
-// renewed to read the next one, which is already published. An administrator who wants a new key at once
-// deletes the Secret with the old one, too.
+// isKept reports whether the current CA keeps signing although cert-manager has issued a CA with another key. This happens
+// if Strimzi created the current CA, or if the Secret CA-issued was lost and cert-manager generated a new key. The next CA
+// is already published, and clients have time to read it until the current CA is due for renewal. To switch to a new key at
+// once, an administrator also deletes the Secret with the old key.
 func (c *cluster) isKept(a *authority) bool {
-	// Strimzi's default: 30 days before the end of a year.
+	// Switch when a twelfth of the validity is left, which matches Strimzi's default of 30 days for a one-year CA.
 	signing := a.signing.ca
 	until := signing.NotAfter.Add(-signing.NotAfter.Sub(signing.NotBefore) / 12)
 	c.recheckAt(until)
@@ -141,16 +146,17 @@ func (c *cluster) isKept(a *authority) bool {
 	return true
 }
 
-// isUrgent reports whether a missing CA has to sign again although a node may not trust it yet: a certificate
-// is missing or has to be renewed. Those of users are always urgent, and no node needs them.
+// isUrgent reports whether the replacement for a lost CA must sign although some node may not trust it yet. That is so if a
+// certificate is missing or overdue for renewal. The clients CA is always urgent, because nodes do not need it to reach each
+// other.
 func (c *cluster) isUrgent(a *authority) bool {
 	return a.file == brokerconfig.FileClientsCA || slices.ContainsFunc(c.certificates, func(one *certificate) bool {
 		return one.ofClusterCA && c.stateOf(one) != valid
 	})
 }
 
-// lasts reports whether a condition has held long enough for all nodes to have received what it is about.
-// since is when it began; empty if it does not hold.
+// lasts reports whether a condition has been true for updateTime, so that all nodes have received the corresponding change.
+// It keeps the time at which the condition became true in since, and clears since while the condition is false.
 func (c *cluster) lasts(since *string, condition bool) bool {
 	if !condition {
 		*since = ""
@@ -165,10 +171,10 @@ func (c *cluster) lasts(since *string, condition bool) bool {
 	return !c.Now.Before(began.Add(updateTime))
 }
 
-// signs reports whether the CA that signs is the one that goes on signing.
+// signs reports whether the CA has a signing key pair, and this decision keeps it.
 func (a *authority) signs() bool { return a.signing != nil && isSame(a.next.ca, a.signing.ca) }
 
-// chains are the CAs that sign now or soon, with those above them.
+// chains returns the CAs that sign now or will sign soon, together with their chains.
 func (a *authority) chains() []*x509.Certificate {
 	var all []*x509.Certificate
 	for _, pair := range []*keyPair{a.signing, a.issued} {
@@ -179,7 +185,7 @@ func (a *authority) chains() []*x509.Certificate {
 	return all
 }
 
-// cannotSign reports whether a CA is the user's and has no key pair that signs.
+// cannotSign reports whether the user provides the CA and no key pair is available for signing.
 func (a *authority) cannotSign() bool { return a.brought && a.next == nil }
 
 func contains(all []*x509.Certificate, ca *x509.Certificate) bool {

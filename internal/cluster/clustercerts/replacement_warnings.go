@@ -9,11 +9,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// notice is how long before clients of an old CA are refused a warning says so.
+// notice is how far in advance a warning announces that clients of an old CA will stop working.
 const notice = 60 * day
 
-// replacement says what a new CA waits for, or what clients have to do before the old one is gone; empty if nobody
-// has to know.
+// replacement returns a message that says what a new CA is waiting for, or what clients must do before the old CA is
+// dropped. The message is empty if there is nothing to report.
 func (c *cluster) replacement(a *authority) string {
 	switch {
 	case a.waits && a.brought:
@@ -37,8 +37,8 @@ func (c *cluster) replacement(a *authority) string {
 		format(a.clientsUntil), publishedCA(a.name))
 }
 
-// retirement says until when the nodes trust a CA that was replaced, whose key may have been copied; empty if they do
-// not. An old CA of users is trusted on purpose.
+// retirement returns a message that says until when the nodes trust a replaced cluster CA, which matters if its key was
+// leaked. The message is empty if they trust no such CA. An old clients CA is trusted on purpose, and is not reported.
 func (a *authority) retirement() string {
 	if !a.keepsOld || a.waits || a.next == nil || a.file != brokerconfig.FileClusterCA {
 		return ""
@@ -50,7 +50,7 @@ func (a *authority) retirement() string {
 	return fmt.Sprintf("the nodes also trust an earlier CA than that in Secret %s until %s, and need up to two minutes to drop it", a.name, until)
 }
 
-// begins is when a CA signs that all nodes have to trust first.
+// begins describes, for a message, when a CA that is waiting for the nodes' trust will begin to sign.
 func (a *authority) begins() string {
 	if trusted, err := time.Parse(time.RFC3339, a.newTrusted); err == nil {
 		return "from " + format(trusted.Add(updateTime))
@@ -62,7 +62,8 @@ func (a *authority) begins() string {
 	return begins + ", or at the latest from " + format(a.latest.Add(updateTime))
 }
 
-// clientsNeed reports whether clients verify the brokers by a CA, or have certificates of it.
+// clientsNeed reports whether clients depend on a CA, either to verify the brokers or as the issuer of their own
+// certificates.
 func (c *cluster) clientsNeed(a *authority) bool {
 	return slices.ContainsFunc(brokerconfig.Listeners(c.Kafka), func(l apiv1.KafkaListener) bool {
 		if a.file == brokerconfig.FileClientsCA {

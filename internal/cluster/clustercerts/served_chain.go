@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// observeChains finds the CAs with which a client verifies each certificate of the user's issuer or CA. A generated CA
-// needs no chain: it has no constraints, and its expiry is that of its own Certificate.
+// observeChains sets the chain of each certificate that the user's issuer or the user's CA signed. A generated CA needs no
+// chain: it has no name constraints, and its expiry is tracked through its own Certificate.
 func (c *cluster) observeChains(nodes *authority) {
 	ofIssuer := c.issuerCAs()
 	parsed := map[string][]*x509.Certificate{}
@@ -38,18 +38,18 @@ func (c *cluster) observeChains(nodes *authority) {
 	}
 }
 
-// clientsChain is the chain that a client builds. It ends at the first trusted root. Below that, what the server sends
-// counts even if a renewed certificate is published, because many clients have only the root.
+// clientsChain returns the chain that a client would build, up to the first trusted root. Below the root, the CAs that the
+// server sends take precedence over renewed CAs that are published, because many clients have only the root.
 func clientsChain(from signer, sent, trusted []*x509.Certificate) []*x509.Certificate {
 	roots := slices.DeleteFunc(latestFirst(trusted), func(ca *x509.Certificate) bool { return !isRoot(ca) })
 	return chainFrom(from, slices.Concat(roots, latestFirst(sent), latestFirst(trusted)))
 }
 
-// end is when clients begin to refuse an issued certificate.
+// end returns when clients begin to reject an issued certificate: when it or a CA in its chain expires.
 func (one *certificate) end() time.Time { return earlier(one.found.notAfter, endOf(one.chain)) }
 
-// isCutShort reports whether a CA that is due for renewal ends the life of a certificate. cert-manager signs
-// certificates that outlive their CA, and does not issue them again when the CA is renewed
+// isCutShort reports whether a CA in a certificate's chain is due for renewal and expires no later than the certificate.
+// cert-manager signs certificates that outlive their CA, and does not issue them again when the CA is renewed
 // (https://github.com/cert-manager/cert-manager/issues/5864).
 func (c *cluster) isCutShort(one *certificate) bool {
 	ca := firstToExpire(one.chain)
@@ -75,7 +75,8 @@ func (c *cluster) expiryWarning(subject string, end time.Time, fix string) Warni
 	return Warning{"CertificateExpired", subject + " expired at " + format(end) + ", and connections are refused: " + fix}
 }
 
-// staleChainWarning says that a certificate still has an expiring CA that the user has renewed or replaced.
+// staleChainWarning warns if a certificate is still served with an expiring CA, although the user has renewed or replaced
+// that CA.
 func (c *cluster) staleChainWarning(nodes *authority) Warning {
 	for _, one := range c.certificates {
 		if one.ofClusterCA && c.isCutShort(one) && one.end().Before(endOf(nodes.usersChain)) {
@@ -99,7 +100,8 @@ func (c *cluster) refused(trusted []*x509.Certificate) []string {
 	})
 }
 
-// isVerifiedBy is also true while the trusted CAs are not known.
+// isVerifiedBy reports whether one of the trusted CAs verifies the certificate. It also returns true while the trusted CAs
+// are not known.
 func (one *certificate) isVerifiedBy(trusted []*x509.Certificate) bool {
 	return len(trusted) == 0 || slices.ContainsFunc(one.found.signers, func(s signer) bool { return slices.ContainsFunc(trusted, s.is) })
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// defaultDomain is the DNS domain of most Kubernetes clusters. Certificates have it beside another one, because DNS
-// may serve both.
+// defaultDomain is the DNS domain of most Kubernetes clusters. Certificates include it even if another domain is configured,
+// because DNS may serve both.
 const defaultDomain = "cluster.local"
 
-// serverNames are the DNS names by which clients connect to a node, the same as in the certificates of
-// Strimzi (KafkaCluster.generateCertificatesSecret): those of its pod and, for brokers, of the Services. The short
-// ones are not public, so that the user's own issuer does not sign them: they mean another cluster in another
-// namespace, whose clients may trust the same issuer.
+// serverNames returns the DNS names by which clients connect to a node: the names of its pod and, for a broker, of the
+// Services. Strimzi's certificates have the same names (KafkaCluster.generateCertificatesSecret). public is the subset that
+// the user's own issuer signs. It leaves out the short names, because in another namespace they refer to another cluster,
+// whose clients may trust the same issuer.
 func (c *cluster) serverNames(n nodepool.Node) (all, public []string) {
 	add := func(host string, short ...string) {
 		full := slices.Compact([]string{host, host + "." + defaultDomain, host + "." + cmp.Or(c.Domain, defaultDomain)})

@@ -7,7 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// clientOptions are those of Kafka's tools within the pod of a node, which connect with its certificate.
+// clientOptions is the client config for Kafka's command-line tools inside a node's pod. The tools connect with the node's
+// certificate.
 const clientOptions = `security.protocol=SSL
 ssl.truststore.type=PEM
 ssl.truststore.location=` + brokerconfig.TLSDir + "/" + brokerconfig.FileClusterCA + `
@@ -15,15 +16,14 @@ ssl.keystore.type=PEM
 ssl.keystore.location=` + brokerconfig.TLSDir + "/" + brokerconfig.FileNode + `
 `
 
-// Beginnings of the annotations with the times that the phases of a new CA are counted from. They end in the
-// name of the file.
+// Prefixes of the annotations that record when each phase of a CA replacement began. The name of the CA's file is appended.
 const (
 	annotationNewTrusted = annotationPrefix + "new-ca-trusted-since."
 	annotationOldUnused  = annotationPrefix + "old-ca-unused-since."
 )
 
-// trust is the ConfigMap with the CAs that the nodes trust. Pods do not start without it. It is nil, and an
-// existing one stays as it is, while a CA is not known.
+// trust returns the ConfigMap with the CAs that the nodes trust. Pods do not start without this ConfigMap. While one of the
+// CAs is not known, trust returns nil, which leaves an existing ConfigMap unchanged.
 func (c *cluster) trust(authorities ...*authority) *corev1.ConfigMap {
 	trust := &corev1.ConfigMap{
 		ObjectMeta: brokerpod.ClusterObject(c.Kafka, brokerpod.TrustConfigMapName(c.Kafka.Name)),
@@ -40,7 +40,7 @@ func (c *cluster) trust(authorities ...*authority) *corev1.ConfigMap {
 			return nil
 		}
 		trust.Data[a.file] = string(writeCertificates(trusted...))
-		// Empty ones replace the old values.
+		// Empty values are written too, so that they overwrite earlier times.
 		trust.Annotations[annotationNewTrusted+a.file], trust.Annotations[annotationOldUnused+a.file] = a.newTrusted, a.oldUnused
 	}
 	return trust

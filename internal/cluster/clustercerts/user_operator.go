@@ -9,13 +9,14 @@ import (
 // userOperatorCertificate is the name of the Certificate of Strimzi's standalone user operator.
 func userOperatorCertificate(cluster string) string { return cluster + "-entity-user-operator" }
 
-// userOperatorSecrets are the Secret that cert-manager writes, and the one that the user operator reads.
+// userOperatorSecrets returns the names of two Secrets: the Secret that cert-manager writes, and the copy that the user
+// operator reads.
 func userOperatorSecrets(cluster string) []string {
 	return []string{userOperatorCertificate(cluster) + "-tls", userOperatorCertificate(cluster) + "-certs"}
 }
 
-// userOperatorSecret has the certificate of Strimzi's standalone user operator under the names that it
-// expects (UserOperatorConfig in Strimzi). It is nil if there is none.
+// userOperatorSecret returns a copy of the certificate of Strimzi's standalone user operator, under the keys that the user
+// operator expects (UserOperatorConfig in Strimzi). It returns nil if no such certificate has been issued.
 func (c *cluster) userOperatorSecret() *corev1.Secret {
 	name := userOperatorCertificate(c.Kafka.Name)
 	for _, one := range c.certificates {

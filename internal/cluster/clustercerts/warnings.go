@@ -14,8 +14,8 @@ import (
 var secretsUnreadable = Warning{"CertificatesUnknown",
 	"the operator may not read Secrets, so it cannot connect to this cluster or restart its nodes: set the chart value clusters.certificates to true"}
 
-// warnings follow from the certificates in the Secrets: the status of a Certificate says nothing once
-// cert-manager has stopped.
+// warnings returns the warnings about the cluster's certificates and CAs. They are derived from the contents of the Secrets,
+// because the status of a Certificate is no longer updated once cert-manager has stopped.
 func (c *cluster) warnings(unverified []string, nodes, clients *authority) []Warning {
 	found := c.byState()
 	if nodes.cannotSign() && nodes.issued == nil {
@@ -41,7 +41,7 @@ func (c *cluster) warnings(unverified []string, nodes, clients *authority) []War
 	return append(all, c.staleChainWarning(nodes), c.ignoredAnnotation())
 }
 
-// ignoredAnnotation says that a Secret of a CA has an annotation on which only Strimzi acts.
+// ignoredAnnotation warns if the Secret of a CA has an annotation that only Strimzi acts on.
 func (c *cluster) ignoredAnnotation() Warning {
 	for _, name := range NamesOfCAs(c.Kafka.Name) {
 		for _, annotation := range []string{"strimzi.io/force-renew", "strimzi.io/force-replace"} {
@@ -89,7 +89,8 @@ func (c *cluster) certificateMissing(a *affected) string {
 	return a.message(message)
 }
 
-// message has the names of the Secrets, and what cert-manager reports. It is empty if there are none.
+// message fills the names of the affected Secrets into format, and appends cert-manager's error. It returns an empty string
+// if no Secret is affected.
 func (a *affected) message(format string) string {
 	if len(a.secrets) == 0 {
 		return ""
@@ -107,11 +108,12 @@ func secretNames(names []string) string {
 
 func format(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// longest is how many characters a message has with what others report.
+// longest is the length, in characters, to which a message is cut if it quotes text from elsewhere.
 const longest = 300
 
-// reportedBy is what cert-manager reports about a certificate that it could not issue. While it waits, its
-// conditions say only why a new one is needed, not what is wrong with the issuer.
+// reportedBy returns cert-manager's error for a certificate that it failed to issue. It returns nothing while cert-manager
+// is still waiting, because the conditions then say only why a new certificate is needed, and not what is wrong with the
+// issuer.
 func reportedBy(live *certmanagerv1.Certificate) string {
 	for _, condition := range live.Status.Conditions {
 		if condition.Type == certmanagerv1.CertificateConditionIssuing && condition.Status == cmmeta.ConditionFalse && condition.Message != "" {

@@ -1,6 +1,6 @@
-// Package emptydisks decides whether controllers may start with empty disks. The committed
-// metadata log is on a majority of the voters. A voter that starts without it can vote, too:
-// if too many of them did, they would elect a leader that has lost the cluster's topics.
+// Package emptydisks decides whether controllers may start with empty disks. The committed metadata log is on a majority of
+// the voters, but a voter that starts without the log can vote too. If too many such voters started, they would elect a
+// leader that has lost the cluster's topics.
 package emptydisks
 
 import (
@@ -33,8 +33,8 @@ type Input struct {
 	Ephemeral bool
 }
 
-// Decide reports whether the waiting controllers may format their disks, and why. All of them
-// may do so at once: those that have the log are a majority without them.
+// Decide reports whether the waiting controllers may format their disks, and why. They may all do so at once, because the
+// controllers that have the log form a majority without them.
 func Decide(in Input) (permitted bool, why string) {
 	states := map[State]int{}
 	for _, s := range in.Controllers {

@@ -7,14 +7,12 @@ import (
 	"slices"
 )
 
-// Assign assigns node IDs to every pool, by the pool's name. Existing nodes keep their IDs.
-// New nodes get the first free ID of the pool's Next, then the lowest ID that is free in all
-// pools; an ID in taken, such as one still registered with Kafka, is not free. The nodes in
-// Remove are removed first, then those with the highest IDs. Pools are handled in the order
-// of their names.
+// Assign returns the node IDs of every pool, by pool name. Existing nodes keep their IDs. A new node gets the first free ID
+// in the pool's Next, or else the lowest ID that no pool uses. The IDs in taken, such as those still registered with Kafka,
+// are not free. When a pool shrinks, the nodes in Remove are removed first, then the nodes with the highest IDs. Pools are
+// handled in the order of their names.
 //
-// The result has as many IDs as there are replicas: limit those first if they come from a
-// user.
+// The result has one ID for each replica, so the caller must limit replica counts that come from a user.
 func Assign(pools []Pool, taken []int32) map[string]Assignment {
 	sorted := slices.SortedFunc(slices.Values(pools), func(a, b Pool) int { return cmp.Compare(a.Name, b.Name) })
 	used := map[int32]bool{}
@@ -38,7 +36,7 @@ func Assign(pools []Pool, taken []int32) map[string]Assignment {
 type Pool struct {
 	// Name of the pool.
 	Name string
-	// Replicas that are desired; less than zero counts as zero.
+	// Replicas is the desired number of nodes. A negative number counts as zero.
 	Replicas int64
 	// Current are the IDs of the existing nodes.
 	Current []int32
@@ -51,7 +49,7 @@ type Pool struct {
 	Broker, WasBroker bool
 }
 
-// Assignment is the result of Assign for one pool. All lists ascend.
+// Assignment is the result of Assign for one pool. All lists are sorted in ascending order.
 type Assignment struct {
 	// Current are the existing nodes.
 	Current []int32
@@ -113,8 +111,8 @@ func (a *allocator) take(first IDs, count int64) []int32 {
 	return slices.Sorted(slices.Values(ids))
 }
 
-// removed picks count of the current IDs, which ascend. It visits each span
-// only where current nodes are, however long it is.
+// removed picks count nodes to remove from current, which must be sorted: the IDs in first, and then the highest IDs. It
+// iterates over current rather than over the ranges of first, which can be very long.
 func removed(current []int32, first IDs, count int) []int32 {
 	gone := map[int32]bool{}
 	for _, s := range first.spans {

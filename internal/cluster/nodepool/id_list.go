@@ -16,9 +16,8 @@ import (
 // ErrIDs means that a string is not a list of node IDs.
 var ErrIDs = errors.New("not a list of node IDs")
 
-// IDs is a list of node IDs and of ranges of them, in the order in which they
-// will be used. It is kept as ranges, of which no two share an ID: a user may
-// write very long ones, and the same one very often.
+// IDs is a list of node IDs and ID ranges, in the order in which they will be used. It is stored as ranges that do not
+// overlap, because a user may write very long ranges or repeat a range many times.
 type IDs struct {
 	spans []span
 }
@@ -32,7 +31,7 @@ func (s span) bounds() (low, high int32) {
 	return min(s.first, s.last), max(s.first, s.last)
 }
 
-// one is an ID or a range, as in NodeIdRange of Strimzi's cluster operator.
+// one matches a single ID or a range, as NodeIdRange in Strimzi's cluster operator does.
 var one = regexp.MustCompile(`^([0-9]+)(?:\s*-\s*([0-9]+))?$`)
 
 // ParseIDs reads a list in the form of Strimzi's annotations
@@ -103,7 +102,7 @@ func parseSpans(text string) (IDs, error) {
 // ranges are sorted and do not overlap.
 type ranges []span
 
-// add adds a range, and returns the parts of it that were not there.
+// add inserts a range, and returns the parts of it that were not yet covered.
 func (r *ranges) add(low, high int32) (fresh []span) {
 	all := *r
 	from, _ := slices.BinarySearchFunc(all, low, func(s span, low int32) int { return cmp.Compare(s.last, low) })
@@ -122,10 +121,10 @@ func (r *ranges) add(low, high int32) (fresh []span) {
 	return fresh
 }
 
-// maxShown limits what an error repeats of a list.
+// maxShown is how many characters of an invalid item an error quotes.
 const maxShown = 40
 
-// All yields the IDs in order, each once. There may be billions: stop early.
+// All yields the IDs in order, each once. A list can have billions of IDs, so callers must stop early.
 func (ids IDs) All() iter.Seq[int32] {
 	return func(yield func(int32) bool) {
 		for _, s := range ids.spans {

@@ -13,17 +13,16 @@ type Node struct {
 	ID int32
 	// Pool is the name of its KafkaNodePool.
 	Pool string
-	// Pod is the name of its pod, of its ConfigMap and of what else it owns.
+	// Pod is the name of the node's pod, which is also used for its ConfigMap and its other objects.
 	Pod string
 	// Broker and Controller are its roles.
 	Broker, Controller bool
-	// MetadataVolume is the name of the volume on which its metadata log is; empty where it has
-	// none yet.
+	// MetadataVolume is the name of the volume that holds the node's metadata log. It is empty if the node has no metadata
+	// log yet.
 	MetadataVolume string
 }
 
-// PodName is that of a node's pod, <cluster>-<pool>-<node ID>, as Strimzi names
-// it.
+// PodName returns the name of a node's pod, <cluster>-<pool>-<node ID>, as in Strimzi.
 func PodName(cluster, pool string, id int32) string {
 	return cluster + "-" + pool + "-" + strconv.Itoa(int(id))
 }

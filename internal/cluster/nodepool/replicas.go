@@ -2,9 +2,9 @@ package nodepool
 
 import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 
-// Desired returns what Assign needs to know of a KafkaNodePool. current are the IDs
-// of its nodes, and wasBroker reports whether these are brokers. A pool that is being
-// deleted needs no nodes, and one without spec.replicas keeps those that it has.
+// Desired converts a KafkaNodePool to the input of Assign. current lists the IDs of the pool's existing nodes, and wasBroker
+// reports whether they are brokers. A pool that is being deleted needs no nodes, and a pool without spec.replicas keeps its
+// current nodes.
 func Desired(pool *apiv1.KafkaNodePool, current []int32, wasBroker bool) Pool {
 	// Admission refuses lists that cannot be parsed; here they count as empty.
 	next, _ := ParseIDs(pool.Annotations[apiv1.AnnotationNextNodeIDs])
@@ -35,8 +35,8 @@ func DesiredReplicas(pool *apiv1.KafkaNodePool) (int64, bool) {
 	return max(*pool.Spec.Replicas, 0), true
 }
 
-// DesiredBrokers returns how many brokers pools ask for together. That is unknown if
-// there is no pool of brokers, or one without spec.replicas.
+// DesiredBrokers returns the total number of brokers that the pools ask for. It returns false if they ask for none, or if a
+// broker pool has no spec.replicas.
 func DesiredBrokers(pools []*apiv1.KafkaNodePool) (int64, bool) {
 	var count int64
 	for _, p := range pools {
@@ -52,7 +52,7 @@ func DesiredBrokers(pools []*apiv1.KafkaNodePool) (int64, bool) {
 	return count, count > 0
 }
 
-// ValidIDs returns those of ids that can be node IDs.
+// ValidIDs returns the IDs that are valid node IDs, which are not negative and fit into an int32.
 func ValidIDs(ids []int64) []int32 {
 	out := make([]int32, 0, len(ids))
 	for _, id := range ids {

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// checkController checks that a majority of the voters stays caught up. Of one or two voters it takes all others
-// instead: waiting would not make the restart safer.
+// checkController returns a Wait unless a majority of the voters would stay caught up without n. A quorum of one or two
+// voters cannot keep a majority during any restart, so there it is enough that all other voters are caught up.
 func (c *cluster) checkController(n Node) *Wait {
 	if !c.quorum.known {
 		if c.controllers == 1 {
@@ -28,7 +28,7 @@ func (c *cluster) checkController(n Node) *Wait {
 	return nil
 }
 
-// quorum is the state of the controllers. Its Leader is -1 unless it is known.
+// quorum is the observed state of the controller quorum. Leader is -1 if the state is not known.
 type quorum struct {
 	observed.Quorum
 	known bool
@@ -46,10 +46,10 @@ func (q quorum) isVoter(id int32) bool {
 	return found
 }
 
-// lacksController reports whether brokers answer, and no active controller does.
+// lacksController reports whether brokers answer but there is no active controller.
 func (c *cluster) lacksController() bool {
 	return errors.Is(c.in.Quorum.Err(), observed.ErrNoActiveController)
 }
 
-// majority of some voters.
+// majority returns the smallest majority of the given number of voters.
 func majority(of int) int { return of/2 + 1 }

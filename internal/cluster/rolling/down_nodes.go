@@ -10,11 +10,11 @@ import (
 type serving int
 
 const (
-	// down: a restart disrupts nothing.
+	// down means that the node does not serve in this role, so a restart disrupts nothing.
 	down serving = iota
-	// up: it serves.
+	// up means that the node serves in this role.
 	up
-	// unclear: it could not be observed.
+	// unclear means that the node's state could not be observed.
 	unclear
 )
 
@@ -23,9 +23,9 @@ func (c *cluster) isDown(n Node) bool {
 	return c.asBroker(n) == down && c.asController(n) == down
 }
 
-// asBroker reports whether a node serves as a broker. Kafka's answer counts more than the
-// pod's: a pod may be unready while its process works, or ready and fenced. A node that
-// cannot be observed counts as down only if everything is down.
+// asBroker reports whether a node serves as a broker. Kafka's view takes precedence over the pod's readiness, because a pod
+// may be unready while its broker works, or ready while its broker is fenced. If Kafka cannot be observed, an unready broker
+// counts as down only if no broker is ready or the quorum is lost.
 func (c *cluster) asBroker(n Node) serving {
 	switch {
 	case !n.Broker, n.State == Unschedulable:
@@ -46,9 +46,8 @@ func (c *cluster) asBroker(n Node) serving {
 	return unclear
 }
 
-// asController reports whether a node serves as a controller. Where the quorum is not
-// observed, and too few pods of controllers are ready for a majority, there is none to
-// be lost.
+// asController reports whether a node serves as a controller. If the quorum cannot be observed and too few controller pods
+// are ready to form a majority, an unready controller counts as down, because there is no quorum left to lose.
 func (c *cluster) asController(n Node) serving {
 	switch {
 	case !n.Controller, n.State == Unschedulable:
@@ -61,13 +60,13 @@ func (c *cluster) asController(n Node) serving {
 	return unclear
 }
 
-// lost reports whether no quorum can be observed. What brokers report about one another is
-// outdated then.
+// lost reports whether the quorum appears to be lost: neither it nor the partitions can be observed, and no majority of the
+// controller pods is ready. What brokers report about each other is then outdated.
 func (c *cluster) lost() bool {
 	return !c.quorum.known && !c.in.Partitions.Known() && c.readyControllers < majority(c.controllers)
 }
 
-// fromPod relies on the pod alone.
+// fromPod judges whether a node serves by the readiness of its pod alone.
 func fromPod(n Node) serving {
 	if n.State == Ready {
 		return up

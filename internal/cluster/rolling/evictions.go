@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Evictions says which pods others may evict, in the terms of one PodDisruptionBudget. The zero value
-// allows none.
+// Evictions says which pods may be evicted, in terms that a single PodDisruptionBudget can express. The zero value allows no
+// eviction.
 type Evictions struct {
 	// Open reports that any one pod may be evicted.
 	Open bool
@@ -19,7 +19,8 @@ type Evictions struct {
 	Unready bool
 	// Exempt is a pod that may be evicted although the others may not; empty if there is none.
 	Exempt string
-	// ExemptIsHealthy reports that nothing is wrong with the exempt pod, whose eviction completes a drain.
+	// ExemptIsHealthy reports that the exempt pod has no problem, and is exempt so that the drain of its Kubernetes node can
+	// finish.
 	ExemptIsHealthy bool
 	// Message says why pods may not be evicted; empty if Open.
 	Message string
@@ -28,12 +29,13 @@ type Evictions struct {
 // AllowsAny reports whether some pod may be evicted.
 func (e Evictions) AllowsAny() bool { return e.Open || e.Unready || e.Exempt != "" }
 
-// Evictable puts each node to the check of a restart. A budget cannot choose the pod that goes, so it
-// is open only if all nodes are well and pass. Otherwise only nodes that pass and have a problem of their
-// own may go, since that may be what repairs them, or a node that a drain is waiting for: see nextToDrain.
+// Evictable decides which pods may be evicted, by applying the safety check for restarts to each node. A PDB cannot choose
+// which pod is evicted, so it is open only if all nodes are healthy and pass the check. Otherwise, a node that passes may be
+// evicted only if it is unhealthy itself, since the eviction may repair it, or if a drain is waiting for it (see
+// nextToDrain).
 //
-// The decision outlives an operator that stops. So it exempts only one pod: several could recover,
-// and then go together.
+// The PDB stays in effect if the operator stops. Therefore at most one pod is exempt: several exempt pods could recover and
+// then be evicted together.
 func Evictable(in Input) Evictions {
 	c := newCluster(in.forEvictions())
 	if len(c.unfinished) > 0 {
@@ -74,9 +76,9 @@ func (c *cluster) evictableOfUnfinished() Evictions {
 	return e
 }
 
-// nextToDrain returns a healthy node on a cordoned machine that may be evicted while other pods cannot be scheduled.
-// A pod whose volume is bound to the drained machine returns only after the drain, so waiting for it would never end.
-// Even so, no partition loses a second replica, and the quorum loses no second controller.
+// nextToDrain returns a healthy node on a cordoned Kubernetes node that may be evicted although other pods are
+// unschedulable. A pod whose volume is bound to the drained Kubernetes node can return only after the drain, so waiting for
+// that pod would never end. Even so, no partition loses a second replica, and the quorum loses no second controller.
 func (c *cluster) nextToDrain() (Node, bool) {
 	unschedulable := func(n Node) bool { return n.State == Unschedulable }
 	in := c.in
@@ -115,7 +117,7 @@ func (e Evictions) exceptions() string {
 	return ". Only " + strings.Join(pods, " and ") + " may be evicted"
 }
 
-// forEvictions returns the input without pending restarts: an evicted pod comes back as it was.
+// forEvictions returns the input without pending restarts, because an evicted pod is recreated with its current revision.
 func (in Input) forEvictions() Input {
 	in.evicting, in.Nodes = true, slices.Clone(in.Nodes)
 	for i := range in.Nodes {
@@ -125,8 +127,8 @@ func (in Input) forEvictions() Input {
 	return in
 }
 
-// EvictionTopics returns the topics whose min.insync.replicas Evictable needs, sorted. A healthy cluster
-// has none, so that it can be checked often.
+// EvictionTopics returns the sorted topics whose min.insync.replicas Evictable needs. The list is empty for a healthy
+// cluster, which makes frequent checks cheap.
 func EvictionTopics(in Input) []string {
 	c := newCluster(in.forEvictions())
 	nodes := map[int32]bool{}
@@ -143,6 +145,6 @@ func EvictionTopics(in Input) []string {
 	return slices.Sorted(maps.Keys(topics))
 }
 
-// isWhole reports whether all replicas of a partition are in sync. It then holds back no broker, whatever
-// its minimum: see countWithout.
+// isWhole reports whether all replicas of a partition are in sync. Such a partition never delays a restart, whatever its
+// min.insync.replicas. See countWithout.
 func isWhole(p observed.Partition) bool { return len(p.InSync) >= len(p.Replicas) }

@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// checkBroker checks the partitions of a broker.
+// checkBroker returns a Wait if restarting a broker would take partitions below min.insync.replicas, or if that cannot be
+// determined.
 func (c *cluster) checkBroker(n Node) *Wait {
 	s := c.impacts[n.ID]
 	switch {
@@ -38,8 +39,8 @@ func (c *cluster) minimumWait(n Node, unknown sample) *Wait {
 	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in sync for %s whose min.insync.replicas could not be read (%s)", n.ID, unknown.text(), reason)}
 }
 
-// Topics returns the topics whose min.insync.replicas Next needs, sorted: those on nodes that
-// wait for nothing else.
+// Topics returns the sorted topics whose min.insync.replicas Next needs. These are the topics with an in-sync replica on a
+// broker that is due for a restart and waits for nothing else.
 func Topics(in Input) []string {
 	c := newCluster(in)
 	nodes := map[int32]bool{}
@@ -68,7 +69,7 @@ func Topics(in Input) []string {
 // samples is how many partitions a message names.
 const samples = 3
 
-// sample is a number of partitions and the names of the first.
+// sample counts partitions, and keeps the names of the first few for a message.
 type sample struct {
 	count int
 	names []string
@@ -81,7 +82,7 @@ func (s *sample) add(p observed.Partition) {
 	}
 }
 
-// text is the number with its noun and the names.
+// text formats the sample for a message, as in "2 partitions (orders-0, orders-1)".
 func (s sample) text() string {
 	text := words.Count(s.count, "partition") + " (" + strings.Join(s.names, ", ")
 	if s.count > len(s.names) {
@@ -99,7 +100,7 @@ type impact struct {
 	unhelped sample // partitions that no waiting keeps at their minimum without it
 }
 
-// impacts goes once through all partitions, for all nodes.
+// impacts computes the impact of each node's restart, in a single pass over the partitions.
 func (in Input) impacts() map[int32]*impact {
 	of := make(map[int32]*impact, len(in.Nodes))
 	for _, n := range in.Nodes {
@@ -128,9 +129,9 @@ func (in Input) impacts() map[int32]*impact {
 	return of
 }
 
-// countWithout counts a partition by its state without one member of its ISR. If it needs all of its replicas for
-// min.insync.replicas, any restart blocks its writes, now or later. Then the restart only waits until all replicas are
-// in sync, so that the others keep serving reads.
+// countWithout classifies a partition by what happens to it when broker leaves its ISR. If min.insync.replicas requires all
+// replicas, any restart blocks writes, no matter how long it waits. In that case the restart waits only until all replicas
+// are in sync, so that the other replicas keep serving reads.
 func (i *impact) countWithout(broker int32, p observed.Partition, minimum int, known bool) {
 	switch {
 	case !known:

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// candidates are the nodes that need a restart, in the order in which they are
-// tried: by rank; controllers first, the active one last of them; by ID.
+// candidates returns the nodes that need a restart, in the order in which they are tried. They are sorted by rank. Within a
+// rank, controllers come before brokers, the active controller is the last controller, and ties are broken by node ID.
 func (c *cluster) candidates() []Node {
 	var list []Node
 	for _, n := range c.nodes {
@@ -25,20 +25,20 @@ func (c *cluster) candidates() []Node {
 	return list
 }
 
-// rank orders restarts; see candidates.
+// rank is the priority of a restart. Lower ranks are restarted first.
 type rank int
 
 const (
-	// rankUnready: a restart of a node that is not ready, or serves nothing, disrupts nothing.
+	// rankUnready is for nodes that are not ready or do not serve. They come first, because restarting them is the least
+	// disruptive.
 	rankUnready rank = iota
-	// rankBehind: a replica whose disk failed, say, is never in sync again without a
-	// restart. All nodes of this rank and the first are tried, because the others wait for
-	// them.
+	// rankBehind is for nodes that are out of sync, and may never catch up without a restart, for example after a disk
+	// failure. All nodes of this rank and of rankUnready are tried, because the other nodes wait for them.
 	rankBehind
-	// rankController: brokers of a new version talk to controllers that know it.
+	// rankController is for standby controllers. They come before the brokers, so that upgraded brokers talk to upgraded
+	// controllers.
 	rankController
-	// rankActive: each restart of the active controller has another elected, so it is
-	// restarted when no other remains.
+	// rankActive is for the active controller. Restarting it causes an election, so it comes after all other controllers.
 	rankActive
 	rankBroker
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Message is the message of a condition that says why no node is restarted; empty if one
-// is, or if none needs it.
+// Message returns the condition message that explains why no node is being restarted. It is empty if a node is being
+// restarted, or if no node needs a restart.
 func (d Decision) Message() string {
 	if d.Restart != nil || len(d.Waits) == 0 {
 		return ""
@@ -35,7 +35,7 @@ func (d Decision) Message() string {
 // maxReasons is how many different reasons a condition gives.
 const maxReasons = 3
 
-// check returns why a node may not be restarted now; nil if it may.
+// check returns why a node may not be restarted now, or nil if the restart is safe.
 func (c *cluster) check(n Node) *Wait {
 	if wait := c.checkOrder(n); wait != nil {
 		return wait
@@ -51,10 +51,10 @@ func (c *cluster) check(n Node) *Wait {
 	return nil
 }
 
-// checkOrder checks the state of the other nodes.
+// checkOrder returns a Wait if n must wait for another node, or if the state of the cluster is too uncertain for a restart.
 func (c *cluster) checkOrder(n Node) *Wait {
-	// Pods on unreachable Kubernetes nodes look down but keep running: those that were
-	// deleted meanwhile would all stop at once when the nodes are back.
+	// A pod on an unreachable Kubernetes node looks down but keeps running. If several such pods were deleted, they would
+	// all stop at once when their Kubernetes nodes return.
 	if i := slices.IndexFunc(c.unfinished, func(o Node) bool { return o.State == Terminating }); i >= 0 {
 		return c.nodeWait(n, c.unfinished[i])
 	}
@@ -72,10 +72,10 @@ func (c *cluster) checkOrder(n Node) *Wait {
 		return c.nodeWait(n, other)
 	}
 	if !c.in.Partitions.Known() && c.readyBrokers > 0 {
-		// Whether the brokers are in sync again is not known.
+		// Without the partitions, it is unknown whether the brokers are back in sync.
 		return c.unobservedWait(n, "the partitions", c.in.Partitions.Err())
 	}
-	// Leaders would move to a node that clients do not find yet.
+	// The restart would move leadership to a node whose new address clients may not know yet.
 	if i := slices.IndexFunc(c.nodes, func(o Node) bool { return o.ID != n.ID && c.settles(o) }); i >= 0 {
 		return c.nodeWait(n, c.nodes[i])
 	}
@@ -85,10 +85,10 @@ func (c *cluster) checkOrder(n Node) *Wait {
 // settles reports whether a node's restart is complete, except that clients may not find it yet.
 func (c *cluster) settles(n Node) bool { return n.Settling && c.complete(n) }
 
-// sparedFrom returns a node that does not start with its desired revision. A node that is
-// down, but may come back with its old revision, is not restarted then: the change would take
-// it down for good, too. Without a quorum that applies only to nodes that are starting.
-// An eviction changes nothing about a node.
+// sparedFrom returns a node that has the desired revision and is not ready, if n must wait for it. That revision may be
+// broken. So if n is down but could still recover with its old revision, n is not restarted, because the new revision could
+// keep it down for good. Without a known quorum, only nodes that are still starting are spared. The rule does not apply to
+// evictions, which do not change a pod's revision.
 func (c *cluster) sparedFrom(n Node) (Node, bool) {
 	if c.in.evicting || n.State == Ready || n.Failed || !n.Starting && !c.quorum.known {
 		return Node{}, false
@@ -100,9 +100,8 @@ func (c *cluster) sparedFrom(n Node) (Node, bool) {
 	return c.unfinished[i], true
 }
 
-// waitsFor returns a node whose restart must be complete before that of n begins. A node
-// with a problem of its own does not wait for others that need a restart too: if all waited
-// for one another, none could be fixed.
+// waitsFor returns a node that must be ready and in sync before n is restarted. An unhealthy node does not wait for other
+// unhealthy nodes that also need a restart, because they would all wait for each other and none could be repaired.
 func (c *cluster) waitsFor(n Node) (Node, bool) {
 	lists := [][]Node{c.unfinished}
 	if c.complete(n) {
@@ -110,8 +109,8 @@ func (c *cluster) waitsFor(n Node) (Node, bool) {
 	}
 	for _, list := range lists {
 		for _, other := range list {
-			// Without a quorum no broker starts. What the controllers wait for then is the
-			// quorum, and somebody has to restart them by hand.
+			// No broker can start without a quorum, so a controller does not wait for brokers then. It waits for the quorum
+			// instead, and someone has to restart it by hand.
 			if other.ID != n.ID && (c.quorum.known || c.controllers == 1 || !n.Controller || other.Controller) {
 				return other, true
 			}
@@ -120,21 +119,21 @@ func (c *cluster) waitsFor(n Node) (Node, bool) {
 	return Node{}, false
 }
 
-// complete reports whether a node's last restart is over: its pod is ready, its broker
-// is not observed fenced, all that it holds is in sync, and it is not observed to lag
-// behind the active controller.
+// complete reports whether a node has fully recovered from its last restart: its pod is ready, all of its replicas are in
+// sync, and it is not known to be fenced or to lag behind the active controller.
 func (c *cluster) complete(n Node) bool {
 	return n.State == Ready && !c.fenced(n) && c.impacts[n.ID].behind.count == 0 && !c.lags(n)
 }
 
-// fenced reports whether a broker is observed to be fenced or not registered. Its pod may be
-// ready nevertheless: it listens before it registers.
+// fenced reports whether a broker is known to be fenced or unregistered. Its pod may still be ready, because a broker opens
+// its listener before it registers.
 func (c *cluster) fenced(n Node) bool {
 	broker, registered := c.registered[n.ID]
 	return n.Broker && c.in.Registration.Known() && (!registered || broker.Fenced)
 }
 
-// lags includes a broker that has lost the controllers. It stays in every ISR until it is fenced.
+// lags reports whether a voter or a broker is behind the active controller. This detects a broker that has lost its
+// connection to the controllers, which stays in every ISR until it is fenced.
 func (c *cluster) lags(n Node) bool {
 	return (n.Broker || c.quorum.isVoter(n.ID)) && c.quorum.IsBehind(n.ID)
 }
@@ -189,7 +188,7 @@ func (c *cluster) unobservedWait(n Node, what string, err error) *Wait {
 	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in use, and %s could not be read (%v); %s", n.ID, what, err, c.wayOut(n))}
 }
 
-// wayOut never advises restarting a broker that could not start again.
+// wayOut returns the advice for a restart that is blocked. It never advises restarting a broker that could not start again.
 func (c *cluster) wayOut(n Node) string {
 	if n.Broker && c.lacksController() {
 		return "bring the controllers back first, because a broker cannot start without them"

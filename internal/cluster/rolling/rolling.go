@@ -9,13 +9,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Next picks the node to restart now. At most one node is restarted at a time: the
-// next one waits until the last is ready and in sync again, and clients can find it. Nodes
-// that are down anyway wait only while a pod terminates or while they may still start, so
-// that a cluster which a bad configuration has taken down can be fixed.
+// Next picks the node to restart now. At most one node is restarted at a time: the next node waits until the previous node
+// is ready, in sync and reachable for clients. A node that is already down waits only while some pod is terminating, or
+// while it may still start by itself. This way, a cluster that a bad configuration has taken down can be repaired.
 //
-// Of the others, in turn, it picks the first without which no partition falls below
-// min.insync.replicas and a majority of the controllers stays caught up.
+// Among the nodes that are up, Next picks the first in restart order whose absence takes no partition below
+// min.insync.replicas and leaves a majority of the controllers caught up.
 func Next(in Input) Decision {
 	c := newCluster(in)
 	var d Decision
@@ -43,37 +42,37 @@ func Next(in Input) Decision {
 	return d
 }
 
-// Input is what a decision is made from.
+// Input is the observed state on which Next and Evictable decide.
 type Input struct {
-	// Nodes are all of the cluster, in any order.
+	// Nodes lists all nodes of the cluster, in any order.
 	Nodes []Node
 	// Registration and Partitions as they were observed. Stale partitions count as not observed.
 	Registration observed.Value[observed.Registration]
 	Partitions   observed.Value[[]observed.Partition]
-	// MinInSync is min.insync.replicas by topic; it is needed for those of Topics.
+	// MinInSync is min.insync.replicas by topic. It must cover the topics that the function Topics returns.
 	MinInSync observed.Value[map[string]int]
 	// Quorum as it was observed.
 	Quorum observed.Value[observed.Quorum]
 
-	// evicting is set where the decision is about evictions.
+	// evicting is true if the decision is about evictions rather than restarts.
 	evicting bool
 }
 
-// Decision is which node is restarted now. Lists ascend by ID.
+// Decision says which node to restart now, and why the other nodes wait. Its lists are sorted by node ID.
 type Decision struct {
 	// Need are the nodes that need a restart. While it is not empty, check again soon: no
 	// event is sent when a replica is back in sync.
 	Need []int32
-	// Restart is the one to be restarted now; nil if none may be.
+	// Restart is the restart to perform now, or nil if no node may be restarted.
 	Restart *Restart
-	// Waits are all others of Need, and what they wait for.
+	// Waits explains, for every other node in Need, what it is waiting for.
 	Waits []Wait
 }
 
 // Restart is the node that must be restarted now.
 type Restart struct {
 	Node int32
-	// Disrupts reports that its pod is ready and serves until then.
+	// Disrupts reports that the node is ready and serving, so that the restart affects the cluster.
 	Disrupts bool
 	// Reason says why it is restarted, and what the restart disrupts.
 	Reason string
@@ -83,7 +82,7 @@ type Restart struct {
 type Wait struct {
 	Node  int32
 	Cause Cause
-	// Message says what it waits for, and what a user can do.
+	// Message says what the node is waiting for, and what a user can do.
 	Message string
 }
 
@@ -92,7 +91,7 @@ type Cause string
 
 // Causes.
 const (
-	// CauseTurn: others come first.
+	// CauseTurn means that other nodes come first in the restart order.
 	CauseTurn Cause = "Turn"
 	// CauseNode: the restart of another node is not complete.
 	CauseNode Cause = "Node"
@@ -100,7 +99,7 @@ const (
 	CausePartitions Cause = "Partitions"
 	// CauseQuorum: no majority of the controllers would be caught up.
 	CauseQuorum Cause = "Quorum"
-	// CauseUnobserved: what has to be known could not be observed.
+	// CauseUnobserved means that the state needed for the safety check could not be observed.
 	CauseUnobserved Cause = "Unobserved"
 )
 
@@ -109,17 +108,16 @@ type Node struct {
 	ID int32
 	// Pod is its pod's name.
 	Pod string
-	// Broker and Controller are the roles that its running pod has, or without one
-	// those that are desired.
+	// Broker and Controller are the roles of the running pod, or the desired roles if the node has no pod.
 	Broker, Controller bool
 	// State of its pod.
 	State PodState
 	// Starting reports that its pod is not ready yet, but may become ready. Failed reports
 	// that its container keeps crashing.
 	Starting, Failed bool
-	// Settling reports that its pod's address is so new that clients may still have the last one.
+	// Settling reports that the pod's IP address is so new that clients may still have the previous address cached.
 	Settling bool
-	// Overdue reports that its pod still terminates after its grace period.
+	// Overdue reports that the pod is still terminating after its grace period.
 	Overdue bool
 	// Draining reports that its pod runs on a cordoned Kubernetes node.
 	Draining bool
@@ -136,17 +134,17 @@ type Node struct {
 // PodState is the state of a node's pod.
 type PodState int
 
-// States of a pod; each pod is in exactly one, the first that fits.
+// States of a pod. If several states apply, the pod is in the first of them.
 const (
-	// Missing: there is none.
+	// Missing means that the node has no pod.
 	Missing PodState = iota
-	// Terminating: it is being deleted.
+	// Terminating means that the pod is being deleted.
 	Terminating
-	// Unschedulable: it cannot be scheduled.
+	// Unschedulable means that the pod cannot be scheduled.
 	Unschedulable
-	// Unready: it exists and is not ready.
+	// Unready means that the pod exists and is not ready.
 	Unready
-	// Ready as its condition says.
+	// Ready means that the pod's Ready condition is true.
 	Ready
 )
 
@@ -160,8 +158,8 @@ type cluster struct {
 
 	readyBrokers, readyControllers, controllers int
 
-	// Nodes that are not ready and in sync: those with the desired revision, and those
-	// that still have to be restarted.
+	// Both lists hold nodes that are not ready or not in sync. The outdated nodes still need a restart, and the unfinished
+	// nodes do not, because their restart has already begun or none is due.
 	unfinished, outdated []Node
 }
 

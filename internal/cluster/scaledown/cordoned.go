@@ -2,26 +2,25 @@ package scaledown
 
 import "github.com/sluice-kafka/sluice/internal/kafka/observed"
 
-// mode is the way in which an observation of an empty broker counts as evidence. Both
-// observations that prove it empty, and all between them, have to be of the same mode.
+// mode is the state of a broker that decides whether finding it empty counts as evidence. The two observations that prove a
+// broker empty, and all observations between them, must have the same mode.
 type mode int
 
 const (
 	// inconclusive observations prove nothing.
 	inconclusive mode = iota
-	// cordoned: it is registered and not fenced, and all its log directories that
-	// work are cordoned, as it reports them.
+	// cordoned means that the broker is registered and not fenced, and reports all of its online log directories as
+	// cordoned.
 	cordoned
-	// open: it is registered and not fenced, and cannot be cordoned: Kafka is older
-	// than 4.3, or its metadata version is.
+	// open means that the broker is registered and not fenced, but cannot be cordoned, because Kafka or its metadata version
+	// is older than 4.3.
 	open
-	// fenced: it is registered and fenced, or not registered at all. No
-	// answer from it could be trusted. The controller places a replica on
-	// a fenced broker only where there are too few others.
+	// fenced means that the broker is fenced or not registered, so its own answers cannot be trusted. The controller places
+	// a replica on a fenced broker only if there are too few other brokers.
 	fenced
 )
 
-// view is the registration and the cordons in one observation.
+// view holds the broker registrations, log directories and cordons of one observation of Kafka.
 type view struct {
 	registered map[int32]observed.Broker
 	known      bool // registered is known
@@ -47,8 +46,7 @@ func (in Input) view() view {
 	return v
 }
 
-// of classifies the observation of a broker; if it is inconclusive, with what is
-// awaited.
+// of returns the mode of a broker. If the mode is inconclusive, it also returns what the removal is waiting for.
 func (v view) of(id int32) (mode, Awaits) {
 	if !v.known {
 		return inconclusive, AwaitsRegistration
@@ -60,8 +58,8 @@ func (v view) of(id int32) (mode, Awaits) {
 	yes, _ := v.cordoned(id)
 	switch {
 	case yes:
-		// The broker says so only from the level on, so this outweighs features that
-		// could not be observed.
+		// A broker reports a cordon only if the metadata version supports cordons, so the report is enough even if the
+		// features could not be observed.
 		return cordoned, ""
 	case !v.level:
 		return inconclusive, AwaitsFeatures
@@ -73,8 +71,8 @@ func (v view) of(id int32) (mode, Awaits) {
 	return inconclusive, AwaitsAnswer
 }
 
-// logs that a broker reports, future ones included. They show topics that an authorizer hides from the
-// metadata. A directory that is offline reports none, and must not keep its broker from being removed.
+// logs returns the number of logs that a broker reports, including future logs. The logs reveal topics that an authorizer
+// hides from the metadata. An offline directory reports no logs, and must not block the removal of its broker.
 func (v view) logs(id int32) (n int) {
 	dirs, _ := v.logDirs[id].Get()
 	for _, d := range dirs {
@@ -83,7 +81,7 @@ func (v view) logs(id int32) (n int) {
 	return n
 }
 
-// bytes in all directories of a broker, as it reports them.
+// bytes returns the total size of the logs that a broker reports.
 func (v view) bytes(id int32) observed.Value[int64] {
 	dirs, answered := v.logDirs[id].Get()
 	if !answered {

@@ -4,12 +4,11 @@ import "time"
 
 // Default intervals between observations of Kafka.
 const (
-	// DefaultInterval is the minimum time between the two observations that show a cordoned
-	// broker empty. A broker tells the controller of its cordon in a heartbeat
-	// (broker.heartbeat.interval.ms, 2 s by default), so what was placed before that
-	// shows in the second observation.
+	// DefaultInterval is the minimum time between the two observations that prove a cordoned broker empty. A broker reports
+	// its cordon to the controller in a heartbeat (broker.heartbeat.interval.ms, 2 s by default), so a replica that was
+	// placed before that heartbeat shows up in the second observation.
 	DefaultInterval = 5 * time.Second
-	// DefaultUncordonedInterval is the same for a broker that is not known to be
+	// DefaultUncordonedInterval is the minimum time between the two observations for a broker that is not known to be
 	// cordoned.
 	DefaultUncordonedInterval = 30 * time.Second
 )
@@ -27,7 +26,7 @@ func (in Input) interval(m mode) time.Duration {
 	return DefaultUncordonedInterval
 }
 
-// record is what is remembered of a broker.
+// record summarizes the earlier observations of one broker.
 type record struct {
 	at      time.Time // of the last observation
 	mode    mode      // of the last observation
@@ -36,9 +35,9 @@ type record struct {
 	holding bool      // it held something in the last observation that includes partitions
 }
 
-// next is the record after an observation, before it counts as evidence. An observation that
-// is not newer than the last one, or of another mode, starts everything over: the clock may
-// have jumped, and then no interval is known.
+// next returns the record after a new observation, before that observation is counted as evidence. unbroken is false, and
+// the evidence starts over, if the mode has changed or is inconclusive. It also starts over if the observation is older than
+// the previous one, because the clock has then jumped and no interval can be trusted.
 func (r record) next(at time.Time, m mode) (n record, unbroken bool) {
 	unbroken = r.mode == m && m != inconclusive && !at.Before(r.at)
 	n = record{at: at, mode: m, since: at, holding: r.holding}
@@ -48,8 +47,8 @@ func (r record) next(at time.Time, m mode) (n record, unbroken bool) {
 	return n, unbroken
 }
 
-// proves reports whether an observation in which the broker is empty counts as evidence. The
-// first one that shows the cordon does not: its partitions may have been read before.
+// proves reports whether finding the broker empty in the latest observation counts as evidence. The first observation that
+// shows the cordon does not count, because its partitions may have been read before the cordon took effect.
 func (r record) proves() bool {
 	return r.mode != inconclusive && (r.mode != cordoned || r.at.After(r.since))
 }

@@ -8,19 +8,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Removal says what to do with brokers whose removal is committed. Lists ascend;
-// each broker is in exactly one.
+// Removal says what to do with the brokers whose removal is committed. Each broker is in exactly one list, and the lists are
+// sorted by broker ID.
 type Removal struct {
-	// Restore are those that got a replica after all: their ID and pod (or their role) must
-	// be restored.
+	// Restore lists the brokers that received a replica after all. Their node ID and pod, or their broker role, must be
+	// restored.
 	Restore []BrokerReason
-	// Unregister are those that are fenced and empty: first their dynamic configuration is
-	// cleared, then they are unregistered.
+	// Unregister lists the brokers that are fenced and empty. Their dynamic configs are cleared first, and then they are
+	// unregistered.
 	Unregister []int32
-	// Gone are those that are not registered and empty: only their Kubernetes objects are
-	// left.
+	// Gone lists the brokers that are empty and no longer registered. Only their Kubernetes objects are left.
 	Gone []int32
-	// Wait are those that cannot be decided yet.
+	// Wait lists the brokers for which no decision is possible yet.
 	Wait []BrokerReason
 }
 
@@ -30,11 +29,10 @@ type BrokerReason struct {
 	Reason string
 }
 
-// FinishRemoval checks the brokers of in.Leaving again, with the same Input as Decide:
-// in.Memory is that of the last observation. Once the pod is gone (or runs without the
-// role), a replica observed on a broker brings it back, fenced or not: that is the safe
-// way always. It is unregistered only if an earlier observation showed it fenced already, so
-// that the partitions of this one were read afterwards.
+// FinishRemoval checks the brokers in in.Leaving once more. It takes the same Input as Decide, so in.Memory comes from the
+// previous observation. Once a broker's pod is gone, or runs without the broker role, any replica found on the broker causes
+// it to be restored, whether or not it is fenced, because restoring is always safe. A broker is unregistered only if an
+// earlier observation already showed it as fenced, which ensures that the current partitions were read after the fencing.
 //
 // With in.Skip a broker is removed with its replicas.
 func FinishRemoval(in Input) Removal {
@@ -65,7 +63,7 @@ func FinishRemoval(in Input) Removal {
 	return d
 }
 
-// unsure says what is not known yet of a stopped broker and must be before it is removed.
+// unsure returns why a stopped broker cannot be confirmed as removable yet, or an empty string if it can.
 func (in Input) unsure(v view, id int32) string {
 	broker, registered := v.registered[id]
 	was := in.Memory.brokers[id]

@@ -9,22 +9,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// named is how many brokers a condition describes.
+// named is the maximum number of brokers that a condition message describes.
 const named = 10
 
-// Moves says who moves replicas off brokers that are being removed.
+// Moves is the sentence of a condition message that says who moves the replicas off the brokers that are being removed.
 type Moves string
 
 // Who moves replicas.
 const (
 	MovesSluice Moves = "Sluice moves the replicas to the remaining brokers."
 	MovesUser   Moves = "Move the replicas to the remaining brokers, with a KafkaRebalance in mode remove-brokers or a reassignment."
-	// MovesNobody: Sluice would, and is not allowed to.
+	// MovesNobody applies if Sluice should move the replicas but is prevented from doing so.
 	MovesNobody Moves = "The replicas are not being moved: another condition says why, and what to do."
 )
 
-// Message is the message of a condition: which brokers are not removed, why, and what to
-// do. It is empty if none is held.
+// Message returns the condition message that says which brokers cannot be removed yet, why, and what to do. It is empty if
+// no removal is held back.
 func (d Decision) Message(moves Moves) string {
 	if len(d.Held) == 0 {
 		return ""
@@ -52,7 +52,7 @@ func (d Decision) Message(moves Moves) string {
 	return message
 }
 
-// fixes is what a user can do, in the order of the message.
+// fixes lists the advice for each reason to wait, in the order in which the message gives it.
 var fixes = []struct {
 	awaits Awaits
 	fix    string
@@ -64,7 +64,7 @@ var fixes = []struct {
 	{AwaitsCordon, "If a cordon does not take effect, an event of the Kafka shows the broker's answer."},
 }
 
-// message says why one broker is held.
+// message explains why the removal of one broker is held back.
 func (in Input) message(h Held, l observation, m mode) string {
 	subject := "broker " + strconv.Itoa(int(h.ID))
 	if h.LosesRole {
@@ -95,7 +95,7 @@ func (in Input) why(h Held, l observation, m mode) string {
 	return string(h.Awaits)
 }
 
-// holds says what a broker has.
+// holds describes the replicas that a broker holds or is about to receive.
 func holds(h Held, example string) string {
 	var parts []string
 	if h.Replicas > 0 {
@@ -123,7 +123,7 @@ func (in Input) unanswered(l observation) string {
 	return fmt.Sprintf("is empty and not fenced, but did not report whether it is cordoned (%v); %s", l.view.logDirs[l.id].Err(), state)
 }
 
-// modeNote says why an observation counts, where it is not for a cordon.
+// modeNote explains why a broker counts as empty without a cordon. It is empty for a cordoned broker.
 func modeNote(m mode) string {
 	switch m {
 	case open:
@@ -136,8 +136,8 @@ func modeNote(m mode) string {
 
 func clockText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// size is a number of bytes with two significant digits, so that a string does not
-// change with every record that is written.
+// size formats a number of bytes with two significant digits, so that the message does not change with every record that is
+// produced.
 func size(bytes int64) string {
 	step := uint64(1)
 	for uint64(max(bytes, 0))/step >= 100 {

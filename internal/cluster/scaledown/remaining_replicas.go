@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// holdings goes once through all partitions, however many brokers are asked for.
-// It judges from the cluster's metadata, which also knows the replicas of brokers and disks that are down.
+// holdings counts the replicas of each of the given brokers, in a single pass over the partitions. It uses the cluster's
+// metadata, which also lists the replicas on brokers and disks that are down.
 func holdings(partitions iter.Seq[observed.Partition], ids []int32) map[int32]holding {
 	of := make(map[int32]holding, len(ids))
 	for _, id := range ids {

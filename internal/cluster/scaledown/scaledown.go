@@ -2,7 +2,7 @@
 // all of its brokers are known to be empty, says which brokers to cordon and to drain
 // meanwhile, and checks them again after they have stopped.
 //
-// It works on values alone. What could not be observed never counts as empty.
+// The package performs no I/O. A broker that could not be observed never counts as empty.
 package scaledown
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Decide guards a removal. Call it once for each observation of Kafka, in order.
+// Decide determines which brokers may be removed. Call it once for each observation of Kafka, in order.
 //
 // A broker is known to be empty after two observations in which it holds no replica, no
 // reassignment in flight adds it, and it reports no log; both, and all between them, either
@@ -23,8 +23,8 @@ import (
 //   - where nothing can be cordoned, UncordonedInterval apart at least; or
 //   - with the broker fenced or not registered, UncordonedInterval apart at least.
 //
-// This starts over with an observation that shows a replica, and with an incomplete one: a
-// replica could have arrived, or the cordon have been removed, meanwhile.
+// The evidence starts over if an observation shows a replica. It also starts over after an incomplete observation, because a
+// replica could have arrived, or the cordon could have been lifted, unnoticed.
 func Decide(in Input) Decision {
 	partitions, known := in.Observed.Partitions.Get()
 	if !known {
@@ -33,7 +33,7 @@ func Decide(in Input) Decision {
 	return decide(in, slices.Values(partitions))
 }
 
-// decide gets nil where the partitions were not observed.
+// decide implements Decide. partitions is nil if the partitions could not be observed.
 func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 	d := Decision{Observed: partitions != nil}
 	if in.Skip {
@@ -72,46 +72,42 @@ func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 	return d
 }
 
-// Input is what a decision is made from.
+// Input is the state on which Decide and FinishRemoval decide.
 type Input struct {
-	// Removing are the brokers to be removed whose removal is not committed: their
-	// IDs still stand in status.nodeIds.
+	// Removing lists the brokers whose removal is requested but not committed, so their IDs are still in status.nodeIds.
 	Removing []int32
-	// LosingRole are nodes that stay and are to lose the role of a broker, as long
-	// as that is not committed.
+	// LosingRole lists the nodes that stay in the cluster but are to lose the broker role, until that change is committed.
 	LosingRole []int32
-	// Leaving are those, of either kind, whose removal is committed and that are not
-	// gone yet: in no status.nodeIds (or there without the role), but with a pod that
-	// terminates, or still registered.
+	// Leaving lists the brokers whose removal or loss of the broker role is committed in the pool's status, but that are
+	// still registered or still have a terminating pod.
 	Leaving []int32
-	// Pods by node ID; a node without a pod is not in it. Terminating pods are.
+	// Pods has the existing pods by node ID, including terminating pods.
 	Pods map[int32]Pod
 	// Observed is the observed state of the Kafka cluster.
 	Observed observed.Cluster
-	// VersionCordons reports whether the version of Kafka that runs is 4.3.0 or later.
+	// VersionCordons reports whether the running version of Kafka supports cordons, which requires 4.3.0 or later.
 	VersionCordons bool
-	// Skip lifts the guard (annotation strimzi.io/skip-broker-scaledown-check).
+	// Skip turns the check off (annotation strimzi.io/skip-broker-scaledown-check).
 	Skip bool
 	// Interval and UncordonedInterval replace the defaults where they are above zero.
 	Interval, UncordonedInterval time.Duration
-	// Memory of the last decision; the zero value after a start.
+	// Memory is Decision.Memory of the previous decision, or the zero value after the operator has started.
 	Memory Evidence
 }
 
-// Decision says what to do about a removal. All lists ascend.
+// Decision says what to do about the brokers that are being removed. All lists are sorted by broker ID.
 type Decision struct {
 	// Cordon are the brokers to cordon: all that are being removed, until they are gone.
 	Cordon []int32
-	// Held are those of them that are not known to be empty. While there is one, no broker
-	// is removed.
+	// Held lists the brokers that are not yet known to be empty. No broker is removed until this list is empty.
 	Held []Held
-	// Drain is all of Cordon while one of it was observed to hold a replica or to be
-	// the target of a reassignment in flight; else it is empty.
+	// Drain lists the brokers to move replicas away from. It equals Cordon if any of those brokers holds a replica or is the
+	// target of a reassignment in flight, and is empty otherwise.
 	Drain []int32
-	// Observed reports whether partitions could be observed. Without it Drain is
-	// what the last observation with partitions gave.
+	// Observed reports whether the partitions could be observed. If not, Drain is based on the last observation that
+	// included them.
 	Observed bool
-	// Memory is for the next decision.
+	// Memory must be passed to the next decision as Input.Memory.
 	Memory Evidence
 	// RequeueAfter is when to check again; zero when nothing is awaited here.
 	RequeueAfter time.Duration
@@ -121,43 +117,43 @@ type Decision struct {
 type Held struct {
 	// ID of the broker.
 	ID int32
-	// LosesRole reports whether the node stays, and only its role is held.
+	// LosesRole reports that the node stays in the cluster, and only the removal of its broker role is held back.
 	LosesRole bool
-	// Awaits is what it waits for.
+	// Awaits is what the removal is waiting for.
 	Awaits Awaits
-	// Replicas that it was observed to hold, those that a reassignment adds left out.
+	// Replicas is the number of replicas on the broker, not counting those that a reassignment is adding.
 	Replicas int
-	// Targets are the partitions whose reassignment in flight adds it.
+	// Targets is the number of replicas that reassignments in flight are adding to the broker.
 	Targets int
-	// Bytes in its log directories, as it reports them.
+	// Bytes is the total size of the logs that the broker reports.
 	Bytes observed.Value[int64]
-	// Until is the earliest time of the observation that completes the evidence; only with
+	// Until is the earliest time at which an observation can confirm that the broker is empty. It is set only with
 	// AwaitsConfirmation.
 	Until time.Time
-	// Message says this to a user.
+	// Message explains to a user why the removal is held back.
 	Message string
 }
 
 // Awaits is what a held broker waits for.
 type Awaits string
 
-// What there is to wait for.
+// Reasons for which the removal of a broker waits.
 const (
 	// AwaitsPartitions: the partitions could not be observed.
 	AwaitsPartitions Awaits = "Partitions"
-	// AwaitsDrain: it holds replicas, or a reassignment adds some.
+	// AwaitsDrain means that the broker holds replicas, or that a reassignment is adding replicas to it.
 	AwaitsDrain Awaits = "Drain"
-	// AwaitsLogs: no partition names it, but it reports logs.
+	// AwaitsLogs means that no partition is assigned to the broker, but it still reports logs.
 	AwaitsLogs Awaits = "Logs"
-	// AwaitsRegistration: whether it is fenced could not be observed.
+	// AwaitsRegistration means that it could not be observed whether the broker is fenced.
 	AwaitsRegistration Awaits = "Registration"
-	// AwaitsFeatures: whether the cluster can cordon could not be observed.
+	// AwaitsFeatures means that it could not be observed whether the metadata version supports cordons.
 	AwaitsFeatures Awaits = "Features"
-	// AwaitsCordon: its log directories are not cordoned, as it reports them.
+	// AwaitsCordon means that the broker does not yet report its log directories as cordoned.
 	AwaitsCordon Awaits = "Cordon"
-	// AwaitsAnswer: it is not fenced, and did not say whether it is cordoned.
+	// AwaitsAnswer means that the broker is not fenced, but did not answer whether it is cordoned.
 	AwaitsAnswer Awaits = "Answer"
-	// AwaitsConfirmation: it was observed to be empty, which has to be confirmed.
+	// AwaitsConfirmation means that the broker was found empty, and a later observation must confirm that.
 	AwaitsConfirmation Awaits = "Confirmation"
 )
 
@@ -168,7 +164,7 @@ type Evidence struct {
 
 // Pod is the state of a node's pod.
 type Pod struct {
-	// Ready as its condition says.
+	// Ready reports whether the pod's Ready condition is true.
 	Ready bool
 	// Broker reports whether it runs with the role of a broker (label
 	// strimzi.io/broker-role of the running pod, not what is desired).
@@ -184,8 +180,8 @@ type observation struct {
 	view     view
 }
 
-// assess compares an observation with earlier ones; the broker may go if the second result
-// is nil. For one that is not guarded it only updates the memory.
+// assess combines an observation of a broker with the earlier ones, and returns the new record. The Held result is nil if
+// the broker may be removed. If guard is false, the removal is already committed, and only the record is updated.
 func (in Input) assess(l observation, guard bool) (record, *Held) {
 	m, awaits := l.view.of(l.id)
 	before := in.Memory.brokers[l.id]

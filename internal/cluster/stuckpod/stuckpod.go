@@ -35,7 +35,7 @@ func LostItsMachine(pod *corev1.Pod) bool {
 		})
 }
 
-// Refusal is the scheduler's text about a pod that fits no Node; empty for other pods.
+// Refusal returns the scheduler's message for a pod that fits on no Node, and an empty string for any other pod.
 func Refusal(pod *corev1.Pod) string {
 	c := condition(pod, corev1.PodScheduled)
 	if c.Status != corev1.ConditionFalse || c.Reason != corev1.PodReasonUnschedulable {
@@ -44,7 +44,8 @@ func Refusal(pod *corev1.Pod) string {
 	return strings.TrimSuffix(c.Message, ".")
 }
 
-// refusalHas looks at the text, because the scheduler has only one reason for all of its refusals.
+// refusalHas reports whether the scheduler's message contains one of the phrases. It has to match text, because the
+// scheduler uses the same reason for every unschedulable pod.
 func refusalHas(pod *corev1.Pod, phrases ...string) bool {
 	return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(Refusal(pod), phrase) })
 }
@@ -55,7 +56,7 @@ func IsTiedByVolume(pod *corev1.Pod) bool {
 	return refusalHas(pod, "PersistentVolume's node affinity", "volume node affinity conflict")
 }
 
-// PVCs returns those of a pod that exist.
+// PVCs returns the PVCs that a pod mounts, skipping any that are not in byName.
 func PVCs(pod *corev1.Pod, byName map[string]*corev1.PersistentVolumeClaim) (all []*corev1.PersistentVolumeClaim) {
 	for _, v := range pod.Spec.Volumes {
 		if source := v.PersistentVolumeClaim; source != nil && byName[source.ClaimName] != nil {
