@@ -64,8 +64,8 @@ func (b bundle) encode() []byte {
 	return out
 }
 
-// parseBundle reads PEM certificates. clean is false if there is anything else in raw, or if a
-// certificate is invalid. The valid ones are returned anyway.
+// parseBundle parses PEM certificates. clean is false if raw contains anything other than valid certificates. The valid
+// certificates are returned in either case.
 func parseBundle(raw []byte) (cas []*x509.Certificate, clean bool) {
 	clean = true
 	for len(bytes.TrimSpace(raw)) > 0 {
@@ -84,16 +84,15 @@ func parseBundle(raw []byte) (cas []*x509.Certificate, clean bool) {
 	return cas, clean
 }
 
-// retiring is since when a published CA has not been needed, neither by the served
-// certificate nor by the new one.
+// retiring records, for each published CA, since when neither the served certificate nor the new certificate has needed it.
 type retiring map[fingerprint]time.Time
 
 // planBundle decides which CAs the webhook configurations need. The CAs of the served and of
 // the new certificate are always included. Other CAs stay for the retirement delay, because
 // another replica may still serve a certificate that they issued. Expired CAs are removed.
 //
-// It also returns the CAs that are retiring, and how long until the first of them can be
-// removed; zero if there are none.
+// It also returns the CAs that are retiring, and the time until the first of them can be removed, which is zero if no CA is
+// retiring.
 func planBundle(
 	now time.Time, retireAfter time.Duration, needed, published bundle, observed retiring,
 ) (want bundle, left retiring, next time.Duration) {

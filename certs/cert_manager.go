@@ -30,9 +30,10 @@ func (r *reconciler) pairOfCertManager(ctx context.Context, secret *corev1.Secre
 	return p, nil
 }
 
-// topOfChain stands in for the CA if the issuer does not name one: the last certificate in the chain that verifies
-// the first, or else the first itself. Go, and so the API server, accepts any certificate as a root. The system's
-// roots do not help: they are used only without a caBundle, and no public CA signs the name of a Service.
+// topOfChain returns a substitute for the CA if the issuer provides no ca.crt: the last certificate in the chain that
+// verifies the leaf, or else the leaf itself. This works because Go, and therefore the API server, accepts any certificate
+// as a root. The system's roots are no alternative: they are used only without a caBundle, and no public CA signs the name
+// of a Service.
 func topOfChain(p *pair, now time.Time) *x509.Certificate {
 	for _, der := range slices.Backward(p.certificate.Certificate[1:]) {
 		ca, err := x509.ParseCertificate(der)
@@ -43,9 +44,9 @@ func topOfChain(p *pair, now time.Time) *x509.Certificate {
 	return p.leaf()
 }
 
-// usable returns why API servers would refuse a certificate that somebody else issued.
-// Issuers do not always follow the request. One of the hosts is enough, because it is not
-// known which of them the API servers use.
+// usable returns an error if API servers would reject a certificate from cert-manager, whose issuers do not always follow
+// the request. The certificate needs to be valid for only one of the hosts, because it is not known which host the API
+// servers use.
 func usable(p *pair, hosts []string, now time.Time) error {
 	if err := p.verify(now); err != nil {
 		return fmt.Errorf("it was not issued by the CA in %s: %w; check which CA its issuer returns", keyCA, err)

@@ -22,8 +22,8 @@ import (
 
 const controllerName = "certificates"
 
-// Add registers the controller that provides the certificate of s. It runs on every
-// replica, because all of them serve webhooks.
+// Add registers the controller that keeps the certificate of s up to date. The controller runs on every replica of the
+// operator, because every replica serves webhooks.
 func Add(mgr ctrl.Manager, s *Source, opts Options) error {
 	k := &reconciler{Options: opts, reader: mgr.GetAPIReader(), writer: mgr.GetClient(), source: s, missing: map[string]bool{}}
 	c, err := controller.New(controllerName, mgr, controller.Options{
@@ -48,10 +48,10 @@ func Add(mgr ctrl.Manager, s *Source, opts Options) error {
 	return watch(c, watched, opts)
 }
 
-// ownCache is started by the manager before the controllers.
+// ownCache wraps this controller's cache so that the manager starts it before the controllers.
 type ownCache struct{ cache.Cache }
 
-// GetCache marks it as a cache.
+// GetCache makes the manager recognize ownCache as a cache.
 func (c ownCache) GetCache() cache.Cache { return c.Cache }
 
 // newCache watches only the named objects, so that the permissions can be restricted to

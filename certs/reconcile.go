@@ -16,7 +16,7 @@ const (
 	// checkInterval is the longest time between two reconciliations. Certificates expire
 	// without an event, and events may be lost.
 	checkInterval = time.Minute
-	// raceRetry is how soon a replica tries again after another one was faster.
+	// raceRetry is how soon a replica tries again after losing a write conflict to another replica.
 	raceRetry = 250 * time.Millisecond
 )
 
@@ -29,15 +29,15 @@ type reconciler struct {
 	writer client.Writer
 	source *Source
 
-	// target is the certificate that was last in the Secret, and publishedSince is since
-	// when its CAs have been in all configurations.
+	// target is the certificate that was last read from the Secret. publishedSince is the time since which its CAs have been
+	// in all webhook configurations.
 	target         *pair
 	publishedSince time.Time
-	// othersTrusted is as in servingInput, from the time when target was new.
+	// othersTrusted is the value for servingInput.othersTrusted, recorded when target was first seen.
 	othersTrusted bool
 	// retiring are the published CAs that this replica does not need.
 	retiring retiring
-	// missing are the kinds of configuration that do not exist.
+	// missing is the set of the kinds of webhook configuration that were not found, so that each is logged only once.
 	missing map[string]bool
 }
 
@@ -76,8 +76,7 @@ func (r *reconciler) reconcile(ctx context.Context) (time.Duration, error) {
 	return soonest(checkInterval, retireIn, serveIn, r.renewIn()), nil
 }
 
-// observe records the certificate in the Secret, and what is published before this
-// reconciliation changes it.
+// observe records the certificate in the Secret, and which CAs are published before this reconciliation changes them.
 func (r *reconciler) observe(target *pair, configurations []configuration) {
 	if target == nil {
 		return
@@ -95,7 +94,7 @@ func (r *reconciler) observe(target *pair, configurations []configuration) {
 		}
 	}
 	if len(configurations) > 0 && !everywhere.contains(target.cas) {
-		// It is new, or somebody has removed it: the delay starts again.
+		// The CA is new, or someone has removed it from a caBundle, so the propagation delay starts again.
 		r.publishedSince = time.Time{}
 	}
 }
@@ -144,7 +143,7 @@ func (r *reconciler) serveWhenTrusted(ctx context.Context) (wait time.Duration) 
 	return wait
 }
 
-// renewIn is how long until the certificate has to be renewed; zero if cert-manager does.
+// renewIn returns the time until the certificate must be renewed, or zero if cert-manager renews it.
 func (r *reconciler) renewIn() time.Duration {
 	if r.target == nil || r.Mode != ModeSelfSigned {
 		return 0
@@ -154,7 +153,7 @@ func (r *reconciler) renewIn() time.Duration {
 
 func (r *reconciler) logger(ctx context.Context) logr.Logger { return log.FromContext(ctx) }
 
-// lostRace reports whether another replica was faster, and nothing else failed.
+// lostRace reports whether err consists only of write conflicts with another replica.
 func lostRace(err error) bool {
 	if err == nil {
 		return false

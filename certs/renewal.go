@@ -29,8 +29,8 @@ type candidate struct {
 	now    time.Time
 }
 
-// renewalChecks run in order, and the first reason is used. Later checks rely on earlier
-// ones.
+// renewalChecks run in order, and the first check that finds a reason decides. Later checks rely on the earlier checks
+// having passed.
 var renewalChecks = []func(*candidate) renewal{
 	secretMissing,
 	pairUnreadable,
@@ -97,8 +97,7 @@ func hostsNotCovered(c *candidate) renewal {
 	return renewal{reason: "the serving certificate is not valid for " + strings.Join(missing, ", "), keepHosts: true}
 }
 
-// renewalTime is after two thirds of the validity, counted from when the certificate was
-// issued.
+// renewalTime returns the time at which two thirds of a certificate's validity have passed, not counting the backdating.
 func renewalTime(p *pair) time.Time {
 	life := p.leaf().NotAfter.Sub(p.leaf().NotBefore.Add(backdating))
 	return p.leaf().NotAfter.Add(-life / 3)

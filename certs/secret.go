@@ -18,11 +18,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/tlskeys"
 )
 
-// The issuer of a self-signed certificate, as cert-manager records it. If cert-manager takes
-// over the Secret, it finds another issuer than its own, because no object can have this
-// name, and issues a new certificate immediately. Otherwise it would keep the old one until
-// its renewal (SecretIssuerAnnotationsMismatch in cert-manager's
-// internal/controller/certificates/policies/checks.go).
+// This annotation names the issuer of a self-signed certificate, in the way that cert-manager records issuers. No Kubernetes
+// object can have the name in issuerSelf. So if cert-manager takes over the Secret, it sees a different issuer and issues a
+// new certificate immediately, instead of keeping the old certificate until its renewal (SecretIssuerAnnotationsMismatch in
+// cert-manager's internal/controller/certificates/policies/checks.go).
 const (
 	annotationIssuer = "cert-manager.io/issuer-name"
 	issuerSelf       = "Sluice (self-signed)"
@@ -95,8 +94,8 @@ func (r *reconciler) renew(ctx context.Context, old *corev1.Secret, due renewal,
 		}
 		return p, nil
 	}
-	// The update has the resource version that was read. The type of a Secret is immutable,
-	// but all types can have these keys.
+	// The update carries the resource version that was read, so it fails if another replica wrote first. The Secret's type
+	// is immutable and stays as it is, which is fine because every type can hold these keys.
 	secret := old.DeepCopy()
 	secret.Data = data
 	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, annotationIssuer, issuerSelf)
@@ -129,7 +128,7 @@ type pair struct {
 
 func (p *pair) leaf() *x509.Certificate { return p.certificate.Leaf }
 
-// same reports whether both have the same certificate and CAs, or are nil.
+// same reports whether two pairs have the same certificate and CAs, or are both nil.
 func (p *pair) same(other *pair) bool {
 	if p == nil || other == nil {
 		return p == other

@@ -17,8 +17,8 @@ var ErrNotLoaded = errors.New("no serving certificate loaded yet")
 // ErrExpired is returned if the serving certificate has expired.
 var ErrExpired = errors.New("the serving certificate has expired")
 
-// Source provides TLS servers with the current certificate. It can be used before there
-// is one.
+// Source provides TLS servers with the current certificate. A server can be configured with it before the first certificate
+// is loaded.
 type Source struct {
 	clock   clock.PassiveClock
 	current atomic.Pointer[pair]
@@ -56,8 +56,8 @@ func (s *Source) Ready(*http.Request) error {
 	return nil
 }
 
-// Schedule returns when the served certificate is due for renewal, and when it expires. Both are
-// zero while there is none.
+// Schedule returns when the served certificate is due for renewal, and when it expires. Both times are zero while no
+// certificate is served.
 func (s *Source) Schedule(mode Mode) (renewal, expiry time.Time) {
 	p := s.served()
 	if p == nil {
@@ -65,7 +65,7 @@ func (s *Source) Schedule(mode Mode) (renewal, expiry time.Time) {
 	}
 	expiry = p.leaf().NotAfter
 	if mode == ModeCertManager {
-		// It also renews after two thirds, but counts them from NotBefore.
+		// cert-manager also renews after two thirds of the validity, but counts from NotBefore.
 		return expiry.Add(-expiry.Sub(p.leaf().NotBefore) / 3), expiry
 	}
 	return renewalTime(p), expiry
@@ -91,8 +91,8 @@ type servingInput struct {
 	propagationDelay time.Duration
 }
 
-// planServing decides whether to serve target now, and if not, after how long to check
-// again. The CAs of target have to be in all webhook configurations.
+// planServing decides whether to serve target now, and if not, how long to wait before checking again. It assumes that the
+// CAs of target are already in all webhook configurations.
 func planServing(in servingInput) (serve bool, wait time.Duration, reason string) {
 	idle := in.served == nil || in.served.expired(in.now)
 	switch {

@@ -38,8 +38,8 @@ func clients(object client.Object) []*admissionv1.WebhookClientConfig {
 	return out
 }
 
-// readConfigurations reads the configurations from the API server, not from a cache. Missing
-// ones are omitted, and logged once, because their webhooks do not run.
+// readConfigurations reads the webhook configurations from the API server, not from a cache. A missing configuration is
+// skipped. It is also logged once as an error, because its webhooks do not run.
 func (r *reconciler) readConfigurations(ctx context.Context) ([]configuration, error) {
 	named := []struct {
 		kind, name string
@@ -71,8 +71,8 @@ func (r *reconciler) readConfigurations(ctx context.Context) ([]configuration, e
 	return out, nil
 }
 
-// publishedIn returns the CAs that any webhook of the configurations has, and those that all
-// of them have.
+// publishedIn returns the CAs that are in the caBundle of any webhook, and the CAs that are in the caBundle of every
+// webhook.
 func publishedIn(configurations []configuration) (anywhere, everywhere bundle) {
 	anywhere = bundle{}
 	for _, c := range configurations {
@@ -97,9 +97,8 @@ func publishedIn(configurations []configuration) (anywhere, everywhere bundle) {
 // publish sets the CAs of all webhooks in the configurations. It writes only configurations
 // that differ, and continues if one write fails.
 //
-// The patch has the resource version that was read. The Secret was read after the
-// configuration, so a replica with an older certificate cannot undo what another one has
-// published in the meantime.
+// The patch carries the resource version that was read, and the Secret was read after the configurations. Therefore a
+// replica with an older certificate cannot undo what another replica has published in the meantime.
 func (r *reconciler) publish(ctx context.Context, configurations []configuration, want bundle) error {
 	var failures []error
 	for _, c := range configurations {
@@ -117,8 +116,7 @@ func (r *reconciler) publish(ctx context.Context, configurations []configuration
 	return errors.Join(failures...)
 }
 
-// setBundle sets the caBundle of each webhook if it has other CAs, or anything that is not a
-// certificate.
+// setBundle sets the caBundle of each webhook to want, unless it already has exactly these CAs and nothing else.
 func setBundle(object client.Object, want bundle) (changed bool) {
 	for _, cc := range clients(object) {
 		cas, clean := parseBundle(cc.CABundle)

@@ -31,8 +31,8 @@ type method struct {
 
 const oidPBES2 = "1.2.840.113549.1.5.13"
 
-// Most of these algorithms are weak. They are only read: older versions of Java decrypt no others in PEM form, and
-// older versions of keytool and OpenSSL write them.
+// Most of these algorithms are weak, and are supported only for decryption. They are needed because older versions of Java
+// can decrypt no other algorithms in PEM form, and older versions of keytool and OpenSSL write them.
 var (
 	pbes2Methods = map[string]method{
 		"2.16.840.1.101.3.4.1.2":  {16, cbc(aes.NewCipher)},
@@ -56,7 +56,7 @@ func unsupported(algorithm pkix.AlgorithmIdentifier) error {
 		words.CutEnd(algorithm.Algorithm.String(), 40))
 }
 
-// decrypt returns a sequence in DER form. Anything else is the result of a wrong password.
+// decrypt returns the plaintext, which must be a DER sequence. Any other plaintext means that the password is wrong.
 func (d *derivations) decrypt(e encrypted, p password) ([]byte, error) {
 	decrypt := d.decryptSalted
 	if e.Algorithm.Algorithm.String() == oidPBES2 {
@@ -88,7 +88,7 @@ func (d *derivations) decryptPBES2(e encrypted, p password) ([]byte, error) {
 	return m.decrypt(key, scheme.Use.Parameters.Bytes, e.Data)
 }
 
-// decryptSalted has the algorithms of RFC 7292, appendix C, and of RFC 8018, section 6.1.
+// decryptSalted decrypts with the algorithms of RFC 7292, appendix C, and RFC 8018, section 6.1.
 func (d *derivations) decryptSalted(e encrypted, p password) ([]byte, error) {
 	m, ofPKCS12 := pkcs12Methods[e.Algorithm.Algorithm.String()]
 	digest := pbes1Digests[e.Algorithm.Algorithm.String()]

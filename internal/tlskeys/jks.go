@@ -15,14 +15,14 @@ import (
 	utf16 "golang.org/x/text/encoding/unicode"
 )
 
-// The first bytes of a file in Java's own format, and what its digest has between password and contents
-// (JavaKeyStore).
+// jksMagic is the first bytes of a JKS file. jksSalt is the text that the file's digest hashes between the password and the
+// contents (JavaKeyStore).
 var (
 	jksMagic = []byte{0xfe, 0xed, 0xfe, 0xed}
 	jksSalt  = []byte("Mighty Aphrodite")
 )
 
-// ErrJKSPassword is the error for a password that Java can use for a JKS file, and the library cannot.
+// ErrJKSPassword is the error for a JKS password that Java accepts but the keystore library cannot handle.
 var ErrJKSPassword = errors.New("is a JKS file, and Sluice cannot open those with a password that has characters outside of ISO 8859-1: " +
 	"convert it to PKCS #12 with keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12, and choose an ASCII password")
 
@@ -32,7 +32,8 @@ func openJKS(raw []byte, password string) (Store, error) {
 		return Store{}, ErrFormat
 	}
 	if password == "" {
-		// The library always compares the digest.
+		// Java skips the integrity check without a password, but the library always checks the digest. So replace the digest
+		// with the one for an empty password.
 		digest := sha1.Sum(slices.Concat(jksSalt, raw[:end]))
 		raw = slices.Concat(raw[:end], digest[:])
 	}
@@ -72,7 +73,8 @@ func jksKey(file keystore.KeyStore, alias string) Key {
 	return key
 }
 
-// jksPassword has a byte for each character, as the library expects. Other passwords open nothing.
+// jksPassword encodes a password with one byte per character, as the library expects. A password outside ISO 8859-1 cannot
+// be encoded like this, and fails to open the file.
 func jksPassword(password string) []byte {
 	if encoded, err := charmap.ISO8859_1.NewEncoder().Bytes([]byte(password)); err == nil {
 		return encoded
@@ -91,8 +93,8 @@ func jksDigestMatches(raw []byte, end int, password string) bool {
 	return err == nil && bytes.HasPrefix(raw[end:], digest[:])
 }
 
-// jksEntriesEnd returns where the digest begins, and reports whether all lengths and counts fit the file. The library
-// allocates what they claim.
+// jksEntriesEnd returns the offset at which the digest begins, and reports whether all lengths and counts fit within the
+// file. This must be checked first, because the library allocates as much memory as those fields specify.
 func jksEntriesEnd(raw []byte) (end int, whole bool) {
 	r := jksReader{String: raw[len(jksMagic):]}
 	var entries uint32

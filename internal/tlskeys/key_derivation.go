@@ -52,13 +52,13 @@ func newPassword(text string) password {
 	return p
 }
 
-// salted are the parameters of the algorithms before PBKDF2.
+// salted holds the parameters of the key derivations that predate PBKDF2.
 type salted struct {
 	Salt       []byte
 	Iterations int
 }
 
-// What derivePKCS12 derives.
+// Purposes for which derivePKCS12 derives bytes: the ID byte of RFC 7292.
 const (
 	forKey byte = iota + 1
 	forIV
@@ -74,7 +74,7 @@ func derivePKCS12(digest func() hash.Hash, purpose byte, p password, s salted, s
 	for len(out) < size {
 		sum := iterate(h, slices.Concat(bytes.Repeat([]byte{purpose}, block), input), s.Iterations)
 		out = append(out, sum...)
-		// Each block of the input is a number, which grows by the sum and by one.
+		// Treat each block of the input as a big-endian number, and add the hash plus one to it.
 		addend := fillBlocks(sum, block)
 		for number := range slices.Chunk(input, block) {
 			carry := 1
@@ -106,12 +106,12 @@ func iterate(h hash.Hash, data []byte, times int) []byte {
 	return data
 }
 
-// pbkdf2Scheme are the parameters of PBES2 and PBMAC1 (RFC 8018).
+// pbkdf2Scheme holds the parameters of PBES2 and PBMAC1 (RFC 8018).
 type pbkdf2Scheme struct{ Derivation, Use pkix.AlgorithmIdentifier }
 
 const oidPBKDF2 = "1.2.840.113549.1.5.12"
 
-// hmacs has the default under the empty name.
+// hmacs maps the OID of an HMAC to its hash function. The empty OID stands for the default.
 var hmacs = map[string]func() hash.Hash{
 	"":                    sha1.New,
 	"1.2.840.113549.2.7":  sha1.New,
@@ -121,7 +121,7 @@ var hmacs = map[string]func() hash.Hash{
 	"1.2.840.113549.2.11": sha512.New,
 }
 
-// derivePBKDF2 takes the size from the parameters if it is zero.
+// derivePBKDF2 derives a key of the given size. If size is zero, it uses the size in the algorithm's parameters.
 func (d *derivations) derivePBKDF2(algorithm pkix.AlgorithmIdentifier, p password, size int) ([]byte, error) {
 	var parameters struct {
 		Salt       []byte

@@ -10,15 +10,16 @@ import (
 	"strings"
 )
 
-// pemBlock needs no line breaks, unlike encoding/pem: continuation lines of a properties file lose them, and Kafka
-// accepts that (DefaultSslEngineFactory.PemParser).
+// pemBlock matches a PEM block even without line breaks, unlike encoding/pem. PEM text loses its line breaks in the
+// continuation lines of a properties file, and Kafka accepts that (DefaultSslEngineFactory.PemParser).
 var pemBlock = regexp.MustCompile(`-BEGIN([^-]+)-+((?s:.*?))-+END[^-]+-`)
 
 var errTraditionalKey = errors.New("has a key in OpenSSL's traditional encrypted format, which Kafka does not read either: convert it with openssl pkcs8 -topk8")
 
-// openPEM trusts all certificates. They are also the chain of the first key.
+// openPEM reads a store in PEM form. All of its certificates count as trusted, and they also form the chain of its first
+// private key.
 func openPEM(raw []byte) (Store, error) {
-	// ASCII in UTF-16 differs only by these bytes.
+	// Removing the zero bytes converts ASCII text in UTF-16 to plain ASCII.
 	blocks := pemBlock.FindAllSubmatch(bytes.ReplaceAll(raw, []byte{0}, nil), -1)
 	if len(blocks) == 0 {
 		return Store{}, ErrFormat

@@ -8,10 +8,10 @@ import (
 	"slices"
 )
 
-// The library go-pkcs12 reads only stores with one key or with only trusted certificates, does not say which
-// certificates are trusted, and has no limits. So the structure of RFC 7292 is read here.
+// This file parses the structure of RFC 7292 itself. The library go-pkcs12 reads only stores with a single key or with
+// nothing but trusted certificates, does not say which certificates are trusted, and does not limit its work.
 
-// pkcs12File is a PFX.
+// pkcs12File is the top-level structure of a PKCS #12 file (PFX).
 type pkcs12File struct {
 	Version  int
 	Contents pkcs12Contents
@@ -200,7 +200,7 @@ func (r *pkcs12Reader) key(bag pkcs12Bag, text string) ([]byte, error) {
 	return r.decrypt(key, newPassword(text))
 }
 
-// first returns the first certificate that meets the first condition that any meets; nil if there is none.
+// first tries the conditions in order, and returns the first certificate that meets one of them, or nil.
 func (r *pkcs12Reader) first(conditions ...func(pkcs12Certificate) bool) *pkcs12Certificate {
 	for _, condition := range conditions {
 		if i := slices.IndexFunc(r.certificates, condition); i >= 0 {
@@ -232,7 +232,8 @@ func (r *pkcs12Reader) issuer(of *x509.Certificate) *pkcs12Certificate {
 	}, named)
 }
 
-// chain returns the certificate of a key and its issuers: the file does not say which belong together.
+// chain returns a key's certificate followed by its issuers. It has to search for them, because the file does not record
+// which certificates form a chain.
 func (r *pkcs12Reader) chain(key pkcs12Bag) (chain [][]byte) {
 	add := func(c *pkcs12Certificate) bool {
 		if c == nil || len(chain) == longestChain || slices.ContainsFunc(chain, func(der []byte) bool { return bytes.Equal(der, c.der) }) {
@@ -244,7 +245,8 @@ func (r *pkcs12Reader) chain(key pkcs12Bag) (chain [][]byte) {
 	for next := r.own(key); add(next); {
 		next = r.issuer(next.parsed)
 	}
-	// What was exported with the only key may lead to another root.
+	// If there is only one key, the other certificates that were exported with it are added too, because they may lead to
+	// another root.
 	for _, c := range r.certificates {
 		if len(r.keys) == 1 && !c.trusted {
 			add(&c)

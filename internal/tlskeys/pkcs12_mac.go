@@ -42,7 +42,8 @@ func (r *pkcs12Reader) verify(mac pkcs12MAC, signed []byte) error {
 	case r.password.text != "":
 		return ErrPassword
 	}
-	// Some programs write an empty password without the zero that ends it.
+	// The MAC does not match the empty password. Some programs encode that password without the terminating zero, so use
+	// that encoding from here on.
 	r.password = password{}
 	return nil
 }

@@ -21,7 +21,7 @@ const rc2Permutation = "" +
 // the certificates in a PKCS #12 file. Go's libraries keep this cipher internal.
 type rc2 [64]uint16
 
-// newRC2 uses all bits of the key.
+// newRC2 expands an RC2 key. The effective key length is the full length of the key.
 func newRC2(key []byte) (cipher.Block, error) {
 	var expanded [128]byte
 	n := copy(expanded[:], key)

@@ -20,8 +20,8 @@ var errManyKeys = errors.New("has more than 100 private keys: use a store with o
 
 // Store has the entries of a key store or a trust store. Certificates are in DER form, and have not been parsed.
 type Store struct {
-	// Trusted are the certificates that Java trusts if this is its trust store: those that were added as trusted,
-	// and the first one of each key (TrustStoreUtil).
+	// Trusted lists the certificates that Java trusts if it uses this file as a trust store: the trusted certificate
+	// entries, and the first certificate in each key's chain (TrustStoreUtil).
 	Trusted [][]byte
 	// Keys are the private keys that have a certificate.
 	Keys []Key
@@ -33,9 +33,9 @@ type Key struct {
 	decrypt func(password string) ([]byte, error)
 }
 
-// OpenStore reads a store in one of the formats JKS, PKCS #12 and PEM, which it recognizes by the contents. Like
-// Java, it does not check the integrity of a store without a password. Errors continue a sentence that begins with
-// the name of the file, and do not quote its contents.
+// OpenStore reads a JKS, PKCS #12 or PEM store, and detects the format from the contents. Like Java, it skips the integrity
+// check if the password is empty. Error messages are written to follow the file's name in a sentence, and never quote the
+// file's contents.
 func OpenStore(raw []byte, password string) (Store, error) {
 	if bytes.HasPrefix(raw, jksMagic) {
 		return openJKS(raw, password)

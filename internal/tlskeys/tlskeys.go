@@ -1,6 +1,6 @@
-// Package tlskeys reads certificates and private keys that users wrote. Go checks an RSA key without limits
-// on its size, and computes the values that it lacks, which can take hours. Nothing interrupts it, so such
-// keys are refused before. The package also opens key stores and encrypted keys, with limits on that work.
+// Package tlskeys parses certificates and private keys that users provide. Go validates an RSA key of any size and computes
+// any missing values, which can take hours and cannot be interrupted. This package therefore rejects such keys before Go
+// parses them. It also opens key stores and encrypted keys, with limits on the work that they can cause.
 package tlskeys
 
 import (
@@ -15,12 +15,12 @@ import (
 const (
 	// longestFile is the maximum size of a file in PEM form. It may have a chain of certificates, and the key.
 	longestFile = 32 << 10
-	// longestKey is the maximum size of a key without its PEM form. An RSA key of mostBits has 2.4 KB.
+	// longestKey is the maximum size of a key in DER form. An RSA key of the maximum length takes 2.4 KB.
 	longestKey = 3 << 10
 	mostBits   = 4096
 )
 
-// RefusedError says why a certificate or key is not read. It does not quote them.
+// RefusedError says why a certificate or key was rejected without being parsed. It never quotes their contents.
 type RefusedError string
 
 func (e RefusedError) Error() string { return string(e) }
@@ -76,8 +76,8 @@ type rsaKey struct {
 
 type additionalPrime struct{ Prime, Exponent, Coefficient *big.Int }
 
-// isQuick reports whether Go reads a key quickly, if it can at all. All keys but those of RSA have a fixed
-// size. Like Go, it ignores what the PEM form says about the kind of the key.
+// isQuick reports whether Go can quickly parse or reject a key. Only RSA keys need checking, because all other kinds have a
+// fixed size. Like Go, the check ignores the key type in the PEM header.
 func isQuick(der []byte) bool {
 	var wrapped struct { // PKCS #8
 		Version   int
@@ -96,7 +96,7 @@ func isQuick(der []byte) bool {
 		isWithin((bits+1)/2, key.P, key.Q, key.DP, key.DQ, key.QInv)
 }
 
-// isWithin reports whether all numbers are given, positive and not longer than this.
+// isWithin reports whether all numbers are present, positive, and at most the given number of bits long.
 func isWithin(bits int, all ...*big.Int) bool {
 	for _, n := range all {
 		if n == nil || n.Sign() <= 0 || n.BitLen() > bits {

@@ -1,5 +1,5 @@
-// Package adminlistener chooses the listener of a Kafka through which Sluice manages topics and moves
-// replicas, or says why there is none. Admission and the controllers use it, and so say the same.
+// Package adminlistener chooses the Kafka listener through which Sluice manages topics and moves replicas, or explains why
+// no listener can be used. Both the admission webhooks and the controllers use it, so their messages agree.
 package adminlistener
 
 import (
@@ -12,10 +12,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Listeners is what the choice depends on in a Kafka.
+// Listeners holds the listeners of a Kafka, and the settings that affect which listener Sluice chooses.
 type Listeners struct {
 	all []Listener
-	// named and secret are the values of the annotations; empty if they are not set.
+	// named is the listener, and secret is the Secret with credentials, that the Kafka's annotations name. Each is empty if
+	// its annotation is not set.
 	named, secret   string
 	deniesAnonymous bool
 }
@@ -26,7 +27,7 @@ func Of(k *apiv1.Kafka) Listeners {
 		named: k.Annotations[apiv1.AnnotationTopicsListener], secret: k.Annotations[apiv1.AnnotationTopicsCredentials],
 		deniesAnonymous: brokerconfig.DeniesAnonymous(k),
 	}
-	// A listener with the user's own addresses or certificate is meant for other clients.
+	// A listener with custom addresses or a custom certificate is meant for other clients, so it is tried last.
 	var last []Listener
 	for _, spec := range k.Spec.Kafka.Listeners {
 		if k.HandedOver() && brokerconfig.NeedsExternalAccess(spec) {
@@ -46,7 +47,7 @@ type Cause int
 const (
 	// NoListener: the Kafka has no listener that suits its annotations and its Secret.
 	NoListener Cause = iota
-	// NoCredentials: the listeners need a login, and the Kafka names no Secret.
+	// NoCredentials means that the listeners require authentication, and the Kafka names no Secret with credentials.
 	NoCredentials
 	// NoAddress: the listener is not in the status yet.
 	NoAddress
@@ -55,12 +56,12 @@ const (
 // Problem is why no listener can be used.
 type Problem struct {
 	Cause Cause
-	// Message says how to fix it. It is short enough for a warning of admission.
+	// Message says how to fix the problem. It is short enough for an admission warning.
 	Message string
 }
 
-// Choose returns the first listener that accepts a login and has an address. login is nil if the Kafka
-// names no Secret, or if that was not read yet.
+// Choose returns the first listener that accepts the credentials and has an address. login is nil if the Kafka names no
+// Secret, or if the Secret has not been read yet.
 func (l Listeners) Choose(login *Login) (Listener, *Problem) {
 	fit, problem := l.fitting(login)
 	if problem != nil {
@@ -73,8 +74,8 @@ func (l Listeners) Choose(login *Login) (Listener, *Problem) {
 		"status.listeners has no address of the listener %s yet: Sluice waits until the operator that runs this Kafka adds it", fit[0].Name)}
 }
 
-// Check returns what is known to be missing without the Secret and the status; nil if nothing is. It also
-// reports what Choose tries anyway, because it depends on ACLs or addresses whether that works.
+// Check returns a problem that can be detected without the Secret and the Kafka's status, or nil. It is stricter than
+// Choose: it also reports setups that Choose still tries because they may work with the right ACLs or addresses.
 func (l Listeners) Check() *Problem {
 	fit, problem := l.fitting(nil)
 	switch {
@@ -90,7 +91,7 @@ func (l Listeners) Check() *Problem {
 	return nil
 }
 
-// fitting returns the listeners that may accept a login, the best first.
+// fitting returns the listeners that may accept the credentials, in order of preference.
 func (l Listeners) fitting(login *Login) ([]Listener, *Problem) {
 	fit, problem := l.eligible()
 	if problem != nil || login == nil && l.secret != "" {
@@ -101,15 +102,16 @@ func (l Listeners) fitting(login *Login) ([]Listener, *Problem) {
 	if len(fit) == 0 {
 		return nil, l.noneAccepts(first, has)
 	}
-	// A listener without authentication takes a certificate, too, but ignores it. That matters only with ACLs.
+	// A listener without authentication lets a client with a certificate connect, but treats it as anonymous. If ACLs deny
+	// anonymous clients, prefer a listener that checks the certificate.
 	if i := slices.IndexFunc(fit, func(c Listener) bool { return c.certificate }); i > 0 && l.deniesAnonymous {
 		fit = slices.DeleteFunc(fit, func(c Listener) bool { return c.authentication == "" })
 	}
 	return fit, nil
 }
 
-// eligible returns the listener that the Kafka names, or else those of type internal. Credentials are
-// sent only to those that are encrypted or use SCRAM, which does not send the password.
+// eligible returns the listener that the Kafka's annotation names, or else the listeners of type internal. If there are
+// credentials, an internal listener is eligible only if it is encrypted or uses SCRAM, which does not send the password.
 func (l Listeners) eligible() ([]Listener, *Problem) {
 	fit := slices.DeleteFunc(slices.Clone(l.all), func(c Listener) bool {
 		if l.named != "" {
@@ -141,7 +143,8 @@ func (l Listeners) names() string {
 	return "it has " + words.List(names, words.Few)
 }
 
-// noneAccepts says how to get a login that the first of the eligible listeners accepts.
+// noneAccepts returns the Problem for credentials that no listener accepts. Its message says which credentials the first
+// eligible listener needs.
 func (l Listeners) noneAccepts(first Listener, login Login) *Problem {
 	switch {
 	case l.secret == "":

@@ -9,17 +9,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// Login is what a Secret has to connect with.
+// Login describes the kind of credentials that a Secret provides.
 type Login struct {
-	// Mechanism of SASL, in capitals; empty if there is none.
+	// Mechanism is the SASL mechanism in upper case, or empty without SASL.
 	Mechanism string
-	// Certificate reports a client certificate.
+	// Certificate reports whether the credentials include a client certificate.
 	Certificate bool
 	// TLS reports that the Secret asks for encrypted connections.
 	TLS bool
 }
 
-// String describes the login for a message.
+// String describes the credentials for a message.
 func (l Login) String() string {
 	switch {
 	case l.Mechanism != "" && l.TLS:
@@ -36,17 +36,17 @@ func (l Login) String() string {
 type Listener struct {
 	Name string
 	TLS  bool
-	// BootstrapServers are separated by commas; empty until the status has them.
+	// BootstrapServers is a comma-separated list of addresses. It is empty until the Kafka's status has them.
 	BootstrapServers string
-	// Certificates verify the brokers.
+	// Certificates lists the CA certificates with which clients verify the brokers.
 	Certificates []string
 
 	internal bool
-	// authentication is its type; empty if there is none.
+	// authentication is the listener's authentication type, or empty if it has no authentication.
 	authentication string
-	// certificate and sasl are what clients need.
+	// certificate and sasl report whether the listener requires a client certificate and SASL, respectively.
 	certificate, sasl bool
-	// mechanisms of SASL; nil if they are not known.
+	// mechanisms lists the enabled SASL mechanisms. It is nil if they are not known.
 	mechanisms []string
 }
 
@@ -69,8 +69,8 @@ func newListener(spec apiv1.KafkaListener, statuses []apiv1.ListenerStatus) List
 	return l
 }
 
-// readCustom reads the options that Strimzi passes on to the listener (configureAuthentication in its
-// KafkaBrokerConfigurationBuilder).
+// readCustom reads an authentication of type custom, whose configs Strimzi passes on to the listener
+// (configureAuthentication in Strimzi's KafkaBrokerConfigurationBuilder).
 func (l *Listener) readCustom(authentication []byte) {
 	var custom struct {
 		SASL   bool `json:"sasl"`
@@ -86,7 +86,7 @@ func (l *Listener) readCustom(authentication []byte) {
 	}
 }
 
-// isSatisfiedBy reports whether a login has all that the listener asks for.
+// isSatisfiedBy reports whether the credentials include everything that the listener requires.
 func (l Listener) isSatisfiedBy(login Login) bool {
 	if l.certificate && !login.Certificate {
 		return false
@@ -94,13 +94,13 @@ func (l Listener) isSatisfiedBy(login Login) bool {
 	return !l.sasl || login.Mechanism != "" && (l.mechanisms == nil || slices.Contains(l.mechanisms, login.Mechanism))
 }
 
-// takes reports whether the listener speaks all that a client with the login does: a broker ends
-// a connection with a handshake of TLS or SASL that it does not expect.
+// takes reports whether the listener supports every handshake that a client with these credentials starts. A broker closes
+// the connection after an unexpected TLS or SASL handshake.
 func (l Listener) takes(login Login) bool {
 	return (l.TLS || !login.TLS) && (l.sasl || login.Mechanism == "")
 }
 
-// needs describes the login for the listener.
+// needs describes, for a message, the credentials that the listener requires.
 func (l Listener) needs() string {
 	text := Login{Certificate: l.certificate}.String()
 	switch {
@@ -118,7 +118,7 @@ func (l Listener) needs() string {
 	return text
 }
 
-// user describes who can log in to a listener with authentication.
+// user describes, for a message, the kind of user that can authenticate to the listener.
 func (l Listener) user() string {
 	if l.authentication == brokerconfig.AuthenticationTLS || l.authentication == brokerconfig.AuthenticationScram {
 		return "a KafkaUser of type " + l.authentication

@@ -13,16 +13,18 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// AdvertisedListeners is the option with the addresses that a broker tells its clients.
+// AdvertisedListeners is the broker config with the addresses that a broker gives to its clients.
 const AdvertisedListeners = "advertised.listeners"
 
 // NodeAddressTypes are in the order of preference, as in Strimzi (NodeUtils).
 var NodeAddressTypes = []corev1.NodeAddressType{corev1.NodeExternalDNS, corev1.NodeExternalIP, corev1.NodeInternalDNS, corev1.NodeInternalIP, corev1.NodeHostName}
 
-// placeholderSuffix makes a valid host name, because Kafka checks the file before the real address overrides it.
+// placeholderSuffix makes a placeholder a valid host name. Kafka validates the config file before the real address overrides
+// the placeholder.
 const placeholderSuffix = ".kubernetes-node.invalid"
 
-// NodePlaceholder stands in a broker's file for the address of its Kubernetes node, which is only known once its pod is scheduled.
+// NodePlaceholder returns the host that stands in a broker's config file for the address of its Kubernetes node, which is
+// known only after the pod is scheduled.
 func NodePlaceholder(preferred corev1.NodeAddressType) string {
 	return string(cmp.Or(preferred, NodeAddressTypes[0])) + placeholderSuffix
 }
@@ -30,11 +32,12 @@ func NodePlaceholder(preferred corev1.NodeAddressType) string {
 // HasNodePlaceholder reports whether a host, or a list of listeners, depends on the Kubernetes node.
 func HasNodePlaceholder(text string) bool { return strings.Contains(text, placeholderSuffix) }
 
-// ResolveHost chooses the address of a Kubernetes node that replaces a NodePlaceholder; empty if the node has none.
-// families are those of the broker's Service, and current is the host that the broker advertises now, if any.
+// ResolveHost chooses the address of a Kubernetes node that replaces a NodePlaceholder. The result is empty if the node has
+// no usable address. families are the IP families of the broker's Service, and current is the host that the broker
+// advertises now, if any.
 //
-// An address at which the node port is not served is the last resort, because a broker cannot start without one. Among
-// addresses of one type, the current one stays, so that their order does not matter.
+// An address outside the Service's IP families is used as a last resort, because a broker cannot start without an address.
+// Among addresses of the same type, the current address is kept, so that reordering them changes nothing.
 func ResolveHost(placeholder string, addresses []corev1.NodeAddress, families []corev1.IPFamily, current string) corev1.NodeAddress {
 	types := slices.Concat([]corev1.NodeAddressType{corev1.NodeAddressType(strings.TrimSuffix(placeholder, placeholderSuffix))}, NodeAddressTypes)
 	usable := slices.DeleteFunc(slices.Clone(addresses), func(a corev1.NodeAddress) bool { return !slices.Contains(types, a.Type) || !IsHost(a.Address) })
@@ -78,7 +81,7 @@ func IsServed(host string, families []corev1.IPFamily) bool {
 	return family == "" || len(families) == 0 || slices.Contains(families, family)
 }
 
-// HostPort writes an address as clients take it.
+// HostPort formats an address as host:port.
 func HostPort(a apiv1.ListenerAddress) string {
 	return net.JoinHostPort(a.Host, strconv.FormatInt(a.Port, 10))
 }
@@ -86,20 +89,21 @@ func HostPort(a apiv1.ListenerAddress) string {
 // Endpoint is one of the advertised listeners of a node.
 type Endpoint struct {
 	Name, Host, Port string
-	// Certificate is the name of its file in TLSDir; empty without TLS.
+	// Certificate is the name of the listener's certificate file in TLSDir. It is empty without TLS.
 	Certificate string
 }
 
-// String is its form in AdvertisedListeners.
+// String formats the endpoint as an entry of advertised.listeners.
 func (e Endpoint) String() string { return e.Name + "://" + net.JoinHostPort(e.Host, e.Port) }
 
-// ListenerPort is the port that the broker listens on, with which the name of every listener ends.
+// ListenerPort returns the port that the broker listens on. It is taken from the listener's name, which always ends in the
+// port.
 func (e Endpoint) ListenerPort() int64 {
 	port, _ := strconv.ParseInt(e.Name[strings.LastIndex(e.Name, "-")+1:], 10, 32)
 	return port
 }
 
-// Endpoints reads the advertised listeners from the options of a node.
+// Endpoints returns the advertised listeners in a node's configs.
 func Endpoints(options map[string]string) []Endpoint {
 	var all []Endpoint
 	for l := range strings.SplitSeq(options[AdvertisedListeners], ",") {

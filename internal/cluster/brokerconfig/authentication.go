@@ -27,7 +27,7 @@ func AuthenticationType(l apiv1.KafkaListener) string {
 	return cmp.Or(authentication.Type, "unknown")
 }
 
-// canAuthenticate reports whether a listener can have its authentication.
+// canAuthenticate reports whether Sluice supports a listener's authentication. The type tls requires tls: true.
 func canAuthenticate(l apiv1.KafkaListener) bool {
 	switch AuthenticationType(l) {
 	case "", AuthenticationScram:
@@ -39,7 +39,7 @@ func canAuthenticate(l apiv1.KafkaListener) bool {
 	}
 }
 
-// userListener returns a user's listener with its options.
+// userListener returns a listener from the Kafka's spec, together with its TLS and SASL configs.
 func (in Input) userListener(l apiv1.KafkaListener) (listener, map[string]string) {
 	open := listener{in.listenerName(l), l.Port, "PLAINTEXT"}
 	options := map[string]string{}
@@ -68,8 +68,8 @@ func (in Input) userListener(l apiv1.KafkaListener) (listener, map[string]string
 	return open, options
 }
 
-// tlsOptions returns the options of a listener with the files of TLSDir that have its certificate and the
-// trusted CAs. clients is whether clients need a certificate: required or none.
+// tlsOptions returns the TLS configs of a listener. certificate and trusted name the files in TLSDir with the listener's
+// certificate and the trusted CAs. clients is the value of ssl.client.auth: required or none.
 func tlsOptions(name, certificate, trusted, clients string) map[string]string {
 	return prefixed(name, map[string]string{
 		"ssl.client.auth":          clients,
@@ -81,7 +81,7 @@ func tlsOptions(name, certificate, trusted, clients string) map[string]string {
 	})
 }
 
-// prefixed returns options for one listener.
+// prefixed adds the prefix of a listener to the name of each config.
 func prefixed(name string, options map[string]string) map[string]string {
 	prefix := listenerPrefix(name)
 	named := make(map[string]string, len(options))

@@ -18,8 +18,8 @@ type Authorization struct {
 	SuperUsers []string `json:"superUsers"`
 }
 
-// AuthorizationOf returns the authorization of a Kafka, as far as it can be read: if the super users are
-// invalid, it still applies.
+// AuthorizationOf returns as much of a Kafka's authorization as can be decoded. Authorization still applies if the list of
+// super users is invalid.
 func AuthorizationOf(k *apiv1.Kafka) Authorization {
 	var a Authorization
 	if raw := k.Spec.Kafka.Authorization; raw != nil {
@@ -31,7 +31,7 @@ func AuthorizationOf(k *apiv1.Kafka) Authorization {
 // Anonymous is the name in Kafka of clients that do not authenticate.
 const Anonymous = "ANONYMOUS"
 
-// AllowWithoutACL is the option of Kafka's authorizer that allows what no ACL is about.
+// AllowWithoutACL is the config that makes Kafka's authorizer allow access to resources that have no ACL.
 const AllowWithoutACL = "allow.everyone.if.no.acl.found"
 
 // DeniesAnonymous reports whether clients that do not authenticate may do only what ACLs for Anonymous allow.
@@ -41,14 +41,14 @@ func DeniesAnonymous(k *apiv1.Kafka) bool {
 	return a.Type == AuthorizationSimple && !slices.Contains(a.SuperUsers, Anonymous) && !strings.EqualFold(allowWithoutACL, "true")
 }
 
-// Authorizes reports whether the nodes of a Kafka check what clients may do: if it has the authorization
-// simple, and all nodes that may connect use TLS. Before, the nodes would refuse each other.
+// Authorizes reports whether the nodes of a Kafka enforce authorization. That requires the authorization type simple, and a
+// stage of encryption at which all nodes connect with TLS. At earlier stages the nodes would deny each other access.
 func Authorizes(k *apiv1.Kafka, e Encryption) bool {
 	return e >= PortsEncrypted && AuthorizationOf(k).Type == AuthorizationSimple
 }
 
-// authorizer returns the options of the authorization. Kafka separates super users by ";", so that no
-// name can contain it.
+// authorizer returns the configs that enable authorization. A super user whose name contains ";" is skipped, because Kafka
+// uses that character as the separator.
 func authorizer(in Input) map[string]string {
 	if !Authorizes(in.Kafka, in.Encryption) {
 		return nil

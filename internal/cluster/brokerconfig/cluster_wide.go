@@ -14,35 +14,33 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// defaults is the input for a decision about an option of all brokers.
+// defaults holds the state from which changes to the cluster-wide default configs are computed.
 type defaults struct {
-	// file is that of the broker with the oldest version. All brokers have the same
-	// cluster-wide options.
+	// file is the config file of the broker with the oldest Kafka version. One file is enough, because all brokers have the
+	// same cluster-wide configs.
 	file File
 	live LiveConfig
-	// set is what is set dynamically for all brokers.
+	// set holds the dynamic cluster-wide defaults that are currently set.
 	set observed.Config
 	// brokers are the configurations of the brokers that were observed.
 	brokers []observed.Config
 	// someUnknown reports whether some broker could not be observed.
 	someUnknown bool
-	// controllers reports that some nodes are only controllers, whose configuration is not
-	// observed.
+	// controllers reports that the cluster has controller-only nodes, whose configs are never observed.
 	controllers bool
 }
 
-// ofController are cluster-wide options that the active controller uses. If they are not set
-// dynamically, it takes them from its own file (ConfigurationControlManager in Kafka).
+// ofController is the set of the cluster-wide configs that the active controller uses. If such a config is not set
+// dynamically, the controller takes it from its own file (ConfigurationControlManager in Kafka).
 var ofController = map[string]bool{minInsyncReplicas: true, "unclean.leader.election.enable": true}
 
-// DiffDefault compares the files of all brokers with what is set for all of
-// them. files are those of all nodes, in any order; nodes that are no brokers
-// do not count.
+// DiffDefault compares the brokers' config files with the dynamic cluster-wide defaults, and returns the changes to make.
+// files are the files of all nodes, in any order. The configs in the files of controller-only nodes are ignored.
 //
-// An option is not set if all brokers have its value from their files. While a broker cannot be
-// observed, an option to be removed is set to Kafka's default instead of being deleted, because
-// that broker may have read another value from its file. The same applies to controllers and the
-// options that they use.
+// A config is not set dynamically if every broker already has the desired value from its file. While a broker cannot be
+// observed, a config that the user has removed is set to Kafka's default instead of being deleted, because that broker may
+// have read another value from its file. For the same reason, the configs in ofController are not deleted if the cluster has
+// controller-only nodes.
 func DiffDefault(files []File, live LiveConfig) DefaultChange {
 	nodes := len(files)
 	files = slices.DeleteFunc(slices.Clone(files), func(f File) bool { return !f.Node.Broker })
@@ -80,8 +78,8 @@ func DiffDefault(files []File, live LiveConfig) DefaultChange {
 	return c
 }
 
-// op returns the operation for one option; nil if none is needed. It is held if not all
-// brokers can follow.
+// op returns the operation for one config, or nil if none is needed. held is true if the change must wait, because no new
+// thread pool size suits all brokers.
 func (d defaults) op(name string) (_ *Op, held bool) {
 	h, option := d.file.handling(name)
 	entry, overridden := d.set[name]
@@ -103,7 +101,8 @@ func (d defaults) op(name string) (_ *Op, held bool) {
 	}
 }
 
-// dynamicOp returns the operation for an option without regard to steps, and its final value.
+// dynamicOp returns the operation for a config, ignoring the limits on resizing thread pools, and the value that the config
+// should end up with.
 func (d defaults) dynamicOp(name string, option configdef.Option, overridden bool, override string) (_ *Op, plain string) {
 	if desired, ok := d.file.Options[name]; ok {
 		return d.configuredOp(name, option, overridden, override, desired), desired
@@ -115,8 +114,8 @@ func (d defaults) dynamicOp(name string, option configdef.Option, overridden boo
 	return d.removedOp(name, option, overridden, override), plain
 }
 
-// configuredOp sets an option if some broker lacks it. A value that is set for one broker does
-// not count, because it will be removed.
+// configuredOp sets a config if some broker lacks the desired value. A per-broker override does not count, because it is
+// about to be removed.
 func (d defaults) configuredOp(name string, option configdef.Option, overridden bool, override, desired string) *Op {
 	lacking := !overridden && slices.ContainsFunc(d.brokers, func(config observed.Config) bool {
 		v, ok := withoutOverride(config[name], name)
@@ -143,8 +142,8 @@ func (d defaults) removedOp(name string, option configdef.Option, overridden boo
 	return d.file.removedOp(name, option, overridden, override, entries)
 }
 
-// minISROp resets min.insync.replicas to its default if it cannot be deleted. It waits until
-// that is known.
+// minISROp sets min.insync.replicas to its default value in a cluster where it cannot be deleted. It does nothing while the
+// cluster's features are unknown.
 func (d defaults) minISROp(option configdef.Option, override, plain string) *Op {
 	if !d.live.Features.Known() || option.Type.Same(override, plain) {
 		return nil
@@ -152,20 +151,19 @@ func (d defaults) minISROp(option configdef.Option, override, plain string) *Op 
 	return &Op{Name: minInsyncReplicas, Value: plain, Reason: reasonMinISR}
 }
 
-// DefaultChange is what to change for all brokers: one call to the resource with
+// DefaultChange lists the changes to the cluster-wide defaults. They are made in a single call, on the broker resource with
 // the empty name.
 type DefaultChange struct {
-	// Options sorted by name.
+	// Options lists the operations, sorted by config name.
 	Options []Op
-	// Held are the names of options whose change waits: sizes of thread pools that differ too
-	// much between brokers for one value to suit all. They agree once all brokers have been
-	// restarted with their current files.
+	// Held names the thread pool configs whose change must wait, because their sizes differ so much between brokers that no
+	// single value suits all. The sizes agree again once all brokers have restarted with their current files.
 	Held []string
-	// Unobserved is why the cluster could not be observed; nil if it was.
+	// Unobserved is the reason why the cluster could not be observed, or nil.
 	Unobserved error
 }
 
-// compareVersions compares versions of Kafka; invalid ones are compared as strings.
+// compareVersions compares two Kafka versions. Invalid versions are compared as strings.
 func compareVersions(a, b string) int {
 	v, err := version.ParseGeneric(a)
 	if err == nil {

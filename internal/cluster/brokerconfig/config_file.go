@@ -13,59 +13,59 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// Input is what the file of a node is rendered from.
+// Input holds everything that is needed to render a node's config file.
 type Input struct {
 	// Kafka and Pool that the node belongs to.
 	Kafka *apiv1.Kafka
 	Pool  *apiv1.KafkaNodePool
-	// Node with its desired roles: those of its pool, unless a change of roles is held back.
+	// Node has the node's desired roles. These are the roles of its pool, unless a role change is held back.
 	Node nodepool.Node
-	// Controllers of the cluster, in any order: the static quorum.
+	// Controllers lists the voters of the static quorum, in any order.
 	Controllers []nodepool.Node
 	// Version of Kafka that the node runs, such as 4.3.1.
 	Version string
-	// Cordoned reports whether the node should get no new replicas. It is only written for a
-	// broker whose version supports it.
+	// Cordoned reports whether the node should get no new replicas. The cordon is written to the file only for a broker
+	// whose Kafka version supports it.
 	Cordoned bool
-	// ListenerNames are the names in Kafka of the listeners that the cluster's brokers have,
-	// by port; nil for a new cluster.
+	// ListenerNames has, by port, the Kafka listener names that the cluster's brokers already use. It is nil for a new
+	// cluster.
 	ListenerNames map[int64]string
 	// Advertised are the addresses of the node by the port of their listener. The default is the DNS name of its pod.
 	Advertised map[int64]apiv1.ListenerAddress
-	// EmptiedDirs are log directories of the node that get no new replicas, because theirs are
-	// being moved to the others.
+	// EmptiedDirs lists the node's log directories that must get no new replicas, because their replicas are being moved to
+	// the other directories.
 	EmptiedDirs []string
 	// Encryption of the connections between the nodes.
 	Encryption Encryption
 }
 
-// File is the configuration of one node.
+// File is the config file of one node.
 type File struct {
-	// Node that it is for, with its roles.
+	// Node is the node that the file is for, with its roles.
 	Node nodepool.Node
-	// Version of Kafka that reads it.
+	// Version is the version of Kafka that reads the file.
 	Version string
-	// Cordon is the desired value of CordonedLogDirs, whether or not the version supports it:
-	// "*", or paths of log directories; empty for none. Paths are not in Options. A broker may
-	// place replicas as if its file had no cordon (see observed.Cluster.Cordoned), and does
-	// not start with a path that log.dirs no longer has.
+	// Cordon is the desired value of cordoned.log.dirs, whether or not the Kafka version supports it: "*", a list of log
+	// directories, or empty for no cordon. A list of directories is only set dynamically, and is never in Options, for two
+	// reasons. Replicas may be placed as if the file had no cordon (see observed.Cluster.Cordoned), and a broker does not
+	// start if a cordoned path is no longer in log.dirs.
 	Cordon string
-	// Options by name, with their values as Kafka takes them.
+	// Options has the configs by name, with their values in Kafka's format.
 	Options map[string]string
 	// Refused are the keys of spec.kafka.config that are not in Options, sorted.
 	Refused []Refused
 }
 
-// Refused is a user's option that is not rendered.
+// Refused is a config from spec.kafka.config that is left out of the file.
 type Refused struct {
 	// Key in spec.kafka.config, as it is written there.
 	Key string
-	// Reason says who sets the option, or what is wrong with its value.
+	// Reason says that the operator sets this config, or what is wrong with its name or value.
 	Reason string
 }
 
-// Render returns the file of a node. Apart from the options that make the node a part of its
-// cluster, it only has those that the user sets: Kafka's defaults apply to all others.
+// Render returns the config file of a node. The file has the user's configs, and the configs that make the node a member of
+// its cluster. Kafka's defaults apply to everything else.
 func Render(in Input) File {
 	f := File{Node: in.Node, Version: in.Version, Cordon: desiredCordon(in), Options: map[string]string{}}
 	f.addUsers(in)
@@ -79,8 +79,8 @@ func Render(in Input) File {
 	return f
 }
 
-// addUsers adds the options in spec.kafka.config. If keys differ only in the spaces around
-// them, the one without spaces wins, else the first.
+// addUsers adds the configs from spec.kafka.config. If several keys differ only in surrounding whitespace, the key without
+// whitespace wins, or else the first key in sorted order.
 func (f *File) addUsers(in Input) {
 	spec := in.Kafka.Spec.Kafka
 	owned := OwnedIn(in.Kafka)
@@ -110,8 +110,8 @@ func (f *File) refuse(key, reason string) {
 	f.Refused = append(f.Refused, Refused{Key: key, Reason: reason})
 }
 
-// identity returns the node's ID and roles, and the controllers. The rack is not included: it
-// is only known once the pod is scheduled.
+// identity returns the configs with the node's ID, its roles and the quorum voters. The rack is not included, because it is
+// known only after the pod is scheduled.
 func identity(in Input) map[string]string {
 	var roles []string
 	if in.Node.Broker {

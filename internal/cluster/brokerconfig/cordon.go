@@ -19,21 +19,21 @@ type CordonState string
 
 // States of a cordon.
 const (
-	// CordonConverged means that the option has the desired value.
+	// CordonConverged means that cordoned.log.dirs has the desired value.
 	CordonConverged CordonState = "Converged"
-	// CordonChange means that the option must be changed.
+	// CordonChange means that cordoned.log.dirs must be changed.
 	CordonChange CordonState = "Change"
-	// CordonUnsupported means that a cordon is desired, but this version of Kafka has none.
+	// CordonUnsupported means that a cordon is desired, but this version of Kafka does not support cordons.
 	CordonUnsupported CordonState = "Unsupported"
-	// CordonAwaitsMetadataVersion means that it should be set or removed, and cannot be
-	// below metadata version 4.3-IV0.
+	// CordonAwaitsMetadataVersion means that the cordon should be set or removed, which is not possible until the metadata
+	// version is at least 4.3-IV0.
 	CordonAwaitsMetadataVersion CordonState = "AwaitsMetadataVersion"
 	// CordonUnobserved means that the broker's configuration or the cluster's features could
 	// not be observed.
 	CordonUnobserved CordonState = "Unobserved"
 )
 
-// cordonChange sets the fields about the cordon.
+// cordonChange fills in CordonState, CordonReason and Cordon.
 func (c *BrokerChange) cordonChange(f File, config observed.Config, features observed.Value[observed.Features]) {
 	if !CanCordon(f.Version) {
 		c.CordonState = CordonConverged
@@ -52,7 +52,7 @@ func (c *BrokerChange) cordonChange(f File, config observed.Config, features obs
 		c.CordonState = CordonUnobserved
 		c.CordonReason = fmt.Sprintf("the cluster's metadata version could not be read: %v", features.Err())
 	case !finalized.Cordons():
-		// Even if the file has it already: it has no effect yet.
+		// This applies even if the file already has the cordon, because the cordon has no effect at this metadata version.
 		c.CordonState = CordonAwaitsMetadataVersion
 		c.CordonReason = fmt.Sprintf("brokers can be cordoned from metadata version 4.3-IV0 on: the cluster is at %s", finalized.MetadataVersion)
 	case op == nil:
@@ -79,7 +79,7 @@ func cordonOp(desired string, entry observed.ConfigEntry) *Op {
 	case desired != "":
 		return &Op{Name: CordonedLogDirs, Value: desired, Reason: "a KafkaRebalance moves the replicas off these log directories"}
 	case !same(static, "") && same(effective, ""):
-		// Deleting the dynamic value would put the one in the file into effect again.
+		// Keep the empty dynamic value. Deleting it would put the cordon from the file back into effect.
 		return nil
 	case !same(static, ""):
 		return &Op{Name: CordonedLogDirs, Value: "", Reason: "the broker can get new replicas again; it was started with a cordon in its file, so deleting the option is not enough"}
@@ -89,8 +89,8 @@ func cordonOp(desired string, entry observed.ConfigEntry) *Op {
 	return nil
 }
 
-// desiredCordon is the desired value of the option, empty without a cordon. Kafka accepts "*"
-// only alone, and paths only as in log.dirs.
+// desiredCordon returns the desired value of cordoned.log.dirs, which is empty without a cordon. Kafka accepts "*" only on
+// its own, and paths only as they are written in log.dirs.
 func desiredCordon(in Input) string {
 	if !in.Node.Broker {
 		return ""
@@ -106,13 +106,14 @@ func desiredCordon(in Input) string {
 		}
 	}
 	if len(emptied) == len(volumes) {
-		// No replica could leave them, and the broker would take no new ones.
+		// With every directory cordoned, the replicas would have no directory to move to, and the broker would accept no new
+		// replicas.
 		return ""
 	}
 	return strings.Join(emptied, ",")
 }
 
-// cordonsFrom is the first Kafka that can cordon a broker (KIP-1066).
+// cordonsFrom is the first Kafka version that can cordon a broker (KIP-1066).
 var cordonsFrom = version.MustParseGeneric("4.3.0")
 
 // CanCordon reports whether a version of Kafka can cordon brokers. Its metadata version has

@@ -1,7 +1,7 @@
-// Package brokerconfig renders the configuration file of each node of a Kafka cluster, and
-// compares it with the running brokers: which options to set or delete at run time, and which
-// need a restart.
+// Package brokerconfig renders the config file of each node of a Kafka cluster. It also compares the files with the running
+// brokers, to decide which configs to set or delete dynamically and which need a restart. Names in this package call a
+// single Kafka config an "option".
 //
-// It works on values alone. What could not be observed never counts as absent: it leads to no
-// change, and the result says so.
+// The package performs no I/O. A value that could not be observed never counts as absent: it causes no change, and the
+// result says what was not observed.
 package brokerconfig

@@ -9,20 +9,18 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Encryption is how the nodes of a cluster connect to each other. The nodes of a new cluster have the
-// last stage if cert-manager is installed, and else the first one. A running cluster moves from one to
-// the other in steps, with a rolling restart for each: nodes in neighbouring stages can connect to
-// each other.
+// Encryption is the stage that a node has reached in encrypting the connections between nodes. A new cluster starts at
+// Encrypted if cert-manager is installed, and at Plain otherwise. A running cluster moves between these two one stage at a
+// time, with a rolling restart for each stage. Nodes at adjacent stages can always connect to each other.
 type Encryption int
 
-// The stages, in their order. The temporary ports are needed because a port cannot be encrypted for
-// some of the nodes only.
+// The stages, in order. Temporary ports are needed because a port cannot use TLS for some nodes and plaintext for others.
 const (
 	// Plain nodes connect without TLS.
 	Plain Encryption = iota
 	// TemporaryOpened nodes also listen with TLS on temporary ports.
 	TemporaryOpened
-	// TemporaryUsed nodes connect to these.
+	// TemporaryUsed nodes connect to the temporary ports.
 	TemporaryUsed
 	// PortsEncrypted nodes use TLS on the usual ports, too.
 	PortsEncrypted
@@ -32,8 +30,8 @@ const (
 	Encrypted
 )
 
-// EnvEncryption is the variable of the container that has the stage of its node. Unlike an annotation, nobody
-// can change it while the pod runs. Plain nodes do not have it.
+// EnvEncryption is the environment variable that records a node's stage in its container. Unlike an annotation, it cannot be
+// changed while the pod runs. Plain nodes do not have the variable.
 const EnvEncryption = "KAFKA_ENCRYPTION"
 
 // encryptionNames are the values of EnvEncryption.
@@ -65,17 +63,17 @@ const TLSDir = "/opt/kafka/tls"
 const (
 	// FileNode has the key and the certificate of the node, signed by the cluster's CA.
 	FileNode = "node.pem"
-	// FileListeners has those that it shows to clients if the user's own issuer signs these.
+	// FileListeners has the key and the certificate that a broker presents to clients, if the user's own issuer signs them.
 	FileListeners = "listeners.pem"
-	// FileClusterCA has the CAs whose certificates open the ports between nodes.
+	// FileClusterCA has the CAs that are trusted on the listeners between nodes.
 	FileClusterCA = "cluster-ca.crt"
-	// FileClientsCA has the CAs whose certificates open listeners with the authentication tls.
+	// FileClientsCA has the CAs that are trusted on listeners with the authentication type tls.
 	FileClientsCA = "clients-ca.crt"
-	// FileClient has the options with which Kafka's tools connect from within the pod.
+	// FileClient has the client config with which Kafka's tools connect from inside the pod.
 	FileClient = "client.properties"
 	// EngineFactory is the class that reads these files again when they change.
 	EngineFactory = "ReloadingSslEngineFactory"
 )
 
-// FileOfListener has the key and the certificate of a listener with brokerCertChainAndKey.
+// FileOfListener returns the name of the file with the key and the certificate of a listener that has brokerCertChainAndKey.
 func FileOfListener(l apiv1.KafkaListener) string { return fmt.Sprintf("listener-%d.pem", l.Port) }

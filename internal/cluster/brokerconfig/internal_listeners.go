@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Ports of the listeners between nodes. Those that every cluster has are the same as Strimzi's.
+// Ports of the listeners between nodes. The two permanent ports are the same as in Strimzi.
 const (
 	// ControlPlanePort is where controllers listen.
 	ControlPlanePort = 9090
@@ -19,8 +19,8 @@ const (
 	TemporaryReplicationPort  = 9089
 )
 
-// InternalPorts returns the ports that only nodes and operators may connect to: also the temporary ones
-// while a running cluster is being encrypted.
+// InternalPorts returns the ports that only nodes and operators may connect to. With temporary, it includes the ports that
+// are open while a running cluster is being encrypted.
 func InternalPorts(temporary bool) []int32 {
 	if temporary {
 		return []int32{TemporaryControlPlanePort, TemporaryReplicationPort, ControlPlanePort, ReplicationPort}
@@ -28,19 +28,19 @@ func InternalPorts(temporary bool) []int32 {
 	return []int32{ControlPlanePort, ReplicationPort}
 }
 
-// listener of a node, as Kafka has it.
+// listener is a listener as it appears in a node's config file.
 type listener struct {
 	name     string
 	port     int64
 	protocol string
 }
 
-// controlPlane returns the listeners that controllers open, first the one that nodes connect to.
+// controlPlane returns the listeners that controllers open at this stage. Nodes connect to the first of them.
 func (e Encryption) controlPlane() []listener {
 	return e.internal("CONTROLPLANE", ControlPlanePort, TemporaryControlPlanePort)
 }
 
-// replication returns the listeners that brokers open for each other, first the one that they connect to.
+// replication returns the listeners that brokers open for each other at this stage. Brokers connect to the first of them.
 func (e Encryption) replication() []listener {
 	return e.internal("REPLICATION", ReplicationPort, TemporaryReplicationPort)
 }
@@ -61,23 +61,24 @@ func (e Encryption) internal(name string, usualPort, temporaryPort int64) []list
 	}
 }
 
-// internalClients are the common names of the certificates that open the listeners between nodes.
+// internalClients are the common names of the certificates that may connect to the listeners between nodes.
 var internalClients = []string{"node", "operator", "user-operator"}
 
-// internalPrincipal is the name in Kafka of one of them. No other client can have it: the subject of a
-// certificate has a "=", and users with a password log in with ASCII names only (ScramMessages in Kafka).
+// internalPrincipal returns the Kafka principal of one of the internalClients. No other client can get this principal: the
+// subject of a certificate always contains "=", and SCRAM user names are limited to ASCII (ScramMessages in Kafka).
 func internalPrincipal(client string) string { return "sluice·" + client }
 
-// principalRule lets in only the certificates of this cluster, because no other rule follows
-// (SslPrincipalMapper in Kafka).
+// principalRule returns the ssl.principal.mapping.rules that match only this cluster's certificates. Kafka rejects any other
+// certificate, because there is no fallback rule (SslPrincipalMapper in Kafka).
 func (in Input) principalRule() string {
 	return fmt.Sprintf("RULE:^CN=(%s),OU=%s,O=%s$/%s/", strings.Join(internalClients, "|"),
 		regexp.QuoteMeta(in.Kafka.Name), regexp.QuoteMeta(in.Kafka.Namespace), internalPrincipal("$1"))
 }
 
-// internalTLS returns the TLS options of a listener between nodes, which also apply to connections to it.
-// The user's options for all listeners must neither weaken these nor keep the nodes from connecting:
-// principal.builder.class would replace the rule, and protocols or ciphers may not suit the certificates.
+// internalTLS returns the TLS configs of a listener between nodes, which also apply to outgoing connections to that
+// listener. They override the user's global configs, which must neither weaken this listener nor keep the nodes from
+// connecting: a custom principal.builder.class would bypass principalRule, and the user's protocols or ciphers may not suit
+// the certificates.
 func (in Input) internalTLS(l listener) map[string]string {
 	if l.protocol != "SSL" {
 		return nil

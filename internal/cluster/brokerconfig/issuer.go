@@ -11,21 +11,21 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// certManager is the API group of cert-manager, and the type of a CA whose certificates it issues.
+// certManager is cert-manager's API group. It is also the value of spec.clusterCa.type that selects a cert-manager issuer.
 const certManager = "cert-manager.io"
 
-// Issuer is the user's own issuer for the certificates that brokers show to clients.
+// Issuer is the user's own issuer for the certificates that brokers present to clients.
 type Issuer struct {
 	// Name, Kind and Group of the cert-manager issuer. The default kind is Issuer.
 	Name, Kind, Group string
-	// CASecret and CAKey are where the CA certificates are that clients verify the brokers by. If
-	// they are empty, those in the issued certificates are used.
+	// CASecret and CAKey name the Secret and its key with the CA certificates that clients use to verify the brokers. If
+	// they are empty, the CAs that come with the issued certificates are used.
 	CASecret, CAKey string
 }
 
-// IssuerOf returns the issuer in spec.clusterCa, with the type cert-manager.io, or else in the
-// annotation AnnotationClusterIssuer; nil if there is none. Its CA is in the same field, or else in
-// AnnotationClusterIssuerCA. An error is a field.Error, which says what to correct.
+// IssuerOf returns the issuer that spec.clusterCa names with the type cert-manager.io, or else the issuer in
+// AnnotationClusterIssuer, or nil. The issuer's CA is also taken from spec.clusterCa, or else from
+// AnnotationClusterIssuerCA. Any error is a field.Error that says what to correct.
 func IssuerOf(k *apiv1.Kafka) (*Issuer, error) {
 	issuer, err := issuerInSpec(k)
 	if issuer == nil && err == nil {
@@ -107,7 +107,8 @@ func issuerInAnnotation(k *apiv1.Kafka) (*Issuer, error) {
 	return issuer, nil
 }
 
-// problem returns the part of the reference that no issuer can have, if any, and what is wrong with it.
+// problem returns the first invalid part of the issuer reference, its value, and what is wrong with it. The results are
+// empty if the reference is valid.
 func (i Issuer) problem() (part, value, problem string) {
 	switch {
 	case len(validation.IsDNS1123Subdomain(i.Name)) > 0:
@@ -122,7 +123,7 @@ func (i Issuer) problem() (part, value, problem string) {
 	return "", "", ""
 }
 
-// checkCA checks where the CA certificates are.
+// checkCA validates CASecret and CAKey.
 func (i Issuer) checkCA(path *field.Path) error {
 	switch {
 	case i.CASecret == "" && i.CAKey == "":

@@ -47,7 +47,7 @@ type ListenerConfiguration struct {
 	AllocateNodePorts      *bool    `json:"allocateLoadBalancerNodePorts"`
 }
 
-// ServiceConfiguration is what the bootstrap Service and that of each broker can set.
+// ServiceConfiguration has the settings that both the bootstrap Service and each broker's Service support.
 type ServiceConfiguration struct {
 	NodePort       int32             `json:"nodePort"`
 	LoadBalancerIP string            `json:"loadBalancerIP"`
@@ -55,7 +55,7 @@ type ServiceConfiguration struct {
 	Labels         map[string]string `json:"labels"`
 }
 
-// BrokerConfiguration is that of one broker on a listener.
+// BrokerConfiguration is one entry of a listener's configuration.brokers.
 type BrokerConfiguration struct {
 	ServiceConfiguration
 	Broker         *int32 `json:"broker"`
@@ -70,7 +70,7 @@ type CertificateSource struct {
 	Key         string `json:"key"`
 }
 
-// ConfigurationOf returns the readable part of a listener's configuration. brokerpod.CheckKafka reports the rest.
+// ConfigurationOf returns as much of a listener's configuration as can be decoded. brokerpod.CheckKafka reports the errors.
 func ConfigurationOf(l apiv1.KafkaListener) (c ListenerConfiguration) {
 	if l.Configuration != nil {
 		_ = utiljson.Unmarshal(l.Configuration.Raw, &c)
@@ -87,7 +87,7 @@ func NeedsExternalAccess(l apiv1.KafkaListener) bool {
 	return IsExternal(l) || c.Certificate != nil || len(c.Brokers)+len(c.Bootstrap.AlternativeNames) > 0 || c.AdvertisedHostTemplate+c.AdvertisedPortTemplate != ""
 }
 
-// Of returns the entry of a broker, with the templates applied to the fields that it leaves out.
+// Of returns a broker's entry in configuration.brokers, with missing fields filled in from the listener's templates.
 func (c ListenerConfiguration) Of(n nodepool.Node) (b BrokerConfiguration, err error) {
 	b = c.entryOf(n.ID)
 	expand := strings.NewReplacer("{nodeId}", strconv.Itoa(int(n.ID)), "{nodePodName}", n.Pod).Replace
@@ -103,7 +103,7 @@ func (c ListenerConfiguration) Of(n nodepool.Node) (b BrokerConfiguration, err e
 	return b, err
 }
 
-// entryOf returns the first entry of a broker, or an empty one.
+// entryOf returns the first entry for a broker, or an empty entry.
 func (c ListenerConfiguration) entryOf(id int32) BrokerConfiguration {
 	for _, entry := range c.Brokers {
 		if entry.Broker != nil && *entry.Broker == id {
@@ -113,7 +113,8 @@ func (c ListenerConfiguration) entryOf(id int32) BrokerConfiguration {
 	return BrokerConfiguration{}
 }
 
-// WrittenAnnotations returns a broker's annotations with their placeholders, so that the keys of brokers can be compared.
+// WrittenAnnotations returns a broker's annotations with placeholders such as {nodeId} unexpanded, so that the keys can be
+// compared between brokers.
 func (c ListenerConfiguration) WrittenAnnotations(id int32) map[string]string {
 	return orTemplate(c.entryOf(id).Annotations, c.AnnotationsTemplate, func(text string) string { return text })
 }
@@ -140,7 +141,8 @@ func IsHost(text string) bool {
 // IsCertificateName is IsHost, but allows a wildcard.
 func IsCertificateName(text string) bool { return IsHost(strings.TrimPrefix(text, "*.")) }
 
-// ErrPortRange means that a valid formula gives no port for one node. It may do so for others.
+// ErrPortRange means that advertisedPortTemplate is a valid formula, but its result for one node is not a valid port. The
+// results for other nodes may be valid.
 var ErrPortRange = errors.New("is no port from 1 to 65535: correct advertisedPortTemplate")
 
 const maxFormulaLength = 200

@@ -14,7 +14,7 @@ import (
 // replicationListener is the name in Kafka of the listener at ReplicationPort.
 const replicationListener = "REPLICATION-9091"
 
-// Listeners returns the user's listeners that brokers open, in the order of their declaration.
+// Listeners returns the listeners in the Kafka's spec that the brokers open, in the order of the spec.
 func Listeners(k *apiv1.Kafka) []apiv1.KafkaListener {
 	var open []apiv1.KafkaListener
 	for _, l := range k.Spec.Kafka.Listeners {
@@ -25,8 +25,9 @@ func Listeners(k *apiv1.Kafka) []apiv1.KafkaListener {
 	return open
 }
 
-// WhyClosed says why brokers do not open a listener, and what to do; empty if they open it. Without its
-// authentication, a listener would admit clients that it should keep out.
+// WhyClosed explains why the brokers do not open a listener, and what to do. It is empty if they open the listener. A
+// listener with an unsupported authentication stays closed, because it would otherwise admit clients that it should keep
+// out.
 func WhyClosed(l apiv1.KafkaListener) string {
 	switch {
 	case l.Type != apiv1.ListenerInternal && !IsExternal(l):
@@ -42,21 +43,20 @@ func IsExternal(l apiv1.KafkaListener) bool {
 	return l.Type == apiv1.ListenerNodePort || l.Type == apiv1.ListenerLoadBalancer
 }
 
-// listenerName is the name in Kafka of a user's listener, unless a broker has another one for
-// its port.
+// listenerName returns the default Kafka name for a listener in the spec, such as PLAIN-9092.
 func listenerName(l apiv1.KafkaListener) string {
 	return strings.ToUpper(l.Name) + "-" + strconv.FormatInt(l.Port, 10)
 }
 
-// listenerName is the name in Kafka of a user's listener. It is kept when the user renames the
-// listener: a broker reports to its clients only brokers with a listener of the same name
-// (KRaftMetadataCache in Kafka), so during the rolling update clients would not find half of
-// the cluster.
+// listenerName returns the Kafka name for a listener in the spec. The existing name is kept if the user renames the
+// listener, because a broker tells its clients only about brokers that have a listener of the same name (KRaftMetadataCache
+// in Kafka). During the rolling update, clients would otherwise not find part of the cluster.
 func (in Input) listenerName(l apiv1.KafkaListener) string {
 	return cmp.Or(in.ListenerNames[l.Port], listenerName(l))
 }
 
-// nameInKafka is an option with the name in Kafka of the listener that it is for, if any.
+// nameInKafka rewrites a per-listener config to use the name that its listener has in Kafka. Other configs are returned
+// unchanged.
 func (in Input) nameInKafka(option string) string {
 	for _, l := range in.Kafka.Spec.Kafka.Listeners {
 		if rest, ok := strings.CutPrefix(option, listenerPrefix(listenerName(l))); ok {
@@ -66,7 +66,7 @@ func (in Input) nameInKafka(option string) string {
 	return option
 }
 
-// ListenerNames are the names in a value of the option listeners, by port.
+// ListenerNames parses the value of the broker config "listeners", and returns the listener names by port.
 func ListenerNames(listeners string) map[int64]string {
 	names := map[int64]string{}
 	for l := range strings.SplitSeq(listeners, ",") {
@@ -79,8 +79,7 @@ func ListenerNames(listeners string) map[int64]string {
 	return names
 }
 
-// listenerPrefix begins the options of one listener (ListenerName.configPrefix in
-// Kafka).
+// listenerPrefix returns the prefix of the configs for one listener (ListenerName.configPrefix in Kafka).
 func listenerPrefix(name string) string { return "listener.name." + strings.ToLower(name) + "." }
 
 // HeadlessService is the name of the service that gives each pod its DNS name.
@@ -91,9 +90,8 @@ func PodHost(cluster, namespace, pod string) string {
 	return pod + "." + HeadlessService(cluster) + "." + namespace + ".svc"
 }
 
-// listeners returns the options of the node's listeners. The map of protocols includes those
-// between nodes, but a controller's does not have the user's, so that a change of these does not
-// restart it.
+// listeners returns the configs of a node's listeners. listener.security.protocol.map always has the listeners between
+// nodes. On a controller-only node it leaves out the user's listeners, so that changing them does not restart that node.
 func listeners(in Input) map[string]string {
 	controlPlane, replication := in.Encryption.controlPlane(), in.Encryption.replication()
 	known := slices.Concat(controlPlane, replication)

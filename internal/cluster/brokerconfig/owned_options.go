@@ -10,12 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// CordonedLogDirs is the option that keeps new replicas off a broker (KIP-1066).
+// CordonedLogDirs is the broker config that keeps new replicas off a broker (KIP-1066).
 const CordonedLogDirs = observed.CordonedLogDirs
 
-// ownedPrefixes are the prefixes of options that Strimzi's operator sets
-// itself and drops from a user's config (forbidden prefixes of KafkaClusterSpec
-// in Strimzi's API, compared in lower case).
+// ownedPrefixes are the prefixes of the configs that Strimzi's operator sets itself and drops from spec.kafka.config. They
+// are the forbidden prefixes of KafkaClusterSpec in Strimzi's API, and are compared in lower case.
 var ownedPrefixes = []string{
 	"listeners", "advertised.", "broker.", "listener.", "host.name", "port", "inter.broker.listener.name",
 	"sasl.", "ssl.", "security.", "password.", "log.dir",
@@ -29,8 +28,8 @@ var ownedPrefixes = []string{
 	"prometheus.metrics.reporter.",
 }
 
-// ownedExceptions begin like an owned option, but belong to the user (exceptions to the
-// forbidden prefixes there, compared exactly).
+// ownedExceptions are configs that match one of ownedPrefixes but that the user may set. They are the exceptions to the
+// forbidden prefixes in KafkaClusterSpec, and are compared exactly.
 var ownedExceptions = map[string]bool{
 	"zookeeper.connection.timeout.ms":                     true,
 	"sasl.server.max.receive.size":                        true,
@@ -52,19 +51,19 @@ var ownedExceptions = map[string]bool{
 	"controller.quorum.fetch.timeout.ms":                  true,
 }
 
-// perListenerOptions may be given for a declared listener.
+// perListenerOptions are the configs that the user may set for a listener in the spec.
 var perListenerOptions = []string{"connections.max.reauth.ms", "max.connections", "max.connection.creation.rate"}
 
-// Owned says which options of spec.kafka.config belong to the operator.
+// Owned tells which configs are reserved for the operator, and so cannot be set in spec.kafka.config.
 type Owned struct {
 	exceptions map[string]bool
-	// usersReporter reports that the user configures the metrics reporter of Cruise Control.
-	// Strimzi does that when it deploys Cruise Control, but Sluice deploys none.
+	// usersReporter reports that the user may configure Cruise Control's metrics reporter. Strimzi configures the reporter
+	// itself when it deploys Cruise Control, but Sluice does not deploy Cruise Control.
 	usersReporter bool
 }
 
-// OwnedIn returns the options that belong to the operator that runs the Kafka. A few options
-// of a declared listener belong to the user.
+// OwnedIn returns the configs that are reserved for the operator that runs the Kafka. The perListenerOptions of each
+// listener in the spec are not reserved.
 func OwnedIn(kafka *apiv1.Kafka) Owned {
 	listeners := kafka.Spec.Kafka.Listeners
 	exceptions := make(map[string]bool, len(listeners)*len(perListenerOptions))
@@ -76,8 +75,8 @@ func OwnedIn(kafka *apiv1.Kafka) Owned {
 	return Owned{exceptions: exceptions, usersReporter: kafka.HandedOver()}
 }
 
-// Prefix returns the prefix by which a key belongs to the operator: empty if it belongs to
-// the user, and the whole name for CordonedLogDirs.
+// Prefix returns the reserved prefix that a key matches, or an empty string if the user may set the key. For
+// cordoned.log.dirs it returns the whole name.
 func (o Owned) Prefix(key string) string {
 	if ownedExceptions[key] || o.exceptions[key] {
 		return ""
@@ -96,8 +95,8 @@ func (o Owned) Prefix(key string) string {
 	return ownedPrefixes[i]
 }
 
-// OptionName is a key of spec.kafka.config as Kafka reads it from a file, without the spaces
-// around it (java.util.Properties).
+// OptionName returns a key of spec.kafka.config without surrounding whitespace, which is how Kafka reads it from a file
+// (java.util.Properties).
 func OptionName(key string) string {
 	return strings.TrimFunc(key, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) })
 }

@@ -5,9 +5,9 @@ import (
 	"maps"
 )
 
-// Pending returns the dynamic options that do not have the value from the files yet: the change
-// was not made, or Kafka refuses it. files are those of all nodes. It is false if no broker was
-// observed.
+// Pending returns the dynamic configs whose live value does not match the config files yet, because the change has not been
+// made or Kafka rejects it. files are the files of all nodes. known is false if no broker could be observed, or if the
+// cluster-wide defaults could not be read.
 func Pending(files []File, live LiveConfig) (options map[string]bool, known bool) {
 	forAll := DiffDefault(files, live)
 	options = map[string]bool{}
@@ -26,8 +26,8 @@ func Pending(files []File, live LiveConfig) (options map[string]bool, known bool
 	return options, known && forAll.Unobserved == nil
 }
 
-// Accepted returns the file with the earlier values of pending options, because a node does not
-// start with a value that Kafka refuses. Options that need a restart are not changed.
+// Accepted returns a copy of the file in which pending dynamic configs keep their values from before, because a node would
+// not start with a value that Kafka rejects. Configs that need a restart keep their new values.
 func (f File) Accepted(before map[string]string, pending func(option string) bool) File {
 	options := maps.Clone(f.Options)
 	for name := range f.Changes(File{Options: before}) {
@@ -44,7 +44,7 @@ func (f File) Accepted(before map[string]string, pending func(option string) boo
 	return f
 }
 
-// Changes returns the names of options that differ between two files.
+// Changes returns the names of the configs that differ between two files.
 func (f File) Changes(other File) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, name := range union(maps.Keys(f.Options), maps.Keys(other.Options)) {

@@ -9,29 +9,29 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Op sets or deletes one dynamic option.
+// Op sets or deletes one dynamic config.
 type Op struct {
-	// Name of the option.
+	// Name is the name of the config.
 	Name string
 	// Value to set; meaningless with Delete.
 	Value string
-	// Delete the option's dynamic value.
+	// Delete removes the config's dynamic value instead of setting it.
 	Delete bool
 	// Reason for logs and messages.
 	Reason string
 }
 
-// BrokerChange is what to change at one broker. Each list is one call.
+// BrokerChange lists the changes to one broker's dynamic configs. Cordon and Options are sent in separate calls.
 type BrokerChange struct {
 	// CordonState says what to do about the cordon, and CordonReason why.
 	CordonState  CordonState
 	CordonReason string
-	// Cordon is the first call: at most one operation, on cordoned.log.dirs. It is separate
-	// because one refused option fails the whole call.
+	// Cordon is the first call. It has at most one operation, on cordoned.log.dirs, and is separate because one rejected
+	// config fails a whole call.
 	Cordon []Op
 	// Options is the second call, sorted by name.
 	Options []Op
-	// Unobserved is why the broker could not be observed; nil if it was.
+	// Unobserved is the reason why the broker could not be observed, or nil.
 	Unobserved error
 }
 
@@ -40,7 +40,7 @@ type LiveConfig struct {
 	// Brokers are the configurations by broker ID, with synonyms. A missing broker was not
 	// observed.
 	Brokers map[int32]observed.Value[observed.Config]
-	// Default is what is set dynamically for all brokers.
+	// Default holds the dynamic cluster-wide defaults.
 	Default observed.Value[observed.Config]
 	// Features that the cluster has finalized.
 	Features observed.Value[observed.Features]
@@ -48,16 +48,15 @@ type LiveConfig struct {
 
 const minInsyncReplicas = "min.insync.replicas"
 
-// minISRSettable reports whether min.insync.replicas of one broker can be set and
-// deleted: not while eligible leader replicas are on (KIP-966), when Kafka
-// refuses the whole call; and not where that is not known.
+// minISRSettable reports whether min.insync.replicas can be set and deleted per broker. While eligible leader replicas are
+// enabled (KIP-966), Kafka rejects the whole call. The result is also false if the cluster's features are unknown.
 func (l LiveConfig) minISRSettable() bool {
 	features, known := l.Features.Get()
 	return known && !features.EligibleLeaderReplicas
 }
 
-// withoutOverride is the value that an option of a broker would have without the one that is
-// set dynamically for that broker; false if Kafka reports none.
+// withoutOverride returns the value that a broker's config would have without its per-broker dynamic override. It returns
+// false if Kafka reports no such value.
 func withoutOverride(entry observed.ConfigEntry, name string) (string, bool) {
 	for _, source := range []observed.ConfigSource{observed.SourceDefault, observed.SourceStatic, observed.SourceKafka} {
 		if v, ok := entry.Synonym(name, source); ok {
@@ -67,9 +66,9 @@ func withoutOverride(entry observed.ConfigEntry, name string) (string, bool) {
 	return "", false
 }
 
-// fallback is the value of an option that is missing in the file: for an option of one
-// listener that of all listeners, else Kafka's default. It is false if there is none that
-// could be set.
+// fallback returns the value that applies to a config that is not in the file. For a per-listener config, that is the file's
+// value for all listeners, if there is one. Otherwise it is Kafka's default. fallback returns false if there is no value
+// that could be set explicitly.
 func (f File) fallback(name string) (string, bool) {
 	if _, base, ok := configdef.OfListener(name); ok {
 		if v, configured := f.Options[base]; configured && !configdef.HasPlaceholder(v) {
@@ -87,12 +86,11 @@ func (f File) fallback(name string) (string, bool) {
 	return f.fromSynonym(name)
 }
 
-// DiffBroker compares the file of a broker with its configuration in effect. For a node
-// without the broker role nothing changes.
+// DiffBroker compares a broker's config file with its live configs, and returns the changes to make. It returns no changes
+// for a controller-only node.
 //
-// A process keeps what it read from its file at its start. An option that was removed from the
-// file meanwhile is set to Kafka's default: deleting it would change nothing, and would be
-// repeated for ever.
+// A running broker keeps the values that it read from its file at startup. So a config that has since been removed from the
+// file is set to Kafka's default. Deleting it would change nothing, and would be repeated forever.
 func DiffBroker(f File, live LiveConfig) BrokerChange {
 	c := BrokerChange{CordonState: CordonConverged}
 	if !f.Node.Broker {
@@ -115,7 +113,7 @@ func DiffBroker(f File, live LiveConfig) BrokerChange {
 	return c
 }
 
-// brokerOp returns the operation for one option of a broker; nil if none is needed.
+// brokerOp returns the operation for one config of a broker, or nil if none is needed.
 func (f File) brokerOp(name string, entry observed.ConfigEntry, live LiveConfig) *Op {
 	h, option := f.handling(name)
 	if entry.Sensitive || option.Type == configdef.Password {
@@ -133,7 +131,7 @@ func (f File) brokerOp(name string, entry observed.ConfigEntry, live LiveConfig)
 	}
 }
 
-// ownOp removes the value of a cluster-wide option that was set for one broker.
+// ownOp removes a per-broker override of a cluster-wide config.
 func ownOp(name string, entry observed.ConfigEntry, live LiveConfig) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
 	if !overridden || name == minInsyncReplicas && !live.minISRSettable() {
@@ -169,8 +167,8 @@ const (
 	reasonFile       = "it is read from the broker's file, but is also set dynamically"
 )
 
-// strayOp removes the dynamic value of an option that needs a restart, once the process has
-// read the current file.
+// strayOp removes the dynamic override of a config that is managed through restarts. It waits until the broker has restarted
+// with the current file.
 func (f File) strayOp(name string, option configdef.Option, entry observed.ConfigEntry) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
 	if !overridden {
@@ -188,8 +186,9 @@ func (f File) strayOp(name string, option configdef.Option, entry observed.Confi
 	return &Op{Name: name, Delete: true, Reason: reasonFile}
 }
 
-// removedOp resets an option that is no longer in the file: it is deleted unless a process has,
-// or may have, read it from its file. entries are those of the affected brokers.
+// removedOp resets a config that is no longer in the file. If a broker has read the config from its file, or may have, the
+// config is set to its default. Otherwise its dynamic value is deleted. entries has the config's entry on each affected
+// broker.
 func (f File) removedOp(name string, option configdef.Option, overridden bool, override string, entries []observed.ConfigEntry) *Op {
 	plain, settable := f.fallback(name)
 	read, differs := false, false
@@ -209,7 +208,7 @@ func (f File) removedOp(name string, option configdef.Option, overridden bool, o
 	return nil
 }
 
-// union of names, sorted.
+// union returns the distinct names in all sequences, sorted.
 func union(sequences ...iter.Seq[string]) []string {
 	all := map[string]bool{}
 	for _, s := range sequences {

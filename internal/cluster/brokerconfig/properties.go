@@ -9,15 +9,15 @@ import (
 	"unicode/utf16"
 )
 
-// Content is the content of the file for java.util.Properties, sorted by option. Kafka reads its
-// file as ISO 8859-1 (Utils.loadProps), so everything beyond ASCII is escaped. The libraries
-// that write such files lose characters beyond 16 bits.
+// Content returns the file in the format of java.util.Properties, sorted by config name. Kafka reads the file as ISO 8859-1
+// (Utils.loadProps), so everything beyond ASCII is escaped. No library is used, because the existing libraries lose
+// characters that need more than 16 bits.
 func (f File) Content() string {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(f.Options)) {
 		escape(&text, name, " =:#!")
 		text.WriteByte('=')
-		// Only spaces before a value are special: they would be skipped.
+		// In a value, only leading spaces need escaping, because Java would skip them.
 		value := f.Options[name]
 		blanks := len(value) - len(strings.TrimLeft(value, " "))
 		escape(&text, value[:blanks], " ")
@@ -27,7 +27,7 @@ func (f File) Content() string {
 	return text.String()
 }
 
-// ParseContent returns the options in the content of a file.
+// ParseContent returns the configs in a text that Content wrote.
 func ParseContent(text string) map[string]string {
 	options := map[string]string{}
 	for line := range strings.Lines(text) {

@@ -9,14 +9,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Leftovers returns the dynamic options to delete when a broker is removed, sorted: they
-// outlive its registration, and would apply to the next node with its ID. They are those that
-// were observed or, if its configuration could not be observed, all that it may have: deleting
-// a missing option is no error.
+// Leftovers returns the sorted names of the dynamic configs to delete when a broker is removed. These configs outlive the
+// broker's registration, and would apply to the next node with the same ID. If the broker's configs could not be observed,
+// Leftovers returns every config that the broker might have, since deleting a config that is not set is harmless.
 //
-// Kafka refuses the whole call for an option that cannot be set. So min.insync.replicas is
-// included only if it is known to be accepted, and cordoned.log.dirs is not if the metadata
-// version is known to be too low.
+// Kafka rejects the whole call if one config cannot be set. So min.insync.replicas is included only if Kafka is known to
+// accept it, and cordoned.log.dirs is left out if the metadata version is known to be too low.
 func Leftovers(kafka *apiv1.Kafka, version string, broker int32, live LiveConfig) []string {
 	config, known := live.Brokers[broker].Get()
 	var names []string
@@ -37,7 +35,7 @@ func Leftovers(kafka *apiv1.Kafka, version string, broker int32, live LiveConfig
 	})
 }
 
-// settable returns the options that can be set dynamically on one broker.
+// settable returns the configs that can be set dynamically on a single broker.
 func settable(kafka *apiv1.Kafka, version string, live LiveConfig) []string {
 	listeners := []string{listenerPrefix(replicationListener)}
 	for _, l := range Listeners(kafka) {

@@ -10,18 +10,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// Hash covers all options that need a restart: on a broker those that cannot be set
-// dynamically, those that its version does not know, those with placeholders, and the
-// operator's own. It never depends on cordoned.log.dirs or on replication throttles.
+// Hash returns a hash of all configs whose change needs a restart. On a broker, these are the configs that cannot be set
+// dynamically, that its Kafka version does not know, that contain placeholders, or that the operator owns. The hash never
+// depends on cordoned.log.dirs or on replication throttles.
 //
-// A node that is only a controller takes over cluster-wide options from the metadata log
-// (ControllerServer installs a DynamicConfigPublisher, too), and nothing else. A node with both
-// roles counts as a broker: its controller takes the options that it uses, such as
-// min.insync.replicas and unclean.leader.election.enable, from the metadata log, where dynamic
-// options take precedence over the file (ConfigurationControlManager), and changes its own
-// threads and connections like a broker (addReconfigurables in DynamicBrokerConfig). The
-// exceptions are num.network.threads and max.connection.creation.rate of its own listener: they
-// wait for its next restart, and do not cause one.
+// A controller-only node picks up cluster-wide configs from the metadata log (ControllerServer installs a
+// DynamicConfigPublisher too), so all of its other configs are hashed. A node with both roles is treated as a broker. Its
+// controller reads configs such as min.insync.replicas and unclean.leader.election.enable from the metadata log, where
+// dynamic values take precedence over the file (ConfigurationControlManager). It also adjusts its threads and connections as
+// a broker does (addReconfigurables in DynamicBrokerConfig). The exceptions are num.network.threads and
+// max.connection.creation.rate of the controller's own listener, which take effect at the next restart but do not cause a
+// restart.
 func (f File) Hash() string {
 	counted := make(map[string]string, len(f.Options))
 	for name, value := range f.Options {
@@ -29,15 +28,15 @@ func (f File) Hash() string {
 			counted[name] = value
 		}
 	}
-	// A map of strings always has a JSON form, sorted by key.
+	// Marshaling a map of strings cannot fail, and sorts the keys.
 	text, _ := json.Marshal(counted)
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:8])
 }
 
-// Change names the first option, by name, that differs from an earlier file and needs a
-// restart; empty if none does. It shows no value that may be secret: Kafka hides those of
-// unknown options, too.
+// Change describes the first config, in alphabetical order, that differs from the earlier file before and needs a restart.
+// It returns an empty string if there is no such config. Like Kafka, it hides the values of passwords and of unknown
+// configs, which may be secret.
 func (f File) Change(before string) string {
 	was, is := ParseContent(before), f.Options
 	for _, name := range union(maps.Keys(was), maps.Keys(is)) {

@@ -10,9 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// pools are the sizes of thread pools that Kafka allows to be at most doubled or halved
-// in one change (DynamicThreadPool, DataPlaneAcceptor, LogCleaner and
-// RemoteLogManager there refuse more). A larger change is made in steps.
+// pools is the set of the configs that size a thread pool. Kafka lets one change at most double or halve such a size
+// (DynamicThreadPool, DataPlaneAcceptor, LogCleaner and RemoteLogManager), so a larger change is made in steps.
 var pools = map[string]bool{
 	"background.threads":                             true,
 	"log.cleaner.threads":                            true,
@@ -32,9 +31,8 @@ func ThreadPools() []string { return slices.Sorted(maps.Keys(pools)) }
 // PoolSizesFrom returns the smallest and the largest size that a running node accepts for a thread pool of this size.
 func PoolSizesFrom(size int64) (low, high int64) { return max(size/2, 1), size * 2 }
 
-// step returns the value closest to the desired one that an option can be changed to at once on
-// all given brokers: the desired one, unless it is the size of a thread pool. It is false if no
-// value suits them all.
+// step returns the value closest to desired that all given brokers accept in a single change. That is desired itself, unless
+// the config sizes a thread pool. step returns false if no value suits all brokers.
 func step(name, desired string, brokers ...observed.Config) (string, bool) {
 	target, err := strconv.ParseInt(strings.TrimSpace(desired), 10, 32)
 	if !pools[name] || err != nil {
@@ -58,9 +56,9 @@ func step(name, desired string, brokers ...observed.Config) (string, bool) {
 	return strconv.FormatInt(min(max(target, low), high), 10), true
 }
 
-// inSteps returns op, or a step towards plain, its final value, if the option cannot be changed
-// that far at once. It returns nil while a step is not in effect yet, and held if no step suits
-// all brokers: a broker that cannot follow logs an error and ignores all other changes, too
+// inSteps returns op if the config can reach its final value, plain, in one change, and otherwise an operation for the next
+// step. It returns nil while the previous step is not in effect yet. held is true if no step suits all brokers. The change
+// must then wait, because a broker that cannot follow it logs an error and ignores all other changes too
 // (updateCurrentConfig in Kafka's DynamicBrokerConfig).
 func inSteps(op *Op, plain, override string, brokers ...observed.Config) (_ *Op, held bool) {
 	if op == nil {

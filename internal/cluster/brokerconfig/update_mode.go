@@ -7,26 +7,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// handling is how a change of an option is applied to a broker.
+// handling is the way in which a config change is applied to a broker.
 type handling int
 
 const (
-	// byRestart: the process reads it when it starts. This includes options that the version
-	// does not know, which may belong to a plugin, and the operator's own, which change
-	// together with addresses and mounts.
+	// byRestart configs are read from the file at startup. They include configs that the Kafka version does not know, which
+	// may belong to a plugin, and the operator's own configs, which change together with addresses and mounts.
 	byRestart handling = iota
-	// clusterWide: set for all brokers at once.
+	// clusterWide configs are set dynamically, as a default for all brokers.
 	clusterWide
-	// perBroker: set on each broker.
+	// perBroker configs are set dynamically on each broker.
 	perBroker
-	// byOthers: never changed: replication throttles, which belong to the tool that runs a
+	// byOthers configs are never changed here. These are the replication throttles, which belong to the tool that runs a
 	// reassignment (KIP-73, KIP-455).
 	byOthers
 	// byCordon is the handling of CordonedLogDirs.
 	byCordon
 )
 
-// listenerLevel are the options that Kafka accepts for one listener of all brokers
+// listenerLevel is the set of the per-listener configs that Kafka accepts as cluster-wide defaults
 // (ClusterLevelListenerConfigs in its DynamicBrokerConfig).
 var listenerLevel = map[string]bool{"max.connections": true, "max.connection.creation.rate": true, "num.network.threads": true}
 
@@ -34,9 +33,9 @@ var listenerLevel = map[string]bool{"max.connections": true, "max.connection.cre
 // although they are not.
 var throttles = []string{"leader.replication.throttled.", "follower.replication.throttled.", "replica.alter.log.dirs."}
 
-// handlingOf returns how a change of an option is applied in a version of Kafka, by the table of
-// that version. For the option of one listener it returns that of all listeners; the option has
-// no name if the version does not know it.
+// handlingOf returns how a config change is applied in a version of Kafka, and the config's definition in that version. For
+// a per-listener config, it returns the definition of the config without the listener prefix. The definition has an empty
+// name if the version does not know the config.
 func handlingOf(version, name string) (handling, configdef.Option) {
 	_, base, ofListener := configdef.OfListener(name)
 	if !ofListener {
@@ -66,15 +65,15 @@ func hasPrefix(name string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// restartOnly reports whether an option is never changed dynamically, even if Kafka allows it:
-// the operator's own options, which include all secrets, and those of config providers, which
-// replace the placeholders when a file is read.
+// restartOnly reports whether a config is never changed dynamically, even if Kafka would allow it. This applies to the
+// operator's own configs, which include all secrets, and to the configs of config providers, which resolve placeholders when
+// the file is read.
 func restartOnly(name string) bool {
 	return Owned{}.Prefix(name) != "" || strings.HasPrefix(name, "config.providers")
 }
 
-// handling of an option of the file. A value with a placeholder is only resolved by the broker
-// at its start, so it cannot be compared.
+// handling returns how a change to one of the file's configs is applied. A value with a config provider's placeholder needs
+// a restart, because the broker resolves it only at startup and it cannot be compared with the live value.
 func (f File) handling(name string) (handling, configdef.Option) {
 	h, o := handlingOf(f.Version, name)
 	if (h == clusterWide || h == perBroker) && configdef.HasPlaceholder(f.Options[name]) {

@@ -26,36 +26,33 @@ type Volume struct {
 	ID int64
 	// Name of the volume in the pod: data, or data-<ID> for JBOD.
 	Name string
-	// ClaimName is that of the PersistentVolumeClaim, <Name>-<pod>; empty for an
-	// ephemeral volume.
+	// ClaimName is the name of the PVC, <Name>-<pod>. It is empty for an ephemeral volume.
 	ClaimName string
 	// MountPath is where the volume is mounted in the node's container.
 	MountPath string
-	// LogDir is Kafka's log directory on it, below MountPath. It is absolute: in a
-	// relative one Kafka accepts a cordon and ignores it (KAFKA-20901).
+	// LogDir is Kafka's log directory on the volume, below MountPath. The path is absolute, because Kafka accepts but
+	// ignores a cordon on a relative path (KAFKA-20901).
 	LogDir string
 	// Type is ephemeral or persistent-claim.
 	Type string
-	// Size of a persistent claim, as a Kubernetes quantity.
+	// Size is the size of the PVC, as a Kubernetes quantity.
 	Size string
-	// Class is the storage class of a persistent claim; empty for the default one.
+	// Class is the StorageClass of the PVC, or empty for the default class.
 	Class string
-	// DeleteClaim reports whether the claim is deleted with its node.
+	// DeleteClaim reports whether the PVC is deleted with its node.
 	DeleteClaim bool
-	// Metadata reports whether the node's metadata log is on this volume: it is on
-	// exactly one.
+	// Metadata reports whether this volume holds the node's metadata log. Exactly one volume does.
 	Metadata bool
-	// Shared reports that kraftMetadata names this volume.
+	// Shared reports that the volume has kraftMetadata: shared.
 	Shared bool
 }
 
-// Volumes returns the disks of a node, those of JBOD by ascending ID; none if the pool has no
-// storage. A JBOD volume without an ID, which admission refuses, is left out: its data could not
-// be distinguished from another's.
+// Volumes returns the disks of a node, with JBOD volumes sorted by ID, or nil if the pool has no storage. A JBOD volume
+// without an ID, which admission rejects, is left out, because its data could not be told apart from that of another volume.
 //
-// The metadata log stays on its volume: Kafka does not start if it finds one outside of
-// metadata.log.dir (KafkaRaftServer.initializeLogDirs). For a new node it is on the volume with the
-// lowest ID that has kraftMetadata: shared, else on the one with the lowest ID.
+// The metadata log of an existing node stays on its volume, because Kafka does not start if it finds a metadata log outside
+// metadata.log.dir (KafkaRaftServer.initializeLogDirs). A new node puts it on the first volume that has kraftMetadata:
+// shared, or else on the first volume.
 func Volumes(pool *apiv1.KafkaNodePool, node nodepool.Node) []Volume {
 	s := pool.Spec.Storage
 	switch {
@@ -83,8 +80,8 @@ func Volumes(pool *apiv1.KafkaNodePool, node nodepool.Node) []Volume {
 
 func shared(v apiv1.SingleVolume) bool { return v.KraftMetadata == metadataShared }
 
-// MetadataVolume returns the name of the volume that has the metadata log of a node with these
-// options; empty if they do not name it.
+// MetadataVolume returns the name of the volume that metadata.log.dir points to in a node's configs, or an empty string if
+// that config is not set.
 func MetadataVolume(options map[string]string) string {
 	name, _, _ := strings.Cut(strings.TrimPrefix(options[metadataLogDir], dataPath), "/")
 	return name
@@ -107,7 +104,8 @@ func VolumeOfLogDir(path string, node int32) (volume int64, found bool) {
 	return volume, volume >= 0 && (path == LogDirOf(volume, node) || path == logDir("data", node))
 }
 
-// LogDirAt is Kafka's log directory on the disk that is mounted at a path; empty if there is none.
+// LogDirAt returns Kafka's log directory on the volume that is mounted at mountPath, or an empty string if that is not a
+// data volume.
 func LogDirAt(mountPath string, node int32) string {
 	name, isDisk := strings.CutPrefix(mountPath, dataPath)
 	if !isDisk {

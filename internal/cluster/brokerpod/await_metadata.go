@@ -17,7 +17,7 @@ import (
 // awaitMetadata is the init container in which a controller with an empty disk waits.
 const awaitMetadata = "await-metadata"
 
-// Containers read the pod's annotation from a file, which is updated with it
+// Containers read AnnotationStart from a downward API file, which the kubelet updates when the annotation changes
 // (https://kubernetes.io/docs/concepts/storage/volumes/#downwardapi).
 const (
 	volumePod = "sluice-pod"
@@ -25,8 +25,9 @@ const (
 	startFile = "start"
 )
 
-// readConfig reads the paths of the node's data, and refuses those without a volume, where Kafka
-// would write to the container's own file system. The file may be newer than the pod.
+// readConfig is the start of both scripts. It reads the node's data directories from the config file, and fails if one of
+// them is not on a volume, because Kafka would then write to the container's own file system. This can happen because the
+// config file may be newer than the pod.
 const readConfig = `set -eu
 file=` + configDir + `/` + KeyServerConfig + `
 roles= dirs= metadata=
@@ -57,8 +58,8 @@ mayStart() {
 trap 'exit 1' TERM
 `
 
-// awaitScript ends at once if the metadata log exists. While it waits, a user may copy one to the
-// disk, and annotate the pod when it is complete.
+// awaitScript exits at once if the metadata log exists. While it waits, a user may copy a metadata log to the disk, and
+// annotate the pod when the copy is complete.
 const awaitScript = readConfig + `if mayStart; then exit 0; fi
 echo "$metadata has no metadata log. This node starts when most other controllers have the cluster's metadata, or when this pod is annotated ` + apiv1.AnnotationStart + `=true"
 until annotated true; do sleep 1 & wait $!; done
@@ -66,7 +67,7 @@ until annotated true; do sleep 1 & wait $!; done
 
 var podMount = corev1.VolumeMount{Name: volumePod, MountPath: podDir, ReadOnly: true}
 
-// podVolume has the file that says whether the node may start.
+// podVolume returns the downward API volume with the file that says whether the node may start.
 func podVolume() corev1.Volume {
 	return corev1.Volume{Name: volumePod, VolumeSource: corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
 		Items: []corev1.DownwardAPIVolumeFile{{
@@ -76,8 +77,8 @@ func podVolume() corev1.Volume {
 	}}}
 }
 
-// awaiting returns the init container for a controller with the given container. It has the same
-// resources, because a quota may require limits; the pod does not need more for it.
+// awaiting returns the init container in which a controller waits. It has the resources of the Kafka container, because a
+// ResourceQuota may require limits. This does not increase the pod's total requests.
 func awaiting(kafka corev1.Container, mounts []corev1.VolumeMount) corev1.Container {
 	return corev1.Container{
 		Name:            awaitMetadata,
@@ -89,8 +90,8 @@ func awaiting(kafka corev1.Container, mounts []corev1.VolumeMount) corev1.Contai
 	}
 }
 
-// WithMetadataWait returns a controller's pod with the init container in which it waits for its
-// metadata log. Pods that were created by older versions of Sluice have none.
+// WithMetadataWait returns a controller's pod with the init container that waits for the metadata log. Pods that older
+// versions of Sluice created lack this container.
 func WithMetadataWait(pod *corev1.Pod) *corev1.Pod {
 	named := func(name string) func(corev1.Container) bool {
 		return func(c corev1.Container) bool { return c.Name == name }
@@ -106,15 +107,15 @@ func WithMetadataWait(pod *corev1.Pod) *corev1.Pod {
 	return pod
 }
 
-// AwaitsMetadata reports whether a controller's pod has no metadata log, and is waiting for
-// permission to start without.
+// AwaitsMetadata reports whether a controller's pod has no metadata log, and is waiting for permission to start with an
+// empty disk.
 func AwaitsMetadata(pod *corev1.Pod) bool {
 	_, waits := AwaitsMetadataSince(pod)
 	return waits
 }
 
-// AwaitsMetadataSince also returns when the init container began. That container runs briefly in every controller's
-// pod, so only a wait that lasts shows that the disk is empty.
+// AwaitsMetadataSince is like AwaitsMetadata, but also returns when the init container started. That container runs briefly
+// in every controller's pod, so only a longer wait shows that the disk is empty.
 func AwaitsMetadataSince(pod *corev1.Pod) (since time.Time, waits bool) {
 	for _, s := range pod.Status.InitContainerStatuses {
 		if s.Name == awaitMetadata && s.State.Running != nil {

@@ -14,8 +14,8 @@ import (
 // cert-manager writes.
 func NodeCertificate(pod string) string { return pod + "-tls" }
 
-// ListenerCertificate is the name of the Secret with the certificate that a broker shows to clients, if
-// the user's own issuer signs it.
+// ListenerCertificate returns the name of the Secret with the certificate that a broker presents to clients, if the user's
+// own issuer signs that certificate.
 func ListenerCertificate(pod string) string { return pod + "-listeners-tls" }
 
 // CopiedCertificate is the name of the Secret with a listener's brokerCertChainAndKey, in the form that Kafka reads.
@@ -23,7 +23,7 @@ func CopiedCertificate(cluster string, port int64) string {
 	return fmt.Sprintf("%s-listener-%d-copy", cluster, port)
 }
 
-// IsCopiedCertificate reports whether a Secret has such a name.
+// IsCopiedCertificate reports whether a Secret's name has the form that CopiedCertificate returns.
 func IsCopiedCertificate(cluster, name string) bool {
 	return strings.HasPrefix(name, cluster+"-listener-") && strings.HasSuffix(name, "-copy")
 }
@@ -51,23 +51,23 @@ func CertificateSecrets(pod *corev1.Pod) []string {
 	return names
 }
 
-// volumeTLS has the certificates of a node, and what all nodes of its cluster share.
+// volumeTLS is the volume with a node's certificates and the cluster's trust ConfigMap.
 const volumeTLS = "sluice-tls"
 
-// keyCombined is the key of a cert-manager Secret with both the key and the certificate
-// (https://cert-manager.io/docs/usage/certificate/#additional-certificate-output-formats). As they are one
-// file, Kafka never reads a certificate with the key of another one.
+// keyCombined is the entry of a cert-manager Secret that has both the private key and the certificate
+// (https://cert-manager.io/docs/usage/certificate/#additional-certificate-output-formats). Because they are in one file,
+// Kafka can never read a certificate together with the key of another certificate.
 const keyCombined = "tls-combined.pem"
 
-// usesCertificates reports whether a node has options with certificates. A controller does not have the
-// user's listeners.
+// usesCertificates reports whether a node's config refers to certificates. The user's TLS listeners do not count for a
+// controller-only node, which does not open them.
 func usesCertificates(in Input) bool {
 	return in.Encryption != brokerconfig.Plain || in.Node.Broker && brokerconfig.UsesCertificates(in.Kafka, in.Encryption)
 }
 
-// certificates returns the volume at brokerconfig.TLSDir. Its files have the default mode, with which every user
-// can read them: templates and some platforms choose other users. All keys of the ConfigMap are mounted, so
-// that a new one needs no restart.
+// certificates returns the volume that is mounted at brokerconfig.TLSDir. Its files keep the default mode, which every user
+// can read, because templates and some platforms run the pod as another user. All keys of the ConfigMap are mounted, so that
+// adding a key needs no restart.
 func certificates(in Input) corev1.Volume {
 	secret := func(name, file string) corev1.VolumeProjection {
 		return corev1.VolumeProjection{Secret: &corev1.SecretProjection{

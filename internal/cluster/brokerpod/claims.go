@@ -16,9 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// Claims returns the claims of a node's disks, sorted by name; none for ephemeral ones. With
-// deleteClaim a claim is owned by the Kafka and is deleted with it; AnnotationDeleteClaim keeps
-// that setting when the pool is gone. An error is ErrInvalid.
+// Claims returns the PVCs of a node's persistent volumes, sorted by name. With deleteClaim, the Kafka owns the PVC, which is
+// then deleted with the Kafka. AnnotationDeleteClaim preserves that setting for when the pool is gone. Any error wraps
+// ErrInvalid.
 func Claims(in Input) ([]*corev1.PersistentVolumeClaim, error) {
 	f := &faults{}
 	all := claims(in, f)
@@ -28,8 +28,8 @@ func Claims(in Input) ([]*corev1.PersistentVolumeClaim, error) {
 	return all, nil
 }
 
-// maxDisks is how many disks a node may have. No cloud attaches more than 128
-// volumes to a machine, and each has all labels and annotations of the template.
+// maxDisks is the maximum number of disks of a node. It bounds the size of the PVCs, each of which gets all labels and
+// annotations of the template. No cloud attaches more than 128 volumes to a machine.
 const maxDisks = 100
 
 func claims(in Input, f *faults) []*corev1.PersistentVolumeClaim {
@@ -79,8 +79,8 @@ func claim(in Input, v brokerconfig.Volume, labels, annotations map[string]strin
 	return c
 }
 
-// clusterID returns the annotation for the cluster whose data is on a disk. If the claim outlives
-// its Kafka, a new Kafka of the same name finds its cluster by it.
+// clusterID returns the annotation with the ID of the Kafka cluster whose data is on a disk. If the PVC outlives its Kafka,
+// a new Kafka of the same name recovers the cluster ID from this annotation.
 func clusterID(in Input) map[string]string {
 	if in.ClusterID == "" {
 		return nil
@@ -96,16 +96,16 @@ func metadataLog(v brokerconfig.Volume) map[string]string {
 	return map[string]string{apiv1.AnnotationMetadataLog: "true"}
 }
 
-// IdentifiedClaim adds the labels of the node's roles and the cluster's ID to a live claim, unless
-// it has them.
+// IdentifiedClaim returns a copy of a live PVC with the node's role labels and the cluster ID annotation added. Existing
+// values are kept.
 func IdentifiedClaim(in Input, live *corev1.PersistentVolumeClaim) *corev1.PersistentVolumeClaim {
 	c := live.DeepCopy()
 	c.Labels, c.Annotations = merge(roleLabels(in), live.Labels), merge(clusterID(in), live.Annotations)
 	return c
 }
 
-// claimMetadata returns the labels and annotations of the template: the pool's, if it has one,
-// replaces the Kafka's as a whole.
+// claimMetadata returns the labels and annotations of the PVC template. If the pool has such a template, it replaces the
+// Kafka's template as a whole.
 func claimMetadata(in Input, f *faults) (labels, annotations map[string]string) {
 	if t := in.Pool.Spec.Template; t != nil && t.PersistentVolumeClaim != nil {
 		return metadata(t.PersistentVolumeClaim.Metadata, f.of(in, true, "template", "persistentVolumeClaim"))
@@ -124,10 +124,10 @@ func pointer(text string) *string {
 	return &text
 }
 
-// ClaimChange returns the updated claim and a list of the changes; nil if there are none. It only
-// makes changes that Kubernetes allows: a claim can grow but not shrink, and its class and selector
-// cannot change (ValidatePersistentVolumeClaimUpdate in Kubernetes' pkg/apis/core/validation).
-// The labels, annotations and owners of others are kept.
+// ClaimChange returns the updated PVC and a description of each change, or nil if nothing changes. It makes only changes
+// that Kubernetes allows: a PVC can grow but not shrink, and its StorageClass and selector cannot change
+// (ValidatePersistentVolumeClaimUpdate in Kubernetes' pkg/apis/core/validation). Labels, annotations and owners that other
+// tools have added are kept.
 func ClaimChange(live, desired *corev1.PersistentVolumeClaim) (change *corev1.PersistentVolumeClaim, what []string) {
 	change, dropped := withoutDroppedKeys(live, desired)
 	if len(dropped) > 0 {
@@ -162,13 +162,13 @@ func ClaimChange(live, desired *corev1.PersistentVolumeClaim) (change *corev1.Pe
 	return change, what
 }
 
-// annotationsOf returns the annotations of a live claim with the desired ones.
+// annotationsOf merges the desired annotations into the annotations of a live PVC.
 func annotationsOf(live, desired *corev1.PersistentVolumeClaim) map[string]string {
 	wanted := maps.Clone(desired.Annotations)
 	if live.Annotations[apiv1.AnnotationClusterID] != "" {
 		delete(wanted, apiv1.AnnotationClusterID) // the disk was formatted with it
 	}
-	// The options for Argo CD are added to those of others, and do not replace them.
+	// Sluice's Argo CD options are appended to any existing options, and must not replace them.
 	for key, options := range NotPruned(nil) {
 		if wanted[key] == options {
 			delete(wanted, key)
@@ -188,8 +188,8 @@ func differing(live, desired map[string]string) []string {
 	return keys
 }
 
-// ownersOf returns the owners of a live claim, in which the desired Kafka, if any, replaces other
-// ones: a Kafka that was recreated has another UID.
+// ownersOf returns the owners that a live PVC should have. A reference to any Kafka other than the desired owner is dropped,
+// because a recreated Kafka has a new UID.
 func ownersOf(live, desired *corev1.PersistentVolumeClaim) []metav1.OwnerReference {
 	owners := slices.DeleteFunc(slices.Clone(live.OwnerReferences), func(o metav1.OwnerReference) bool {
 		group, err := schema.ParseGroupVersion(o.APIVersion)

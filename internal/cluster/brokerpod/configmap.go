@@ -16,11 +16,11 @@ const (
 	// KeyMetadataVersion holds the metadata version that new log directories are
 	// formatted at.
 	KeyMetadataVersion = "metadata.version"
-	// KeyRack holds a broker's rack, if the Kafka has spec.kafka.rack. The kubelet does not
-	// start the container before it exists.
+	// KeyRack holds a broker's rack, if the Kafka has spec.kafka.rack. The kubelet does not start the container until this
+	// key exists.
 	KeyRack = "rack"
-	// KeyAdvertised holds the advertised listeners of a broker that needs the address of its Kubernetes node. The
-	// container waits for it, too.
+	// KeyAdvertised holds the advertised listeners of a broker that needs the address of its Kubernetes node. The kubelet
+	// waits for this key too.
 	KeyAdvertised = "advertised.listeners"
 	// KeyMetricsRules holds a copy of the rules for the metrics exporter.
 	KeyMetricsRules = "metrics.yaml"
@@ -31,9 +31,9 @@ const (
 //go:embed log4j2.properties
 var logging string
 
-// ConfigMap returns the ConfigMap of a node, which has the name of its pod. file is the content of
-// its configuration file, metadataVersion the one for formatting new log directories, and rack the
-// node's rack; nil, if it is not known yet, leaves the key out.
+// ConfigMap returns a node's ConfigMap, which has the same name as its pod. file is the content of the node's config file,
+// and metadataVersion is used to format new log directories. rack is nil while the node's rack is not known, and the key is
+// then left out.
 func ConfigMap(in Input, file, metadataVersion string, rack *string) *corev1.ConfigMap {
 	data := map[string]string{
 		KeyServerConfig:    file,
@@ -57,9 +57,9 @@ func ConfigMap(in Input, file, metadataVersion string, rack *string) *corev1.Con
 	}
 }
 
-// RackKey is the label of Kubernetes nodes that has a node's rack; empty if there is none. A node
-// that is only a controller has none, because racks only matter for replicas. Only the Kafka and
-// the node's roles are read from the input.
+// RackKey returns the label of Kubernetes nodes from which a broker gets its rack, or an empty string if racks are not used.
+// A controller-only node has no rack, because racks matter only for replicas. Only the Kafka and the node's roles are read
+// from the input.
 func RackKey(in Input) string {
 	r := in.Kafka.Spec.Kafka.Rack
 	onlyController := in.Node.Controller && !in.Node.Broker

@@ -28,11 +28,11 @@ const configDir = "/opt/kafka/custom-config"
 // sources).
 const libs = "'/opt/kafka/libs/*'"
 
-// script starts Kafka with the JVM options in its arguments. Formatted log directories are not
-// changed. The metadata version is read from a file, so that a new one does not change the pod; the
-// rack is not known before the pod is scheduled. The image only needs a shell, Java and Kafka's
-// jars. The shell is process 1, which gets no SIGTERM without a trap, so that stays until exec.
-// A change of the script restarts all nodes.
+// script formats any new log directories, and then starts Kafka with the JVM options that it gets as arguments. It needs
+// only a shell, Java and Kafka's jars in the image. The metadata version is read from a file, so that changing it does not
+// change the pod. The rack is passed as an override, because it is not known until the pod is scheduled. The shell is
+// process 1 and would ignore SIGTERM without a trap, so the trap stays set until exec. Any change to this script restarts
+// all nodes.
 const script = readConfig + `while annotated false; do sleep 1 & wait $!; done
 if ! mayStart; then
   echo "$metadata was emptied while this pod ran: delete the pod, and the new one waits for the cluster's metadata" >&2
@@ -43,7 +43,8 @@ java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ` + loggingOption + ` -cp ` + libs
 exec java "$@" -cp ` + libs + ` kafka.Kafka "$file" ${` + envRack + `:+--override "broker.rack=$` + envRack + `"}
 `
 
-// startScript adds to the script only what a node needs, so that other nodes are not restarted for it.
+// startScript returns script with the additions that this node needs. They are not part of script itself, so that nodes
+// which do not need them are not restarted.
 func startScript(in Input) string {
 	own := script
 	if usesCertificates(in) { // the class brokerconfig.EngineFactory is there
@@ -93,7 +94,7 @@ func KafkaContainer(pod *corev1.Pod) corev1.Container {
 	return corev1.Container{}
 }
 
-// literal keeps the kubelet from taking $(…) in an argument for a variable
+// literal escapes dollar signs, so that the kubelet does not expand $(…) in an argument as a variable
 // (third_party/forked/golang/expansion in Kubernetes' sources).
 func literal(options []string) []string {
 	out := make([]string, len(options))
@@ -117,15 +118,16 @@ func environment(in Input) []corev1.EnvVar {
 	return env
 }
 
-// fromConfigMap returns a variable without whose key the kubelet does not start the container.
+// fromConfigMap returns an environment variable whose value comes from the node's ConfigMap. The kubelet does not start the
+// container until the key exists.
 func fromConfigMap(in Input, name, key string) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{
 		ConfigMapKeyRef: &corev1.ConfigMapKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: in.Node.Pod}, Key: key},
 	}}
 }
 
-// withEnvironment adds the variables of a template, which cannot replace the cluster ID, the rack and
-// the encryption: a node with wrong ones would damage the cluster.
+// withEnvironment appends a template's environment variables. A template cannot override the cluster ID, the rack or the
+// encryption stage, because a node with wrong values would damage the cluster.
 func withEnvironment(own, given []corev1.EnvVar) []corev1.EnvVar {
 	out := slices.Clone(own)
 	for _, e := range given {
@@ -153,11 +155,11 @@ func containerPorts(in Input) []corev1.ContainerPort {
 	return ports
 }
 
-// containerName is that of the container that runs Kafka.
+// containerName is the name of the container that runs Kafka.
 const containerName = "kafka"
 
-// resources decodes spec.resources of a pool. Kubernetes' own error does not say which quantity is
-// invalid.
+// resources decodes a pool's spec.resources. It first checks each quantity on its own, because Kubernetes' decoding error
+// does not say which quantity is invalid.
 func resources(in Input, f *faults) corev1.ResourceRequirements {
 	at, before := f.of(in, true, "resources"), len(f.all)
 	written := object[map[string]apiextensionsv1.JSON](in.Pool.Spec.Resources, at)

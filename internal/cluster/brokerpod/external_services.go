@@ -23,7 +23,8 @@ func ExternalBootstrapName(cluster string, l apiv1.KafkaListener) string {
 	return cluster + "-kafka-" + l.Name + "-bootstrap"
 }
 
-// BrokerServiceName is the name of the Service through which they reach one broker, as in Strimzi (ListenersUtils).
+// BrokerServiceName returns the name of the Service through which outside clients reach one broker, as in Strimzi
+// (ListenersUtils).
 func BrokerServiceName(cluster string, n nodepool.Node, l apiv1.KafkaListener) string {
 	if l.Name == "external" && l.Port == 9094 {
 		return n.Pod
@@ -31,13 +32,15 @@ func BrokerServiceName(cluster string, n nodepool.Node, l apiv1.KafkaListener) s
 	return fmt.Sprintf("%s-%s-%s-%d", cluster, n.Pool, l.Name, n.ID)
 }
 
-// HasBootstrapService is false for a load balancer listener that saves the cost of one.
+// HasBootstrapService reports whether an external listener has a bootstrap Service. A load balancer listener can turn it off
+// with createBootstrapService, to save the cost of a load balancer.
 func HasBootstrapService(l apiv1.KafkaListener) bool {
 	return l.Type != apiv1.ListenerLoadBalancer || ptr.Deref(brokerconfig.ConfigurationOf(l).CreateBootstrapService, true)
 }
 
-// listenerLabel says how a pod secures a listener. External Services select pods by it, so that they never lead to a
-// broker that has not been restarted yet, and still has the port open without TLS or authentication.
+// listenerLabel returns the pod label that records a listener's encryption and authentication. External Services select pods
+// by this label, so they never route to a broker that has not been restarted yet and still has the port open without TLS or
+// authentication.
 func listenerLabel(l apiv1.KafkaListener) map[string]string {
 	transport := "plain"
 	if l.TLS {
@@ -50,7 +53,7 @@ func listenerLabelKey(l apiv1.KafkaListener) string {
 	return apiv1.LabelListenerPrefix + strconv.FormatInt(l.Port, 10)
 }
 
-// HasLabelOf reports whether the labels of a pod, or the selector of a Service, show external access on a listener's port.
+// HasLabelOf reports whether a pod's labels, or a Service's selector, include the listenerLabel for a listener's port.
 func HasLabelOf(labels map[string]string, l apiv1.KafkaListener) bool {
 	return labels[listenerLabelKey(l)] != ""
 }
@@ -64,7 +67,7 @@ func listenerLabels(in Input) (labels map[string]string) {
 	return labels
 }
 
-// HasListenerLabel reports whether the labels of a pod, or the selector of a Service, show external access.
+// HasListenerLabel reports whether a pod's labels, or a Service's selector, include the listenerLabel of any listener.
 func HasListenerLabel(labels map[string]string) bool {
 	for key := range labels {
 		if strings.HasPrefix(key, apiv1.LabelListenerPrefix) {
@@ -142,7 +145,8 @@ func serviceTemplate(raw *apiextensionsv1.JSON, at place) (c brokerconfig.Servic
 	return c
 }
 
-// withTemplate adds the labels and annotations of a template. templateFirst says whose value counts if both have a key.
+// withTemplate merges a template's labels and annotations into own. If both have a key, the template wins if templateFirst
+// is true.
 func withTemplate(own, template brokerconfig.ServiceConfiguration, templateFirst bool) brokerconfig.ServiceConfiguration {
 	first, second := own, template
 	if templateFirst {
@@ -152,9 +156,9 @@ func withTemplate(own, template brokerconfig.ServiceConfiguration, templateFirst
 	return own
 }
 
-// WithNewRestrictions returns a live external Service with only the source ranges and the selector of the desired one,
-// or nil if it has these already. These fields restrict who can connect, so they must not wait while Kubernetes refuses
-// another field, such as a node port that is in use.
+// WithNewRestrictions returns a copy of a live external Service in which only the source ranges and the selector are
+// updated, or nil if they are up to date. These fields restrict who can connect, so they must take effect even while
+// Kubernetes rejects another field, such as a node port that is in use.
 func WithNewRestrictions(live, desired *corev1.Service) *corev1.Service {
 	s := &corev1.Service{Spec: *live.Spec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
 		Name: live.Name, Namespace: live.Namespace, Labels: live.Labels, Annotations: maps.Clone(live.Annotations),

@@ -14,9 +14,9 @@ import (
 // loggingOption is the path of the Log4j configuration.
 const loggingOption = "-Dlog4j2.configurationFile=" + configDir + "/" + keyLogging
 
-// performance are the options of Kafka's own start script (KAFKA_JVM_PERFORMANCE_OPTS in
-// bin/kafka-run-class.sh), and one that ends a process which runs out of memory: otherwise it could
-// still lead partitions without working.
+// performance has the JVM options of Kafka's own start script (KAFKA_JVM_PERFORMANCE_OPTS in bin/kafka-run-class.sh), plus
+// ExitOnOutOfMemoryError. Without that option, a broker that has run out of memory could remain the leader of partitions
+// that it no longer serves.
 var performance = []string{
 	"-XX:+UseG1GC",
 	"-XX:MaxGCPauseMillis=20",
@@ -25,14 +25,14 @@ var performance = []string{
 	"-XX:+ExitOnOutOfMemoryError",
 }
 
-// unlocking options must come before those that they unlock.
+// unlocking lists the -XX options that unlock other options, and therefore must come first.
 var unlocking = []string{"UnlockDiagnosticVMOptions", "UnlockExperimentalVMOptions"}
 
 // heapOptions set the size of the heap, like -Xmx.
 var heapOptions = []string{"MaxHeapSize", "MaxRAM", "MaxRAMFraction", "MaxRAMPercentage"}
 
-// jvmOptions returns the options of a node's JVM. Those of a pool replace the Kafka's as a whole, as
-// in Strimzi (KafkaPool.fromCrd in its cluster operator).
+// jvmOptions returns the options of a node's JVM. A pool's jvmOptions replace the Kafka's as a whole, as in Strimzi
+// (KafkaPool.fromCrd in its cluster operator).
 func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faults) []string {
 	given, ofPool := in.Kafka.Spec.Kafka.JVMOptions, false
 	if own := in.Pool.Spec.JVMOptions; own != nil {
@@ -64,10 +64,10 @@ func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faults) []st
 	return options
 }
 
-// heap returns the options for the size of the heap: the given ones, else half the memory limit but
-// at most 5 GiB, because Kafka needs the rest for the page cache. Without a limit it is 1 GiB, as in
-// Kafka's own start script (bin/kafka-server-start.sh): the JVM's default, a quarter of the machine,
-// would be too much for one of several pods.
+// heap returns the options for the heap size. Unless the user sets the size, it is half the memory limit and at most 5 GiB,
+// because Kafka needs the rest for the page cache. Without a memory limit it is 1 GiB, as in Kafka's own start script
+// (bin/kafka-server-start.sh). The JVM's default, a quarter of the machine's memory, would be too much when several pods
+// share a machine.
 func heap(given *apiv1.JVMOptions, chosen map[string]string, resources corev1.ResourceRequirements) []string {
 	var options []string
 	if given.Xms != "" {
@@ -122,7 +122,7 @@ func scalars(given *apiv1.JVMOptions, at place) map[string]string {
 	return chosen
 }
 
-// switches writes -XX options in the order of their names.
+// switches formats -XX options, sorted by name, with the unlocking options first.
 func switches(chosen map[string]string) []string {
 	names := slices.Sorted(maps.Keys(chosen))
 	slices.SortStableFunc(names, func(a, b string) int { return rank(a) - rank(b) })

@@ -23,8 +23,8 @@ func podLabels(cluster string) map[string]string {
 	}
 }
 
-// clusterLabels are those of every object of a cluster. None of them depends on the version of the
-// operator, because an upgrade would then restart every node.
+// clusterLabels returns the labels of every object of a cluster. None of them depends on the operator's version, because an
+// upgrade of the operator would then restart every node.
 func clusterLabels(cluster string) map[string]string {
 	return merge(podLabels(cluster), map[string]string{
 		apiv1.LabelComponentType:     apiv1.ComponentKafka,
@@ -35,7 +35,7 @@ func clusterLabels(cluster string) map[string]string {
 	})
 }
 
-// nodeLabels are those of every object of a node. They never change.
+// nodeLabels returns the labels of every object of a node. They never change.
 func nodeLabels(in Input) map[string]string {
 	return merge(clusterLabels(in.Kafka.Name), map[string]string{
 		apiv1.LabelPoolName: in.Node.Pool,
@@ -43,7 +43,7 @@ func nodeLabels(in Input) map[string]string {
 	})
 }
 
-// roleLabels have a node's roles.
+// roleLabels returns the labels that record a node's roles.
 func roleLabels(in Input) map[string]string {
 	return map[string]string{
 		apiv1.LabelBrokerRole:     strconv.FormatBool(in.Node.Broker),
@@ -68,9 +68,9 @@ func NodeObject(kafka *apiv1.Kafka, node nodepool.Node, name string) metav1.Obje
 	return m
 }
 
-// owner is the Kafka, not the pool: deleting the pool would then delete all of its brokers without
-// the checks of a scale-down. It does not block its owner's deletion, which would need the
-// permission to update the owner's finalizers.
+// owner returns the owner reference for a cluster's objects. The owner is the Kafka rather than the pool, because deleting a
+// pool would otherwise delete all of its brokers without the checks of a scale-down. blockOwnerDeletion is not set, because
+// it would require permission to update the Kafka's finalizers.
 func owner(kafka *apiv1.Kafka) metav1.OwnerReference {
 	return metav1.OwnerReference{
 		APIVersion: apiv1.GroupVersion.String(),

@@ -14,13 +14,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// Most clouds make a load balancer public unless its Service has a certain annotation. Sluice does not know which one,
-// so it compares the annotation keys that the spec gives to the Services of a listener with each other.
+// Most clouds make a load balancer public unless its Service has a cloud-specific annotation. Sluice does not know that
+// annotation. To detect a load balancer that would become public by mistake, it checks whether the Services of a listener
+// all get the same annotation keys.
 
 // Broker is a broker that has a Service for each external listener, or is about to get one.
 type Broker struct {
 	nodepool.Node
-	// Template is that of its pool; nil if the pool has none.
+	// Template is the template of the broker's pool, or nil.
 	Template *apiv1.KafkaTemplate
 	// IsNew reports that the broker has never run, and Leaves that it is being removed.
 	IsNew, Leaves bool
@@ -28,7 +29,7 @@ type Broker struct {
 	HasLoadBalancer bool
 }
 
-// BrokersOf returns the nodes that a pool has or gets, as brokers.
+// BrokersOf returns a Broker for each node that a pool has or is about to get.
 func BrokersOf(cluster string, pool *apiv1.KafkaNodePool, a nodepool.Assignment) []Broker {
 	var all []Broker
 	for i, id := range slices.Concat(a.Current, a.Added) {
@@ -43,10 +44,11 @@ func BrokersOf(cluster string, pool *apiv1.KafkaNodePool, a nodepool.Assignment)
 
 // ListenerReview has the ways in which the Services of a listener may differ from what the user intends.
 type ListenerReview struct {
-	// Missing has, by broker ID, the annotation keys of the other brokers' load balancers that a broker's would lack.
+	// Missing has, by broker ID, the annotation keys that the broker's load balancer would lack although the other brokers'
+	// load balancers have them.
 	Missing map[int32][]string
-	// OnlyBootstrap are annotation keys of the bootstrap load balancer that no broker's has. OnlyBrokers are the keys that
-	// the load balancers of all brokers have, and the bootstrap load balancer lacks.
+	// OnlyBootstrap lists the annotation keys that the bootstrap load balancer has and no broker's load balancer has.
+	// OnlyBrokers lists the keys that every broker's load balancer has and the bootstrap load balancer lacks.
 	OnlyBootstrap, OnlyBrokers []string
 	// Conflicts name the annotations and labels to which the listener and a template give different values.
 	Conflicts []string
@@ -138,7 +140,7 @@ func keysOf(annotations ...map[string]string) keySet {
 	return keys
 }
 
-// group counts how many of its members have each key.
+// group is a set of brokers. It counts how many of them have each annotation key.
 type group struct {
 	members map[int32]bool
 	count   map[string]int
@@ -177,8 +179,9 @@ func (g group) missing(id int32, has keySet) (keys []string) {
 //  3. the brokers that have run
 //  4. all brokers
 //
-// So new brokers cannot vouch for each other. Before any load balancer exists, the entries in configuration.brokers count
-// too if several of them have annotations, because they may have been written for fewer brokers, or for other IDs.
+// This order keeps new brokers that all lack a key from being compared only with each other. Before any load balancer
+// exists, brokers are also compared with the entries in configuration.brokers, if several entries have annotations. Those
+// entries may have been written for fewer brokers, or for other IDs.
 func missingKeys(entries []brokerconfig.BrokerConfiguration, brokers []Broker, keys []keySet) map[int32][]string {
 	staying, balanced, running, all, listed := newGroup(), newGroup(), newGroup(), newGroup(), newGroup()
 	for i, b := range brokers {
@@ -218,7 +221,8 @@ func missingKeys(entries []brokerconfig.BrokerConfiguration, brokers []Broker, k
 	return missing
 }
 
-// compareWithBootstrap leaves out the annotations of ExternalDNS, which users often want for only one of the two.
+// compareWithBootstrap returns the annotation keys that only the bootstrap Service has, and the keys that only the brokers'
+// Services have. It ignores ExternalDNS annotations, which users often want on just one kind of Service.
 func compareWithBootstrap(bootstrap keySet, brokers []Broker, keys []keySet) (onlyBootstrap, onlyBrokers []string) {
 	all := newGroup()
 	for i, b := range brokers {

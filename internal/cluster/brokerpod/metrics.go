@@ -36,7 +36,7 @@ type MetricsConfig struct {
 	} `json:"valueFrom"`
 }
 
-// MetricsOf treats a value of the wrong type as missing.
+// MetricsOf decodes a Kafka's metricsConfig. A value of the wrong type counts as missing.
 func MetricsOf(k *apiv1.Kafka) (m MetricsConfig) {
 	if raw := k.Spec.Kafka.MetricsConfig; raw != nil {
 		_ = utiljson.Unmarshal(raw.Raw, &m)
@@ -44,8 +44,9 @@ func MetricsOf(k *apiv1.Kafka) (m MetricsConfig) {
 	return m
 }
 
-// addExporter makes the rules a part of the pod's revision. The agent could reload them, but it stops the JVM if they
-// are invalid at its start, so new rules have to reach one node at a time.
+// addExporter adds the JMX exporter agent to a pod, and makes its rules part of the pod's revision. The agent could reload
+// rules without a restart, but invalid rules stop the JVM at its next start, so new rules must be rolled out one node at a
+// time.
 func addExporter(pod *corev1.Pod, rules string) {
 	sum := sha256.Sum256([]byte(rules))
 	pod.Annotations[apiv1.AnnotationMetricsRulesHash] = hex.EncodeToString(sum[:8])
@@ -56,7 +57,8 @@ func addExporter(pod *corev1.Pod, rules string) {
 	kafka.Args = append(kafka.Args, fmt.Sprintf("-javaagent:%s=%d:%s/%s", exporterDir+ExporterJar, metricsPort, configDir, KeyMetricsRules))
 }
 
-// copyingExporter has the resources of Kafka's container, because a quota may require limits.
+// copyingExporter returns the init container that copies the agent. It has the resources of the Kafka container, because a
+// ResourceQuota may require limits.
 func copyingExporter(kafka corev1.Container, image string) corev1.Container {
 	return corev1.Container{
 		Name:                     CopyExporter,

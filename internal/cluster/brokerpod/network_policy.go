@@ -11,15 +11,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// tunnelPort is where Istio's ambient mode delivers the connections to all ports of a pod
-// (https://istio.io/latest/docs/ambient/usage/networkpolicy). Whoever may use it reaches the ports between nodes.
+// tunnelPort is the port on which Istio's ambient mode delivers the connections for all ports of a pod
+// (https://istio.io/latest/docs/ambient/usage/networkpolicy). Anyone who may connect to it can also reach the ports between
+// nodes.
 const tunnelPort = 15008
 
 // operatorLabels are the labels of the operator's pods in the chart.
 var operatorLabels = map[string]string{"app.kubernetes.io/name": apiv1.FieldManager}
 
-// userOperatorLabels are the labels that pods of Strimzi's user operator need to connect to the brokers. They
-// are those of the pod in which Strimzi runs it.
+// userOperatorLabels returns the labels that a pod of Strimzi's user operator needs in order to connect to the brokers.
+// Strimzi puts the same labels on its entity operator pod.
 func userOperatorLabels(cluster string) map[string]string {
 	return map[string]string{apiv1.LabelCluster: cluster, apiv1.LabelName: cluster + "-entity-operator"}
 }
@@ -27,11 +28,10 @@ func userOperatorLabels(cluster string) map[string]string {
 // NetworkPolicyName is the name of a cluster's NetworkPolicy, as in Strimzi.
 func NetworkPolicyName(cluster string) string { return cluster + "-network-policy-kafka" }
 
-// NetworkPolicy returns a policy that admits only the cluster's own pods and those of the operator,
-// which runs in the given namespace, to the ports between nodes: these may have no authentication. A
-// listener with networkPolicyPeers admits only these peers and the operator. Other listeners and the metrics are
-// open to everybody, and all other ports are closed. temporaryPorts are used while the cluster is
-// being encrypted. An error is ErrInvalid.
+// NetworkPolicy returns the NetworkPolicy of a cluster. The ports between nodes may have no authentication, so they admit
+// only the cluster's own pods and the operator, which runs in operatorNamespace. A listener with networkPolicyPeers admits
+// only those peers and the operator. The other listeners and the metrics port are open to everyone, and all remaining ports
+// are closed. temporaryPorts is true while the cluster is being encrypted. Any error wraps ErrInvalid.
 func NetworkPolicy(kafka *apiv1.Kafka, operatorNamespace string, temporaryPorts bool) (*networkingv1.NetworkPolicy, error) {
 	f := &faults{}
 	policy := networkPolicy(kafka, operatorNamespace, brokerconfig.InternalPorts(temporaryPorts), f)

@@ -22,7 +22,7 @@ func Pod(in Input) (*corev1.Pod, error) {
 	checkStorage(in, f)
 	pod := assemble(in, f)
 	checkMounts(in, pod, f)
-	// The hash leaves out what is added below, for which no running pod has to be restarted.
+	// The revision leaves out everything that is added below, so that these additions never restart a running pod.
 	revision, err := revisionOf(pod)
 	if err != nil {
 		return nil, err
@@ -48,16 +48,16 @@ func Pod(in Input) (*corev1.Pod, error) {
 	return pod.DeepCopy(), nil // nothing is shared with what the input came from
 }
 
-// outlastBrokers has a controller go on for a third of its grace period before it stops. Kubernetes stops all pods
-// of a deleted Kafka or namespace at once, and a broker cannot shut down without a controller.
+// outlastBrokers adds a preStop hook that keeps a controller running for a third of its grace period. When a Kafka or its
+// namespace is deleted, Kubernetes stops all pods at once, and a broker cannot shut down cleanly without a controller.
 func outlastBrokers(spec *corev1.PodSpec) {
 	if seconds := *spec.TerminationGracePeriodSeconds / 3; seconds > 0 {
 		spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: min(seconds, longestOutlast)}}}
 	}
 }
 
-// longestOutlast is in seconds. Brokers need the controllers only to hand over their leaderships, not to close
-// their logs.
+// longestOutlast is the maximum delay of outlastBrokers, in seconds. It can be short, because brokers need the controllers
+// only to hand over their leaderships, and not to close their logs.
 const longestOutlast = 30
 
 // assemble renders the pod from the Kafka and its pool.
@@ -129,12 +129,12 @@ type Input struct {
 	Node nodepool.Node
 	// Version of Kafka to run, such as 4.3.1.
 	Version string
-	// ClusterID that new log directories are formatted with, Kafka's own.
+	// ClusterID is the Kafka cluster ID with which new log directories are formatted.
 	ClusterID string
-	// ConfigurationHash covers exactly those options of the node that need a restart.
+	// ConfigurationHash is the hash of the node's configs whose change needs a restart.
 	ConfigurationHash string
-	// AssignsUsers is set if the platform assigns user IDs to each namespace and refuses pods
-	// with others, as OpenShift does.
+	// AssignsUsers is true if the platform assigns a range of user IDs to each namespace and rejects pods with other IDs, as
+	// OpenShift does.
 	AssignsUsers bool
 	// AllowPrivileged lifts the restricted Pod Security Standard.
 	AllowPrivileged bool
@@ -142,6 +142,7 @@ type Input struct {
 	Encryption brokerconfig.Encryption
 	// NeedsNodeAddress reports that the node's file has a brokerconfig.NodePlaceholder.
 	NeedsNodeAddress bool
-	// MetricsRules are those of the exporter, which is in ExporterImage; empty for a node without metrics.
+	// MetricsRules are the rules for the JMX exporter, or empty for a node without metrics. ExporterImage is the image that
+	// contains the exporter.
 	MetricsRules, ExporterImage string
 }

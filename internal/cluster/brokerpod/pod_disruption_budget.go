@@ -10,10 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 )
 
-// DisruptionBudget returns the PodDisruptionBudget of a cluster with the given number of existing
-// pods: one of them may be evicted at a time. It uses an absolute number, because a percentage would
-// refer to the owner's replicas, which are fewer than the pods while a scale-down is held back. An
-// error is ErrInvalid.
+// DisruptionBudget returns the PodDisruptionBudget of a cluster with the given number of existing pods, which allows one
+// eviction at a time. minAvailable is an absolute number. A percentage would refer to the desired replicas, which are fewer
+// than the pods while a scale-down is held back. Any error wraps ErrInvalid.
 func DisruptionBudget(kafka *apiv1.Kafka, existingPods int) (*policyv1.PodDisruptionBudget, error) {
 	f := &faults{}
 	budget := disruptionBudget(kafka, existingPods, f)
@@ -37,9 +36,9 @@ func disruptionBudget(kafka *apiv1.Kafka, existingPods int, f *faults) *policyv1
 // BudgetName is the name of a cluster's PodDisruptionBudget, as in Strimzi.
 func BudgetName(cluster string) string { return componentName(cluster) }
 
-// BudgetSpec returns the budget that allows some evictions. One that is not open asks for all pods, so
-// that it stays closed when they become ready. Kubernetes lets no ready pod pass a closed budget, so
-// an exempt pod is not selected.
+// BudgetSpec returns the spec of a PDB that allows the given evictions. Unless e.Open is true, minAvailable is the number of
+// all pods, so that evictions stay blocked even when every pod becomes ready. Such a PDB lets no ready pod be evicted, so an
+// exempt pod is excluded from the selector.
 func BudgetSpec(cluster string, existingPods int, e rolling.Evictions) policyv1.PodDisruptionBudgetSpec {
 	needed := existingPods
 	if e.Open {

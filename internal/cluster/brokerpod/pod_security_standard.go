@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// checkSecurity checks pods against the standard: otherwise users who may write a Kafka could have
-// the operator create pods that they may not create themselves.
+// checkSecurity checks a pod against the restricted Pod Security Standard. Without this check, users who may write a Kafka
+// could have the operator create pods that they may not create themselves.
 func checkSecurity(in Input, pod *corev1.Pod, f *faults) {
 	if in.AllowPrivileged {
 		return
@@ -29,7 +29,8 @@ func checkSecurity(in Input, pod *corev1.Pod, f *faults) {
 	if len(found) == 0 {
 		return
 	}
-	// Violations that remain without the container's security context come from the pod's.
+	// To blame the right field, check again with the default container security context. Violations that remain come from
+	// the pod's security context.
 	plain := pod.DeepCopy()
 	plain.Spec.Containers[0].SecurityContext = containerSecurity()
 	ofPod := violations(plain)
@@ -70,8 +71,8 @@ func securityFaults(in Input, kind string) []Fault {
 // (https://github.com/kubernetes-csi/csi-driver-host-path).
 const hostPathDriver = "hostpath.csi.k8s.io"
 
-// standard is the newest version of the restricted Pod Security Standard: its own checks, and those
-// of the baseline that no stricter one replaces.
+// standard has the checks of the newest restricted Pod Security Standard, including the baseline checks that no stricter
+// check replaces.
 var standard = func() []policy.Check {
 	newest := func(c policy.Check) policy.VersionedCheck { return c.Versions[len(c.Versions)-1] }
 	checks := policy.DefaultChecks()
@@ -85,7 +86,7 @@ var standard = func() []policy.Check {
 	return slices.DeleteFunc(checks, func(c policy.Check) bool { return slices.Contains(replaced, c.ID) })
 }()
 
-// violation of the standard; check is its name there.
+// violation is a failed check of the standard, with the check's ID and its message.
 type violation struct {
 	check, text string
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// probes check whether the node's own listener is open. A broker opens it once it has recovered its
-// logs and caught up with the controllers (BrokerServer.startup in Kafka's sources). After a crash
-// that may take hours and must not be interrupted, so only an administrator can decide to do so.
-// Likewise a node counts as dead only after minutes without its listener.
+// probes returns probes that check whether the node's replication or control plane port is open. A broker opens its port
+// once it has recovered its logs and caught up with the controllers (BrokerServer.startup in Kafka's sources). After a
+// crash, recovery may take hours, so the startup probe waits a whole day and leaves any earlier interruption to an
+// administrator. Likewise, the liveness probe fails only after the port has been closed for minutes.
 //
 // Probes close the connection without a TLS handshake. Kafka neither logs that nor counts it as a failed
 // authentication (an IOException in org.apache.kafka.common.network.Selector).

@@ -7,10 +7,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// NotPruned returns the annotations with those added that keep Argo CD from pruning an object, from deleting it
-// with an Application, and from showing it as out of sync. An object without an owner needs them: with tracking by
-// label, it belongs to the Application that its label app.kubernetes.io/instance names, which is the Kafka's name.
-// Options that the annotations already have are kept, whatever their values.
+// NotPruned returns the annotations plus the Argo CD options that keep an object from being pruned, deleted with its
+// Application, or shown as out of sync. An object without an owner needs these options: with label tracking, Argo CD assigns
+// it to the Application named in its label app.kubernetes.io/instance, which holds the Kafka's name. Options that are
+// already present keep their values.
 func NotPruned(annotations map[string]string) map[string]string {
 	return merge(annotations, map[string]string{
 		apiv1.AnnotationArgoSyncOptions:    withOptions(annotations[apiv1.AnnotationArgoSyncOptions], "Prune=false", "Delete=false"),
@@ -18,7 +18,7 @@ func NotPruned(annotations map[string]string) map[string]string {
 	})
 }
 
-// withOptions adds options to a list with commas, except for those whose names it has.
+// withOptions appends options to a comma-separated list, skipping any option whose name is already in the list.
 func withOptions(list string, options ...string) string {
 	name := func(option string) string {
 		before, _, _ := strings.Cut(option, "=")

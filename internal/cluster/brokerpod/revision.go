@@ -15,18 +15,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// Revision returns the revision of a pod, live or desired; empty if it has none. A live pod needs no
-// restart if its revision is the desired one. It is never computed from a live pod, to which the API
-// server and admission add fields.
+// Revision returns the revision annotation of a live or desired pod, or an empty string. A live pod needs no restart if its
+// revision equals that of the desired pod. The revision is never computed from a live pod, because the API server and
+// admission webhooks add fields to it.
 func Revision(pod *corev1.Pod) string {
 	return pod.Annotations[apiv1.AnnotationRevision]
 }
 
-// revisionOf hashes the spec, the labels and the annotations of a desired pod. The annotations
-// include the hash of the options that need a restart.
+// revisionOf hashes the spec, the labels and the annotations of a desired pod. The annotations include the hash of the
+// configs that need a restart.
 func revisionOf(pod *corev1.Pod) (string, error) {
 	spec := pod.Spec.DeepCopy()
-	// Running pods may have this line in their script, and need no restart to lose it.
+	// The script of earlier releases had this extra line. Hash the script as if it still did, so that running pods are not
+	// restarted just to remove it.
 	command := spec.Containers[0].Command
 	command[2] = strings.Replace(command[2], "if ! mayStart;", "trap - TERM\nif ! mayStart;", 1)
 	raw, err := json.Marshal(struct {
@@ -40,9 +41,9 @@ func revisionOf(pod *corev1.Pod) (string, error) {
 	return hex.EncodeToString(sum[:8]), nil
 }
 
-// Change describes the first difference between a node's old and new pod, by the fields of the
-// resources that cause it. option describes the difference between the configuration files. Fields
-// that the API server adds to a pod do not count.
+// Change describes the first difference between a node's old pod (was) and its new pod (is), in terms of the Kafka or
+// KafkaNodePool field that causes it. option describes the difference between the config files. Fields that the API server
+// adds to a pod are ignored.
 func Change(was, is *corev1.Pod, option string) string {
 	if len(was.Spec.Containers) == 0 || len(is.Spec.Containers) == 0 {
 		return ""

@@ -10,9 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// appuser is the only user of Kafka's own image (docker/jvm/Dockerfile in its
-// sources). The image has its name, but the kubelet only accepts a number as a user that
-// is not root (verifyRunAsNonRoot in pkg/kubelet/kuberuntime).
+// appuser is the ID of the user in Kafka's own image (docker/jvm/Dockerfile in its sources). The image specifies this user
+// by name, but the kubelet can verify only a numeric user as non-root (verifyRunAsNonRoot in pkg/kubelet/kuberuntime).
 const appuser = 1000
 
 // containerSecurity and podSecurity meet the restricted Pod Security Standard
@@ -24,8 +23,8 @@ func containerSecurity() *corev1.SecurityContext {
 	}
 }
 
-// podSecurity runs as appuser. Volumes that already belong to its group are not changed at each
-// start.
+// podSecurity returns the default pod security context, which runs as appuser. OnRootMismatch avoids changing the ownership
+// of all files on a volume at every start.
 func podSecurity() *corev1.PodSecurityContext {
 	return &corev1.PodSecurityContext{
 		RunAsNonRoot:        ptr.To(true),
@@ -37,8 +36,8 @@ func podSecurity() *corev1.PodSecurityContext {
 	}
 }
 
-// secure adds what the platform needs, and the protections that the security contexts of templates
-// do not set.
+// secure adapts a pod to platforms that assign user IDs, and adds the restrictions that a template's security contexts leave
+// unset.
 func secure(in Input, pod *corev1.Pod) {
 	p, c := pod.Spec.SecurityContext, pod.Spec.Containers[0].SecurityContext
 	if in.AssignsUsers && !choosesUser(in) {
@@ -55,7 +54,7 @@ func secure(in Input, pod *corev1.Pod) {
 	if c.SeccompProfile == nil {
 		p.SeccompProfile = cmp.Or(p.SeccompProfile, &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault})
 	}
-	// The user of another image is not known: it may be root, or have only a name.
+	// The user of a custom image is not known. It may be root, or have a name but no numeric ID.
 	known := in.AssignsUsers || c.RunAsUser != nil || p.RunAsUser != nil
 	if !known && in.Kafka.Spec.Kafka.Image == "" {
 		useAppuser(p)
@@ -66,7 +65,8 @@ func secure(in Input, pod *corev1.Pod) {
 	}
 }
 
-// useAppuser also gives the user its group on the disks, unless one is chosen: a new disk belongs to root.
+// useAppuser runs the pod as appuser. It also sets fsGroup unless the template does, because a new disk belongs to root and
+// would not be writable.
 func useAppuser(p *corev1.PodSecurityContext) {
 	p.RunAsUser = ptr.To[int64](appuser)
 	if p.FSGroup == nil {

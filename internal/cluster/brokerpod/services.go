@@ -31,10 +31,10 @@ func portName(l apiv1.KafkaListener) string {
 	return "tcp-" + l.Name
 }
 
-// Services returns the headless and the bootstrap service of a cluster, in this order. The headless
-// one publishes pods before they are ready: to become ready, nodes must resolve the names of the
-// controllers. It also has the temporaryPorts of a cluster that is being encrypted: Istio's sidecars
-// use their own TLS only for those ports of a pod that a headless service lists. An error is ErrInvalid.
+// Services returns a cluster's headless Service and its bootstrap Service, in this order. The headless Service publishes
+// pods before they are ready, because nodes must resolve the controllers' names in order to become ready. With
+// temporaryPorts, it also lists the ports that are open while a cluster is being encrypted, because Istio's sidecars use
+// their own TLS only on ports that a headless Service lists. Any error wraps ErrInvalid.
 func Services(kafka *apiv1.Kafka, temporaryPorts bool) ([]*corev1.Service, error) {
 	f := &faults{}
 	all := services(kafka, f)
@@ -42,7 +42,7 @@ func Services(kafka *apiv1.Kafka, temporaryPorts bool) ([]*corev1.Service, error
 		return nil, err
 	}
 	if temporaryPorts {
-		// No listener can have these names: its own has no dash.
+		// These names cannot collide with a listener's port name, because a listener's name contains no dash.
 		all[0].Spec.Ports = append(all[0].Spec.Ports,
 			servicePort("tcp-temp-ctrl", brokerconfig.TemporaryControlPlanePort), servicePort("tcp-temp-repl", brokerconfig.TemporaryReplicationPort))
 	}
@@ -61,7 +61,7 @@ func services(kafka *apiv1.Kafka, f *faults) []*corev1.Service {
 	return []*corev1.Service{headless, bootstrap}
 }
 
-// service has the ports that all brokers have.
+// service returns a ClusterIP Service with the replication port and the ports of the internal listeners.
 func service(kafka *apiv1.Kafka, f *faults, name, part string, t *apiv1.InternalServiceTemplate) *corev1.Service {
 	s := &corev1.Service{
 		ObjectMeta: ClusterObject(kafka, name),
@@ -95,8 +95,8 @@ func servicePort(name string, port int) corev1.ServicePort {
 	}
 }
 
-// customise adds a template's labels and annotations, but keeps the object's own labels, by which it
-// is selected.
+// customise adds a template's labels and annotations to an object. The object's own labels take precedence, because
+// selectors rely on them.
 func customise(o *metav1.ObjectMeta, m *apiv1.MetadataTemplate, at place) {
 	labels, annotations := metadata(m, at)
 	o.Labels = merge(labels, o.Labels)

@@ -7,15 +7,15 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// The scheduler adds up these weights for each pod that a machine or its zone has already.
+// The scheduler adds up these weights for each matching pod that already runs on a Kubernetes node or in its zone.
 const (
 	machineWeight = 100
 	zoneWeight    = 50
 )
 
 // spread asks the scheduler to keep a broker away from the machines and zones of the cluster's other brokers, and a
-// controller away from those of its other controllers. A node with both roles avoids both. A template with its own
-// topology spread constraints or pod anti-affinity decides alone.
+// controller away from those of the other controllers. A node with both roles avoids both. spread does nothing if the
+// template has its own topology spread constraints or pod anti-affinity.
 //
 // The scheduler's default is not enough: it counts only the pods that match all Services of a pod (DefaultSelector in
 // pkg/scheduler/framework/plugins/helper), and with an external listener each broker has a Service of its own.

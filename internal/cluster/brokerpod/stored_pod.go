@@ -14,16 +14,16 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Parts are the objects of a node.
+// Parts holds the Kubernetes objects of one node.
 type Parts struct {
 	ConfigMap *corev1.ConfigMap               `json:"configMap,omitempty"`
 	Claims    []*corev1.PersistentVolumeClaim `json:"claims,omitempty"`
 	Pod       *corev1.Pod                     `json:"pod"`
 }
 
-// OwnedBy returns the parts with a Kafka as their owner, in place of an earlier Kafka of the same
-// name: the garbage collector deletes objects whose owner is gone. A claim without an owner outlives
-// its Kafka.
+// OwnedBy returns a copy of the parts with kafka as their owner. The stored owner may be an earlier Kafka of the same name,
+// and the garbage collector would delete objects whose owner is gone. A PVC without an owner gets none, because it is meant
+// to outlive its Kafka.
 func (p Parts) OwnedBy(kafka *apiv1.Kafka) Parts {
 	if p.Pod != nil {
 		p.Pod = p.Pod.DeepCopy()
@@ -46,12 +46,11 @@ func (p Parts) OwnedBy(kafka *apiv1.Kafka) Parts {
 // AcceptedName is the name of the ControllerRevision that stores the parts of a pod.
 func AcceptedName(pod *corev1.Pod) string { return pod.Name + "-" + Revision(pod) }
 
-// StoreAccepted returns the ControllerRevision that stores the parts of a node, from which it is
-// recreated while its resources are invalid. Users who could write one could have the operator create
-// any pod in their namespace: Kubernetes' roles for users, edit and admin, only allow reading these
-// objects
-// (plugin/pkg/auth/authorizer/rbac/bootstrappolicy in its sources). Secrets are
-// only referenced, as in any pod. The latest revision of a node has the highest number.
+// StoreAccepted returns a ControllerRevision that stores a node's last valid objects. The node is recreated from it while
+// the Kafka or the pool is invalid. Anyone who could write this copy could have the operator create any pod in the
+// namespace. A ControllerRevision is safe from that, because Kubernetes' edit and admin roles can only read it
+// (plugin/pkg/auth/authorizer/rbac/bootstrappolicy in Kubernetes' sources). As in any pod, Secrets are only referenced. The
+// latest revision of a node has the highest number.
 func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.ControllerRevision, error) {
 	if parts.ConfigMap != nil {
 		parts.ConfigMap = WithRack(parts.ConfigMap, nil) // it is that of the node that the pod runs on
@@ -75,7 +74,8 @@ func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.Contr
 	}, nil
 }
 
-// ReadAccepted returns the parts that a ControllerRevision stores, always in its own namespace.
+// ReadAccepted returns the parts that a ControllerRevision stores. They are always put into the ControllerRevision's own
+// namespace.
 func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
 	var parts Parts
 	if err := json.Unmarshal(r.Data.Raw, &parts); err != nil {
@@ -96,24 +96,25 @@ func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
 	return parts, nil
 }
 
-// Recreated returns a running pod in a form in which it can be created again. Fields that admission
-// added are kept, so that webhooks recognize them. Annotations that asked for a restart, or permitted
-// to format the disk, only applied to the running pod.
+// Recreated returns a copy of a running pod that can be created again. Fields that admission webhooks added are kept, so
+// that the webhooks recognize them. The annotations that requested a restart or permitted formatting the disk are removed,
+// because they applied only to the running pod.
 func Recreated(running *corev1.Pod) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: created(running.ObjectMeta), Spec: *running.Spec.DeepCopy()}
 	delete(pod.Annotations, apiv1.AnnotationManualRollingUpdate)
 	delete(pod.Annotations, apiv1.AnnotationStart)
 	pod.Spec.NodeName = ""
 	pod.Spec.EphemeralContainers = nil
-	// Velero's init container waits for a file that says that the volumes are restored, and then deletes it.
+	// Velero's init container would hang: it waits for a file that marks the volumes as restored, and it deleted that file
+	// on its first run.
 	pod.Spec.InitContainers = slices.DeleteFunc(pod.Spec.InitContainers, func(c corev1.Container) bool { return c.Name == "restore-wait" })
-	// Admission computes these, and refuses other values than its own.
+	// Admission computes these fields, and rejects a pod in which they have other values.
 	pod.Spec.Priority, pod.Spec.PreemptionPolicy, pod.Spec.Overhead = nil, nil, nil
 	return pod
 }
 
-// WithRack returns a node's ConfigMap, which may be a live one, with another rack, ready to be
-// applied; nil removes the key.
+// WithRack returns a copy of a node's desired or live ConfigMap with the given rack, ready to be applied. A nil rack removes
+// the key.
 func WithRack(cm *corev1.ConfigMap, rack *string) *corev1.ConfigMap {
 	out := &corev1.ConfigMap{ObjectMeta: created(cm.ObjectMeta), Data: maps.Clone(cm.Data)}
 	delete(out.Data, KeyRack)
@@ -123,7 +124,7 @@ func WithRack(cm *corev1.ConfigMap, rack *string) *corev1.ConfigMap {
 	return out
 }
 
-// created leaves out what the API server adds to an object's metadata.
+// created returns an object's metadata without the fields that the API server adds.
 func created(m metav1.ObjectMeta) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Name: m.Name, Namespace: m.Namespace, Labels: maps.Clone(m.Labels), Annotations: maps.Clone(m.Annotations),

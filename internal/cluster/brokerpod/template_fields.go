@@ -48,7 +48,7 @@ func list[T any](js []apiextensionsv1.JSON, at place) []T {
 	return all
 }
 
-// kindOf is the name of a type in Kubernetes' documentation.
+// kindOf returns the name of T for an error message, as Kubernetes' documentation calls it.
 func kindOf[T any]() string {
 	t := reflect.TypeFor[T]()
 	if t.Kind() == reflect.Slice {
@@ -60,7 +60,7 @@ func kindOf[T any]() string {
 	return "map"
 }
 
-// reason describes an error without Go's terms, if possible.
+// reason describes a JSON decoding error without mentioning Go types, if possible.
 func reason(err error) string {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return cmp.Or(wrong.Field, "it") + " is a JSON " + wrong.Value
@@ -153,12 +153,12 @@ type Fault struct {
 	Message string
 }
 
-// String includes the resource.
+// String formats the fault with the kind and name of its resource.
 func (f Fault) String() string {
 	return fmt.Sprintf("%s %s: %s: %s", f.Kind, f.Name, f.Path, f.Message)
 }
 
-// in returns the place of a field, to report faults there.
+// in returns a handle for reporting faults in one field of a resource.
 func (f *faults) in(kind, name string, path *field.Path) place {
 	return place{faults: f, kind: kind, name: name, path: path}
 }
@@ -174,7 +174,7 @@ func (f *faults) err() error {
 	return fmt.Errorf("%w: %s", ErrInvalid, strings.Join(texts, "; "))
 }
 
-// place is a field of an object.
+// place identifies a field of a resource, so that faults can be reported for that field.
 type place struct {
 	faults     *faults
 	kind, name string
@@ -201,7 +201,8 @@ func (p place) fault(format string, args ...any) {
 	p.faults.all = append(p.faults.all, Fault{Kind: p.kind, Name: p.name, Path: p.path, Message: fmt.Sprintf(format, args...)})
 }
 
-// of returns the place of a field that a pool can override: in the pool or in the Kafka.
+// of is like in for a field that a pool can override. The field is in the pool's spec if ofPool is true, and in the Kafka's
+// spec.kafka otherwise.
 func (f *faults) of(in Input, ofPool bool, path ...string) place {
 	if ofPool {
 		return f.in(apiv1.KindKafkaNodePool, in.Pool.Name, field.NewPath("spec", path...))

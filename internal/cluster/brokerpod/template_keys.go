@@ -11,14 +11,15 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// templateKeys are the labels and annotations that a claim got from a template. Claims are patched, not applied,
-// so nothing else distinguishes a key that was taken out of the template from one that others added.
+// templateKeys records which labels and annotations a PVC got from a template. PVCs are patched rather than server-side
+// applied, so this record is the only way to tell a key that was removed from the template from a key that another tool
+// added.
 type templateKeys struct {
 	Labels      []string `json:"labels,omitempty"`
 	Annotations []string `json:"annotations,omitempty"`
 }
 
-// recordKeys returns the annotation with the keys of a template; none if it has no keys.
+// recordKeys returns the annotation that records a template's keys, or nil if the template has no keys.
 func recordKeys(labels, annotations map[string]string) map[string]string {
 	if len(labels)+len(annotations) == 0 {
 		return nil
@@ -27,8 +28,9 @@ func recordKeys(labels, annotations map[string]string) map[string]string {
 	return map[string]string{apiv1.AnnotationTemplateKeys: string(raw)}
 }
 
-// withoutDroppedKeys returns a live claim without the keys that were taken out of its template, and names these.
-// Sluice's own annotations say what is on the disk, and stay. So does everything if the record cannot be read.
+// withoutDroppedKeys returns a copy of a live PVC without the keys that were removed from its template, and the names of
+// those keys. Sluice's own annotations are kept, because they describe the data on the disk. Nothing is removed if the
+// recorded keys cannot be read.
 func withoutDroppedKeys(live, desired *corev1.PersistentVolumeClaim) (_ *corev1.PersistentVolumeClaim, dropped []string) {
 	var was templateKeys
 	c, record := live.DeepCopy(), live.Annotations[apiv1.AnnotationTemplateKeys]

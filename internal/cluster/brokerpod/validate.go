@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// CheckKafka returns the fields of a Kafka that Kubernetes would refuse: those that are stored as raw
-// JSON, and quantities. It does not find conflicts between fields.
+// CheckKafka returns the faults in a Kafka that would make Kubernetes reject the rendered objects, such as invalid
+// quantities and invalid fields that are stored as raw JSON. It does not detect conflicts between fields.
 func CheckKafka(kafka *apiv1.Kafka) []Fault {
 	pool := &apiv1.KafkaNodePool{}
 	pool.Spec.Storage = &apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: apiv1.StoragePersistentClaim, Size: "1Gi"}}
@@ -64,7 +64,7 @@ func checkIdentity(in Input, f *faults) {
 	}
 }
 
-// checkPorts refuses invalid port numbers, which would be truncated to other ones.
+// checkPorts rejects port numbers that are out of range, which would otherwise be truncated to different ports.
 func checkPorts(in Input, f *faults) {
 	const highest = 65535
 	for i, l := range in.Kafka.Spec.Kafka.Listeners {
@@ -74,7 +74,8 @@ func checkPorts(in Input, f *faults) {
 	}
 }
 
-// checkStorage refuses disks of an unknown type, which must not become ephemeral ones.
+// checkStorage rejects storage without volumes, a controller that has lost the volume with its metadata log, and volumes of
+// an unknown type, which would otherwise silently become ephemeral.
 func checkStorage(in Input, f *faults) {
 	at := f.of(in, true, "storage")
 	disks := brokerconfig.Volumes(in.Pool, in.Node)

@@ -9,13 +9,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// Volumes of a node besides its disks. Templates cannot use names with this prefix.
+// Names of the volumes that a node has in addition to its disks. Templates cannot use names that begin with "sluice-".
 const (
 	volumeConfig = "sluice-config"
 	volumeTmp    = "sluice-tmp"
 )
 
-// IsOwnVolume reports whether Sluice provides what a volume holds.
+// IsOwnVolume reports whether a volume holds the node's config or its certificates, which Sluice provides.
 func IsOwnVolume(v corev1.Volume) bool { return v.Name == volumeConfig || v.Name == volumeTLS }
 
 func mounts(in Input) []corev1.VolumeMount {
@@ -34,8 +34,8 @@ func mounts(in Input) []corev1.VolumeMount {
 	return all
 }
 
-// volumes returns the node's own volumes, then those of the pod template in its
-// order, then the templated ones.
+// volumes returns the node's own volumes, then the volumes of the pod template in their order, and then the templated
+// volumes, which differ for each node.
 func volumes(in Input, f *faults) []corev1.Volume {
 	return append(plainVolumes(in, f), templated(in, f)...)
 }
@@ -81,7 +81,7 @@ func disks(in Input, f *faults) []corev1.Volume {
 	return all
 }
 
-// specOf returns a pool's specification of a disk, and its place.
+// specOf returns a disk's entry in the pool's storage spec, and that entry's field path.
 func specOf(in Input, v brokerconfig.Volume, f *faults) (apiv1.SingleVolume, place) {
 	at := f.of(in, true, "storage")
 	storage := in.Pool.Spec.Storage
@@ -96,7 +96,7 @@ func specOf(in Input, v brokerconfig.Volume, f *faults) (apiv1.SingleVolume, pla
 	return apiv1.SingleVolume{}, at
 }
 
-// additional returns the volume of a template that is the same in every pod.
+// additional converts a volume of the pod template, which is the same for every node.
 func additional(v apiv1.AdditionalVolume, at place) corev1.Volume {
 	return corev1.Volume{Name: v.Name, VolumeSource: corev1.VolumeSource{
 		Secret:                v.Secret.DeepCopy(),

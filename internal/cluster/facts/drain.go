@@ -14,26 +14,30 @@ type Drain struct {
 	DiskLimit float64
 }
 
-// Destination is a group of remaining brokers, with the data that a drain has to put on their disks.
+// Destination is a group of brokers that remain after a drain, either a rack or the whole cluster, with the amount of data
+// that they must receive.
 type Destination struct {
 	// Rack is empty for the whole cluster.
 	Rack    string
 	Brokers int
-	// Incoming is the number of bytes that have to move there. For a rack it is Estimated if some replicas may go elsewhere.
+	// Incoming is the number of bytes that must move to these brokers. For a rack, Estimated is true if some of the replicas
+	// could also move to another rack.
 	Incoming  int64
 	Estimated bool
-	// Unmeasured are those of the brokers whose disks are not known.
+	// Unmeasured lists the brokers whose disk capacity is not known.
 	Unmeasured []int32
 
 	capacity, used int64
-	// mostRoom is how many bytes fit below the disk limit at best, given that the facts may lag.
+	// mostRoom is an upper bound for the bytes that still fit below the disk limit. It allows for facts that are slightly
+	// out of date.
 	mostRoom float64
-	// hasNewBrokers means that capacity includes the requested size of PVCs, which may get more.
+	// hasNewBrokers means that capacity includes the requested size of new PVCs, whose volumes may turn out to be larger.
 	hasNewBrokers bool
 }
 
-// Destinations adds up where the data of a drain has to go. The first entry is the whole cluster, and the racks that have
-// to keep data follow by name. There is none if the size of a leaving broker is unknown, or if no broker can take replicas.
+// Destinations sums up the data that a drain must move, and the room for it. The first entry is the whole cluster. It is
+// followed, in order of their names, by the racks within which data must stay. The result is nil if the size of a leaving
+// broker is unknown, or if no broker can take replicas.
 //
 // Sums can prove that data does not fit, but not that it fits: large partitions may leave gaps.
 func (c Cluster) Destinations(drain Drain) []Destination {

@@ -1,7 +1,7 @@
 // Package facts publishes the observed state of a Kafka cluster in a ConfigMap beside the
 // Kafka resource. Webhooks and other controllers read it there, and do not ask Kafka.
 //
-// A value that is not known is left out, and is never zero.
+// An unknown value is left out of the facts, and is never reported as zero.
 package facts
 
 import (
@@ -23,23 +23,21 @@ import (
 // Key of the facts, as JSON, in the ConfigMap's data.
 const Key = "facts.json"
 
-// ErrUnreadable means that a ConfigMap has no valid facts: nothing is known then.
+// ErrUnreadable means that a ConfigMap has no valid facts, so that nothing is known about the cluster.
 var ErrUnreadable = errors.New("the facts cannot be read")
 
 // Cluster is the observed state of one Kafka cluster.
 type Cluster struct {
-	// ObservedAt is when this state was first observed: equal facts are not written
-	// again.
+	// ObservedAt is when this state was first observed. Unchanged facts are not written again.
 	ObservedAt time.Time `json:"observedAt"`
-	// UnobservedSince is when Kafka stopped answering; nil while it answers. Everything
-	// else is from before, and may have changed.
+	// UnobservedSince is when Kafka stopped answering, or nil while it answers. If it is set, all other fields date from
+	// before that time, and may be outdated.
 	UnobservedSince *time.Time `json:"unobservedSince,omitempty"`
-	// ExpiresAt is set for the clusters that Strimzi runs. The monitor moves it forward for as long as it can observe Kafka.
+	// ExpiresAt is set for clusters that Strimzi runs. The monitor keeps extending it for as long as it can observe Kafka.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 	// Brokers that are registered, fenced ones included.
 	Brokers []Broker `json:"brokers"`
-	// HighestFactor is the highest replication factor of any topic; nil where it
-	// is not known, or where there is no topic.
+	// HighestFactor is the highest replication factor of any topic. It is nil if it is not known, or if there are no topics.
 	HighestFactor *TopicFactor `json:"highestReplicationFactor,omitempty"`
 	// MetadataVolumes are the IDs of the JBOD volumes on which the nodes of a pool have their
 	// metadata logs, by the pool's name.
@@ -52,17 +50,15 @@ type Broker struct {
 	ID int32 `json:"id"`
 	// Rack is empty if the broker has none.
 	Rack string `json:"rack,omitempty"`
-	// Replicas that it holds or is to receive, from the cluster's metadata; nil
-	// where that is not known.
+	// Replicas is the number of replicas that the broker holds or is about to receive, according to the cluster's metadata.
+	// It is nil if that is not known.
 	Replicas *int64 `json:"replicas,omitempty"`
-	// RackBoundReplicas is how many of Replicas can only move within the rack, because every other rack has their partition
-	// already and no other broker of this rack does.
+	// RackBoundReplicas is how many of Replicas can move only within the broker's rack, because their partition already has
+	// a replica in every other rack and no second replica in this rack.
 	RackBoundReplicas int64 `json:"rackBoundReplicas,omitempty"`
-	// Volumes are its log directories, as the broker itself reports them; nil
-	// where it did not.
+	// Volumes lists the log directories that the broker reports. It is nil if the broker did not answer.
 	Volumes []Volume `json:"volumes,omitempty"`
-	// Cordoned reports whether the broker takes no new replicas (KIP-1066); nil where
-	// it was not asked.
+	// Cordoned reports whether the broker accepts no new replicas (KIP-1066). It is nil if the broker was not asked.
 	Cordoned *bool `json:"cordoned,omitempty"`
 	// Draining reports whether its replicas are being moved away.
 	Draining bool `json:"draining,omitempty"`
@@ -72,7 +68,7 @@ type Broker struct {
 type Volume struct {
 	// ID of a JBOD volume, 0 for a single one.
 	ID int64 `json:"id"`
-	// Replicas on it.
+	// Replicas is the number of replicas on the volume.
 	Replicas int64 `json:"replicas"`
 	// Bytes of these replicas. All sizes are rounded to three significant digits.
 	Bytes int64 `json:"bytes"`
@@ -89,10 +85,10 @@ type TopicFactor struct {
 	Factor int64 `json:"replicationFactor"`
 }
 
-// Name is that of the ConfigMap of a cluster, in the namespace of its Kafka.
+// Name returns the name of the ConfigMap with a cluster's facts, which is in the Kafka's namespace.
 func Name(cluster string) string { return cluster + "-sluice-facts" }
 
-// Labels are those of the ConfigMap of a cluster; readers select by the first.
+// Labels returns the labels of the ConfigMap with a cluster's facts. Readers select these ConfigMaps by LabelFacts.
 func Labels(cluster string) map[string]string {
 	return map[string]string{apiv1.LabelFacts: "true", apiv1.LabelCluster: cluster}
 }
@@ -132,8 +128,8 @@ func Decode(cm *corev1.ConfigMap) (Cluster, error) {
 	return f, nil
 }
 
-// Bounds of what is read. Whoever may write ConfigMaps in a namespace can forge the
-// facts of its clusters, and must not make work for everybody else with them.
+// Limits on the facts that Decode accepts. Anyone who may write ConfigMaps in a namespace can forge the facts of its
+// clusters, and must not be able to slow down the operator for everyone else.
 const (
 	maxBrokers = 5000
 	maxVolumes = 100     // of a broker
@@ -257,7 +253,7 @@ func (c Cluster) Broker(id int32) (Broker, bool) {
 	return c.Brokers[i], true
 }
 
-// IDs are those of the brokers.
+// IDs returns the set of the broker IDs.
 func (c Cluster) IDs() map[int32]bool {
 	ids := make(map[int32]bool, len(c.Brokers))
 	for _, b := range c.Brokers {
@@ -266,7 +262,7 @@ func (c Cluster) IDs() map[int32]bool {
 	return ids
 }
 
-// Bytes on all volumes of the broker; false if it did not report them.
+// Bytes returns the total size of the broker's replicas, and false if the broker did not report its volumes.
 func (b Broker) Bytes() (int64, bool) {
 	if b.Volumes == nil {
 		return 0, false
@@ -294,5 +290,5 @@ func (b Broker) ReplicaCount() (int64, bool) {
 	return max(onVolumes, *b.Replicas), true
 }
 
-// added keeps sums over a broker's volumes within the same bound.
+// added returns a+b, capped at maxAmount, so that sums over a broker's volumes cannot overflow.
 func added(a, b int64) int64 { return min(a+b, maxAmount) }

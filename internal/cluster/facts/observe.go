@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Of returns the facts that an observation shows, whoever runs the cluster; nil if Kafka did not list its brokers.
-// Parts that were not observed are left out.
+// Of converts an observation of Kafka to facts, whether Sluice or Strimzi runs the cluster. It returns nil if Kafka did not
+// list its brokers. Parts that were not observed are left out.
 func Of(observation observed.Cluster) *Cluster {
 	registration, answered := observation.Registration.Get()
 	if !answered {
@@ -28,7 +28,7 @@ func Of(observation observed.Cluster) *Cluster {
 	return c
 }
 
-// highestFactor names the first of the topics that have it.
+// highestFactor returns the highest replication factor with the first topic that has it, or nil if there are no partitions.
 func highestFactor(partitions []observed.Partition) (highest *TopicFactor) {
 	for i := range partitions {
 		p := &partitions[i]
@@ -74,7 +74,8 @@ func countReplicas(brokers []observed.Broker, partitions []observed.Partition) (
 	return all, rackBound
 }
 
-// volumesOf leaves out the log directories that are offline, or on no volume of a node pool.
+// volumesOf converts a broker's log directories to volumes. It skips directories that are offline, or that are not on a
+// volume of a node pool.
 func volumesOf(broker int32, dirs []observed.LogDir) (volumes []Volume) {
 	for _, d := range dirs {
 		id, isVolume := brokerconfig.VolumeOfLogDir(d.Path, broker)

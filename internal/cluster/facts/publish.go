@@ -12,22 +12,23 @@ import (
 )
 
 const (
-	// refreshInterval is how often facts are written if sizes have changed only a little, or if the facts would expire.
-	// Every write causes an event for all watchers.
+	// refreshInterval is how often the facts are rewritten if only small size changes have occurred, or to keep them from
+	// expiring. Writes are kept rare because each causes an event for all watchers.
 	refreshInterval = 10 * time.Minute
 	// Lifetime is how long the facts of a cluster that Strimzi runs are valid.
 	Lifetime = refreshInterval + 5*time.Minute
 
-	// A size is written at once if the replicas of a volume have changed by more than both minBytesChange and
-	// bytesTolerance of their size, or its file system by more than diskTolerance of its capacity.
+	// A size change is written immediately in two cases: the bytes of a volume's replicas have changed by more than both
+	// minBytesChange and the fraction bytesTolerance, or the usage or capacity of its file system has changed by more than
+	// the fraction diskTolerance of its capacity.
 	minBytesChange = 20_000_000
 	bytesTolerance = 0.05
 	diskTolerance  = 0.01
 )
 
-// Next returns the ConfigMap that should follow the stored one, which may be nil. If Kafka did not answer at the given time,
-// current is nil, and the stored facts stay and say since when they may be outdated. The result is nil if there is nothing
-// to say.
+// Next returns the ConfigMap that should replace stored, which may be nil. current is nil if Kafka did not answer at the
+// given time. The stored facts are then kept, and marked with the time since which they may be outdated. Next returns nil if
+// there is nothing to write.
 func Next(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Cluster, at time.Time) (*corev1.ConfigMap, error) {
 	if current == nil {
 		if current = markedUnobserved(stored, at); current == nil {
@@ -38,15 +39,16 @@ func Next(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Cluster, at tim
 	if err != nil {
 		return nil, err
 	}
-	// Without blockOwnerDeletion, which would need permission to change the finalizers of Kafkas if the
-	// admission plugin OwnerReferencesPermissionEnforcement is on.
+	// blockOwnerDeletion is not set, because it would require permission to change the finalizers of Kafkas if the admission
+	// plugin OwnerReferencesPermissionEnforcement is enabled.
 	cm.OwnerReferences = []metav1.OwnerReference{{
 		APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka, Name: kafka.Name, UID: kafka.UID, Controller: new(true),
 	}}
 	return cm, nil
 }
 
-// markedUnobserved returns nil if there are no readable facts, or if they are marked already.
+// markedUnobserved returns the stored facts with UnobservedSince set. It returns nil if there are no readable facts, or if
+// the field is already set.
 func markedUnobserved(stored *corev1.ConfigMap, since time.Time) *Cluster {
 	if stored == nil {
 		return nil
@@ -84,7 +86,7 @@ func WorthWriting(next, stored *corev1.ConfigMap) bool {
 	return false
 }
 
-// structureOf leaves out the sizes and the times that change with every observation.
+// structureOf returns the facts without the sizes and times that change with every observation.
 func structureOf(c Cluster) Cluster {
 	c.ObservedAt = time.Time{}
 	if c.ExpiresAt != nil {

@@ -1,5 +1,5 @@
-// Package health judges a Kafka cluster from what its brokers show: what is broken now, what is at risk, and what
-// would break without some brokers. What could not be observed is reported as unknown, and never as healthy.
+// Package health assesses a Kafka cluster from what its brokers report: what is broken now, what is at risk, and what would
+// break if certain brokers stopped. Anything that could not be observed is reported as unknown, never as healthy.
 package health
 
 import (

@@ -30,8 +30,9 @@ type throttledPartitions struct {
 	throttles  map[Throttle]bool
 }
 
-// add reports whether a throttle applies to one of the followers. Kafka throttles a replica that is out of sync if it, or
-// its leader, is in the topic's list and has a rate (KIP-73).
+// add records the throttles that apply to the given followers of a partition, and reports whether there are any. Kafka
+// throttles an out-of-sync follower if that follower or its leader is among the topic's throttled replicas and its broker
+// has a throttle rate (KIP-73).
 func (t *throttledPartitions) add(c *Cluster, p *observed.Partition, followers []int32) (found bool) {
 	lists, _ := c.throttledReplicas[p.Topic].Get()
 	try := func(broker int32, list []string, config string, rate *int64) {
@@ -46,7 +47,7 @@ func (t *throttledPartitions) add(c *Cluster, p *observed.Partition, followers [
 	return found
 }
 
-// addThrottled names the lowest rates first.
+// addThrottled adds a finding for throttled partitions. Its message names the throttles with the lowest rates first.
 func (f *findings) addThrottled(kind Kind, sentence string, t throttledPartitions) {
 	if f.addPartitions(kind, sentence, t.partitions); len(t.throttles) == 0 {
 		return
@@ -71,7 +72,8 @@ func (c *Cluster) throttledFollowers() (found findings) {
 	return found
 }
 
-// reassignments separates those that can end from those that lack a leader, or add a replica to a broker that is down.
+// reassignments returns the findings about ongoing reassignments. A reassignment is stuck if its partition has no leader, or
+// if it adds a replica to a broker that is down.
 func (c *Cluster) reassignments() (stuck, inFlight findings) {
 	var waiting brokenPartitions
 	moving, down := throttledPartitions{throttles: map[Throttle]bool{}}, c.BrokersDown()

@@ -40,7 +40,7 @@ func (c *Cluster) disks() (found diskProblems) {
 
 func hasSize(d observed.LogDir) bool { return !d.Offline && d.Total > 0 && d.Usable >= 0 }
 
-// FullestDisk returns the used share of the fullest disk whose size a broker has reported.
+// FullestDisk returns the used fraction of a broker's fullest disk. known is false if the broker has reported no disk size.
 func (c *Cluster) FullestDisk(broker int32) (used float64, known bool) {
 	dirs, _ := c.LogDirs[broker].Get()
 	for _, d := range dirs {
@@ -52,7 +52,7 @@ func (c *Cluster) FullestDisk(broker int32) (used float64, known bool) {
 	return used, known
 }
 
-// keepLargestTopics replaces the logs of each directory, which take much memory, with the totals of its largest topics.
+// keepLargestTopics saves memory by replacing the list of logs in each directory with the totals of its largest topics.
 func keepLargestTopics(dirs []observed.LogDir) {
 	for i := range dirs {
 		dirs[i].Held = largestTopics(dirs[i].Held)
@@ -73,7 +73,8 @@ func largestTopics(logs []observed.Replica) (totals []observed.Replica) {
 	return totals
 }
 
-// fullDisks names the topics in alphabetical order and without their sizes, so that the message stays the same as they grow.
+// fullDisks returns the finding about nearly full disks. It names the largest topics alphabetically and without their sizes,
+// so that the message does not change as they grow.
 func (c *Cluster) fullDisks() (found findings) {
 	full := c.disks().nearlyFull
 	found.addDisks(DisksNearlyFull, "Nearly full: %s", full)

@@ -9,16 +9,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Finding is one problem with everything that has it.
+// Finding is one kind of problem, with all the partitions, topics, brokers or disks that it affects.
 type Finding struct {
 	Kind Kind `json:"kind"`
-	// Message names only the first partitions, topics, brokers or disks. The other fields have all of them.
+	// Message names only the first few affected items. The other fields list all of them.
 	Message    string     `json:"message"`
 	Partitions Partitions `json:"partitions,omitempty"`
 	Topics     []string   `json:"topics,omitempty"`
-	// Brokers of broken partitions are those whose replicas are missing.
+	// Brokers lists the affected brokers. For a finding about broken partitions, these are the brokers whose replicas are
+	// missing.
 	Brokers []int32 `json:"brokers,omitempty"`
-	// LastInSync are the brokers that have all records of the offline partitions, as far as Kafka says.
+	// LastInSync lists the brokers that, according to Kafka, have all records of the offline partitions.
 	LastInSync []int32    `json:"lastInSync,omitempty"`
 	Disks      []Disk     `json:"disks,omitempty"`
 	Throttles  []Throttle `json:"throttles,omitempty"`
@@ -27,8 +28,8 @@ type Finding struct {
 // maxNamed is how many items a message names.
 const maxNamed = 3
 
-// findings collects problems. Its methods skip a problem that nothing has, and put the affected items at the %s of a
-// sentence.
+// findings collects problems. Its add methods do nothing if no item is affected, and otherwise insert the affected items at
+// the %s in sentence.
 type findings []Finding
 
 func (f *findings) addPartitions(kind Kind, sentence string, partitions Partitions) {
@@ -106,7 +107,7 @@ type TopicPartitions struct {
 	IDs   []int32 `json:"ids"`
 }
 
-// add expects partitions in their sorted order.
+// add appends a partition. Partitions must be added in sorted order.
 func (s *Partitions) add(p *observed.Partition) {
 	if len(*s) == 0 || (*s)[len(*s)-1].Topic != p.Topic {
 		*s = append(*s, TopicPartitions{Topic: p.Topic})
@@ -123,7 +124,7 @@ func (s Partitions) Count() (n int) {
 	return n
 }
 
-// Names returns the first names, such as orders-2.
+// Names returns the names of at most limit partitions, such as orders-2.
 func (s Partitions) Names(limit int) (names []string) {
 	for _, t := range s {
 		for _, id := range t.IDs {
@@ -136,7 +137,7 @@ func (s Partitions) Names(limit int) (names []string) {
 	return names
 }
 
-// String counts the partitions, and names the first.
+// String gives the number of partitions, and names the first few.
 func (s Partitions) String() string {
 	names := s.Names(maxNamed)
 	if s.Count() > maxNamed {

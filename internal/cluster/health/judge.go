@@ -10,13 +10,13 @@ import (
 
 // Report is the health of a cluster. Each list has the most urgent problem first.
 type Report struct {
-	// Broken is what is wrong now.
+	// Broken lists the problems that exist now.
 	Broken []Finding
-	// Risks do no harm until something else happens.
+	// Risks lists weaknesses that do no harm until something else fails.
 	Risks []Finding
 	// Unknown is what could not be observed, and may hide further problems.
 	Unknown []Finding
-	// Notices are no problems, but explain some, or are easy to forget.
+	// Notices lists states that are not problems, but that explain other findings or are easy to forget.
 	Notices []Finding
 }
 
@@ -25,9 +25,9 @@ func (c *Cluster) Judge() Report {
 	return Report{Broken: c.broken(), Risks: c.risks(), Unknown: c.unknown(), Notices: c.notices()}
 }
 
-// availability is AvailabilityWithout for a partition of the cluster. Without a known minimum, it only finds offline
-// partitions, and unknown reports the topic. stopped must include the brokers that are down, because the ISR may be
-// older than the list of brokers.
+// availability is AvailabilityWithout for a partition of the cluster. If the topic's min.insync.replicas is not known, it
+// detects only offline partitions, and the method unknown reports the topic instead. stopped must include the brokers that
+// are down, because the ISR may be older than the list of brokers.
 func (c *Cluster) availability(p *observed.Partition, stopped []int32) Availability {
 	if p.Leader < 0 {
 		return Offline // without eligible leader replicas, the last member stays in the ISR while it is down
@@ -35,7 +35,7 @@ func (c *Cluster) availability(p *observed.Partition, stopped []int32) Availabil
 	return AvailabilityWithout(p, c.MinISR[p.Topic], stopped...)
 }
 
-// brokenPartitions have the same problem. missing has the broker of each replica that they lack.
+// brokenPartitions collects partitions with the same problem. missing lists the broker of each replica that they lack.
 type brokenPartitions struct {
 	partitions Partitions
 	missing    []int32
@@ -50,7 +50,7 @@ func (b *brokenPartitions) add(p *observed.Partition, down []int32) {
 	}
 }
 
-// broken lists each partition once, with its worst problem.
+// broken returns the findings about current problems. Each partition is listed once, under its worst problem.
 func (c *Cluster) broken() findings {
 	var offline, belowMinISR, underReplicated brokenPartitions
 	var lastInSync []int32
@@ -84,8 +84,8 @@ func (c *Cluster) broken() findings {
 	return found
 }
 
-// LastInSync returns the brokers of which one must return for an offline partition to get a leader without a loss of
-// records. It is empty if Kafka does not say.
+// LastInSync returns the brokers that have all records of an offline partition. One of them must return for the partition to
+// get a leader without data loss. The result is empty if Kafka does not report these brokers.
 func (c *Cluster) LastInSync(p *observed.Partition) []int32 {
 	switch {
 	case len(p.InSync) > 0:
@@ -96,8 +96,8 @@ func (c *Cluster) LastInSync(p *observed.Partition) []int32 {
 	return c.eligibleLeaders[p.Key()]
 }
 
-// BrokersDown leaves out stopped brokers without replicas, because Kafka keeps the registration of a removed broker.
-// It includes brokers that were unregistered with their replicas.
+// BrokersDown returns the sorted IDs of the brokers that have replicas but are fenced or not registered. Stopped brokers
+// without replicas are left out, because Kafka keeps the registration of a removed broker.
 func (c *Cluster) BrokersDown() (down []int32) {
 	skip := map[int32]bool{}
 	for _, b := range c.Registration.Brokers {
@@ -123,7 +123,7 @@ func targetAssignment(p *observed.Partition) []int32 {
 	return slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(p.Removing, id) })
 }
 
-// risks judges a partition that is being reassigned by its target assignment.
+// risks returns the findings about risks. A partition that is being reassigned is judged by its target assignment.
 func (c *Cluster) risks() findings {
 	var single, noSpare, tooFewRacks, dependsOnOneRack Partitions
 	racks := c.racks()

@@ -5,7 +5,7 @@ import "cmp"
 // Kind says what a Finding is about. The values are part of the output of `sluice check -o json`.
 type Kind string
 
-// What is broken now.
+// Kinds of problems that exist now.
 const (
 	NoActiveController Kind = "NoActiveController"
 	OfflinePartitions  Kind = "OfflinePartitions"
@@ -18,7 +18,7 @@ const (
 	DisksOffline       Kind = "DisksOffline"
 )
 
-// What is at risk.
+// Kinds of risks.
 const (
 	SingleReplica     Kind = "SingleReplica"
 	NoSpareReplica    Kind = "NoSpareReplica"
@@ -26,11 +26,11 @@ const (
 	DependsOnOneRack  Kind = "DependsOnOneRack"
 	DisksNearlyFull   Kind = "DisksNearlyFull"
 	LeftoverThrottles Kind = "LeftoverThrottles"
-	// DependsOnOneMachine is only in a Record, because Kafka does not know its machines.
+	// DependsOnOneMachine appears only in a Record, because Kafka does not know which Kubernetes nodes it runs on.
 	DependsOnOneMachine Kind = "DependsOnOneMachine"
 )
 
-// What is unknown.
+// Kinds of gaps in the observation.
 const (
 	StaleMetadata       Kind = "StaleMetadata"
 	UnknownQuorum       Kind = "UnknownQuorum"
@@ -48,13 +48,13 @@ const (
 	UnknownMachines Kind = "UnknownMachines"
 )
 
-// What somebody has started, and may have forgotten.
+// Kinds of notices, about operations that someone has started and may have forgotten.
 const (
 	ReassignmentsInFlight Kind = "ReassignmentsInFlight"
 	BrokersDemoted        Kind = "BrokersDemoted"
 )
 
-// meaning is what a kind of finding means for a cluster, and for the people who run it.
+// meaning holds the cluster state that a kind of finding causes, and the advice for fixing it.
 type meaning struct {
 	state State
 	// partOfARestart is set if an ordinary rolling restart can cause the finding.
@@ -103,11 +103,12 @@ var meanings = map[Kind]meaning{
 	BrokersDemoted:        {Healthy, false, "When the maintenance is over, promote these brokers."},
 }
 
-// State returns the state of a cluster that has only this kind of problem. A kind of a later release is Unknown.
+// State returns the state of a cluster that has only this kind of problem. It returns Unknown for a kind that a later
+// release introduced.
 func (k Kind) State() State { return cmp.Or(meanings[k].state, Unknown) }
 
 // IsPartOfARestart reports whether an ordinary rolling restart can cause this kind of problem.
 func (k Kind) IsPartOfARestart() bool { return meanings[k].partOfARestart }
 
-// Remedy says what to do, in sentences that hold with and without Kubernetes.
+// Remedy says what to do about this kind of problem. The advice applies whether or not Kafka runs on Kubernetes.
 func (k Kind) Remedy() string { return meanings[k].remedy }

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Machines has the name of the Kubernetes node of each broker and controller, by ID. Kafka does not know them, so
-// only the operator can judge them.
+// Machines maps the ID of each broker and controller to the name of its Kubernetes node. Kafka does not know this mapping,
+// so only the operator can assess the placement.
 type Machines map[int32]string
 
 // machineLoss is what would happen without one machine.
@@ -22,16 +22,17 @@ type machineLoss struct {
 	offline, belowMinISR Partitions
 }
 
-// JudgeMachines returns the risk DependsOnOneMachine, if the cluster has it. isComplete is false if the machine of a
-// replica or a voter is not known, so that the risk may be greater than found.
+// JudgeMachines returns a finding of kind DependsOnOneMachine if losing one Kubernetes node would cause an outage.
+// isComplete is false if the machine of a replica or a voter is not known, in which case the risk may be greater than
+// reported.
 //
-// It judges where the replicas and voters are, and not whether they are in sync, so a restart is no new risk. It leaves
-// out what no placement could help: a single replica, a min.insync.replicas that needs every replica, and a quorum of
-// one or two voters.
+// It looks only at where replicas and voters are placed, and not at whether they are in sync, so a restart creates no new
+// risk. It ignores risks that no placement could avoid: a single replica, a min.insync.replicas that requires every replica,
+// and a quorum of one or two voters.
 func (c *Cluster) JudgeMachines(machines Machines) (found []Finding, isComplete bool) {
 	isComplete = true
 	losses := map[string]*machineLoss{}
-	// shared calls f for each machine that has several of some nodes.
+	// shared calls f for each machine that hosts more than one of the given Kafka nodes.
 	shared := func(nodes []int32, f func(loss *machineLoss, count int)) {
 		counts := map[string]int{}
 		for _, id := range nodes {
@@ -77,7 +78,8 @@ func (m Machines) nodesOn(machine string) []int32 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(m)), func(id int32) bool { return m[id] != machine })
 }
 
-// describeLosses gives the details of the worst loss, and names the other machines. A Record has one problem of each kind.
+// describeLosses returns a single finding that details the worst loss and names the other machines, because a Record holds
+// only one problem of each kind.
 func describeLosses(losses []*machineLoss) []Finding {
 	losses = slices.DeleteFunc(losses, func(l *machineLoss) bool { return len(l.effects()) == 0 })
 	if len(losses) == 0 {

@@ -25,12 +25,12 @@ type Kafka interface {
 	HiddenPattern(ctx context.Context) (string, error)
 }
 
-// Cluster is what the health of a cluster is judged from.
+// Cluster is the observed state from which the health of a cluster is assessed.
 type Cluster struct {
 	Registration observed.Registration
 	// Partitions are sorted by topic and ID.
 	Partitions []observed.Partition
-	// Quorum and Stale are those of a metadata.View.
+	// Quorum and Stale are copied from the metadata.View.
 	Quorum observed.Value[observed.Quorum]
 	Stale  error
 	// MinISR has min.insync.replicas by topic. MinISRErr says why topics are missing from it.
@@ -38,15 +38,16 @@ type Cluster struct {
 	MinISRErr error
 	// LogDirs has an entry for each running broker. It has only the largest topics in Held, each with its total size.
 	LogDirs map[int32]observed.Value[[]observed.LogDir]
-	// ThrottledTopics have the replication throttles of a reassignment.
+	// ThrottledTopics lists the topics that have the replication throttles of a reassignment.
 	ThrottledTopics observed.Value[[]string]
-	// HiddenTopics are names, or patterns of ACLs, that the user may not describe.
+	// HiddenTopics lists the topics, or the ACL patterns, that the Kafka user may not describe.
 	HiddenTopics observed.Value[[]string]
-	// DiskLimit is the share to which rebalances may fill a disk; zero for the default. A disk below it is no risk.
+	// DiskLimit is the fraction up to which rebalances may fill a disk, or zero for the default. A disk below this limit is
+	// not a risk.
 	DiskLimit float64
 
-	// The rest only explains findings, and is empty where it could not be read. The rates and the marks of demotions
-	// need DESCRIBE_CONFIGS on the cluster.
+	// The remaining fields only add detail to findings, and are empty if they could not be read. Reading the throttle rates
+	// and the demotion marks requires DESCRIBE_CONFIGS on the cluster.
 	eligibleLeaders   map[observed.TopicPartition][]int32
 	throttledReplicas map[string]observed.Value[observed.ThrottledReplicas]
 	throttleRates     map[int32]observed.ThrottleRates
@@ -77,7 +78,7 @@ func Observe(ctx context.Context, kafka Kafka) (*Cluster, error) {
 	return c, ctx.Err()
 }
 
-// topics returns the sorted names of the listed topics that have a certain partition.
+// topics returns the sorted names of the listed topics that have a partition for which has returns true.
 func (c *Cluster) topics(has func(*observed.Partition) bool) (names []string) {
 	for i := range c.Partitions {
 		if p := &c.Partitions[i]; !p.Unlisted && (len(names) == 0 || names[len(names)-1] != p.Topic) && has(p) {
@@ -94,7 +95,8 @@ func (c *Cluster) readTopics(ctx context.Context, kafka Kafka, logs metadata.Log
 	if offline := c.topics(func(p *observed.Partition) bool { return p.Leader < 0 && len(p.InSync) == 0 }); len(offline) > 0 {
 		c.eligibleLeaders, _ = kafka.EligibleLeaders(ctx, offline)
 	}
-	// For the logs that no broker lists now, only the ACLs give a hint.
+	// Hidden topics are found through the brokers' logs. If some logs could not be listed, only the ACLs can reveal more
+	// hidden topics.
 	c.HiddenTopics = logs.Hidden
 	if hidden, known := logs.Hidden.Get(); known && len(hidden) == 0 && !c.sawEveryLog() {
 		pattern, err := kafka.HiddenPattern(ctx)
@@ -139,7 +141,7 @@ func (c *Cluster) sawEveryLog() bool {
 	return !c.Registration.OnlyRunning
 }
 
-// Excluding returns the cluster as if it did not have some topics, and the sorted names of those that it has.
+// Excluding returns a copy of the cluster without the excluded topics, and the sorted names of the topics that were removed.
 func (c *Cluster) Excluding(isExcluded func(topic string) bool) (*Cluster, []string) {
 	rest, names := *c, []string{}
 	drop := func(topic string) bool {
@@ -154,7 +156,8 @@ func (c *Cluster) Excluding(isExcluded func(topic string) bool) (*Cluster, []str
 	if throttled, known := c.ThrottledTopics.Get(); known {
 		rest.ThrottledTopics = observed.Known(slices.DeleteFunc(slices.Clone(throttled), drop))
 	}
-	// A broker that did not list its logs may have other hidden topics, and then the named ones are the only hint of that.
+	// A broker that did not list its logs may have further hidden topics. The known hidden topics are then the only sign of
+	// that, so they are kept.
 	if hidden, known := c.HiddenTopics.Get(); known && c.sawEveryLog() {
 		rest.HiddenTopics = observed.Known(slices.DeleteFunc(slices.Clone(hidden), drop))
 	}

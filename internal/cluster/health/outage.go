@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Outage is what happens to the partitions on some brokers if these stop at the same time. It includes partitions that
-// are broken already, because stopping one of their replicas can only delay their recovery.
+// Outage predicts what happens to partitions if a set of brokers stops at the same time. It includes partitions that are
+// already broken, because stopping one of their replicas can only delay their recovery.
 type Outage struct {
 	// Rack is set if all brokers of that rack are among Brokers.
 	Rack    string  `json:"rack,omitempty"`
@@ -21,10 +21,11 @@ type Outage struct {
 	LosesQuorum bool `json:"losesQuorum"`
 }
 
-// Harmless reports whether every partition on the brokers would still accept writes, and the quorum would stay.
+// Harmless reports whether every partition on the brokers would still accept writes, and the controllers would keep their
+// quorum.
 func (o Outage) Harmless() bool { return len(o.Offline)+len(o.BelowMinISR) == 0 && !o.LosesQuorum }
 
-// Without predicts the outage of the brokers of a rack, which may be "", together with further brokers or controllers.
+// Without predicts the outage of all brokers in a rack, together with the given brokers or controllers. rack may be empty.
 func (c *Cluster) Without(rack string, brokers ...int32) Outage {
 	all := slices.Concat(c.Racks()[rack], brokers)
 	slices.Sort(all)
@@ -86,8 +87,8 @@ func (c *Cluster) predict(outages []Outage) []Outage {
 	return outages
 }
 
-// LostWith returns the partitions that have no other replica than that on a broker, and those whose other replicas
-// are all out of sync.
+// LostWith returns the partitions that would be lost with a broker: onlyCopy has their only replica on that broker, and for
+// othersBehind all other replicas are out of sync.
 func LostWith(broker int32, partitions []observed.Partition) (onlyCopy, othersBehind Partitions) {
 	for i := range partitions {
 		switch p := &partitions[i]; {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// LacksController reports whether brokers answer, and no active controller does.
+// LacksController reports whether brokers answer but there is no active controller.
 func (c *Cluster) LacksController() bool {
 	return errors.Is(c.Quorum.Err(), observed.ErrNoActiveController)
 }
@@ -25,7 +25,8 @@ func (c *Cluster) VotersBehind() (ids []int32) {
 	return ids
 }
 
-// losesQuorum is false where the quorum is not known.
+// losesQuorum reports whether no majority of the voters would be caught up without the stopped nodes. It returns false if
+// the quorum is not known.
 func (c *Cluster) losesQuorum(stopped []int32) bool {
 	quorum, known := c.Quorum.Get()
 	return known && quorum.CaughtUpWithout(stopped...) < quorum.Majority()
@@ -49,7 +50,7 @@ func (c *Cluster) controllersBehind() findings {
 		words.Named("controller", behind, maxNamed), quorum.Majority(), len(quorum.Voters))}}
 }
 
-// unknownMetadata says why the ISRs may be outdated, or may shrink in a moment.
+// unknownMetadata returns the findings that explain why the ISRs may be outdated, or may be about to shrink.
 func (c *Cluster) unknownMetadata(stopped []int32) (found findings) {
 	if c.Stale != nil {
 		found = append(found, Finding{Kind: StaleMetadata, Message: "The ISRs are uncertain, because " + c.Stale.Error()})

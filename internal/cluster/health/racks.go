@@ -19,7 +19,8 @@ type rackIndex struct {
 	count    int
 }
 
-// racks is empty for a cluster in a single rack, which was not built to survive the loss of that rack.
+// racks returns an index of the brokers' racks. The index is empty for a cluster in a single rack, because such a cluster
+// was not built to survive the loss of that rack.
 func (c *Cluster) racks() rackIndex {
 	racks := c.Racks()
 	if len(racks) < 2 {
@@ -34,7 +35,8 @@ func (c *Cluster) racks() rackIndex {
 	return index
 }
 
-// spread returns in how many racks some replicas are, and the most that share a rack.
+// spread returns the number of racks that the replicas are in, and the largest number of them in one rack. known is false if
+// the rack of a replica is not known.
 func (r rackIndex) spread(replicas []int32) (used, mostInOne int, known bool) {
 	inRack := map[string]int{}
 	for _, id := range replicas {

@@ -35,7 +35,7 @@ func (s State) IsWorseThan(other State) bool {
 type Record struct {
 	State State
 	Since time.Time
-	// Problems have the most urgent first.
+	// Problems lists the current problems, with the most urgent first.
 	Problems []Problem
 }
 
@@ -57,10 +57,10 @@ const (
 	keyProblems = "problems"
 )
 
-// Findings returns the problems of the report as one list. Notices are no problems.
+// Findings returns the problems of the report as one list, without the notices.
 func (r Report) Findings() []Finding { return slices.Concat(r.Broken, r.Risks, r.Unknown) }
 
-// Next returns the record after an observation. A state or a problem that continues keeps its time.
+// Next returns the record after a new observation. A state or a problem that persists keeps its Since time.
 func (r Record) Next(found []Finding, now time.Time) Record {
 	now = now.UTC().Truncate(time.Second)
 	next := Record{State: Healthy, Since: now, Problems: []Problem{}}
@@ -83,7 +83,7 @@ func (r Record) Next(found []Finding, now time.Time) Record {
 	return next
 }
 
-// Data returns the ConfigMap's data. Keys that it does not know stay as before.
+// Data returns the data of the ConfigMap. Any other keys in before are kept.
 func (r Record) Data(before map[string]string) map[string]string {
 	problems, err := json.MarshalIndent(r.Problems, "", "  ")
 	if err != nil {

@@ -21,7 +21,8 @@ func (c *Cluster) UnknownFor(outage Outage) []Finding {
 	return found
 }
 
-// unknownAvailability needs no answer from the brokers that are assumed to stop.
+// unknownAvailability returns the findings that make the availability of partitions uncertain. Brokers in stopped are
+// assumed to stop, so they are not reported for failing to answer.
 func (c *Cluster) unknownAvailability(stopped []int32) findings {
 	found := c.unknownMetadata(stopped)
 	hidden, _ := c.HiddenTopics.Get()
