@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-func (r *reconciler) pairOfCertManager(ctx context.Context, secret *corev1.Secret) (*pair, error) {
+func (r *reconciler) readCertManagerPair(ctx context.Context, secret *corev1.Secret) (*pair, error) {
 	if secret == nil {
 		r.logger(ctx).Info("Waiting for cert-manager to issue the serving certificate; `kubectl describe certificate` in this namespace shows the reason",
 			"secret", r.secretKey())
@@ -24,7 +24,7 @@ func (r *reconciler) pairOfCertManager(ctx context.Context, secret *corev1.Secre
 	if len(p.cas) == 0 {
 		p.cas = []*x509.Certificate{topOfChain(p, r.Clock.Now())}
 	}
-	if err := usable(p, r.Hosts, r.Clock.Now()); err != nil {
+	if err := checkUsable(p, r.Hosts, r.Clock.Now()); err != nil {
 		return nil, fmt.Errorf("not serving the certificate of cert-manager in Secret %s, because API servers would refuse it: %w", r.secretKey(), err)
 	}
 	return p, nil
@@ -44,10 +44,10 @@ func topOfChain(p *pair, now time.Time) *x509.Certificate {
 	return p.leaf()
 }
 
-// usable returns an error if API servers would reject a certificate from cert-manager, whose issuers do not always follow
+// checkUsable returns an error if API servers would reject a certificate from cert-manager, whose issuers do not always follow
 // the request. The certificate needs to be valid for only one of the hosts, because it is not known which host the API
 // servers use.
-func usable(p *pair, hosts []string, now time.Time) error {
+func checkUsable(p *pair, hosts []string, now time.Time) error {
 	if err := p.verify(now); err != nil {
 		return fmt.Errorf("it was not issued by the CA in %s: %w; check which CA its issuer returns", keyCA, err)
 	}

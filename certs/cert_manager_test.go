@@ -16,13 +16,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// authority is a CA of another issuer.
+// authority is a test CA that plays the part of a cert-manager issuer.
 type authority struct {
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
 }
 
-// sign issues a certificate, a self-signed one if the authority is nil.
+// sign issues a certificate. The certificate is self-signed if the receiver is nil.
 func (a *authority) sign(t *testing.T, template *x509.Certificate) *authority {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -96,7 +96,7 @@ func TestCertManagerCertificateIsServedIfTrusted(t *testing.T) {
 	self := (*authority)(nil).leaf(t, testHost)
 	tests := map[string]struct {
 		data map[string][]byte
-		// want is in the error; empty if the certificate is served.
+		// want is a substring of the expected error, or empty if the certificate should be served.
 		want []string
 	}{
 		"issued by the root":                          {root.leaf(t, testHost).secretData(t, root), nil},
@@ -162,7 +162,7 @@ func TestUntrustedRenewalKeepsOldCertificate(t *testing.T) {
 	w.mustTrust(k)
 }
 
-// An API server that has a caBundle trusts nothing else, and some issuers write no ca.crt.
+// An API server that has a caBundle trusts no other CA, and some issuers write no ca.crt.
 func TestCertificateOfAnIssuerWithoutCAIsTrustedBeforeItIsServed(t *testing.T) {
 	old, root := (*authority)(nil).ca(t, "old", 2*testValid), (*authority)(nil).ca(t, "root", 2*testValid)
 	between, leaf := root.ca(t, "between", 2*testValid), root.leaf(t, testHost)
@@ -228,7 +228,7 @@ func TestChangedCAIsPublished(t *testing.T) {
 }
 
 // cert-manager must not treat a self-signed certificate as its own.
-func TestSelfSignedSecretNamesIssuer(t *testing.T) {
+func TestSelfSignedSecretHasAnIssuerAnnotationForCertManager(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	k := w.replica()
 	issuer := func() string {

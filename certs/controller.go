@@ -88,13 +88,13 @@ func watch(c controller.Controller, watched cache.Cache, opts Options) error {
 			q.Add(one)
 			return nil
 		}),
-		kind(watched, &corev1.Secret{}, one),
+		sourceFor(watched, &corev1.Secret{}, one),
 	}
 	if opts.ValidatingConfiguration != "" {
-		sources = append(sources, kind(watched, &admissionv1.ValidatingWebhookConfiguration{}, one))
+		sources = append(sources, sourceFor(watched, &admissionv1.ValidatingWebhookConfiguration{}, one))
 	}
 	if opts.MutatingConfiguration != "" {
-		sources = append(sources, kind(watched, &admissionv1.MutatingWebhookConfiguration{}, one))
+		sources = append(sources, sourceFor(watched, &admissionv1.MutatingWebhookConfiguration{}, one))
 	}
 	for _, s := range sources {
 		if err := c.Watch(s); err != nil {
@@ -104,7 +104,7 @@ func watch(c controller.Controller, watched cache.Cache, opts Options) error {
 	return nil
 }
 
-func kind[T client.Object](c cache.Cache, object T, request reconcile.Request) source.Source {
+func sourceFor[T client.Object](c cache.Cache, object T, request reconcile.Request) source.Source {
 	return source.Kind(c, object, handler.TypedEnqueueRequestsFromMapFunc(
 		func(context.Context, T) []reconcile.Request { return []reconcile.Request{request} }))
 }

@@ -35,11 +35,11 @@ type testCluster struct {
 	t      *testing.T
 	clock  *clocktesting.FakeClock
 	client client.WithWatch
-	// writes by verb and kind.
+	// writes counts the writes by verb and kind.
 	writes map[string]int
 	// failPatch, if set, is returned by all patches.
 	failPatch error
-	// history is every caBundle of the first validating webhook.
+	// history records every caBundle that the first validating webhook has had.
 	history []published
 }
 
@@ -130,7 +130,7 @@ func (w *testCluster) bundles() [][]byte {
 	}
 	var out [][]byte
 	for _, o := range []client.Object{v, m} {
-		for _, cc := range clients(o) {
+		for _, cc := range clientConfigs(o) {
 			out = append(out, cc.CABundle)
 		}
 	}

@@ -51,7 +51,7 @@ func TestReplicasShareOneCertificate(t *testing.T) {
 	}
 }
 
-func TestTwoReplicasCreateSecretAtOnce(t *testing.T) {
+func TestReplicasThatRaceToCreateTheSecretServeTheSameCertificate(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
 	// b reads the Secret just before a creates it.
@@ -106,7 +106,7 @@ func TestMissingConfigurationIsLoggedOnce(t *testing.T) {
 	}
 }
 
-// blindToSecrets is an API server before any Secret was created.
+// blindToSecrets is a reader that finds no Secret, like an API server before the Secret was created.
 type blindToSecrets struct{ client.Reader }
 
 func (s blindToSecrets) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
@@ -117,7 +117,7 @@ func (s blindToSecrets) Get(ctx context.Context, key client.ObjectKey, o client.
 }
 
 // A replica with outdated configurations must not undo what another one has published.
-func TestOutdatedPublicationIsRefused(t *testing.T) {
+func TestStaleReplicaCannotOverwriteANewerCABundle(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
 	old, err := b.readConfigurations(t.Context())
@@ -215,7 +215,7 @@ func (w *testCluster) checkLateAPIServers(replicas []*reconciler) {
 	w.t.Helper()
 	for i, k := range replicas {
 		if k.source.Ready(nil) != nil {
-			// It has just restarted, and gets no requests.
+			// This replica has just restarted and is not ready, so it gets no requests.
 			continue
 		}
 		for j := len(w.history) - 1; j >= 0; j-- {
@@ -245,7 +245,7 @@ func TestOverwrittenBundleIsRepaired(t *testing.T) {
 		"with nothing":                           {nil, 1, 1},
 		"with something else than a certificate": {[]byte("-----BEGIN NONSENSE-----"), 1, 1},
 		"with a certificate and nonsense":        {append(bytes.Clone(foreign.ca), "nonsense"...), 2, 1},
-		// Another replica may serve a certificate that it issued.
+		// The foreign CA is kept, because another replica may serve a certificate that this CA issued.
 		"with another CA": {foreign.ca, 2, 1},
 	}
 	for name, tc := range tests {
@@ -275,7 +275,7 @@ func TestOverwrittenBundleIsRepaired(t *testing.T) {
 	}
 }
 
-func TestFailedPublicationKeepsOldCertificate(t *testing.T) {
+func TestOldCertificateIsServedWhileTheCABundleCannotBePatched(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a := w.replica()
 	w.reconcile(a)
@@ -332,7 +332,7 @@ func TestReplicasWithDifferentHostsConverge(t *testing.T) {
 	}
 }
 
-func TestCertManagerMode(t *testing.T) {
+func TestCertManagerModeServesTheCertificateThatCertManagerWrites(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a := w.replica()
 	a.Mode = ModeCertManager

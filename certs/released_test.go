@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestAReleasedServingCertificateIsKept(t *testing.T) {
+func TestServingCertificateFromAnEarlierReleaseIsKept(t *testing.T) {
 	for _, release := range []stored.Release{stored.First, stored.Second, stored.Third, stored.Fourth} {
 		secret := stored.Objects[corev1.Secret](t, release, "webhook-secret.jsonl")[0]
 		due, p := checkRenewal(secret, []string{"sluice.sluice.svc"}, secret.CreationTimestamp.Add(time.Hour))

@@ -24,14 +24,14 @@ func with(s *corev1.Secret, key string, value []byte) *corev1.Secret {
 	return s
 }
 
-func TestCheckRenewal(t *testing.T) {
+func TestCertificateIsRenewedWhenMissingInvalidOrNearExpiry(t *testing.T) {
 	const day = 24 * time.Hour
 	other := secretOf(t, testStart, testValid, testHost)
 	tests := map[string]struct {
 		secret *corev1.Secret
 		hosts  []string
 		at     time.Duration
-		// want is in the reason; empty if no renewal is needed.
+		// want is a substring of the expected reason, or empty if no renewal is needed.
 		want      string
 		keepHosts bool
 	}{
@@ -70,14 +70,14 @@ func TestCheckRenewal(t *testing.T) {
 	}
 }
 
-func TestCertificateNeedsHost(t *testing.T) {
+func TestIssuingACertificateWithoutHostsFails(t *testing.T) {
 	if _, err := issue(testStart, nil, testValid); err == nil {
 		t.Fatal("issued a certificate without hosts")
 	}
 }
 
-// All replicas write the same bytes.
-func TestBundleIsSorted(t *testing.T) {
+// The order must be deterministic, so that all replicas write the same bytes.
+func TestCABundleIsEncodedInADeterministicOrder(t *testing.T) {
 	var raw []byte
 	for i := range 5 {
 		made, err := issue(testStart, []string{testHost}, testValid+time.Duration(i%2)*time.Hour)

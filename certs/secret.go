@@ -39,7 +39,7 @@ func (r *reconciler) ensureCertificate(ctx context.Context) (*pair, error) {
 		return nil, err
 	}
 	if r.Mode == ModeCertManager {
-		return r.pairOfCertManager(ctx, secret)
+		return r.readCertManagerPair(ctx, secret)
 	}
 	due, current := checkRenewal(secret, r.Hosts, r.Clock.Now())
 	if !due.due() {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestSchedule(t *testing.T) {
+func TestScheduleReportsTheRenewalAndExpiryOfTheServedCertificate(t *testing.T) {
 	s := NewSource(nil)
 	if renewal, expiry := s.Schedule(ModeSelfSigned); !renewal.IsZero() || !expiry.IsZero() {
 		t.Errorf("without a certificate: %s, %s", renewal, expiry)

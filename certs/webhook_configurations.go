@@ -21,9 +21,9 @@ type configuration struct {
 	object client.Object
 }
 
-// clients returns the client configurations of all webhooks in object. They can be changed
+// clientConfigs returns the client configurations of all webhooks in object. They can be changed
 // in place.
-func clients(object client.Object) []*admissionv1.WebhookClientConfig {
+func clientConfigs(object client.Object) []*admissionv1.WebhookClientConfig {
 	var out []*admissionv1.WebhookClientConfig
 	switch o := object.(type) {
 	case *admissionv1.ValidatingWebhookConfiguration:
@@ -76,7 +76,7 @@ func (r *reconciler) readConfigurations(ctx context.Context) ([]configuration, e
 func publishedIn(configurations []configuration) (anywhere, everywhere bundle) {
 	anywhere = bundle{}
 	for _, c := range configurations {
-		for _, cc := range clients(c.object) {
+		for _, cc := range clientConfigs(c.object) {
 			cas, _ := parseBundle(cc.CABundle)
 			anywhere.add(cas)
 			here := bundleOf(cas...)
@@ -111,14 +111,14 @@ func (r *reconciler) publish(ctx context.Context, configurations []configuration
 			failures = append(failures, fmt.Errorf("patching the caBundle of %s %s: %w", c.kind, c.object.GetName(), err))
 			continue
 		}
-		r.logger(ctx).Info("Published the CA bundle", "kind", c.kind, "name", c.object.GetName(), "cas", describe(want))
+		r.logger(ctx).Info("Published the CA bundle", "kind", c.kind, "name", c.object.GetName(), "cas", describeCAs(want))
 	}
 	return errors.Join(failures...)
 }
 
 // setBundle sets the caBundle of each webhook to want, unless it already has exactly these CAs and nothing else.
 func setBundle(object client.Object, want bundle) (changed bool) {
-	for _, cc := range clients(object) {
+	for _, cc := range clientConfigs(object) {
 		cas, clean := parseBundle(cc.CABundle)
 		if clean && len(cas) == len(want) && bundleOf(cas...).equal(want) {
 			continue
@@ -129,8 +129,8 @@ func setBundle(object client.Object, want bundle) (changed bool) {
 	return changed
 }
 
-// describe returns the names of the CAs, for the log.
-func describe(b bundle) []string {
+// describeCAs returns the names of the CAs, for the log.
+func describeCAs(b bundle) []string {
 	cas, _ := parseBundle(b.encode())
 	out := make([]string, 0, len(cas))
 	for _, ca := range cas {

@@ -66,7 +66,7 @@ func jksKey(file keystore.KeyStore, alias string) Key {
 		}
 		return entry.PrivateKey, nil
 	}}
-	chain, _ := file.GetPrivateKeyEntryCertificateChain(alias) // there are only two kinds of entries
+	chain, _ := file.GetPrivateKeyEntryCertificateChain(alias) // an entry that is not a trusted certificate is always a key
 	for _, certificate := range chain {
 		key.chain = append(key.chain, certificate.Content)
 	}

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// mostIterations is the limit for deriving one key from a password, the same as Java's (PKCS12KeyStore).
-	mostIterations = 5_000_000
-	// mostIterationsOfFile is enough for the MAC, the certificates and one key.
-	mostIterationsOfFile = 3 * mostIterations
+	// maxIterations is the limit for deriving one key from a password, the same as Java's (PKCS12KeyStore).
+	maxIterations = 5_000_000
+	// maxIterationsPerFile is enough for the MAC, the certificates and one key.
+	maxIterationsPerFile = 3 * maxIterations
 )
 
 var errIterations = errors.New("needs too many iterations to check its password: write it again with at most 5 million for each part, and 15 million in all")
@@ -30,7 +30,7 @@ func (d *derivations) spend(iterations int) error {
 	if iterations < 1 {
 		return ErrFormat
 	}
-	if iterations > mostIterations || d.iterations+iterations > mostIterationsOfFile {
+	if iterations > maxIterations || d.iterations+iterations > maxIterationsPerFile {
 		return errIterations
 	}
 	d.iterations += iterations

@@ -46,9 +46,9 @@ const (
 	oidJavaTrusts    = "2.16.840.1.113894.746875.1.1"
 )
 
-// longestChain is the maximum number of certificates that Java accepts from a client
+// maxChainLength is the maximum number of certificates that Java accepts from a client
 // (jdk.tls.server.maxInboundCertificateChainLength).
-const longestChain = 8
+const maxChainLength = 8
 
 // decode reports whether der begins with a value of the type of out.
 func decode(der []byte, out any) bool {
@@ -96,7 +96,7 @@ type pkcs12Certificate struct {
 }
 
 func (r *pkcs12Reader) read(part pkcs12Contents) error {
-	der, err := r.plain(part)
+	der, err := r.decryptedBags(part)
 	if err != nil {
 		return err
 	}
@@ -119,8 +119,8 @@ func (r *pkcs12Reader) read(part pkcs12Contents) error {
 	return nil
 }
 
-// plain returns the bags of a part, decrypted.
-func (r *pkcs12Reader) plain(part pkcs12Contents) ([]byte, error) {
+// decryptedBags returns the bags of a part, decrypted.
+func (r *pkcs12Reader) decryptedBags(part pkcs12Contents) ([]byte, error) {
 	var der []byte
 	if part.Type.String() == oidData && decode(part.Value.Bytes, &der) {
 		return der, nil
@@ -168,7 +168,7 @@ func (b pkcs12Bag) certificate() (c pkcs12Certificate, ok bool) {
 }
 
 func (r *pkcs12Reader) store() (Store, error) {
-	if len(r.keys) > mostKeys {
+	if len(r.keys) > maxKeys {
 		return Store{}, errManyKeys
 	}
 	var store Store
@@ -200,8 +200,8 @@ func (r *pkcs12Reader) key(bag pkcs12Bag, text string) ([]byte, error) {
 	return r.decrypt(key, newPassword(text))
 }
 
-// first tries the conditions in order, and returns the first certificate that meets one of them, or nil.
-func (r *pkcs12Reader) first(conditions ...func(pkcs12Certificate) bool) *pkcs12Certificate {
+// findCertificate tries the conditions in order, and returns the first certificate that meets one of them, or nil.
+func (r *pkcs12Reader) findCertificate(conditions ...func(pkcs12Certificate) bool) *pkcs12Certificate {
 	for _, condition := range conditions {
 		if i := slices.IndexFunc(r.certificates, condition); i >= 0 {
 			return &r.certificates[i]
@@ -210,10 +210,10 @@ func (r *pkcs12Reader) first(conditions ...func(pkcs12Certificate) bool) *pkcs12
 	return nil
 }
 
-// own returns the certificate of a key; nil if it has none.
-func (r *pkcs12Reader) own(key pkcs12Bag) *pkcs12Certificate {
+// certificateOf returns the certificate of a key; nil if it has none.
+func (r *pkcs12Reader) certificateOf(key pkcs12Bag) *pkcs12Certificate {
 	id, alias := key.attribute(oidKeyID), key.attribute(oidAlias)
-	return r.first(
+	return r.findCertificate(
 		func(c pkcs12Certificate) bool { return id != "" && c.keyID == id && c.alias == alias },
 		func(c pkcs12Certificate) bool { return id != "" && c.keyID == id },
 		func(c pkcs12Certificate) bool { return alias != "" && c.alias == alias },
@@ -227,7 +227,7 @@ func (r *pkcs12Reader) issuer(of *x509.Certificate) *pkcs12Certificate {
 		return nil
 	}
 	named := func(c pkcs12Certificate) bool { return bytes.Equal(c.parsed.RawSubject, of.RawIssuer) }
-	return r.first(func(c pkcs12Certificate) bool {
+	return r.findCertificate(func(c pkcs12Certificate) bool {
 		return named(c) && bytes.Equal(c.parsed.SubjectKeyId, of.AuthorityKeyId)
 	}, named)
 }
@@ -236,13 +236,13 @@ func (r *pkcs12Reader) issuer(of *x509.Certificate) *pkcs12Certificate {
 // which certificates form a chain.
 func (r *pkcs12Reader) chain(key pkcs12Bag) (chain [][]byte) {
 	add := func(c *pkcs12Certificate) bool {
-		if c == nil || len(chain) == longestChain || slices.ContainsFunc(chain, func(der []byte) bool { return bytes.Equal(der, c.der) }) {
+		if c == nil || len(chain) == maxChainLength || slices.ContainsFunc(chain, func(der []byte) bool { return bytes.Equal(der, c.der) }) {
 			return false
 		}
 		chain = append(chain, c.der)
 		return true
 	}
-	for next := r.own(key); add(next); {
+	for next := r.certificateOf(key); add(next); {
 		next = r.issuer(next.parsed)
 	}
 	// If there is only one key, the other certificates that were exported with it are added too, because they may lead to

@@ -6,8 +6,8 @@ import (
 	"errors"
 )
 
-// mostKeys is the maximum number of private keys in a store.
-const mostKeys = 100
+// maxKeys is the maximum number of private keys in a store.
+const maxKeys = 100
 
 // ErrPassword is the error for a wrong password of a store or a key. A damaged file can cause it, too.
 var ErrPassword = errors.New("cannot be opened with the given password")
@@ -50,7 +50,7 @@ func (s *Store) addKey(k Key) error {
 	if len(k.chain) == 0 {
 		return nil
 	}
-	if len(s.Keys) == mostKeys {
+	if len(s.Keys) == maxKeys {
 		return errManyKeys
 	}
 	s.Keys, s.Trusted = append(s.Keys, k), append(s.Trusted, k.chain[0])

@@ -60,7 +60,7 @@ func entries(t *testing.T, raw []byte, ofStore, ofKeys string) (string, error) {
 	return text, nil
 }
 
-func TestStoresOfOpenSSLAndKeytool(t *testing.T) {
+func TestStoresWrittenByOpenSSLAndKeytoolCanBeOpened(t *testing.T) {
 	t.Parallel()
 	// As in Java, the CA in the chain of a key is not trusted.
 	const exported, both = "trusts client; key of client ca", "trusts ca client; key of client ca"
@@ -84,7 +84,7 @@ func TestStoresOfOpenSSLAndKeytool(t *testing.T) {
 	}
 }
 
-func TestStoresOfGo(t *testing.T) {
+func TestStoresWrittenByGoLibrariesCanBeOpened(t *testing.T) {
 	t.Parallel()
 	pair, err := Read(fixture(t, "client.pem"), fixture(t, "client.key"))
 	if err != nil {
@@ -98,7 +98,7 @@ func TestStoresOfGo(t *testing.T) {
 		if got, err := entries(t, raw, "letmein", "letmein"); got != "trusts client; key of client" || err != nil {
 			t.Errorf("%s: got %q, %v", name, got, err)
 		}
-		// Only the MAC covers the ID of the key, which is the last thing before it.
+		// Only the MAC protects the key's ID, which comes just before the MAC in the file.
 		file, _ := asPKCS12(raw)
 		raw[bytes.Index(raw, file.Contents.Value.Bytes)+len(file.Contents.Value.Bytes)-1]++
 		if _, err := OpenStore(raw, "letmein"); !errors.Is(err, ErrPassword) {
@@ -107,7 +107,7 @@ func TestStoresOfGo(t *testing.T) {
 	}
 }
 
-func TestEncryptedKeys(t *testing.T) {
+func TestEncryptedPEMKeysAreDecrypted(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("testdata/encrypted-*.key")
 	if err != nil || len(files) == 0 {
@@ -124,7 +124,7 @@ func TestEncryptedKeys(t *testing.T) {
 	}
 }
 
-func TestPEMInAnyLayout(t *testing.T) {
+func TestPEMIsReadWhateverItsLineBreaks(t *testing.T) {
 	t.Parallel()
 	clean := string(fixture(t, "client.pem", "ca.pem", "client.key"))
 	for name, text := range map[string]string{
@@ -141,7 +141,7 @@ func TestPEMInAnyLayout(t *testing.T) {
 	}
 }
 
-func TestStoresThatAreRefused(t *testing.T) {
+func TestDamagedAndUnsupportedStoresAreRejected(t *testing.T) {
 	t.Parallel()
 	encode := func(value any) []byte {
 		der, err := asn1.Marshal(value)
@@ -187,10 +187,10 @@ func TestStoresThatAreRefused(t *testing.T) {
 	}
 }
 
-func TestIterationsOfAFileAddUp(t *testing.T) {
+func TestKeyDerivationIterationsAreLimitedPerFile(t *testing.T) {
 	t.Parallel()
 	var d derivations
-	if err := errors.Join(d.spend(mostIterations), d.spend(mostIterations), d.spend(mostIterations)); err != nil {
+	if err := errors.Join(d.spend(maxIterations), d.spend(maxIterations), d.spend(maxIterations)); err != nil {
 		t.Fatal(err)
 	}
 	if err := d.spend(1); !errors.Is(err, errIterations) {
@@ -198,7 +198,7 @@ func TestIterationsOfAFileAddUp(t *testing.T) {
 	}
 }
 
-// FuzzOpenStore uses no password, so that changes pass the check of integrity.
+// FuzzOpenStore uses no password, so that mutated files are not stopped by the integrity check.
 func FuzzOpenStore(f *testing.F) {
 	for _, name := range []string{"both.jks", "openssl-open.p12", "openssl-empty.p12"} {
 		f.Add(fixture(f, name))

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// longestFile is the maximum size of a file in PEM form. It may have a chain of certificates, and the key.
-	longestFile = 32 << 10
-	// longestKey is the maximum size of a key in DER form. An RSA key of the maximum length takes 2.4 KB.
-	longestKey = 3 << 10
-	mostBits   = 4096
+	// maxFileBytes is the maximum size of a file in PEM form. It may have a chain of certificates, and the key.
+	maxFileBytes = 32 << 10
+	// maxKeyBytes is the maximum size of a key in DER form. An RSA key of the maximum length takes 2.4 KB.
+	maxKeyBytes = 3 << 10
+	maxRSABits  = 4096
 )
 
 // RefusedError says why a certificate or key was rejected without being parsed. It never quotes their contents.
@@ -34,12 +34,12 @@ const (
 // Read reads a certificate, its chain and its private key in PEM form, like tls.X509KeyPair. It takes a few
 // milliseconds at most.
 func Read(certificates, key []byte) (*tls.Certificate, error) {
-	if len(certificates) > longestFile || len(key) > longestFile {
+	if len(certificates) > maxFileBytes || len(key) > maxFileBytes {
 		return nil, errLongFile
 	}
-	if der := firstKey(key); len(der) > longestKey {
+	if der := firstKey(key); len(der) > maxKeyBytes {
 		return nil, errLongKey
-	} else if !isQuick(der) {
+	} else if !isQuickToParse(der) {
 		return nil, errRSA
 	}
 	pair, err := tls.X509KeyPair(certificates, key)
@@ -76,9 +76,9 @@ type rsaKey struct {
 
 type additionalPrime struct{ Prime, Exponent, Coefficient *big.Int }
 
-// isQuick reports whether Go can quickly parse or reject a key. Only RSA keys need checking, because all other kinds have a
-// fixed size. Like Go, the check ignores the key type in the PEM header.
-func isQuick(der []byte) bool {
+// isQuickToParse reports whether Go can quickly parse or reject a key. Only RSA keys need checking, because all other kinds
+// have a fixed size. Like Go, the check ignores the key type in the PEM header.
+func isQuickToParse(der []byte) bool {
 	var wrapped struct { // PKCS #8
 		Version   int
 		Algorithm pkix.AlgorithmIdentifier
@@ -92,7 +92,7 @@ func isQuick(der []byte) bool {
 		return true
 	}
 	bits := key.N.BitLen()
-	return bits <= mostBits && len(key.MorePrimes) == 0 && isWithin(bits, key.D) &&
+	return bits <= maxRSABits && len(key.MorePrimes) == 0 && isWithin(bits, key.D) &&
 		isWithin((bits+1)/2, key.P, key.Q, key.DP, key.DQ, key.QInv)
 }
 

@@ -53,8 +53,8 @@ func certificate(t testing.TB, key crypto.Signer) []byte {
 	return pemOf("CERTIFICATE", must(t, der, err))
 }
 
-// Keys that Go writes are those of cert-manager.
-func TestUsualKeys(t *testing.T) {
+// cert-manager writes its keys with Go, so keys that Go generates are representative.
+func TestKeysGeneratedByGoAreAccepted(t *testing.T) {
 	t.Parallel()
 	large, err := rsa.GenerateKey(rand.Reader, 4096)
 	must(t, large, err)
@@ -87,7 +87,7 @@ func TestUsualKeys(t *testing.T) {
 }
 
 // OpenSSL writes Strimzi's keys, and those of Java when it converts them.
-func TestKeysOfOtherPrograms(t *testing.T) {
+func TestKeysGeneratedByOpenSSLAndJavaAreAccepted(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	key, own, store := filepath.Join(dir, "key"), filepath.Join(dir, "certificate"), filepath.Join(dir, "store")
@@ -119,13 +119,13 @@ func TestKeysOfOtherPrograms(t *testing.T) {
 	}
 }
 
-// odd is an odd number of this many bits.
+// odd returns an odd number with the given number of bits.
 func odd(bits int) *big.Int {
 	n := new(big.Int).Lsh(big.NewInt(1), uint(bits))
 	return n.Sub(n, big.NewInt(1))
 }
 
-// hostile are keys that fit into a Secret, and whether they are refused without Go's parser.
+// hostile returns malicious keys that fit into a Secret, and says for each whether it is rejected before Go parses it.
 func hostile() map[string]struct {
 	key     pkcs1
 	refused bool
@@ -148,7 +148,7 @@ func hostile() map[string]struct {
 	}
 }
 
-func TestHostileKeys(t *testing.T) {
+func TestMaliciousRSAKeysAreRejectedQuickly(t *testing.T) {
 	t.Parallel()
 	curve, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	own := certificate(t, must(t, curve, err))
@@ -162,7 +162,7 @@ func TestHostileKeys(t *testing.T) {
 				Key       []byte
 			}{0, pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 1, 1}, Parameters: asn1.NullRawValue}, der})
 			must(t, wrapped, err)
-			// The kind in the PEM form means nothing to Go.
+			// Go ignores the key type in the PEM header.
 			for _, file := range [][]byte{pemOf("RSA PRIVATE KEY", der), pemOf("EC PRIVATE KEY", der), pemOf("PRIVATE KEY", wrapped)} {
 				_, err := tlskeys.Read(own, append(bytes.Clone(own), file...))
 				if err == nil || errors.As(err, new(tlskeys.RefusedError)) != tc.refused {
@@ -173,7 +173,7 @@ func TestHostileKeys(t *testing.T) {
 	}
 }
 
-func TestLargeFiles(t *testing.T) {
+func TestOversizedKeysAndFilesAreRejected(t *testing.T) {
 	t.Parallel()
 	for name, file := range map[string][]byte{
 		"a large key":  pemOf("PRIVATE KEY", make([]byte, 4<<10)),
@@ -185,7 +185,7 @@ func TestLargeFiles(t *testing.T) {
 	}
 }
 
-// The longest that a key takes that is not refused.
+// The measures the slowest keys that Read accepts or passes to Go's parser.
 func BenchmarkRead(b *testing.B) {
 	valid, err := rsa.GenerateKey(rand.Reader, 4096)
 	own := certificate(b, must(b, valid, err))

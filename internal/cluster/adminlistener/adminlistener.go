@@ -63,7 +63,7 @@ type Problem struct {
 // Choose returns the first listener that accepts the credentials and has an address. login is nil if the Kafka names no
 // Secret, or if the Secret has not been read yet.
 func (l Listeners) Choose(login *Login) (Listener, *Problem) {
-	fit, problem := l.fitting(login)
+	fit, problem := l.suitableListeners(login)
 	if problem != nil {
 		return Listener{}, problem
 	}
@@ -77,7 +77,7 @@ func (l Listeners) Choose(login *Login) (Listener, *Problem) {
 // Check returns a problem that can be detected without the Secret and the Kafka's status, or nil. It is stricter than
 // Choose: it also reports setups that Choose still tries because they may work with the right ACLs or addresses.
 func (l Listeners) Check() *Problem {
-	fit, problem := l.fitting(nil)
+	fit, problem := l.suitableListeners(nil)
 	switch {
 	case problem != nil:
 		return problem
@@ -91,16 +91,16 @@ func (l Listeners) Check() *Problem {
 	return nil
 }
 
-// fitting returns the listeners that may accept the credentials, in order of preference.
-func (l Listeners) fitting(login *Login) ([]Listener, *Problem) {
+// suitableListeners returns the listeners that may accept the credentials, in order of preference.
+func (l Listeners) suitableListeners(login *Login) ([]Listener, *Problem) {
 	fit, problem := l.eligible()
 	if problem != nil || login == nil && l.secret != "" {
 		return fit, problem
 	}
 	first, has := fit[0], *cmp.Or(login, &Login{})
-	fit = slices.DeleteFunc(fit, func(c Listener) bool { return !c.isSatisfiedBy(has) || l.named == "" && !c.takes(has) })
+	fit = slices.DeleteFunc(fit, func(c Listener) bool { return !c.isSatisfiedBy(has) || l.named == "" && !c.supportsHandshakesOf(has) })
 	if len(fit) == 0 {
-		return nil, l.noneAccepts(first, has)
+		return nil, l.credentialsProblem(first, has)
 	}
 	// A listener without authentication lets a client with a certificate connect, but treats it as anonymous. If ACLs deny
 	// anonymous clients, prefer a listener that checks the certificate.
@@ -143,17 +143,17 @@ func (l Listeners) names() string {
 	return "it has " + words.List(names, words.Few)
 }
 
-// noneAccepts returns the Problem for credentials that no listener accepts. Its message says which credentials the first
+// credentialsProblem returns the Problem for credentials that no listener accepts. Its message says which credentials the first
 // eligible listener needs.
-func (l Listeners) noneAccepts(first Listener, login Login) *Problem {
+func (l Listeners) credentialsProblem(first Listener, login Login) *Problem {
 	switch {
 	case l.secret == "":
 		return &Problem{NoCredentials, fmt.Sprintf("Sluice needs a login for the listener %s: create %s (see docs/guides/credentials.md), and name its Secret in the annotation %s",
-			first.Name, first.user(), apiv1.AnnotationTopicsCredentials)}
+			first.Name, first.describeUser(), apiv1.AnnotationTopicsCredentials)}
 	case l.named != "":
 		return &Problem{NoListener, fmt.Sprintf("the Secret %s has %s, but the listener %s needs %s: remove the annotation %s to let Sluice choose, or name the Secret of %s in %s",
-			l.secret, login, first.Name, first.needs(), apiv1.AnnotationTopicsListener, first.user(), apiv1.AnnotationTopicsCredentials)}
+			l.secret, login, first.Name, first.describeRequirements(), apiv1.AnnotationTopicsListener, first.describeUser(), apiv1.AnnotationTopicsCredentials)}
 	}
 	return &Problem{NoListener, fmt.Sprintf("the Secret %s has %s, which no listener of type internal accepts (%s needs %s): add a listener that does, or correct the annotation %s",
-		l.secret, login, first.Name, first.needs(), apiv1.AnnotationTopicsCredentials)}
+		l.secret, login, first.Name, first.describeRequirements(), apiv1.AnnotationTopicsCredentials)}
 }

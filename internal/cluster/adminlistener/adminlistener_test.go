@@ -9,7 +9,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// authentications of the listeners, by their names. Those whose names end in 0 have no TLS.
+// authentications maps the name of each test listener to its authentication. Listeners whose names end in 0 have no TLS.
 var authentications = map[string]string{
 	"open":     "",
 	"mtls":     `{"type":"tls"}`,
@@ -36,14 +36,14 @@ func kafkaWith(listeners string) *apiv1.Kafka {
 	return k
 }
 
-func TestChoose(t *testing.T) {
+func TestChoosePicksTheListenerThatAcceptsTheCredentials(t *testing.T) {
 	t.Parallel()
 	scram, plain, certificate := &Login{Mechanism: "SCRAM-SHA-512"}, &Login{Mechanism: "PLAIN"}, &Login{Certificate: true, TLS: true}
 	const simple = `{"type":"simple"}`
 	for name, tc := range map[string]struct {
 		listeners, named, authorization string
 		login                           *Login
-		// want is the listener; without one, cause and says describe the problem.
+		// want is the listener that should be chosen. If it is empty, cause and says describe the expected problem.
 		want  string
 		cause Cause
 		says  string
@@ -60,7 +60,8 @@ func TestChoose(t *testing.T) {
 		"and skipped if they differ":           {listeners: "password scram", login: scram, want: "scram"},
 		"a custom listener wants certificates": {listeners: "scram ownca", login: certificate, want: "ownca"},
 
-		// Releases took the first listener, and with a Secret the first with TLS or SCRAM. Where that worked, it stays.
+		// Earlier releases chose the first listener or, with a Secret, the first listener with TLS or SCRAM. That choice
+		// must not change where it worked.
 		"as released: a custom one without a login":        {listeners: "custom open", want: "custom"},
 		"as released: a custom one with any SASL":          {listeners: "anysasl scram", login: scram, want: "anysasl"},
 		"as released: a custom one may read a certificate": {listeners: "custom mtls", authorization: simple, login: certificate, want: "custom"},
@@ -98,7 +99,7 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-func TestAListenerThatFitsIsAwaitedRatherThanAnotherUsed(t *testing.T) {
+func TestChooseWaitsForTheAddressOfTheMatchingListener(t *testing.T) {
 	t.Parallel()
 	k := kafkaWith("mtls scram")
 	k.Annotations[apiv1.AnnotationTopicsCredentials] = "sluice"

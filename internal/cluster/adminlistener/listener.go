@@ -79,7 +79,7 @@ func (l *Listener) readCustom(authentication []byte) {
 			ClientAuth string `json:"ssl.client.auth"`
 		} `json:"listenerConfig"`
 	}
-	_ = json.Unmarshal(authentication, &custom) // a value of another type counts as not set
+	_ = json.Unmarshal(authentication, &custom) // a value of the wrong type counts as not set
 	l.sasl, l.certificate = custom.SASL, l.TLS && strings.EqualFold(custom.Config.ClientAuth, "required")
 	if listed := strings.Fields(strings.ReplaceAll(strings.ToUpper(custom.Config.Mechanisms), ",", " ")); l.sasl && len(listed) > 0 {
 		l.mechanisms = listed
@@ -94,14 +94,14 @@ func (l Listener) isSatisfiedBy(login Login) bool {
 	return !l.sasl || login.Mechanism != "" && (l.mechanisms == nil || slices.Contains(l.mechanisms, login.Mechanism))
 }
 
-// takes reports whether the listener supports every handshake that a client with these credentials starts. A broker closes
-// the connection after an unexpected TLS or SASL handshake.
-func (l Listener) takes(login Login) bool {
+// supportsHandshakesOf reports whether the listener supports every handshake that a client with these credentials starts. A
+// broker closes the connection after an unexpected TLS or SASL handshake.
+func (l Listener) supportsHandshakesOf(login Login) bool {
 	return (l.TLS || !login.TLS) && (l.sasl || login.Mechanism == "")
 }
 
-// needs describes, for a message, the credentials that the listener requires.
-func (l Listener) needs() string {
+// describeRequirements describes, for a message, the credentials that the listener requires.
+func (l Listener) describeRequirements() string {
 	text := Login{Certificate: l.certificate}.String()
 	switch {
 	case l.mechanisms != nil:
@@ -118,8 +118,8 @@ func (l Listener) needs() string {
 	return text
 }
 
-// user describes, for a message, the kind of user that can authenticate to the listener.
-func (l Listener) user() string {
+// describeUser describes, for a message, the kind of user that can authenticate to the listener.
+func (l Listener) describeUser() string {
 	if l.authentication == brokerconfig.AuthenticationTLS || l.authentication == brokerconfig.AuthenticationScram {
 		return "a KafkaUser of type " + l.authentication
 	}

@@ -14,7 +14,7 @@ import (
 func raw(text string) *apiextensionsv1.JSON { return &apiextensionsv1.JSON{Raw: []byte(text)} }
 
 // Without its authentication or encryption, a listener would let everybody in.
-func TestListenersThatStayClosed(t *testing.T) {
+func TestListenerWithUnsupportedAuthenticationStaysClosed(t *testing.T) {
 	t.Parallel()
 	listener := func(tls bool, authentication string) apiv1.KafkaListener {
 		l := apiv1.KafkaListener{Name: "open", Port: 9094, Type: apiv1.ListenerInternal, TLS: tls}
@@ -27,7 +27,7 @@ func TestListenersThatStayClosed(t *testing.T) {
 	external.Type = "ingress"
 	for name, tc := range map[string]struct {
 		listener apiv1.KafkaListener
-		// authentication and protocol; no protocol if it is closed.
+		// The expected authentication type and security protocol. The protocol is empty if the listener stays closed.
 		authentication, protocol string
 	}{
 		"plain":                       {listener: listener(false, ""), protocol: "PLAINTEXT"},
@@ -68,7 +68,7 @@ func TestListenersThatStayClosed(t *testing.T) {
 	}
 }
 
-func TestOptionsOfUsersListeners(t *testing.T) {
+func TestListenersGetTheConfigsForTheirTLSAndAuthentication(t *testing.T) {
 	t.Parallel()
 	files := func(certificate, clients string) map[string]string {
 		return map[string]string{

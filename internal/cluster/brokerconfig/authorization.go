@@ -23,7 +23,7 @@ type Authorization struct {
 func AuthorizationOf(k *apiv1.Kafka) Authorization {
 	var a Authorization
 	if raw := k.Spec.Kafka.Authorization; raw != nil {
-		_ = json.Unmarshal(raw.Raw, &a) // the schema of the CRD says what is wrong
+		_ = json.Unmarshal(raw.Raw, &a) // the CRD's schema rejects invalid values
 	}
 	return a
 }

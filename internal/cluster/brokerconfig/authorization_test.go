@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-func TestSuperUsers(t *testing.T) {
+func TestSuperUsersIncludeTheNodesAndOperators(t *testing.T) {
 	t.Parallel()
 	const internal = "User:sluice·node;User:sluice·operator;User:sluice·user-operator"
 	for name, tc := range map[string]struct {
@@ -31,7 +31,7 @@ func TestSuperUsers(t *testing.T) {
 			for _, role := range []string{"broker", "controller", "both"} {
 				for _, in.Encryption = range stages {
 					in.Node = node(3, "disks", role)
-					// Nodes without TLS would be refused.
+					// Before all nodes use TLS, the authorizer would deny them access.
 					applies := tc.want != "" && in.Encryption >= brokerconfig.PortsEncrypted
 					if got := brokerconfig.Authorizes(in.Kafka, in.Encryption); got != applies {
 						t.Errorf("%s: it is in effect: %v", in.Encryption, got)

@@ -23,8 +23,7 @@ const (
 
 var errAway = errors.New("the broker is away")
 
-// config is spec.kafka.config of options whose values are JSON or, where they are
-// not, strings.
+// config builds spec.kafka.config from pairs of names and values. A value that is not valid JSON is taken as a string.
 func config(pairs ...string) apiv1.Config {
 	c := apiv1.Config{}
 	for i := 0; i < len(pairs); i += 2 {
@@ -70,7 +69,7 @@ func node(id int32, pool, roles string) nodepool.Node {
 	}
 }
 
-// input of broker 3 beside three controllers.
+// input returns the Input for broker 3 in a cluster with three controllers.
 func input(pairs ...string) brokerconfig.Input {
 	return brokerconfig.Input{
 		Kafka: kafka(pairs...), Pool: pool(single(apiv1.StoragePersistentClaim)), Node: node(3, "disks", "broker"), Version: newest,
@@ -86,8 +85,7 @@ func cordoned(pairs ...string) brokerconfig.File {
 	return brokerconfig.Render(in)
 }
 
-// entry is an option as a broker reports it: its synonyms, the one in effect
-// first.
+// entry returns a config as a broker reports it. The first synonym is the value in effect.
 func entry(name string, synonyms ...observed.ConfigSynonym) observed.ConfigEntry {
 	e := observed.ConfigEntry{Synonyms: synonyms}
 	if len(synonyms) > 0 && synonyms[0].Name == name {
@@ -125,8 +123,7 @@ func features(level int16, elr bool) observed.Value[observed.Features] {
 	return observed.Known(observed.Features{MetadataVersion: version, MetadataLevel: level, EligibleLeaderReplicas: elr})
 }
 
-// observe returns a cluster at 4.3-IV0 without eligible leader replicas, where broker 3
-// reports a configuration.
+// observe returns a cluster at 4.3-IV0, without eligible leader replicas, in which broker 3 reports the given configs.
 func observe(config observed.Config) brokerconfig.LiveConfig {
 	return brokerconfig.LiveConfig{
 		Brokers:  map[int32]observed.Value[observed.Config]{3: observed.Known(config)},
@@ -138,7 +135,7 @@ func observe(config observed.Config) brokerconfig.LiveConfig {
 func set(name, value string) brokerconfig.Op { return brokerconfig.Op{Name: name, Value: value} }
 func del(name string) brokerconfig.Op        { return brokerconfig.Op{Name: name, Delete: true} }
 
-// plainOps are operations without their reasons, each of which has to have one.
+// plainOps checks that every operation has a reason, and returns the operations without their reasons.
 func plainOps(t *testing.T, ops []brokerconfig.Op) []brokerconfig.Op {
 	t.Helper()
 	var bare []brokerconfig.Op

@@ -30,17 +30,17 @@ type defaults struct {
 	controllers bool
 }
 
-// ofController is the set of the cluster-wide configs that the active controller uses. If such a config is not set
+// usedByController is the set of the cluster-wide configs that the active controller uses. If such a config is not set
 // dynamically, the controller takes it from its own file (ConfigurationControlManager in Kafka).
-var ofController = map[string]bool{minInsyncReplicas: true, "unclean.leader.election.enable": true}
+var usedByController = map[string]bool{minInsyncReplicas: true, "unclean.leader.election.enable": true}
 
 // DiffDefault compares the brokers' config files with the dynamic cluster-wide defaults, and returns the changes to make.
 // files are the files of all nodes, in any order. The configs in the files of controller-only nodes are ignored.
 //
 // A config is not set dynamically if every broker already has the desired value from its file. While a broker cannot be
 // observed, a config that the user has removed is set to Kafka's default instead of being deleted, because that broker may
-// have read another value from its file. For the same reason, the configs in ofController are not deleted if the cluster has
-// controller-only nodes.
+// have read another value from its file. For the same reason, the configs in usedByController are not deleted if the cluster
+// has controller-only nodes.
 func DiffDefault(files []File, live LiveConfig) DefaultChange {
 	nodes := len(files)
 	files = slices.DeleteFunc(slices.Clone(files), func(f File) bool { return !f.Node.Broker })
@@ -133,7 +133,7 @@ func (d defaults) removedOp(name string, option configdef.Option, overridden boo
 	for _, config := range d.brokers {
 		entries = append(entries, config[name])
 	}
-	if overridden && (d.someUnknown || d.controllers && ofController[name]) {
+	if overridden && (d.someUnknown || d.controllers && usedByController[name]) {
 		// An unobserved process may have read any value from its file.
 		entries = append(entries, observed.ConfigEntry{Synonyms: []observed.ConfigSynonym{
 			{Name: name, Value: override, Source: observed.SourceStatic},

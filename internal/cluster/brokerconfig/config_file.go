@@ -68,7 +68,7 @@ type Refused struct {
 // its cluster. Kafka's defaults apply to everything else.
 func Render(in Input) File {
 	f := File{Node: in.Node, Version: in.Version, Cordon: desiredCordon(in), Options: map[string]string{}}
-	f.addUsers(in)
+	f.addUserConfigs(in)
 	maps.Copy(f.Options, identity(in))
 	maps.Copy(f.Options, listeners(in))
 	maps.Copy(f.Options, authorizer(in))
@@ -79,9 +79,9 @@ func Render(in Input) File {
 	return f
 }
 
-// addUsers adds the configs from spec.kafka.config. If several keys differ only in surrounding whitespace, the key without
-// whitespace wins, or else the first key in sorted order.
-func (f *File) addUsers(in Input) {
+// addUserConfigs adds the configs from spec.kafka.config. If several keys differ only in surrounding whitespace, the key
+// without whitespace wins, or else the first key in sorted order.
+func (f *File) addUserConfigs(in Input) {
 	spec := in.Kafka.Spec.Kafka
 	owned := OwnedIn(in.Kafka)
 	for _, key := range slices.Sorted(maps.Keys(spec.Config)) {

@@ -16,7 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "update the golden files")
 
-func TestRenderedText(t *testing.T) {
+func TestRenderedConfigFilesMatchTheGoldenFiles(t *testing.T) {
 	t.Parallel()
 	users := []string{
 		"num.partitions", "3", "min.insync.replicas", "2", "log.cleaner.min.cleanable.ratio", "0.30",
@@ -75,7 +75,7 @@ func TestRenderedText(t *testing.T) {
 	}
 }
 
-// secure adds a listener of each kind, and an authorization.
+// secure adds a listener of each kind, and turns on authorization.
 func secure(in *brokerconfig.Input) {
 	listener := func(name string, port int64, tls bool, authentication string) apiv1.KafkaListener {
 		return apiv1.KafkaListener{Name: name, Port: port, Type: apiv1.ListenerInternal, TLS: tls, Authentication: raw(authentication)}
@@ -85,7 +85,7 @@ func secure(in *brokerconfig.Input) {
 	in.Kafka.Spec.Kafka.Authorization = raw(`{"type":"simple","superUsers":["admin"]}`)
 }
 
-func TestWhatIsRefused(t *testing.T) {
+func TestReservedAndInvalidConfigsAreLeftOutOfTheFile(t *testing.T) {
 	t.Parallel()
 	f := file("cordoned.log.dirs", `"*"`, " Cordoned.Log.Dirs ", `"*"`, "node.id", "9", "log.dirs", "/tmp", "Listeners", "x", "ssl.keystore.location", "/k",
 		"listener.name.plain-9092.max.connections", "5", "listener.name.other-9092.max.connections", "5",
@@ -117,8 +117,8 @@ func TestWhatIsRefused(t *testing.T) {
 	}
 }
 
-// What Render sets itself, a user must not be able to set too.
-func TestWhatIsRenderedIsOwned(t *testing.T) {
+// A user must not be able to set any config that Render sets itself.
+func TestUsersCannotSetConfigsThatTheOperatorRenders(t *testing.T) {
 	t.Parallel()
 	in := input()
 	secure(&in)
@@ -134,7 +134,7 @@ func TestWhatIsRenderedIsOwned(t *testing.T) {
 	}
 }
 
-func TestReporterOfCruiseControlBelongsToTheUser(t *testing.T) {
+func TestUsersMayConfigureTheCruiseControlMetricsReporter(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"cruise.control.metrics.reporter.bootstrap.servers", "cruise.control.metrics.topic", "cruise.control.metrics.topic.auto.create"} {
 		in := input(name, `"x"`)
@@ -149,7 +149,7 @@ func TestReporterOfCruiseControlBelongsToTheUser(t *testing.T) {
 	}
 }
 
-func TestBlanksAroundKeys(t *testing.T) {
+func TestWhitespaceAroundConfigKeysIsTrimmed(t *testing.T) {
 	t.Parallel()
 	f := file(" num.partitions", "1", "num.partitions", "2", "num.partitions ", "3", "\tmin.insync.replicas\n", "2")
 	if f.Options["num.partitions"] != "2" || f.Options["min.insync.replicas"] != "2" {
@@ -173,7 +173,7 @@ func TestMetadataLogStaysOnItsVolume(t *testing.T) {
 	}
 }
 
-func TestVolumes(t *testing.T) {
+func TestVolumesAreDerivedFromThePoolsStorage(t *testing.T) {
 	t.Parallel()
 	shared := disk(3)
 	shared.KraftMetadata, shared.DeleteClaim, shared.Class = "shared", true, "fast"
@@ -215,7 +215,7 @@ func TestVolumes(t *testing.T) {
 	}
 }
 
-func TestHash(t *testing.T) {
+func TestHashChangesOnlyForConfigsThatNeedARestart(t *testing.T) {
 	t.Parallel()
 	controller := func(pairs ...string) brokerconfig.File {
 		in := input(pairs...)

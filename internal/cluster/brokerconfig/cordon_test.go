@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestCordon(t *testing.T) {
+func TestCordonIsSetAndLiftedDynamically(t *testing.T) {
 	t.Parallel()
 	const option = brokerconfig.CordonedLogDirs
 	type synonyms = []observed.ConfigSynonym
@@ -111,7 +111,7 @@ func TestCordon(t *testing.T) {
 	}
 }
 
-func TestCordonWhereKafkaHasNone(t *testing.T) {
+func TestCordonIsReportedAsUnsupportedOnOlderKafka(t *testing.T) {
 	t.Parallel()
 	in := input()
 	in.Version, in.Cordoned = older, true
@@ -125,9 +125,8 @@ func TestCordonWhereKafkaHasNone(t *testing.T) {
 	}
 }
 
-// A call that carries the cordon carries nothing else: one refused option fails
-// them all.
-func TestCordonIsACallOfItsOwn(t *testing.T) {
+// The cordon is sent in a call of its own, because one rejected config fails the whole call.
+func TestCordonIsSentSeparatelyFromOtherConfigChanges(t *testing.T) {
 	t.Parallel()
 	got := brokerconfig.DiffBroker(cordoned("ssl.protocol", "TLSv1.2"), observe(observed.Config{}))
 	if len(got.Cordon) != 1 || len(got.Options) != 1 || got.Options[0].Name != "ssl.protocol" {
@@ -135,7 +134,7 @@ func TestCordonIsACallOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestNothingIsSaidOfWhatWasNotSeen(t *testing.T) {
+func TestUnobservedBrokerGetsNoConfigChanges(t *testing.T) {
 	t.Parallel()
 	for name, liveConfig := range map[string]brokerconfig.LiveConfig{
 		"nobody asked": {},
@@ -152,7 +151,7 @@ func TestNothingIsSaidOfWhatWasNotSeen(t *testing.T) {
 	}
 }
 
-func TestControllersAreNotReached(t *testing.T) {
+func TestControllerOnlyNodeGetsNoDynamicConfigChanges(t *testing.T) {
 	t.Parallel()
 	in := input("log.retention.ms", "1", "ssl.protocol", "TLSv1.2")
 	in.Node, in.Cordoned = node(1, "heads", "controller"), true

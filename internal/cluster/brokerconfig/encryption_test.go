@@ -16,7 +16,7 @@ var stages = []brokerconfig.Encryption{
 	brokerconfig.PortsEncrypted, brokerconfig.PortsUsed, brokerconfig.Encrypted,
 }
 
-// server is a node that runs with the options in its file, as Kafka reads them.
+// server simulates a Kafka node that runs with the configs in its file.
 type server struct {
 	nodepool.Node
 	options map[string]string
@@ -29,8 +29,8 @@ func (s server) list(option string) []string {
 	return strings.Split(s.options[option], ",")
 }
 
-// addresses are the items NAME://HOST:PORT of an option by name, without the host if it is that of
-// all interfaces.
+// addresses parses a config of NAME://HOST:PORT items, and returns the addresses by listener name. A host that means all
+// interfaces is left out.
 func (s server) addresses(option string) map[string]string {
 	addresses := map[string]string{}
 	for _, item := range s.list(option) {
@@ -53,7 +53,7 @@ func (s server) of(listener, option string) string {
 	return s.options["listener.name."+strings.ToLower(listener)+"."+option]
 }
 
-// valid refuses what KafkaConfig.validateValues does.
+// valid rejects the configurations that KafkaConfig.validateValues rejects.
 func (s server) valid() error {
 	opened, controllers := s.addresses("listeners"), s.list("controller.listener.names")
 	for name := range opened {
@@ -78,7 +78,7 @@ func (s server) valid() error {
 	return nil
 }
 
-// connect is what a node does to reach another one at a listener, whose address it knows.
+// connect simulates a connection from this node to a listener of another node, at a known address.
 func (s server) connect(to server, listener, address string) error {
 	_, port, _ := strings.Cut(address, ":")
 	protocol := s.protocol(listener)
@@ -111,7 +111,7 @@ func (s server) connect(to server, listener, address string) error {
 	return errors.Join(errs...)
 }
 
-// reach connects to the other node as a controller and as a broker, where it is one.
+// reach connects to the other node in each of its roles: as a controller and as a broker.
 func (s server) reach(to server) error {
 	var errs []error
 	if to.Controller {
@@ -151,7 +151,7 @@ func start(roles []string, at ...brokerconfig.Encryption) []server {
 	return servers
 }
 
-// problems of each node with itself and with all others.
+// problems returns the errors in each node's configuration, and in its connections to all other nodes.
 func problems(servers []server) error {
 	var errs []error
 	for _, from := range servers {
@@ -173,7 +173,7 @@ var mixes = map[string][]string{
 	"no other": {"both", "both", "broker", "broker"},
 }
 
-func TestNodesOfNeighbouringStagesReachEachOther(t *testing.T) {
+func TestNodesAtAdjacentEncryptionStagesCanConnect(t *testing.T) {
 	t.Parallel()
 	for i, stage := range stages {
 		for name, roles := range mixes {
@@ -192,8 +192,8 @@ func TestNodesOfNeighbouringStagesReachEachOther(t *testing.T) {
 	}
 }
 
-// No stage can be left out, which also shows that the test above can fail.
-func TestOtherStagesDoNotReachEachOther(t *testing.T) {
+// No stage can be skipped. This also shows that the previous test is able to fail.
+func TestNodesTwoEncryptionStagesApartCannotConnect(t *testing.T) {
 	t.Parallel()
 	for i, stage := range stages[2:] {
 		for name, roles := range mixes {

@@ -15,9 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// FuzzRender gives keys and values of any kind. The file has to say exactly what
-// the options are, nothing of the operator's may come from the user, and whoever
-// runs with the file has nothing to change.
+// FuzzRender renders arbitrary keys and values. The file must parse back to exactly the rendered configs, the user must not
+// be able to set any of the operator's configs, and a broker that starts with the file must need no dynamic changes.
 func FuzzRender(f *testing.F) {
 	for _, seed := range [][2]string{
 		{"num.partitions", "3"}, {"a", `"x\ny"`}, {" cordoned.log.dirs\t", `"*"`}, {"k=:#! \\", `" #v\\ "`}, {"log.dirs\n", `["/a","/b"]`},
@@ -67,7 +66,7 @@ func FuzzRender(f *testing.F) {
 	})
 }
 
-// converged starts a broker with the file.
+// converged starts a simulated broker with the file, and checks that it needs no changes.
 func converged(t *testing.T, f brokerconfig.File) {
 	t.Helper()
 	c := &cluster{brokers: map[int32]*process{3: {file: f.Options, own: map[string]string{}}}, all: map[string]string{}, level: 30}
@@ -75,7 +74,7 @@ func converged(t *testing.T, f brokerconfig.File) {
 		t.Errorf("%v, %v", held, err)
 	}
 	for name := range c.all {
-		// Of other options the model reports nothing, so that they are set.
+		// The simulator does not report configs that it does not model, so these are always set.
 		if _, known := playground[name]; known {
 			t.Errorf("%s was set", name)
 		}
@@ -84,9 +83,8 @@ func converged(t *testing.T, f brokerconfig.File) {
 
 var errProperties = errors.New("not as this reader of properties expects")
 
-// properties reads a file as the documentation of java.util.Properties.load says,
-// without what the writer never writes: comments, lines that go on, and blanks
-// around the separator.
+// properties parses a file as the documentation of java.util.Properties.load describes. It does not support what
+// File.Content never writes: comments, continuation lines, and spaces around the separator.
 func properties(text string) (map[string]string, error) {
 	m := map[string]string{}
 	lines := bufio.NewScanner(strings.NewReader(text))

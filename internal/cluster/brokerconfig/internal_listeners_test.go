@@ -28,7 +28,7 @@ func principalOf(rule, subject string) (string, error) {
 	return pattern.ReplaceAllString(subject, strings.ReplaceAll(parts[2], "$1", "${1}")), nil
 }
 
-func TestWhoMayConnectToNodes(t *testing.T) {
+func TestInternalListenersAcceptOnlyTheClustersOwnCertificates(t *testing.T) {
 	t.Parallel()
 	in := input()
 	in.Kafka.Name, in.Encryption = "orders.eu", brokerconfig.Encrypted
@@ -55,8 +55,8 @@ func TestWhoMayConnectToNodes(t *testing.T) {
 	}
 }
 
-// What a user sets for all listeners does not apply to those between nodes.
-func TestUsersOptionsDoNotReachInternalListeners(t *testing.T) {
+// The user's configs for all listeners must not apply to the listeners between nodes.
+func TestUserTLSConfigsDoNotApplyToInternalListeners(t *testing.T) {
 	t.Parallel()
 	in := input("principal.builder.class", "com.example.Builder", "ssl.protocol", "TLSv1.2", "ssl.enabled.protocols", "TLSv1.2", "ssl.cipher.suites", "TLS_RSA_WITH_AES_128_CBC_SHA")
 	in.Encryption = brokerconfig.Encrypted

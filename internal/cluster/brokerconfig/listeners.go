@@ -97,7 +97,7 @@ func listeners(in Input) map[string]string {
 	known := slices.Concat(controlPlane, replication)
 	options := map[string]string{}
 	var own []listener
-	controllers := controlPlane[:1] // Kafka connects to the first
+	controllers := controlPlane[:1] // Kafka connects to the first of controller.listener.names
 	if in.Node.Controller {
 		controllers = controlPlane
 		own = append(own, controlPlane...)

@@ -14,14 +14,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// process is a broker that runs: what it read from its file, and what is set
-// dynamically for it.
+// process is a simulated running broker, with the configs that it read from its file and its dynamic configs.
 type process struct {
 	file, own map[string]string
 	away      bool
 }
 
-// cluster imitates how Kafka keeps and refuses options of brokers.
+// cluster simulates how Kafka stores and rejects broker configs.
 type cluster struct {
 	brokers map[int32]*process
 	all     map[string]string
@@ -29,7 +28,7 @@ type cluster struct {
 	elr     bool
 }
 
-// playground are options of every kind, with values that are tried.
+// playground lists configs of every kind, with the values to try.
 var playground = map[string][]string{
 	"log.retention.ms":                         {"1000", " 2000 "},
 	"log.cleaner.min.cleanable.ratio":          {"0.5", "0.50", "0.25"},
@@ -62,8 +61,7 @@ func option(name string) configdef.Option {
 	return o
 }
 
-// describe is what a broker reports of itself, as ConfigHelper in Kafka puts it
-// together.
+// describe returns the configs that a broker reports, built as ConfigHelper in Kafka builds them.
 func (c *cluster) describe(id int32) observed.Config {
 	p := c.brokers[id]
 	config := observed.Config{}
@@ -119,8 +117,7 @@ func (c *cluster) liveConfig() brokerconfig.LiveConfig {
 	return l
 }
 
-// effective is what a broker goes by; what it would without a file of its own,
-// but with that of f, is the desired one.
+// effective returns the value of a config that is in effect on a broker.
 func (c *cluster) effective(p *process, name string) string {
 	names := []string{name, base(name)}
 	for _, layer := range []map[string]string{p.own, c.all, p.file} {
@@ -142,7 +139,7 @@ func (c *cluster) effective(p *process, name string) string {
 	return "nothing"
 }
 
-// apply makes a call, or says why Kafka would refuse it.
+// apply simulates a call that alters configs, and returns an error if Kafka would reject it.
 func (c *cluster) apply(id int32, ops []brokerconfig.Op) error {
 	target := c.all
 	if id >= 0 {
@@ -189,7 +186,7 @@ func pick(r *rand.Rand, chance float64, listed func(string) bool) map[string]str
 	return values
 }
 
-// newCluster has whatever anybody may have set.
+// newCluster returns a cluster with random configs in its files and random dynamic configs.
 func newCluster(r *rand.Rand) *cluster {
 	c := &cluster{brokers: map[int32]*process{}, level: int16(29 + r.IntN(2)), elr: r.IntN(2) == 0}
 	c.all = pick(r, 0.4, func(name string) bool {
@@ -212,7 +209,7 @@ func newCluster(r *rand.Rand) *cluster {
 	return c
 }
 
-// wantedFiles are rendered from some spec.kafka.config.
+// wantedFiles renders the brokers' files from a random spec.kafka.config.
 func wantedFiles(r *rand.Rand, c *cluster) map[int32]brokerconfig.File {
 	var pairs []string
 	for name, value := range pick(r, 0.4, func(name string) bool {
@@ -229,8 +226,8 @@ func wantedFiles(r *rand.Rand, c *cluster) map[int32]brokerconfig.File {
 	return files
 }
 
-// converge makes calls until there is nothing left to do, and says how often
-// something other than a number of threads was.
+// converge applies changes until none is left. It returns the number of rounds that changed anything other than
+// num.io.threads, and the configs that are held.
 func (c *cluster) converge(files map[int32]brokerconfig.File) (rounds int, held []string, _ error) {
 	list := slices.Collect(maps.Values(files))
 	for range 20 {
@@ -263,8 +260,7 @@ func (c *cluster) converge(files map[int32]brokerconfig.File) (rounds int, held 
 	return rounds, nil, fmt.Errorf("it never comes to rest: %+v", brokerconfig.DiffDefault(list, c.liveConfig()))
 }
 
-// check compares what the brokers go by with what they would if they were
-// started again, with nothing set dynamically.
+// check compares the values in effect with those that the brokers would have after a restart without any dynamic configs.
 func (c *cluster) check(t *testing.T, files map[int32]brokerconfig.File, held []string) {
 	t.Helper()
 	pristine := &cluster{all: map[string]string{}}
@@ -292,10 +288,9 @@ func (c *cluster) check(t *testing.T, files map[int32]brokerconfig.File, held []
 	}
 }
 
-// Whatever is set and desired, the calls lead there, Kafka refuses none of them,
-// and then there is nothing to do: with brokers that are away, after they came
-// back, and after they were started with their new files.
-func TestChangesComeToRest(t *testing.T) {
+// From any live configs to any desired configs, the changes converge and Kafka rejects none of them. This holds while some
+// brokers are down, after they are back, and after they have restarted with their new files.
+func TestDynamicConfigChangesConvergeFromAnyState(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(1500) {
 		r := rand.New(rand.NewPCG(seed, 5))
@@ -330,7 +325,7 @@ func TestChangesComeToRest(t *testing.T) {
 	}
 }
 
-// checkClean wants nothing left over once the files are in use.
+// checkClean checks that no dynamic config is left over once the brokers have restarted with their files.
 func (c *cluster) checkClean(t *testing.T, files map[int32]brokerconfig.File) {
 	t.Helper()
 	for name := range c.all {

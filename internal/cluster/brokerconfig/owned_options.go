@@ -57,9 +57,9 @@ var perListenerOptions = []string{"connections.max.reauth.ms", "max.connections"
 // Owned tells which configs are reserved for the operator, and so cannot be set in spec.kafka.config.
 type Owned struct {
 	exceptions map[string]bool
-	// usersReporter reports that the user may configure Cruise Control's metrics reporter. Strimzi configures the reporter
+	// userOwnsReporter reports that the user may configure Cruise Control's metrics reporter. Strimzi configures the reporter
 	// itself when it deploys Cruise Control, but Sluice does not deploy Cruise Control.
-	usersReporter bool
+	userOwnsReporter bool
 }
 
 // OwnedIn returns the configs that are reserved for the operator that runs the Kafka. The perListenerOptions of each
@@ -72,7 +72,7 @@ func OwnedIn(kafka *apiv1.Kafka) Owned {
 			exceptions[fmt.Sprintf("listener.name.%s-%d.%s", l.Name, l.Port, option)] = true
 		}
 	}
-	return Owned{exceptions: exceptions, usersReporter: kafka.HandedOver()}
+	return Owned{exceptions: exceptions, userOwnsReporter: kafka.HandedOver()}
 }
 
 // Prefix returns the reserved prefix that a key matches, or an empty string if the user may set the key. For
@@ -85,7 +85,7 @@ func (o Owned) Prefix(key string) string {
 	if name == CordonedLogDirs {
 		return CordonedLogDirs
 	}
-	if o.usersReporter && strings.HasPrefix(name, "cruise.control.metrics.") {
+	if o.userOwnsReporter && strings.HasPrefix(name, "cruise.control.metrics.") {
 		return ""
 	}
 	i := slices.IndexFunc(ownedPrefixes, func(p string) bool { return strings.HasPrefix(name, p) })

@@ -121,18 +121,18 @@ func (f File) brokerOp(name string, entry observed.ConfigEntry, live LiveConfig)
 	}
 	switch h {
 	case clusterWide:
-		return ownOp(name, entry, live)
+		return removeOverrideOp(name, entry, live)
 	case perBroker:
 		return f.perBrokerOp(name, option, entry)
 	case byRestart:
-		return f.strayOp(name, option, entry)
+		return f.removeStrayOverrideOp(name, option, entry)
 	default:
 		return nil
 	}
 }
 
-// ownOp removes a per-broker override of a cluster-wide config.
-func ownOp(name string, entry observed.ConfigEntry, live LiveConfig) *Op {
+// removeOverrideOp removes a per-broker override of a cluster-wide config.
+func removeOverrideOp(name string, entry observed.ConfigEntry, live LiveConfig) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
 	if !overridden || name == minInsyncReplicas && !live.minISRSettable() {
 		return nil
@@ -167,9 +167,9 @@ const (
 	reasonFile       = "it is read from the broker's file, but is also set dynamically"
 )
 
-// strayOp removes the dynamic override of a config that is managed through restarts. It waits until the broker has restarted
-// with the current file.
-func (f File) strayOp(name string, option configdef.Option, entry observed.ConfigEntry) *Op {
+// removeStrayOverrideOp removes the dynamic override of a config that is managed through restarts. It waits until the broker
+// has restarted with the current file.
+func (f File) removeStrayOverrideOp(name string, option configdef.Option, entry observed.ConfigEntry) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
 	if !overridden {
 		return nil

@@ -14,7 +14,7 @@ import (
 
 type ops = []brokerconfig.Op
 
-func TestOptionsOfOneBroker(t *testing.T) {
+func TestDiffBrokerSetsAndDeletesPerBrokerConfigs(t *testing.T) {
 	t.Parallel()
 	const suites = "ssl.cipher.suites"
 	for name, tc := range map[string]struct {
@@ -134,7 +134,7 @@ func TestOptionsOfOneBroker(t *testing.T) {
 	}
 }
 
-func TestOptionsOfAllBrokers(t *testing.T) {
+func TestDiffDefaultSetsAndDeletesClusterWideConfigs(t *testing.T) {
 	t.Parallel()
 	const (
 		retention = "log.retention.ms"
@@ -291,8 +291,8 @@ func TestOptionsOfAllBrokers(t *testing.T) {
 	}
 }
 
-// What an unknown process read from its file is not known.
-func TestUnseenBrokersCount(t *testing.T) {
+// A broker that cannot be observed may have read any value from its file.
+func TestRemovedConfigIsResetToItsDefaultWhileABrokerIsUnobserved(t *testing.T) {
 	t.Parallel()
 	const ratio = "log.cleaner.min.cleanable.ratio"
 	other := func(pairs ...string) brokerconfig.File {
@@ -320,8 +320,9 @@ func TestUnseenBrokersCount(t *testing.T) {
 	}
 }
 
-// A controller decides by its own file where nothing is set dynamically, and nobody asks what it read.
-func TestControllersKeepNoValueThatIsNotConfiguredAnyMore(t *testing.T) {
+// A controller uses the value from its own file unless a dynamic value is set, and Sluice never observes which value it
+// read.
+func TestRemovedConfigIsResetToItsDefaultIfControllersUseIt(t *testing.T) {
 	t.Parallel()
 	const unclean = "unclean.leader.election.enable"
 	in := input()
@@ -337,8 +338,8 @@ func TestControllersKeepNoValueThatIsNotConfiguredAnyMore(t *testing.T) {
 	}
 }
 
-// In the middle of an upgrade the oldest version says what is dynamic.
-func TestTheOldestVersionDecides(t *testing.T) {
+// During an upgrade, the oldest Kafka version decides which configs are dynamic.
+func TestOldestKafkaVersionDecidesWhichConfigsAreDynamic(t *testing.T) {
 	t.Parallel()
 	const option = "group.coordinator.cached.buffer.max.bytes" // dynamic from 4.3 on
 	old := input(option, "5000000")
@@ -355,7 +356,7 @@ func TestTheOldestVersionDecides(t *testing.T) {
 	}
 }
 
-func TestLeftovers(t *testing.T) {
+func TestLeftoversListTheDynamicConfigsOfARemovedBroker(t *testing.T) {
 	t.Parallel()
 	in := input()
 	carried := observed.Config{
@@ -380,7 +381,7 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-func TestLeftoversOfARenamedListener(t *testing.T) {
+func TestLeftoversIncludeTheConfigsOfARenamedListener(t *testing.T) {
 	t.Parallel()
 	others := observe(observed.Config{"listeners": {Value: "REPLICATION-9091://0.0.0.0:9091,FIRST-9092://0.0.0.0:9092"}})
 	if got := brokerconfig.Leftovers(kafka(), newest, 7, others); !slices.Contains(got, "listener.name.first-9092.max.connections") {
@@ -388,7 +389,7 @@ func TestLeftoversOfARenamedListener(t *testing.T) {
 	}
 }
 
-func TestLeftoversOfAnUnseenBroker(t *testing.T) {
+func TestLeftoversOfAnUnobservedBrokerIncludeEverySettableConfig(t *testing.T) {
 	t.Parallel()
 	in := input()
 	got := map[string]bool{}
@@ -419,9 +420,8 @@ func TestLeftoversOfAnUnseenBroker(t *testing.T) {
 	}
 }
 
-// A broker that cannot follow would log an error, and take no other change
-// either.
-func TestNoStepSuitsAllBrokers(t *testing.T) {
+// A broker that cannot follow the step would log an error, and would ignore all other changes too.
+func TestThreadPoolChangeIsHeldIfNoSizeSuitsAllBrokers(t *testing.T) {
 	t.Parallel()
 	const threads = "num.io.threads"
 	in := input(threads, "8")
@@ -434,9 +434,9 @@ func TestNoStepSuitsAllBrokers(t *testing.T) {
 	}
 }
 
-// A secret cannot be read back to compare it, so that no dynamic one may be the
-// user's.
-func TestSecretsAreTheOperators(t *testing.T) {
+// Kafka does not return the value of a password config, so it cannot be compared. Therefore no dynamic password config may
+// be left to the user.
+func TestDynamicPasswordConfigsAreReservedForTheOperator(t *testing.T) {
 	t.Parallel()
 	secrets := 0
 	for _, version := range configdef.Versions() {

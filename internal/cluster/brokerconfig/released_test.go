@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-// A stage that is not known counts as plain, so a renamed one would take the encryption off a cluster.
-func TestReleasedStagesOfEncryptionAreKnown(t *testing.T) {
+// An unknown stage counts as plain, so renaming a stage would remove the encryption from a running cluster.
+func TestEncryptionStagesFromEarlierReleasesAreRecognized(t *testing.T) {
 	var got []brokerconfig.Encryption
 	for variable := range strings.FieldsSeq(string(stored.Second.File(t, "encryption-stages"))) {
 		name, value, _ := strings.Cut(variable, "=")

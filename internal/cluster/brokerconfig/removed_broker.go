@@ -25,7 +25,7 @@ func Leftovers(kafka *apiv1.Kafka, version string, broker int32, live LiveConfig
 			}
 		}
 	} else {
-		names = settable(kafka, version, live)
+		names = settableConfigs(kafka, version, live)
 	}
 	slices.Sort(names)
 	features, known := live.Features.Get()
@@ -35,13 +35,13 @@ func Leftovers(kafka *apiv1.Kafka, version string, broker int32, live LiveConfig
 	})
 }
 
-// settable returns the configs that can be set dynamically on a single broker.
-func settable(kafka *apiv1.Kafka, version string, live LiveConfig) []string {
+// settableConfigs returns the configs that can be set dynamically on a single broker.
+func settableConfigs(kafka *apiv1.Kafka, version string, live LiveConfig) []string {
 	listeners := []string{listenerPrefix(replicationListener)}
 	for _, l := range Listeners(kafka) {
 		listeners = append(listeners, listenerPrefix(listenerName(l)))
 	}
-	for _, other := range live.Brokers { // which has the names of listeners that were renamed
+	for _, other := range live.Brokers { // the other brokers still have the original names of renamed listeners
 		config, _ := other.Get()
 		for _, name := range ListenerNames(config["listeners"].Value) {
 			listeners = append(listeners, listenerPrefix(name))

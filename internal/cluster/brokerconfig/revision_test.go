@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-func TestChangeNamesTheOptionThatNeedsARestart(t *testing.T) {
+func TestRestartReasonNamesTheChangedConfig(t *testing.T) {
 	t.Parallel()
 	render := func(pairs ...string) brokerconfig.File {
 		storage := apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: apiv1.StorageEphemeral}}
@@ -37,7 +37,7 @@ func TestChangeNamesTheOptionThatNeedsARestart(t *testing.T) {
 	}
 }
 
-func TestChangeOfAListener(t *testing.T) {
+func TestRestartReasonNamesTheChangedListenerConfig(t *testing.T) {
 	t.Parallel()
 	render := func(l apiv1.KafkaListener) brokerconfig.File {
 		in := input()

@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// pools is the set of the configs that size a thread pool. Kafka lets one change at most double or halve such a size
-// (DynamicThreadPool, DataPlaneAcceptor, LogCleaner and RemoteLogManager), so a larger change is made in steps.
-var pools = map[string]bool{
+// threadPoolConfigs is the set of the configs that size a thread pool. Kafka lets one change at most double or halve such a
+// size (DynamicThreadPool, DataPlaneAcceptor, LogCleaner and RemoteLogManager), so a larger change is made in steps.
+var threadPoolConfigs = map[string]bool{
 	"background.threads":                             true,
 	"log.cleaner.threads":                            true,
 	"num.io.threads":                                 true,
@@ -26,16 +26,16 @@ var pools = map[string]bool{
 }
 
 // ThreadPools returns the sorted names of the configs that Kafka allows to be at most doubled or halved in one change.
-func ThreadPools() []string { return slices.Sorted(maps.Keys(pools)) }
+func ThreadPools() []string { return slices.Sorted(maps.Keys(threadPoolConfigs)) }
 
 // PoolSizesFrom returns the smallest and the largest size that a running node accepts for a thread pool of this size.
 func PoolSizesFrom(size int64) (low, high int64) { return max(size/2, 1), size * 2 }
 
-// step returns the value closest to desired that all given brokers accept in a single change. That is desired itself, unless
-// the config sizes a thread pool. step returns false if no value suits all brokers.
-func step(name, desired string, brokers ...observed.Config) (string, bool) {
+// nextStep returns the value closest to desired that all given brokers accept in a single change. That is desired itself,
+// unless the config sizes a thread pool. step returns false if no value suits all brokers.
+func nextStep(name, desired string, brokers ...observed.Config) (string, bool) {
 	target, err := strconv.ParseInt(strings.TrimSpace(desired), 10, 32)
-	if !pools[name] || err != nil {
+	if !threadPoolConfigs[name] || err != nil {
 		return desired, true
 	}
 	low, high := int64(1), int64(math.MaxInt32)
@@ -64,7 +64,7 @@ func inSteps(op *Op, plain, override string, brokers ...observed.Config) (_ *Op,
 	if op == nil {
 		return nil, false
 	}
-	value, ok := step(op.Name, plain, brokers...)
+	value, ok := nextStep(op.Name, plain, brokers...)
 	switch {
 	case !ok:
 		return nil, true

@@ -4,10 +4,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// onNodesWith adds to an affinity, which may be nil, the requirement that the Kubernetes node has the given rack label. On a
-// node without the label, the container would wait for its rack forever. The requirement is added to every term, because a
-// node needs to match only one term.
-func onNodesWith(label string, a *corev1.Affinity) *corev1.Affinity {
+// requireNodeLabel adds to an affinity, which may be nil, the requirement that the Kubernetes node has the given rack label.
+// On a node without the label, the container would wait for its rack forever. The requirement is added to every term,
+// because a node needs to match only one term.
+func requireNodeLabel(label string, a *corev1.Affinity) *corev1.Affinity {
 	if label == "" {
 		return a
 	}

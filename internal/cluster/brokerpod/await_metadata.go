@@ -77,9 +77,9 @@ func podVolume() corev1.Volume {
 	}}}
 }
 
-// awaiting returns the init container in which a controller waits. It has the resources of the Kafka container, because a
-// ResourceQuota may require limits. This does not increase the pod's total requests.
-func awaiting(kafka corev1.Container, mounts []corev1.VolumeMount) corev1.Container {
+// awaitMetadataContainer returns the init container in which a controller waits. It has the resources of the Kafka
+// container, because a ResourceQuota may require limits. This does not increase the pod's total requests.
+func awaitMetadataContainer(kafka corev1.Container, mounts []corev1.VolumeMount) corev1.Container {
 	return corev1.Container{
 		Name:            awaitMetadata,
 		Image:           kafka.Image,
@@ -103,7 +103,7 @@ func WithMetadataWait(pod *corev1.Pod) *corev1.Pod {
 	pod = pod.DeepCopy()
 	kafka := pod.Spec.Containers[i]
 	pod.Spec.Volumes = append(pod.Spec.Volumes, podVolume())
-	pod.Spec.InitContainers = slices.Insert(pod.Spec.InitContainers, 0, awaiting(kafka, append(slices.Clone(kafka.VolumeMounts), podMount)))
+	pod.Spec.InitContainers = slices.Insert(pod.Spec.InitContainers, 0, awaitMetadataContainer(kafka, append(slices.Clone(kafka.VolumeMounts), podMount)))
 	return pod
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// given is what an input file of testdata holds.
+// given is the content of an input file in testdata.
 type given struct {
 	Kafka *apiv1.Kafka         `json:"kafka"`
 	Pool  *apiv1.KafkaNodePool `json:"pool"`

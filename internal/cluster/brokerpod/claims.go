@@ -61,8 +61,8 @@ func claim(in Input, v brokerconfig.Volume, labels, annotations map[string]strin
 		},
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes:               []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-			StorageClassName:          pointer(spec.Class),
-			VolumeAttributesClassName: pointer(spec.VolumeAttributesClass),
+			StorageClassName:          nilIfEmpty(spec.Class),
+			VolumeAttributesClassName: nilIfEmpty(spec.VolumeAttributesClass),
 		},
 	}
 	if spec.DeleteClaim {
@@ -116,8 +116,8 @@ func claimMetadata(in Input, f *faults) (labels, annotations map[string]string) 
 	return nil, nil
 }
 
-// pointer returns nil for an empty string.
-func pointer(text string) *string {
+// nilIfEmpty returns nil for an empty string.
+func nilIfEmpty(text string) *string {
 	if text == "" {
 		return nil
 	}
@@ -133,12 +133,12 @@ func ClaimChange(live, desired *corev1.PersistentVolumeClaim) (change *corev1.Pe
 	if len(dropped) > 0 {
 		what = append(what, "the removal of "+strings.Join(dropped, ", "))
 	}
-	if keys := differing(live.Labels, desired.Labels); len(keys) > 0 {
+	if keys := differingKeys(live.Labels, desired.Labels); len(keys) > 0 {
 		change.Labels = merge(change.Labels, desired.Labels)
 		what = append(what, "labels "+strings.Join(keys, ", "))
 	}
 	annotations := annotationsOf(change, desired)
-	if keys := differing(live.Annotations, annotations); len(keys) > 0 {
+	if keys := differingKeys(live.Annotations, annotations); len(keys) > 0 {
 		change.Annotations = annotations
 		what = append(what, "annotations "+strings.Join(keys, ", "))
 	}
@@ -166,7 +166,7 @@ func ClaimChange(live, desired *corev1.PersistentVolumeClaim) (change *corev1.Pe
 func annotationsOf(live, desired *corev1.PersistentVolumeClaim) map[string]string {
 	wanted := maps.Clone(desired.Annotations)
 	if live.Annotations[apiv1.AnnotationClusterID] != "" {
-		delete(wanted, apiv1.AnnotationClusterID) // the disk was formatted with it
+		delete(wanted, apiv1.AnnotationClusterID) // keep the cluster ID that the disk was formatted with
 	}
 	// Sluice's Argo CD options are appended to any existing options, and must not replace them.
 	for key, options := range NotPruned(nil) {
@@ -177,8 +177,8 @@ func annotationsOf(live, desired *corev1.PersistentVolumeClaim) map[string]strin
 	return NotPruned(merge(live.Annotations, wanted))
 }
 
-// differing returns the keys whose desired value is missing in live, sorted.
-func differing(live, desired map[string]string) []string {
+// differingKeys returns the keys whose desired value is missing in live, sorted.
+func differingKeys(live, desired map[string]string) []string {
 	var keys []string
 	for _, key := range slices.Sorted(maps.Keys(desired)) {
 		if value, ok := live[key]; !ok || value != desired[key] {
@@ -193,16 +193,16 @@ func differing(live, desired map[string]string) []string {
 func ownersOf(live, desired *corev1.PersistentVolumeClaim) []metav1.OwnerReference {
 	owners := slices.DeleteFunc(slices.Clone(live.OwnerReferences), func(o metav1.OwnerReference) bool {
 		group, err := schema.ParseGroupVersion(o.APIVersion)
-		return err == nil && group.Group == apiv1.GroupVersion.Group && o.Kind == apiv1.KindKafka && !slices.ContainsFunc(desired.OwnerReferences, same(o))
+		return err == nil && group.Group == apiv1.GroupVersion.Group && o.Kind == apiv1.KindKafka && !slices.ContainsFunc(desired.OwnerReferences, hasSameUID(o))
 	})
 	for _, o := range desired.OwnerReferences {
-		if !slices.ContainsFunc(owners, same(o)) {
+		if !slices.ContainsFunc(owners, hasSameUID(o)) {
 			owners = append(owners, o)
 		}
 	}
 	return owners
 }
 
-func same(a metav1.OwnerReference) func(metav1.OwnerReference) bool {
+func hasSameUID(a metav1.OwnerReference) func(metav1.OwnerReference) bool {
 	return func(b metav1.OwnerReference) bool { return a.UID == b.UID }
 }

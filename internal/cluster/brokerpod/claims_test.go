@@ -22,7 +22,7 @@ func claim(t *testing.T, kafka, pool string) *corev1.PersistentVolumeClaim {
 	return claims[0]
 }
 
-func TestClaimChange(t *testing.T) {
+func TestPVCUpdateMakesOnlyChangesThatKubernetesAllows(t *testing.T) {
 	t.Parallel()
 	const goes = `{spec: {storage: {deleteClaim: true}}}`
 	for name, tc := range map[string]struct {
@@ -67,7 +67,7 @@ func TestClaimChange(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			live := claim(t, "", tc.before)
-			// What others and the API server add.
+			// Add the fields that the API server and other tools would add.
 			live.ResourceVersion = "7"
 			live.Labels["theirs"] = "1"
 			live.Annotations["pv.kubernetes.io/bind-completed"] = "yes"
@@ -110,7 +110,7 @@ func TestClaimChange(t *testing.T) {
 	}
 }
 
-func TestClaimsThatCannotBeMade(t *testing.T) {
+func TestInvalidPVCSettingsAreReportedWithTheirField(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ pool, want string }{
 		"no size":                       {`{spec: {storage: {size: ""}}}`, "KafkaNodePool dual: spec.storage.size: required for a persistent claim"},
@@ -130,7 +130,7 @@ func TestClaimsThatCannotBeMade(t *testing.T) {
 	}
 }
 
-func TestAnEphemeralDiskHasNoClaim(t *testing.T) {
+func TestEphemeralDiskHasNoPVC(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "controller")
 	if claims, err := brokerpod.Claims(in); err != nil || len(claims) != 0 {
@@ -138,7 +138,7 @@ func TestAnEphemeralDiskHasNoClaim(t *testing.T) {
 	}
 }
 
-func TestOptionsOfOthersForArgoCDAreKept(t *testing.T) {
+func TestExistingArgoCDOptionsOnAPVCAreKept(t *testing.T) {
 	t.Parallel()
 	const key = "argocd.argoproj.io/sync-options"
 	for theirs, want := range map[string]string{

@@ -47,7 +47,7 @@ exec java "$@" -cp ` + libs + ` kafka.Kafka "$file" ${` + envRack + `:+--overrid
 // which do not need them are not restarted.
 func startScript(in Input) string {
 	own := script
-	if usesCertificates(in) { // the class brokerconfig.EngineFactory is there
+	if usesCertificates(in) { // the class brokerconfig.EngineFactory is loaded from TLSDir
 		own = strings.ReplaceAll(own, libs, libs+":"+brokerconfig.TLSDir)
 	}
 	if in.NeedsNodeAddress {
@@ -65,7 +65,7 @@ func container(in Input, f *faults) corev1.Container {
 		Name:            containerName,
 		Image:           cmp.Or(in.Kafka.Spec.Kafka.Image, "apache/kafka:"+in.Version),
 		Command:         []string{"/bin/sh", "-c", startScript(in), containerName},
-		Args:            literal(jvmOptions(in, reserved, f)),
+		Args:            escapeDollars(jvmOptions(in, reserved, f)),
 		Env:             environment(in),
 		Ports:           containerPorts(in),
 		Resources:       reserved,
@@ -76,9 +76,9 @@ func container(in Input, f *faults) corev1.Container {
 	if template == nil {
 		return c
 	}
-	c.Env = withEnvironment(c.Env, list[corev1.EnvVar](template.Env, at.child("env")))
+	c.Env = withEnvironment(c.Env, decodeList[corev1.EnvVar](template.Env, at.child("env")))
 	c.VolumeMounts = append(c.VolumeMounts, template.VolumeMounts...)
-	if s := object[corev1.SecurityContext](template.SecurityContext, at.child("securityContext")); s != nil {
+	if s := decodeObject[corev1.SecurityContext](template.SecurityContext, at.child("securityContext")); s != nil {
 		c.SecurityContext = s
 	}
 	return c
@@ -94,9 +94,9 @@ func KafkaContainer(pod *corev1.Pod) corev1.Container {
 	return corev1.Container{}
 }
 
-// literal escapes dollar signs, so that the kubelet does not expand $(…) in an argument as a variable
+// escapeDollars escapes dollar signs, so that the kubelet does not expand $(…) in an argument as a variable
 // (third_party/forked/golang/expansion in Kubernetes' sources).
-func literal(options []string) []string {
+func escapeDollars(options []string) []string {
 	out := make([]string, len(options))
 	for i, o := range options {
 		out[i] = strings.ReplaceAll(o, "$", "$$")
@@ -162,13 +162,13 @@ const containerName = "kafka"
 // does not say which quantity is invalid.
 func resources(in Input, f *faults) corev1.ResourceRequirements {
 	at, before := f.of(in, true, "resources"), len(f.all)
-	written := object[map[string]apiextensionsv1.JSON](in.Pool.Spec.Resources, at)
+	written := decodeObject[map[string]apiextensionsv1.JSON](in.Pool.Spec.Resources, at)
 	for _, name := range []string{"limits", "requests"} {
 		part, ok := ptr.Deref(written, nil)[name]
 		if !ok {
 			continue
 		}
-		quantities := ptr.Deref(object[map[string]apiextensionsv1.JSON](&part, at.child(name)), nil)
+		quantities := ptr.Deref(decodeObject[map[string]apiextensionsv1.JSON](&part, at.child(name)), nil)
 		for _, key := range slices.Sorted(maps.Keys(quantities)) {
 			text, _ := scalar(quantities[key])
 			quantity(strings.TrimSpace(text), at.child(name).key(key))
@@ -177,5 +177,5 @@ func resources(in Input, f *faults) corev1.ResourceRequirements {
 	if len(f.all) > before {
 		return corev1.ResourceRequirements{}
 	}
-	return ptr.Deref(object[corev1.ResourceRequirements](in.Pool.Spec.Resources, at), corev1.ResourceRequirements{})
+	return ptr.Deref(decodeObject[corev1.ResourceRequirements](in.Pool.Spec.Resources, at), corev1.ResourceRequirements{})
 }

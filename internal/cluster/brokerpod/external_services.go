@@ -138,8 +138,8 @@ func externalService(meta metav1.ObjectMeta, l apiv1.KafkaListener, c brokerconf
 }
 
 // serviceTemplate returns the labels and annotations of a template.
-func serviceTemplate(raw *apiextensionsv1.JSON, at place) (c brokerconfig.ServiceConfiguration) {
-	if t := object[apiv1.InternalServiceTemplate](raw, at); t != nil {
+func serviceTemplate(raw *apiextensionsv1.JSON, at fieldRef) (c brokerconfig.ServiceConfiguration) {
+	if t := decodeObject[apiv1.InternalServiceTemplate](raw, at); t != nil {
 		c.Labels, c.Annotations = metadata(t.Metadata, at)
 	}
 	return c
@@ -171,6 +171,6 @@ func WithNewRestrictions(live, desired *corev1.Service) *corev1.Service {
 	if maps.Equal(s.Spec.Selector, live.Spec.Selector) && slices.Equal(s.Spec.LoadBalancerSourceRanges, live.Spec.LoadBalancerSourceRanges) {
 		return nil
 	}
-	delete(s.Annotations, apiv1.AnnotationApplied) // no spec describes this Service, so any spec has to be applied
+	delete(s.Annotations, apiv1.AnnotationApplied) // the Service is only partly updated, so the full spec must be applied again
 	return s
 }

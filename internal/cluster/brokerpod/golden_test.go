@@ -16,7 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "update the golden files")
 
-// rendered returns everything that is made for a node and its cluster.
+// rendered returns all objects that are rendered for a node and its cluster.
 func rendered(t *testing.T, in brokerpod.Input, rack *string) []byte {
 	t.Helper()
 	claims, err := brokerpod.Claims(in)
@@ -54,7 +54,7 @@ func rendered(t *testing.T, in brokerpod.Input, rack *string) []byte {
 	return out.Bytes()
 }
 
-func TestWhatIsMade(t *testing.T) {
+func TestRenderedObjectsMatchTheGoldenFiles(t *testing.T) {
 	inputs, err := filepath.Glob("testdata/*.in.yaml")
 	if err != nil || len(inputs) == 0 {
 		t.Fatalf("no input: %v", err)

@@ -14,10 +14,10 @@ import (
 // loggingOption is the path of the Log4j configuration.
 const loggingOption = "-Dlog4j2.configurationFile=" + configDir + "/" + keyLogging
 
-// performance has the JVM options of Kafka's own start script (KAFKA_JVM_PERFORMANCE_OPTS in bin/kafka-run-class.sh), plus
-// ExitOnOutOfMemoryError. Without that option, a broker that has run out of memory could remain the leader of partitions
-// that it no longer serves.
-var performance = []string{
+// performanceOptions has the JVM options of Kafka's own start script (KAFKA_JVM_PERFORMANCE_OPTS in bin/kafka-run-class.sh),
+// plus ExitOnOutOfMemoryError. Without that option, a broker that has run out of memory could remain the leader of
+// partitions that it no longer serves.
+var performanceOptions = []string{
 	"-XX:+UseG1GC",
 	"-XX:MaxGCPauseMillis=20",
 	"-XX:InitiatingHeapOccupancyPercent=35",
@@ -25,8 +25,8 @@ var performance = []string{
 	"-XX:+ExitOnOutOfMemoryError",
 }
 
-// unlocking lists the -XX options that unlock other options, and therefore must come first.
-var unlocking = []string{"UnlockDiagnosticVMOptions", "UnlockExperimentalVMOptions"}
+// unlockingOptions lists the -XX options that unlock other options, and therefore must come first.
+var unlockingOptions = []string{"UnlockDiagnosticVMOptions", "UnlockExperimentalVMOptions"}
 
 // heapOptions set the size of the heap, like -Xmx.
 var heapOptions = []string{"MaxHeapSize", "MaxRAM", "MaxRAMFraction", "MaxRAMPercentage"}
@@ -42,13 +42,13 @@ func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faults) []st
 		given = &apiv1.JVMOptions{}
 	}
 	at := f.of(in, ofPool, "jvmOptions")
-	chosen := scalars(given, at.child("-XX"))
+	chosen := readXXOptions(given, at.child("-XX"))
 
 	options := heap(given, chosen, resources)
 	if len(chosen) > 0 {
-		options = append(options, switches(chosen)...)
+		options = append(options, formatXXOptions(chosen)...)
 	} else {
-		options = append(options, performance...)
+		options = append(options, performanceOptions...)
 	}
 	options = append(options, "-Djava.awt.headless=true", loggingOption)
 	if given.GCLoggingEnabled {
@@ -93,16 +93,16 @@ const HeapWithoutLimit = 1 << 30
 
 // HasDefaultHeap reports whether options, which may be nil, leave the size of the heap to Sluice.
 func HasDefaultHeap(given *apiv1.JVMOptions) bool {
-	return given == nil || !setsHeap(given, scalars(given, (&faults{}).in("", "", nil)))
+	return given == nil || !setsHeap(given, readXXOptions(given, (&faults{}).in("", "", nil)))
 }
 
 func setsHeap(given *apiv1.JVMOptions, chosen map[string]string) bool {
 	return given.Xms != "" || given.Xmx != "" || slices.ContainsFunc(heapOptions, func(o string) bool { _, ok := chosen[o]; return ok })
 }
 
-// scalars reads the -XX options.
-func scalars(given *apiv1.JVMOptions, at place) map[string]string {
-	raw := object[map[string]apiextensionsv1.JSON](given.XX, at)
+// readXXOptions reads the -XX options.
+func readXXOptions(given *apiv1.JVMOptions, at fieldRef) map[string]string {
+	raw := decodeObject[map[string]apiextensionsv1.JSON](given.XX, at)
 	if raw == nil {
 		return nil
 	}
@@ -122,8 +122,8 @@ func scalars(given *apiv1.JVMOptions, at place) map[string]string {
 	return chosen
 }
 
-// switches formats -XX options, sorted by name, with the unlocking options first.
-func switches(chosen map[string]string) []string {
+// formatXXOptions formats -XX options, sorted by name, with the unlocking options first.
+func formatXXOptions(chosen map[string]string) []string {
 	names := slices.Sorted(maps.Keys(chosen))
 	slices.SortStableFunc(names, func(a, b string) int { return rank(a) - rank(b) })
 	options := make([]string, 0, len(names))
@@ -141,7 +141,7 @@ func switches(chosen map[string]string) []string {
 }
 
 func rank(option string) int {
-	if slices.Contains(unlocking, option) {
+	if slices.Contains(unlockingOptions, option) {
 		return 0
 	}
 	return 1

@@ -57,9 +57,9 @@ func addExporter(pod *corev1.Pod, rules string) {
 	kafka.Args = append(kafka.Args, fmt.Sprintf("-javaagent:%s=%d:%s/%s", exporterDir+ExporterJar, metricsPort, configDir, KeyMetricsRules))
 }
 
-// copyingExporter returns the init container that copies the agent. It has the resources of the Kafka container, because a
-// ResourceQuota may require limits.
-func copyingExporter(kafka corev1.Container, image string) corev1.Container {
+// copyExporterContainer returns the init container that copies the agent. It has the resources of the Kafka container,
+// because a ResourceQuota may require limits.
+func copyExporterContainer(kafka corev1.Container, image string) corev1.Container {
 	return corev1.Container{
 		Name:                     CopyExporter,
 		Image:                    image,

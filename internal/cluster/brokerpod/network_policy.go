@@ -60,7 +60,7 @@ func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, between []int32
 	var open []int32
 	for i, l := range kafka.Spec.Kafka.Listeners {
 		at := f.of(Input{Kafka: kafka}, false, "listeners").index(i).child("networkPolicyPeers")
-		peers := object[[]networkingv1.NetworkPolicyPeer](l.NetworkPolicyPeers, at)
+		peers := decodeObject[[]networkingv1.NetworkPolicyPeer](l.NetworkPolicyPeers, at)
 		if peers == nil || len(*peers) == 0 {
 			open = append(open, int32(l.Port))
 			continue

@@ -20,7 +20,7 @@ func TestNetworkPolicyOpensOnlyTheDeclaredPorts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// open tells who may connect: everybody, or so many kinds of peers.
+	// open describes who may connect to each port: everybody, or a number of peers.
 	open := func(protocol corev1.Protocol, port int32) (everybody bool, peers int) {
 		for _, rule := range policy.Spec.Ingress {
 			if !slices.ContainsFunc(rule.Ports, func(p networkingv1.NetworkPolicyPort) bool {
@@ -52,7 +52,7 @@ func TestNetworkPolicyOpensOnlyTheDeclaredPorts(t *testing.T) {
 	}
 }
 
-func TestNoRuleIsForEverybodyIfAllListenersHavePeers(t *testing.T) {
+func TestNetworkPolicyHasNoOpenRuleIfAllListenersHavePeers(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	in = changed(t, in, `{spec: {kafka: {listeners: [{name: shop, port: 9095, type: internal, networkPolicyPeers: [{podSelector: {}}]}]}}}`, "")
@@ -67,7 +67,7 @@ func TestNoRuleIsForEverybodyIfAllListenersHavePeers(t *testing.T) {
 	}
 }
 
-func TestPeersThatCannotBeReadAreNamed(t *testing.T) {
+func TestInvalidNetworkPolicyPeersAreReportedWithTheirField(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	in = changed(t, in, `{spec: {kafka: {listeners: [{name: plain, port: 9092, type: internal, networkPolicyPeers: {app: shop}}]}}}`, "")

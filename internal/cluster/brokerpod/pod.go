@@ -27,7 +27,7 @@ func Pod(in Input) (*corev1.Pod, error) {
 	if err != nil {
 		return nil, err
 	}
-	secure(in, pod)
+	applySecurityDefaults(in, pod)
 	spread(in, &pod.Spec)
 	// The status of a failed container then includes the end of its log.
 	pod.Spec.Containers[0].TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
@@ -36,29 +36,29 @@ func Pod(in Input) (*corev1.Pod, error) {
 		return nil, err
 	}
 	if in.Node.Controller {
-		pod.Spec.InitContainers = []corev1.Container{awaiting(pod.Spec.Containers[0], mounts(in))}
+		pod.Spec.InitContainers = []corev1.Container{awaitMetadataContainer(pod.Spec.Containers[0], mounts(in))}
 	}
 	if in.MetricsRules != "" {
-		pod.Spec.InitContainers = append(pod.Spec.InitContainers, copyingExporter(pod.Spec.Containers[0], in.ExporterImage))
+		pod.Spec.InitContainers = append(pod.Spec.InitContainers, copyExporterContainer(pod.Spec.Containers[0], in.ExporterImage))
 	}
 	if !in.Node.Broker {
 		outlastBrokers(&pod.Spec)
 	}
 	pod.Annotations[apiv1.AnnotationRevision] = revision
-	return pod.DeepCopy(), nil // nothing is shared with what the input came from
+	return pod.DeepCopy(), nil // the pod must share no memory with the cached Kafka and pool
 }
 
 // outlastBrokers adds a preStop hook that keeps a controller running for a third of its grace period. When a Kafka or its
 // namespace is deleted, Kubernetes stops all pods at once, and a broker cannot shut down cleanly without a controller.
 func outlastBrokers(spec *corev1.PodSpec) {
 	if seconds := *spec.TerminationGracePeriodSeconds / 3; seconds > 0 {
-		spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: min(seconds, longestOutlast)}}}
+		spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: min(seconds, maxPreStopSeconds)}}}
 	}
 }
 
-// longestOutlast is the maximum delay of outlastBrokers, in seconds. It can be short, because brokers need the controllers
+// maxPreStopSeconds is the maximum delay of outlastBrokers, in seconds. It can be short, because brokers need the controllers
 // only to hand over their leaderships, and not to close their logs.
-const longestOutlast = 30
+const maxPreStopSeconds = 30
 
 // assemble renders the pod from the Kafka and its pool.
 func assemble(in Input, f *faults) *corev1.Pod {
@@ -81,7 +81,7 @@ func assemble(in Input, f *faults) *corev1.Pod {
 		},
 	}
 	labels, annotations := applyTemplate(in, &pod.Spec, f)
-	delete(annotations, apiv1.AnnotationStart) // it applies to one pod only
+	delete(annotations, apiv1.AnnotationStart) // the permission to start is given to a single pod, never by a template
 	pod.Labels = merge(labels, nodeLabels(in), roleLabels(in), listenerLabels(in))
 	pod.Annotations = merge(annotations, map[string]string{
 		apiv1.AnnotationConfigurationHash: in.ConfigurationHash,
@@ -97,23 +97,23 @@ func assemble(in Input, f *faults) *corev1.Pod {
 func applyTemplate(in Input, spec *corev1.PodSpec, f *faults) (labels, annotations map[string]string) {
 	t, ofPool := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
 	if t == nil {
-		spec.Affinity = onNodesWith(RackKey(in), nil)
+		spec.Affinity = requireNodeLabel(RackKey(in), nil)
 		return nil, nil
 	}
 	at := f.of(in, ofPool, "template", "pod")
-	spec.Affinity = onNodesWith(RackKey(in), object[corev1.Affinity](t.Affinity, at.child("affinity")))
-	spec.Tolerations = list[corev1.Toleration](t.Tolerations, at.child("tolerations"))
-	spec.TopologySpreadConstraints = list[corev1.TopologySpreadConstraint](t.TopologySpreadConstraints, at.child("topologySpreadConstraints"))
-	spec.ImagePullSecrets = list[corev1.LocalObjectReference](t.ImagePullSecrets, at.child("imagePullSecrets"))
-	spec.HostAliases = list[corev1.HostAlias](t.HostAliases, at.child("hostAliases"))
-	spec.DNSConfig = object[corev1.PodDNSConfig](t.DNSConfig, at.child("dnsConfig"))
+	spec.Affinity = requireNodeLabel(RackKey(in), decodeObject[corev1.Affinity](t.Affinity, at.child("affinity")))
+	spec.Tolerations = decodeList[corev1.Toleration](t.Tolerations, at.child("tolerations"))
+	spec.TopologySpreadConstraints = decodeList[corev1.TopologySpreadConstraint](t.TopologySpreadConstraints, at.child("topologySpreadConstraints"))
+	spec.ImagePullSecrets = decodeList[corev1.LocalObjectReference](t.ImagePullSecrets, at.child("imagePullSecrets"))
+	spec.HostAliases = decodeList[corev1.HostAlias](t.HostAliases, at.child("hostAliases"))
+	spec.DNSConfig = decodeObject[corev1.PodDNSConfig](t.DNSConfig, at.child("dnsConfig"))
 	spec.DNSPolicy = corev1.DNSPolicy(t.DNSPolicy)
 	spec.PriorityClassName = t.PriorityClassName
 	spec.SchedulerName = t.SchedulerName
 	spec.HostUsers = t.HostUsers
 	spec.EnableServiceLinks = cmp.Or(t.EnableServiceLinks, spec.EnableServiceLinks)
 	spec.TerminationGracePeriodSeconds = cmp.Or(t.TerminationGracePeriodSeconds, spec.TerminationGracePeriodSeconds)
-	if s := object[corev1.PodSecurityContext](t.SecurityContext, at.child("securityContext")); s != nil {
+	if s := decodeObject[corev1.PodSecurityContext](t.SecurityContext, at.child("securityContext")); s != nil {
 		spec.SecurityContext = s
 	}
 	return metadata(t.Metadata, at)

@@ -28,7 +28,7 @@ func disruptionBudget(kafka *apiv1.Kafka, existingPods int, f *faults) *policyv1
 		Spec:       BudgetSpec(kafka.Name, existingPods, rolling.Evictions{Open: true}),
 	}
 	if t := kafka.Spec.Kafka.Template; t != nil && t.PodDisruptionBudget != nil {
-		customise(&b.ObjectMeta, t.PodDisruptionBudget.Metadata, f.inTemplate(kafka, "podDisruptionBudget"))
+		applyMetadataTemplate(&b.ObjectMeta, t.PodDisruptionBudget.Metadata, f.inTemplate(kafka, "podDisruptionBudget"))
 	}
 	return b
 }

@@ -48,7 +48,7 @@ func checkSecurity(in Input, pod *corev1.Pod, f *faults) {
 // CheckSecurityOfKafka returns the fields of a Kafka that would violate the restricted Pod Security
 // Standard.
 func CheckSecurityOfKafka(kafka *apiv1.Kafka) []Fault {
-	return securityFaults(specimen(kafka, &apiv1.KafkaNodePool{}), apiv1.KindKafka)
+	return securityFaults(sampleInput(kafka, &apiv1.KafkaNodePool{}), apiv1.KindKafka)
 }
 
 // CheckSecurityOfPool is CheckSecurityOfKafka for a pool; its Kafka may be nil.
@@ -56,12 +56,12 @@ func CheckSecurityOfPool(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) []Fault 
 	if kafka == nil {
 		kafka = &apiv1.Kafka{}
 	}
-	return securityFaults(specimen(kafka, pool), apiv1.KindKafkaNodePool)
+	return securityFaults(sampleInput(kafka, pool), apiv1.KindKafkaNodePool)
 }
 
 func securityFaults(in Input, kind string) []Fault {
 	pod := assemble(in, &faults{})
-	secure(in, pod)
+	applySecurityDefaults(in, pod)
 	f := &faults{}
 	checkSecurity(in, pod, f)
 	return f.only(kind)

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// A user who says nothing of security gets a pod that starts wherever Kubernetes runs.
+// Without any security settings from the user, the pod must start on every Kubernetes distribution.
 func TestPodStartsOnKubernetesAndOnOpenShift(t *testing.T) {
 	t.Parallel()
 	evaluator, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
@@ -36,7 +36,7 @@ func TestPodStartsOnKubernetesAndOnOpenShift(t *testing.T) {
 			s := p.Spec.SecurityContext
 			switch {
 			case openShift && (s.RunAsUser != nil || s.FSGroup != nil):
-				// The range of each namespace is its own (SecurityContextConstraints restricted-v2).
+				// OpenShift gives each namespace its own range of user IDs (SecurityContextConstraints restricted-v2).
 				t.Errorf("%s, %s: the pod asks for user %v and group %v, which are outside of the namespace's range", platform, contexts, s.RunAsUser, s.FSGroup)
 			case !openShift && (s.RunAsUser == nil || *s.RunAsUser != 1000):
 				// The image's user has a name and no number (verifyRunAsNonRoot in the kubelet).
@@ -46,7 +46,7 @@ func TestPodStartsOnKubernetesAndOnOpenShift(t *testing.T) {
 	}
 }
 
-func TestPodsWithMoreRightsAreRefused(t *testing.T) {
+func TestPodsThatViolateTheRestrictedStandardAreRejected(t *testing.T) {
 	t.Parallel()
 	const kafka, pool = "Kafka my-cluster: spec.kafka.template.", "KafkaNodePool dual: spec.template."
 	for name, tc := range map[string]struct{ kafka, pool, want, says string }{
@@ -115,8 +115,8 @@ func TestPodsWithMoreRightsAreRefused(t *testing.T) {
 	}
 }
 
-// Protections that contexts of older clusters lack are added without a restart.
-func TestAddedProtectionsAreNoNewRevision(t *testing.T) {
+// Restrictions that the security contexts of existing clusters lack are added without a restart.
+func TestAddedSecurityDefaultsDoNotChangeThePodRevision(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	in = changed(t, in, `{spec: {kafka: {template: {pod: {securityContext: {fsGroup: 1000}}, kafkaContainer: {securityContext: {readOnlyRootFilesystem: true}}}}}}`, "")
@@ -138,8 +138,8 @@ func TestAddedProtectionsAreNoNewRevision(t *testing.T) {
 	}
 }
 
-// Of an image that is not Kafka's own nobody knows the user.
-func TestUserOfAnotherImageHasToBeGiven(t *testing.T) {
+// Sluice does not know which user a custom image runs as.
+func TestCustomImageWithACustomSecurityContextNeedsANonRootUser(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	in = changed(t, in, `{spec: {kafka: {image: registry.example.com/kafka, template: {pod: {securityContext: {fsGroup: 1000}}}}}}`, "")

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-func TestWhatNoPodCanBeMadeFromIsNamed(t *testing.T) {
+func TestInvalidPodSettingsAreReportedWithTheirField(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		kafka, pool string
@@ -125,7 +125,7 @@ func TestWhatNoPodCanBeMadeFromIsNamed(t *testing.T) {
 	}
 }
 
-func TestJVMOptions(t *testing.T) {
+func TestJVMArgumentsFollowTheJVMOptionsAndTheMemoryLimit(t *testing.T) {
 	t.Parallel()
 	kafkas := []string{
 		"-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
@@ -192,9 +192,8 @@ func TestJVMOptions(t *testing.T) {
 	}
 }
 
-// The pool's template replaces the Kafka's, of the pod and of the container each
-// on its own, and it counts as soon as it is there.
-func TestWhoseTemplate(t *testing.T) {
+// A pool's pod template and container template each replace the Kafka's on their own, even if they are empty.
+func TestPoolTemplateReplacesTheKafkaTemplate(t *testing.T) {
 	t.Parallel()
 	const ofKafka = `{spec: {kafka: {template: {pod: {priorityClassName: of-kafka, schedulerName: of-kafka}, kafkaContainer: {env: [{name: A, value: of-kafka}]}}}}}`
 	for name, tc := range map[string]struct {
@@ -228,7 +227,7 @@ func TestWhoseTemplate(t *testing.T) {
 	}
 }
 
-func TestRackKey(t *testing.T) {
+func TestOnlyBrokersGetARackFromTheTopologyKey(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		rack               *apiv1.Rack
@@ -259,7 +258,7 @@ func TestRackKey(t *testing.T) {
 	}
 }
 
-func TestTheProbedListenerIsTheNodesOwn(t *testing.T) {
+func TestProbesUseThePortOfTheNodesRole(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		broker, controller bool
@@ -283,9 +282,8 @@ func TestTheProbedListenerIsTheNodesOwn(t *testing.T) {
 	}
 }
 
-// Admission is asked about every pod that is created; what the operator made is
-// complete.
-func TestTheWebhookFindsNothingToDo(t *testing.T) {
+// The pod webhook sees every pod that is created. A pod that the operator renders must already be complete.
+func TestPodWebhookLeavesRenderedPodsUnchanged(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"plain", "controller", "full"} {
 		t.Run(name, func(t *testing.T) {
@@ -307,9 +305,8 @@ func TestTheWebhookFindsNothingToDo(t *testing.T) {
 	}
 }
 
-// What is made may be changed by whoever sends it, and the Kafka and its pool come
-// from a cache that others read.
-func TestAPodSharesNothingWithItsInput(t *testing.T) {
+// Callers may modify the rendered pod, while the Kafka and its pool come from a shared cache.
+func TestModifyingARenderedPodDoesNotChangeTheKafkaOrThePool(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "full")
 	kafka, pool := in.Kafka.DeepCopy(), in.Pool.DeepCopy()

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-func TestWhatChangesTheRevision(t *testing.T) {
+func TestPodRevisionChangesOnlyIfARestartIsNeeded(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		kafka, pool string
@@ -65,9 +65,9 @@ func TestWhatChangesTheRevision(t *testing.T) {
 	}
 }
 
-// Every node is restarted where an upgrade of the operator changes the revision of
-// what nobody changed: change this test only with that in mind.
-func TestTheRevisionOfAPlainNodeStays(t *testing.T) {
+// If an operator upgrade changes the revision of an unchanged cluster, every node is restarted. Update the expected revision
+// only if that is intended.
+func TestPodRevisionIsStableAcrossOperatorReleases(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	if got, want := brokerpod.Revision(pod(t, in)), "104bf431ca04047a"; got != want {
@@ -75,7 +75,7 @@ func TestTheRevisionOfAPlainNodeStays(t *testing.T) {
 	}
 }
 
-func TestRevisionIsReadNotComputed(t *testing.T) {
+func TestFieldsAddedToALivePodDoNotChangeItsRevision(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	live := pod(t, in)
@@ -91,7 +91,7 @@ func TestRevisionIsReadNotComputed(t *testing.T) {
 	}
 }
 
-func TestChangeIsSaidInTheTermsOfTheResources(t *testing.T) {
+func TestRestartReasonNamesTheChangedKafkaOrPoolField(t *testing.T) {
 	t.Parallel()
 	const option = "option num.partitions changed from 1 to 3"
 	for name, tc := range map[string]struct {
@@ -138,7 +138,7 @@ func TestChangeIsSaidInTheTermsOfTheResources(t *testing.T) {
 	}
 }
 
-func TestChangeWhenEncryptionIsRemoved(t *testing.T) {
+func TestRestartReasonNamesTheStepWhileEncryptionIsRemoved(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "encrypted")
 	was := pod(t, in)
@@ -154,7 +154,7 @@ func TestChangeWhenEncryptionIsRemoved(t *testing.T) {
 	}
 }
 
-// The options of a controller have none of the listeners for clients.
+// A controller-only node has no configs for the clients' listeners.
 func TestAnEncryptedListenerRestartsNoController(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "controller")

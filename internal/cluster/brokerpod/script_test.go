@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// machine runs the scripts of a controller's pod in a folder that stands for its file
-// system. Java is a script that says what it was started with.
+// machine runs the scripts of a pod in a directory that stands in for the container's file system. Its java is a fake that
+// prints its arguments.
 type machine struct {
 	t    *testing.T
 	root string
@@ -67,7 +67,7 @@ func (m *machine) install(name, script string) {
 	}
 }
 
-// sleeper is a script in which sleep lasts until the test ends it.
+// sleeper is a running script in which the sleep command blocks until the test ends it.
 type sleeper struct {
 	t             *testing.T
 	asleep, awake *os.File
@@ -112,10 +112,10 @@ func (s sleeper) wake() {
 	}
 }
 
-// command is that of one of the pod's containers.
+// command returns the command of one of the pod's containers.
 func (m *machine) command(c corev1.Container) (*exec.Cmd, *strings.Builder) {
 	script := strings.ReplaceAll(c.Command[2], "/opt/kafka", m.root+"/opt/kafka")
-	// This only ends a test that would hang.
+	// The timeout only ends a test that would otherwise hang.
 	ctx, cancel := context.WithTimeout(m.t.Context(), 2*time.Minute)
 	m.t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", script, "kafka")
@@ -125,7 +125,7 @@ func (m *machine) command(c corev1.Container) (*exec.Cmd, *strings.Builder) {
 	return cmd, out
 }
 
-// start runs Kafka's own container to its end.
+// start runs the Kafka container's script until it exits.
 func (m *machine) start() (string, error) {
 	cmd, out := m.command(m.pod.Spec.Containers[0])
 	err := cmd.Run()
@@ -162,7 +162,7 @@ func TestWaitingControllerStopsWhenAsked(t *testing.T) {
 	if err := wait.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	// Nobody ends the sleep. A script that is killed has no exit code.
+	// The test never ends the sleep, so only the signal can stop the script. A script that is killed has no exit code.
 	if err := wait.Wait(); wait.ProcessState.ExitCode() != 1 || !strings.Contains(out.String(), "no metadata log") {
 		t.Errorf("it ended with %v, and said %q", err, out)
 	}
@@ -178,13 +178,13 @@ func TestKafkaDoesNotStartIfItIsStoppedWhileItsDisksAreFormatted(t *testing.T) {
 		t.Fatal(err)
 	}
 	formatting.wake()
-	// Without a trap this script is killed, and as process 1 it would go on.
+	// Without a trap, the signal kills the script here. As process 1 in a container, the script would keep running instead.
 	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 1 || out.String() != "" {
 		t.Errorf("it ended with %v, and said %q", err, out)
 	}
 }
 
-func TestNodeStartsWithItsDisks(t *testing.T) {
+func TestNodeStartsOnlyIfItsLogDirectoriesHaveVolumes(t *testing.T) {
 	t.Parallel()
 	t.Run("a controller with its metadata log", func(t *testing.T) {
 		t.Parallel()
@@ -230,7 +230,7 @@ func TestKafkaDoesNotStartWhileItsFilesAreCopied(t *testing.T) {
 	}
 }
 
-func TestPermissionToFormatIsForOnePod(t *testing.T) {
+func TestRecreatedPodDoesNotInheritThePermissionToFormat(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "controller")
 	running := pod(t, in)

@@ -36,9 +36,9 @@ func podSecurity() *corev1.PodSecurityContext {
 	}
 }
 
-// secure adapts a pod to platforms that assign user IDs, and adds the restrictions that a template's security contexts leave
-// unset.
-func secure(in Input, pod *corev1.Pod) {
+// applySecurityDefaults adapts a pod to platforms that assign user IDs, and adds the restrictions that a template's security
+// contexts leave unset.
+func applySecurityDefaults(in Input, pod *corev1.Pod) {
 	p, c := pod.Spec.SecurityContext, pod.Spec.Containers[0].SecurityContext
 	if in.AssignsUsers && !choosesUser(in) {
 		p.RunAsUser, p.RunAsGroup, p.FSGroup = nil, nil, nil

@@ -79,7 +79,7 @@ func service(kafka *apiv1.Kafka, f *faults, name, part string, t *apiv1.Internal
 	if t == nil {
 		return s
 	}
-	customise(&s.ObjectMeta, t.Metadata, f.inTemplate(kafka, part))
+	applyMetadataTemplate(&s.ObjectMeta, t.Metadata, f.inTemplate(kafka, part))
 	if t.IPFamilyPolicy != "" {
 		s.Spec.IPFamilyPolicy = ptr.To(corev1.IPFamilyPolicy(t.IPFamilyPolicy))
 	}
@@ -95,15 +95,15 @@ func servicePort(name string, port int) corev1.ServicePort {
 	}
 }
 
-// customise adds a template's labels and annotations to an object. The object's own labels take precedence, because
+// applyMetadataTemplate adds a template's labels and annotations to an object. The object's own labels take precedence, because
 // selectors rely on them.
-func customise(o *metav1.ObjectMeta, m *apiv1.MetadataTemplate, at place) {
+func applyMetadataTemplate(o *metav1.ObjectMeta, m *apiv1.MetadataTemplate, at fieldRef) {
 	labels, annotations := metadata(m, at)
 	o.Labels = merge(labels, o.Labels)
 	o.Annotations = annotations
 }
 
-func (f *faults) inTemplate(kafka *apiv1.Kafka, part string) place {
+func (f *faults) inTemplate(kafka *apiv1.Kafka, part string) fieldRef {
 	return f.in(apiv1.KindKafka, kafka.Name, field.NewPath("spec", "kafka", "template", part))
 }
 

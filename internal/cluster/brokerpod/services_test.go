@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-func TestDisruptionBudget(t *testing.T) {
+func TestPDBAllowsOneEvictionAtATime(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	for existing, want := range map[int]int{0: 0, 1: 0, 2: 1, 5: 4} {
@@ -23,9 +23,8 @@ func TestDisruptionBudget(t *testing.T) {
 	}
 }
 
-// The budget counts all pods of the cluster, the headless service names them all,
-// and the bootstrap service leads to brokers alone.
-func TestWhatIsSelected(t *testing.T) {
+// The PDB and the headless Service select all pods of the cluster, and the bootstrap Service selects only the brokers.
+func TestPDBAndServicesSelectTheRightPods(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	services, err := brokerpod.Services(in.Kafka, false)
@@ -57,7 +56,7 @@ func TestWhatIsSelected(t *testing.T) {
 	}
 }
 
-func TestTemplatesOfAClusterThatAreNone(t *testing.T) {
+func TestInvalidServiceAndPDBTemplatesAreReportedWithTheirField(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	in = changed(t, in, `{spec: {kafka: {template: {brokersService: {metadata: {labels: 3}}, podDisruptionBudget: {metadata: {annotations: {a: 1}}}}}}}`, "")
@@ -71,7 +70,7 @@ func TestTemplatesOfAClusterThatAreNone(t *testing.T) {
 	}
 }
 
-func TestConfigMapWithoutARack(t *testing.T) {
+func TestConfigMapHasNoRackKeyUntilTheRackIsKnown(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "full")
 	if _, there := brokerpod.ConfigMap(in, "", "4.3-IV0", nil).Data[brokerpod.KeyRack]; there {

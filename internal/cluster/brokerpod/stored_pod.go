@@ -53,7 +53,7 @@ func AcceptedName(pod *corev1.Pod) string { return pod.Name + "-" + Revision(pod
 // latest revision of a node has the highest number.
 func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.ControllerRevision, error) {
 	if parts.ConfigMap != nil {
-		parts.ConfigMap = WithRack(parts.ConfigMap, nil) // it is that of the node that the pod runs on
+		parts.ConfigMap = WithRack(parts.ConfigMap, nil) // the rack depends on where the pod is scheduled
 	}
 	raw, err := json.Marshal(parts)
 	if err != nil {
@@ -91,7 +91,7 @@ func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
 	for _, c := range parts.Claims {
 		c.Namespace = r.Namespace
 		// Earlier releases stored some PVCs with a resourceVersion, with which they cannot be created.
-		c.ObjectMeta = created(c.ObjectMeta)
+		c.ObjectMeta = withoutServerFields(c.ObjectMeta)
 	}
 	return parts, nil
 }
@@ -100,7 +100,7 @@ func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
 // that the webhooks recognize them. The annotations that requested a restart or permitted formatting the disk are removed,
 // because they applied only to the running pod.
 func Recreated(running *corev1.Pod) *corev1.Pod {
-	pod := &corev1.Pod{ObjectMeta: created(running.ObjectMeta), Spec: *running.Spec.DeepCopy()}
+	pod := &corev1.Pod{ObjectMeta: withoutServerFields(running.ObjectMeta), Spec: *running.Spec.DeepCopy()}
 	delete(pod.Annotations, apiv1.AnnotationManualRollingUpdate)
 	delete(pod.Annotations, apiv1.AnnotationStart)
 	pod.Spec.NodeName = ""
@@ -116,7 +116,7 @@ func Recreated(running *corev1.Pod) *corev1.Pod {
 // WithRack returns a copy of a node's desired or live ConfigMap with the given rack, ready to be applied. A nil rack removes
 // the key.
 func WithRack(cm *corev1.ConfigMap, rack *string) *corev1.ConfigMap {
-	out := &corev1.ConfigMap{ObjectMeta: created(cm.ObjectMeta), Data: maps.Clone(cm.Data)}
+	out := &corev1.ConfigMap{ObjectMeta: withoutServerFields(cm.ObjectMeta), Data: maps.Clone(cm.Data)}
 	delete(out.Data, KeyRack)
 	if rack != nil {
 		out.Data[KeyRack] = *rack
@@ -124,8 +124,8 @@ func WithRack(cm *corev1.ConfigMap, rack *string) *corev1.ConfigMap {
 	return out
 }
 
-// created returns an object's metadata without the fields that the API server adds.
-func created(m metav1.ObjectMeta) metav1.ObjectMeta {
+// withoutServerFields returns an object's metadata without the fields that the API server adds.
+func withoutServerFields(m metav1.ObjectMeta) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Name: m.Name, Namespace: m.Namespace, Labels: maps.Clone(m.Labels), Annotations: maps.Clone(m.Annotations),
 		OwnerReferences: m.OwnerReferences,

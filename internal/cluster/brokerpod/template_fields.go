@@ -19,29 +19,29 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// object decodes a field that is stored as raw JSON; nil if it is absent. Unknown fields are
+// decodeObject decodes a field that is stored as raw JSON; nil if it is absent. Unknown fields are
 // ignored, as the API server does.
-func object[T any](j *apiextensionsv1.JSON, at place) *T {
+func decodeObject[T any](j *apiextensionsv1.JSON, at fieldRef) *T {
 	if j == nil || len(j.Raw) == 0 {
 		return nil
 	}
 	var v T
 	if err := utiljson.Unmarshal(j.Raw, &v); err != nil {
-		at.fault("not a valid %s: %s", kindOf[T](), reason(err))
+		at.fault("not a valid %s: %s", kindOf[T](), describeJSONError(err))
 		return nil
 	}
 	return &v
 }
 
-// list decodes a list of elements that are stored as raw JSON.
-func list[T any](js []apiextensionsv1.JSON, at place) []T {
+// decodeList decodes a list of elements that are stored as raw JSON.
+func decodeList[T any](js []apiextensionsv1.JSON, at fieldRef) []T {
 	var all []T
 	for i := range js {
 		if len(js[i].Raw) == 0 {
 			at.index(i).fault("must not be null: remove it")
 			continue
 		}
-		if v := object[T](&js[i], at.index(i)); v != nil {
+		if v := decodeObject[T](&js[i], at.index(i)); v != nil {
 			all = append(all, *v)
 		}
 	}
@@ -60,8 +60,8 @@ func kindOf[T any]() string {
 	return "map"
 }
 
-// reason describes a JSON decoding error without mentioning Go types, if possible.
-func reason(err error) string {
+// describeJSONError describes a JSON decoding error without mentioning Go types, if possible.
+func describeJSONError(err error) string {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return cmp.Or(wrong.Field, "it") + " is a JSON " + wrong.Value
 	}
@@ -69,7 +69,7 @@ func reason(err error) string {
 }
 
 // quantity parses a Kubernetes quantity; nil if it is absent or invalid.
-func quantity(text string, at place) *resource.Quantity {
+func quantity(text string, at fieldRef) *resource.Quantity {
 	if text == "" {
 		return nil
 	}
@@ -82,7 +82,7 @@ func quantity(text string, at place) *resource.Quantity {
 }
 
 // metadata returns the labels and annotations of a template.
-func metadata(m *apiv1.MetadataTemplate, at place) (labels, annotations map[string]string) {
+func metadata(m *apiv1.MetadataTemplate, at fieldRef) (labels, annotations map[string]string) {
 	if m == nil {
 		return nil, nil
 	}
@@ -95,12 +95,12 @@ func metadata(m *apiv1.MetadataTemplate, at place) (labels, annotations map[stri
 const maxAnnotations = 256 << 10
 
 // stringMap decodes a map of strings; null values are left out.
-func stringMap(j *apiextensionsv1.JSON, at place) map[string]string {
+func stringMap(j *apiextensionsv1.JSON, at fieldRef) map[string]string {
 	if j != nil && len(j.Raw) > maxAnnotations {
 		at.fault("must have at most %d KiB", maxAnnotations>>10)
 		return nil
 	}
-	all := object[map[string]apiextensionsv1.JSON](j, at)
+	all := decodeObject[map[string]apiextensionsv1.JSON](j, at)
 	if all == nil {
 		return nil
 	}
@@ -159,8 +159,8 @@ func (f Fault) String() string {
 }
 
 // in returns a handle for reporting faults in one field of a resource.
-func (f *faults) in(kind, name string, path *field.Path) place {
-	return place{faults: f, kind: kind, name: name, path: path}
+func (f *faults) in(kind, name string, path *field.Path) fieldRef {
+	return fieldRef{faults: f, kind: kind, name: name, path: path}
 }
 
 func (f *faults) err() error {
@@ -174,36 +174,36 @@ func (f *faults) err() error {
 	return fmt.Errorf("%w: %s", ErrInvalid, strings.Join(texts, "; "))
 }
 
-// place identifies a field of a resource, so that faults can be reported for that field.
-type place struct {
+// fieldRef identifies a field of a resource, so that faults can be reported for that field.
+type fieldRef struct {
 	faults     *faults
 	kind, name string
 	path       *field.Path
 }
 
-func (p place) child(name string) place {
+func (p fieldRef) child(name string) fieldRef {
 	p.path = p.path.Child(name)
 	return p
 }
 
-func (p place) index(i int) place {
+func (p fieldRef) index(i int) fieldRef {
 	p.path = p.path.Index(i)
 	return p
 }
 
-func (p place) key(name string) place {
+func (p fieldRef) key(name string) fieldRef {
 	p.path = p.path.Key(name)
 	return p
 }
 
 // fault reports what is wrong and what to do about it.
-func (p place) fault(format string, args ...any) {
+func (p fieldRef) fault(format string, args ...any) {
 	p.faults.all = append(p.faults.all, Fault{Kind: p.kind, Name: p.name, Path: p.path, Message: fmt.Sprintf(format, args...)})
 }
 
 // of is like in for a field that a pool can override. The field is in the pool's spec if ofPool is true, and in the Kafka's
 // spec.kafka otherwise.
-func (f *faults) of(in Input, ofPool bool, path ...string) place {
+func (f *faults) of(in Input, ofPool bool, path ...string) fieldRef {
 	if ofPool {
 		return f.in(apiv1.KindKafkaNodePool, in.Pool.Name, field.NewPath("spec", path...))
 	}

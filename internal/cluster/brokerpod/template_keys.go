@@ -24,7 +24,7 @@ func recordKeys(labels, annotations map[string]string) map[string]string {
 	if len(labels)+len(annotations) == 0 {
 		return nil
 	}
-	raw, _ := json.Marshal(templateKeys{slices.Sorted(maps.Keys(labels)), slices.Sorted(maps.Keys(annotations))}) // strings cannot fail
+	raw, _ := json.Marshal(templateKeys{slices.Sorted(maps.Keys(labels)), slices.Sorted(maps.Keys(annotations))}) // marshaling strings cannot fail
 	return map[string]string{apiv1.AnnotationTemplateKeys: string(raw)}
 }
 

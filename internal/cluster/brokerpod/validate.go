@@ -18,10 +18,10 @@ func CheckKafka(kafka *apiv1.Kafka) []Fault {
 	pool := &apiv1.KafkaNodePool{}
 	pool.Spec.Storage = &apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: apiv1.StoragePersistentClaim, Size: "1Gi"}}
 	f := &faults{}
-	checkNode(specimen(kafka, pool), f)
+	checkNode(sampleInput(kafka, pool), f)
 	services(kafka, f)
-	checkListeners(specimen(kafka, pool), f)
-	externalServices(kafka, []Input{specimen(kafka, pool)}, f)
+	checkListeners(sampleInput(kafka, pool), f)
+	externalServices(kafka, []Input{sampleInput(kafka, pool)}, f)
 	disruptionBudget(kafka, 0, f)
 	networkPolicy(kafka, "", nil, f)
 	return f.only(apiv1.KindKafka)
@@ -30,11 +30,11 @@ func CheckKafka(kafka *apiv1.Kafka) []Fault {
 // CheckPool is CheckKafka for a pool.
 func CheckPool(pool *apiv1.KafkaNodePool) []Fault {
 	f := &faults{}
-	checkNode(specimen(&apiv1.Kafka{}, pool), f)
+	checkNode(sampleInput(&apiv1.Kafka{}, pool), f)
 	return f.only(apiv1.KindKafkaNodePool)
 }
 
-func specimen(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) Input {
+func sampleInput(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) Input {
 	return Input{
 		Kafka: kafka, Pool: pool,
 		Node: nodepool.Node{Pool: pool.Name, Pod: nodepool.PodName(kafka.Name, pool.Name, 0), Broker: true},

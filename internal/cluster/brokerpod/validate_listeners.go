@@ -23,7 +23,7 @@ func checkListeners(in Input, f *faults) {
 		at := f.of(in, false, "listeners").index(i).child("configuration")
 		var c brokerconfig.ListenerConfiguration
 		if err := utiljson.Unmarshal(l.Configuration.Raw, &c); err != nil {
-			at.fault("has a value of the wrong type: %s", reason(err))
+			at.fault("has a value of the wrong type: %s", describeJSONError(err))
 			continue
 		}
 		checkBrokerEntries(c.Brokers, at.child("brokers"))
@@ -37,7 +37,7 @@ func checkListeners(in Input, f *faults) {
 }
 
 // checkRestrictions keeps a port from being exposed without a protection that the user expects.
-func checkRestrictions(l apiv1.KafkaListener, c brokerconfig.ListenerConfiguration, at place) {
+func checkRestrictions(l apiv1.KafkaListener, c brokerconfig.ListenerConfiguration, at fieldRef) {
 	if l.Type == apiv1.ListenerNodePort && len(c.SourceRanges) > 0 {
 		at.child("loadBalancerSourceRanges").fault("does not restrict a node port: use type loadbalancer, or remove this option and use a firewall")
 	}
@@ -46,7 +46,7 @@ func checkRestrictions(l apiv1.KafkaListener, c brokerconfig.ListenerConfigurati
 	}
 }
 
-func checkBrokerEntries(brokers []brokerconfig.BrokerConfiguration, at place) {
+func checkBrokerEntries(brokers []brokerconfig.BrokerConfiguration, at fieldRef) {
 	for i, b := range brokers {
 		switch {
 		case b.Broker == nil:
@@ -59,7 +59,7 @@ func checkBrokerEntries(brokers []brokerconfig.BrokerConfiguration, at place) {
 	}
 }
 
-func checkSharedSettings(c brokerconfig.ListenerConfiguration, at place) {
+func checkSharedSettings(c brokerconfig.ListenerConfiguration, at fieldRef) {
 	for i, name := range c.Bootstrap.AlternativeNames {
 		if !brokerconfig.IsCertificateName(name) {
 			at.child("bootstrap").child("alternativeNames").index(i).fault("must be a DNS name or an IP address, without a port")

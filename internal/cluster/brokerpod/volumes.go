@@ -37,7 +37,7 @@ func mounts(in Input) []corev1.VolumeMount {
 // volumes returns the node's own volumes, then the volumes of the pod template in their order, and then the templated
 // volumes, which differ for each node.
 func volumes(in Input, f *faults) []corev1.Volume {
-	return append(plainVolumes(in, f), templated(in, f)...)
+	return append(plainVolumes(in, f), templatedVolumes(in, f)...)
 }
 
 func plainVolumes(in Input, f *faults) []corev1.Volume {
@@ -60,7 +60,7 @@ func plainVolumes(in Input, f *faults) []corev1.Volume {
 	}
 	if template != nil {
 		for i, v := range template.Volumes {
-			all = append(all, additional(v, at.child("volumes").index(i)))
+			all = append(all, additionalVolume(v, at.child("volumes").index(i)))
 		}
 	}
 	return all
@@ -82,7 +82,7 @@ func disks(in Input, f *faults) []corev1.Volume {
 }
 
 // specOf returns a disk's entry in the pool's storage spec, and that entry's field path.
-func specOf(in Input, v brokerconfig.Volume, f *faults) (apiv1.SingleVolume, place) {
+func specOf(in Input, v brokerconfig.Volume, f *faults) (apiv1.SingleVolume, fieldRef) {
 	at := f.of(in, true, "storage")
 	storage := in.Pool.Spec.Storage
 	if storage.Type != apiv1.StorageJBOD {
@@ -96,19 +96,19 @@ func specOf(in Input, v brokerconfig.Volume, f *faults) (apiv1.SingleVolume, pla
 	return apiv1.SingleVolume{}, at
 }
 
-// additional converts a volume of the pod template, which is the same for every node.
-func additional(v apiv1.AdditionalVolume, at place) corev1.Volume {
+// additionalVolume converts a volume of the pod template, which is the same for every node.
+func additionalVolume(v apiv1.AdditionalVolume, at fieldRef) corev1.Volume {
 	return corev1.Volume{Name: v.Name, VolumeSource: corev1.VolumeSource{
 		Secret:                v.Secret.DeepCopy(),
 		ConfigMap:             v.ConfigMap.DeepCopy(),
 		PersistentVolumeClaim: v.PersistentVolumeClaim.DeepCopy(),
-		EmptyDir:              object[corev1.EmptyDirVolumeSource](v.EmptyDir, at.child("emptyDir")),
-		CSI:                   object[corev1.CSIVolumeSource](v.CSI, at.child("csi")),
-		Image:                 object[corev1.ImageVolumeSource](v.Image, at.child("image")),
+		EmptyDir:              decodeObject[corev1.EmptyDirVolumeSource](v.EmptyDir, at.child("emptyDir")),
+		CSI:                   decodeObject[corev1.CSIVolumeSource](v.CSI, at.child("csi")),
+		Image:                 decodeObject[corev1.ImageVolumeSource](v.Image, at.child("image")),
 	}}
 }
 
-func templated(in Input, f *faults) []corev1.Volume {
+func templatedVolumes(in Input, f *faults) []corev1.Volume {
 	applied, err := templating.ForKafkaNode(in.Kafka, in.Pool)
 	if err != nil {
 		f.in(applied.Kind, applied.Name, field.NewPath(applied.Path)).fault("%v", err)

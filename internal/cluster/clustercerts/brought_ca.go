@@ -35,16 +35,17 @@ func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 	return spec != nil && json.Unmarshal(spec.Raw, &ca) == nil && ca.GenerateCertificateAuthority != nil && !*ca.GenerateCertificateAuthority
 }
 
-// isBrought reports whether a CA is the user's, so that its Secrets must not be written:
+// isBrought reports whether the user provides a CA, in which case the operator must not write its Secrets. That is so in
+// any of these cases:
 //
-//   - It was before. It stays so while its Secrets are missing or are being edited.
-//   - The Kafka declares it, and one of the Secrets is not the operator's, whatever it contains.
-//   - The Kafka declares it, and the cluster has no generated CA. Secrets that are missing are waited for.
-//   - It is an intermediate CA, or the Kafka declares it and cert-manager did not create it. This also holds for
+//   - A signing copy shows that the CA was user-provided before. This lasts while its Secrets are missing or being edited.
+//   - The Kafka declares the CA as the user's, and one of its Secrets is not the operator's, whatever it contains.
+//   - The Kafka declares the CA as the user's, and the cluster has no generated CA. The operator waits for missing Secrets.
+//   - The CA is an intermediate CA, or the Kafka declares it and cert-manager did not create it. This also applies to
 //     Secrets that an older operator has written.
 func (c *cluster) isBrought(name, file string) bool {
 	declared, published := DeclaresCA(c.Kafka, name), publishedCA(name)
-	if c.Secrets[signingCopy(name)] != nil || declared && (c.isOfOthers(name) || c.isOfOthers(published) || !c.hasGeneratedCA(name, file)) {
+	if c.Secrets[signingCopy(name)] != nil || declared && (c.isWrittenByOthers(name) || c.isWrittenByOthers(published) || !c.hasGeneratedCA(name, file)) {
 		return true
 	}
 	all := slices.Concat(readCertificates(c.data(published, keyCA)), readCertificates(c.data(name, corev1.TLSCertKey)))
@@ -53,13 +54,13 @@ func (c *cluster) isBrought(name, file string) bool {
 			return false
 		}
 		needsNoKey := declared && file == brokerconfig.FileClientsCA
-		return c.isOfOthers(published) || needsNoKey || c.withKey(ca, name) != nil
+		return c.isWrittenByOthers(published) || needsNoKey || c.withKey(ca, name) != nil
 	})
 }
 
 // hasGeneratedCA reports whether the cluster publishes, or signs with, a CA that cert-manager generated for it.
 func (c *cluster) hasGeneratedCA(name, file string) bool {
-	current := c.liveCAs(file) // the one that signs is the first
+	current := c.liveCAs(file) // the signing CA comes first
 	if len(current) == 0 {
 		current = readCertificates(c.data(name, corev1.TLSCertKey))
 	}
@@ -67,8 +68,8 @@ func (c *cluster) hasGeneratedCA(name, file string) bool {
 	return slices.ContainsFunc(all, func(ca *x509.Certificate) bool { return c.isGenerated(ca, name) })
 }
 
-// isOfOthers reports whether a Secret has the cluster's label but has never been written by the operator.
-func (c *cluster) isOfOthers(secret string) bool {
+// isWrittenByOthers reports whether a Secret has the cluster's label but has never been written by the operator.
+func (c *cluster) isWrittenByOthers(secret string) bool {
 	s := c.Secrets[secret]
 	return s != nil && s.Labels[apiv1.LabelCluster] == c.Kafka.Name && !c.isOwn(s)
 }
@@ -110,10 +111,10 @@ func (c *cluster) observeBrought(a *authority) {
 		}
 	}
 	if a.signing = c.pairIn(signingCopy(a.name)); a.signing == nil && len(a.live) == 0 {
-		a.signing = a.issued // no node has to learn of it first
+		a.signing = a.issued // the nodes trust no CA yet, so there is nothing to wait for
 	}
 	if a.signing == nil {
-		a.signing = c.pairIn(a.name) // it signed before the CA was a brought one
+		a.signing = c.pairIn(a.name) // the key pair that signed before the user provided a CA
 	}
 }
 

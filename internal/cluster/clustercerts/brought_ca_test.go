@@ -27,11 +27,11 @@ import (
 type companyCA struct {
 	*x509.Certificate
 	key *ecdsa.PrivateKey
-	// chain has its certificate and those above it.
+	// chain has the CA's certificate, followed by the certificates of its parent CAs.
 	chain []byte
 }
 
-// below returns a CA that is valid from now on, which is a root if there is no parent.
+// below returns a new CA that parent signs and that is valid from now on. It is a root if parent is nil.
 func (w *world) below(parent *companyCA, name string, key *ecdsa.PrivateKey, years int, changes ...func(*x509.Certificate)) *companyCA {
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(w.now.Unix()), Subject: pkix.Name{CommonName: name}, NotBefore: w.now, NotAfter: w.now.AddDate(years, 0, 0),
@@ -47,7 +47,8 @@ func (w *world) below(parent *companyCA, name string, key *ecdsa.PrivateKey, yea
 	return &companyCA{parseAll(own)[0], key, slices.Concat(own, parent.chain)}
 }
 
-// bring writes the Secrets of a CA as Strimzi's documentation says, and returns a check that they stay so.
+// bring writes the Secrets of a user-provided CA as Strimzi's documentation describes. It returns a function that checks
+// that they are unchanged.
 func (w *world) bring(name string, key *ecdsa.PrivateKey, bundle []byte) (unchanged func()) {
 	var written []*corev1.Secret
 	for secret, data := range map[string]map[string][]byte{name: {"ca.key": encodeKey(key)}, name + "-cert": {"ca.crt": bundle}} {
@@ -68,7 +69,7 @@ func declared() *apiextensionsv1.JSON {
 	return &apiextensionsv1.JSON{Raw: []byte(`{"generateCertificateAuthority": false}`)}
 }
 
-// wantServedFor checks that a client which has only one CA accepts all nodes at a time.
+// wantServedFor checks that a client which trusts only the given CA accepts all nodes at the given time.
 func (w *world) wantServedFor(ca *x509.Certificate, at time.Time) {
 	w.t.Helper()
 	for _, m := range w.members {
@@ -109,14 +110,14 @@ func (w *world) wantReasons(want ...string) {
 	}
 }
 
-// skip lets days pass, and cert-manager renew what has expired meanwhile.
+// skip advances the clock by some days, and lets cert-manager renew the certificates that have expired.
 func (w *world) skip(days int) {
 	w.now = w.now.AddDate(0, 0, days)
 	w.catchUp(3 * time.Minute)
 	w.pass(10 * time.Minute)
 }
 
-func TestABroughtCAKeepsItsChainAndIsRenewedByItsOwner(t *testing.T) {
+func TestUserProvidedCAKeepsItsChainAndCanBeRenewed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 41)
 	root := w.below(nil, "root", newKey(), 20)
@@ -130,7 +131,7 @@ func TestABroughtCAKeepsItsChainAndIsRenewedByItsOwner(t *testing.T) {
 	if !has([]byte(w.decision.ClientsTrust), root.Certificate) {
 		t.Error("the status lacks the root")
 	}
-	// The CAs above sign for the whole company.
+	// The parent CAs sign for the whole company, so the nodes must not trust them.
 	w.wantTrusted(brokerconfig.FileClusterCA, ca.Certificate)
 	w.wantTrusted(brokerconfig.FileClientsCA, users.Certificate)
 
@@ -155,8 +156,8 @@ func TestABroughtCAKeepsItsChainAndIsRenewedByItsOwner(t *testing.T) {
 	usersUnchanged()
 }
 
-// No node refuses another meanwhile, which the world checks.
-func TestABroughtCAIsReplacedByItsOwner(t *testing.T) {
+// The simulation checks throughout that no node rejects another node.
+func TestUserCanReplaceTheCAWithoutNodesRejectingEachOther(t *testing.T) {
 	t.Parallel()
 	for name, first := range map[string]func(w *world){
 		"one that was brought": func(w *world) {
@@ -186,7 +187,7 @@ func TestABroughtCAIsReplacedByItsOwner(t *testing.T) {
 	}
 }
 
-func TestABroughtCAIsNotReplacedWhenItIsDamaged(t *testing.T) {
+func TestDamagedUserProvidedCAIsNotReplaced(t *testing.T) {
 	t.Parallel()
 	const unreadable = "CertificateMissing your own CA cannot be read"
 	for name, tc := range map[string]struct {
@@ -225,7 +226,7 @@ func TestABroughtCAIsNotReplacedWhenItIsDamaged(t *testing.T) {
 	}
 }
 
-func TestNoNodeStartsWithABroughtCAThatCannotSign(t *testing.T) {
+func TestNoNodeStartsIfTheUserProvidedCACannotSign(t *testing.T) {
 	t.Parallel()
 	for want, years := range map[string]int{"your own CA cannot be read": 1, "CertificateExpired your own CA": 0} {
 		w := newWorld(t, 44)
@@ -244,7 +245,7 @@ func TestNoNodeStartsWithABroughtCAThatCannotSign(t *testing.T) {
 	}
 }
 
-func TestADeclaredCAIsWaitedFor(t *testing.T) {
+func TestNewClusterWaitsForTheSecretsOfAUserProvidedCA(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 4)
 	w.kafka.Spec.ClusterCA = declared()
@@ -273,7 +274,7 @@ func TestADeclaredCAIsWaitedFor(t *testing.T) {
 }
 
 // Version 0.2.0 generated the CAs that were declared and missing.
-func TestARunningClusterKeepsItsGeneratedCAsThoughOthersAreDeclared(t *testing.T) {
+func TestRunningClusterKeepsItsGeneratedCAsUntilTheUserProvidesOthers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 47)
 	w.pass(10 * time.Minute)
@@ -296,7 +297,7 @@ func TestARunningClusterKeepsItsGeneratedCAsThoughOthersAreDeclared(t *testing.T
 	w.wantReasons("GeneratedCAInUse", "GeneratedCAInUse")
 }
 
-func TestAnUnreadableCASaysWhy(t *testing.T) {
+func TestWarningExplainsWhyAUserProvidedCACannotBeRead(t *testing.T) {
 	t.Parallel()
 	withKey := func(key []byte) func(*world) {
 		return func(w *world) { w.secrets["shop-cluster-ca"].Data["ca.key"] = key }
@@ -323,7 +324,7 @@ func TestAnUnreadableCASaysWhy(t *testing.T) {
 	}
 }
 
-func TestARenewedCAIsNotEnoughWhileNodesSendThePreviousOne(t *testing.T) {
+func TestExpiryWarningStaysWhileNodesServeTheCAFromBeforeItsRenewal(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 48)
 	root := w.below(nil, "root", newKey(), 20)

@@ -77,7 +77,7 @@ func (c *cluster) whyUnreadable(a *authority) string {
 		needed = []string{published}
 	}
 	absent := slices.DeleteFunc(needed, func(name string) bool { return c.Secrets[name] != nil })
-	bundle := cas(c.data(published, keyCA))
+	bundle := readCAs(c.data(published, keyCA))
 	key := c.data(a.name, keyCAKey)
 	theKey := "the key in " + keyCAKey + " of Secret " + a.name
 	switch {

@@ -21,15 +21,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// certManager issues the certificates of a world as cert-manager does.
+// certManager is a fake cert-manager that issues the certificates of a world.
 type certManager struct {
 	*world
 	stops time.Time
 	// backdates is how long before their issuance certificates are valid.
 	backdates time.Duration
-	// issuing are the certificates that are being issued, with when that is done.
+	// issuing has the certificates that are being issued, with the time at which each will be ready.
 	issuing map[string]time.Time
-	// renewAt is when the certificate in a Secret that it has examined is renewed.
+	// renewAt has the renewal time of the certificate in each Secret that has been examined.
 	renewAt map[*corev1.Secret]time.Time
 }
 
@@ -81,7 +81,7 @@ func combine(data map[string][]byte) string {
 	return string(data[corev1.TLSPrivateKeyKey]) + "\n" + string(data[corev1.TLSCertKey])
 }
 
-// secretOf is the Secret with which an issuer signs. Those of users have their own names.
+// secretOf returns the Secret with which an issuer signs. A user's issuer signs with the Secret of the same name.
 func (m *certManager) secretOf(issuer string) string {
 	for _, o := range m.decision.Objects {
 		if i, ok := o.(*certmanagerv1.Issuer); ok && i.Name == issuer {

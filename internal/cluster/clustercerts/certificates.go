@@ -47,7 +47,7 @@ type certificate struct {
 }
 
 // ofIssuer reports whether the user's own issuer signs a certificate.
-func (one *certificate) ofIssuer() bool { return one.ofNode && !one.ofClusterCA }
+func (cert *certificate) ofIssuer() bool { return cert.ofNode && !cert.ofClusterCA }
 
 // issuers returns the desired Issuers: a self-signed Issuer that signs the CAs, and one Issuer for each CA. A clients CA
 // without a key gets no Issuer.
@@ -71,13 +71,13 @@ func (c *cluster) desiredCertificates() []*certificate {
 	name := c.Kafka.Name
 	ofCluster, ofClients := lifetimeOf(c.Kafka.Spec.ClusterCA), lifetimeOf(c.Kafka.Spec.ClientsCA)
 	all := slices.DeleteFunc([]*certificate{
-		c.authority(clusterCAName(name), ofCluster.orYears()),
-		c.authority(clientsCAName(name), ofClients.orYears()),
+		c.authority(clusterCAName(name), ofCluster.orTenYears()),
+		c.authority(clientsCAName(name), ofClients.orTenYears()),
 		c.observed(c.client(name+"-cluster-operator", "operator", brokerpod.OperatorCertificate(name), ofCluster), false),
-	}, func(one *certificate) bool { return c.brought[one.desired.Name] })
+	}, func(cert *certificate) bool { return c.brought[cert.desired.Name] })
 	if c.Kafka.Spec.HasUserOperator() {
 		// The user operator reads its certificate only when it starts.
-		all = append(all, c.observed(c.client(userOperatorCertificate(name), "user-operator", userOperatorSecrets(name)[0], ofCluster.orYears()), false))
+		all = append(all, c.observed(c.client(userOperatorCertificate(name), "user-operator", userOperatorSecrets(name)[0], ofCluster.orTenYears()), false))
 	}
 	for _, n := range c.Nodes {
 		names, public := c.serverNames(n)
@@ -162,9 +162,9 @@ func (c *cluster) observed(desired *certmanagerv1.Certificate, ofNode bool) *cer
 }
 
 func (c *cluster) observedOfNode(desired *certmanagerv1.Certificate, n nodepool.Node) *certificate {
-	one := c.observed(desired, true)
-	one.node = n
-	return one
+	cert := c.observed(desired, true)
+	cert.node = n
+	return cert
 }
 
 // commonName picks one of the server names as the common name. Some issuers require a common name, and X.509 limits it to 64

@@ -15,20 +15,20 @@ func (c *cluster) readClientsBundle(a *authority) {
 	if s == nil {
 		return
 	}
-	main := cas(s.Data[keyCA])
+	main := readCAs(s.Data[keyCA])
 	damaged := len(main) == 0
 	a.known, a.ignored = lowestCAs(main, nil)
 	for _, key := range slices.Sorted(maps.Keys(s.Data)) {
-		if key == keyCA || !strings.HasSuffix(key, ".crt") || len(a.known) >= mostInBundle {
+		if key == keyCA || !strings.HasSuffix(key, ".crt") || len(a.known) >= maxCertificatesInBundle {
 			continue
 		}
-		entry := cas(s.Data[key])
+		entry := readCAs(s.Data[key])
 		damaged = damaged || len(entry) == 0
 		lowest, ignored := lowestCAs(entry, main)
 		a.known = append(a.known, lowest...)
 		a.ignored = append(a.ignored, ignored...)
 	}
-	a.known = a.known[:min(len(a.known), mostInBundle)]
+	a.known = a.known[:min(len(a.known), maxCertificatesInBundle)]
 	if damaged {
 		a.known = append(a.known, a.live...)
 	}
@@ -43,7 +43,7 @@ func lowestCAs(entry, main []*x509.Certificate) (lowest, ignored []*x509.Certifi
 	for _, ca := range latestFirst(entry) {
 		switch {
 		case slices.ContainsFunc(all, func(child *x509.Certificate) bool {
-			return !isSame(child, ca) && !isRoot(child) && signerOf(child).is(ca)
+			return !isSameCA(child, ca) && !isRoot(child) && signerOf(child).is(ca)
 		}):
 		case incomplete && isRoot(ca):
 			ignored = append(ignored, ca)
@@ -57,15 +57,15 @@ func lowestCAs(entry, main []*x509.Certificate) (lowest, ignored []*x509.Certifi
 // observeWithoutKey fills in the state of a user-provided clients CA that has no usable key. Brokers need only the CA's
 // certificate.
 func (c *cluster) observeWithoutKey(a *authority) {
-	bundle := cas(c.data(publishedCA(a.name), keyCA))
+	bundle := readCAs(c.data(publishedCA(a.name), keyCA))
 	lowest, _ := lowestCAs(bundle, nil)
 	if len(lowest) == 0 {
-		a.known = slices.Clone(a.live) // until the user has repaired the Secret
+		a.known = slices.Clone(a.live) // keep the trusted CAs until the user has repaired the Secret
 		return
 	}
 	a.usersChain = slices.Concat(lowest[:1], chainAbove(lowest[0], bundle))
 	if a.signing != nil && c.isKeyOmitted(a) && !contains(slices.Concat(a.known, bundle), a.signing.ca) {
-		a.signing = nil // the user has withdrawn the CA of which this is a copy
+		a.signing = nil // the user has removed the CA, so its copy must stop signing
 	}
 }
 

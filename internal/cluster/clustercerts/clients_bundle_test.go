@@ -33,7 +33,7 @@ func (w *world) wantUsersOf(want ...string) {
 	}
 }
 
-func TestTheClientsCANeedsNoKey(t *testing.T) {
+func TestUserProvidedClientsCAIsTrustedWithoutItsKey(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		change  func(w *world)
@@ -104,7 +104,7 @@ func TestEveryClientsCAOfABundleIsTrustedUntilItIsRemoved(t *testing.T) {
 	}
 }
 
-func TestARootIsNotTrustedBecauseItsChainHasAGap(t *testing.T) {
+func TestRootNextToAnIncompleteChainIsNotTrustedForClients(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 4)
 	root := w.below(nil, "root", newKey(), 20)
@@ -117,7 +117,7 @@ func TestARootIsNotTrustedBecauseItsChainHasAGap(t *testing.T) {
 	w.wantReasons("ClientsCAIgnored")
 }
 
-func TestAClientsCAStaysWhenItsCertificateIsMistakenForItsRoot(t *testing.T) {
+func TestClientsCAStaysTrustedIfItsCertificateIsOverwrittenWithTheRoot(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 5)
 	root := w.below(nil, "root", newKey(), 20)

@@ -125,8 +125,8 @@ func Decide(in Input) Decision {
 		for _, i := range c.issuers(clients) {
 			d.Objects = append(d.Objects, i)
 		}
-		for _, one := range c.certificates {
-			d.Objects = append(d.Objects, one.desired)
+		for _, cert := range c.certificates {
+			d.Objects = append(d.Objects, cert.desired)
 		}
 		d.Reissue = slices.Concat(c.reissued(nodes), expiring)
 	}

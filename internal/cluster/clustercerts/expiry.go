@@ -32,27 +32,27 @@ type affected struct {
 
 func (c *cluster) byState() map[state]*affected {
 	states := map[state]*affected{valid: {}, missing: {}, notRenewed: {}, expired: {}}
-	for _, one := range c.certificates {
-		state := c.stateOf(one)
+	for _, cert := range c.certificates {
+		state := c.stateOf(cert)
 		in := states[state]
 		if len(in.secrets) == 0 {
-			in.issuer = one.desired.Spec.IssuerRef.Kind + " " + one.desired.Spec.IssuerRef.Name
+			in.issuer = cert.desired.Spec.IssuerRef.Kind + " " + cert.desired.Spec.IssuerRef.Name
 		}
-		in.secrets = append(in.secrets, one.desired.Spec.SecretName)
-		if one.found != nil && (in.first.IsZero() || one.found.notAfter.Before(in.first)) {
-			in.first = one.found.notAfter
+		in.secrets = append(in.secrets, cert.desired.Spec.SecretName)
+		if cert.found != nil && (in.first.IsZero() || cert.found.notAfter.Before(in.first)) {
+			in.first = cert.found.notAfter
 		}
-		if in.reported == "" && one.live != nil && state != valid {
-			in.reported = reportedBy(one.live)
+		if in.reported == "" && cert.live != nil && state != valid {
+			in.reported = reportedBy(cert.live)
 		}
 	}
 	return states
 }
 
 func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
-	for _, one := range c.certificates {
-		if one.found != nil {
-			first = earlier(first, one.end())
+	for _, cert := range c.certificates {
+		if cert.found != nil {
+			first = earlier(first, cert.end())
 		}
 	}
 	for _, a := range authorities {
@@ -65,27 +65,27 @@ func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
 }
 
 // stateOf returns the state of a certificate.
-func (c *cluster) stateOf(one *certificate) state {
-	if one.found == nil {
+func (c *cluster) stateOf(cert *certificate) state {
+	if cert.found == nil {
 		// cert-manager needs a few seconds to issue a certificate, so a recently requested one does not count as missing.
-		patient := c.Now
-		if one.live != nil {
-			patient = requestedAt(one.live)
+		waitingSince := c.Now
+		if cert.live != nil {
+			waitingSince = requestedAt(cert.live)
 		}
 		const patience = time.Minute
-		if !c.NoCertManager && c.Now.Before(patient.Add(patience)) {
-			c.recheckAt(patient.Add(patience))
+		if !c.NoCertManager && c.Now.Before(waitingSince.Add(patience)) {
+			c.recheckAt(waitingSince.Add(patience))
 			return valid
 		}
 		return missing
 	}
-	due := renewalTime(one)
+	due := renewalTime(cert)
 	// A renewal may take a while. It counts as overdue after an hour, or sooner if the certificate is about to expire.
-	late := due.Add(min(time.Hour, one.found.notAfter.Sub(due)/10))
+	late := due.Add(min(time.Hour, cert.found.notAfter.Sub(due)/10))
 	c.recheckAt(late)
-	c.recheckAt(one.found.notAfter)
+	c.recheckAt(cert.found.notAfter)
 	switch {
-	case !c.Now.Before(one.found.notAfter):
+	case !c.Now.Before(cert.found.notAfter):
 		return expired
 	case !c.Now.Before(late):
 		return notRenewed
@@ -113,17 +113,17 @@ func issuingCondition(live *certmanagerv1.Certificate) *certmanagerv1.Certificat
 
 // renewalTime returns when cert-manager will renew a certificate. The renewal time in the Certificate's status is used only
 // if that status describes the certificate that is in the Secret.
-func renewalTime(one *certificate) time.Time {
-	lifetime := one.found.notAfter.Sub(one.found.notBefore)
-	if one.live == nil {
-		return one.found.notAfter.Add(-lifetime / 3)
+func renewalTime(cert *certificate) time.Time {
+	lifetime := cert.found.notAfter.Sub(cert.found.notBefore)
+	if cert.live == nil {
+		return cert.found.notAfter.Add(-lifetime / 3)
 	}
-	status := one.live.Status
-	if status.RenewalTime != nil && status.NotAfter != nil && status.NotAfter.Time.Equal(one.found.notAfter) {
+	status := cert.live.Status
+	if status.RenewalTime != nil && status.NotAfter != nil && status.NotAfter.Time.Equal(cert.found.notAfter) {
 		return status.RenewalTime.Time
 	}
-	if before := one.live.Spec.RenewBefore; before != nil && before.Duration > 0 && before.Duration < lifetime {
-		return one.found.notAfter.Add(-before.Duration)
+	if before := cert.live.Spec.RenewBefore; before != nil && before.Duration > 0 && before.Duration < lifetime {
+		return cert.found.notAfter.Add(-before.Duration)
 	}
-	return one.found.notAfter.Add(-lifetime / 3)
+	return cert.found.notAfter.Add(-lifetime / 3)
 }

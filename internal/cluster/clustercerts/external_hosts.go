@@ -59,8 +59,8 @@ func (c *cluster) usesIssuer(n nodepool.Node) bool { return c.issuer != nil && n
 // node's external hosts.
 func (c *cluster) coversExternalHosts() map[int32]bool {
 	bySecret := map[string]*issued{}
-	for _, one := range c.certificates {
-		bySecret[one.desired.Spec.SecretName] = one.found
+	for _, cert := range c.certificates {
+		bySecret[cert.desired.Spec.SecretName] = cert.found
 	}
 	covers := map[int32]bool{}
 	for _, n := range c.Nodes {

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// damages are what happens to a Secret.
+// damages lists the ways in which a Secret can be damaged.
 var damages = map[string]func(w *world, secret string){
 	"deleted": func(w *world, secret string) { delete(w.secrets, secret); w.changed = true },
 	"emptied": func(w *world, secret string) { w.change(secret, func(data map[string][]byte) { clear(data) }) },
@@ -41,7 +41,7 @@ func (w *world) replaceKey(ca string) {
 	damages["deleted"](w, ca)
 }
 
-// faults are what can happen to a running cluster.
+// faults returns the faults that can be injected into a running cluster.
 func faults() map[string]func(w *world) {
 	all := map[string]func(w *world){
 		"trust deleted": func(w *world) { w.trust, w.changed = nil, true },
@@ -78,8 +78,8 @@ func faults() map[string]func(w *world) {
 	return all
 }
 
-// Whatever is lost or damaged once, it heals, and no node refuses another meanwhile.
-func TestEachFaultHeals(t *testing.T) {
+// After any single object is lost or damaged, the cluster recovers, and no node rejects another node in the meantime.
+func TestCertificatesRecoverFromEverySingleFault(t *testing.T) {
 	t.Parallel()
 	for name, fault := range faults() {
 		t.Run(name, func(t *testing.T) {
@@ -92,7 +92,7 @@ func TestEachFaultHeals(t *testing.T) {
 	}
 }
 
-// rounds is how often tests with random times and faults run.
+// rounds returns the number of repetitions for tests with random times and faults.
 func rounds() uint64 {
 	n, err := strconv.ParseUint(os.Getenv("ROUNDS"), 10, 32)
 	if err != nil {
@@ -101,8 +101,8 @@ func rounds() uint64 {
 	return n
 }
 
-// The same at any time of a change of the CA.
-func TestEachFaultHealsWhileTheCAIsReplaced(t *testing.T) {
+// This is like the previous test, but each fault strikes at a random time during the replacement of the CA.
+func TestCertificatesRecoverFromEveryFaultDuringACAReplacement(t *testing.T) {
 	t.Parallel()
 	for i, name := range slices.Sorted(maps.Keys(faults())) {
 		t.Run(name, func(t *testing.T) {
@@ -120,8 +120,8 @@ func TestEachFaultHealsWhileTheCAIsReplaced(t *testing.T) {
 	}
 }
 
-// Faults at random, one every few minutes.
-func TestRandomFaults(t *testing.T) {
+// A random fault strikes every few minutes.
+func TestCertificatesRecoverFromRandomSequencesOfFaults(t *testing.T) {
 	t.Parallel()
 	all := faults()
 	names := slices.Sorted(maps.Keys(all))

@@ -19,7 +19,7 @@ import (
 )
 
 // Whatever users write into the Secrets, a decision takes little time, and the objects stay small.
-func TestHostileSecrets(t *testing.T) {
+func TestDecisionStaysFastAndSmallWithMaliciousSecrets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 15)
 	w.pass(10 * time.Minute)
@@ -52,7 +52,7 @@ func TestHostileSecrets(t *testing.T) {
 					}
 				}
 			}
-			// It takes milliseconds, and hours if the endless key is used.
+			// A decision takes milliseconds, but would take hours if Go parsed endlessKey.
 			if took := time.Since(began); took > time.Minute || size > 100<<10 {
 				t.Errorf("took %v and made %d bytes", took, size)
 			}

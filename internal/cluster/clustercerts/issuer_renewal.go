@@ -26,15 +26,15 @@ const (
 func (c *cluster) issuerRenewal(trusted []*x509.Certificate) ([]*certmanagerv1.Certificate, Warning) {
 	var expiring []*certificate
 	var longestLived *certificate
-	for _, one := range c.certificates {
-		if !one.ofIssuer() || one.found == nil {
+	for _, cert := range c.certificates {
+		if !cert.ofIssuer() || cert.found == nil {
 			continue
 		}
-		if c.isCutShort(one) {
-			expiring = append(expiring, one)
+		if c.isLimitedByExpiringCA(cert) {
+			expiring = append(expiring, cert)
 		}
-		if longestLived == nil || endOf(one.chain).After(endOf(longestLived.chain)) {
-			longestLived = one
+		if longestLived == nil || endOf(cert.chain).After(endOf(longestLived.chain)) {
+			longestLived = cert
 		}
 	}
 	if len(expiring) == 0 {
@@ -50,11 +50,11 @@ func (c *cluster) issuerRenewal(trusted []*x509.Certificate) ([]*certmanagerv1.C
 	retry := nextRetry(ca, c.lastRequest(first))
 	c.recheckAt(retry)
 	var reissue []*certmanagerv1.Certificate
-	for _, one := range expiring {
-		isBehind := one.end().Before(endOf(longestLived.chain)) && c.lastRequest(one).Before(c.lastRequest(longestLived))
-		isRetried := one == first && !c.Now.Before(retry)
-		if (isBehind || isRetried) && one.live != nil && !c.isBeingIssued(one.live) {
-			reissue = append(reissue, one.live)
+	for _, cert := range expiring {
+		isBehind := cert.end().Before(endOf(longestLived.chain)) && c.lastRequest(cert).Before(c.lastRequest(longestLived))
+		isRetried := cert == first && !c.Now.Before(retry)
+		if (isBehind || isRetried) && cert.live != nil && !c.isBeingIssued(cert.live) {
+			reissue = append(reissue, cert.live)
 		}
 	}
 	return reissue, c.expiryWarning(subject, ca.NotAfter, c.renewalAdvice(first, ca, retry))

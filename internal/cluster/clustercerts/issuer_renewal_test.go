@@ -11,7 +11,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// issueWith makes a CA that of the user's issuer. The operator gets no event for that.
+// issueWith makes the user's issuer sign with the given CA. The operator gets no event for this change.
 func (w *world) issueWith(ca *companyCA) {
 	w.secrets["company"] = &corev1.Secret{Data: map[string][]byte{corev1.TLSCertKey: ca.chain, corev1.TLSPrivateKeyKey: encodeKey(ca.key)}}
 	if w.kafka.Annotations == nil {
@@ -19,7 +19,7 @@ func (w *world) issueWith(ca *companyCA) {
 	}
 }
 
-// wantListenersValid checks that a client which has only a root accepts all brokers at a time.
+// wantListenersValid checks that a client which trusts only the given root accepts all brokers at the given time.
 func (w *world) wantListenersValid(root *companyCA, at time.Time) {
 	w.t.Helper()
 	for _, n := range w.nodes {
@@ -87,7 +87,7 @@ func TestAnIssuersExpiringCAIsReportedAndItsRenewalIsNoticed(t *testing.T) {
 	}
 }
 
-func TestOtherBrokersDoNotFollowToARootThatClientsLack(t *testing.T) {
+func TestCertificatesAreNotReissuedUnderARootThatClientsDoNotTrust(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 2)
 	old := w.below(nil, "old", newKey(), 1)

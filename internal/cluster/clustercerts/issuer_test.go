@@ -28,8 +28,9 @@ func corporateIssuer(w *world) *x509.Certificate {
 	return parseAll(ca)[0]
 }
 
-// Clients see certificates of the user's own issuer, and nodes never trust its CA: others may use it, too.
-func TestOwnIssuer(t *testing.T) {
+// Clients see certificates from the user's own issuer. The nodes never trust that issuer's CA, because it may sign for other
+// parties too.
+func TestCustomIssuerSignsOnlyTheCertificatesThatClientsSee(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 11)
 	corporate := corporateIssuer(w)
@@ -65,7 +66,7 @@ func TestOwnIssuer(t *testing.T) {
 	}
 }
 
-func TestCAOfOwnIssuer(t *testing.T) {
+func TestClientsGetTheConfiguredCAOfACustomIssuer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 12)
 	corporate := corporateIssuer(w)
@@ -87,7 +88,7 @@ func TestCAOfOwnIssuer(t *testing.T) {
 	w.wantWarning("")
 }
 
-func TestAnIssuerThatDoesNotNameItsCA(t *testing.T) {
+func TestIssuerThatReturnsNoCANeedsAChainOrAConfiguredCA(t *testing.T) {
 	t.Parallel()
 	for name, intermediate := range map[string]bool{"it returns only the certificate": false, "it returns a chain": true} {
 		t.Run(name, func(t *testing.T) {
@@ -120,7 +121,7 @@ func TestAnIssuerThatDoesNotNameItsCA(t *testing.T) {
 }
 
 // Applications that read the CAs before the issuer has signed anything would refuse the brokers.
-func TestCAsArePublishedOnceTheIssuersIsKnown(t *testing.T) {
+func TestCAsArePublishedOnlyOnceTheCustomIssuersCAIsKnown(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 15)
 	w.kafka.Annotations = map[string]string{apiv1.AnnotationClusterIssuer: "corporate"}

@@ -19,9 +19,9 @@ import (
 
 // Users can write anything into Secrets and ConfigMaps, so the sizes of what is read are limited.
 const (
-	longestBundle = 256 << 10
-	mostInBundle  = 20
-	mostHosts     = 256
+	maxBundleBytes          = 256 << 10
+	maxCertificatesInBundle = 20
+	maxHosts                = 256
 )
 
 // issued summarizes an issued certificate whose private key is present. It is kept small, because every node has a
@@ -48,18 +48,18 @@ func (i *issued) hasHost(host string) bool {
 
 func hostsOf(c *x509.Certificate) []uint64 {
 	var hosts []uint64
-	for _, name := range c.DNSNames[:min(len(c.DNSNames), mostHosts)] {
+	for _, name := range c.DNSNames[:min(len(c.DNSNames), maxHosts)] {
 		hosts = append(hosts, maphash.String(hostSeed, strings.ToLower(name)))
 	}
-	for _, ip := range c.IPAddresses[:min(len(c.IPAddresses), mostHosts)] {
+	for _, ip := range c.IPAddresses[:min(len(c.IPAddresses), maxHosts)] {
 		hosts = append(hosts, maphash.String(hostSeed, ip.String()))
 	}
 	return hosts
 }
 
-// alreadyRead caches the results of readIssued by the hashes of its arguments, because parsing takes most of the time of a
+// issuedCache caches the results of readIssued by the hashes of its arguments, because parsing takes most of the time of a
 // decision. The size of an entry is bounded, whatever users write into the Secrets.
-var alreadyRead = lru.New(4096)
+var issuedCache = lru.New(4096)
 
 // readIssued reads a certificate and its private key in PEM form. It returns nil if they are missing,
 // unreadable, too long or do not belong together.
@@ -68,7 +68,7 @@ func readIssued(certificate, key []byte) *issued {
 		return nil
 	}
 	hashes := [2][sha256.Size]byte{sha256.Sum256(certificate), sha256.Sum256(key)}
-	if known, ok := alreadyRead.Get(hashes); ok {
+	if known, ok := issuedCache.Get(hashes); ok {
 		return known.(*issued)
 	}
 	var found *issued
@@ -76,13 +76,13 @@ func readIssued(certificate, key []byte) *issued {
 		c := pair.Leaf
 		found = &issued{notBefore: c.NotBefore, notAfter: c.NotAfter, signer: sha256.Sum256(slices.Concat(c.RawIssuer, c.AuthorityKeyId))}
 		found.hosts = hostsOf(c)
-		sent := sentChain(chainAbove(c, cas(certificate)))
+		sent := sentChain(chainAbove(c, readCAs(certificate)))
 		found.chainEnd, found.signers = endOf(sent), []signer{signerOf(c)}
 		for _, ca := range sent {
 			found.signers = append(found.signers, signerOf(ca))
 		}
 	}
-	alreadyRead.Add(hashes, found)
+	issuedCache.Add(hashes, found)
 	return found
 }
 
@@ -126,8 +126,8 @@ func readCA(certificate, key []byte, now time.Time) *keyPair {
 	return found
 }
 
-// cas returns the CA certificates in a PEM bundle.
-func cas(bundle []byte) []*x509.Certificate {
+// readCAs returns the CA certificates in a PEM bundle.
+func readCAs(bundle []byte) []*x509.Certificate {
 	return slices.DeleteFunc(readCertificates(bundle), func(c *x509.Certificate) bool { return !canSign(c) })
 }
 
@@ -142,19 +142,19 @@ func identityOf(ca *x509.Certificate) [sha256.Size]byte {
 	return sha256.Sum256(slices.Concat(ca.RawSubject, ca.SubjectKeyId))
 }
 
-// isSame reports whether two CA certificates are interchangeable: a certificate signed by either also verifies with the
+// isSameCA reports whether two CA certificates are interchangeable: a certificate signed by either also verifies with the
 // other.
-func isSame(a, b *x509.Certificate) bool {
+func isSameCA(a, b *x509.Certificate) bool {
 	return identityOf(a) == identityOf(b) && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo)
 }
 
 // readCertificates reads certificates in PEM form, and leaves out what is unreadable.
 func readCertificates(bundle []byte) []*x509.Certificate {
-	if len(bundle) > longestBundle {
+	if len(bundle) > maxBundleBytes {
 		return nil
 	}
 	var certificates []*x509.Certificate
-	for len(certificates) < mostInBundle {
+	for len(certificates) < maxCertificatesInBundle {
 		var block *pem.Block
 		if block, bundle = pem.Decode(bundle); block == nil {
 			break

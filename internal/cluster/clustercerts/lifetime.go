@@ -52,10 +52,10 @@ func inDays(days int64) *metav1.Duration {
 	return &metav1.Duration{Duration: time.Duration(days) * day}
 }
 
-// orYears returns l if the user has set it, and otherwise a long default for certificates that their readers rarely reload:
+// orTenYears returns l if the user has set it, and otherwise a long default for certificates that their readers rarely reload:
 // valid for ten years, and renewed after five. Clients can thus keep using a CA certificate for at least five years after
 // they have read it.
-func (l lifetime) orYears() lifetime {
+func (l lifetime) orTenYears() lifetime {
 	if l.duration != nil {
 		return l
 	}

@@ -76,7 +76,7 @@ func (l ListenerCertificate) combined(now time.Time) ([]byte, error) {
 	}
 	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
 	// Java refuses a chain that is out of order, or has other certificates in it.
-	above := slices.DeleteFunc(chainAbove(pair.Leaf, cas(l.Secret.Data[source.Certificate])), pair.Leaf.Equal)
+	above := slices.DeleteFunc(chainAbove(pair.Leaf, readCAs(l.Secret.Data[source.Certificate])), pair.Leaf.Equal)
 	return slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), writeCertificates(pair.Leaf), writeCertificates(above...)), err
 }
 

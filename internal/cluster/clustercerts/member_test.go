@@ -15,24 +15,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// operator is the name of the member that is no node.
+// operator is the name of the member that represents the operator rather than a node.
 const operator = "operator"
 
 // member is a node of the Kafka cluster with its kubelet, or the operator.
 type member struct {
 	*world
 	name string
-	// unreachable is until when the kubelet does not run, although the process does.
+	// unreachable is the time until which the kubelet is down, while the Kafka process keeps running.
 	unreachable time.Time
 	// updateAt is when the kubelet next updates the volume.
 	updateAt time.Time
 	// bundle and pair are the contents of the volume.
 	bundle string
 	pair   []byte
-	// shown and trusted are what the process uses; nil while it does not run.
+	// shown is the certificate that the process presents, and trusted has the CAs that it trusts. Both are nil while the
+	// process is not running.
 	shown   *x509.Certificate
 	trusted *x509.CertPool
-	// accepted are certificates that were verified with trusted.
+	// accepted caches the certificates that have already been verified against trusted.
 	accepted map[*x509.Certificate]bool
 }
 
@@ -40,8 +41,8 @@ func (m *member) isDown() bool { return m.shown == nil }
 
 func (m *member) isUnreachable() bool { return m.now.Before(m.unreachable) }
 
-// update has the kubelet update the volume, up to two minutes after a change. It updates all files or none.
-// The process goes on with the last ones that it could read. The operator reads its own each time.
+// update simulates the kubelet, which updates the volume up to two minutes after a change, and updates either all files or
+// none. The process keeps using the last files that it could read. The operator reads its own certificate anew each time.
 func (m *member) update() {
 	if m.isUnreachable() || m.now.Before(m.updateAt) && !m.isDown() {
 		return

@@ -25,30 +25,30 @@ const reasonNamesForbidden = "CertificateNamesForbidden"
 func (c *cluster) applyNameConstraints(nodes *authority) []Warning {
 	var ofClusterCA, ofIssuer []*certificate
 	var issuerChains []*x509.Certificate
-	for _, one := range c.certificates {
-		if one.ofNode && one.ofClusterCA {
-			ofClusterCA = append(ofClusterCA, one)
+	for _, cert := range c.certificates {
+		if cert.ofNode && cert.ofClusterCA {
+			ofClusterCA = append(ofClusterCA, cert)
 		}
-		if one.ofIssuer() {
-			ofIssuer = append(ofIssuer, one)
-			issuerChains = append(issuerChains, slices.DeleteFunc(slices.Clone(one.chain), func(ca *x509.Certificate) bool {
+		if cert.ofIssuer() {
+			ofIssuer = append(ofIssuer, cert)
+			issuerChains = append(issuerChains, slices.DeleteFunc(slices.Clone(cert.chain), func(ca *x509.Certificate) bool {
 				return slices.ContainsFunc(issuerChains, ca.Equal)
 			})...)
 		}
 	}
 	if !c.hasIssued() {
-		c.addNoHosts(ofIssuer)
+		c.keepRequestedHosts(ofIssuer)
 	}
 	return []Warning{c.constrain(ofClusterCA, nodes.chains(), "your own CA"), c.constrain(ofIssuer, issuerChains, "your issuer's CA")}
 }
 
-// addNoHosts limits the certificates of running brokers to the hosts that are already requested. The name constraints are
-// learned from the issued Secrets, so while those Secrets are lost, any additional host might be forbidden.
-func (c *cluster) addNoHosts(group []*certificate) {
-	for _, one := range group {
-		if one.live != nil && c.Mounted[one.desired.Spec.SecretName] {
-			requested := hostsIn(one.live)
-			one.removeHosts(slices.DeleteFunc(hostsIn(one.desired), func(host string) bool { return slices.Contains(requested, host) }))
+// keepRequestedHosts limits the certificates of running brokers to the hosts that are already requested. The name
+// constraints are learned from the issued Secrets, so while those Secrets are lost, any additional host might be forbidden.
+func (c *cluster) keepRequestedHosts(group []*certificate) {
+	for _, cert := range group {
+		if cert.live != nil && c.Mounted[cert.desired.Spec.SecretName] {
+			requested := hostsIn(cert.live)
+			cert.removeHosts(slices.DeleteFunc(hostsIn(cert.desired), func(host string) bool { return slices.Contains(requested, host) }))
 		}
 	}
 }
@@ -57,27 +57,27 @@ func (c *cluster) addNoHosts(group []*certificate) {
 // whose names the CA in the warning.
 func (c *cluster) constrain(group []*certificate, chain []*x509.Certificate, whose string) Warning {
 	subject := "the name constraints of " + whose + " forbid "
-	if one := c.servedDespiteConstraints(group); one != nil {
-		return Warning{reasonNamesForbidden, subject + words.List(forbidden(one.chain, hostsIn(one.live)), words.Few) +
+	if cert := c.servedDespiteConstraints(group); cert != nil {
+		return Warning{reasonNamesForbidden, subject + words.List(forbidden(cert.chain, hostsIn(cert.live)), words.Few) +
 			", so clients that check them refuse the nodes' certificates. When no client uses these names, have all nodes' certificates issued without them: " +
-			words.Kubectl("delete", "certificate", []string{one.live.Name}, c.Kafka.Namespace)}
+			words.Kubectl("delete", "certificate", []string{cert.live.Name}, c.Kafka.Namespace)}
 	}
 	var needed []string
-	for _, one := range group {
-		hosts := forbidden(chain, hostsIn(one.desired))
+	for _, cert := range group {
+		hosts := forbidden(chain, hostsIn(cert.desired))
 		if len(hosts) == 0 {
 			continue
 		}
-		internal := forbidden(chain, c.neededInternalHosts(one))
-		one.violatesConstraints = len(internal) > 0 || one.found != nil && slices.ContainsFunc(hosts, one.found.hasHost)
+		internal := forbidden(chain, c.neededInternalHosts(cert))
+		cert.violatesConstraints = len(internal) > 0 || cert.found != nil && slices.ContainsFunc(hosts, cert.found.hasHost)
 		for _, host := range hosts {
-			if slices.Contains(internal, host) || slices.Contains(c.externalHosts(one.node), host) {
+			if slices.Contains(internal, host) || slices.Contains(c.externalHosts(cert.node), host) {
 				needed = append(needed, host)
 			}
 		}
 		// The needed internal hosts stay even if they are forbidden. Without them, even clients that ignore name constraints
 		// could not connect.
-		one.removeHosts(slices.DeleteFunc(hosts, func(host string) bool { return slices.Contains(internal, host) }))
+		cert.removeHosts(slices.DeleteFunc(hosts, func(host string) bool { return slices.Contains(internal, host) }))
 	}
 	if len(needed) == 0 {
 		return Warning{}
@@ -99,19 +99,19 @@ func (d Decision) Forbids(host string) bool {
 // check the constraints of CAs above the CA that it trusts.
 func (c *cluster) servedDespiteConstraints(group []*certificate) *certificate {
 	var first *certificate
-	for _, one := range group {
-		if one.found == nil || !c.Mounted[one.desired.Spec.SecretName] {
+	for _, cert := range group {
+		if cert.found == nil || !c.Mounted[cert.desired.Spec.SecretName] {
 			continue
 		}
-		if one.live == nil {
+		if cert.live == nil {
 			return nil
 		}
-		needed := c.neededInternalHosts(one)
-		if !slices.ContainsFunc(forbidden(one.chain, hostsIn(one.live)), func(host string) bool { return !slices.Contains(needed, host) }) {
+		needed := c.neededInternalHosts(cert)
+		if !slices.ContainsFunc(forbidden(cert.chain, hostsIn(cert.live)), func(host string) bool { return !slices.Contains(needed, host) }) {
 			return nil
 		}
 		if first == nil {
-			first = one
+			first = cert
 		}
 	}
 	return first
@@ -133,18 +133,18 @@ func (c *cluster) forbiddenByNewCA(a *authority) []string {
 
 // isInUse reports whether a CA has signed one of the cluster's certificates.
 func (c *cluster) isInUse(ca *x509.Certificate) bool {
-	return slices.ContainsFunc(c.certificates, func(one *certificate) bool {
-		return one.ofClusterCA && one.found != nil && one.found.signer == identityOf(ca)
+	return slices.ContainsFunc(c.certificates, func(cert *certificate) bool {
+		return cert.ofClusterCA && cert.found != nil && cert.found.signer == identityOf(ca)
 	})
 }
 
 // neededInternalHosts are the addresses within Kubernetes at which a certificate has to be valid.
-func (c *cluster) neededInternalHosts(one *certificate) []string {
+func (c *cluster) neededInternalHosts(cert *certificate) []string {
 	hasInternalTLS := slices.ContainsFunc(brokerconfig.Listeners(c.Kafka), func(l apiv1.KafkaListener) bool { return l.TLS && l.Type == apiv1.ListenerInternal })
-	if one.ofIssuer() && !hasInternalTLS && len(c.externalHosts(one.node)) > 0 {
+	if cert.ofIssuer() && !hasInternalTLS && len(c.externalHosts(cert.node)) > 0 {
 		return nil
 	}
-	return c.internalHosts(one.node)
+	return c.internalHosts(cert.node)
 }
 
 func (c *cluster) internalHosts(n nodepool.Node) []string {
@@ -161,15 +161,15 @@ func hostsIn(c *certmanagerv1.Certificate) []string {
 
 // removeHosts removes hosts from the desired Certificate. It does nothing if no host would be left, because cert-manager
 // rejects such a Certificate.
-func (one *certificate) removeHosts(hosts []string) {
-	if len(hosts) == len(hostsIn(one.desired)) {
+func (cert *certificate) removeHosts(hosts []string) {
+	if len(hosts) == len(hostsIn(cert.desired)) {
 		return
 	}
 	isRemoved := func(host string) bool { return slices.Contains(hosts, host) }
-	spec := &one.desired.Spec
+	spec := &cert.desired.Spec
 	spec.DNSNames = slices.DeleteFunc(spec.DNSNames, isRemoved)
 	spec.IPAddresses = slices.DeleteFunc(spec.IPAddresses, isRemoved)
-	if one.ofIssuer() && isRemoved(spec.CommonName) {
+	if cert.ofIssuer() && isRemoved(spec.CommonName) {
 		spec.CommonName = commonName(spec.DNSNames)
 	}
 }

@@ -22,7 +22,7 @@ func (w *world) mount(suffix string) {
 	}
 }
 
-func TestNamesThatTheCAMayNotSignAreLeftOut(t *testing.T) {
+func TestHostsForbiddenByNameConstraintsAreLeftOutOfCertificates(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 60)
 	w.mount("-tls")
@@ -80,7 +80,7 @@ func TestTheConstraintsOfAnIssuerAreLearnedFromItsCertificates(t *testing.T) {
 	w.wantReasons()
 }
 
-func TestNoBrokerBeginsToShowACertificateWithAForbiddenAddress(t *testing.T) {
+func TestCertificateThatViolatesNameConstraintsIsNotRolledOut(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 63)
 	w.issueWith(w.below(nil, "root", newKey(), 20, permitting("example.com")))
@@ -92,7 +92,7 @@ func TestNoBrokerBeginsToShowACertificateWithAForbiddenAddress(t *testing.T) {
 }
 
 // Clients that trust the intermediate CA accept these names, and version 0.2.0 requested them.
-func TestForbiddenNamesThatAreServedStayUntilTheUserDecides(t *testing.T) {
+func TestForbiddenHostsThatAreAlreadyServedStayUntilTheUserRemovesThem(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 64)
 	w.mount("-tls")

@@ -24,7 +24,7 @@ import (
 
 var update = flag.Bool("update", false, "update the golden file")
 
-func TestIssuersAndCertificates(t *testing.T) {
+func TestNewClusterGetsTheExpectedIssuersAndCertificates(t *testing.T) {
 	t.Parallel()
 	k := kafka("shop")
 	k.Spec.EntityOperator = &apiv1.EntityOperatorSpec{UserOperator: &apiextensionsv1.JSON{Raw: []byte("{}")}}
@@ -55,7 +55,7 @@ func TestIssuersAndCertificates(t *testing.T) {
 	}
 }
 
-func TestLifetimes(t *testing.T) {
+func TestCertificateLifetimesFollowValidityDaysAndRenewalDays(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	tests := map[string]struct {
@@ -97,9 +97,9 @@ func TestLifetimes(t *testing.T) {
 	}
 }
 
-// The longest names that a cluster can have fit into certificates: host names have at most 63 characters, and
-// the longest of a cluster is that of its bootstrap Service.
-func TestLongNames(t *testing.T) {
+// The longest possible cluster name must fit into certificates. It is limited by the name of the bootstrap Service, because
+// a host name has at most 63 characters.
+func TestLongestClusterNameFitsIntoCertificates(t *testing.T) {
 	t.Parallel()
 	name := strings.Repeat("c", 63-len("-kafka-bootstrap"))
 	k := kafka(name)
@@ -135,7 +135,7 @@ func TestLongNames(t *testing.T) {
 }
 
 // Java reads the trust store and trusts all of its certificates.
-func TestTrustStoreOfJava(t *testing.T) {
+func TestKeytoolCanReadThePublishedTrustStore(t *testing.T) {
 	t.Parallel()
 	keytool, err := exec.LookPath("keytool")
 	if err != nil && os.Getenv("CI") == "true" {

@@ -16,9 +16,9 @@ import (
 // as their owner. A Secret that the user created must not be included, because it would be deleted with the Kafka.
 func (c *cluster) ownedSecrets() []*corev1.Secret {
 	var owned []*corev1.Secret
-	for _, one := range c.certificates {
-		s := c.Secrets[one.desired.Spec.SecretName]
-		if s == nil || !c.isOwn(s) || s.Annotations[certmanagerv1.CertificateNameKey] != one.desired.Name || slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool {
+	for _, cert := range c.certificates {
+		s := c.Secrets[cert.desired.Spec.SecretName]
+		if s == nil || !c.isOwn(s) || s.Annotations[certmanagerv1.CertificateNameKey] != cert.desired.Name || slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool {
 			// cert-manager makes the Certificate the owner if it runs with --enable-certificate-owner-ref.
 			return o.UID == c.Kafka.UID || o.Kind == certmanagerv1.CertificateKind
 		}) {

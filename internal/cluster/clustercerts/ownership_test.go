@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
-func TestUnused(t *testing.T) {
+func TestRemovedNodesCertificateIsDeletedBeforeItsSecret(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 13)
 	w.pass(10 * time.Minute)
@@ -34,8 +34,8 @@ func TestUnused(t *testing.T) {
 	}
 }
 
-// The certificate of the user operator is that of a super user.
-func TestRemovedUserOperator(t *testing.T) {
+// The user operator's certificate belongs to a super user, so it must not be left behind.
+func TestRemovingTheUserOperatorDeletesItsCertificate(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 24)
 	w.kafka.Spec.EntityOperator = &apiv1.EntityOperatorSpec{UserOperator: &apiextensionsv1.JSON{Raw: []byte("{}")}}
@@ -52,7 +52,7 @@ func TestRemovedUserOperator(t *testing.T) {
 	w.checkConverged()
 }
 
-func TestOwned(t *testing.T) {
+func TestKafkaBecomesTheOwnerOnlyOfSecretsThatCertManagerWroteForIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 14)
 	w.pass(10 * time.Minute)

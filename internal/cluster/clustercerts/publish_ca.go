@@ -122,7 +122,7 @@ func (c *cluster) addTrustStore(s *corev1.Secret, entries []pkcs12.TrustStoreEnt
 		s.Annotations[annotationChecksum] = checksum(s, entries)
 		return
 	}
-	if !isPassword(password) {
+	if !isUsablePassword(password) {
 		password = []byte(rand.Text())
 	}
 	// Encoding fails only for passwords that are not valid Unicode.
@@ -135,10 +135,10 @@ func (c *cluster) addTrustStore(s *corev1.Secret, entries []pkcs12.TrustStoreEnt
 	s.Annotations[annotationChecksum] = checksum(s, entries)
 }
 
-// isPassword reports whether an existing trust store password is usable, so that it can be kept for the clients that know
+// isUsablePassword reports whether an existing trust store password is usable, so that it can be kept for the clients that know
 // it.
-func isPassword(p []byte) bool {
-	const shortest, longest = 6, 128 // the shortest that keytool accepts
+func isUsablePassword(p []byte) bool {
+	const shortest, longest = 6, 128 // keytool requires at least six characters
 	return len(p) >= shortest && len(p) <= longest && !bytes.ContainsFunc(p, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
@@ -177,7 +177,7 @@ func (c *cluster) givenCAs() []*x509.Certificate {
 // hasIssued reports whether the user's own issuer has issued any certificate. Some issuers add no CA to the Secret, so
 // issuerCAs may be empty even then.
 func (c *cluster) hasIssued() bool {
-	return slices.ContainsFunc(c.certificates, func(one *certificate) bool { return one.ofIssuer() && one.found != nil })
+	return slices.ContainsFunc(c.certificates, func(cert *certificate) bool { return cert.ofIssuer() && cert.found != nil })
 }
 
 // issuerCAs returns the CA certificates of the user's own issuer: those that the user provided, or else those in the issued
@@ -200,7 +200,7 @@ func (c *cluster) issuerCAs() []*x509.Certificate {
 			bundle = c.data(secret, corev1.TLSCertKey)
 			bundle = bundle[max(0, bytes.LastIndex(bundle, []byte("-----BEGIN"))):]
 		}
-		if read[string(bundle)] || len(found) >= mostInBundle {
+		if read[string(bundle)] || len(found) >= maxCertificatesInBundle {
 			continue
 		}
 		read[string(bundle)] = true

@@ -23,7 +23,7 @@ func (c *cluster) clusterCA() *authority {
 		a.known = c.issuingCAs()
 	}
 	a.needed = func(*x509.Certificate) bool {
-		return !c.lasts(&a.oldUnused, c.nodesUpdate() && a.signs() && !slices.ContainsFunc(c.certificates, a.isOutdated))
+		return !c.hasHeldLongEnough(&a.oldUnused, c.nodesReceiveUpdates() && a.signs() && !slices.ContainsFunc(c.certificates, a.isOutdated))
 	}
 	return a
 }
@@ -32,13 +32,13 @@ func (c *cluster) clusterCA() *authority {
 // such a CA is left out, because it also signs for other parties.
 func (c *cluster) issuingCAs() []*x509.Certificate {
 	var found []*x509.Certificate
-	for _, one := range c.certificates {
-		if !one.ofClusterCA || one.found == nil || slices.ContainsFunc(found, func(ca *x509.Certificate) bool { return identityOf(ca) == one.found.signer }) {
+	for _, cert := range c.certificates {
+		if !cert.ofClusterCA || cert.found == nil || slices.ContainsFunc(found, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.found.signer }) {
 			continue
 		}
-		secret := one.desired.Spec.SecretName
-		beside := slices.Concat(cas(c.data(secret, keyCA)), cas(c.data(secret, corev1.TLSCertKey)))
-		if i := slices.IndexFunc(beside, func(ca *x509.Certificate) bool { return identityOf(ca) == one.found.signer }); i >= 0 {
+		secret := cert.desired.Spec.SecretName
+		beside := slices.Concat(readCAs(c.data(secret, keyCA)), readCAs(c.data(secret, corev1.TLSCertKey)))
+		if i := slices.IndexFunc(beside, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.found.signer }); i >= 0 {
 			found = append(found, beside[i])
 		}
 	}

@@ -13,12 +13,12 @@ import (
 // one signed it. It is also so if the certificate is unreadable, because a node keeps using the last certificate that it
 // could read. Finally, it is so if the certificate comes with an intermediate CA that has since been renewed, because it
 // would fail when the old intermediate certificate expires.
-func (a *authority) isOutdated(one *certificate) bool {
-	if !one.ofClusterCA || one.found == nil {
-		return one.ofClusterCA
+func (a *authority) isOutdated(cert *certificate) bool {
+	if !cert.ofClusterCA || cert.found == nil {
+		return cert.ofClusterCA
 	}
-	end := one.found.chainEnd
-	return one.found.signer != identityOf(a.signing.ca) || !end.IsZero() && end.Before(endOf(sentChain(a.signing.chain())))
+	end := cert.found.chainEnd
+	return cert.found.signer != identityOf(a.signing.ca) || !end.IsZero() && end.Before(endOf(sentChain(a.signing.chain())))
 }
 
 // reissued returns the outdated Certificates that cert-manager should issue again now.
@@ -27,12 +27,12 @@ func (c *cluster) reissued(a *authority) []*certmanagerv1.Certificate {
 	if !a.signs() {
 		return nil
 	}
-	for _, one := range c.certificates {
-		if one.live != nil && one.found != nil && a.isOutdated(one) && !c.isBeingIssued(one.live) {
-			reissue = append(reissue, one.live)
+	for _, cert := range c.certificates {
+		if cert.live != nil && cert.found != nil && a.isOutdated(cert) && !c.isBeingIssued(cert.live) {
+			reissue = append(reissue, cert.live)
 		}
 	}
-	if len(reissue) > 0 && c.isUpdating(a) && !slices.ContainsFunc(a.trusted[1:], c.isEnding) {
+	if len(reissue) > 0 && c.isUpdating(a) && !slices.ContainsFunc(a.trusted[1:], c.isAboutToExpire) {
 		return nil
 	}
 	return reissue
@@ -41,14 +41,14 @@ func (c *cluster) reissued(a *authority) []*certmanagerv1.Certificate {
 // isUpdating reports whether a node may not trust the signing CA yet, because its Secret is missing or was written only
 // recently. While a node's Secret is missing, the kubelet does not update the trusted CAs in the same volume either.
 func (c *cluster) isUpdating(a *authority) bool {
-	for _, one := range c.certificates {
-		if !one.ofNode || one.found != nil && a.isOutdated(one) {
+	for _, cert := range c.certificates {
+		if !cert.ofNode || cert.found != nil && a.isOutdated(cert) {
 			continue
 		}
-		if one.found == nil {
+		if cert.found == nil {
 			return true
 		}
-		if until := one.found.notBefore.Add(updateTime); c.Now.Before(until) {
+		if until := cert.found.notBefore.Add(updateTime); c.Now.Before(until) {
 			c.recheckAt(until)
 			return true
 		}
@@ -85,15 +85,15 @@ func WithReissueRequest(live *certmanagerv1.Certificate, now time.Time) *certman
 }
 
 // lastRequest is when an issued certificate was last requested, by anybody.
-func (c *cluster) lastRequest(one *certificate) time.Time {
+func (c *cluster) lastRequest(cert *certificate) time.Time {
 	var last time.Time
-	if !one.found.notBefore.After(c.Now) {
-		last = one.found.notBefore
+	if !cert.found.notBefore.After(c.Now) {
+		last = cert.found.notBefore
 	}
-	if one.live == nil {
+	if cert.live == nil {
 		return last
 	}
-	for _, condition := range one.live.Status.Conditions {
+	for _, condition := range cert.live.Status.Conditions {
 		if at := condition.LastTransitionTime; condition.Type == conditionRequested && at != nil && at.After(last) {
 			last = at.Time
 		}

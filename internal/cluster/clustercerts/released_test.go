@@ -12,8 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-// That release wrote its own entries into the Secrets of a user's CAs, and made the Kafka the owner of two.
-func TestReleasedSecretsOfBroughtCAsAreGivenBack(t *testing.T) {
+// An earlier release wrote its own entries into the Secrets of user-provided CAs, and made the Kafka the owner of two of
+// them.
+func TestKafkaStopsOwningUserCASecretsThatAnEarlierReleaseAdopted(t *testing.T) {
 	t.Parallel()
 	const file = "brought-ca.jsonl"
 	w := newWorld(t, 45)
@@ -43,7 +44,7 @@ func TestReleasedSecretsOfBroughtCAsAreGivenBack(t *testing.T) {
 }
 
 // The entries that the release added stay in the Secret when its owner replaces the key.
-func TestAReplacedKeyInAReleasedSecretDoesNotSignForANewCluster(t *testing.T) {
+func TestOldKeyLeftInASecretByAnEarlierReleaseDoesNotSignForANewCluster(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 46)
 	w.now = w.now.Add(time.Hour)

@@ -11,9 +11,9 @@ import (
 // A CA whose key changed is replaced in four phases, so that no node ever refuses another:
 //
 //  1. All nodes trust the old and the new CA.
-//  2. The new one signs.
-//  3. All certificates of the old one are issued again.
-//  4. The nodes no longer trust the old one.
+//  2. The new CA signs.
+//  3. All certificates of the old CA are issued again.
+//  4. The nodes no longer trust the old CA.
 //
 // A CA that is renewed with the same key needs no phases, because the old and the new CA certificate are interchangeable.
 
@@ -67,11 +67,11 @@ type authority struct {
 	newTrusted, oldUnused string
 }
 
-// nodesUpdate reports whether the kubelets are able to update the certificate volume of every node. A kubelet updates no
-// part of that volume while one of its Secrets is missing. A node outage that ended just before the operator started goes
-// unnoticed.
-func (c *cluster) nodesUpdate() bool {
-	return c.NodesReady && !slices.ContainsFunc(c.certificates, func(one *certificate) bool { return one.ofNode && one.found == nil })
+// nodesReceiveUpdates reports whether the kubelets are able to update the certificate volume of every node. A kubelet
+// updates no part of that volume while one of its Secrets is missing. A node outage that ended just before the operator
+// started goes unnoticed.
+func (c *cluster) nodesReceiveUpdates() bool {
+	return c.NodesReady && !slices.ContainsFunc(c.certificates, func(cert *certificate) bool { return cert.ofNode && cert.found == nil })
 }
 
 // replace decides which key pair of a CA signs, and which CAs are trusted.
@@ -102,37 +102,37 @@ func (c *cluster) isReplaceable(a *authority) bool {
 	switch {
 	case a.signing == nil:
 		// If the nodes know no other CA, the issued CA can sign without waiting.
-		others := slices.ContainsFunc(a.known, func(ca *x509.Certificate) bool { return !isSame(ca, a.issued.ca) })
-		a.waits = !c.lasts(&a.newTrusted, trusted && (c.nodesUpdate() || c.isUrgent(a))) && others
+		others := slices.ContainsFunc(a.known, func(ca *x509.Certificate) bool { return !isSameCA(ca, a.issued.ca) })
+		a.waits = !c.hasHeldLongEnough(&a.newTrusted, trusted && (c.nodesReceiveUpdates() || c.isUrgent(a))) && others
 		return !a.waits
-	case isSame(a.signing.ca, a.issued.ca):
-		c.lasts(&a.newTrusted, trusted)
+	case isSameCA(a.signing.ca, a.issued.ca):
+		c.hasHeldLongEnough(&a.newTrusted, trusted)
 		return true
-	case !a.brought && c.isKept(a):
+	case !a.brought && c.keepsSigning(a):
 		a.newTrusted = ""
 		return false
 	}
-	a.latest = lastDays(a.signing.ca)
-	a.waits = !c.lasts(&a.newTrusted, trusted && (c.nodesUpdate() || c.isEnding(a.signing.ca)))
+	a.latest = replacementDeadline(a.signing.ca)
+	a.waits = !c.hasHeldLongEnough(&a.newTrusted, trusted && (c.nodesReceiveUpdates() || c.isAboutToExpire(a.signing.ca)))
 	return !a.waits
 }
 
-// lastDays returns the time from which all certificates of a CA must be issued again, even if some node never becomes ready.
-// Once the CA has expired, nobody accepts its certificates.
-func lastDays(ca *x509.Certificate) time.Time {
+// replacementDeadline returns the time from which all certificates of a CA must be issued again, even if some node never
+// becomes ready. Once the CA has expired, nobody accepts its certificates.
+func replacementDeadline(ca *x509.Certificate) time.Time {
 	return ca.NotAfter.Add(-min(7*day, ca.NotAfter.Sub(ca.NotBefore)/24))
 }
 
-func (c *cluster) isEnding(ca *x509.Certificate) bool {
-	c.recheckAt(lastDays(ca))
-	return !c.Now.Before(lastDays(ca))
+func (c *cluster) isAboutToExpire(ca *x509.Certificate) bool {
+	c.recheckAt(replacementDeadline(ca))
+	return !c.Now.Before(replacementDeadline(ca))
 }
 
-// isKept reports whether the current CA keeps signing although cert-manager has issued a CA with another key. This happens
-// if Strimzi created the current CA, or if the Secret CA-issued was lost and cert-manager generated a new key. The next CA
-// is already published, and clients have time to read it until the current CA is due for renewal. To switch to a new key at
-// once, an administrator also deletes the Secret with the old key.
-func (c *cluster) isKept(a *authority) bool {
+// keepsSigning reports whether the current CA keeps signing although cert-manager has issued a CA with another key. This
+// happens if Strimzi created the current CA, or if the Secret CA-issued was lost and cert-manager generated a new key. The
+// next CA is already published, and clients have time to read it until the current CA is due for renewal. To switch to a new
+// key at once, an administrator also deletes the Secret with the old key.
+func (c *cluster) keepsSigning(a *authority) bool {
 	// Switch when a twelfth of the validity is left, which matches Strimzi's default of 30 days for a one-year CA.
 	signing := a.signing.ca
 	until := signing.NotAfter.Add(-signing.NotAfter.Sub(signing.NotBefore) / 12)
@@ -150,14 +150,15 @@ func (c *cluster) isKept(a *authority) bool {
 // certificate is missing or overdue for renewal. The clients CA is always urgent, because nodes do not need it to reach each
 // other.
 func (c *cluster) isUrgent(a *authority) bool {
-	return a.file == brokerconfig.FileClientsCA || slices.ContainsFunc(c.certificates, func(one *certificate) bool {
-		return one.ofClusterCA && c.stateOf(one) != valid
+	return a.file == brokerconfig.FileClientsCA || slices.ContainsFunc(c.certificates, func(cert *certificate) bool {
+		return cert.ofClusterCA && c.stateOf(cert) != valid
 	})
 }
 
-// lasts reports whether a condition has been true for updateTime, so that all nodes have received the corresponding change.
-// It keeps the time at which the condition became true in since, and clears since while the condition is false.
-func (c *cluster) lasts(since *string, condition bool) bool {
+// hasHeldLongEnough reports whether a condition has been true for updateTime, so that all nodes have received the
+// corresponding change. It keeps the time at which the condition became true in since, and clears since while the condition
+// is false.
+func (c *cluster) hasHeldLongEnough(since *string, condition bool) bool {
 	if !condition {
 		*since = ""
 		return false
@@ -172,7 +173,7 @@ func (c *cluster) lasts(since *string, condition bool) bool {
 }
 
 // signs reports whether the CA has a signing key pair, and this decision keeps it.
-func (a *authority) signs() bool { return a.signing != nil && isSame(a.next.ca, a.signing.ca) }
+func (a *authority) signs() bool { return a.signing != nil && isSameCA(a.next.ca, a.signing.ca) }
 
 // chains returns the CAs that sign now or will sign soon, together with their chains.
 func (a *authority) chains() []*x509.Certificate {
@@ -189,5 +190,5 @@ func (a *authority) chains() []*x509.Certificate {
 func (a *authority) cannotSign() bool { return a.brought && a.next == nil }
 
 func contains(all []*x509.Certificate, ca *x509.Certificate) bool {
-	return slices.ContainsFunc(all, func(one *x509.Certificate) bool { return isSame(one, ca) })
+	return slices.ContainsFunc(all, func(cert *x509.Certificate) bool { return isSameCA(cert, ca) })
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// notice is how far in advance a warning announces that clients of an old CA will stop working.
-const notice = 60 * day
+// noticePeriod is how far in advance a warning announces that clients of an old CA will stop working.
+const noticePeriod = 60 * day
 
 // replacement returns a message that says what a new CA is waiting for, or what clients must do before the old CA is
 // dropped. The message is empty if there is nothing to report.
@@ -25,8 +25,8 @@ func (c *cluster) replacement(a *authority) string {
 	case a.clientsUntil.IsZero() || !c.clientsNeed(a):
 		return ""
 	}
-	c.recheckAt(a.clientsUntil.Add(-notice))
-	if c.Now.Before(a.clientsUntil.Add(-notice)) {
+	c.recheckAt(a.clientsUntil.Add(-noticePeriod))
+	if c.Now.Before(a.clientsUntil.Add(-noticePeriod)) {
 		return ""
 	}
 	if a.file == brokerconfig.FileClientsCA {

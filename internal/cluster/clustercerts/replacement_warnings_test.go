@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
-// replacing is what is said about the replacement of a CA.
+// replacing returns the decision's warning about the replacement of a CA.
 func replacing(d clustercerts.Decision) string {
 	var all []string
 	for _, warning := range d.Warnings {
@@ -23,8 +23,8 @@ func replacing(d clustercerts.Decision) string {
 	return strings.Join(all, "; ")
 }
 
-// Clients that know only the CA of Strimzi have 60 days to read the next one, and users who have a certificate of
-// it as long as it is valid.
+// Clients that know only Strimzi's cluster CA get 60 days to read the next CA. Users with a certificate from Strimzi's
+// clients CA have until that CA expires.
 func TestClientsAreWarnedOfANewCA(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 31)
@@ -88,7 +88,7 @@ func TestClientsAreWarnedOfANewCA(t *testing.T) {
 	}
 }
 
-// Whatever the nodes wait for, a CA does not expire while they have its certificates.
+// Even if the nodes never become ready, their certificates must be replaced before the old CA expires.
 func TestANewCASignsBeforeTheOldOneExpires(t *testing.T) {
 	t.Parallel()
 	tests := map[string]func(w *world){
@@ -123,7 +123,7 @@ func TestANewCASignsBeforeTheOldOneExpires(t *testing.T) {
 	}
 }
 
-func TestLostKeyOfACA(t *testing.T) {
+func TestLostCAKeyIsReportedAndReplaced(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 33)
 	w.pass(10 * time.Minute)
@@ -135,7 +135,7 @@ func TestLostKeyOfACA(t *testing.T) {
 	w.checkConverged()
 }
 
-// Whoever has copied the old key gets in until the nodes have dropped its CA.
+// Anyone who has copied the old key can connect until the nodes have dropped its CA.
 func TestTheWarningStaysWhileAReplacedCAIsTrusted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 34)

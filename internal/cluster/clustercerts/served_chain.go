@@ -16,25 +16,25 @@ import (
 func (c *cluster) observeChains(nodes *authority) {
 	ofIssuer := c.issuerCAs()
 	parsed := map[string][]*x509.Certificate{}
-	for _, one := range c.certificates {
+	for _, cert := range c.certificates {
 		var trusted []*x509.Certificate
 		switch {
-		case one.found == nil:
+		case cert.found == nil:
 			continue
-		case one.ofIssuer():
+		case cert.ofIssuer():
 			trusted = ofIssuer
-		case one.ofClusterCA && nodes.brought:
+		case cert.ofClusterCA && nodes.brought:
 			trusted = nodes.chains()
 		default:
 			continue
 		}
-		_, rest := pem.Decode(c.data(one.desired.Spec.SecretName, corev1.TLSCertKey))
+		_, rest := pem.Decode(c.data(cert.desired.Spec.SecretName, corev1.TLSCertKey))
 		sent, ok := parsed[string(rest)]
 		if !ok {
-			sent = cas(rest)
+			sent = readCAs(rest)
 			parsed[string(rest)] = sent
 		}
-		one.chain = clientsChain(one.found.signers[0], sent, trusted)
+		cert.chain = clientsChain(cert.found.signers[0], sent, trusted)
 	}
 }
 
@@ -46,14 +46,14 @@ func clientsChain(from signer, sent, trusted []*x509.Certificate) []*x509.Certif
 }
 
 // end returns when clients begin to reject an issued certificate: when it or a CA in its chain expires.
-func (one *certificate) end() time.Time { return earlier(one.found.notAfter, endOf(one.chain)) }
+func (cert *certificate) end() time.Time { return earlier(cert.found.notAfter, endOf(cert.chain)) }
 
-// isCutShort reports whether a CA in a certificate's chain is due for renewal and expires no later than the certificate.
-// cert-manager signs certificates that outlive their CA, and does not issue them again when the CA is renewed
+// isLimitedByExpiringCA reports whether a CA in a certificate's chain is due for renewal and expires no later than the
+// certificate. cert-manager signs certificates that outlive their CA, and does not issue them again when the CA is renewed
 // (https://github.com/cert-manager/cert-manager/issues/5864).
-func (c *cluster) isCutShort(one *certificate) bool {
-	ca := firstToExpire(one.chain)
-	return ca != nil && !one.found.notAfter.Before(ca.NotAfter) && c.isDue(ca)
+func (c *cluster) isLimitedByExpiringCA(cert *certificate) bool {
+	ca := firstToExpire(cert.chain)
+	return ca != nil && !cert.found.notAfter.Before(ca.NotAfter) && c.isDue(ca)
 }
 
 // dueAt is when the user should have renewed a CA.
@@ -78,9 +78,9 @@ func (c *cluster) expiryWarning(subject string, end time.Time, fix string) Warni
 // staleChainWarning warns if a certificate is still served with an expiring CA, although the user has renewed or replaced
 // that CA.
 func (c *cluster) staleChainWarning(nodes *authority) Warning {
-	for _, one := range c.certificates {
-		if one.ofClusterCA && c.isCutShort(one) && one.end().Before(endOf(nodes.usersChain)) {
-			return c.expiryWarning("the previous CA certificate in Secret "+one.desired.Spec.SecretName, one.end(),
+	for _, cert := range c.certificates {
+		if cert.ofClusterCA && c.isLimitedByExpiringCA(cert) && cert.end().Before(endOf(nodes.usersChain)) {
+			return c.expiryWarning("the previous CA certificate in Secret "+cert.desired.Spec.SecretName, cert.end(),
 				"if the certificate is not issued again within minutes, check that cert-manager runs")
 		}
 	}
@@ -89,29 +89,29 @@ func (c *cluster) staleChainWarning(nodes *authority) Warning {
 
 // unverified are the Secrets with certificates of the user's own issuer that none of the trusted CAs verifies.
 func (c *cluster) unverified(trusted []*x509.Certificate) []string {
-	return c.issuedSecrets(func(one *certificate) bool { return !one.isVerifiedBy(trusted) })
+	return c.issuedSecrets(func(cert *certificate) bool { return !cert.isVerifiedBy(trusted) })
 }
 
 // refused are the Secrets with certificates of the user's own issuer that clients refuse for any reason.
 func (c *cluster) refused(trusted []*x509.Certificate) []string {
-	return c.issuedSecrets(func(one *certificate) bool {
-		expiredCA := len(one.chain) > 0 && !c.Now.Before(endOf(one.chain))
-		return !one.isVerifiedBy(trusted) || expiredCA || one.violatesConstraints
+	return c.issuedSecrets(func(cert *certificate) bool {
+		expiredCA := len(cert.chain) > 0 && !c.Now.Before(endOf(cert.chain))
+		return !cert.isVerifiedBy(trusted) || expiredCA || cert.violatesConstraints
 	})
 }
 
 // isVerifiedBy reports whether one of the trusted CAs verifies the certificate. It also returns true while the trusted CAs
 // are not known.
-func (one *certificate) isVerifiedBy(trusted []*x509.Certificate) bool {
-	return len(trusted) == 0 || slices.ContainsFunc(one.found.signers, func(s signer) bool { return slices.ContainsFunc(trusted, s.is) })
+func (cert *certificate) isVerifiedBy(trusted []*x509.Certificate) bool {
+	return len(trusted) == 0 || slices.ContainsFunc(cert.found.signers, func(s signer) bool { return slices.ContainsFunc(trusted, s.is) })
 }
 
 // issuedSecrets are the Secrets in which a certificate of the user's own issuer meets a condition.
 func (c *cluster) issuedSecrets(condition func(*certificate) bool) []string {
 	var secrets []string
-	for _, one := range c.certificates {
-		if one.ofIssuer() && one.found != nil && condition(one) {
-			secrets = append(secrets, one.desired.Spec.SecretName)
+	for _, cert := range c.certificates {
+		if cert.ofIssuer() && cert.found != nil && condition(cert) {
+			secrets = append(secrets, cert.desired.Spec.SecretName)
 		}
 	}
 	return secrets

@@ -83,8 +83,8 @@ func (w *world) checkConverged() {
 	}
 }
 
-// Clients go on if cert-manager makes a new key because a Secret was lost, and have years to read the next CA.
-func TestALostSecretDoesNotReplaceTheKey(t *testing.T) {
+// If cert-manager generates a new key because a Secret was lost, clients keep working, and have years to read the next CA.
+func TestCAKeepsItsSigningKeyIfCertManagersSecretIsLost(t *testing.T) {
 	t.Parallel()
 	for name, damage := range damages {
 		t.Run(name, func(t *testing.T) {
@@ -109,8 +109,9 @@ func TestALostSecretDoesNotReplaceTheKey(t *testing.T) {
 	}
 }
 
-// An administrator replaces the key: all nodes trust the new one, then it signs, then the old one is dropped.
-func TestReplacedKey(t *testing.T) {
+// When an administrator replaces the key, all nodes first trust the new CA, then the new CA signs, and then the old CA is
+// dropped.
+func TestNewCAKeyIsTrustedBeforeItSigns(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 22)
 	w.pass(10 * time.Minute)
@@ -130,8 +131,8 @@ func TestReplacedKey(t *testing.T) {
 	}
 }
 
-// Whoever can only write ConfigMaps cannot have a CA trusted.
-func TestCAsInTheConfigMapAreNotBelieved(t *testing.T) {
+// Someone who can write only ConfigMaps must not be able to make the nodes trust a CA.
+func TestCAAddedToTheTrustConfigMapIsNotKept(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 23)
 	w.pass(10 * time.Minute)
@@ -151,7 +152,7 @@ func TestCAsInTheConfigMapAreNotBelieved(t *testing.T) {
 	}
 }
 
-func TestNewCluster(t *testing.T) {
+func TestNewClusterGetsUsableCertificates(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1)
 	w.pass(2 * time.Minute)
@@ -169,7 +170,7 @@ func TestNewCluster(t *testing.T) {
 }
 
 // Certificates are renewed all the time, and both CAs get new keys meanwhile.
-func TestFrequentRenewals(t *testing.T) {
+func TestNodesAcceptEachOtherDuringFrequentRenewals(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 2)
 	w.pass(time.Minute)
@@ -192,8 +193,8 @@ func TestFrequentRenewals(t *testing.T) {
 	}
 }
 
-// Without ready nodes, and while kubelets cannot update a volume, nobody knows what the nodes trust.
-func TestANewCAWaitsForAllNodes(t *testing.T) {
+// While a node is not ready, or its kubelet cannot update the volume, it is unknown which CAs the node trusts.
+func TestNewCASignsOnlyAfterAllNodesCanTrustIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 3)
 	w.pass(10 * time.Minute)
@@ -213,7 +214,7 @@ func TestANewCAWaitsForAllNodes(t *testing.T) {
 }
 
 // An administrator drops the old clients CA by deleting the published Secret.
-func TestOldClientsCA(t *testing.T) {
+func TestOldClientsCAIsTrustedUntilItsPublishedSecretIsDeleted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 4)
 	w.pass(5 * time.Minute)

@@ -36,8 +36,8 @@ func strimziCA(w *world, name string, notBefore time.Time) *x509.Certificate {
 
 func has(pem []byte, ca *x509.Certificate) bool { return slices.ContainsFunc(parseAll(pem), ca.Equal) }
 
-// Clients of a cluster that Strimzi ran go on with the CA that they have, and users with their certificates.
-func TestStrimzisCAsGoOn(t *testing.T) {
+// After a migration from Strimzi, clients keep using the CA that they have, and users keep using their certificates.
+func TestCAsCreatedByStrimziStayInUseAfterAMigration(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 5)
 	begun := w.now.AddDate(0, -11, 0) // they expire in a month, and are replaced 30 days before
@@ -72,8 +72,8 @@ func TestStrimzisCAsGoOn(t *testing.T) {
 	}
 }
 
-// A Secret of somebody else that has the name of Strimzi's is not read.
-func TestSecretsOfOthers(t *testing.T) {
+// A Secret that has the name of a Strimzi CA but lacks the cluster's labels is not read.
+func TestCASecretsWithoutTheClustersLabelsAreIgnored(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 6)
 	foreign := strimziCA(w, "cluster-ca", w.now)

@@ -19,9 +19,9 @@ func userOperatorSecrets(cluster string) []string {
 // operator expects (UserOperatorConfig in Strimzi). It returns nil if no such certificate has been issued.
 func (c *cluster) userOperatorSecret() *corev1.Secret {
 	name := userOperatorCertificate(c.Kafka.Name)
-	for _, one := range c.certificates {
-		if one.desired.Name == name && one.found != nil {
-			issued := one.desired.Spec.SecretName
+	for _, cert := range c.certificates {
+		if cert.desired.Name == name && cert.found != nil {
+			issued := cert.desired.Spec.SecretName
 			return &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, userOperatorSecrets(c.Kafka.Name)[1]), Data: map[string][]byte{
 				"entity-operator.crt": c.data(issued, corev1.TLSCertKey),
 				"entity-operator.key": c.data(issued, corev1.TLSPrivateKeyKey),

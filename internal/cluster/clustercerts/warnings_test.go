@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-func TestWarnings(t *testing.T) {
+func TestWarningsReportMissingExpiredAndOverdueCertificates(t *testing.T) {
 	t.Parallel()
 	const days = 24 * time.Hour
 	w := newWorld(t, 7)
@@ -84,8 +84,8 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-// A warning appears without any event: the decision says when.
-func TestWarningsAppearInTime(t *testing.T) {
+// Warnings become due without any event, so the decision must ask to be requeued in time.
+func TestDecisionIsRequeuedWhenAWarningBecomesDue(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 8)
 	w.pass(10 * time.Minute)
@@ -131,7 +131,7 @@ func TestWarningsOfLargeClustersAreShort(t *testing.T) {
 }
 
 // The message is that of failIssueCertificate in cert-manager, for a request that an approver has denied.
-func TestANewClusterSaysWhyItsRequestsAreDenied(t *testing.T) {
+func TestWarningQuotesWhyACertificateRequestWasDenied(t *testing.T) {
 	t.Parallel()
 	const cause = "No policy approved this request: [company: spec.allowed.isCA: Invalid value: true: false]"
 	w := newWorld(t, 10)

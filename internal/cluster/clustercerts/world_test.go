@@ -19,16 +19,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// step is how much time passes at once in a world.
+// step is how far the simulated clock advances at a time.
 const step = 5 * time.Second
 
-// world is a Kubernetes cluster in which time passes in steps: an API server, cert-manager, the operator,
-// and the nodes of a Kafka cluster with their kubelets. Keys and certificates are real.
+// world simulates a Kubernetes cluster in discrete time steps: the API server, cert-manager, the operator, and the Kafka
+// nodes with their kubelets. The keys and certificates are real.
 type world struct {
 	t      testing.TB
 	random *rand.Rand
 	now    time.Time
-	// log has what happened, for when a test fails.
+	// log records what has happened, to be shown if the test fails.
 	log []string
 
 	kafka         *apiv1.Kafka
@@ -43,7 +43,7 @@ type world struct {
 	certManager certManager
 	members     []*member
 
-	// The operator decides after a change and when it asked for it, unless it is stopped.
+	// Unless it is stopped, the operator decides after every change and when its requeue time has come.
 	changed       bool
 	decideAt      time.Time
 	operatorStops time.Time
@@ -52,7 +52,7 @@ type world struct {
 	reissued []string
 }
 
-// newWorld has a Kafka cluster that is being created.
+// newWorld returns a simulation with a Kafka cluster that is being created.
 func newWorld(t testing.TB, seed uint64) *world {
 	w := &world{
 		t: t, random: rand.New(rand.NewPCG(seed, 18)), now: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
@@ -187,7 +187,7 @@ func (w *world) apply(o clustercerts.Object) {
 	}
 }
 
-// merged has the fields that others own.
+// merged returns the desired object together with the fields that other field managers own.
 func merged(desired, live *certmanagerv1.Certificate) *certmanagerv1.Certificate {
 	c := *desired
 	c.CreationTimestamp, c.Status = live.CreationTimestamp, live.Status
@@ -218,12 +218,12 @@ func (w *world) live(o clustercerts.Object) clustercerts.Object {
 	return nil
 }
 
-// trustedCAs is how many CAs the nodes trust for each other.
+// trustedCAs returns the number of CAs that the nodes trust on the listeners between nodes.
 func (w *world) trustedCAs() int {
 	return len(parseAll([]byte(w.trust.Data[brokerconfig.FileClusterCA])))
 }
 
-// change changes a Secret without the operator.
+// change edits a Secret as a user would, bypassing the operator.
 func (w *world) change(name string, change func(data map[string][]byte)) {
 	if w.secrets[name] == nil {
 		return
@@ -234,7 +234,7 @@ func (w *world) change(name string, change func(data map[string][]byte)) {
 	w.secrets[name], w.changed = s, true
 }
 
-// copiedInput can be changed.
+// copiedInput returns a copy of the input that a test may modify.
 func (w *world) copiedInput() clustercerts.Input {
 	in := w.input()
 	in.Certificates, in.Secrets = maps.Clone(in.Certificates), maps.Clone(in.Secrets)

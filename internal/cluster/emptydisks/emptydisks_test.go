@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// controllers have the IDs from 0 on.
+// controllers returns controllers in the given states, with IDs counting from 0.
 func controllers(states ...emptydisks.State) map[int32]emptydisks.State {
 	all := map[int32]emptydisks.State{}
 	for i, s := range states {
@@ -19,7 +19,7 @@ func controllers(states ...emptydisks.State) map[int32]emptydisks.State {
 	return all
 }
 
-// quorum has a leader, and voters that are so far behind it.
+// quorum returns a quorum with a leader, and with voters that lag behind it by the given amounts.
 func quorum(leader int32, behind ...time.Duration) observed.Value[observed.Quorum] {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	q := observed.Quorum{Leader: leader}
@@ -35,7 +35,7 @@ func TestEmptyDisksAreFormattedWhileAMajorityHasTheLog(t *testing.T) {
 	unseen := observed.Unknown[observed.Quorum](errors.New("nobody answers"))
 	tests := map[string]struct {
 		in emptydisks.Input
-		// refusal has this in it; empty where there is none.
+		// refusal is a substring of the expected refusal, or empty if the controllers may start.
 		refusal string
 	}{
 		"a new cluster":                         {in: emptydisks.Input{Controllers: controllers(waiting, waiting, waiting), Quorum: unseen, New: true}},

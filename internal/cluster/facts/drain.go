@@ -71,7 +71,7 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 	}
 	all := []Destination{cluster}
 	if cluster.hasNewBrokers {
-		return all // their racks are not known yet
+		return all // the racks of the new brokers are not known yet
 	}
 	for _, name := range slices.Sorted(maps.Keys(racks)) {
 		// The replicas of a rack that loses its last broker go to the other racks.
@@ -97,7 +97,7 @@ func (d *Destination) addBroker(b Broker, diskLimit float64) {
 	}
 	var capacity, used int64
 	for _, v := range b.Volumes {
-		capacity, used = added(capacity, v.Capacity), added(used, v.Used)
+		capacity, used = cappedSum(capacity, v.Capacity), cappedSum(used, v.Used)
 		d.mostRoom += max(0, (diskLimit+2*diskTolerance)*float64(v.Capacity)-float64(v.Used))
 	}
 	d.capacity += capacity

@@ -132,9 +132,9 @@ func Decode(cm *corev1.ConfigMap) (Cluster, error) {
 // clusters, and must not be able to slow down the operator for everyone else.
 const (
 	maxBrokers = 5000
-	maxVolumes = 100     // of a broker
+	maxVolumes = 100     // per broker
 	maxTopic   = 249     // characters of a topic's name
-	maxAmount  = 1 << 50 // of replicas and bytes: sums over all brokers fit into 63 bits
+	maxAmount  = 1 << 50 // for replica counts and bytes, so that sums over all brokers fit into 63 bits
 )
 
 // check refuses impossible values.
@@ -180,10 +180,10 @@ func (t *TopicFactor) check() error {
 }
 
 func (b Broker) check() error {
-	if b.Replicas != nil && !possible(*b.Replicas) {
+	if b.Replicas != nil && !isValidAmount(*b.Replicas) {
 		return fmt.Errorf("%d replicas", *b.Replicas)
 	}
-	if !possible(b.RackBoundReplicas) {
+	if !isValidAmount(b.RackBoundReplicas) {
 		return fmt.Errorf("%d replicas that are bound to its rack", b.RackBoundReplicas)
 	}
 	if len(b.Volumes) > maxVolumes {
@@ -191,7 +191,7 @@ func (b Broker) check() error {
 	}
 	seen := map[int64]bool{}
 	for _, v := range b.Volumes {
-		if v.ID < 0 || !possible(v.Replicas) || !possible(v.Bytes) || !possible(v.Capacity) || !possible(v.Used) || seen[v.ID] {
+		if v.ID < 0 || !isValidAmount(v.Replicas) || !isValidAmount(v.Bytes) || !isValidAmount(v.Capacity) || !isValidAmount(v.Used) || seen[v.ID] {
 			return fmt.Errorf("volume %d is given twice, or something of it is negative or too large", v.ID)
 		}
 		seen[v.ID] = true
@@ -199,7 +199,7 @@ func (b Broker) check() error {
 	return nil
 }
 
-func possible(amount int64) bool { return amount >= 0 && amount <= maxAmount }
+func isValidAmount(amount int64) bool { return amount >= 0 && amount <= maxAmount }
 
 func normalized(f Cluster) Cluster {
 	f.ObservedAt = f.ObservedAt.UTC().Truncate(time.Second)
@@ -269,7 +269,7 @@ func (b Broker) Bytes() (int64, bool) {
 	}
 	var sum int64
 	for _, v := range b.Volumes {
-		sum = added(sum, v.Bytes)
+		sum = cappedSum(sum, v.Bytes)
 	}
 	return sum, true
 }
@@ -282,7 +282,7 @@ func (b Broker) ReplicaCount() (int64, bool) {
 	}
 	var onVolumes int64
 	for _, v := range b.Volumes {
-		onVolumes = added(onVolumes, v.Replicas)
+		onVolumes = cappedSum(onVolumes, v.Replicas)
 	}
 	if b.Replicas == nil {
 		return onVolumes, true
@@ -290,5 +290,5 @@ func (b Broker) ReplicaCount() (int64, bool) {
 	return max(onVolumes, *b.Replicas), true
 }
 
-// added returns a+b, capped at maxAmount, so that sums over a broker's volumes cannot overflow.
-func added(a, b int64) int64 { return min(a+b, maxAmount) }
+// cappedSum returns a+b, capped at maxAmount, so that sums over a broker's volumes cannot overflow.
+func cappedSum(a, b int64) int64 { return min(a+b, maxAmount) }

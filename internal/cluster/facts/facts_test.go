@@ -38,7 +38,7 @@ func encode(t *testing.T, f facts.Cluster) *corev1.ConfigMap {
 	return cm
 }
 
-func TestRoundTrip(t *testing.T) {
+func TestFactsSurviveARoundTripThroughAConfigMap(t *testing.T) {
 	t.Parallel()
 	cm := encode(t, example())
 	if cm.Name != "my-cluster-sluice-facts" || cm.Namespace != "kafka" ||
@@ -96,8 +96,8 @@ func TestBytesAreRounded(t *testing.T) {
 	}
 }
 
-// Bad content is nothing known, and never a cluster without brokers.
-func TestWhatCannotBeReliedOnIsUnknown(t *testing.T) {
+// Invalid content must be an error, and must never be read as a cluster without brokers.
+func TestInvalidFactsAreReportedAsUnreadable(t *testing.T) {
 	t.Parallel()
 	const at = `"observedAt":"2026-03-01T12:00:00Z"`
 	for name, text := range map[string]string{
@@ -141,7 +141,7 @@ func TestWhatCannotBeReliedOnIsUnknown(t *testing.T) {
 	}
 }
 
-// numbered returns so many objects with an ID each.
+// numbered returns the given number of JSON objects, each with its own ID.
 func numbered(n int) string {
 	var all []string
 	for i := range n {
@@ -150,7 +150,7 @@ func numbered(n int) string {
 	return strings.Join(all, ",")
 }
 
-func TestEncodeRefusesWhatIsNotKnown(t *testing.T) {
+func TestEncodeRejectsFactsWithoutBrokers(t *testing.T) {
 	t.Parallel()
 	_, err := facts.Encode("kafka", "my-cluster", facts.Cluster{ObservedAt: now})
 	if err == nil || !strings.Contains(err.Error(), "kafka/my-cluster") {
@@ -158,7 +158,7 @@ func TestEncodeRefusesWhatIsNotKnown(t *testing.T) {
 	}
 }
 
-func TestWhatIsKnownOfABroker(t *testing.T) {
+func TestBrokerReportsItsBytesAndReplicasOnlyIfKnown(t *testing.T) {
 	t.Parallel()
 	f := example()
 	three := int64(3)

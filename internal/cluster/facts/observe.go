@@ -84,7 +84,7 @@ func volumesOf(broker int32, dirs []observed.LogDir) (volumes []Volume) {
 		}
 		v := Volume{ID: id, Replicas: d.Replicas, Bytes: d.Bytes}
 		// Some file systems without a fixed size, such as Amazon EFS, report 8 EiB.
-		if d.Total > 0 && d.Usable >= 0 && possible(d.Total) {
+		if d.Total > 0 && d.Usable >= 0 && isValidAmount(d.Total) {
 			v.Capacity, v.Used = d.Total, max(0, d.Total-d.Usable)
 		}
 		volumes = append(volumes, v)

@@ -13,7 +13,8 @@ import (
 
 type ids = []int32
 
-// healthy has brokers 0 to 5 in the racks a, b, c, a, b, c, and the partition t-0 on 0, 1 and 2 with a minimum of 2.
+// healthy returns a cluster with brokers 0 to 5 in the racks a, b, c, a, b, c. Partition t-0 is on brokers 0, 1 and 2, with
+// min.insync.replicas 2.
 func healthy() *Cluster {
 	c := &Cluster{
 		Partitions: []observed.Partition{{Topic: "t", Replicas: ids{0, 1, 2}, InSync: ids{0, 1, 2}}},
@@ -74,7 +75,7 @@ func kinds(found []Finding) (out []Kind) {
 	return out
 }
 
-func TestJudge(t *testing.T) {
+func TestJudgeReportsProblemsRisksAndUnknowns(t *testing.T) {
 	failed := observed.Unknown[[]string](errors.New("timeout"))
 	for _, test := range []struct {
 		name    string
@@ -117,7 +118,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func TestWithout(t *testing.T) {
+func TestWithoutPredictsTheOutageOfBrokersAndRacks(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		changes []change

@@ -56,7 +56,7 @@ func (c *Cluster) predict(outages []Outage) []Outage {
 	stopped, down := map[*Outage][]int32{}, c.BrokersDown()
 	for i := range outages {
 		o := &outages[i]
-		o.Offline = Partitions{} // a list in JSON
+		o.Offline = Partitions{} // encoded in JSON as [] rather than null
 		o.BelowMinISR = Partitions{}
 		o.LosesQuorum = c.losesQuorum(o.Brokers)
 		stopped[o] = slices.Concat(o.Brokers, down)

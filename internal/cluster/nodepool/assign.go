@@ -68,7 +68,7 @@ func assign(p Pool, free *allocator) Assignment {
 	replicas := max(p.Replicas, 0)
 	switch have := int64(len(a.Current)); {
 	case replicas < have:
-		a.Removed = removed(a.Current, p.Remove, int(have-replicas))
+		a.Removed = pickRemoved(a.Current, p.Remove, int(have-replicas))
 	case replicas > have:
 		a.Added = free.take(p.Next, replicas-have)
 	}
@@ -87,7 +87,7 @@ func assign(p Pool, free *allocator) Assignment {
 // allocator hands out IDs that are free.
 type allocator struct {
 	used map[int32]bool
-	next int32 // all below are used
+	next int32 // all lower IDs are in use
 }
 
 func (a *allocator) take(first IDs, count int64) []int32 {
@@ -111,9 +111,9 @@ func (a *allocator) take(first IDs, count int64) []int32 {
 	return slices.Sorted(slices.Values(ids))
 }
 
-// removed picks count nodes to remove from current, which must be sorted: the IDs in first, and then the highest IDs. It
+// pickRemoved picks count nodes to remove from current, which must be sorted: the IDs in first, and then the highest IDs. It
 // iterates over current rather than over the ranges of first, which can be very long.
-func removed(current []int32, first IDs, count int) []int32 {
+func pickRemoved(current []int32, first IDs, count int) []int32 {
 	gone := map[int32]bool{}
 	for _, s := range first.spans {
 		low, high := s.bounds()

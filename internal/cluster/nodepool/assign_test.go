@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-func TestAssign(t *testing.T) {
+func TestAssignPicksTheNodeIDsToAddAndRemove(t *testing.T) {
 	t.Parallel()
 	type pool = nodepool.Pool
 	type assignment = nodepool.Assignment
@@ -105,8 +105,8 @@ func TestAssign(t *testing.T) {
 	}
 }
 
-// What was assigned is assigned again, with nothing to add or to remove.
-func TestAssignComesToRest(t *testing.T) {
+// Passing the result of Assign back to it adds and removes no node.
+func TestAssigningNodeIDsAgainChangesNothing(t *testing.T) {
 	t.Parallel()
 	pools := []nodepool.Pool{
 		{Name: "a", Replicas: 3, Current: []int32{7}, Next: ids(t, "[20-30]")},

@@ -31,8 +31,8 @@ func (s span) bounds() (low, high int32) {
 	return min(s.first, s.last), max(s.first, s.last)
 }
 
-// one matches a single ID or a range, as NodeIdRange in Strimzi's cluster operator does.
-var one = regexp.MustCompile(`^([0-9]+)(?:\s*-\s*([0-9]+))?$`)
+// idOrRange matches a single ID or a range, as NodeIdRange in Strimzi's cluster operator does.
+var idOrRange = regexp.MustCompile(`^([0-9]+)(?:\s*-\s*([0-9]+))?$`)
 
 // ParseIDs reads a list in the form of Strimzi's annotations
 // strimzi.io/next-node-ids and strimzi.io/remove-node-ids: [0, 1, 10-20]. A range
@@ -75,7 +75,7 @@ func parseSpans(text string) (IDs, error) {
 	var listed ranges
 	for item := range strings.SplitSeq(text, ",") {
 		item = strings.TrimSpace(item)
-		m := one.FindStringSubmatch(item)
+		m := idOrRange.FindStringSubmatch(item)
 		if m == nil {
 			return IDs{}, fmt.Errorf("%w: %q is neither an ID such as 3 nor a range such as 10-20", ErrIDs, words.CutAfter(item, maxShown))
 		}

@@ -19,7 +19,7 @@ func ids(t testing.TB, text string) nodepool.IDs {
 	return list
 }
 
-func TestParseIDs(t *testing.T) {
+func TestParseIDsAcceptsListsAndRangesAndRejectsInvalidText(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		text string
@@ -79,7 +79,7 @@ func TestParseIDs(t *testing.T) {
 	}
 }
 
-func TestParseCordon(t *testing.T) {
+func TestParseCordonAcceptsIDsWithOrWithoutBrackets(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string][]int32{
 		"": nil, "3,4": {3, 4}, " 3 , 4 ": {3, 4}, "[3, 4-6]": {3, 4, 5, 6}, "7": {7}, "[]": nil,
@@ -96,7 +96,7 @@ func TestParseCordon(t *testing.T) {
 	}
 }
 
-func TestWithout(t *testing.T) {
+func TestWithoutSkipsKnownIDsAndStopsAtTheLimit(t *testing.T) {
 	t.Parallel()
 	got := ids(t, "[0-2147483647, 1]").Without(map[int32]bool{0: true, 2: true}, 3)
 	if !slices.Equal(got, []int32{1, 3, 4}) {
@@ -107,9 +107,8 @@ func TestWithout(t *testing.T) {
 	}
 }
 
-// TestManyRangesCostNoMoreThanOne counts the IDs that are visited, where each of
-// very many ranges names the same ones.
-func TestManyRangesCostNoMoreThanOne(t *testing.T) {
+// A list that repeats the same large range many times must yield each ID only once.
+func TestOverlappingRangesYieldEachIDOnce(t *testing.T) {
 	t.Parallel()
 	many := ids(t, "["+strings.Repeat("0-19999,", 999)+"0]")
 	visited := 0
@@ -119,7 +118,7 @@ func TestManyRangesCostNoMoreThanOne(t *testing.T) {
 	if visited != 20_000 {
 		t.Errorf("visited %d IDs, want 20000", visited)
 	}
-	// Every second ID alone, and then ranges over all of them.
+	// List every second ID on its own, followed by ranges that cover all of them.
 	var text strings.Builder
 	for i := range 500 {
 		fmt.Fprintf(&text, "%d,", 2*i)

@@ -14,12 +14,11 @@ var (
 	errUnobserved = errors.New("dial tcp 10.0.0.1:9091: i/o timeout")
 )
 
-// change makes one thing of an input other than it is by default.
+// change modifies one aspect of a default input.
 type change func(*rolling.Input)
 
-// separate is a healthy cluster of controllers 0 to 2, of which 1 is active, and
-// brokers 3 to 5, all with the desired revision. Its topics have three replicas and
-// need two.
+// separate returns a healthy cluster with controllers 0 to 2, of which 1 is active, and brokers 3 to 5. All nodes have the
+// desired revision. Its topics have three replicas and min.insync.replicas 2.
 func separate(changes ...change) rolling.Input {
 	in := rolling.Input{MinInSync: observed.Known(map[string]int{"orders": 2})}
 	for id := range int32(6) {
@@ -88,8 +87,8 @@ func starting(ids ...int32) change {
 
 func settling(ids ...int32) change { return edit(ids, func(n *rolling.Node) { n.Settling = true }) }
 
-// down is a node whose pod is there and whose process is not: out of each ISR that
-// has another member, fenced, and behind as a controller.
+// down stops the Kafka process of nodes whose pods still exist. Each node is fenced, falls behind as a controller, and
+// leaves every ISR that has another member.
 func down(ids ...int32) change {
 	return func(in *rolling.Input) {
 		state(rolling.Unready, ids...)(in)
@@ -139,7 +138,7 @@ func outOfSync(id int32) change {
 	}
 }
 
-// lagging has a controller be caught up last some time ago.
+// lagging makes a controller lag behind the active controller by the given time.
 func lagging(id int32, ago time.Duration) change {
 	return func(in *rolling.Input) {
 		seen, _ := in.Quorum.Get()
@@ -153,7 +152,7 @@ func lagging(id int32, ago time.Duration) change {
 	}
 }
 
-// deposed has another controller elected, if there is one, where this one is active.
+// deposed elects another controller, if possible, when the given controller is the active one.
 func deposed(id int32) change {
 	return func(in *rolling.Input) {
 		q, _ := in.Quorum.Get()
@@ -180,7 +179,7 @@ func voters(leader int32, ids ...int32) change {
 	}
 }
 
-// topic adds one of a partition with a minimum.
+// topic adds a topic with one partition and the given min.insync.replicas.
 func topic(name string, minimum int, replicas, inSync []int32) change {
 	return func(in *rolling.Input) {
 		part(observed.Partition{Topic: name, Leader: inSync[0], Replicas: replicas, InSync: inSync})(in)

@@ -23,7 +23,7 @@ func (c *cluster) checkController(n Node) *Wait {
 	}
 	if have, need := c.quorum.CaughtUpWithout(n.ID), min(c.quorum.Majority(), others); have < need {
 		return &Wait{n.ID, CauseQuorum, fmt.Sprintf("without node %d only %s would be caught up where %d have to be; "+
-			"bring the others back, or, %s", n.ID, words.Count(have, "controller"), need, byHand(n.Pod))}
+			"bring the others back, or, %s", n.ID, words.Count(have, "controller"), need, manualRestartAdvice(n.Pod))}
 	}
 	return nil
 }

@@ -30,12 +30,12 @@ func (c *cluster) asBroker(n Node) serving {
 	switch {
 	case !n.Broker, n.State == Unschedulable:
 		return down
-	case c.lost():
+	case c.quorumLost():
 		return fromPod(n)
-	case c.impacts[n.ID].leads:
+	case c.impacts[n.ID].inLiveISR:
 		return up
 	case n.State == Ready && errors.Is(c.in.Partitions.Err(), observed.ErrStaleMetadata):
-		return up // the broker that shows it as fenced may not know that it is back
+		return up // stale metadata may show the broker as fenced although it is back
 	case c.fenced(n):
 		return down
 	case c.in.Registration.Known(), n.State == Ready:
@@ -60,9 +60,9 @@ func (c *cluster) asController(n Node) serving {
 	return unclear
 }
 
-// lost reports whether the quorum appears to be lost: neither it nor the partitions can be observed, and no majority of the
-// controller pods is ready. What brokers report about each other is then outdated.
-func (c *cluster) lost() bool {
+// quorumLost reports whether the quorum appears to be lost: neither it nor the partitions can be observed, and no majority
+// of the controller pods is ready. What brokers report about each other is then outdated.
+func (c *cluster) quorumLost() bool {
 	return !c.quorum.known && !c.in.Partitions.Known() && c.readyControllers < majority(c.controllers)
 }
 

@@ -63,7 +63,7 @@ func (c *cluster) evictableOfUnfinished() Evictions {
 			e.Exempt = n.Pod
 		}
 		if len(reasons) < maxReasons {
-			reasons = append(reasons, fmt.Sprintf("for node %d: %s", n.ID, c.incomplete(n)))
+			reasons = append(reasons, fmt.Sprintf("for node %d: %s", n.ID, c.describeProblem(n)))
 		}
 	}
 	if n, found := c.nextToDrain(); found {
@@ -88,15 +88,15 @@ func (c *cluster) nextToDrain() (Node, bool) {
 	}
 	rest := newCluster(in)
 	for _, n := range rest.nodes {
-		if n.Draining && rest.check(n) == nil && !slices.ContainsFunc(c.unfinished, func(down Node) bool { return c.standsInFor(n, down) }) {
+		if n.Draining && rest.check(n) == nil && !slices.ContainsFunc(c.unfinished, func(down Node) bool { return c.sharesRedundancyWith(n, down) }) {
 			return n, true
 		}
 	}
 	return Node{}, false
 }
 
-// standsInFor reports whether two nodes are both controllers, or have replicas of the same partition.
-func (c *cluster) standsInFor(n, other Node) bool {
+// sharesRedundancyWith reports whether two nodes are both controllers, or have replicas of the same partition.
+func (c *cluster) sharesRedundancyWith(n, other Node) bool {
 	partitions, _ := c.in.Partitions.Get()
 	return n.Controller && other.Controller || slices.ContainsFunc(partitions, func(p observed.Partition) bool {
 		return slices.Contains(p.Replicas, n.ID) && slices.Contains(p.Replicas, other.ID)
@@ -138,13 +138,13 @@ func EvictionTopics(in Input) []string {
 	partitions, _ := in.Partitions.Get()
 	topics := map[string]bool{}
 	for _, p := range partitions {
-		if !isWhole(p) && slices.ContainsFunc(p.InSync, func(id int32) bool { return nodes[id] }) {
+		if !isFullyInSync(p) && slices.ContainsFunc(p.InSync, func(id int32) bool { return nodes[id] }) {
 			topics[p.Topic] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(topics))
 }
 
-// isWhole reports whether all replicas of a partition are in sync. Such a partition never delays a restart, whatever its
+// isFullyInSync reports whether all replicas of a partition are in sync. Such a partition never delays a restart, whatever its
 // min.insync.replicas. See countWithout.
-func isWhole(p observed.Partition) bool { return len(p.InSync) >= len(p.Replicas) }
+func isFullyInSync(p observed.Partition) bool { return len(p.InSync) >= len(p.Replicas) }

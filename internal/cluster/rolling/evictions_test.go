@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestEvictionsPassTheCheckOfARestart(t *testing.T) {
+func TestEvictionIsAllowedOnlyIfARestartWouldBeSafe(t *testing.T) {
 	t.Parallel()
 	type are = rolling.Evictions
 	for name, tc := range map[string]struct {
@@ -94,7 +94,7 @@ func ordersOn(brokers ...int32) change {
 	}
 }
 
-func TestEvictionsNeedTheMinimumOfFewTopics(t *testing.T) {
+func TestEvictionsNeedMinISROnlyForUnderReplicatedTopics(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in   rolling.Input

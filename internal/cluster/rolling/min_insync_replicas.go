@@ -28,7 +28,7 @@ func (c *cluster) checkBroker(n Node) *Wait {
 
 func partitionsWait(n Node, needed sample) *Wait {
 	return &Wait{n.ID, CausePartitions, fmt.Sprintf("without node %d %s would have too few replicas in sync for min.insync.replicas; "+
-		"bring their other replicas back in sync, or, %s", n.ID, needed.text(), byHand(n.Pod))}
+		"bring their other replicas back in sync, or, %s", n.ID, needed.text(), manualRestartAdvice(n.Pod))}
 }
 
 func (c *cluster) minimumWait(n Node, unknown sample) *Wait {
@@ -66,8 +66,8 @@ func Topics(in Input) []string {
 	return slices.Sorted(maps.Keys(topics))
 }
 
-// samples is how many partitions a message names.
-const samples = 3
+// maxSampleNames is how many partitions a message names.
+const maxSampleNames = 3
 
 // sample counts partitions, and keeps the names of the first few for a message.
 type sample struct {
@@ -77,7 +77,7 @@ type sample struct {
 
 func (s *sample) add(p observed.Partition) {
 	s.count++
-	if len(s.names) < samples {
+	if len(s.names) < maxSampleNames {
 		s.names = append(s.names, fmt.Sprintf("%s-%d", p.Topic, p.ID))
 	}
 }
@@ -93,11 +93,11 @@ func (s sample) text() string {
 
 // impact is what the restart of one node means for the partitions.
 type impact struct {
-	leads    bool   // it stands in the ISR of a partition that has a leader
-	behind   sample // partitions that it holds without being in sync
-	needed   sample // partitions that would fall below their minimum without it
-	unknown  sample // partitions that it is in the ISR of, and whose minimum is not known
-	unhelped sample // partitions that no waiting keeps at their minimum without it
+	inLiveISR   bool   // the node is in the ISR of a partition that has a leader
+	behind      sample // partitions whose replica on the node is out of sync
+	needed      sample // partitions that would fall below min.insync.replicas until other replicas catch up
+	unknown     sample // partitions with the node in their ISR, whose min.insync.replicas is not known
+	unavoidable sample // partitions that fall below min.insync.replicas however long the restart waits
 }
 
 // impacts computes the impact of each node's restart, in a single pass over the partitions.
@@ -110,7 +110,7 @@ func (in Input) impacts() map[int32]*impact {
 	minimums, _ := in.MinInSync.Get()
 	for _, p := range partitions {
 		minimum, known := minimums[p.Topic]
-		known = known || in.evicting && isWhole(p)
+		known = known || in.evicting && isFullyInSync(p)
 		for _, id := range p.Replicas {
 			s := of[id]
 			if s == nil {
@@ -122,7 +122,7 @@ func (in Input) impacts() map[int32]*impact {
 				}
 				continue
 			}
-			s.leads = s.leads || p.Leader >= 0
+			s.inLiveISR = s.inLiveISR || p.Leader >= 0
 			s.countWithout(id, p, minimum, known)
 		}
 	}
@@ -137,9 +137,9 @@ func (i *impact) countWithout(broker int32, p observed.Partition, minimum int, k
 	case !known:
 		i.unknown.add(p)
 	case health.AvailabilityWithout(&p, minimum, broker) == health.Writable:
-	case !isWhole(p):
+	case !isFullyInSync(p):
 		i.needed.add(p)
 	default:
-		i.unhelped.add(p)
+		i.unavoidable.add(p)
 	}
 }

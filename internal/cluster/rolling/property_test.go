@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// dice makes cluster states from random bytes; where they end it throws zeros.
+// dice generates cluster states from random bytes. Once the bytes are used up, it yields zeros.
 type dice struct{ data []byte }
 
 func (d *dice) throw(n int) int {
@@ -89,7 +89,7 @@ func randomInput(d *dice) rolling.Input {
 	return in
 }
 
-// upheld returns what a decision breaks of the promises; nothing is the rule.
+// upheld describes an invariant that a decision violates. It returns an empty string if all invariants hold.
 func upheld(in rolling.Input, d rolling.Decision) string {
 	var need []int32
 	for _, n := range in.Nodes {
@@ -119,7 +119,7 @@ func upheld(in rolling.Input, d rolling.Decision) string {
 	return harmless(in, in.Nodes[d.Restart.Node])
 }
 
-// harmless says what suffers from a restart of a node.
+// harmless describes the harm that restarting a node would do. It returns an empty string if there is none.
 func harmless(in rolling.Input, n rolling.Node) string {
 	seen, _ := in.Partitions.Get()
 	serves := servesAsBroker(in, n, seen)
@@ -218,7 +218,7 @@ func checkPromises(t *testing.T, in rolling.Input) bool {
 	if !slices.IsSorted(topics) {
 		t.Fatalf("topics are not sorted: %v", topics)
 	}
-	// With the minimums of those topics alone the decision is the same.
+	// The decision must be the same if min.insync.replicas is known only for the topics that Topics returns.
 	if minimums, seen := in.MinInSync.Get(); seen {
 		asked := map[string]int{}
 		for _, topic := range topics {
@@ -234,7 +234,7 @@ func checkPromises(t *testing.T, in rolling.Input) bool {
 	return d.Restart != nil
 }
 
-func TestPromisesOfAnyState(t *testing.T) {
+func TestRestartDecisionsAreSafeInRandomClusterStates(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(3, 4))
 	restarts := 0

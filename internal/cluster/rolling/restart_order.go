@@ -18,8 +18,8 @@ func (c *cluster) candidates() []Node {
 	slices.SortStableFunc(list, func(a, b Node) int {
 		return cmp.Or(
 			cmp.Compare(c.rank(a), c.rank(b)),
-			first(b.Controller, a.Controller),
-			first(a.ID == c.quorum.Leader, b.ID == c.quorum.Leader),
+			falseFirst(b.Controller, a.Controller),
+			falseFirst(a.ID == c.quorum.Leader, b.ID == c.quorum.Leader),
 		)
 	})
 	return list
@@ -57,8 +57,8 @@ func (c *cluster) rank(n Node) rank {
 	return rankBroker
 }
 
-// first orders false before true.
-func first(a, b bool) int {
+// falseFirst orders false before true.
+func falseFirst(a, b bool) int {
 	switch {
 	case a == b:
 		return 0

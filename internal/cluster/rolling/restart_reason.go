@@ -11,7 +11,7 @@ func (c *cluster) reason(n Node) string {
 	if c.isDown(n) {
 		return reason + "; the node is down anyway"
 	}
-	if s := c.impacts[n.ID].unhelped; c.asBroker(n) == up && s.count > 0 {
+	if s := c.impacts[n.ID].unavoidable; c.asBroker(n) == up && s.count > 0 {
 		reason += fmt.Sprintf("; meanwhile %s will be below min.insync.replicas, because they do not have more replicas than that", s.text())
 	}
 	if c.asController(n) == up && c.controllers == 1 {

@@ -58,7 +58,7 @@ func (c *cluster) checkOrder(n Node) *Wait {
 	if i := slices.IndexFunc(c.unfinished, func(o Node) bool { return o.State == Terminating }); i >= 0 {
 		return c.nodeWait(n, c.unfinished[i])
 	}
-	if other, waits := c.sparedFrom(n); waits {
+	if other, waits := c.failingRolloutNode(n); waits {
 		return c.nodeWait(n, other)
 	}
 	asBroker, asController := c.asBroker(n), c.asController(n)
@@ -76,20 +76,20 @@ func (c *cluster) checkOrder(n Node) *Wait {
 		return c.unobservedWait(n, "the partitions", c.in.Partitions.Err())
 	}
 	// The restart would move leadership to a node whose new address clients may not know yet.
-	if i := slices.IndexFunc(c.nodes, func(o Node) bool { return o.ID != n.ID && c.settles(o) }); i >= 0 {
+	if i := slices.IndexFunc(c.nodes, func(o Node) bool { return o.ID != n.ID && c.isSettling(o) }); i >= 0 {
 		return c.nodeWait(n, c.nodes[i])
 	}
 	return nil
 }
 
-// settles reports whether a node's restart is complete, except that clients may not find it yet.
-func (c *cluster) settles(n Node) bool { return n.Settling && c.complete(n) }
+// isSettling reports whether a node's restart is complete, except that clients may not find it yet.
+func (c *cluster) isSettling(n Node) bool { return n.Settling && c.complete(n) }
 
-// sparedFrom returns a node that has the desired revision and is not ready, if n must wait for it. That revision may be
+// failingRolloutNode returns a node that has the desired revision and is not ready, if n must wait for it. That revision may be
 // broken. So if n is down but could still recover with its old revision, n is not restarted, because the new revision could
 // keep it down for good. Without a known quorum, only nodes that are still starting are spared. The rule does not apply to
 // evictions, which do not change a pod's revision.
-func (c *cluster) sparedFrom(n Node) (Node, bool) {
+func (c *cluster) failingRolloutNode(n Node) (Node, bool) {
 	if c.in.evicting || n.State == Ready || n.Failed || !n.Starting && !c.quorum.known {
 		return Node{}, false
 	}
@@ -145,11 +145,11 @@ func (n Node) needsRestart() bool {
 }
 
 func (c *cluster) nodeWait(n, other Node) *Wait {
-	return &Wait{n.ID, CauseNode, fmt.Sprintf("node %d waits for node %d: %s", n.ID, other.ID, c.incomplete(other))}
+	return &Wait{n.ID, CauseNode, fmt.Sprintf("node %d waits for node %d: %s", n.ID, other.ID, c.describeProblem(other))}
 }
 
-// incomplete says what is wrong with a node, and what to do about it.
-func (c *cluster) incomplete(n Node) string {
+// describeProblem says what is wrong with a node, and what to do about it.
+func (c *cluster) describeProblem(n Node) string {
 	switch n.State {
 	case Missing:
 		return "it has no pod"
@@ -181,21 +181,22 @@ func (c *cluster) unclearWait(n Node) *Wait {
 		what, err = "the quorum of the controllers", c.in.Quorum.Err()
 	}
 	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("the pod of node %d is not ready, but Kafka may still run on it: %s could not be read (%v); "+
-		"%s", n.ID, what, err, c.wayOut(n))}
+		"%s", n.ID, what, err, c.restartAdvice(n))}
 }
 
 func (c *cluster) unobservedWait(n Node, what string, err error) *Wait {
-	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in use, and %s could not be read (%v); %s", n.ID, what, err, c.wayOut(n))}
+	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in use, and %s could not be read (%v); %s", n.ID, what, err, c.restartAdvice(n))}
 }
 
-// wayOut returns the advice for a restart that is blocked. It never advises restarting a broker that could not start again.
-func (c *cluster) wayOut(n Node) string {
+// restartAdvice returns the advice for a restart that is blocked. It never advises restarting a broker that could not start
+// again.
+func (c *cluster) restartAdvice(n Node) string {
 	if n.Broker && c.lacksController() {
 		return "bring the controllers back first, because a broker cannot start without them"
 	}
-	return byHand(n.Pod)
+	return manualRestartAdvice(n.Pod)
 }
 
-func byHand(pod string) string {
+func manualRestartAdvice(pod string) string {
 	return "to restart it anyway, annotate pod " + pod + " with strimzi.io/manual-rolling-update=true, then delete it"
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestWaitSaysForWhat(t *testing.T) {
+func TestDelayedRestartSaysWhatItIsWaitingFor(t *testing.T) {
 	t.Parallel()
 	io := errUnobserved.Error()
 	for name, tc := range map[string]struct {
@@ -83,7 +83,7 @@ func TestWaitSaysForWhat(t *testing.T) {
 	}
 }
 
-func TestRestartSaysWhy(t *testing.T) {
+func TestRestartHasAMessageWithItsReason(t *testing.T) {
 	t.Parallel()
 	const revision = `pod c-pool-0 has revision "r0", and "r1" is desired`
 	for name, tc := range map[string]struct {
@@ -117,7 +117,7 @@ func TestRestartSaysWhy(t *testing.T) {
 	}
 }
 
-func TestConditionIsBounded(t *testing.T) {
+func TestConditionMessageListsOnlyAFewWaitingNodes(t *testing.T) {
 	t.Parallel()
 	message := rolling.Next(separate(old(0, 1, 2, 4, 5), down(3))).Message()
 	if !strings.HasPrefix(message, "5 nodes must be restarted, but none can be now: node 0 waits for node 3: ") {
@@ -135,7 +135,7 @@ func TestConditionIsBounded(t *testing.T) {
 	}
 }
 
-func TestTopics(t *testing.T) {
+func TestMinISRIsNeededOnlyForTopicsOnBrokersDueForARestart(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in   rolling.Input
@@ -158,7 +158,7 @@ func TestTopics(t *testing.T) {
 	}
 }
 
-func TestNewAddressDelaysOnlyOtherNodesThatServe(t *testing.T) {
+func TestNewPodAddressDelaysOnlyTheRestartsOfOtherRunningNodes(t *testing.T) {
 	t.Parallel()
 	for name, in := range map[string]rolling.Input{
 		"its own restart":     separate(old(3), settling(3)),

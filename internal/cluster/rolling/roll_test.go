@@ -7,9 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 )
 
-// A whole roll: each node that is restarted goes through all that a restart is,
-// and nothing else is touched until it is back.
-func TestAWholeRoll(t *testing.T) {
+// Each restarted node goes through every phase of a restart, and no other node is restarted until it is back.
+func TestRollingUpdateRestartsEveryNodeInTurn(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in   rolling.Input
@@ -40,8 +39,8 @@ func TestAWholeRoll(t *testing.T) {
 					if i > 1 {
 						late(id)(&during)
 					}
-					// Ready, and not in sync yet: that is no time for the next one. A
-					// node alone is in sync at once.
+					// The node is ready but not yet in sync, so the next node must still wait. A single node is in sync at
+					// once.
 					if len(during.Nodes) == 1 && i == 3 {
 						continue
 					}
@@ -66,9 +65,9 @@ func late(id int32) change {
 	return edit(ids(id), func(n *rolling.Node) { n.Revision = n.DesiredRevision })
 }
 
-// A cluster that never came up gets its fixed configuration node by node, though
-// none becomes ready before all have it.
-func TestAClusterThatIsDownIsMended(t *testing.T) {
+// A cluster that never came up gets its corrected configuration node by node, even though no node becomes ready until all
+// nodes have it.
+func TestClusterThatIsDownGetsItsNewRevisionOnEveryNode(t *testing.T) {
 	t.Parallel()
 	for name, in := range map[string]rolling.Input{
 		"separate roles": separate(old(0, 1, 2, 3, 4, 5), down(0, 1, 2, 3, 4, 5), unseen),

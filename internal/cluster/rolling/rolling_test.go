@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// none is the node restarted where none is.
+// none is the expected node ID if no node should be restarted.
 const none int32 = -1
 
 type causes map[int32]rolling.Cause
@@ -56,7 +56,7 @@ func run(t *testing.T, all cases) {
 	}
 }
 
-func TestOrder(t *testing.T) {
+func TestUnhealthyNodesRestartFirstThenControllersThenBrokers(t *testing.T) {
 	t.Parallel()
 	run(t, cases{
 		"nothing to do":                          {in: separate(), want: none},
@@ -87,12 +87,12 @@ func TestOrder(t *testing.T) {
 	})
 }
 
-// controller adds a node that is a controller only, and no voter yet.
+// controller adds a controller-only node that is not a voter yet.
 func controller(id int32) change {
 	return func(in *rolling.Input) { in.Nodes = append(in.Nodes, node(id, false, true)) }
 }
 
-// plain adds a node that is a broker only.
+// plain adds a broker-only node.
 func plain(id int32) change {
 	return func(in *rolling.Input) {
 		n := node(id, true, false)
@@ -107,7 +107,7 @@ func plain(id int32) change {
 	}
 }
 
-func TestOneAtATime(t *testing.T) {
+func TestNextRestartWaitsUntilThePreviousNodeHasRecovered(t *testing.T) {
 	t.Parallel()
 	run(t, cases{
 		"the last one is not ready":              {in: separate(old(4, 5), down(3)), want: none, waits: causes{4: other, 5: other}},
@@ -152,7 +152,7 @@ func adding(id int32) change {
 	return moving("grows", 1, ids(4, 5, id), ids(4, 5), id)
 }
 
-func TestPartitionsKeepTheirMinimum(t *testing.T) {
+func TestRestartWaitsIfPartitionsWouldFallBelowMinISR(t *testing.T) {
 	t.Parallel()
 	three := ids(3, 4, 5)
 	run(t, cases{
@@ -187,7 +187,7 @@ func moving(name string, minimum int, replicas, inSync []int32, adding int32) ch
 	}
 }
 
-// lastInSync has a broker that is gone be the last in sync of a partition.
+// lastInSync makes a stopped broker the last in-sync replica of a partition.
 func lastInSync(id int32) change {
 	return func(in *rolling.Input) {
 		all, _ := in.Partitions.Get()
@@ -196,7 +196,7 @@ func lastInSync(id int32) change {
 	}
 }
 
-// leaderless takes the leaders of all partitions.
+// leaderless removes the leader of every partition.
 func leaderless(in *rolling.Input) {
 	seen, _ := in.Partitions.Get()
 	all := slices.Clone(seen)
@@ -215,7 +215,7 @@ func dead(name string, id int32) change {
 	}
 }
 
-func TestQuorumStaysCaughtUp(t *testing.T) {
+func TestControllerRestartWaitsUnlessAMajorityStaysCaughtUp(t *testing.T) {
 	t.Parallel()
 	const almost, over = 1999 * time.Millisecond, 2 * time.Second
 	run(t, cases{
@@ -261,8 +261,8 @@ func single(changes ...change) rolling.Input {
 	return healthy(in, ids(0), append([]change{voters(0, 0)}, changes...))
 }
 
-// What cannot be observed stops restarts, unless it is because all is down.
-func TestMending(t *testing.T) {
+// Missing observations block restarts, unless they are missing because the whole cluster is down.
+func TestBrokenNodesAreRestartedEvenIfTheClusterIsUnhealthy(t *testing.T) {
 	t.Parallel()
 	run(t, cases{
 		"all are ready, and fenced for a bad setting": {in: separate(old(3, 4, 5), topic("a", 2, ids(3, 4, 5), ids(5)), fenced(3, 4, 5), leaderless), want: 3, waits: causes{4: turn, 5: turn}},

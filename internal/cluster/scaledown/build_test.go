@@ -13,11 +13,11 @@ var (
 	errUnobserved = errors.New("dial tcp 10.0.0.1:9091: i/o timeout")
 )
 
-// change makes one thing of an input other than it is by default.
+// change modifies one aspect of a default input.
 type change func(*scaledown.Input)
 
-// input is of five brokers that run Kafka 4.3 at its own metadata version. Brokers
-// 3 and 4 are being removed: empty and not cordoned yet.
+// input returns a cluster of five brokers that run Kafka 4.3 with the matching metadata version. Brokers 3 and 4 are being
+// removed. They are empty, and not cordoned yet.
 func input(changes ...change) scaledown.Input {
 	in := scaledown.Input{
 		Removing:       []int32{3, 4},
@@ -45,7 +45,7 @@ func input(changes ...change) scaledown.Input {
 	return in
 }
 
-// both are several changes as one.
+// both combines several changes into one.
 func both(changes ...change) change {
 	return func(in *scaledown.Input) {
 		for _, c := range changes {
@@ -124,7 +124,7 @@ func pod(id int32, p scaledown.Pod) change {
 
 func unready(id int32) change { return pod(id, scaledown.Pod{Broker: true}) }
 
-// dead is a broker that is gone with its pod: fenced, and asked for nothing.
+// dead makes a broker fenced and unreachable, and removes its pod.
 func dead(id int32) change {
 	return func(in *scaledown.Input) {
 		fenced(id)(in)

@@ -22,16 +22,16 @@ const (
 
 // view holds the broker registrations, log directories and cordons of one observation of Kafka.
 type view struct {
-	registered map[int32]observed.Broker
-	known      bool // registered is known
-	logDirs    map[int32]observed.Value[[]observed.LogDir]
-	cordoned   func(int32) (yes, known bool)
-	cordons    bool // the cluster can cordon
-	level      bool // cordons is known
+	registered   map[int32]observed.Broker
+	known        bool // the registrations could be observed
+	logDirs      map[int32]observed.Value[[]observed.LogDir]
+	cordoned     func(int32) (yes, known bool)
+	cordons      bool // the cluster supports cordons
+	cordonsKnown bool // it is known whether the cluster supports cordons
 }
 
 func (in Input) view() view {
-	v := view{logDirs: in.Observed.LogDirs, cordoned: in.Observed.Cordoned, level: true}
+	v := view{logDirs: in.Observed.LogDirs, cordoned: in.Observed.Cordoned, cordonsKnown: true}
 	registration, known := in.Observed.Registration.Get()
 	v.known = known
 	v.registered = make(map[int32]observed.Broker, len(registration.Brokers))
@@ -40,7 +40,7 @@ func (in Input) view() view {
 	}
 	if in.VersionCordons {
 		features, known := in.Observed.Features.Get()
-		v.level = known
+		v.cordonsKnown = known
 		v.cordons = known && features.Cordons()
 	}
 	return v
@@ -61,7 +61,7 @@ func (v view) of(id int32) (mode, Awaits) {
 		// A broker reports a cordon only if the metadata version supports cordons, so the report is enough even if the
 		// features could not be observed.
 		return cordoned, ""
-	case !v.level:
+	case !v.cordonsKnown:
 		return inconclusive, AwaitsFeatures
 	case !v.cordons:
 		return open, ""

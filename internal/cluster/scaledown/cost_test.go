@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// model is a cluster of 30 brokers with 200,070 replicas, and ten of them go.
+// model returns a cluster of 30 brokers with 200,070 replicas, in which ten brokers are being removed.
 func model() Input {
 	const brokers, perTopic, topics, factor = 30, 30, 2223, 3
 	var partitions []observed.Partition
@@ -39,7 +39,7 @@ func model() Input {
 	return in
 }
 
-// counting yields what another sequence does, and counts it.
+// counting wraps a sequence, and counts the items that it yields.
 func counting(seq iter.Seq[observed.Partition], count *int) iter.Seq[observed.Partition] {
 	return func(yield func(observed.Partition) bool) {
 		for p := range seq {
@@ -51,7 +51,7 @@ func counting(seq iter.Seq[observed.Partition], count *int) iter.Seq[observed.Pa
 	}
 }
 
-func TestTenBrokersAtOnceTakeOnePass(t *testing.T) {
+func TestRemovingTenBrokersReadsThePartitionsOnlyOnce(t *testing.T) {
 	t.Parallel()
 	in := model()
 	partitions, _ := in.Observed.Partitions.Get()

@@ -30,9 +30,9 @@ func (in Input) interval(m mode) time.Duration {
 type record struct {
 	at      time.Time // of the last observation
 	mode    mode      // of the last observation
-	since   time.Time // of the first observation from which on the mode was the same
-	empty   time.Time // of the first observation of the evidence that counts; zero without
-	holding bool      // it held something in the last observation that includes partitions
+	since   time.Time // when the broker was first observed in its current mode
+	empty   time.Time // when the broker was first found empty in a way that counts, or zero
+	holding bool      // the broker had replicas when the partitions were last observed
 }
 
 // next returns the record after a new observation, before that observation is counted as evidence. unbroken is false, and
@@ -47,8 +47,8 @@ func (r record) next(at time.Time, m mode) (n record, unbroken bool) {
 	return n, unbroken
 }
 
-// proves reports whether finding the broker empty in the latest observation counts as evidence. The first observation that
-// shows the cordon does not count, because its partitions may have been read before the cordon took effect.
-func (r record) proves() bool {
+// countsAsEvidence reports whether finding the broker empty in the latest observation counts as evidence. The first
+// observation that shows the cordon does not count, because its partitions may have been read before the cordon took effect.
+func (r record) countsAsEvidence() bool {
 	return r.mode != inconclusive && (r.mode != cordoned || r.at.After(r.since))
 }

@@ -47,7 +47,7 @@ func FinishRemoval(in Input) Removal {
 	for _, id := range leaving {
 		pod, exists := in.Pods[id]
 		_, registered := v.registered[id]
-		switch wait := in.unsure(v, id); {
+		switch wait := in.reasonToWait(v, id); {
 		case exists && pod.Broker:
 			d.Wait = append(d.Wait, BrokerReason{id, "its pod is still there"})
 		case !in.Skip && !held[id].empty():
@@ -63,8 +63,8 @@ func FinishRemoval(in Input) Removal {
 	return d
 }
 
-// unsure returns why a stopped broker cannot be confirmed as removable yet, or an empty string if it can.
-func (in Input) unsure(v view, id int32) string {
+// reasonToWait returns why a stopped broker cannot be confirmed as removable yet, or an empty string if it can.
+func (in Input) reasonToWait(v view, id int32) string {
 	broker, registered := v.registered[id]
 	was := in.Memory.brokers[id]
 	switch {

@@ -13,7 +13,7 @@ import (
 
 type verdict = scaledown.BrokerReason
 
-func TestLateArrivals(t *testing.T) {
+func TestStoppedBrokerIsRestoredIfAReplicaArrivesLate(t *testing.T) {
 	t.Parallel()
 	const justFenced = "it has just been fenced; its partitions are checked again"
 	const notFenced = "it has stopped, but is not fenced yet"
@@ -134,8 +134,8 @@ func TestLateArrivals(t *testing.T) {
 	}
 }
 
-// What was learnt of a dead broker while it was guarded counts after the commit.
-func TestADeadBrokerLeavesAtOnce(t *testing.T) {
+// The evidence that was gathered about a dead broker before its removal was committed still counts afterward.
+func TestDeadBrokerIsUnregisteredRightAfterItsRemovalIsCommitted(t *testing.T) {
 	t.Parallel()
 	in := input(removing(3), dead(3))
 	in.Memory = scaledown.Decide(in).Memory
@@ -152,9 +152,8 @@ func TestADeadBrokerLeavesAtOnce(t *testing.T) {
 	}
 }
 
-// A broker whose replica slips onto it at any observation before the last one, however
-// late, is never unregistered.
-func TestALateReplicaIsObservedWhereverItIsRead(t *testing.T) {
+// A broker is never unregistered if a replica arrives on it, even just before the last observation.
+func TestBrokerWithALateReplicaIsNeverUnregistered(t *testing.T) {
 	t.Parallel()
 	var memory scaledown.Evidence
 	for i, see := range []change{noPod(3), dead(3), both(dead(3), holds(3))} {

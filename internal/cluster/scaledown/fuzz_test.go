@@ -16,10 +16,10 @@ type glance struct {
 	holds, target                      bool
 	fenced, registered                 bool
 	answered, cordon                   bool
-	low                                bool // the level
+	low                                bool // the metadata version is too low for cordons
 }
 
-// glances reads looks from bytes, two for each.
+// glances decodes observations from bytes, using two bytes for each observation.
 func glances(data []byte) []glance {
 	var all []glance
 	at := start
@@ -27,8 +27,7 @@ func glances(data []byte) []glance {
 	for ; len(data) >= 2; data = data[2:] {
 		a, b := data[0], data[1]
 		at = at.Add(steps[a&7])
-		// Most looks see everything of a broker that is empty, so that evidence is
-		// complete now and then.
+		// Most observations are complete and show an empty broker, so that the evidence is sometimes sufficient.
 		all = append(all, glance{
 			at:         at,
 			partitions: a>>3&7 != 7, registration: b&15 != 15, features: b&15 != 14,
@@ -76,7 +75,7 @@ func (g glance) uncordonable() bool {
 	return g.registration && !g.stopped() && !g.effective() && g.features && g.low
 }
 
-// proven looks for the evidence in all that was observed, without a memory.
+// proven is the reference implementation. It searches all observations for the evidence, without keeping a memory.
 func proven(seen []glance) bool {
 	last := seen[len(seen)-1]
 	for i := len(seen) - 1; i >= 0; i-- {
@@ -106,7 +105,7 @@ func unbroken(span []glance, holds func(glance) bool) bool {
 	return true
 }
 
-// armed reports whether observations before a time showed the cordon, without a break until then.
+// armed reports whether earlier observations showed the cordon, without interruption up to the given time.
 func armed(before []glance, at time.Time) bool {
 	for i := len(before) - 1; i >= 0; i-- {
 		g := before[i]
@@ -120,8 +119,8 @@ func armed(before []glance, at time.Time) bool {
 	return false
 }
 
-// check has Decide see the observations one by one, and compares what it lets go with what
-// they prove. It returns how often the broker was let go.
+// check passes the observations to Decide one by one, and checks that Decide allows the removal exactly when they prove the
+// broker empty. It returns how often the removal was allowed.
 func check(t *testing.T, all []glance) int {
 	t.Helper()
 	var memory scaledown.Evidence
@@ -148,7 +147,7 @@ func check(t *testing.T, all []glance) int {
 	return released
 }
 
-func TestLetsGoWhatIsProvenAndNothingElse(t *testing.T) {
+func TestBrokerIsRemovedExactlyWhenObservationsProveItEmpty(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	released := 0
@@ -180,8 +179,8 @@ func FuzzDecide(f *testing.F) {
 	})
 }
 
-// Whatever is observed of the rest of a removal, a broker is judged alone.
-func TestBrokersAreJudgedAlone(t *testing.T) {
+// The evidence about a broker does not depend on the other brokers that are being removed.
+func TestEvidenceAboutABrokerDoesNotDependOnOtherBrokers(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	var alone, together scaledown.Evidence
@@ -198,7 +197,7 @@ func TestBrokersAreJudgedAlone(t *testing.T) {
 	}
 }
 
-func TestOnlineDirectoriesDecideOnTheCordon(t *testing.T) {
+func TestBrokerCountsAsCordonedIfAllItsOnlineDirectoriesAre(t *testing.T) {
 	t.Parallel()
 	type dir = observed.LogDir
 	for name, tc := range map[string]struct {

@@ -76,7 +76,7 @@ func (in Input) message(h Held, l observation, m mode) string {
 func (in Input) why(h Held, l observation, m mode) string {
 	switch h.Awaits {
 	case AwaitsDrain:
-		return holds(h, l.holding.example)
+		return describeReplicas(h, l.holding.example)
 	case AwaitsPartitions:
 		return fmt.Sprintf("may hold replicas: the partitions could not be listed (%v)", in.Observed.Partitions.Err())
 	case AwaitsLogs:
@@ -88,20 +88,20 @@ func (in Input) why(h Held, l observation, m mode) string {
 	case AwaitsCordon:
 		return "is empty, but does not report all its log directories as cordoned yet"
 	case AwaitsAnswer:
-		return in.unanswered(l)
+		return in.describeNoAnswer(l)
 	case AwaitsConfirmation:
 		return fmt.Sprintf("is empty%s, which is checked again at %s", modeNote(m), clockText(h.Until))
 	}
 	return string(h.Awaits)
 }
 
-// holds describes the replicas that a broker holds or is about to receive.
-func holds(h Held, example string) string {
+// describeReplicas describes the replicas that a broker holds or is about to receive.
+func describeReplicas(h Held, example string) string {
 	var parts []string
 	if h.Replicas > 0 {
 		text := "holds " + words.Count(h.Replicas, "replica")
 		if bytes, known := h.Bytes.Get(); known {
-			text += " (" + size(bytes) + ")"
+			text += " (" + formatSize(bytes) + ")"
 		}
 		parts = append(parts, text)
 	}
@@ -111,7 +111,7 @@ func holds(h Held, example string) string {
 	return strings.Join(parts, " and ") + ", among them " + example
 }
 
-func (in Input) unanswered(l observation) string {
+func (in Input) describeNoAnswer(l observation) string {
 	pod, exists := in.Pods[l.id]
 	state := "its pod is ready"
 	switch {
@@ -136,9 +136,9 @@ func modeNote(m mode) string {
 
 func clockText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// size formats a number of bytes with two significant digits, so that the message does not change with every record that is
-// produced.
-func size(bytes int64) string {
+// formatSize formats a number of bytes with two significant digits, so that the message does not change with every record
+// that is produced.
+func formatSize(bytes int64) string {
 	step := uint64(1)
 	for uint64(max(bytes, 0))/step >= 100 {
 		step *= 10

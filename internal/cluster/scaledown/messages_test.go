@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestMessageSaysWhatHoldsABroker(t *testing.T) {
+func TestMessageSaysWhyABrokerCannotBeRemoved(t *testing.T) {
 	t.Parallel()
 	later := func(changes ...change) scaledown.Input {
 		in := input(changes...)
@@ -90,7 +90,7 @@ func TestMessageSaysWhatToDo(t *testing.T) {
 	}
 }
 
-func TestNobodyIsToldToMoveWhatMovesByItself(t *testing.T) {
+func TestMessageDoesNotAskForARebalanceIfSluiceMovesTheReplicas(t *testing.T) {
 	t.Parallel()
 	message := scaledown.Decide(input(holds(3), cordoned(3, 4))).Message(scaledown.MovesSluice)
 	if strings.Contains(message, "remove-brokers") || !strings.Contains(message, "Sluice moves the replicas") || !strings.Contains(message, "set the replicas or roles of the pool back") {
@@ -98,7 +98,7 @@ func TestNobodyIsToldToMoveWhatMovesByItself(t *testing.T) {
 	}
 }
 
-func TestMessageIsBounded(t *testing.T) {
+func TestMessageDescribesAtMostTenBrokers(t *testing.T) {
 	t.Parallel()
 	if message := scaledown.Decide(input(removing())).Message(scaledown.MovesUser); message != "" {
 		t.Errorf("nothing is held, and yet: %s", message)
@@ -110,7 +110,7 @@ func TestMessageIsBounded(t *testing.T) {
 	}
 }
 
-func TestBytesHaveTwoDigits(t *testing.T) {
+func TestSizesInMessagesHaveTwoSignificantDigits(t *testing.T) {
 	t.Parallel()
 	for bytes, want := range map[int64]string{
 		0: "(0 bytes)", 7: "(7 bytes)", 994: "(990 bytes)", 995: "(1 kB)", 1049: "(1 kB)", 12_345: "(12 kB)",

@@ -34,9 +34,9 @@ func holdings(partitions iter.Seq[observed.Partition], ids []int32) map[int32]ho
 
 // holding counts the replicas of a broker.
 type holding struct {
-	replicas int    // that it holds, without targets
-	targets  int    // partitions whose reassignment in flight adds it
-	example  string // the first of all these partitions
+	replicas int    // replicas on the broker, not counting targets
+	targets  int    // replicas that reassignments in flight are adding to the broker
+	example  string // the name of the first of these partitions
 }
 
 func (h holding) empty() bool { return h.replicas == 0 && h.targets == 0 }

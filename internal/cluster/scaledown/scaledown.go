@@ -16,12 +16,11 @@ import (
 
 // Decide determines which brokers may be removed. Call it once for each observation of Kafka, in order.
 //
-// A broker is known to be empty after two observations in which it holds no replica, no
-// reassignment in flight adds it, and it reports no log; both, and all between them, either
-//   - after an earlier observation showed its cordon in effect, and with it in effect still,
-//     Interval apart at least; or
-//   - where nothing can be cordoned, UncordonedInterval apart at least; or
-//   - with the broker fenced or not registered, UncordonedInterval apart at least.
+// A broker is known to be empty after two observations in which it holds no replica, is not the target of a reassignment,
+// and reports no log. One of these cases must apply to both observations, and to all observations between them:
+//   - The broker is cordoned, and an earlier observation already showed the cordon. They are at least Interval apart.
+//   - The cluster does not support cordons. They are at least UncordonedInterval apart.
+//   - The broker is fenced or not registered. They are at least UncordonedInterval apart.
 //
 // The evidence starts over if an observation shows a replica. It also starts over after an incomplete observation, because a
 // replica could have arrived, or the cordon could have been lifted, unnoticed.
@@ -175,7 +174,7 @@ type Pod struct {
 type observation struct {
 	id       int32
 	at       time.Time
-	observed bool // partitions were
+	observed bool // the partitions could be observed
 	holding  holding
 	view     view
 }
@@ -204,7 +203,7 @@ func (in Input) assess(l observation, guard bool) (record, *Held) {
 	case l.view.logs(l.id) > 0:
 		h.Awaits = AwaitsLogs
 	case m == inconclusive:
-	case now.proves():
+	case now.countsAsEvidence():
 		now.empty = l.at
 		if unbroken && !before.empty.IsZero() {
 			now.empty = before.empty

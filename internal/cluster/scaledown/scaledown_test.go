@@ -11,8 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// step is one observation of a story: at a second, what is observed then, and what each held
-// broker awaits.
+// step is one observation in a scenario: its time, what is observed, and what each held broker should be waiting for.
 type step struct {
 	at      time.Duration
 	observe change
@@ -25,7 +24,7 @@ type awaits map[int32]scaledown.Awaits
 func nothing(*scaledown.Input) {}
 
 // Sequences of observations of broker 3, the only one that is removed.
-func TestEvidence(t *testing.T) {
+func TestBrokerIsHeldUntilTwoObservationsShowItEmpty(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	confirm := awaits{3: scaledown.AwaitsConfirmation}
@@ -231,7 +230,7 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
-// tell goes through a story as a controller does.
+// tell runs the steps of a scenario, passing the memory from one decision to the next as the controller does.
 func tell(t *testing.T, story []step, always ...change) {
 	t.Helper()
 	var memory scaledown.Evidence
@@ -259,8 +258,8 @@ func awaited(d scaledown.Decision) awaits {
 	return of
 }
 
-// Stories of several brokers.
-func TestRemoval(t *testing.T) {
+// Scenarios in which several brokers are removed.
+func TestScaleDownOfSeveralBrokersWaitsUntilAllAreEmpty(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	confirm, drain, cordon := scaledown.AwaitsConfirmation, scaledown.AwaitsDrain, scaledown.AwaitsCordon
@@ -307,7 +306,7 @@ func TestRemoval(t *testing.T) {
 	}
 }
 
-func TestDecideSets(t *testing.T) {
+func TestDecideListsTheBrokersToCordonHoldAndDrain(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in         scaledown.Input
@@ -341,7 +340,7 @@ func TestDecideSets(t *testing.T) {
 	}
 }
 
-func TestLooksAgainWhenEvidenceIsDue(t *testing.T) {
+func TestDecisionIsRequeuedWhenTheConfirmationIsDue(t *testing.T) {
 	t.Parallel()
 	in := input(cordoned(3), removing(3))
 	for _, tc := range []struct{ at, want time.Duration }{
@@ -356,7 +355,7 @@ func TestLooksAgainWhenEvidenceIsDue(t *testing.T) {
 	}
 }
 
-func TestOwnIntervals(t *testing.T) {
+func TestCustomIntervalsReplaceTheDefaults(t *testing.T) {
 	t.Parallel()
 	short := func(in *scaledown.Input) { in.Interval, in.UncordonedInterval = time.Second, 3*time.Second }
 	confirm := awaits{3: scaledown.AwaitsConfirmation}
