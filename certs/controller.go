@@ -22,8 +22,8 @@ import (
 
 const controllerName = "certificates"
 
-// Add registers the controller that provides the certificate of s. It runs on every
-// replica, because all of them serve webhooks.
+// Add registers the controller that keeps the certificate of s up to date. The controller runs on every replica of the
+// operator, because every replica serves webhooks.
 func Add(mgr ctrl.Manager, s *Source, opts Options) error {
 	k := &reconciler{Options: opts, reader: mgr.GetAPIReader(), writer: mgr.GetClient(), source: s, missing: map[string]bool{}}
 	c, err := controller.New(controllerName, mgr, controller.Options{
@@ -48,10 +48,10 @@ func Add(mgr ctrl.Manager, s *Source, opts Options) error {
 	return watch(c, watched, opts)
 }
 
-// ownCache is started by the manager before the controllers.
+// ownCache wraps this controller's cache so that the manager starts it before the controllers.
 type ownCache struct{ cache.Cache }
 
-// GetCache marks it as a cache.
+// GetCache makes the manager recognize ownCache as a cache.
 func (c ownCache) GetCache() cache.Cache { return c.Cache }
 
 // newCache watches only the named objects, so that the permissions can be restricted to
@@ -88,13 +88,13 @@ func watch(c controller.Controller, watched cache.Cache, opts Options) error {
 			q.Add(one)
 			return nil
 		}),
-		kind(watched, &corev1.Secret{}, one),
+		sourceFor(watched, &corev1.Secret{}, one),
 	}
 	if opts.ValidatingConfiguration != "" {
-		sources = append(sources, kind(watched, &admissionv1.ValidatingWebhookConfiguration{}, one))
+		sources = append(sources, sourceFor(watched, &admissionv1.ValidatingWebhookConfiguration{}, one))
 	}
 	if opts.MutatingConfiguration != "" {
-		sources = append(sources, kind(watched, &admissionv1.MutatingWebhookConfiguration{}, one))
+		sources = append(sources, sourceFor(watched, &admissionv1.MutatingWebhookConfiguration{}, one))
 	}
 	for _, s := range sources {
 		if err := c.Watch(s); err != nil {
@@ -104,7 +104,7 @@ func watch(c controller.Controller, watched cache.Cache, opts Options) error {
 	return nil
 }
 
-func kind[T client.Object](c cache.Cache, object T, request reconcile.Request) source.Source {
+func sourceFor[T client.Object](c cache.Cache, object T, request reconcile.Request) source.Source {
 	return source.Kind(c, object, handler.TypedEnqueueRequestsFromMapFunc(
 		func(context.Context, T) []reconcile.Request { return []reconcile.Request{request} }))
 }

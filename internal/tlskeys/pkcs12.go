@@ -8,10 +8,10 @@ import (
 	"slices"
 )
 
-// The library go-pkcs12 reads only stores with one key or with only trusted certificates, does not say which
-// certificates are trusted, and has no limits. So the structure of RFC 7292 is read here.
+// This file parses the structure of RFC 7292 itself. The library go-pkcs12 reads only stores with a single key or with
+// nothing but trusted certificates, does not say which certificates are trusted, and does not limit its work.
 
-// pkcs12File is a PFX.
+// pkcs12File is the top-level structure of a PKCS #12 file (PFX).
 type pkcs12File struct {
 	Version  int
 	Contents pkcs12Contents
@@ -46,9 +46,9 @@ const (
 	oidJavaTrusts    = "2.16.840.1.113894.746875.1.1"
 )
 
-// longestChain is the maximum number of certificates that Java accepts from a client
+// maxChainLength is the maximum number of certificates that Java accepts from a client
 // (jdk.tls.server.maxInboundCertificateChainLength).
-const longestChain = 8
+const maxChainLength = 8
 
 // decode reports whether der begins with a value of the type of out.
 func decode(der []byte, out any) bool {
@@ -96,7 +96,7 @@ type pkcs12Certificate struct {
 }
 
 func (r *pkcs12Reader) read(part pkcs12Contents) error {
-	der, err := r.plain(part)
+	der, err := r.decryptedBags(part)
 	if err != nil {
 		return err
 	}
@@ -119,8 +119,8 @@ func (r *pkcs12Reader) read(part pkcs12Contents) error {
 	return nil
 }
 
-// plain returns the bags of a part, decrypted.
-func (r *pkcs12Reader) plain(part pkcs12Contents) ([]byte, error) {
+// decryptedBags returns the bags of a part, decrypted.
+func (r *pkcs12Reader) decryptedBags(part pkcs12Contents) ([]byte, error) {
 	var der []byte
 	if part.Type.String() == oidData && decode(part.Value.Bytes, &der) {
 		return der, nil
@@ -168,7 +168,7 @@ func (b pkcs12Bag) certificate() (c pkcs12Certificate, ok bool) {
 }
 
 func (r *pkcs12Reader) store() (Store, error) {
-	if len(r.keys) > mostKeys {
+	if len(r.keys) > maxKeys {
 		return Store{}, errManyKeys
 	}
 	var store Store
@@ -200,8 +200,8 @@ func (r *pkcs12Reader) key(bag pkcs12Bag, text string) ([]byte, error) {
 	return r.decrypt(key, newPassword(text))
 }
 
-// first returns the first certificate that meets the first condition that any meets; nil if there is none.
-func (r *pkcs12Reader) first(conditions ...func(pkcs12Certificate) bool) *pkcs12Certificate {
+// findCertificate tries the conditions in order, and returns the first certificate that meets one of them, or nil.
+func (r *pkcs12Reader) findCertificate(conditions ...func(pkcs12Certificate) bool) *pkcs12Certificate {
 	for _, condition := range conditions {
 		if i := slices.IndexFunc(r.certificates, condition); i >= 0 {
 			return &r.certificates[i]
@@ -210,10 +210,10 @@ func (r *pkcs12Reader) first(conditions ...func(pkcs12Certificate) bool) *pkcs12
 	return nil
 }
 
-// own returns the certificate of a key; nil if it has none.
-func (r *pkcs12Reader) own(key pkcs12Bag) *pkcs12Certificate {
+// certificateOf returns the certificate of a key; nil if it has none.
+func (r *pkcs12Reader) certificateOf(key pkcs12Bag) *pkcs12Certificate {
 	id, alias := key.attribute(oidKeyID), key.attribute(oidAlias)
-	return r.first(
+	return r.findCertificate(
 		func(c pkcs12Certificate) bool { return id != "" && c.keyID == id && c.alias == alias },
 		func(c pkcs12Certificate) bool { return id != "" && c.keyID == id },
 		func(c pkcs12Certificate) bool { return alias != "" && c.alias == alias },
@@ -227,24 +227,26 @@ func (r *pkcs12Reader) issuer(of *x509.Certificate) *pkcs12Certificate {
 		return nil
 	}
 	named := func(c pkcs12Certificate) bool { return bytes.Equal(c.parsed.RawSubject, of.RawIssuer) }
-	return r.first(func(c pkcs12Certificate) bool {
+	return r.findCertificate(func(c pkcs12Certificate) bool {
 		return named(c) && bytes.Equal(c.parsed.SubjectKeyId, of.AuthorityKeyId)
 	}, named)
 }
 
-// chain returns the certificate of a key and its issuers: the file does not say which belong together.
+// chain returns a key's certificate followed by its issuers. It has to search for them, because the file does not record
+// which certificates form a chain.
 func (r *pkcs12Reader) chain(key pkcs12Bag) (chain [][]byte) {
 	add := func(c *pkcs12Certificate) bool {
-		if c == nil || len(chain) == longestChain || slices.ContainsFunc(chain, func(der []byte) bool { return bytes.Equal(der, c.der) }) {
+		if c == nil || len(chain) == maxChainLength || slices.ContainsFunc(chain, func(der []byte) bool { return bytes.Equal(der, c.der) }) {
 			return false
 		}
 		chain = append(chain, c.der)
 		return true
 	}
-	for next := r.own(key); add(next); {
+	for next := r.certificateOf(key); add(next); {
 		next = r.issuer(next.parsed)
 	}
-	// What was exported with the only key may lead to another root.
+	// If there is only one key, the other certificates that were exported with it are added too, because they may lead to
+	// another root.
 	for _, c := range r.certificates {
 		if len(r.keys) == 1 && !c.trusted {
 			add(&c)

@@ -14,10 +14,10 @@ import (
 // loggingOption is the path of the Log4j configuration.
 const loggingOption = "-Dlog4j2.configurationFile=" + configDir + "/" + keyLogging
 
-// performance are the options of Kafka's own start script (KAFKA_JVM_PERFORMANCE_OPTS in
-// bin/kafka-run-class.sh), and one that ends a process which runs out of memory: otherwise it could
-// still lead partitions without working.
-var performance = []string{
+// performanceOptions has the JVM options of Kafka's own start script (KAFKA_JVM_PERFORMANCE_OPTS in bin/kafka-run-class.sh),
+// plus ExitOnOutOfMemoryError. Without that option, a broker that has run out of memory could remain the leader of
+// partitions that it no longer serves.
+var performanceOptions = []string{
 	"-XX:+UseG1GC",
 	"-XX:MaxGCPauseMillis=20",
 	"-XX:InitiatingHeapOccupancyPercent=35",
@@ -25,14 +25,14 @@ var performance = []string{
 	"-XX:+ExitOnOutOfMemoryError",
 }
 
-// unlocking options must come before those that they unlock.
-var unlocking = []string{"UnlockDiagnosticVMOptions", "UnlockExperimentalVMOptions"}
+// unlockingOptions lists the -XX options that unlock other options, and therefore must come first.
+var unlockingOptions = []string{"UnlockDiagnosticVMOptions", "UnlockExperimentalVMOptions"}
 
 // heapOptions set the size of the heap, like -Xmx.
 var heapOptions = []string{"MaxHeapSize", "MaxRAM", "MaxRAMFraction", "MaxRAMPercentage"}
 
-// jvmOptions returns the options of a node's JVM. Those of a pool replace the Kafka's as a whole, as
-// in Strimzi (KafkaPool.fromCrd in its cluster operator).
+// jvmOptions returns the options of a node's JVM. A pool's jvmOptions replace the Kafka's as a whole, as in Strimzi
+// (KafkaPool.fromCrd in its cluster operator).
 func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faults) []string {
 	given, ofPool := in.Kafka.Spec.Kafka.JVMOptions, false
 	if own := in.Pool.Spec.JVMOptions; own != nil {
@@ -42,13 +42,13 @@ func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faults) []st
 		given = &apiv1.JVMOptions{}
 	}
 	at := f.of(in, ofPool, "jvmOptions")
-	chosen := scalars(given, at.child("-XX"))
+	chosen := readXXOptions(given, at.child("-XX"))
 
 	options := heap(given, chosen, resources)
 	if len(chosen) > 0 {
-		options = append(options, switches(chosen)...)
+		options = append(options, formatXXOptions(chosen)...)
 	} else {
-		options = append(options, performance...)
+		options = append(options, performanceOptions...)
 	}
 	options = append(options, "-Djava.awt.headless=true", loggingOption)
 	if given.GCLoggingEnabled {
@@ -64,10 +64,10 @@ func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faults) []st
 	return options
 }
 
-// heap returns the options for the size of the heap: the given ones, else half the memory limit but
-// at most 5 GiB, because Kafka needs the rest for the page cache. Without a limit it is 1 GiB, as in
-// Kafka's own start script (bin/kafka-server-start.sh): the JVM's default, a quarter of the machine,
-// would be too much for one of several pods.
+// heap returns the options for the heap size. Unless the user sets the size, it is half the memory limit and at most 5 GiB,
+// because Kafka needs the rest for the page cache. Without a memory limit it is 1 GiB, as in Kafka's own start script
+// (bin/kafka-server-start.sh). The JVM's default, a quarter of the machine's memory, would be too much when several pods
+// share a machine.
 func heap(given *apiv1.JVMOptions, chosen map[string]string, resources corev1.ResourceRequirements) []string {
 	var options []string
 	if given.Xms != "" {
@@ -93,16 +93,16 @@ const HeapWithoutLimit = 1 << 30
 
 // HasDefaultHeap reports whether options, which may be nil, leave the size of the heap to Sluice.
 func HasDefaultHeap(given *apiv1.JVMOptions) bool {
-	return given == nil || !setsHeap(given, scalars(given, (&faults{}).in("", "", nil)))
+	return given == nil || !setsHeap(given, readXXOptions(given, (&faults{}).in("", "", nil)))
 }
 
 func setsHeap(given *apiv1.JVMOptions, chosen map[string]string) bool {
 	return given.Xms != "" || given.Xmx != "" || slices.ContainsFunc(heapOptions, func(o string) bool { _, ok := chosen[o]; return ok })
 }
 
-// scalars reads the -XX options.
-func scalars(given *apiv1.JVMOptions, at place) map[string]string {
-	raw := object[map[string]apiextensionsv1.JSON](given.XX, at)
+// readXXOptions reads the -XX options.
+func readXXOptions(given *apiv1.JVMOptions, at fieldRef) map[string]string {
+	raw := decodeObject[map[string]apiextensionsv1.JSON](given.XX, at)
 	if raw == nil {
 		return nil
 	}
@@ -122,8 +122,8 @@ func scalars(given *apiv1.JVMOptions, at place) map[string]string {
 	return chosen
 }
 
-// switches writes -XX options in the order of their names.
-func switches(chosen map[string]string) []string {
+// formatXXOptions formats -XX options, sorted by name, with the unlocking options first.
+func formatXXOptions(chosen map[string]string) []string {
 	names := slices.Sorted(maps.Keys(chosen))
 	slices.SortStableFunc(names, func(a, b string) int { return rank(a) - rank(b) })
 	options := make([]string, 0, len(names))
@@ -141,7 +141,7 @@ func switches(chosen map[string]string) []string {
 }
 
 func rank(option string) int {
-	if slices.Contains(unlocking, option) {
+	if slices.Contains(unlockingOptions, option) {
 		return 0
 	}
 	return 1

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// checkSecurity checks pods against the standard: otherwise users who may write a Kafka could have
-// the operator create pods that they may not create themselves.
+// checkSecurity checks a pod against the restricted Pod Security Standard. Without this check, users who may write a Kafka
+// could have the operator create pods that they may not create themselves.
 func checkSecurity(in Input, pod *corev1.Pod, f *faults) {
 	if in.AllowPrivileged {
 		return
@@ -29,7 +29,8 @@ func checkSecurity(in Input, pod *corev1.Pod, f *faults) {
 	if len(found) == 0 {
 		return
 	}
-	// Violations that remain without the container's security context come from the pod's.
+	// To blame the right field, check again with the default container security context. Violations that remain come from
+	// the pod's security context.
 	plain := pod.DeepCopy()
 	plain.Spec.Containers[0].SecurityContext = containerSecurity()
 	ofPod := violations(plain)
@@ -47,7 +48,7 @@ func checkSecurity(in Input, pod *corev1.Pod, f *faults) {
 // CheckSecurityOfKafka returns the fields of a Kafka that would violate the restricted Pod Security
 // Standard.
 func CheckSecurityOfKafka(kafka *apiv1.Kafka) []Fault {
-	return securityFaults(specimen(kafka, &apiv1.KafkaNodePool{}), apiv1.KindKafka)
+	return securityFaults(sampleInput(kafka, &apiv1.KafkaNodePool{}), apiv1.KindKafka)
 }
 
 // CheckSecurityOfPool is CheckSecurityOfKafka for a pool; its Kafka may be nil.
@@ -55,12 +56,12 @@ func CheckSecurityOfPool(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) []Fault 
 	if kafka == nil {
 		kafka = &apiv1.Kafka{}
 	}
-	return securityFaults(specimen(kafka, pool), apiv1.KindKafkaNodePool)
+	return securityFaults(sampleInput(kafka, pool), apiv1.KindKafkaNodePool)
 }
 
 func securityFaults(in Input, kind string) []Fault {
 	pod := assemble(in, &faults{})
-	secure(in, pod)
+	applySecurityDefaults(in, pod)
 	f := &faults{}
 	checkSecurity(in, pod, f)
 	return f.only(kind)
@@ -70,8 +71,8 @@ func securityFaults(in Input, kind string) []Fault {
 // (https://github.com/kubernetes-csi/csi-driver-host-path).
 const hostPathDriver = "hostpath.csi.k8s.io"
 
-// standard is the newest version of the restricted Pod Security Standard: its own checks, and those
-// of the baseline that no stricter one replaces.
+// standard has the checks of the newest restricted Pod Security Standard, including the baseline checks that no stricter
+// check replaces.
 var standard = func() []policy.Check {
 	newest := func(c policy.Check) policy.VersionedCheck { return c.Versions[len(c.Versions)-1] }
 	checks := policy.DefaultChecks()
@@ -85,7 +86,7 @@ var standard = func() []policy.Check {
 	return slices.DeleteFunc(checks, func(c policy.Check) bool { return slices.Contains(replaced, c.ID) })
 }()
 
-// violation of the standard; check is its name there.
+// violation is a failed check of the standard, with the check's ID and its message.
 type violation struct {
 	check, text string
 }

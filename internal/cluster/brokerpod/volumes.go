@@ -9,13 +9,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// Volumes of a node besides its disks. Templates cannot use names with this prefix.
+// Names of the volumes that a node has in addition to its disks. Templates cannot use names that begin with "sluice-".
 const (
 	volumeConfig = "sluice-config"
 	volumeTmp    = "sluice-tmp"
 )
 
-// IsOwnVolume reports whether Sluice provides what a volume holds.
+// IsOwnVolume reports whether a volume holds the node's config or its certificates, which Sluice provides.
 func IsOwnVolume(v corev1.Volume) bool { return v.Name == volumeConfig || v.Name == volumeTLS }
 
 func mounts(in Input) []corev1.VolumeMount {
@@ -34,10 +34,10 @@ func mounts(in Input) []corev1.VolumeMount {
 	return all
 }
 
-// volumes returns the node's own volumes, then those of the pod template in its
-// order, then the templated ones.
+// volumes returns the node's own volumes, then the volumes of the pod template in their order, and then the templated
+// volumes, which differ for each node.
 func volumes(in Input, f *faults) []corev1.Volume {
-	return append(plainVolumes(in, f), templated(in, f)...)
+	return append(plainVolumes(in, f), templatedVolumes(in, f)...)
 }
 
 func plainVolumes(in Input, f *faults) []corev1.Volume {
@@ -60,7 +60,7 @@ func plainVolumes(in Input, f *faults) []corev1.Volume {
 	}
 	if template != nil {
 		for i, v := range template.Volumes {
-			all = append(all, additional(v, at.child("volumes").index(i)))
+			all = append(all, additionalVolume(v, at.child("volumes").index(i)))
 		}
 	}
 	return all
@@ -81,8 +81,8 @@ func disks(in Input, f *faults) []corev1.Volume {
 	return all
 }
 
-// specOf returns a pool's specification of a disk, and its place.
-func specOf(in Input, v brokerconfig.Volume, f *faults) (apiv1.SingleVolume, place) {
+// specOf returns a disk's entry in the pool's storage spec, and that entry's field path.
+func specOf(in Input, v brokerconfig.Volume, f *faults) (apiv1.SingleVolume, fieldRef) {
 	at := f.of(in, true, "storage")
 	storage := in.Pool.Spec.Storage
 	if storage.Type != apiv1.StorageJBOD {
@@ -96,19 +96,19 @@ func specOf(in Input, v brokerconfig.Volume, f *faults) (apiv1.SingleVolume, pla
 	return apiv1.SingleVolume{}, at
 }
 
-// additional returns the volume of a template that is the same in every pod.
-func additional(v apiv1.AdditionalVolume, at place) corev1.Volume {
+// additionalVolume converts a volume of the pod template, which is the same for every node.
+func additionalVolume(v apiv1.AdditionalVolume, at fieldRef) corev1.Volume {
 	return corev1.Volume{Name: v.Name, VolumeSource: corev1.VolumeSource{
 		Secret:                v.Secret.DeepCopy(),
 		ConfigMap:             v.ConfigMap.DeepCopy(),
 		PersistentVolumeClaim: v.PersistentVolumeClaim.DeepCopy(),
-		EmptyDir:              object[corev1.EmptyDirVolumeSource](v.EmptyDir, at.child("emptyDir")),
-		CSI:                   object[corev1.CSIVolumeSource](v.CSI, at.child("csi")),
-		Image:                 object[corev1.ImageVolumeSource](v.Image, at.child("image")),
+		EmptyDir:              decodeObject[corev1.EmptyDirVolumeSource](v.EmptyDir, at.child("emptyDir")),
+		CSI:                   decodeObject[corev1.CSIVolumeSource](v.CSI, at.child("csi")),
+		Image:                 decodeObject[corev1.ImageVolumeSource](v.Image, at.child("image")),
 	}}
 }
 
-func templated(in Input, f *faults) []corev1.Volume {
+func templatedVolumes(in Input, f *faults) []corev1.Volume {
 	applied, err := templating.ForKafkaNode(in.Kafka, in.Pool)
 	if err != nil {
 		f.in(applied.Kind, applied.Name, field.NewPath(applied.Path)).fault("%v", err)

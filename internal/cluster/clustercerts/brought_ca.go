@@ -16,14 +16,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// Users bring a CA of their own in the two Secrets that Strimzi reads: one has the key, the published one the
-// certificate with its chain. They renew and replace it there, and the operator only reads them. It takes the place of
-// the CA that cert-manager issues. An Issuer needs key and certificate in one Secret, so a copy signs.
+// A "brought" CA is a CA that the user provides in place of the CA that cert-manager would generate. It is stored in the two
+// Secrets that Strimzi reads: one Secret has the key, and the published Secret has the certificate with its chain. The user
+// renews and replaces the CA in these Secrets, and the operator only reads them. A cert-manager Issuer needs the key and the
+// certificate in a single Secret, so the operator makes a copy for signing.
 
-// signingCopy is the Secret with the copy of a brought CA.
+// signingCopy returns the name of the Secret that holds the operator's copy of a user-provided CA.
 func signingCopy(ca string) string { return ca + "-signing" }
 
-// DeclaresCA reports whether a Kafka says that the user brings the CA to which one of NamesOfCAs belongs.
+// DeclaresCA reports whether a Kafka sets generateCertificateAuthority to false for the CA that a Secret belongs to. secret
+// is one of the names from NamesOfCAs.
 func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 	spec := k.Spec.ClusterCA
 	if name := clientsCAName(k.Name); secret == name || secret == publishedCA(name) {
@@ -33,16 +35,17 @@ func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 	return spec != nil && json.Unmarshal(spec.Raw, &ca) == nil && ca.GenerateCertificateAuthority != nil && !*ca.GenerateCertificateAuthority
 }
 
-// isBrought reports whether a CA is the user's, so that its Secrets must not be written:
+// isBrought reports whether the user provides a CA, in which case the operator must not write its Secrets. That is so in
+// any of these cases:
 //
-//   - It was before. It stays so while its Secrets are missing or are being edited.
-//   - The Kafka declares it, and one of the Secrets is not the operator's, whatever it contains.
-//   - The Kafka declares it, and the cluster has no generated CA. Secrets that are missing are waited for.
-//   - It is an intermediate CA, or the Kafka declares it and cert-manager did not create it. This also holds for
+//   - A signing copy shows that the CA was user-provided before. This lasts while its Secrets are missing or being edited.
+//   - The Kafka declares the CA as the user's, and one of its Secrets is not the operator's, whatever it contains.
+//   - The Kafka declares the CA as the user's, and the cluster has no generated CA. The operator waits for missing Secrets.
+//   - The CA is an intermediate CA, or the Kafka declares it and cert-manager did not create it. This also applies to
 //     Secrets that an older operator has written.
 func (c *cluster) isBrought(name, file string) bool {
 	declared, published := DeclaresCA(c.Kafka, name), publishedCA(name)
-	if c.Secrets[signingCopy(name)] != nil || declared && (c.isOfOthers(name) || c.isOfOthers(published) || !c.hasGeneratedCA(name, file)) {
+	if c.Secrets[signingCopy(name)] != nil || declared && (c.isWrittenByOthers(name) || c.isWrittenByOthers(published) || !c.hasGeneratedCA(name, file)) {
 		return true
 	}
 	all := slices.Concat(readCertificates(c.data(published, keyCA)), readCertificates(c.data(name, corev1.TLSCertKey)))
@@ -51,13 +54,13 @@ func (c *cluster) isBrought(name, file string) bool {
 			return false
 		}
 		needsNoKey := declared && file == brokerconfig.FileClientsCA
-		return c.isOfOthers(published) || needsNoKey || c.withKey(ca, name) != nil
+		return c.isWrittenByOthers(published) || needsNoKey || c.withKey(ca, name) != nil
 	})
 }
 
-// hasGeneratedCA reports whether the cluster publishes a generated CA or signs with one.
+// hasGeneratedCA reports whether the cluster publishes, or signs with, a CA that cert-manager generated for it.
 func (c *cluster) hasGeneratedCA(name, file string) bool {
-	current := c.liveCAs(file) // the one that signs is the first
+	current := c.liveCAs(file) // the signing CA comes first
 	if len(current) == 0 {
 		current = readCertificates(c.data(name, corev1.TLSCertKey))
 	}
@@ -65,25 +68,25 @@ func (c *cluster) hasGeneratedCA(name, file string) bool {
 	return slices.ContainsFunc(all, func(ca *x509.Certificate) bool { return c.isGenerated(ca, name) })
 }
 
-// isOfOthers reports whether a Secret is meant for the cluster, and the operator has never written it.
-func (c *cluster) isOfOthers(secret string) bool {
+// isWrittenByOthers reports whether a Secret has the cluster's label but has never been written by the operator.
+func (c *cluster) isWrittenByOthers(secret string) bool {
 	s := c.Secrets[secret]
 	return s != nil && s.Labels[apiv1.LabelCluster] == c.Kafka.Name && !c.isOwn(s)
 }
 
-// isGenerated reports whether a CA has the subject that the operator requests. The namespace may have changed with a
-// restore.
+// isGenerated reports whether a CA has the subject that the operator requests from cert-manager. The namespace in the
+// subject is not compared, because the cluster may have been restored into another namespace.
 func (c *cluster) isGenerated(ca *x509.Certificate, name string) bool {
 	return ca.Subject.CommonName == strings.TrimPrefix(name, c.Kafka.Name+"-") && slices.Equal(ca.Subject.OrganizationalUnit, []string{c.Kafka.Name})
 }
 
-// withKey pairs a certificate, even an expired one, with the user's key; nil if they do not belong together.
+// withKey pairs a CA certificate, even an expired one, with the user's private key. It returns nil if they do not match.
 func (c *cluster) withKey(ca *x509.Certificate, name string) *keyPair {
 	return readCA(writeCertificates(ca), c.data(name, keyCAKey), time.Time{})
 }
 
-// broughtPair is the user's key with its latest certificate and the chain; nil if there is none. The bundle may have
-// other CAs, such as the next one.
+// broughtPair returns the user's private key with the latest matching certificate and its chain, or nil if no certificate
+// matches. The bundle may also contain unrelated CAs, such as the CA that the user will switch to next.
 func (c *cluster) broughtPair(name string) *keyPair {
 	bundle := slices.DeleteFunc(readCertificates(c.data(publishedCA(name), keyCA)), func(ca *x509.Certificate) bool {
 		c.recheckAt(ca.NotBefore)
@@ -98,7 +101,7 @@ func (c *cluster) broughtPair(name string) *keyPair {
 	return nil
 }
 
-// observeBrought reads the key pairs of a brought CA.
+// observeBrought reads the key pairs of a user-provided CA into a.
 func (c *cluster) observeBrought(a *authority) {
 	if a.users = c.broughtPair(a.name); a.users != nil {
 		a.usersChain = a.users.chain()
@@ -108,15 +111,15 @@ func (c *cluster) observeBrought(a *authority) {
 		}
 	}
 	if a.signing = c.pairIn(signingCopy(a.name)); a.signing == nil && len(a.live) == 0 {
-		a.signing = a.issued // no node has to learn of it first
+		a.signing = a.issued // the nodes trust no CA yet, so there is nothing to wait for
 	}
 	if a.signing == nil {
-		a.signing = c.pairIn(a.name) // it signed before the CA was a brought one
+		a.signing = c.pairIn(a.name) // the key pair that signed before the user provided a CA
 	}
 }
 
-// released are the Secrets of brought CAs that the operator wrote earlier, without the Kafka as their owner. They
-// still have its labels.
+// released returns the Secrets of user-provided CAs that the operator once wrote, with the owner reference to the Kafka
+// removed. The Secrets keep the operator's labels, so they are also protected from pruning by Argo CD.
 func (c *cluster) released(authorities ...*authority) []*corev1.Secret {
 	var released []*corev1.Secret
 	for _, a := range authorities {

@@ -7,7 +7,7 @@ import (
 	cmmeta "github.com/cert-manager/cert-manager/pkg/apis/meta/v1"
 )
 
-// state of a certificate.
+// state classifies a certificate as valid, missing, overdue for renewal, or expired.
 type state int
 
 const (
@@ -17,42 +17,42 @@ const (
 	expired
 )
 
-// affected are the certificates in a state.
+// affected summarizes the certificates that are in the same state, for use in a warning.
 type affected struct {
 	secrets []string
-	// first is when the first of them expired or will expire.
+	// first is the earliest expiry among the certificates.
 	first time.Time
-	// issuer has to issue the first of them.
+	// issuer names the issuer of the certificate in secrets[0].
 	issuer string
-	// reported is what cert-manager reports about one of them.
+	// reported is cert-manager's error message for one of the certificates.
 	reported string
-	// quoted is how many characters of that a message has at least.
+	// quoted is the minimum number of characters of reported that a warning keeps.
 	quoted int
 }
 
 func (c *cluster) byState() map[state]*affected {
 	states := map[state]*affected{valid: {}, missing: {}, notRenewed: {}, expired: {}}
-	for _, one := range c.certificates {
-		state := c.stateOf(one)
+	for _, cert := range c.certificates {
+		state := c.stateOf(cert)
 		in := states[state]
 		if len(in.secrets) == 0 {
-			in.issuer = one.desired.Spec.IssuerRef.Kind + " " + one.desired.Spec.IssuerRef.Name
+			in.issuer = cert.desired.Spec.IssuerRef.Kind + " " + cert.desired.Spec.IssuerRef.Name
 		}
-		in.secrets = append(in.secrets, one.desired.Spec.SecretName)
-		if one.found != nil && (in.first.IsZero() || one.found.notAfter.Before(in.first)) {
-			in.first = one.found.notAfter
+		in.secrets = append(in.secrets, cert.desired.Spec.SecretName)
+		if cert.found != nil && (in.first.IsZero() || cert.found.notAfter.Before(in.first)) {
+			in.first = cert.found.notAfter
 		}
-		if in.reported == "" && one.live != nil && state != valid {
-			in.reported = reportedBy(one.live)
+		if in.reported == "" && cert.live != nil && state != valid {
+			in.reported = reportedBy(cert.live)
 		}
 	}
 	return states
 }
 
 func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
-	for _, one := range c.certificates {
-		if one.found != nil {
-			first = earlier(first, one.end())
+	for _, cert := range c.certificates {
+		if cert.found != nil {
+			first = earlier(first, cert.end())
 		}
 	}
 	for _, a := range authorities {
@@ -65,27 +65,27 @@ func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
 }
 
 // stateOf returns the state of a certificate.
-func (c *cluster) stateOf(one *certificate) state {
-	if one.found == nil {
-		// cert-manager needs a few seconds.
-		patient := c.Now
-		if one.live != nil {
-			patient = requestedAt(one.live)
+func (c *cluster) stateOf(cert *certificate) state {
+	if cert.found == nil {
+		// cert-manager needs a few seconds to issue a certificate, so a recently requested one does not count as missing.
+		waitingSince := c.Now
+		if cert.live != nil {
+			waitingSince = requestedAt(cert.live)
 		}
 		const patience = time.Minute
-		if !c.NoCertManager && c.Now.Before(patient.Add(patience)) {
-			c.recheckAt(patient.Add(patience))
+		if !c.NoCertManager && c.Now.Before(waitingSince.Add(patience)) {
+			c.recheckAt(waitingSince.Add(patience))
 			return valid
 		}
 		return missing
 	}
-	due := renewalTime(one)
-	// Renewals may take a while: an hour, or less if the certificate expires soon.
-	late := due.Add(min(time.Hour, one.found.notAfter.Sub(due)/10))
+	due := renewalTime(cert)
+	// A renewal may take a while. It counts as overdue after an hour, or sooner if the certificate is about to expire.
+	late := due.Add(min(time.Hour, cert.found.notAfter.Sub(due)/10))
 	c.recheckAt(late)
-	c.recheckAt(one.found.notAfter)
+	c.recheckAt(cert.found.notAfter)
 	switch {
-	case !c.Now.Before(one.found.notAfter):
+	case !c.Now.Before(cert.found.notAfter):
 		return expired
 	case !c.Now.Before(late):
 		return notRenewed
@@ -101,7 +101,7 @@ func requestedAt(live *certmanagerv1.Certificate) time.Time {
 	return live.CreationTimestamp.Time
 }
 
-// issuingCondition is nil if cert-manager does not issue the certificate at the moment.
+// issuingCondition returns the Issuing condition while cert-manager is issuing the certificate, and nil otherwise.
 func issuingCondition(live *certmanagerv1.Certificate) *certmanagerv1.CertificateCondition {
 	for i, condition := range live.Status.Conditions {
 		if condition.Type == certmanagerv1.CertificateConditionIssuing && condition.Status == cmmeta.ConditionTrue {
@@ -111,19 +111,19 @@ func issuingCondition(live *certmanagerv1.Certificate) *certmanagerv1.Certificat
 	return nil
 }
 
-// renewalTime is when cert-manager renews a certificate. What it plans counts if it is about the certificate
-// that is in the Secret.
-func renewalTime(one *certificate) time.Time {
-	lifetime := one.found.notAfter.Sub(one.found.notBefore)
-	if one.live == nil {
-		return one.found.notAfter.Add(-lifetime / 3)
+// renewalTime returns when cert-manager will renew a certificate. The renewal time in the Certificate's status is used only
+// if that status describes the certificate that is in the Secret.
+func renewalTime(cert *certificate) time.Time {
+	lifetime := cert.found.notAfter.Sub(cert.found.notBefore)
+	if cert.live == nil {
+		return cert.found.notAfter.Add(-lifetime / 3)
 	}
-	status := one.live.Status
-	if status.RenewalTime != nil && status.NotAfter != nil && status.NotAfter.Time.Equal(one.found.notAfter) {
+	status := cert.live.Status
+	if status.RenewalTime != nil && status.NotAfter != nil && status.NotAfter.Time.Equal(cert.found.notAfter) {
 		return status.RenewalTime.Time
 	}
-	if before := one.live.Spec.RenewBefore; before != nil && before.Duration > 0 && before.Duration < lifetime {
-		return one.found.notAfter.Add(-before.Duration)
+	if before := cert.live.Spec.RenewBefore; before != nil && before.Duration > 0 && before.Duration < lifetime {
+		return cert.found.notAfter.Add(-before.Duration)
 	}
-	return one.found.notAfter.Add(-lifetime / 3)
+	return cert.found.notAfter.Add(-lifetime / 3)
 }

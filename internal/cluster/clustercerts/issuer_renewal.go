@@ -10,9 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// The CA behind the user's issuer may be in a vault or in another namespace, so only a new certificate shows whether
-// it was renewed. While that CA is due for renewal, one broker's certificate is requested again from time to time.
-// The other brokers follow when a certificate has come with a chain that lasts longer.
+// The CA behind the user's issuer may be in a vault or in another namespace, so the only way to learn that it was renewed is
+// to request a new certificate. While that CA is due for renewal, the operator requests one broker's certificate again from
+// time to time. Once a certificate arrives with a longer-lived chain, the certificates of the other brokers are requested
+// again too.
 
 // Limits of the time between two such requests.
 const (
@@ -25,15 +26,15 @@ const (
 func (c *cluster) issuerRenewal(trusted []*x509.Certificate) ([]*certmanagerv1.Certificate, Warning) {
 	var expiring []*certificate
 	var longestLived *certificate
-	for _, one := range c.certificates {
-		if !one.ofIssuer() || one.found == nil {
+	for _, cert := range c.certificates {
+		if !cert.ofIssuer() || cert.found == nil {
 			continue
 		}
-		if c.isCutShort(one) {
-			expiring = append(expiring, one)
+		if c.isLimitedByExpiringCA(cert) {
+			expiring = append(expiring, cert)
 		}
-		if longestLived == nil || endOf(one.chain).After(endOf(longestLived.chain)) {
-			longestLived = one
+		if longestLived == nil || endOf(cert.chain).After(endOf(longestLived.chain)) {
+			longestLived = cert
 		}
 	}
 	if len(expiring) == 0 {
@@ -49,11 +50,11 @@ func (c *cluster) issuerRenewal(trusted []*x509.Certificate) ([]*certmanagerv1.C
 	retry := nextRetry(ca, c.lastRequest(first))
 	c.recheckAt(retry)
 	var reissue []*certmanagerv1.Certificate
-	for _, one := range expiring {
-		isBehind := one.end().Before(endOf(longestLived.chain)) && c.lastRequest(one).Before(c.lastRequest(longestLived))
-		isRetried := one == first && !c.Now.Before(retry)
-		if (isBehind || isRetried) && one.live != nil && !c.isBeingIssued(one.live) {
-			reissue = append(reissue, one.live)
+	for _, cert := range expiring {
+		isBehind := cert.end().Before(endOf(longestLived.chain)) && c.lastRequest(cert).Before(c.lastRequest(longestLived))
+		isRetried := cert == first && !c.Now.Before(retry)
+		if (isBehind || isRetried) && cert.live != nil && !c.isBeingIssued(cert.live) {
+			reissue = append(reissue, cert.live)
 		}
 	}
 	return reissue, c.expiryWarning(subject, ca.NotAfter, c.renewalAdvice(first, ca, retry))
@@ -71,7 +72,8 @@ func (c *cluster) renewalAdvice(first *certificate, ca *x509.Certificate, retry 
 		words.Command("cmctl", "renew", first.desired.Name, "-n", c.Kafka.Namespace) + words.CutEnd(reportedBy(first.live), longest)
 }
 
-// nextRetry is soon after a CA has become due, which is when cert-manager renews one by default, and around its expiry.
+// nextRetry returns when to request the certificate again, given the time of the last request. Requests are most frequent
+// just after the CA becomes due, which is when cert-manager renews a CA by default, and around the CA's expiry.
 func nextRetry(ca *x509.Certificate, last time.Time) time.Time {
 	if last.Before(dueAt(ca)) {
 		return dueAt(ca)

@@ -19,19 +19,22 @@ import (
 
 // Users can write anything into Secrets and ConfigMaps, so the sizes of what is read are limited.
 const (
-	longestBundle = 256 << 10
-	mostInBundle  = 20
-	mostHosts     = 256
+	maxBundleBytes          = 256 << 10
+	maxCertificatesInBundle = 20
+	maxHosts                = 256
 )
 
-// issued is what is needed of a certificate that has its private key. There is one for each node.
+// issued summarizes an issued certificate whose private key is present. It is kept small, because every node has a
+// certificate.
 type issued struct {
 	notBefore, notAfter time.Time
-	// signer is the hash of the identity of the CA that signed it.
+	// signer is the identityOf the CA that signed the certificate.
 	signer [sha256.Size]byte
-	// chainEnd is when the first of the CAs expires that are sent with it; zero if there is none.
+	// chainEnd is the earliest expiry among the intermediate CAs that are sent with the certificate, or zero if none are
+	// sent.
 	chainEnd time.Time
-	// signers have signed it and those CAs: a client has to trust one of them.
+	// signers identifies the issuers of the certificate and of those intermediate CAs. A client must trust one of these
+	// issuers.
 	signers []signer
 	// hosts are the hashes of its DNS names and IP addresses.
 	hosts []uint64
@@ -45,18 +48,18 @@ func (i *issued) hasHost(host string) bool {
 
 func hostsOf(c *x509.Certificate) []uint64 {
 	var hosts []uint64
-	for _, name := range c.DNSNames[:min(len(c.DNSNames), mostHosts)] {
+	for _, name := range c.DNSNames[:min(len(c.DNSNames), maxHosts)] {
 		hosts = append(hosts, maphash.String(hostSeed, strings.ToLower(name)))
 	}
-	for _, ip := range c.IPAddresses[:min(len(c.IPAddresses), mostHosts)] {
+	for _, ip := range c.IPAddresses[:min(len(c.IPAddresses), maxHosts)] {
 		hosts = append(hosts, maphash.String(hostSeed, ip.String()))
 	}
 	return hosts
 }
 
-// alreadyRead has the results of readIssued by the hashes of its input, because it takes most of the time of a
-// decision. The size of an entry is limited, whatever users write.
-var alreadyRead = lru.New(4096)
+// issuedCache caches the results of readIssued by the hashes of its arguments, because parsing takes most of the time of a
+// decision. The size of an entry is bounded, whatever users write into the Secrets.
+var issuedCache = lru.New(4096)
 
 // readIssued reads a certificate and its private key in PEM form. It returns nil if they are missing,
 // unreadable, too long or do not belong together.
@@ -65,7 +68,7 @@ func readIssued(certificate, key []byte) *issued {
 		return nil
 	}
 	hashes := [2][sha256.Size]byte{sha256.Sum256(certificate), sha256.Sum256(key)}
-	if known, ok := alreadyRead.Get(hashes); ok {
+	if known, ok := issuedCache.Get(hashes); ok {
 		return known.(*issued)
 	}
 	var found *issued
@@ -73,13 +76,13 @@ func readIssued(certificate, key []byte) *issued {
 		c := pair.Leaf
 		found = &issued{notBefore: c.NotBefore, notAfter: c.NotAfter, signer: sha256.Sum256(slices.Concat(c.RawIssuer, c.AuthorityKeyId))}
 		found.hosts = hostsOf(c)
-		sent := sentChain(chainAbove(c, cas(certificate)))
+		sent := sentChain(chainAbove(c, readCAs(certificate)))
 		found.chainEnd, found.signers = endOf(sent), []signer{signerOf(c)}
 		for _, ca := range sent {
 			found.signers = append(found.signers, signerOf(ca))
 		}
 	}
-	alreadyRead.Add(hashes, found)
+	issuedCache.Add(hashes, found)
 	return found
 }
 
@@ -97,7 +100,7 @@ func IsUsable(s *corev1.Secret, now time.Time) bool {
 type keyPair struct {
 	ca  *x509.Certificate
 	key []byte
-	// above are the CAs between it and the root, and the root; none if it is a root itself.
+	// above is the chain from the issuer of ca up to and including the root. It is empty if ca is itself a root.
 	above []*x509.Certificate
 }
 
@@ -105,7 +108,8 @@ func (p *keyPair) chain() []*x509.Certificate {
 	return slices.Concat([]*x509.Certificate{p.ca}, p.above)
 }
 
-// readCA reads a key pair in PEM form that can sign until after a time; nil if it cannot.
+// readCA parses the certificate and the key of a CA in PEM form. It returns nil if they are invalid, if the certificate may
+// not sign other certificates, or if it has expired by now.
 func readCA(certificate, key []byte, now time.Time) *keyPair {
 	pair, err := tlskeys.Read(certificate, key)
 	if err != nil || !canSign(pair.Leaf) || !pair.Leaf.NotAfter.After(now) {
@@ -122,8 +126,8 @@ func readCA(certificate, key []byte, now time.Time) *keyPair {
 	return found
 }
 
-// cas are the certificates of CAs in a bundle.
-func cas(bundle []byte) []*x509.Certificate {
+// readCAs returns the CA certificates in a PEM bundle.
+func readCAs(bundle []byte) []*x509.Certificate {
 	return slices.DeleteFunc(readCertificates(bundle), func(c *x509.Certificate) bool { return !canSign(c) })
 }
 
@@ -131,25 +135,26 @@ func canSign(c *x509.Certificate) bool {
 	return c.IsCA && (c.KeyUsage == 0 || c.KeyUsage&x509.KeyUsageCertSign != 0)
 }
 
-// identityOf a CA is what the certificates that it signs have in common with it. Java and OpenSSL do not
-// accept another CA certificate, even if it has the same key: the key identifier is not always computed in
-// the same way (Go 1.25 changed it).
+// identityOf returns a hash of the subject and the key identifier by which certificates refer to the CA that signed them.
+// Java and OpenSSL reject a CA certificate in which these differ, even if it has the same key. That can happen because key
+// identifiers are not always computed in the same way (Go 1.25 changed the method).
 func identityOf(ca *x509.Certificate) [sha256.Size]byte {
 	return sha256.Sum256(slices.Concat(ca.RawSubject, ca.SubjectKeyId))
 }
 
-// isSame reports whether certificates that one CA signed verify with the other, too.
-func isSame(a, b *x509.Certificate) bool {
+// isSameCA reports whether two CA certificates are interchangeable: a certificate signed by either also verifies with the
+// other.
+func isSameCA(a, b *x509.Certificate) bool {
 	return identityOf(a) == identityOf(b) && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo)
 }
 
 // readCertificates reads certificates in PEM form, and leaves out what is unreadable.
 func readCertificates(bundle []byte) []*x509.Certificate {
-	if len(bundle) > longestBundle {
+	if len(bundle) > maxBundleBytes {
 		return nil
 	}
 	var certificates []*x509.Certificate
-	for len(certificates) < mostInBundle {
+	for len(certificates) < maxCertificatesInBundle {
 		var block *pem.Block
 		if block, bundle = pem.Decode(bundle); block == nil {
 			break

@@ -18,12 +18,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// ListenerCertificate is a listener with brokerCertChainAndKey.
+// ListenerCertificate is the input for a listener whose certificate the user provides with brokerCertChainAndKey.
 type ListenerCertificate struct {
 	Listener apiv1.KafkaListener
-	// Secret is the user's; nil if it does not exist.
+	// Secret is the user's Secret with the certificate, or nil if it does not exist.
 	Secret *corev1.Secret
-	// Hosts are those that the brokers advertise.
+	// Hosts lists the hosts that the brokers advertise on the listener.
 	Hosts []string
 }
 
@@ -76,7 +76,7 @@ func (l ListenerCertificate) combined(now time.Time) ([]byte, error) {
 	}
 	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
 	// Java refuses a chain that is out of order, or has other certificates in it.
-	above := slices.DeleteFunc(chainAbove(pair.Leaf, cas(l.Secret.Data[source.Certificate])), pair.Leaf.Equal)
+	above := slices.DeleteFunc(chainAbove(pair.Leaf, readCAs(l.Secret.Data[source.Certificate])), pair.Leaf.Equal)
 	return slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), writeCertificates(pair.Leaf), writeCertificates(above...)), err
 }
 

@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// checkBroker checks the partitions of a broker.
+// checkBroker returns a Wait if restarting a broker would take partitions below min.insync.replicas, or if that cannot be
+// determined.
 func (c *cluster) checkBroker(n Node) *Wait {
 	s := c.impacts[n.ID]
 	switch {
@@ -27,7 +28,7 @@ func (c *cluster) checkBroker(n Node) *Wait {
 
 func partitionsWait(n Node, needed sample) *Wait {
 	return &Wait{n.ID, CausePartitions, fmt.Sprintf("without node %d %s would have too few replicas in sync for min.insync.replicas; "+
-		"bring their other replicas back in sync, or, %s", n.ID, needed.text(), byHand(n.Pod))}
+		"bring their other replicas back in sync, or, %s", n.ID, needed.text(), manualRestartAdvice(n.Pod))}
 }
 
 func (c *cluster) minimumWait(n Node, unknown sample) *Wait {
@@ -38,8 +39,8 @@ func (c *cluster) minimumWait(n Node, unknown sample) *Wait {
 	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in sync for %s whose min.insync.replicas could not be read (%s)", n.ID, unknown.text(), reason)}
 }
 
-// Topics returns the topics whose min.insync.replicas Next needs, sorted: those on nodes that
-// wait for nothing else.
+// Topics returns the sorted topics whose min.insync.replicas Next needs. These are the topics with an in-sync replica on a
+// broker that is due for a restart and waits for nothing else.
 func Topics(in Input) []string {
 	c := newCluster(in)
 	nodes := map[int32]bool{}
@@ -65,10 +66,10 @@ func Topics(in Input) []string {
 	return slices.Sorted(maps.Keys(topics))
 }
 
-// samples is how many partitions a message names.
-const samples = 3
+// maxSampleNames is how many partitions a message names.
+const maxSampleNames = 3
 
-// sample is a number of partitions and the names of the first.
+// sample counts partitions, and keeps the names of the first few for a message.
 type sample struct {
 	count int
 	names []string
@@ -76,12 +77,12 @@ type sample struct {
 
 func (s *sample) add(p observed.Partition) {
 	s.count++
-	if len(s.names) < samples {
+	if len(s.names) < maxSampleNames {
 		s.names = append(s.names, fmt.Sprintf("%s-%d", p.Topic, p.ID))
 	}
 }
 
-// text is the number with its noun and the names.
+// text formats the sample for a message, as in "2 partitions (orders-0, orders-1)".
 func (s sample) text() string {
 	text := words.Count(s.count, "partition") + " (" + strings.Join(s.names, ", ")
 	if s.count > len(s.names) {
@@ -92,14 +93,14 @@ func (s sample) text() string {
 
 // impact is what the restart of one node means for the partitions.
 type impact struct {
-	leads    bool   // it stands in the ISR of a partition that has a leader
-	behind   sample // partitions that it holds without being in sync
-	needed   sample // partitions that would fall below their minimum without it
-	unknown  sample // partitions that it is in the ISR of, and whose minimum is not known
-	unhelped sample // partitions that no waiting keeps at their minimum without it
+	inLiveISR   bool   // the node is in the ISR of a partition that has a leader
+	behind      sample // partitions whose replica on the node is out of sync
+	needed      sample // partitions that would fall below min.insync.replicas until other replicas catch up
+	unknown     sample // partitions with the node in their ISR, whose min.insync.replicas is not known
+	unavoidable sample // partitions that fall below min.insync.replicas however long the restart waits
 }
 
-// impacts goes once through all partitions, for all nodes.
+// impacts computes the impact of each node's restart, in a single pass over the partitions.
 func (in Input) impacts() map[int32]*impact {
 	of := make(map[int32]*impact, len(in.Nodes))
 	for _, n := range in.Nodes {
@@ -109,7 +110,7 @@ func (in Input) impacts() map[int32]*impact {
 	minimums, _ := in.MinInSync.Get()
 	for _, p := range partitions {
 		minimum, known := minimums[p.Topic]
-		known = known || in.evicting && isWhole(p)
+		known = known || in.evicting && isFullyInSync(p)
 		for _, id := range p.Replicas {
 			s := of[id]
 			if s == nil {
@@ -121,24 +122,24 @@ func (in Input) impacts() map[int32]*impact {
 				}
 				continue
 			}
-			s.leads = s.leads || p.Leader >= 0
+			s.inLiveISR = s.inLiveISR || p.Leader >= 0
 			s.countWithout(id, p, minimum, known)
 		}
 	}
 	return of
 }
 
-// countWithout counts a partition by its state without one member of its ISR. If it needs all of its replicas for
-// min.insync.replicas, any restart blocks its writes, now or later. Then the restart only waits until all replicas are
-// in sync, so that the others keep serving reads.
+// countWithout classifies a partition by what happens to it when broker leaves its ISR. If min.insync.replicas requires all
+// replicas, any restart blocks writes, no matter how long it waits. In that case the restart waits only until all replicas
+// are in sync, so that the other replicas keep serving reads.
 func (i *impact) countWithout(broker int32, p observed.Partition, minimum int, known bool) {
 	switch {
 	case !known:
 		i.unknown.add(p)
 	case health.AvailabilityWithout(&p, minimum, broker) == health.Writable:
-	case !isWhole(p):
+	case !isFullyInSync(p):
 		i.needed.add(p)
 	default:
-		i.unhelped.add(p)
+		i.unavoidable.add(p)
 	}
 }

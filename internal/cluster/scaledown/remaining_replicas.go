@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// holdings goes once through all partitions, however many brokers are asked for.
-// It judges from the cluster's metadata, which also knows the replicas of brokers and disks that are down.
+// holdings counts the replicas of each of the given brokers, in a single pass over the partitions. It uses the cluster's
+// metadata, which also lists the replicas on brokers and disks that are down.
 func holdings(partitions iter.Seq[observed.Partition], ids []int32) map[int32]holding {
 	of := make(map[int32]holding, len(ids))
 	for _, id := range ids {
@@ -34,9 +34,9 @@ func holdings(partitions iter.Seq[observed.Partition], ids []int32) map[int32]ho
 
 // holding counts the replicas of a broker.
 type holding struct {
-	replicas int    // that it holds, without targets
-	targets  int    // partitions whose reassignment in flight adds it
-	example  string // the first of all these partitions
+	replicas int    // replicas on the broker, not counting targets
+	targets  int    // replicas that reassignments in flight are adding to the broker
+	example  string // the name of the first of these partitions
 }
 
 func (h holding) empty() bool { return h.replicas == 0 && h.targets == 0 }
