@@ -2,8 +2,9 @@ package cluster
 
 import "context"
 
-// adoptPods makes the Kafka the owner of its pods that have none. The Kafka is read again after the pods: they also lose
-// their owner while it is deleted with --cascade=orphan, and would then be deleted with it after all.
+// adoptPods makes the Kafka the owner of its pods that have no owner. It first reads the Kafka again, because pods also lose
+// their owner while the Kafka is being deleted with --cascade=orphan. If they were adopted then, they would be deleted with
+// the Kafka after all.
 func (r *reconciliation) adoptPods(ctx context.Context) error {
 	changes := r.state.Adoptions()
 	if len(changes) == 0 {

@@ -54,7 +54,7 @@ type exposed struct {
 
 func expose(t *testing.T, kind string, brokers int64) exposed {
 	t.Helper()
-	e := exposed{brought(t, newKafka(), 1, brokers), kind}
+	e := exposed{startedCluster(t, newKafka(), 1, brokers), kind}
 	e.addListener(kind, "{"+fixedNodePorts+"}")
 	e.turns(1)
 	e.setAddress("192.0.2.1")
@@ -99,7 +99,7 @@ func (e *env) wantHost(pod, want string) {
 	}
 }
 
-// noRestartWithin reconciles before and after a time, and fails if a pod is deleted.
+// noRestartWithin reconciles before and after d has passed, and fails if a pod is deleted.
 func (e *env) noRestartWithin(d time.Duration) {
 	e.t.Helper()
 	e.turns(1)
@@ -120,7 +120,8 @@ func (e *env) wantRestartsAfterTwoMinutes(want int) {
 	}
 }
 
-// asLeftByRelease030 removes what that release did not record. The broker then reports the host that it started with.
+// asLeftByRelease030 removes the annotation that release 0.3.0 did not write. The broker then reports the host that it
+// started with.
 func (e *env) asLeftByRelease030(host string) {
 	e.t.Helper()
 	edit(e, "c-brokers-0", func(cm *corev1.ConfigMap) { delete(cm.Annotations, apiv1.AnnotationAddressTypes) })
@@ -178,7 +179,7 @@ func TestBrokersWithNewAddressesAreRestartedOnlyWhileThatIsSafe(t *testing.T) {
 	e.wantHost("c-brokers-1", "192.0.2.2")
 }
 
-func TestAMissingFlappingOrReorderedAddressRestartsNothing(t *testing.T) {
+func TestAMissingFlappingOrReorderedAddressCausesNoRestart(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		for _, ips := range [][]string{{"192.0.2.2"}, {"192.0.2.1"}, {"192.0.2.2"}, {"192.0.2.3"}, nil, {"192.0.2.3"}} {
@@ -253,7 +254,7 @@ func TestAPodOfAnEarlierReleaseIsRestartedForAnAddressThatChangesAfterTheUpgrade
 	})
 }
 
-func TestAnotherChangeTakesTheNewAddressAlongWithoutWaiting(t *testing.T) {
+func TestRestartForAnotherChangeAppliesTheNewAddressWithoutWaiting(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(t *testing.T, e exposed) {
 		e.setAddress("192.0.2.2")
@@ -268,7 +269,7 @@ func TestAnotherChangeTakesTheNewAddressAlongWithoutWaiting(t *testing.T) {
 
 func TestAnIPv6NodePortAdvertisesAnIPv6Address(t *testing.T) {
 	t.Parallel()
-	e := brought(t, newKafka(), 1, 1)
+	e := startedCluster(t, newKafka(), 1, 1)
 	e.setNodeAddresses(internalIPs("192.0.2.1", "2001:db8::1")...)
 	e.addListener(apiv1.ListenerNodePort, `{"ipFamilyPolicy": "SingleStack", "ipFamilies": ["IPv6"], `+fixedNodePorts+"}")
 	e.converge()
@@ -290,7 +291,7 @@ func TestTheWrongIPFamilyOfARunningBrokerIsOnlyReported(t *testing.T) {
 	e.wantOnlyAdviceToRestart("2001:db8::1")
 }
 
-func TestBrokersWithOneAddressAreReportedUntilTheAdviceIsFollowed(t *testing.T) {
+func TestBrokersThatShareAnAddressAreReportedUntilEachHasItsOwn(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ kind, shared, address, fixedKind, fixed string }{
 		"load balancers with one IP address": {
@@ -308,7 +309,7 @@ func TestBrokersWithOneAddressAreReportedUntilTheAdviceIsFollowed(t *testing.T) 
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := brought(t, newKafka(), 1, 2)
+			e := startedCluster(t, newKafka(), 1, 2)
 			e.setNodeAddresses(internalIPs("192.0.2.1")...)
 			e.addListener(c.kind, c.shared)
 			e.turns(1)
@@ -329,9 +330,9 @@ func TestBrokersWithOneAddressAreReportedUntilTheAdviceIsFollowed(t *testing.T) 
 	}
 }
 
-func TestTheAdviceEndsTheWaitForALoadBalancerThatNeedsEndpoints(t *testing.T) {
+func TestAdvertisedHostTemplateEndsTheWaitForALoadBalancerThatNeedsEndpoints(t *testing.T) {
 	t.Parallel()
-	e := brought(t, newKafka(), 1, 1)
+	e := startedCluster(t, newKafka(), 1, 1)
 	configure := func(text string) {
 		edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners[1].Configuration = rawJSON(text) })
 	}

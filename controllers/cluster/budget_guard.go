@@ -17,25 +17,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 )
 
-// The guard checks each open budget every guardInterval, and closes it unless Kafka has shown within
-// guardTimeout that it may stay open. Together they are less than the 15 s that the manual promises.
+// The guard checks each open PDB every guardInterval, and closes the PDB unless Kafka confirms within guardTimeout that
+// evictions are still safe. The sum of both is less than the 15 s that the manual promises.
 const (
 	guardInterval = 8 * time.Second
 	guardTimeout  = 6 * time.Second
 )
 
-// budgetGuard closes disruption budgets when a broker is fenced or falls behind, which causes no event in
-// Kubernetes. It works beside the reconciliations, because these ask every broker, wait for one that
-// hangs, and share their workers. It never opens a budget: its change causes a reconciliation, which
-// takes over. The zero value is ready.
+// budgetGuard closes a cluster's PodDisruptionBudget (PDB), so that it allows no eviction, when a broker is fenced or falls
+// behind. Neither causes an event in Kubernetes. The guard runs separately from reconciliations, because a reconciliation
+// queries every broker, waits for brokers that hang, and shares its workers with other clusters. The guard never opens a
+// PDB: closing the PDB triggers a reconciliation, which takes over. The zero value is ready to use.
 type budgetGuard struct {
 	mu   sync.Mutex
 	open map[key]*openBudget
 }
 
-// openBudget is a budget that a reconciliation left open, with what it knew of Kubernetes.
+// openBudget is a PDB that a reconciliation left open, together with the Kubernetes state that the reconciliation saw.
 type openBudget struct {
-	exempt    string // the only healthy pod for which it is open; empty if it is open for all
+	exempt    string // the only healthy pod that may be evicted; empty if any pod may be evicted
 	budget    *policyv1.PodDisruptionBudget
 	pods      int
 	nodes     []rolling.Node
@@ -65,7 +65,7 @@ func (g *budgetGuard) watched() map[key]*openBudget {
 	return maps.Clone(g.open)
 }
 
-// start runs the guard. The returned function ends it, and waits for that.
+// start runs the guard in the background. The returned function stops the guard and waits until it has stopped.
 func (g *budgetGuard) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
@@ -76,7 +76,7 @@ func (g *budgetGuard) start(ctx context.Context) (stop func()) {
 	}
 }
 
-// checkAll checks all clusters at once, so that none waits for another.
+// checkAll checks all clusters concurrently, so that a slow cluster does not delay the others.
 func (g *budgetGuard) checkAll(ctx context.Context) {
 	var checks sync.WaitGroup
 	for k, b := range g.watched() {
@@ -99,7 +99,7 @@ func (g *budgetGuard) check(ctx context.Context, k key, b *openBudget) error {
 		return nil
 	}
 	g.mu.Lock()
-	b = g.open[k] // a reconciliation may have changed the budget meanwhile
+	b = g.open[k] // a reconciliation may have changed the PDB in the meantime
 	g.mu.Unlock()
 	if b == nil {
 		return nil

@@ -12,12 +12,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
-// requestCertificates creates the objects from which cert-manager issues the certificates of the cluster,
-// and those with the CAs that its nodes and clients trust.
+// requestCertificates creates the objects from which cert-manager issues the cluster's certificates, and the objects that
+// hold the CAs that nodes and clients trust.
 func (r *reconciliation) requestCertificates(ctx context.Context) error {
 	var failed []error
 	for _, change := range r.changes.Certificates {
-		// One that fails must not keep others from being renewed.
+		// A failure for one certificate must not keep the other certificates from being renewed.
 		failed = append(failed, objects.IgnoreNameTaken(r.objects.Change(ctx, change)))
 	}
 	for _, c := range r.plan.Certificates.Reissue {
@@ -26,7 +26,7 @@ func (r *reconciliation) requestCertificates(ctx context.Context) error {
 	return errors.Join(failed...)
 }
 
-// reissue has cert-manager issue a certificate before it expires.
+// reissue asks cert-manager to issue a certificate again before its regular renewal.
 func (r *reconciliation) reissue(ctx context.Context, c *certmanagerv1.Certificate) error {
 	ctrl.LoggerFrom(ctx).Info("Requesting a new certificate because its CA expires or is being replaced", "certificate", c.Name)
 	changed := clustercerts.WithReissueRequest(c, r.opts.Clock.Now())

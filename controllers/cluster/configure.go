@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// configure changes the options that brokers accept at run time, except the cordon (see cordon.go).
+// configure changes the dynamic broker configs, except for the cordon (see cordon.go).
 func (r *reconciliation) configure(ctx context.Context) error {
 	if ignored := r.plan.IgnoredOptions(); ignored != "" {
 		r.warn(plan.ReasonIgnoredConfig, "spec.kafka.config: these options are ignored: %s", ignored)
@@ -24,7 +24,7 @@ func (r *reconciliation) configure(ctx context.Context) error {
 		return nil
 	}
 	var calls []optionCall
-	// The default for all brokers comes first.
+	// The cluster-wide defaults are listed before the configs of individual brokers.
 	if ops := r.plan.DefaultChange(r.observed); len(ops) > 0 {
 		calls = append(calls, optionCall{of: "all brokers", resource: connection.AllBrokers, ops: kafkaOps(ops), alter: r.admin.AlterDefaultConfig})
 	}
@@ -59,7 +59,7 @@ func (r *reconciliation) configure(ctx context.Context) error {
 	return err
 }
 
-// optionCall changes options of one resource.
+// optionCall is a request that changes the configs of one broker, or the cluster-wide defaults.
 type optionCall struct {
 	of       string
 	resource int32 // the broker, or connection.AllBrokers
@@ -68,24 +68,23 @@ type optionCall struct {
 	alter    func(context.Context, []kafka.ConfigOp) error
 }
 
-// outcome of an optionCall.
+// outcome is the result of an optionCall.
 type outcome struct {
-	// refused are the messages about options that Kafka refused.
+	// refused has a message for each config that Kafka refused.
 	refused []string
-	// options are the names of the refused options.
+	// options are the names of the refused configs.
 	options []string
 	// accepted reports that Kafka made a change.
 	accepted bool
 	// failed is the error of the request.
 	failed error
-	// requeueSoon asks for another reconciliation soon: the change is not in effect yet, numbers of
-	// threads change in steps, or the broker is down.
+	// requeueSoon asks for another reconciliation soon, because the change is not in effect yet, a thread count has to
+	// change in several steps, or the broker is down.
 	requeueSoon bool
 }
 
-// alterOptions sends one request for all options. Kafka accepts either all options of a resource or
-// none. If it refuses them, they are tried one by one, so that an invalid one does not block the
-// others.
+// alterOptions sends all config changes in one request. Kafka accepts either all changes of a resource or none. If Kafka
+// refuses the request, the changes are sent one by one, so that an invalid config does not block the valid ones.
 func (r *reconciliation) alterOptions(ctx context.Context, c optionCall) outcome {
 	names := make([]string, 0, len(c.ops))
 	for _, op := range c.ops {
@@ -129,17 +128,17 @@ func refusal(of string, op kafka.ConfigOp, err error) string {
 	text := fmt.Sprintf("Kafka refuses to set %s of %s to %q: %v", op.Name, of, op.Value, err)
 	if op.Name == metricReporters {
 		text = fmt.Sprintf("class %s is not in the image, or has no constructor without arguments: add it to the image, or remove it from spec.kafka.config. %s",
-			strings.Join(foreignClasses(op.Value), " or "), text)
+			strings.Join(nonKafkaClasses(op.Value), " or "), text)
 	}
 	return text
 }
 
-// metricReporters lists classes. If Kafka cannot use one, it answers only that the validation
-// failed (processReconfigurable in DynamicBrokerConfig.scala).
+// metricReporters is a config that lists classes. If Kafka cannot use one of the classes, it answers only that the
+// validation failed (processReconfigurable in DynamicBrokerConfig.scala).
 const metricReporters = "metric.reporters"
 
-// foreignClasses are the classes of a list that are not Kafka's own.
-func foreignClasses(list string) []string {
+// nonKafkaClasses returns the classes in a comma-separated list that are not part of Kafka itself.
+func nonKafkaClasses(list string) []string {
 	var classes []string
 	for class := range strings.SplitSeq(list, ",") {
 		if class = strings.TrimSpace(class); !strings.HasPrefix(class, "org.apache.kafka.") {

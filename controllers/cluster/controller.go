@@ -1,8 +1,7 @@
-// Package cluster runs Kafka clusters from a Kafka and its KafkaNodePools. It reads the state of
-// Kubernetes (package objects) and of Kafka (package connection), decides what to change (package
-// plan), makes the changes in a fixed order (steps.go), and writes the statuses. Every step
-// follows from what is observed, so an operator that is stopped between two steps continues where
-// it was.
+// Package cluster runs Kafka clusters from a Kafka and its KafkaNodePools. It reads the state of Kubernetes (package
+// objects) and of Kafka (package connection), decides what to change (package plan), makes the changes in a fixed order
+// (steps.go), and writes the statuses. Every step is derived from the observed state, so an operator that is stopped between
+// two steps continues where it left off.
 package cluster
 
 import (
@@ -38,14 +37,14 @@ const (
 	lastRetry  = 10 * time.Second
 )
 
-// Controller runs clusters for as long as it leads.
+// Controller runs Kafka clusters while this replica of the operator is the leader.
 type Controller struct {
 	manager ctrl.Manager
 	opts    Options
 	dial    connection.Dial
 }
 
-// Add adds the cluster controller to a manager. dial makes the client of a cluster.
+// Add adds the cluster controller to a manager. dial creates the client of a cluster.
 func Add(mgr ctrl.Manager, opts Options, dial connection.Dial) error {
 	return mgr.Add(&Controller{manager: mgr, opts: opts.complete(), dial: dial})
 }
@@ -54,8 +53,8 @@ func Add(mgr ctrl.Manager, opts Options, dial connection.Dial) error {
 // could stop two brokers at once.
 func (c *Controller) NeedLeaderElection() bool { return true }
 
-// Start implements manager.Runnable. Nothing is watched or held in memory until
-// this replica leads. It returns after all of its work has ended.
+// Start implements manager.Runnable. Nothing is watched or held in memory until this replica is the leader. It returns after
+// all of its work has ended.
 func (c *Controller) Start(ctx context.Context) error {
 	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.opts.Clock, c.served) {
 		return nil // stopped before it began
@@ -125,9 +124,9 @@ func (c *Controller) served() error {
 type Options struct {
 	// Namespace of the operator's own pods, which may connect to all nodes.
 	Namespace string
-	// Watched are the only namespaces in which the operator has permissions; nil for all.
+	// Watched are the only namespaces in which the operator has permissions; nil means all namespaces.
 	Watched map[string]cache.Config
-	// Namespaces are the only ones in which it may run clusters; empty for all that are watched.
+	// Namespaces are the only namespaces in which the operator may run clusters; empty means all watched namespaces.
 	Namespaces []string
 	// AllowPrivilegedPods lets nodes have pods that do not meet the restricted Pod
 	// Security Standard.
@@ -136,7 +135,7 @@ type Options struct {
 	Domain string
 	// NoNetworkPolicy leaves it to the user to restrict who connects to the nodes.
 	NoNetworkPolicy bool
-	// ExporterImage has the metrics exporter; empty if there is none.
+	// ExporterImage is the image that contains the metrics exporter; empty if there is none.
 	ExporterImage string
 	// Certificates permits the operator to create certificates for the nodes with cert-manager, for which
 	// it reads and writes Secrets.
@@ -145,17 +144,17 @@ type Options struct {
 	ResyncInterval time.Duration
 	// EmptyFor is how long a cordoned broker must be observed empty before it is removed.
 	EmptyFor time.Duration
-	// EmptyForUncordoned is the same for a broker that cannot be cordoned.
+	// EmptyForUncordoned replaces EmptyFor for a broker that cannot be cordoned.
 	EmptyForUncordoned time.Duration
-	// SettleTime is how long a pod must have had its address before another is stopped; zero for no wait.
+	// SettleTime is how long a pod must have had its address before another pod is stopped; zero for no wait.
 	SettleTime time.Duration
 	// Workers is how many clusters are reconciled at a time.
 	Workers int
 	// NobodyMoves reports that no controller executes KafkaRebalances.
 	NobodyMoves bool
-	// Metrics to record in; none are recorded if nil.
+	// Metrics receives the controller's metrics. If it is nil, no metrics are recorded.
 	Metrics *metrics.Cluster
-	// Clock; the real one if nil.
+	// Clock; defaults to the real clock.
 	Clock clock.Clock
 
 	// assignsUsers is set if the platform assigns the user IDs of pods.
@@ -183,8 +182,8 @@ func setDefault[T int | time.Duration](value *T, def T) {
 	}
 }
 
-// decisions are the options of the plan.
-func (o Options) decisions() plan.Options {
+// planOptions returns the options that package plan needs.
+func (o Options) planOptions() plan.Options {
 	return plan.Options{
 		OperatorNamespace: o.Namespace, EmptyFor: o.EmptyFor, EmptyForUncordoned: o.EmptyForUncordoned, NobodyMoves: o.NobodyMoves,
 		AssignsUsers: o.assignsUsers, AllowPrivileged: o.AllowPrivilegedPods, Domain: o.Domain, NoNetworkPolicy: o.NoNetworkPolicy,

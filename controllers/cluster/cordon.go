@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// cordon sets which brokers accept no new replicas. If Kafka refuses, a condition says so, and the
-// brokers are drained anyway.
+// cordon cordons and uncordons brokers. A cordoned broker accepts no new replicas. If Kafka refuses a cordon, a condition
+// reports the refusal, and the broker is drained anyway.
 func (r *reconciliation) cordon(ctx context.Context) error {
 	r.warnOfUncordoned()
 	r.reportLateCordons()
@@ -25,7 +25,7 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 		r.eventOnce(reasonCordonRefused, "")
 		return nil
 	}
-	r.requeueSoon = true // a change takes effect after the request
+	r.requeueSoon = true // a change takes effect only some time after the request
 	errs := make([]error, len(changes))
 	err := inParallel(ctx, len(changes), func(i int) error {
 		errs[i] = r.cordonBroker(ctx, changes[i])
@@ -54,7 +54,7 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 	return err
 }
 
-// reportLateCordons reports changes that Kafka made although its answer was lost.
+// reportLateCordons reports cordon changes that took effect although the response to their request was lost.
 func (r *reconciliation) reportLateCordons() {
 	for _, c := range r.brokerChanges {
 		cordon, unsure := r.history.unconfirmedCordons[c.ID]
@@ -67,8 +67,8 @@ func (r *reconciliation) reportLateCordons() {
 	}
 }
 
-// warnOfUncordoned names the brokers that cannot be cordoned. For log directories, the
-// KafkaRebalance that empties them reports it.
+// warnOfUncordoned warns about brokers that should be cordoned but cannot be. A log directory that cannot be cordoned is
+// reported by the KafkaRebalance that empties it.
 func (r *reconciliation) warnOfUncordoned() {
 	in := map[brokerconfig.CordonState][]int32{}
 	for _, c := range r.brokerChanges {
@@ -94,7 +94,7 @@ func (r *reconciliation) warnOfUncordoned() {
 	}
 }
 
-// cordonBroker sends the request for one broker.
+// cordonBroker sends the request that cordons or uncordons one broker.
 func (r *reconciliation) cordonBroker(ctx context.Context, c plan.BrokerChange) error {
 	op := c.Cordon[0]
 	ctrl.LoggerFrom(ctx).Info("Changing the cordon of a broker", "broker", c.ID, "cordon", c.DesiredCordon, "reason", op.Reason)
@@ -111,7 +111,7 @@ func (r *reconciliation) cordonBroker(ctx context.Context, c plan.BrokerChange) 
 	return nil
 }
 
-// subject names what is cordoned: a broker, or some of its log directories.
+// subject names what a change cordons or uncordons: a whole broker, or some of its log directories.
 func subject(c plan.BrokerChange) string {
 	if strings.HasPrefix(c.DesiredCordon, "/") {
 		return fmt.Sprintf("%s of broker %d", strings.ReplaceAll(c.DesiredCordon, ",", ", "), c.ID)

@@ -18,7 +18,7 @@ func sorted(texts []string) []string {
 	return texts
 }
 
-func TestBrokersAreCordonedByHandAndOnlyWhileTheyAreListed(t *testing.T) {
+func TestBrokersAreCordonedWhileTheCordonAnnotationListsThem(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)
@@ -30,7 +30,7 @@ func TestBrokersAreCordonedByHandAndOnlyWhileTheyAreListed(t *testing.T) {
 	if diff := cmp.Diff(want, sorted(e.kafka.TakeWrites())); diff != "" {
 		t.Errorf("calls: -want +got:\n%s", diff)
 	}
-	e.scale("brokers", 4) // 4 goes, and is cordoned already
+	e.scale("brokers", 4) // removes broker 4, which is already cordoned
 	e.turns(2)
 	if w := e.kafka.TakeWrites(); len(w) > 0 {
 		t.Errorf("broker 4 was cordoned twice: %v", w)
@@ -42,7 +42,7 @@ func TestBrokersAreCordonedByHandAndOnlyWhileTheyAreListed(t *testing.T) {
 	}
 }
 
-func TestMetadataVersionThatIsTooLowHoldsTheCordonAndNotTheDrain(t *testing.T) {
+func TestOldMetadataVersionDelaysTheCordonButNotTheDrain(t *testing.T) {
 	t.Parallel()
 	e := runningAt(t, 5, "4.3.1", "4.2-IV1")
 	e.spread(5)
@@ -81,7 +81,7 @@ func TestMetadataVersionThatIsTooLowHoldsTheCordonAndNotTheDrain(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestKafkaThatCannotCordonIsWatchedForLonger(t *testing.T) {
+func TestBrokerThatCannotBeCordonedMustStayEmptyLongerBeforeItsRemoval(t *testing.T) {
 	t.Parallel()
 	e := runningAt(t, 5, "4.2.1", "")
 	e.spread(3)
@@ -108,7 +108,7 @@ func TestKafkaThatCannotCordonIsWatchedForLonger(t *testing.T) {
 	}
 }
 
-func TestRefusedCordonFailsNothingAndIsTriedAgain(t *testing.T) {
+func TestRefusedCordonIsRetriedWithoutFailingTheReconciliation(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)
@@ -144,7 +144,7 @@ func count(texts []string, text string) int {
 	return n
 }
 
-func TestCordonThatIsNotInEffectYetProvesNothing(t *testing.T) {
+func TestEmptyBrokerIsNotRemovedBeforeItsCordonIsInEffect(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(3)
@@ -193,7 +193,7 @@ func TestCordonWhoseAnswerIsLostIsReportedAnyway(t *testing.T) {
 	}
 }
 
-func TestCallIsNotRepeatedWhileTheBrokerHasNotHeardOfIt(t *testing.T) {
+func TestCordonRequestIsNotRepeatedWhileTheBrokerHasYetToApplyIt(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(3)
@@ -208,16 +208,16 @@ func TestCallIsNotRepeatedWhileTheBrokerHasNotHeardOfIt(t *testing.T) {
 	if e.last.RequeueAfter != watchInterval {
 		t.Errorf("is requeued after %v for an answer that is late", e.last.RequeueAfter)
 	}
-	e.scale("brokers", 5) // what no broker shows yet is taken back all the same
+	e.scale("brokers", 5) // a cordon is lifted even if no broker reports it yet
 	e.turns(3)
 	if diff := cmp.Diff([]string{"AlterBrokerConfig 4 (DELETE cordoned.log.dirs)"}, e.kafka.TakeWrites()); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 }
 
-func TestRestartedBrokerStaysCordonedAndIsUncordonedAfterACancel(t *testing.T) {
+func TestRestartedBrokerStaysCordonedUntilTheScaleDownIsCanceled(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.kafka.TakeCalls()
 	e.must(e.store.Delete(e.byKubelet(), e.podOf("c-brokers-3"))) // somebody evicts it
 	e.until("broker 3 runs again", func() bool { return e.kafka.Starts(3) == 2 })
@@ -227,7 +227,7 @@ func TestRestartedBrokerStaysCordonedAndIsUncordonedAfterACancel(t *testing.T) {
 	}
 	e.scale("brokers", 5)
 	e.turns(2)
-	// It read the cordon from its file: taking the dynamic one away would not help.
+	// Broker 3 read the cordon from its file, so deleting the dynamic config would not lift the cordon.
 	want := []string{"AlterBrokerConfig 3 (SET cordoned.log.dirs=)", "AlterBrokerConfig 4 (DELETE cordoned.log.dirs)"}
 	if diff := cmp.Diff(want, sorted(e.kafka.TakeWrites())); diff != "" {
 		t.Errorf("calls: -want +got:\n%s", diff)
@@ -244,7 +244,7 @@ func TestRestartedBrokerStaysCordonedAndIsUncordonedAfterACancel(t *testing.T) {
 	}
 }
 
-func TestOneDeadBrokerKeepsNoOtherFromBeingCordoned(t *testing.T) {
+func TestDeadBrokerDoesNotBlockTheCordonOfOtherBrokers(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)
@@ -285,7 +285,7 @@ func TestACordonWaitsForTheDemotionOfItsBroker(t *testing.T) {
 			e.kafka.TakeCalls()
 			end(e)
 			e.turns(2)
-			e.kafka.Place("data", 4, 4, 0) // that lifts no cordon
+			e.kafka.Place("data", 4, 4, 0) // this does not lift the cordon
 			e.turns(3)
 			if diff := cmp.Diff([]string{"AlterBrokerConfig 4 (SET cordoned.log.dirs=*)"}, e.kafka.TakeWrites()); diff != "" {
 				t.Errorf("calls: -want +got:\n%s", diff)

@@ -19,11 +19,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/conditions"
 )
 
-// poolsArrive is how long users may take to apply the pools of a new cluster one after another.
-const poolsArrive = 5 * time.Second
+// poolArrivalTime is how long users may take to apply the pools of a new cluster one after another.
+const poolArrivalTime = 5 * time.Second
 
-// poolDelay returns how much longer a new cluster waits for pools: controllers that are applied after it was
-// created cannot join.
+// poolDelay returns how much longer a new cluster waits for more node pools. Controllers whose pool is applied after the
+// cluster was created cannot join the quorum.
 func poolDelay(p *plan.Plan, s *plan.State, now time.Time) time.Duration {
 	if s.Kafka.Status.ClusterID != "" || len(s.Pods) > 0 || len(p.Problems) > 0 {
 		return 0
@@ -36,18 +36,19 @@ func poolDelay(p *plan.Plan, s *plan.State, now time.Time) time.Duration {
 	}
 	age := now.Sub(last)
 	if age < 0 {
-		return 0 // the API server's clock is ahead, nobody knows by how much
+		return 0 // the API server's clock is ahead by an unknown amount
 	}
-	return poolsArrive - age
+	return poolArrivalTime - age
 }
 
-// reportPoolDelay says why a new cluster waits. Flux takes a resource without conditions for a healthy one.
+// reportPoolDelay writes a condition that says why a new cluster waits, because Flux considers a resource without conditions
+// healthy.
 func (r *reconciliation) reportPoolDelay(ctx context.Context) error {
 	return r.writeCondition(ctx, conditions.Unready(plan.ReasonClusterNotStarted,
-		"the cluster is created "+poolsArrive.String()+" after its last pool of controllers, in case more follow"))
+		"the cluster is created "+poolArrivalTime.String()+" after its last pool of controllers, in case more follow"))
 }
 
-// createServices creates the services, which give pods their names, the network policy, and then the external services.
+// createServices creates the Services that give pods their DNS names, the NetworkPolicy, and then the external Services.
 func (r *reconciliation) createServices(ctx context.Context) error {
 	if err := objects.IgnoreNameTaken(r.objects.ChangeAll(ctx, r.changes.Cluster)); err != nil {
 		return err
@@ -59,7 +60,8 @@ func (r *reconciliation) createServices(ctx context.Context) error {
 	return errors.Join(failed...)
 }
 
-// changeExternalService makes a change. If the change is refused, the Service still gets its new restrictions.
+// changeExternalService applies a change to an external Service. If the API server refuses the change, the Service still
+// gets its new source ranges and selector.
 func (r *reconciliation) changeExternalService(ctx context.Context, change plan.Change) error {
 	err := r.objects.Change(ctx, change)
 	live, exists := change.Live.(*corev1.Service)
@@ -75,8 +77,8 @@ func (r *reconciliation) changeExternalService(ctx context.Context, change plan.
 	return errors.Join(err, r.objects.Change(ctx, change))
 }
 
-// createNodes creates the missing objects of all nodes, several nodes at a time. If one fails, the
-// others are still created.
+// createNodes creates the missing objects of all nodes, several nodes at a time. If one node fails, the other nodes are
+// still created.
 func (r *reconciliation) createNodes(ctx context.Context) error {
 	for _, m := range r.plan.Nodes {
 		if m.Err != nil && len(r.plan.Problems) == 0 {
@@ -104,9 +106,9 @@ func (r *reconciliation) createNodes(ctx context.Context) error {
 	return err
 }
 
-// createNode creates the missing objects of a node. It does not wait for changes of existing claims:
-// the pod runs with its disks as they are. If the pod is missing, and the API server refuses it or
-// an object that it needs, the alternatives are tried. complete reports that all changes were made.
+// createNode creates the missing objects of a node. It does not wait for existing PVCs to be resized: the pod runs with its
+// disks as they are. If the pod is missing, and the API server refuses the pod or an object that it needs, createNode tries
+// the node's alternative pods. complete reports that all changes were made.
 func (r *reconciliation) createNode(ctx context.Context, m *plan.Node, changes []plan.Change) (complete bool, err error) {
 	refusal := r.objects.ChangeAll(ctx, withoutResizes(changes))
 	if !objects.IsRefused(refusal) || r.state.Pods[m.Pod] != nil {
@@ -122,7 +124,7 @@ func (r *reconciliation) createNode(ctx context.Context, m *plan.Node, changes [
 	return false, refusal
 }
 
-// refusedPods are the revisions of pods that were refused, by the pods' names.
+// refusedPods has the revision of each pod that the API server refused, by pod name.
 type refusedPods struct {
 	mu        sync.Mutex // nodes are created concurrently
 	revisions map[string]string
@@ -143,8 +145,8 @@ func (r *refusedPods) has(pod *corev1.Pod) bool {
 	return r.revisions[pod.Name] == brokerpod.Revision(pod)
 }
 
-// recordClusterID writes the ID of a cluster to its Kafka's status if it is not there: the ID of its
-// running nodes or of its disks, or else a new one.
+// recordClusterID writes the cluster ID to the Kafka's status if the status has none. It uses the ID of the running nodes or
+// of the existing disks, or else a new ID.
 func (r *reconciliation) recordClusterID(ctx context.Context) error {
 	if r.state.Kafka.Status.ClusterID != "" || len(r.plan.Problems) > 0 {
 		return nil

@@ -31,7 +31,7 @@ func (r *reconciliation) recordNewBrokers(ctx context.Context) error {
 	return nil
 }
 
-// rebalance creates, changes or deletes the KafkaRebalance that follows the scaling.
+// rebalance creates, changes or deletes the KafkaRebalance that moves replicas when the cluster is scaled.
 func (r *reconciliation) rebalance(ctx context.Context) error {
 	action := r.plan.Rebalance.Action
 	if action.Verb == "" {
@@ -78,8 +78,8 @@ func (r *reconciliation) rebalanceNamed(name string) *apiv1.KafkaRebalance {
 	return nil
 }
 
-// deleteRebalance deletes a KafkaRebalance and removes this controller's finalizer from it. The
-// finalizer of the rebalance controller keeps it until all moves have stopped.
+// deleteRebalance deletes a KafkaRebalance and removes this controller's finalizer from it. The finalizer of the rebalance
+// controller keeps the resource until all moves have stopped.
 func deleteRebalance(ctx context.Context, w *objects.Writer, rebalance *apiv1.KafkaRebalance) error {
 	if changed := rebalance.DeepCopy(); controllerutil.RemoveFinalizer(changed, apiv1.FinalizerAutoRebalance) {
 		if err := w.Patch(ctx, changed, rebalance); err != nil {

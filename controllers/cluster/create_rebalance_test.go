@@ -27,8 +27,7 @@ const (
 	addition = "c-auto-rebalancing-add-brokers"
 )
 
-// move takes each KafkaRebalance one state further, as the rebalance controller does, and
-// moves the replicas at the last step.
+// move advances each KafkaRebalance by one state, as the rebalance controller does, and moves the replicas in the last step.
 func (e *env) move() {
 	e.t.Helper()
 	ctx := e.byKubelet()
@@ -81,7 +80,7 @@ func (e *env) autoRebalance() apiv1.AutoRebalanceStatus {
 	return *status
 }
 
-// movingUntil has the replicas moved, too, while it waits.
+// movingUntil is like until, but also advances the KafkaRebalances.
 func (e *env) movingUntil(what string, so func() bool) {
 	e.t.Helper()
 	e.until(what, func() bool { e.move(); return so() })
@@ -99,9 +98,9 @@ func (e *env) noRebalances() {
 	}
 }
 
-func TestScaleDownEndsByItself(t *testing.T) {
+func TestScaleDownCompletesThroughAnAutomaticRebalance(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	rebalance := get[apiv1.KafkaRebalance](e, removal)
 	if rebalance == nil || !slices.Equal(rebalance.Spec.Brokers, []int64{3, 4}) {
 		t.Fatalf("%+v", rebalance)
@@ -130,7 +129,7 @@ func TestScaleDownEndsByItself(t *testing.T) {
 
 func TestRevertedScaleDownStopsTheMoves(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.move()
 	e.scale("brokers", 4)
 	e.turns(1)
@@ -185,7 +184,7 @@ func (k unevenDisks) LogDirs(ctx context.Context, id int32) ([]observed.LogDir, 
 	return dirs, err
 }
 
-// Strimzi's CRD has no state for it.
+// Strimzi's CRD has no autoRebalance state for this kind of rebalance.
 func TestDisksThatStayUnevenAreBalancedOnceAnHourWhileIdle(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
@@ -210,11 +209,11 @@ func TestDisksThatStayUnevenAreBalancedOnceAnHourWhileIdle(t *testing.T) {
 	}
 }
 
-// A broker that is added gets its share, whenever the operator dies.
-func TestNewBrokersAreFilledWhateverHappens(t *testing.T) {
+// A new broker gets its share of the replicas, no matter at which write the operator is killed.
+func TestNewBrokersGetReplicasEvenIfTheOperatorIsKilledAtAnyWrite(t *testing.T) {
 	t.Parallel()
 	for n := 1; ; n++ {
-		e := brought(t, newKafka(), 1, 3)
+		e := startedCluster(t, newKafka(), 1, 3)
 		e.noRebalances() // nodes of a new cluster are not added
 		e.spread(3)
 		e.turns(1)
@@ -244,7 +243,7 @@ func TestNewBrokersAreFilledWhateverHappens(t *testing.T) {
 	}
 }
 
-func TestNodesThatBecomeBrokersAreFilled(t *testing.T) {
+func TestNodesThatGainTheBrokerRoleGetReplicas(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "controllers", func(p *apiv1.KafkaNodePool) { p.Spec.Roles = []string{apiv1.RoleController, apiv1.RoleBroker} })
@@ -254,8 +253,8 @@ func TestNodesThatBecomeBrokersAreFilled(t *testing.T) {
 	}
 }
 
-// While replicas may still be moved to a broker that is empty, it stays.
-func TestBrokersWaitForTheEndOfWhatFillsThem(t *testing.T) {
+// An empty broker is not removed while a rebalance may still move replicas to it.
+func TestEmptyBrokersAreNotRemovedWhileARebalanceMayMoveReplicasToThem(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.spread(3)
@@ -300,14 +299,14 @@ func TestRefusedRebalanceIsReportedAndBlocksNothing(t *testing.T) {
 	}
 }
 
-func TestRebalancesEndWithTheCluster(t *testing.T) {
+func TestAutomaticRebalancesAreDeletedWhenTheKafkaIsDeletedOrUnmanaged(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*env){
 		"deleted":    func(e *env) { e.must(e.store.Delete(e.byKubelet(), e.kafkaResource())) },
 		"taken back": func(e *env) { e.annotate("c", apiv1.AnnotationSluiceManaged, "") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := held(t)
+			e := blockedScaleDown(t)
 			strimzis := &apiv1.KafkaRebalance{}
 			strimzis.Namespace, strimzis.Name, strimzis.Finalizers = "kafka", addition, []string{apiv1.FinalizerAutoRebalance}
 			e.must(e.store.Create(e.byKubelet(), strimzis))
@@ -325,7 +324,7 @@ func TestRebalancesEndWithTheCluster(t *testing.T) {
 	}
 }
 
-func TestProgressIsFollowed(t *testing.T) {
+func TestRunningAutomaticRebalanceIsPolledAndShownInACondition(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.spread(3)
@@ -340,9 +339,8 @@ func TestProgressIsFollowed(t *testing.T) {
 	}
 }
 
-// Replicas are moved once every cordon was answered, and for a broker that does not answer
-// all the same.
-func TestMovesWaitForTheAnswerToACordon(t *testing.T) {
+// Replicas are moved once every cordon request was answered. A broker that keeps failing to answer does not block the moves.
+func TestReplicaMovesWaitForTheResponseToACordonRequest(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)
@@ -363,14 +361,14 @@ func TestMovesWaitForTheAnswerToACordon(t *testing.T) {
 }
 
 // With the rebalance controller switched off a KafkaRebalance would wait forever.
-func TestNobodyMovesReplicas(t *testing.T) {
+func TestScaleDownWarnsWhenTheRebalanceControllerIsDisabled(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.opts.NobodyMoves = true
 	e.spread(5)
 	e.scale("brokers", 3)
 	e.turns(3)
-	// As all Events of a broker begin.
+	// Every Event about a broker begins with the word "Broker".
 	if !slices.ContainsFunc(e.events, func(text string) bool { return strings.HasPrefix(text, "Cordoned: Broker 3 was cordoned") }) {
 		t.Errorf("events %q", e.events)
 	}

@@ -2,7 +2,7 @@ package cluster
 
 import "github.com/sluice-kafka/sluice/controllers/cluster/connection"
 
-// Admin is what the controller asks of a Kafka cluster.
+// Admin is the part of Kafka's admin API that the controller uses.
 //
 // Deprecated: use [connection.Admin].
 type Admin = connection.Admin
@@ -12,7 +12,7 @@ type Admin = connection.Admin
 // Deprecated: use [connection.Dial].
 type Dial = connection.Dial
 
-// Endpoints are where a Kafka cluster is reached.
+// Endpoints are the addresses of a Kafka cluster.
 //
 // Deprecated: use [connection.Endpoints].
 type Endpoints = connection.Endpoints

@@ -18,15 +18,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// The pod of a controller that has no metadata log waits (see brokerpod.AwaitsMetadata)
-// until an annotation permits it to start without one. In a new cluster it has the annotation from
-// the start. The annotation is removed once the pod is ready, because its disk may be lost later.
+// The pod of a controller that has no metadata log waits (see brokerpod.AwaitsMetadata) until an annotation permits it to
+// format an empty disk. In a new cluster, pods are created with this annotation. The annotation is removed once the pod is
+// ready, because the disk may be lost later.
 
 // metadataCheckTime is how long a pod may take to find its metadata log, and its kubelet to report that.
 const metadataCheckTime = 10 * time.Second
 
-// permitFormatting permits controllers with empty disks to start if no data can be lost, and
-// otherwise says what to do.
+// permitFormatting lets controllers with empty disks start if no data can be lost. Otherwise, a warning tells the user what
+// to do.
 func (r *reconciliation) permitFormatting(ctx context.Context) error {
 	waiting, done := r.plan.ControllerPods(r.state)
 	var failed []error
@@ -62,7 +62,8 @@ func (r *reconciliation) permitFormatting(ctx context.Context) error {
 	return errors.Join(failed...)
 }
 
-// annotatePod writes the permission to format for this very pod, not for a later one of its name.
+// annotatePod grants or revokes the permission to format a disk. The patch fails if the pod has been replaced by another pod
+// of the same name.
 func (r *reconciliation) annotatePod(ctx context.Context, changed, pod *corev1.Pod) error {
 	ctrl.LoggerFrom(ctx).Info("Changing whether a controller may format an empty disk", "pod", pod.Name, "permitted", changed.Annotations[apiv1.AnnotationStart])
 	err := r.objects.Patch(ctx, changed, pod)
@@ -72,8 +73,8 @@ func (r *reconciliation) annotatePod(ctx context.Context, changed, pod *corev1.P
 	return nil
 }
 
-// resizeClaims changes the claims that a node has. A refusal is no error, because a retry would not
-// help.
+// resizeClaims patches a node's existing PVCs. Refusals are returned as messages rather than as errors, because a retry
+// would not help.
 func (r *reconciliation) resizeClaims(ctx context.Context, changes []plan.Change) (refused []string, failed error) {
 	for _, c := range changes {
 		if c.Verb != plan.Patch {

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-func TestOfflineLogDirectoryIsNamed(t *testing.T) {
+func TestOfflineLogDirectoryIsNamedInAWarning(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0, 1)
 	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonLogDirOffline); ok {
@@ -29,7 +29,7 @@ func TestOfflineLogDirectoryIsNamed(t *testing.T) {
 	}
 }
 
-func TestChangedStorageClassSaysWhichDisksGetIt(t *testing.T) {
+func TestStorageClassChangeWarnsThatOnlyNewDisksGetTheClass(t *testing.T) {
 	t.Parallel()
 	brokers := newPool("brokers", 3, apiv1.RoleBroker)
 	brokers.Spec.Storage.Class = "standard"
@@ -51,7 +51,7 @@ func TestChangedStorageClassSaysWhichDisksGetIt(t *testing.T) {
 	}
 }
 
-func TestClaimWithoutADiskGetsTheCorrectedStorageClass(t *testing.T) {
+func TestUnboundPVCGetsTheCorrectedStorageClassWhenItIsRecreated(t *testing.T) {
 	t.Parallel()
 	brokers := newPool("brokers", 1, apiv1.RoleBroker)
 	brokers.Spec.Storage.Class = "fats"
@@ -74,7 +74,7 @@ func TestClaimWithoutADiskGetsTheCorrectedStorageClass(t *testing.T) {
 	}
 }
 
-func TestListOfNodesToRemoveThatIsStillSetIsReported(t *testing.T) {
+func TestLeftoverRemoveNodeIDsAnnotationIsReported(t *testing.T) {
 	t.Parallel()
 	e := running(t, 4)
 	e.turns(1)
@@ -102,9 +102,8 @@ func TestListOfNodesToRemoveThatIsStillSetIsReported(t *testing.T) {
 	}
 }
 
-// Kafka does not start where a disk from before has a copy of a partition that the broker has
-// created again on another one meanwhile.
-func TestVolumeDoesNotComeBackWithItsOldLogs(t *testing.T) {
+// Kafka does not start if an old disk has a copy of a partition that the broker has since recreated on another disk.
+func TestVolumeThatIsAddedAgainDoesNotMountItsOldPVC(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0, 1)
 	const old = "data-1-c-brokers-1"
@@ -114,7 +113,7 @@ func TestVolumeDoesNotComeBackWithItsOldLogs(t *testing.T) {
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0) })
 	e.until("the volume is removed", restarted(2))
 	e.turns(3)
-	for _, id := range []int{0, 2} { // as the condition says
+	for _, id := range []int{0, 2} { // follow the advice in the condition
 		e.must(e.store.Delete(e.byKubelet(), get[corev1.PersistentVolumeClaim](e, fmt.Sprint("data-1-c-brokers-", id))))
 	}
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 )
 
-// closeDisruptionBudget allows no eviction from before a missing pod is created again.
+// closeDisruptionBudget makes the PDB refuse all evictions before a missing pod is recreated.
 func (r *reconciliation) closeDisruptionBudget(ctx context.Context) error {
 	for _, c := range r.plan.BudgetBeforePods(r.state) {
 		if err := r.objects.Change(ctx, c); err != nil {
@@ -26,9 +26,9 @@ func (r *reconciliation) closeDisruptionBudget(ctx context.Context) error {
 	return nil
 }
 
-// applyDisruptionBudget allows the evictions that pass the check of a restart. Before it allows others
-// than so far, it reads Kubernetes and Kafka again: the guard may have closed the budget for something
-// that happened after the observation.
+// applyDisruptionBudget updates the PDB so that it allows only evictions that pass the same safety check as a restart.
+// Before it writes a PDB that allows any eviction, it reads Kubernetes and Kafka again, because the guard may have closed
+// the PDB for something that happened after the observation.
 func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 	s, in := r.state, r.observedInput()
 	var pods int
@@ -69,8 +69,8 @@ func evictable(ctx context.Context, admin connection.Admin, in rolling.Input) ro
 	return rolling.Evictable(in)
 }
 
-// applyPausedBudget keeps the budget of a paused cluster up to date: its evicted pods come back, too, so
-// drains can go on.
+// applyPausedBudget keeps the PDB of a paused cluster up to date. Evicted pods are recreated during a pause too, so
+// Kubernetes nodes can still be drained.
 func (r *reconciler) applyPausedBudget(ctx context.Context, c *reconciliation) (err error) {
 	c.admin, err = r.admins.ForCluster(c.key, c.state.Pods)
 	c.observed = connection.Metadata(ctx, c.admin, c.state.Kafka.Status.ClusterID, metadata.Read)

@@ -42,7 +42,7 @@ func (e *env) evictable(want ...string) {
 	}
 }
 
-func TestDrainWaitsForReplicas(t *testing.T) {
+func TestPDBRefusesEvictionsWhileReplicasAreOutOfSync(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		prepare   func(*env)
@@ -80,7 +80,7 @@ func TestDrainWaitsForReplicas(t *testing.T) {
 	}
 }
 
-func TestDrainWaitsUntilClientsCanFindTheLastPod(t *testing.T) {
+func TestPDBStaysClosedUntilANewPodsAddressHasSettled(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.opts.SettleTime = time.Minute
@@ -119,11 +119,11 @@ func TestMachineWithBoundVolumesCanBeDrained(t *testing.T) {
 	e.evictable()
 }
 
-func TestGuardClosesTheBudgetBetweenReconciliations(t *testing.T) {
+func TestGuardClosesThePDBWhenABrokerFailsBetweenReconciliations(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		fault func(*env)
-		// sick are the pods that may be evicted after the next reconciliation.
+		// sick are the unhealthy pods, which may be evicted after the next reconciliation.
 		sick []string
 	}{
 		"a broker is fenced, and its pod stays ready": {func(e *env) { e.kafka.Stop(1) }, []string{"c-brokers-1"}},
@@ -147,7 +147,7 @@ func TestGuardClosesTheBudgetBetweenReconciliations(t *testing.T) {
 	}
 }
 
-func TestGuardLeavesAReleasedClusterAlone(t *testing.T) {
+func TestGuardLeavesThePDBOfAnUnmanagedClusterAlone(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.annotate("c", apiv1.AnnotationSluiceManaged, "")
@@ -160,7 +160,7 @@ func TestGuardLeavesAReleasedClusterAlone(t *testing.T) {
 	}
 }
 
-func TestBudgetIsClosedWhenTheOperatorDiesAfterItRecreatedAPod(t *testing.T) {
+func TestPDBIsClosedWhenTheOperatorDiesAfterItRecreatedAPod(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.lose("c-brokers-0")
@@ -191,7 +191,7 @@ func TestPodsThatAreDownStayEvictableUntilTheyRecover(t *testing.T) {
 	e.evictable()
 }
 
-func TestBudgetDoesNotOpenOnAnOldObservation(t *testing.T) {
+func TestPDBDoesNotOpenOnAStaleObservation(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.kafka.SetInSync("data", 0, 1, 2)
@@ -204,7 +204,7 @@ func TestBudgetDoesNotOpenOnAnOldObservation(t *testing.T) {
 	e.evictable("c-brokers-2")
 }
 
-func TestClosedBudgetDoesNotHoldARestartThatIsSafe(t *testing.T) {
+func TestClosedPDBDoesNotBlockASafeRestart(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.kafka.Place("stale", 0, 0, 7) // broker 7 is gone, so broker 0 must stay

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// emptying is a cluster of two brokers with two disks each, and a KafkaRebalance that
-// empties some of them and is under way.
+// emptying returns a cluster of two brokers with two disks each, and a running KafkaRebalance that empties some of the
+// disks.
 func emptying(t *testing.T, version, metadataVersion string, volumes ...apiv1.BrokerVolumes) *env {
 	t.Helper()
 	kafka := newKafka()
@@ -87,7 +87,7 @@ func (e *env) annotateRebalance(name, value string) {
 	edit(e, "empty", func(rebalance *apiv1.KafkaRebalance) { rebalance.Annotations = map[string]string{name: value} })
 }
 
-func TestNobodyCordonsAllDirectoriesOfABroker(t *testing.T) {
+func TestEmptyingDisksNeverCordonsAllLogDirectoriesOfABroker(t *testing.T) {
 	t.Parallel()
 	e := emptying(t, "4.3.1", "", volumesOf(0, 0, 1), volumesOf(1, 1, 7), volumesOf(9, 0))
 	e.turns(3)
@@ -96,7 +96,7 @@ func TestNobodyCordonsAllDirectoriesOfABroker(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotUnderWayCordonsNothing(t *testing.T) {
+func TestRebalanceThatIsNotRunningCordonsNoLogDirectory(t *testing.T) {
 	t.Parallel()
 	for _, state := range []apiv1.RebalanceState{"", apiv1.RebalancePendingProposal, apiv1.RebalanceProposalReady, apiv1.RebalanceStopped, apiv1.RebalanceNotReady} {
 		e := emptying(t, "4.3.1", "", volumesOf(1, 1))
@@ -133,9 +133,9 @@ func TestDirectoriesOfOlderClustersAreNotCordoned(t *testing.T) {
 	}
 }
 
-// A broker that restarts while the directory is emptied must not read the cordon from its
-// file: it would not heed it.
-func TestCordonOfADirectoryIsNotInTheFile(t *testing.T) {
+// A broker that restarts while the directory is being emptied must not read the cordon from its file, because it would
+// ignore that cordon.
+func TestCordonOfALogDirectoryIsNotWrittenToTheConfigFile(t *testing.T) {
 	t.Parallel()
 	e := emptying(t, "4.3.1", "", volumesOf(1, 1))
 	e.turns(2)

@@ -42,41 +42,40 @@ import (
 
 var theKey = key{Namespace: "kafka", Name: "c"}
 
-// grace is a finalizer with which the env's kubelet holds a pod while its process
-// stops.
+// grace is a finalizer with which the fake kubelet keeps a pod while its process stops.
 const grace = "test/kubelet"
 
-// env is a Kubernetes with a kubelet, a Kafka, and a reconciler whose writes and
-// Events are remembered. Time passes only where a test has it pass.
+// env is a fake Kubernetes cluster with a kubelet, a fake Kafka, and a reconciler whose writes and Events are recorded. Time
+// passes only when a test advances the clock.
 type env struct {
 	*reconciler
 	t       *testing.T
 	store   client.WithWatch
 	kafka   *fake.Kafka
 	clock   *clocktesting.FakeClock
-	mu      sync.Mutex // the reconciler writes side by side
+	mu      sync.Mutex // the reconciler writes concurrently
 	writes  []string
 	events  []string
 	nextUID int
-	// metadata are the disks with a metadata log, by the UID of the claim or of the pod.
+	// metadata are the disks with a metadata log, by the UID of the PVC or of the pod.
 	metadata map[types.UID]bool
-	// beforeWrite, if set, is asked before each write; its error fails it.
+	// beforeWrite, is called before each write if it is set. An error fails the write.
 	beforeWrite func(write string) error
-	// refusePod, if set, may say why the API server would not take a pod.
+	// refusePod, returns the error with which the API server refuses a pod. It may be nil.
 	refusePod func(*corev1.Pod) error
 	// broken, if set, is an image whose containers do not start.
 	broken string
-	// busy, if set, reports whether the kubelet has no time yet for a new or a deleted pod.
+	// busy, reports whether the kubelet has yet to start or stop a pod. It may be nil.
 	busy func(pod string) bool
-	// served kinds, as the reconciler sees them; those of the store if nil.
+	// served has the kinds that the reconciler finds on the API server. If it is nil, the store's kinds are used.
 	served meta.RESTMapper
 	last   ctrl.Result
 }
 
-// podSetKind is Strimzi's, whose API server serves it.
+// podSetKind is the kind of Strimzi's StrimziPodSets.
 var podSetKind = schema.GroupVersionKind{Group: apiv1.GroupStrimziPodSet, Version: "v1", Kind: apiv1.KindStrimziPodSet}
 
-// kinds makes the scheme, and a mapper that knows all of it but pod sets.
+// kinds returns the scheme, and a mapper that knows all of its kinds except StrimziPodSet.
 var kinds = sync.OnceValues(func() (*runtime.Scheme, *meta.DefaultRESTMapper) {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
@@ -137,7 +136,7 @@ func kindOf(o runtime.Object) string {
 	return name[strings.LastIndex(name, ".")+1:]
 }
 
-// byKubelet marks the writes of the env itself.
+// byKubelet is the context key that marks a write as the test's own rather than the operator's.
 type byKubelet struct{}
 
 func (e *env) interceptor() interceptor.Funcs {
@@ -159,7 +158,7 @@ func (e *env) interceptor() interceptor.Funcs {
 	return interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 			if (&client.CreateOptions{}).ApplyOptions(opts).DryRun != nil {
-				return e.rehearsal(o)
+				return e.dryRunCreate(o)
 			}
 			if err := record(ctx, "create %s %s", kindOf(o), o.GetName()); err != nil {
 				return err
@@ -219,8 +218,8 @@ func (e *env) interceptor() interceptor.Funcs {
 	}
 }
 
-// rehearsal answers a create that changes nothing.
-func (e *env) rehearsal(o client.Object) error {
+// dryRunCreate answers a dry-run create.
+func (e *env) dryRunCreate(o client.Object) error {
 	if e.refusePod != nil {
 		if err := e.refusePod(o.(*corev1.Pod)); err != nil {
 			return err
@@ -229,7 +228,7 @@ func (e *env) rehearsal(o client.Object) error {
 	return apierrors.NewAlreadyExists(corev1.Resource("pods"), o.GetName())
 }
 
-// refusal is what a write would be refused for.
+// refusal returns the error with which a write fails, or nil.
 func (e *env) refusal(write string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -284,7 +283,7 @@ func (e *env) turn() error {
 	return err
 }
 
-// turns takes so many of them, none of which may fail.
+// turns takes n turns, none of which may fail.
 func (e *env) turns(n int) {
 	e.t.Helper()
 	for range n {
@@ -294,7 +293,7 @@ func (e *env) turns(n int) {
 	}
 }
 
-// until takes turns until something is so; it fails when that takes too many.
+// until takes turns until a condition is true, and fails the test if that takes too many turns.
 func (e *env) until(what string, so func() bool) {
 	e.t.Helper()
 	for range 60 {
@@ -306,7 +305,7 @@ func (e *env) until(what string, so func() bool) {
 	e.t.Fatalf("after 60 turns not yet: %s\n%s", what, e.describe())
 }
 
-// describe is what a failed test needs to know.
+// describe summarizes the state of the cluster for a failure message.
 func (e *env) describe() string {
 	var b strings.Builder
 	k := e.kafkaResource()
@@ -321,8 +320,7 @@ func (e *env) describe() string {
 	return b.String()
 }
 
-// kubelet starts the processes of new pods, and ends those of deleted ones. The
-// controllers that run vote.
+// kubelet starts the processes of new pods and stops the processes of deleted pods. The running controllers form the quorum.
 func (e *env) kubelet() {
 	e.t.Helper()
 	var pods corev1.PodList
@@ -331,7 +329,7 @@ func (e *env) kubelet() {
 	for i := range pods.Items {
 		pod := &pods.Items[i]
 		if pod.Labels[apiv1.LabelCluster] != theKey.Name || pod.Labels[apiv1.LabelManagedBy] == podsets.Strimzi {
-			continue // another cluster's, another operator's, or nobody's
+			continue // the pod belongs to another cluster, to another operator, or to nobody
 		}
 		n, err := strconv.ParseInt(pod.Name[strings.LastIndex(pod.Name, "-")+1:], 10, 32)
 		if err != nil {
@@ -364,8 +362,8 @@ func (e *env) kubelet() {
 	}
 }
 
-// hasMetadata reports whether a node may start: as a controller it needs a metadata log, or
-// the permission to begin one.
+// hasMetadata reports whether a node may start. A controller needs a metadata log, or the permission to format an empty
+// disk.
 func (e *env) hasMetadata(pod *corev1.Pod) bool {
 	e.t.Helper()
 	if pod.Labels[apiv1.LabelControllerRole] != "true" {
@@ -385,7 +383,7 @@ func (e *env) hasMetadata(pod *corev1.Pod) bool {
 	return e.metadata[disk]
 }
 
-// await has a pod stay in its init container.
+// await keeps a pod waiting in its init container.
 func (e *env) await(pod *corev1.Pod) {
 	e.t.Helper()
 	if len(pod.Status.InitContainerStatuses) > 0 {
@@ -426,7 +424,7 @@ func (e *env) ready(ctx context.Context, pod *corev1.Pod, yes bool) {
 	e.must(e.store.Status().Update(ctx, pod))
 }
 
-// kill has a broker's process die, and its pod not become ready again.
+// kill stops a broker's process, and keeps its pod from becoming ready again.
 func (e *env) kill(id int32, pod string) {
 	e.t.Helper()
 	e.kafka.Stop(id)
@@ -440,7 +438,7 @@ func (e *env) must(err error) {
 	}
 }
 
-// get reads an object of the env; nil where there is none.
+// get reads an object from the store; nil if it does not exist.
 func get[T any, P interface {
 	*T
 	client.Object
@@ -539,7 +537,7 @@ func (e *env) condition(kind, reason string) (string, bool) {
 	return e.conditionWith("True", kind, reason)
 }
 
-// unready is the same for Ready=False.
+// unready is like condition, but looks for Ready=False.
 func (e *env) unready(reason string) (string, bool) {
 	return e.conditionWith("False", apiv1.ConditionReady, reason)
 }
@@ -584,23 +582,23 @@ func newPool(name string, replicas int64, roles ...string) *apiv1.KafkaNodePool 
 	}
 }
 
-// running is a cluster of three controllers, 100 to 102, and so many brokers from
-// 0 on, in which there is nothing to do.
+// running returns a converged cluster with three controllers, 100 to 102, and the given number of brokers, whose IDs start
+// at 0.
 func running(t *testing.T, brokers int64) *env {
 	t.Helper()
 	return runningAt(t, brokers, "4.3.1", "")
 }
 
-// runningAt is one of a version, formatted at a metadata version.
+// runningAt is like running, but with a given Kafka version and metadata version.
 func runningAt(t *testing.T, brokers int64, version, metadataVersion string) *env {
 	t.Helper()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Version, kafka.Spec.Kafka.MetadataVersion = version, metadataVersion
-	return brought(t, kafka, 3, brokers)
+	return startedCluster(t, kafka, 3, brokers)
 }
 
-// brought is a cluster that has come up, of so many controllers and brokers.
-func brought(t *testing.T, kafka *apiv1.Kafka, voters, brokers int64) *env {
+// startedCluster returns a cluster that has started, with the given numbers of controllers and brokers.
+func startedCluster(t *testing.T, kafka *apiv1.Kafka, voters, brokers int64) *env {
 	t.Helper()
 	controllers := newPool("controllers", voters, apiv1.RoleController)
 	controllers.Annotations = map[string]string{apiv1.AnnotationNextNodeIDs: "[100-199]"}
@@ -615,7 +613,7 @@ func brought(t *testing.T, kafka *apiv1.Kafka, voters, brokers int64) *env {
 	return e
 }
 
-// byKubelet is a context for what is none of the operator's writes.
+// byKubelet returns a context for writes that must not be recorded as the operator's.
 func (e *env) byKubelet() context.Context { return context.WithValue(e.t.Context(), byKubelet{}, true) }
 
 func (e *env) podOf(name string) *corev1.Pod {

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// reason of an Event.
+// reason is the reason field of an Event.
 type reason string
 
 const (
@@ -44,7 +44,7 @@ const (
 	reasonBrokerDiskEmpty       reason = "BrokerDiskEmpty"
 )
 
-// action is what the controller was doing, as the API of Events requires.
+// action returns the Event's action field, which the Events API requires. It says what the controller was doing.
 func (r reason) action() string {
 	switch r {
 	case reasonCordoned, reasonUncordoned, reasonCordonRefused, reasonOptionsChanged, reasonOptionRefused:
@@ -85,7 +85,7 @@ func (r *reconciliation) event(related runtime.Object, why reason, note string, 
 	why.record(r.recorder, r.state.Kafka, related, note, args...)
 }
 
-// podOrReference is the pod that an Event is related to, whether it exists or not.
+// podOrReference returns the pod that an Event is related to, or a stub with the pod's name if the pod does not exist.
 func (r *reconciliation) podOrReference(name string) runtime.Object {
 	if pod := r.state.Pods[name]; pod != nil {
 		return pod
@@ -93,8 +93,8 @@ func (r *reconciliation) podOrReference(name string) runtime.Object {
 	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: name}}
 }
 
-// eventOnce records an Event about a state that may last, once until its note changes. An empty
-// note ends it.
+// eventOnce records an Event about a lasting state, and does not repeat the Event until its note changes. An empty note
+// means that the state has ended.
 func (r *reconciliation) eventOnce(why reason, note string) {
 	if r.history.reported.IsNew(why, note) {
 		r.event(nil, why, "%s", note)

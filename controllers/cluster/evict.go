@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-// reportEviction returns the error of an eviction. A disruption budget that forbids it is no error,
-// and a condition reports it.
+// reportEviction handles the error of an eviction. If a PDB forbids the eviction, it adds a warning and returns nil. It
+// wraps and returns any other error.
 func (r *reconciliation) reportEviction(m *plan.Node, err error) error {
 	if why := evictionRefusal(err); why != "" {
 		r.warn(plan.ReasonRestartWaits, "node %d waits for its restart because its pod cannot be evicted: %s. "+
@@ -28,23 +28,23 @@ func (r *reconciliation) reportEviction(m *plan.Node, err error) error {
 // else names the webhook (ToStatusErr in pkg/admission/plugin/webhook/errors of k8s.io/apiserver).
 const drainCleanerDenial = `admission webhook "strimzi-drain-cleaner.strimzi.io" denied the request`
 
-// isLeftToOperator reports whether Drain Cleaner denied an eviction. It denies all evictions of Kafka pods,
+// isDeniedByDrainCleaner reports whether Drain Cleaner denied an eviction. It denies all evictions of Kafka pods,
 // also the operator's, and expects the operator to delete the pod when that is safe.
-func isLeftToOperator(err error) bool {
+func isDeniedByDrainCleaner(err error) bool {
 	refusal, ok := errors.AsType[*apierrors.StatusError](err)
 	return ok && strings.HasPrefix(refusal.ErrStatus.Message, drainCleanerDenial)
 }
 
-// isOwnRefusal reports whether the cluster's own budget refused an eviction because it is closed. It closes
-// for all nodes if one must not go, so it is no reason against a node that has passed the check itself. An
-// open one is: then another pod has just gone.
-func (r *reconciliation) isOwnRefusal(m *plan.Node, err error) bool {
+// isRefusedByOwnPDB reports whether an eviction was refused because the cluster's own PDB is closed. The PDB closes for all nodes
+// if any one node must keep running, so such a refusal does not block a node that has passed the safety check itself. A
+// refusal by an open PDB does block the restart, because it means that another pod has just gone.
+func (r *reconciliation) isRefusedByOwnPDB(m *plan.Node, err error) bool {
 	return r.budgetClosed && r.evictions.Exempt != m.Pod && apierrors.HasStatusCause(err, policyv1.DisruptionBudgetCause)
 }
 
-// evictionRefusal says why a pod cannot be evicted for now, and is empty for other errors.
-// The API server answers 429 if a budget does not allow it, and 500 if several budgets
-// select the pod (https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/).
+// evictionRefusal says why a pod cannot be evicted for now, and is empty for other errors. The API server answers 429 if a
+// PDB does not allow it, and 500 if several PDBs select the pod
+// (https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/).
 func evictionRefusal(err error) string {
 	refusal, ok := errors.AsType[*apierrors.StatusError](err)
 	if !ok || refusal.ErrStatus.Code != http.StatusTooManyRequests && refusal.ErrStatus.Code != http.StatusInternalServerError {
@@ -53,7 +53,7 @@ func evictionRefusal(err error) string {
 	if details := refusal.ErrStatus.Details; details != nil {
 		for _, cause := range details.Causes {
 			if cause.Type == policyv1.DisruptionBudgetCause {
-				return cause.Message // it names the budget
+				return cause.Message // the message names the PDB
 			}
 		}
 	}

@@ -27,8 +27,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// judgeEviction answers as the API server does (pkg/registry/core/pod/storage/eviction.go in
-// Kubernetes' sources) where the disruption controller is never late.
+// judgeEviction answers an eviction as the API server does (pkg/registry/core/pod/storage/eviction.go in Kubernetes'
+// sources), assuming that the status of each PDB is always up to date.
 func (e *env) judgeEviction(ctx context.Context, c client.Client, name string, eviction *policyv1.Eviction) error {
 	var pod corev1.Pod
 	if err := c.Get(ctx, key{Namespace: eviction.Namespace, Name: name}, &pod); err != nil {
@@ -80,7 +80,7 @@ func (e *env) selector(b policyv1.PodDisruptionBudget) labels.Selector {
 	return selector
 }
 
-// slowKafka has something happen after it has read the partitions, and before its answer arrives.
+// slowKafka runs a callback after it has read the partitions and before it returns them.
 type slowKafka struct {
 	*fake.Kafka
 	meanwhile func()
@@ -91,15 +91,15 @@ func (k slowKafka) Partitions(ctx context.Context) ([]observed.Partition, error)
 	return k.Kafka.Partitions(ctx)
 }
 
-// Something happens between the observation of the cluster and the restart that follows from it. After
-// the dry run of the next pod everything is read once more. After Kafka's second answer, the pods are not read again.
-func TestNothingIsRestartedOnOldObservations(t *testing.T) {
+// The cluster changes between the observation and the restart that follows from it. The operator reads everything again
+// after the dry run of the next pod, but does not read the pods again after Kafka's second answer.
+func TestRestartIsCanceledWhenTheClusterChangesAfterTheObservation(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		// late is set if it happens during the second answer, and not during the dry run.
+		// late is set if the change happens during Kafka's second answer rather than during the dry run.
 		late      bool
 		meanwhile func(*env)
-		// condition is empty where another node is the one to be restarted.
+		// condition is empty if another node is to be restarted instead.
 		condition string
 	}{
 		"a broker dies":         {false, func(e *env) { e.kill(2, "c-brokers-2") }, ""},
@@ -140,7 +140,7 @@ func TestNothingIsRestartedOnOldObservations(t *testing.T) {
 	}
 }
 
-func TestSecondDisruptionBudgetIsNamed(t *testing.T) {
+func TestSecondPDBThatBlocksARestartIsReported(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	theirs := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: theKey.Namespace, Name: "theirs"}}
@@ -169,7 +169,7 @@ func (e *env) denyEvictions(webhook string) {
 	}), e.store)
 }
 
-func TestRestartsGoOnBesideDrainCleanerWhenTheyAreSafe(t *testing.T) {
+func TestSafeRestartsContinueWhenDrainCleanerDeniesEvictions(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Place("data", 0, 0, 1, 2)

@@ -99,7 +99,7 @@ func TestABrokerWaitsForItsLoadBalancer(t *testing.T) {
 	})
 }
 
-func TestABrokerAdvertisesItsKubernetesNode(t *testing.T) {
+func TestNodePortBrokerAdvertisesTheAddressOfItsKubernetesNode(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	e.must(e.store.Create(e.byKubelet(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node-1"}, Status: corev1.NodeStatus{Addresses: []corev1.NodeAddress{
@@ -139,7 +139,7 @@ func TestANodePortDoesNotInheritTheHostOfTheLoadBalancerThatItReplaces(t *testin
 	}
 }
 
-func TestANodePortThatHasItsPortIsNotSaidToWaitForItsService(t *testing.T) {
+func TestAllocatedNodePortIsNotReportedAsWaitingForItsService(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	e.addListener(apiv1.ListenerNodePort, `{"bootstrap": {"nodePort": 32100}, "brokers": [{"broker": 0, "nodePort": 32000}]}`)
@@ -152,7 +152,7 @@ func TestANodePortThatHasItsPortIsNotSaidToWaitForItsService(t *testing.T) {
 	}
 }
 
-func TestABrokerThatIsNotScheduledIsNotSaidToWaitForAnAddress(t *testing.T) {
+func TestUnscheduledBrokerIsNotReportedAsWaitingForAnAddress(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, newKafka(), newPool("brokers", 1, apiv1.RoleBroker), newPool("controllers", 1, apiv1.RoleController))
 	e.addListener(apiv1.ListenerNodePort, `{"bootstrap": {"nodePort": 32100}, "brokers": [{"broker": 0, "nodePort": 32000}]}`)

@@ -9,17 +9,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/conditions"
 )
 
-// faultDelay is how long a fault that may end by itself counts as progress. Argo CD fails a sync for a single
-// NotReady, and a request or the pull of an image may well succeed at the next attempt.
+// faultDelay is how long a possibly transient fault is reported as progress. Argo CD fails a sync as soon as it sees
+// NotReady once, although a request or an image pull may well succeed at the next attempt.
 const faultDelay = time.Minute
 
-// mayEnd are the reasons of such faults.
-var mayEnd = []string{plan.ReasonReconciliationFailed, plan.ReasonPodsNotReady, apiv1.ReasonRollingUpdate}
+// transientReasons are the reasons of faults that may end by themselves.
+var transientReasons = []string{plan.ReasonReconciliationFailed, plan.ReasonPodsNotReady, apiv1.ReasonRollingUpdate}
 
-// delayFault returns the conditions of the Kafka without a fault that has not lasted yet.
+// delayFault removes a possibly transient fault from the Kafka's conditions until the fault has lasted for faultDelay.
 func (r *reconciliation) delayFault(all []apiv1.Condition) []apiv1.Condition {
 	h, now := r.history, r.opts.Clock.Now()
-	if !conditions.HasFault(all) || !slices.Contains(mayEnd, all[0].Reason) {
+	if !conditions.HasFault(all) || !slices.Contains(transientReasons, all[0].Reason) {
 		h.faultSince = time.Time{}
 		return all
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 )
 
-// addFinalizers keeps deleted pools until their brokers are empty.
+// addFinalizers adds the finalizer that keeps a deleted node pool until its brokers are empty.
 func (r *reconciliation) addFinalizers(ctx context.Context) error {
 	for _, p := range r.plan.PoolsToKeep(r.state) {
 		changed := p.DeepCopy()
@@ -68,13 +68,14 @@ func (r *reconciler) release(ctx context.Context, k key) error {
 	if err != nil || len(pools)+len(rebalances) == 0 {
 		return err
 	}
-	// If the cache did not show a new Kafka yet, its brokers could be removed without a check.
+	// Read the Kafka from the API server. If it is new and only missing from the cache, removing the finalizers would let
+	// its brokers be removed without a check.
 	kafka, err := r.live.Kafka(ctx, k)
 	if err != nil {
 		return err
 	}
 	if isOurs(kafka) {
-		return nil // an event follows when the cache shows it
+		return nil // another reconciliation follows when the cache has the Kafka
 	}
 	var failed []error
 	writer := r.writers.For(nil)

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-// loseDisks deletes the claims of nodes with their pods.
+// loseDisks deletes the given pods and their PVCs.
 func (e *env) loseDisks(pods ...string) {
 	e.t.Helper()
 	for _, name := range pods {
@@ -23,7 +23,7 @@ func (e *env) loseDisks(pods ...string) {
 	e.kubelet()
 }
 
-// permittedPods are those that may format an empty disk.
+// permittedPods returns the pods that may format an empty disk.
 func (e *env) permittedPods() []string {
 	e.t.Helper()
 	var names []string
@@ -35,7 +35,7 @@ func (e *env) permittedPods() []string {
 	return names
 }
 
-// staysEmpty fails where a pod's disk was formatted.
+// staysEmpty fails the test if the disk of one of the pods was formatted.
 func (e *env) staysEmpty(pods ...string) {
 	e.t.Helper()
 	for _, name := range pods {
@@ -61,11 +61,11 @@ func TestControllersThatLostTheirDisksWaitForTheMetadata(t *testing.T) {
 		}
 	}
 
-	// One controller is no majority of three.
+	// A single controller is not a majority of three.
 	e.ready(e.byKubelet(), e.podOf("c-controllers-100"), true)
 	e.turns(3)
 	e.staysEmpty("c-controllers-101", "c-controllers-102")
-	// Somebody copies the log to another one.
+	// Somebody copies the metadata log to a second controller.
 	pod := e.podOf("c-controllers-101")
 	pod.Annotations[apiv1.AnnotationStart] = "true"
 	e.must(e.store.Update(e.byKubelet(), pod))
@@ -92,7 +92,7 @@ func TestControllerThatLostItsDiskGetsAnEmptyOne(t *testing.T) {
 }
 
 // A kubelet reports the init container as running for a moment, although the container finds the metadata log.
-func TestControllerThatIsStillLookingForItsMetadataIsNotTakenForEmpty(t *testing.T) {
+func TestControllerThatIsStillCheckingItsMetadataLogIsNotTreatedAsEmpty(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	pod := e.podOf("c-controllers-101")
@@ -125,7 +125,7 @@ func TestNothingIsFormattedWhileKafkaIsNotObserved(t *testing.T) {
 
 func TestRestoredClusterFormatsNoDiskBeforeItRuns(t *testing.T) {
 	t.Parallel()
-	e, id := laidDown(t)
+	e, id := deletedWithKeptDisks(t)
 	e.deleteClaims("data-c-controllers-101")
 	for _, o := range []client.Object{secondKafka(), keptPool("controllers", 3, apiv1.RoleController), keptPool("brokers", 3, apiv1.RoleBroker)} {
 		e.must(e.store.Create(e.byKubelet(), o))
@@ -140,13 +140,13 @@ func TestRestoredClusterFormatsNoDiskBeforeItRuns(t *testing.T) {
 	}
 }
 
-// ephemeral has a pool's disks go with their pods.
+// ephemeral gives a pool ephemeral storage.
 func ephemeral(pool *apiv1.KafkaNodePool) *apiv1.KafkaNodePool {
 	pool.Spec.Storage = &apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: apiv1.StorageEphemeral}}
 	return pool
 }
 
-func TestOnlyControllerWithEphemeralStorageIsNotRestarted(t *testing.T) {
+func TestSingleControllerWithEphemeralStorageIsNotRestarted(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		brokers *apiv1.KafkaNodePool

@@ -23,13 +23,13 @@ func TestPartitionsThatRefuseWritesAreNamedWithTheirPods(t *testing.T) {
 	e.wantWarning(plan.ReasonUnderMinISR, "pair-0", "c-brokers-1")
 }
 
-// emptyDiskEvents returns those of the next reconciliations.
+// emptyDiskEvents returns the BrokerDiskEmpty Events of the next reconciliations.
 func (e *env) emptyDiskEvents() []string {
 	e.turns(5)
 	return slices.DeleteFunc(slices.Clone(e.events), func(text string) bool { return !strings.HasPrefix(text, string(reasonBrokerDiskEmpty)) })
 }
 
-func TestBrokerWithAnEmptyDiskNamesOnlyWhatIsLost(t *testing.T) {
+func TestEmptyDiskEventNamesOnlyThePartitionsThatLostRecords(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Place("scratch", 0, 1)
@@ -52,7 +52,7 @@ func TestEmptyDiskIsReportedWhileKafkaDoesNotAnswer(t *testing.T) {
 	}
 }
 
-func TestNewPodsBrokersAndVolumesAreNoLostDisks(t *testing.T) {
+func TestNewPodsBrokersAndVolumesAreNotReportedAsLostDisks(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0)
 	e.spread(3)

@@ -9,27 +9,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 )
 
-// history is what earlier reconciliations of a cluster observed, sent and reported. It may be lost: then
-// evidence is gathered again, and lasting states are reported again.
+// history remembers what earlier reconciliations of a cluster observed, sent and reported. It is kept only in memory. If it
+// is lost, the evidence is gathered again, and Events about lasting states are recorded again.
 type history struct {
 	// evidence is what the next plan builds on.
 	evidence plan.Evidence
 	// reported are the lasting states that Events have reported.
 	reported events.Once[reason]
-	// unconfirmedCordons are the cordons, as in brokerconfig.File, that were set or lifted by a
-	// request without an answer, by broker.
+	// unconfirmedCordons has the requested cordon (see brokerconfig.File) of each broker for which a request to set or lift
+	// the cordon got no response.
 	unconfirmedCordons map[int32]string
 	// sent are changes that brokers may not show yet.
 	sent connection.RecentChanges
-	// optionsChangingSince is since when every reconciliation has changed options at run time; zero
-	// if the last one changed none.
+	// optionsChangingSince is the start of the current series of reconciliations that all changed dynamic configs. It is
+	// zero if the last reconciliation changed none.
 	optionsChangingSince time.Time
 	// refused are pods that the API server refused.
 	refused refusedPods
-	// awaitsStrimziSince is since when a new cluster has waited in case Strimzi creates it; zero if
-	// it does not wait.
+	// awaitsStrimziSince is when a new cluster began to wait in case Strimzi creates it; zero if it does not wait.
 	awaitsStrimziSince time.Time
-	// faultSince is since when the cluster has had a fault that may end by itself; zero if it has none.
+	// faultSince is when the current, possibly transient fault began; zero if the cluster has none.
 	faultSince time.Time
 }
 
@@ -41,7 +40,7 @@ func (r *reconciler) historyOf(kafka *apiv1.Kafka) *history {
 	return h
 }
 
-// recordOptionChange remembers whether a reconciliation changed options.
+// recordOptionChange remembers whether a reconciliation changed dynamic configs.
 func (h *history) recordOptionChange(changed bool, now time.Time) {
 	if !changed {
 		h.optionsChangingSince = time.Time{}

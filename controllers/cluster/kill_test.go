@@ -24,12 +24,11 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// errKilled is what a killed operator gets for everything that it tries.
+// errKilled is the error of every write that a killed operator attempts.
 var errKilled = errors.New("the operator was killed")
 
-// killAt has the operator die before its nth outgoing write, to Kubernetes or to
-// Kafka, and a new one take over at the next turn. It returns a function that reports whether
-// it came to that.
+// killAt kills the operator before its nth write to Kubernetes or Kafka. A new operator takes over in the next turn. The
+// returned function reports whether the operator was killed.
 func (e *env) killAt(n int) (happened func() bool) {
 	writes, dead := 0, false
 	die := func() error {
@@ -57,7 +56,7 @@ func (e *env) killAt(n int) (happened func() bool) {
 	return func() bool { return dead }
 }
 
-// endState is what is left at the end of a story.
+// endState returns the final state of the cluster, for comparison between runs.
 func (e *env) endState() map[string]any {
 	dynamic := map[string]map[string]string{}
 	for id := range int32(6) {
@@ -67,7 +66,7 @@ func (e *env) endState() map[string]any {
 	}
 	state := map[string]any{"registered": e.kafka.Registered(), "dynamic": dynamic}
 	for what, names := range e.objectNames() {
-		if what == "revisions" { // whose names end with a hash of the cluster's ID, among others
+		if what == "revisions" { // their names end with a hash that depends on the cluster ID
 			for i := range names {
 				names[i] = names[i][:strings.LastIndex(names[i], "-")]
 			}
@@ -81,18 +80,18 @@ func (e *env) endState() map[string]any {
 	return state
 }
 
-// story is a scale-down of 5 to 3 brokers, of which the replicas are moved when the
-// brokers are cordoned. Turns of a killed operator fail; another takes over.
-func story(t *testing.T, killAt int) (state map[string]any, killed bool) {
+// runScaleDown scales a cluster down from 5 to 3 brokers, and moves the replicas once the brokers are cordoned. The turn in which
+// the operator is killed fails, and a new operator takes over.
+func runScaleDown(t *testing.T, killAt int) (state map[string]any, killed bool) {
 	t.Helper()
-	e := brought(t, newKafka(), 1, 5)
+	e := startedCluster(t, newKafka(), 1, 5)
 	e.spread(5)
 	e.turns(1)
 	happened, began := e.killAt(killAt), e.clock.Now()
 	e.scale("brokers", 3)
 	for after := 0; after < 3; {
 		if len(e.kafka.Registered()) == 3 || e.clock.Since(began) > 5*time.Minute {
-			after++ // what comes after the last broker is forgotten
+			after++ // take more turns after the last broker is unregistered
 		}
 		err := e.turn()
 		if happened() {
@@ -113,14 +112,14 @@ func story(t *testing.T, killAt int) (state map[string]any, killed bool) {
 	return e.endState(), killed
 }
 
-func TestOperatorKilledAtAnyWriteComesToTheSameEnd(t *testing.T) {
+func TestScaleDownReachesTheSameStateIfTheOperatorIsKilledAtAnyWrite(t *testing.T) {
 	t.Parallel()
-	want, killed := story(t, 1<<30)
+	want, killed := runScaleDown(t, 1<<30)
 	if killed || !slices.Equal(want["registered"].([]int32), []int32{0, 1, 2}) {
 		t.Fatalf("the story does not end well without a kill: %v", want)
 	}
 	for n := 1; ; n++ {
-		got, killed := story(t, n)
+		got, killed := runScaleDown(t, n)
 		if !killed {
 			if n < 20 {
 				t.Errorf("the story has only %d writes", n)
@@ -133,7 +132,7 @@ func TestOperatorKilledAtAnyWriteComesToTheSameEnd(t *testing.T) {
 	}
 }
 
-func TestOperatorThatRemembersNothingComesToTheSameEnd(t *testing.T) {
+func TestScaleDownCompletesAlthoughTheOperatorKeepsRestarting(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)
@@ -141,7 +140,8 @@ func TestOperatorThatRemembersNothingComesToTheSameEnd(t *testing.T) {
 	e.scale("brokers", 3)
 	e.turns(3)
 	e.kafka.Drain(3, 4)
-	// Evidence takes two reconciliations by the same operator: it is replaced in every third.
+	// Evidence that a broker is empty takes two reconciliations by the same operator, so the operator is replaced in every
+	// third.
 	for i := range 30 {
 		e.turns(1)
 		if i%3 == 2 {
@@ -151,7 +151,7 @@ func TestOperatorThatRemembersNothingComesToTheSameEnd(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestRefusedOptionKeepsNoOtherAway(t *testing.T) {
+func TestRefusedBrokerConfigDoesNotBlockOtherConfigs(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Refused["log.cleaner.threads"] = true
@@ -176,7 +176,7 @@ func TestRefusedOptionKeepsNoOtherAway(t *testing.T) {
 	e.settled()
 }
 
-func TestOptionIsChangedWithOneCallAndNotRepeated(t *testing.T) {
+func TestDynamicConfigIsChangedWithOneRequestThatIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
 		option, value string
@@ -207,7 +207,7 @@ func TestOptionIsChangedWithOneCallAndNotRepeated(t *testing.T) {
 	}
 }
 
-func TestThreadsChangeInStepsOneSoonAfterTheOther(t *testing.T) {
+func TestLargeThreadCountChangeIsAppliedInQuickSteps(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Config = config(map[string]string{"num.io.threads": "40"}) })

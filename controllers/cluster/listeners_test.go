@@ -19,7 +19,7 @@ func TestStatusListsOnlyListenersThatAreServed(t *testing.T) {
 		{Name: "outside", Port: 9095, Type: "ingress"},
 		{Name: "plain", Port: 9092, Type: apiv1.ListenerInternal},
 	}
-	e := brought(t, kafka, 1, 1)
+	e := startedCluster(t, kafka, 1, 1)
 	host := "c-kafka-bootstrap.kafka.svc"
 	want := []apiv1.ListenerStatus{{
 		Name: "plain", BootstrapServers: host + ":9092", Addresses: []apiv1.ListenerAddress{{Host: host, Port: 9092}},
@@ -32,7 +32,7 @@ func TestStatusListsOnlyListenersThatAreServed(t *testing.T) {
 	}
 }
 
-// Clients that reach a broker hear only of brokers that have a listener of the same name.
+// A client learns only about the brokers that have a listener with the same name as the listener that it connected to.
 func TestListenerKeepsItsNameInKafkaWhenItIsRenamed(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)

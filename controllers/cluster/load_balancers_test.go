@@ -27,7 +27,7 @@ const (
 // withLoadBalancers is a cluster of one controller and two brokers whose listener "out" is open.
 func withLoadBalancers(t *testing.T, kafka *apiv1.Kafka, configuration string) *env {
 	t.Helper()
-	e := brought(t, kafka, 1, 2)
+	e := startedCluster(t, kafka, 1, 2)
 	e.addListener(apiv1.ListenerLoadBalancer, configuration)
 	e.provisionWhenCreated("c-brokers-out-0", "c-brokers-out-1", "c-kafka-out-bootstrap")
 	e.converge()
@@ -62,7 +62,7 @@ func (e *env) deleteServices(names ...string) {
 	}
 }
 
-// wantHeld waits for the warning, and checks that the Services stay away and that the cluster is not ready.
+// wantHeld waits for the warning, and checks that the Services are not created and that the cluster is not ready.
 func (e *env) wantHeld(message string, services ...string) {
 	e.t.Helper()
 	e.until("the Services are held back", e.warnsOf(loadBalancerHeld))
@@ -128,7 +128,7 @@ func TestAPoolWhoseTemplateReplacesThatOfTheKafkaGetsNoPublicLoadBalancer(t *tes
 	}
 }
 
-func TestAHeldLoadBalancerBlocksNoUpgradeListenerOrScaleDown(t *testing.T) {
+func TestWithheldLoadBalancerDoesNotBlockUpgradesListenerChangesOrScaleDowns(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Version = "4.2.1"
@@ -167,7 +167,7 @@ func TestARunningBrokerWhoseLoadBalancerIsHeldIsRestartedOnlyForOtherChanges(t *
 			return e
 		},
 		"the listener is new": func(t *testing.T) *env {
-			e := brought(t, newKafka(), 1, 2)
+			e := startedCluster(t, newKafka(), 1, 2)
 			e.addListener(apiv1.ListenerLoadBalancer, onlyFirst)
 			e.provisionWhenCreated("c-brokers-out-0", "c-kafka-out-bootstrap")
 			return e
@@ -202,7 +202,7 @@ func TestARunningBrokerWhoseLoadBalancerIsHeldIsRestartedOnlyForOtherChanges(t *
 
 func TestANodePortDoesNotBecomeALoadBalancerWithoutTheAnnotationsOfTheOthers(t *testing.T) {
 	t.Parallel()
-	e := brought(t, newKafka(), 1, 2)
+	e := startedCluster(t, newKafka(), 1, 2)
 	e.addListener(apiv1.ListenerNodePort, `{"brokers": [{"broker": 0, `+privately+`}]}`)
 	e.until("the Service exists", func() bool { return !e.lacksService("c-brokers-out-1") })
 	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners[1].Type = apiv1.ListenerLoadBalancer })
@@ -223,7 +223,7 @@ func TestALeavingBrokerKeepsTheAnnotationsOfItsRemovedEntry(t *testing.T) {
 	e.movingUntil("the Service is gone", func() bool { return e.lacksService("c-brokers-out-1") })
 }
 
-func TestAnEntryForNoBrokerIsReported(t *testing.T) {
+func TestListenerEntryForAnUnknownBrokerIsReported(t *testing.T) {
 	t.Parallel()
 	e := withLoadBalancers(t, newKafka(), privateEntries(`, {"broker": 100, `+privately+`}, {"broker": 1, "nodePort": 32000}`))
 	e.wantWarning("ListenerEntryUnused", "lists ID 100, which no broker has", "several entries for broker 1")
@@ -236,7 +236,7 @@ const schemeKey = "example.com/scheme"
 func releasedLoadBalancers(t *testing.T) *env {
 	t.Helper()
 	const file = "load-balancer-cluster.jsonl"
-	e := brought(t, newKafka(), 1, 2)
+	e := startedCluster(t, newKafka(), 1, 2)
 	edit(e, "c", func(k *apiv1.Kafka) { k.Spec = stored.Objects[apiv1.Kafka](t, stored.Fourth, file)[0].Spec })
 	for _, s := range stored.Objects[corev1.Service](t, stored.Fourth, file) {
 		status := s.Status
@@ -295,7 +295,7 @@ func TestListenerAndTemplateKeepTheirPrecedenceForNewBrokersAndRecreatedServices
 	}
 }
 
-func TestTheTemplateWinsForANewListenerBesideAReleasedOne(t *testing.T) {
+func TestServiceTemplateOverridesANewListenerInAClusterOfAnEarlierRelease(t *testing.T) {
 	t.Parallel()
 	e := releasedLoadBalancers(t)
 	edit(e, "c", func(k *apiv1.Kafka) {
@@ -314,7 +314,7 @@ func TestTheServicesThatReplaceThoseOfStrimziGetTheValueOfTheTemplate(t *testing
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Template = &apiv1.KafkaTemplate{PerPodService: rawJSON(`{"metadata": {"annotations": {"` + schemeKey + `": "internal"}}}`)}
-	e := brought(t, kafka, 1, 1)
+	e := startedCluster(t, kafka, 1, 1)
 	strimzis := &corev1.Service{}
 	strimzis.Namespace, strimzis.Name, strimzis.Labels = theKey.Namespace, "c-brokers-out-0", map[string]string{apiv1.LabelCluster: "c"}
 	asStrimzi(strimzis, "brokers")

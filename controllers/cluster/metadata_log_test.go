@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// Kafka does not start where it finds its metadata log outside of metadata.log.dir.
+// Kafka does not start if it finds its metadata log outside metadata.log.dir.
 func TestMetadataLogIsNotMoved(t *testing.T) {
 	t.Parallel()
 	shared := func(s *apiv1.Storage, id int) *apiv1.Storage {
@@ -17,7 +17,7 @@ func TestMetadataLogIsNotMoved(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		storage *apiv1.Storage
-		// starts of a broker and of the controller: those that were there, and one for the change.
+		// starts is the expected number of starts of a broker and of the controller, including one for the change.
 		starts    int
 		condition string
 	}{

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 )
 
-func TestNoSeriesOutlivesWhatItMeasures(t *testing.T) {
+func TestStaleClusterMetricsAreDeleted(t *testing.T) {
 	t.Parallel()
 	e, reg := running(t, 3), prometheus.NewRegistry()
 	e.opts.Metrics = metrics.NewCluster(reg)
@@ -36,10 +36,10 @@ func TestNoSeriesOutlivesWhatItMeasures(t *testing.T) {
 	wantSeries(0)
 }
 
-// Alerts that were written for NotReady cover progress that takes too long, and none takes it for Ready.
-func TestProgressIsMeasuredAsNotReady(t *testing.T) {
+// Existing alerts on NotReady then also cover a change that takes too long, and no alert mistakes progress for Ready.
+func TestMetricsReportAChangeInProgressAsNotReady(t *testing.T) {
 	t.Parallel()
-	e, reg := brought(t, newKafka(), 1, 2), prometheus.NewRegistry()
+	e, reg := startedCluster(t, newKafka(), 1, 2), prometheus.NewRegistry()
 	e.opts.Metrics = metrics.NewCluster(reg)
 	e.lose("c-brokers-1")
 	e.turns(1)

@@ -16,7 +16,7 @@ func (o Options) runsIn(namespace string) bool {
 	return len(o.Namespaces) == 0 || slices.Contains(o.Namespaces, namespace)
 }
 
-// namespacesOfObjects are those for the cache of the clusters' objects; nil for all.
+// namespacesOfObjects returns the namespaces in which the clusters' objects are cached; nil means all namespaces.
 func (o Options) namespacesOfObjects() map[string]cache.Config {
 	if len(o.Namespaces) == 0 {
 		return o.Watched
@@ -28,31 +28,32 @@ func (o Options) namespacesOfObjects() map[string]cache.Config {
 	return namespaces
 }
 
-// sources do not wait for their caches if clusters are limited to some namespaces. One of these may have been
-// deleted, with the operator's Role in it. The wait would then fail, and end the process that serves admission.
-// Reads from a cache still wait for that of their own namespace.
+// sources returns the controller's event sources. If clusters are limited to some namespaces, the sources do not wait for
+// their caches to sync. One of the namespaces may have been deleted together with the operator's Role in it. The wait would
+// then fail and end the process, which also serves the admission webhooks. A read from the cache still waits until its own
+// namespace is synced.
 func (c *Controller) sources(resources, owned cache.Cache) []source.TypedSource[key] {
 	if len(c.opts.Namespaces) == 0 {
 		return sources(resources, owned, c.opts.Certificates)
 	}
-	all := sources(resources, unawaited{owned}, c.opts.Certificates)
+	all := sources(resources, nonBlockingCache{owned}, c.opts.Certificates)
 	for i, s := range all {
 		all[i] = source.TypedFunc[key](s.Start)
 	}
 	return all
 }
 
-// unawaited is a cache that returns informers before they have listed their objects.
-type unawaited struct{ cache.Cache }
+// nonBlockingCache is a cache that returns informers before they have listed their objects.
+type nonBlockingCache struct{ cache.Cache }
 
 // GetInformer implements cache.Cache.
-func (c unawaited) GetInformer(ctx context.Context, of client.Object, _ ...cache.InformerGetOption) (cache.Informer, error) {
+func (c nonBlockingCache) GetInformer(ctx context.Context, of client.Object, _ ...cache.InformerGetOption) (cache.Informer, error) {
 	return c.Cache.GetInformer(ctx, of, cache.BlockUntilSynced(false))
 }
 
-// adviseElsewhere records one Event if a Kafka asks for Sluice in a namespace in which it may not run clusters.
-// Nothing else is written there.
-func (r *reconciler) adviseElsewhere(k key, kafka *apiv1.Kafka) {
+// reportForbiddenNamespace records one Event if a Kafka asks for Sluice in a namespace in which Sluice may not run clusters. Sluice
+// writes nothing else in that namespace.
+func (r *reconciler) reportForbiddenNamespace(k key, kafka *apiv1.Kafka) {
 	switch {
 	case !isOurs(kafka):
 		r.unmanaged.End(k)

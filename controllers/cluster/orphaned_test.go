@@ -15,8 +15,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// orphan deletes the Kafka as `kubectl delete --cascade=orphan` does: all that it owned
-// runs on.
+// orphan deletes the Kafka as `kubectl delete --cascade=orphan` does, which leaves all of its objects in place.
 func (e *env) orphan() {
 	e.t.Helper()
 	e.must(e.store.Delete(e.byKubelet(), e.kafkaResource()))
@@ -43,7 +42,7 @@ func (e *env) ownedKinds() (all []client.Object) {
 	return all
 }
 
-func TestNodesThatOutlivedTheirKafkaAreRecreatedWhileTheNextIsRefused(t *testing.T) {
+func TestOrphanedPodsAreRecreatedWhileTheReappliedKafkaIsInvalid(t *testing.T) {
 	t.Parallel()
 	for name, refusedAtOnce := range map[string]bool{"refused at once": true, "refused later": false} {
 		t.Run(name, func(t *testing.T) {
@@ -127,7 +126,7 @@ func TestInitContainersOfARestoreDoNotRunAgain(t *testing.T) {
 				e.must(e.store.DeleteAllOf(e.byKubelet(), &appsv1.ControllerRevision{}, client.InNamespace(theKey.Namespace)))
 			}
 			edit(e, "c-brokers-2", func(p *corev1.Pod) { p.Spec.InitContainers = []corev1.Container{{Name: container}} })
-			e.addVolume() // so that the pod is not made from the resources
+			e.addVolume() // so that the pod is recreated from its stored parts, not from the resources
 			e.turns(2)
 			e.lose("c-brokers-2")
 			e.turns(1)

@@ -37,7 +37,7 @@ func TestDeletedPoolStaysUntilItsBrokersAreEmpty(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestLastBrokersAreRemovedWithoutKafka(t *testing.T) {
+func TestLastBrokersAreRemovedAlthoughNoBrokerCanUnregisterThem(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
 	e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaNodePool](e, "brokers")))
@@ -52,7 +52,7 @@ func (e *env) addPool(p *apiv1.KafkaNodePool) {
 	e.must(e.store.Create(e.byKubelet(), p))
 }
 
-func TestPoolsGoAtOnceWithTheirKafka(t *testing.T) {
+func TestPoolFinalizersAreRemovedAtOnceWhenTheKafkaIsGone(t *testing.T) {
 	t.Parallel()
 	tests := map[string]func(e *env){
 		"the Kafka is gone": func(e *env) {
@@ -90,7 +90,7 @@ func TestPoolsGoAtOnceWithTheirKafka(t *testing.T) {
 	}
 }
 
-func TestNobodyElsesKafkaIsTouched(t *testing.T) {
+func TestKafkaWithoutTheManagedAnnotationIsNotChanged(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	delete(kafka.Annotations, apiv1.AnnotationSluiceManaged)
@@ -117,7 +117,7 @@ func TestPausedKafkaIsLeftAsItIs(t *testing.T) {
 	e.until("five brokers run", func() bool { return len(e.kafka.Registered()) == 5 })
 }
 
-func TestFaultyResourcesTouchNoPodAndStopNoCordon(t *testing.T) {
+func TestInvalidResourcesChangeNoPodButBrokersAreStillCordoned(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)
@@ -150,7 +150,7 @@ func TestFaultyResourcesTouchNoPodAndStopNoCordon(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestSkippedCheckLetsBrokersGoAtOnceAndCleansUp(t *testing.T) {
+func TestSkippingTheScaleDownCheckRemovesBrokersAtOnce(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)
@@ -176,7 +176,7 @@ func TestSkippedCheckLetsBrokersGoAtOnceAndCleansUp(t *testing.T) {
 	}
 }
 
-func TestRestoredPoolTakesTheNodesOfItsClaims(t *testing.T) {
+func TestRestoredPoolTakesItsNodeIDsFromItsPVCs(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Status.ClusterID = "AAAAAAAAAAAAAAAAAAAAAA"
@@ -199,7 +199,7 @@ func claimOf(pod string) *corev1.PersistentVolumeClaim {
 	}}
 }
 
-func TestClaimsThatAreKeptDoNotComeBackAsNodes(t *testing.T) {
+func TestRetainedPVCsDoNotBringRemovedNodesBack(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })
@@ -264,7 +264,7 @@ func TestBrokersComeBackAfterTheLastOneWasRemoved(t *testing.T) {
 	}
 }
 
-func TestPoolThatCannotBeWrittenBlocksNoOther(t *testing.T) {
+func TestPoolThatCannotBeWrittenDoesNotBlockOtherPools(t *testing.T) {
 	t.Parallel()
 	for name, refused := range map[string]string{"its finalizer": "patch KafkaNodePool more", "its node IDs": "patch KafkaNodePool more/status"} {
 		t.Run(name, func(t *testing.T) {
@@ -304,7 +304,7 @@ func TestPoolThatCannotBeWrittenBlocksNoOther(t *testing.T) {
 	}
 }
 
-// A removal that is not committed would be forgotten by the next operator.
+// A removal that is not recorded in the pool's status would be forgotten when the operator restarts.
 func TestPoolThatCannotBeWrittenLosesNoNode(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)

@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestArgoCDPrunesNoDisk(t *testing.T) {
+func TestPVCsAreAnnotatedSoThatArgoCDDoesNotPruneThem(t *testing.T) {
 	t.Parallel()
 	e := running(t, 4)
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })

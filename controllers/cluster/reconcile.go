@@ -29,7 +29,7 @@ type reconciler struct {
 	admins       *connection.Clients
 	histories    perobject.Store[history]
 	guard        budgetGuard
-	// unmanaged has the UIDs of the Kafkas that were reported as run by no operator.
+	// unmanaged remembers the Kafkas for which an Event has already said that no operator runs them.
 	unmanaged events.Once[key]
 }
 
@@ -41,7 +41,7 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 		return ctrl.Result{}, err
 	}
 	if !r.opts.runsIn(k.Namespace) {
-		r.adviseElsewhere(k, kafka)
+		r.reportForbiddenNamespace(k, kafka)
 		return ctrl.Result{}, nil
 	}
 	result, err := r.reconcile(ctx, k, kafka)
@@ -49,7 +49,8 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 		ctrl.LoggerFrom(ctx).V(1).Info("Retrying because an object changed since it was read", "kafka", k.String(), "error", err.Error())
 		result, err = ctrl.Result{RequeueAfter: conflictRetry}, nil
 	}
-	// Any label of a pool leads here, and nothing would delete the series of a Kafka that does not exist.
+	// A pool's label can trigger a reconciliation for any Kafka name, and nothing would delete the metrics of a Kafka that
+	// does not exist.
 	if isOurs(kafka) {
 		r.opts.Metrics.Reconciled(k.Namespace, k.Name, r.opts.Clock.Since(start), err)
 	}
@@ -85,9 +86,8 @@ func (r *reconciler) begin(k key, s *plan.State) *reconciliation {
 	}
 }
 
-// reconcileCluster decides from the caches whether the cluster needs a change. Before it makes
-// one, it decides again from live reads: if a cache did not show yet that a pod stopped, another
-// one would be stopped.
+// reconcileCluster decides from the caches whether the cluster needs a change. Before it makes a change, it decides again
+// from live reads: if the cache did not yet show that a pod had stopped, the operator could stop a second pod.
 func (r *reconciler) reconcileCluster(ctx context.Context, k key, s *plan.State) (ctrl.Result, error) {
 	c := r.begin(k, s)
 	var err error
@@ -96,7 +96,7 @@ func (r *reconciler) reconcileCluster(ctx context.Context, k key, s *plan.State)
 	}
 	c.observed = connection.Observe(ctx, c.admin, s.Kafka.Status.ClusterID, r.opts.Clock.Now(), concurrentCalls)
 	c.requeueSoon = c.history.sent.ApplyTo(&c.observed)
-	c.plan = plan.Decide(s, c.observed, c.history.evidence, r.opts.decisions())
+	c.plan = plan.Decide(s, c.observed, c.history.evidence, r.opts.planOptions())
 	if wait, err := c.awaitStrimzi(); wait > 0 || err != nil {
 		return ctrl.Result{RequeueAfter: wait}, errors.Join(err, c.reportStrimzi(ctx, wait))
 	}
@@ -140,7 +140,7 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 	if r.state = s; s.IsStrimzis() {
 		return nil
 	}
-	r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.decisions())
+	r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.planOptions())
 	if r.state.Kafka.Status.ClusterID == "" {
 		switch err := r.recordClusterID(ctx); {
 		case errors.Is(err, plan.ErrClusterIDLost), errors.Is(err, plan.ErrLeftovers), errors.Is(err, plan.ErrKeptDisks):
@@ -150,7 +150,7 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 		case err != nil:
 			return err
 		}
-		r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.decisions())
+		r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.planOptions())
 	}
 	r.changes, err = r.plan.Changes(r.state)
 	return err
@@ -168,8 +168,8 @@ func isOutdated(err error) bool {
 // key names a Kafka.
 type key = types.NamespacedName
 
-// reconcilePaused recreates missing pods as they were, guards them against evictions, and does nothing
-// else: a pause keeps a cluster as it is, which includes its nodes.
+// reconcilePaused recreates missing pods as they were and keeps the PDB up to date, but does nothing else. A pause keeps a
+// cluster as it is, and that includes keeping its nodes running.
 func (r *reconciler) reconcilePaused(ctx context.Context, k key, s *plan.State) (ctrl.Result, error) {
 	c := r.begin(k, s)
 	c.plan = plan.PausedPlan(s)

@@ -13,13 +13,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// keepClaims marks the disks that outlive their removed nodes. A claim that cannot be written is kept
-// anyway, and its node ID stays in use until it is written.
+// keepClaims marks the PVCs that must outlive their removed nodes. A PVC that cannot be marked is kept anyway, and its node
+// ID stays in use until the PVC is marked.
 func (r *reconciliation) keepClaims(ctx context.Context) error {
 	return inParallel(ctx, len(r.changes.Kept), func(i int) error { return r.objects.Change(ctx, r.changes.Kept[i]) })
 }
 
-// removeNodes deletes the pods of nodes that no status names any more. Brokers are removed before
+// removeNodes deletes the pods of nodes that are no longer listed in any pool's status. Brokers are removed before
 // controllers, because their shutdown needs a controller.
 func (r *reconciliation) removeNodes(ctx context.Context) error {
 	r.reportDrained()
@@ -60,14 +60,14 @@ func (r *reconciliation) reportDrained() {
 			ids = append(ids, n.ID)
 		}
 	}
-	// If the check is skipped, nothing is known of their replicas.
+	// If the scale-down check is skipped, nothing is cordoned, and the brokers are not known to be empty.
 	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.history.reported.Lasts(reasonScaleDownHeld) {
 		r.event(nil, reasonDrained, "Brokers %s no longer hold replicas", words.Join(ids, ", "))
 	}
 }
 
-// reportRestored records which brokers stay after all, because they got replicas after their removal had
-// been recorded.
+// reportRestored records an Event for each broker that stays after all, because it got replicas after its removal had been
+// recorded.
 func (r *reconciliation) reportRestored() {
 	for _, v := range r.plan.Departure.Restore {
 		if pool := r.plan.Restored[v.ID]; pool != "" {

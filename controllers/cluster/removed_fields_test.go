@@ -14,10 +14,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestListenerIsOnlyOpenToThePeersThatItHasNow(t *testing.T) {
+func TestNetworkPolicyAdmitsOnlyTheCurrentPeersOfAListener(t *testing.T) {
 	t.Parallel()
 	const name = "c-network-policy-kafka"
-	e := brought(t, newKafka(), 1, 1)
+	e := startedCluster(t, newKafka(), 1, 1)
 	peers := func(text string) {
 		edit(e, "c", func(k *apiv1.Kafka) {
 			k.Spec.Kafka.Listeners[0].NetworkPolicyPeers = &apiextensionsv1.JSON{Raw: []byte(text)}
@@ -41,14 +41,14 @@ func TestListenerIsOnlyOpenToThePeersThatItHasNow(t *testing.T) {
 	want(false, "somebody widened the policy")
 }
 
-func TestWhatLeavesATemplateLeavesItsObjectsAndWhatOthersAddStays(t *testing.T) {
+func TestMetadataRemovedFromATemplateIsRemovedFromObjectsButForeignMetadataStays(t *testing.T) {
 	t.Parallel()
 	const metadata = `{"metadata": {"labels": {"ours": "1"}, "annotations": {"ours": "1"}}}`
 	k := newKafka()
 	if err := json.Unmarshal([]byte(`{"bootstrapService": `+metadata+`, "podDisruptionBudget": `+metadata+`, "persistentVolumeClaim": `+metadata+`}`), &k.Spec.Kafka.Template); err != nil {
 		t.Fatal(err)
 	}
-	e := brought(t, k, 1, 1)
+	e := startedCluster(t, k, 1, 1)
 	objects := func() []client.Object {
 		return []client.Object{get[corev1.Service](e, "c-kafka-bootstrap"), get[policyv1.PodDisruptionBudget](e, "c-kafka"), get[corev1.PersistentVolumeClaim](e, "data-c-brokers-0")}
 	}
@@ -79,7 +79,7 @@ func TestWhatLeavesATemplateLeavesItsObjectsAndWhatOthersAddStays(t *testing.T) 
 
 func TestNetworkPolicyIsDeletedWhenPoliciesAreTurnedOff(t *testing.T) {
 	t.Parallel()
-	e := brought(t, newKafka(), 1, 1)
+	e := startedCluster(t, newKafka(), 1, 1)
 	for _, off := range []bool{true, false} {
 		e.opts.NoNetworkPolicy = off
 		e.settled()

@@ -20,8 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// restart deletes the pod of one node that differs from the desired one. The next reconciliation
-// creates it again.
+// restart deletes at most one pod that differs from its node's desired pod. The next reconciliation recreates the pod.
 func (r *reconciliation) restart(ctx context.Context) error {
 	if len(r.state.Unannotated) > 0 {
 		r.warn(plan.ReasonRevisionRemoved, "pods %s: the annotation %s was removed, which identifies their configuration. "+
@@ -36,7 +35,7 @@ func (r *reconciliation) restart(ctx context.Context) error {
 		return nil // the observed state still has the deleted pods as running
 	}
 	if since := r.history.optionsChangingSince; !since.IsZero() && r.opts.Clock.Since(since) < connection.PropagationTime {
-		return nil // a controller that is restarted now would be restarted again for these options
+		return nil // a controller that restarts now would have to restart again for these configs
 	}
 	in := r.observedInput()
 	in.MinInSync = minInSync(ctx, r.admin, rolling.Topics(in))
@@ -59,7 +58,7 @@ func (r *reconciliation) restart(ctx context.Context) error {
 	return r.restartNode(ctx, m, s.Pods[m.Pod], *decision.Restart)
 }
 
-// observedInput is what the observation has of the state that restarts and evictions depend on.
+// observedInput returns the observed state on which restarts and evictions depend.
 func (r *reconciliation) observedInput() rolling.Input {
 	return rollingInput(r.nodesToRoll(r.state), r.observed)
 }
@@ -76,14 +75,14 @@ func minInSync(ctx context.Context, admin connection.Admin, topics []string) obs
 	return observed.From(admin.MinInSyncReplicas(ctx, topics))
 }
 
-// nodesToRoll are the plan's nodes with the pods of a state.
+// nodesToRoll combines the plan's nodes with the pods in s, in the form that package rolling needs.
 func (r *reconciliation) nodesToRoll(s *plan.State) []rolling.Node {
 	now := r.opts.Clock.Now()
 	return s.WithSettling(r.achieved().NodesToRoll(s, now), now, r.opts.SettleTime)
 }
 
-// nodeToRestart is the node that a decision restarts; nil if there is none. A condition says what the
-// restarts wait for.
+// nodeToRestart returns the node that a decision restarts, or nil. If restarts have to wait, it adds a warning that says
+// why.
 func (r *reconciliation) nodeToRestart(d rolling.Decision) *plan.Node {
 	if text := d.Message(); text != "" {
 		r.warn(plan.ReasonRestartWaits, "%s", text)
@@ -96,8 +95,8 @@ func (r *reconciliation) nodeToRestart(d rolling.Decision) *plan.Node {
 	return nil
 }
 
-// isNextPodRefused reports whether a node's next pod would be refused. The pods of its pool's other
-// nodes have the same template, so none of these is restarted in this reconciliation either.
+// isNextPodRefused reports whether the API server would refuse a node's next pod. The other nodes of the pool have the same
+// pod template, so they are not restarted in this reconciliation either.
 func (r *reconciliation) isNextPodRefused(ctx context.Context, m *plan.Node) bool {
 	err := r.dryRun(ctx, m.Next)
 	if err == nil {
@@ -112,9 +111,9 @@ func (r *reconciliation) isNextPodRefused(ctx context.Context, m *plan.Node) boo
 	return true
 }
 
-// refresh reads the state that a restart depends on again: minutes may have passed since it was
-// observed, if brokers or webhooks were slow to answer. The min.insync.replicas of topics are not
-// read again; restarts wait for a topic that is newer.
+// refresh reads the state that a restart depends on again: minutes may have passed since it was observed, if brokers or
+// webhooks were slow to answer. The topics' min.insync.replicas is not read again, so a topic that was created in the
+// meantime delays the restart.
 func (r *reconciliation) refresh(ctx context.Context, in *rolling.Input) (*plan.State, error) {
 	s, err := r.readLive(ctx)
 	if err != nil {
@@ -126,14 +125,15 @@ func (r *reconciliation) refresh(ctx context.Context, in *rolling.Input) (*plan.
 	return s, nil
 }
 
-// restartNode deletes a node's pod after it stored the next configuration, from which the pod is
-// created again. Other pods that go missing keep their configuration.
+// restartNode stores a node's next configuration and then deletes its pod, which is recreated from that configuration. Other
+// pods that go missing keep their current configuration.
 func (r *reconciliation) restartNode(ctx context.Context, m *plan.Node, pod *corev1.Pod, decision rolling.Restart) error {
-	// A disruption budget may forbid to evict a node that serves nothing, but the restart may repair it.
+	// A node that serves nothing is deleted rather than evicted: a PDB may forbid its eviction, but the restart may repair
+	// it.
 	evict := decision.Disrupts
 	if evict {
 		err := r.objects.Evict(ctx, pod, client.DryRunAll)
-		if evict = !isLeftToOperator(err) && !r.isOwnRefusal(m, err); evict && err != nil {
+		if evict = !isDeniedByDrainCleaner(err) && !r.isRefusedByOwnPDB(m, err); evict && err != nil {
 			return r.reportEviction(m, err)
 		}
 	}
@@ -159,10 +159,10 @@ func (r *reconciliation) restartNode(ctx context.Context, m *plan.Node, pod *cor
 	return nil
 }
 
-// dryRun asks the API server whether it would accept a node's next ConfigMap and pod: if they were
-// refused after the old pod was deleted, the node would be down. AlreadyExists means that the pod is
-// accepted. A quota may have no room for a second pod, but has it once the old one is gone. It
-// counts as a refusal only if the pod was refused before.
+// dryRun asks the API server whether it would accept a node's next ConfigMap and pod: if they were refused after the old pod
+// was deleted, the node would be down. AlreadyExists means that the pod is accepted. A quota may have no room for a second
+// pod, but will have room once the old pod is gone. An exceeded quota therefore counts as a refusal only if the same pod was
+// refused before.
 func (r *reconciliation) dryRun(ctx context.Context, next brokerpod.Parts) error {
 	if err := r.objects.Apply(ctx, next.ConfigMap, client.DryRunAll); err != nil {
 		return fmt.Errorf("its next ConfigMap is refused: %w", err)

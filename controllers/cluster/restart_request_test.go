@@ -46,7 +46,7 @@ func TestAnnotatedPodsAreRestartedOnceAndOneByOne(t *testing.T) {
 	}
 }
 
-func TestAnnotationDoesNotRestartForEver(t *testing.T) {
+func TestManualRollingUpdateAnnotationDoesNotCauseARestartLoop(t *testing.T) {
 	t.Parallel()
 	annotated := &apiextensionsv1.JSON{Raw: []byte(`{"strimzi.io/manual-rolling-update": "true"}`)}
 	for name, change := range map[string]func(*env){

@@ -121,9 +121,9 @@ func TestPodThatEndedIsCreatedAgain(t *testing.T) {
 	}
 }
 
-func TestOnlyNewNodesAreGivenFreeIDs(t *testing.T) {
+func TestNewNodeDoesNotReuseTheIDOfAStillRegisteredBroker(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.kafka.Drain(3, 4)
 	e.until("the pods of 3 and 4 are gone", func() bool { return len(e.brokerPods()) == 3 })
 	if !slices.Contains(e.kafka.Registered(), 3) {
@@ -167,7 +167,7 @@ func TestRackIsWrittenWhenThePodIsBoundAndRemovedBeforeTheNext(t *testing.T) {
 	}
 }
 
-func TestPodThatNoNodeFitsIsNamedWithTheReason(t *testing.T) {
+func TestUnschedulablePodIsReportedWithTheReason(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Rack = &apiv1.Rack{TopologyKey: "zone"}
@@ -185,7 +185,7 @@ func TestPodThatNoNodeFitsIsNamedWithTheReason(t *testing.T) {
 	}
 }
 
-func TestLostRoleIsGivenUpWhenTheBrokerIsEmpty(t *testing.T) {
+func TestNodeLosesTheBrokerRoleOnlyOnceItIsEmpty(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, newKafka(), newPool("brokers", 3, apiv1.RoleBroker), newPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker))
 	e.turns(4)
@@ -215,7 +215,7 @@ func TestLostRoleIsGivenUpWhenTheBrokerIsEmpty(t *testing.T) {
 	e.settled()
 }
 
-func TestNodeKeepsRunningWhereItsNewPodWouldBeRefused(t *testing.T) {
+func TestNodeKeepsRunningIfItsNewPodWouldBeRefused(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.eventReasons()
@@ -239,7 +239,7 @@ func TestNodeKeepsRunningWhereItsNewPodWouldBeRefused(t *testing.T) {
 	e.until("the restarts go on", func() bool { return count(e.eventReasons(), "Restarting") > 0 })
 }
 
-func TestQuotaWithoutRoomForASecondPodHoldsNoRestart(t *testing.T) {
+func TestQuotaWithoutRoomForASecondPodDoesNotBlockARestart(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.eventReasons()
@@ -250,7 +250,7 @@ func TestQuotaWithoutRoomForASecondPodHoldsNoRestart(t *testing.T) {
 	e.until("the restarts go on", func() bool { return count(e.eventReasons(), "Restarting") > 0 })
 }
 
-func TestNodeWhoseDiskGoesWithItsPodIsNotRestarted(t *testing.T) {
+func TestNodeWithATerminatingPVCIsNotRestarted(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Place("single", 0, 1)
@@ -269,7 +269,7 @@ func TestNodeWhoseDiskGoesWithItsPodIsNotRestarted(t *testing.T) {
 		t.Errorf("condition %q", message)
 	}
 	e.waitsFor("c-brokers-1")
-	// Its user lets the disk go.
+	// The user removes the PVC's finalizer.
 	edit(e, "data-c-brokers-1", func(c *corev1.PersistentVolumeClaim) { c.Finalizers = nil })
 	e.must(e.store.Delete(e.byKubelet(), e.podOf("c-brokers-1")))
 	e.turns(4)
@@ -282,8 +282,8 @@ func TestNodeWhoseDiskGoesWithItsPodIsNotRestarted(t *testing.T) {
 	e.settled()
 }
 
-// What a new pod needs is refused while all nodes have yet to be restarted.
-func TestNodeKeepsRunningWhereItsNewPodLacksSomething(t *testing.T) {
+// An object that the new pods need is refused before any node has been restarted.
+func TestNodeKeepsRunningIfAnObjectThatItsNewPodNeedsIsRefused(t *testing.T) {
 	t.Parallel()
 	refused := apierrors.NewForbidden(corev1.Resource("any"), "it", errors.New("exceeded quota"))
 	for name, tc := range map[string]struct {
@@ -361,7 +361,7 @@ func TestPolicyThatForbidsTheNewPodStopsNoNode(t *testing.T) {
 	}
 }
 
-// The pods of a zone that is cut off count as not ready, and their processes run on.
+// The pods in a zone that is cut off are reported as not ready, although their processes keep running.
 func TestClusterThatIsCutOffLosesOnePodAtMost(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)

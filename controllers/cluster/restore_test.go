@@ -53,7 +53,7 @@ func (e *env) collectGarbage() {
 	e.kubelet()
 }
 
-// keptPool is one whose claims outlive it.
+// keptPool returns a pool whose PVCs outlive it.
 func keptPool(name string, replicas int64, roles ...string) *apiv1.KafkaNodePool {
 	p := newPool(name, replicas, roles...)
 	p.UID += "-second"
@@ -61,9 +61,9 @@ func keptPool(name string, replicas int64, roles ...string) *apiv1.KafkaNodePool
 	return p
 }
 
-// laidDown is a cluster of three controllers, 100 to 102, and three brokers that was
-// deleted; its disks were kept. It returns its ID too.
-func laidDown(t *testing.T) (*env, string) {
+// deletedWithKeptDisks creates a cluster of three controllers, 100 to 102, and three brokers, and then deletes everything
+// but its disks. It also returns the cluster ID.
+func deletedWithKeptDisks(t *testing.T) (*env, string) {
 	t.Helper()
 	e := running(t, 3)
 	for _, p := range []string{"brokers", "controllers"} {
@@ -98,7 +98,7 @@ func TestClusterThatIsAppliedAgainRunsOnItsKeptDisks(t *testing.T) {
 		"the Kafka in the middle":       {brokers, kafka, controllers},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, id := laidDown(t)
+			e, id := deletedWithKeptDisks(t)
 			before := e.objectNames()["claims"]
 			for _, make := range order {
 				e.must(e.store.Create(e.byKubelet(), make()))
@@ -120,7 +120,7 @@ func TestClusterThatIsAppliedAgainRunsOnItsKeptDisks(t *testing.T) {
 	}
 }
 
-func TestClusterWhoseDisksAreDeletedWithItWaitsForThat(t *testing.T) {
+func TestRecreatedClusterWaitsUntilItsOldPVCsAreDeleted(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	id := e.kafkaResource().Status.ClusterID
@@ -161,11 +161,11 @@ func (e *env) sayCluster(id string, claims ...string) {
 	}
 }
 
-func TestClusterIsNotStartedOnDisksThatDoNotFit(t *testing.T) {
+func TestClusterIsNotStartedOnRetainedDisksThatDoNotMatchIt(t *testing.T) {
 	t.Parallel()
 	const other = "AAAAAAAAAAAAAAAAAAAAAA"
 	tests := map[string]struct {
-		// spoil does something to the claims, or to the pools.
+		// spoil changes the PVCs or the pools so that they no longer match.
 		spoil func(e *env, controllers *apiv1.KafkaNodePool)
 		says  []string
 	}{
@@ -211,7 +211,7 @@ func TestClusterIsNotStartedOnDisksThatDoNotFit(t *testing.T) {
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			e, id := laidDown(t)
+			e, id := deletedWithKeptDisks(t)
 			controllers := keptPool("controllers", 3, apiv1.RoleController)
 			tc.spoil(e, controllers)
 			for _, o := range []client.Object{secondKafka(), controllers, keptPool("brokers", 3, apiv1.RoleBroker)} {
@@ -230,7 +230,7 @@ func TestClusterIsNotStartedOnDisksThatDoNotFit(t *testing.T) {
 					t.Errorf("%q does not say %q", message, part)
 				}
 			}
-			// The way out for those who want a new cluster.
+			// Deleting the PVCs is the way to get a new cluster.
 			e.deleteClaims(e.objectNames()["claims"]...)
 			e.kafka = fake.New()
 			e.kafka.Now = e.clock.Now
@@ -242,9 +242,9 @@ func TestClusterIsNotStartedOnDisksThatDoNotFit(t *testing.T) {
 	}
 }
 
-func TestOneLostControllerKeepsNoClusterDown(t *testing.T) {
+func TestClusterIsRestoredAlthoughOneControllerDiskIsLost(t *testing.T) {
 	t.Parallel()
-	e, id := laidDown(t)
+	e, id := deletedWithKeptDisks(t)
 	e.deleteClaims("data-c-controllers-101", "data-c-brokers-2")
 	controllers := keptPool("controllers", 3, apiv1.RoleController)
 	controllers.Annotations = map[string]string{apiv1.AnnotationNextNodeIDs: "[100-199]"}
@@ -260,7 +260,7 @@ func TestOneLostControllerKeepsNoClusterDown(t *testing.T) {
 	}
 }
 
-func TestClaimsOfRunningClustersSayWhoseTheyAre(t *testing.T) {
+func TestPVCsOfARunningClusterAreAnnotatedWithItsClusterID(t *testing.T) {
 	t.Parallel()
 	for name, refused := range map[string]bool{"as it is": false, "with a resource that is refused": true} {
 		t.Run(name, func(t *testing.T) {
@@ -310,7 +310,7 @@ func TestDiskOfAnotherClusterIsNamedAndStopsNoPod(t *testing.T) {
 	}
 }
 
-// takeApart deletes all of a cluster but its Kafka and its disks, while nobody manages it.
+// takeApart deletes everything in a cluster except its Kafka and its disks, while no operator manages it.
 func (e *env) takeApart() {
 	e.t.Helper()
 	e.annotate("c", apiv1.AnnotationSluiceManaged, "false")

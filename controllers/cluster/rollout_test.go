@@ -49,7 +49,7 @@ func stoppedRollout(t *testing.T) (*env, string) {
 	return e, first[0]
 }
 
-func TestStoppedRolloutSpreadsToNoPodThatGoesMissing(t *testing.T) {
+func TestMissingPodKeepsItsOldImageDuringAStalledRollout(t *testing.T) {
 	t.Parallel()
 	e, first := stoppedRollout(t)
 	for _, name := range e.podNames() {
@@ -78,8 +78,8 @@ func TestStoppedRolloutSpreadsToNoPodThatGoesMissing(t *testing.T) {
 	e.settled()
 }
 
-// What a node was stopped for is refused only when its pod is created.
-func TestStoppedNodeIsRecreatedAsItWasWhereItsNewPodIsRefused(t *testing.T) {
+// The node's new pod is refused only when it is really created, after the old pod was stopped.
+func TestStoppedNodeIsRecreatedAsItWasIfItsNewPodIsRefused(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0)
 	was := e.mustConfigMap("c-brokers-0")[brokerpod.KeyServerConfig]
@@ -110,8 +110,9 @@ func TestStoppedNodeIsRecreatedAsItWasWhereItsNewPodIsRefused(t *testing.T) {
 	e.settled()
 }
 
-// A container that restarts in place would write to its own file system.
-func TestRunningPodHasNoVolumeInItsFileThatItLacks(t *testing.T) {
+// If a container restarted with a configuration file that lists an unmounted volume, Kafka would write to the container's
+// file system.
+func TestConfigFileOfARunningPodListsOnlyMountedVolumes(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0)
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
@@ -137,7 +138,7 @@ func TestRunningPodHasNoVolumeInItsFileThatItLacks(t *testing.T) {
 }
 
 // A pod can no longer be created as it was, and its resources were corrected.
-func TestMissingPodThatIsRefusedAsItWasGetsTheCorrectedParts(t *testing.T) {
+func TestMissingPodGetsTheCorrectedSpecIfItsOldSpecIsRefused(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.refusePod = func(pod *corev1.Pod) error {
@@ -162,7 +163,7 @@ func TestMissingPodThatIsRefusedAsItWasGetsTheCorrectedParts(t *testing.T) {
 	}
 }
 
-// What a node is restarted with is stored before its pod is deleted.
+// A node's next parts are stored before its pod is deleted.
 func TestOperatorThatDiesBeforeItDeletesAPodRestartsEachNodeOnce(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
@@ -190,8 +191,8 @@ func TestOperatorThatDiesBeforeItDeletesAPodRestartsEachNodeOnce(t *testing.T) {
 	}
 }
 
-// A pod that no node takes for now comes back with its old image once one does.
-func TestStoppedRolloutSpreadsToNoPodThatCannotBeScheduled(t *testing.T) {
+// A pod that cannot be scheduled for now comes back with its old image once it can be scheduled.
+func TestUnschedulablePodKeepsItsOldImageDuringAStalledRollout(t *testing.T) {
 	t.Parallel()
 	e, first := stoppedRollout(t)
 	other := "c-mixed-1"
@@ -212,7 +213,7 @@ func TestStoppedRolloutSpreadsToNoPodThatCannotBeScheduled(t *testing.T) {
 	}
 }
 
-// Where Kafka does not answer nothing is restarted, and a change may be what repairs that.
+// The operator restarts nothing while Kafka does not answer, but the change may be what repairs Kafka.
 func TestPodThatIsDeletedByHandGetsTheChange(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
@@ -236,7 +237,7 @@ func TestPodThatIsDeletedByHandGetsTheChange(t *testing.T) {
 }
 
 // A webhook for pods does not answer for a while.
-func TestNoPodIsStoppedWhileItsNextOneCannotBeTried(t *testing.T) {
+func TestNoPodIsStoppedWhileTheDryRunOfItsReplacementFails(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.refusePod = func(*corev1.Pod) error { return apierrors.NewInternalError(errors.New("failed calling webhook")) }
@@ -251,7 +252,7 @@ func TestNoPodIsStoppedWhileItsNextOneCannotBeTried(t *testing.T) {
 }
 
 // The template of one pool is refused.
-func TestPoolWhosePodsAreRefusedKeepsNoOtherFromItsRestart(t *testing.T) {
+func TestPoolWhosePodsAreRefusedDoesNotBlockRestartsInOtherPools(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.refusePod = func(pod *corev1.Pod) error {
@@ -302,8 +303,8 @@ func TestControllersThatAwaitTheMetadataAreNotRestarted(t *testing.T) {
 	}
 }
 
-// A volume is added with a class that does not exist, and taken back.
-func TestVolumeThatNeverCameToBeIsRemovedAgain(t *testing.T) {
+// A volume is added with a storage class that does not exist, and is then removed again.
+func TestVolumeWhosePVCWasNeverBoundCanBeRemoved(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0)
 	pending := func() {

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// spread puts two replicas of a topic on every broker of the first n.
+// spread puts two replicas of a topic on each of the first n brokers.
 func (e *env) spread(n int32) {
 	for id := range n {
 		e.kafka.Place("data", id, id, (id+1)%n)
@@ -49,8 +49,9 @@ func (e *env) configMapOf(id int) string {
 	return cm[brokerpod.KeyServerConfig]
 }
 
-// held starts the removal of brokers 3 and 4 of five, all of which hold replicas.
-func held(t *testing.T) *env {
+// blockedScaleDown returns a cluster of five brokers that all hold replicas, in which the removal of brokers 3 and 4 has
+// begun.
+func blockedScaleDown(t *testing.T) *env {
 	t.Helper()
 	e := running(t, 5)
 	e.spread(5)
@@ -62,9 +63,9 @@ func held(t *testing.T) *env {
 	return e
 }
 
-func TestBrokersThatHoldReplicasAreCordonedAndHeld(t *testing.T) {
+func TestScaleDownCordonsAndKeepsBrokersThatHoldReplicas(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	want := []string{"AlterBrokerConfig 3 (SET cordoned.log.dirs=*)", "AlterBrokerConfig 4 (SET cordoned.log.dirs=*)"}
 	got := e.kafka.TakeWrites()
 	slices.Sort(got)
@@ -104,9 +105,9 @@ func TestBrokersThatHoldReplicasAreCordonedAndHeld(t *testing.T) {
 	}
 }
 
-func TestEmptyBrokersAreRemovedAndForgotten(t *testing.T) {
+func TestEmptyBrokersAreRemovedAndUnregistered(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.kafka.TakeCalls()
 	e.eventReasons()
 	e.kafka.Drain(3, 4)
@@ -126,9 +127,9 @@ func TestEmptyBrokersAreRemovedAndForgotten(t *testing.T) {
 }
 
 // A broker that goes while the check is skipped is not said to be empty.
-func TestHeldBrokersThatAreRemovedUncheckedAreNotReportedAsDrained(t *testing.T) {
+func TestBrokersRemovedWithoutTheScaleDownCheckAreNotReportedAsDrained(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.eventReasons()
 	e.annotate("c", apiv1.AnnotationSkipScaleDownCheck, "true")
 	e.turns(1)
@@ -137,8 +138,8 @@ func TestHeldBrokersThatAreRemovedUncheckedAreNotReportedAsDrained(t *testing.T)
 	}
 }
 
-// gone checks that nothing is left of brokers, that the others run as if nothing
-// had been, and that there is nothing left to do.
+// gone checks that nothing is left of the given brokers, that the other brokers are unaffected, and that there is nothing
+// left to do.
 func (e *env) gone(ids ...int) {
 	e.t.Helper()
 	left := e.objectNames()
@@ -203,7 +204,7 @@ func (e *env) quiet() {
 
 func TestRollbackUncordonsLeavingBrokers(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.kafka.TakeCalls()
 	e.scale("brokers", 5)
 	e.turns(2)
@@ -224,9 +225,9 @@ func TestRollbackUncordonsLeavingBrokers(t *testing.T) {
 	}
 }
 
-func TestPartialCancelUncordonsOnlyWhatStays(t *testing.T) {
+func TestPartlyCanceledScaleDownUncordonsOnlyTheBrokersThatStay(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.kafka.TakeCalls()
 	e.scale("brokers", 4)
 	e.turns(2)
@@ -261,12 +262,12 @@ func TestBrokersThatAreEmptyFromTheStartAreCordonedFirst(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestDisruptionBudgetDoesNotCountPodsThatLeave(t *testing.T) {
+func TestPDBDoesNotCountThePodsOfRemovedBrokers(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.kafka.Drain(3, 4)
 	e.takeWrites()
-	for range 60 { // the kubelet takes its time
+	for range 60 { // the kubelet is slow to stop the pods
 		e.clock.Step(5 * time.Second)
 		if _, err := e.Reconcile(t.Context(), theKey); err != nil {
 			t.Fatal(err)
@@ -291,7 +292,7 @@ func TestDisruptionBudgetDoesNotCountPodsThatLeave(t *testing.T) {
 
 func TestReplicaThatArrivesLateOnAStoppedBrokerBringsItBack(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.kafka.Drain(3, 4)
 	// Broker 4 is given a replica after it was last observed empty, before it is fenced.
 	placed := false
@@ -317,7 +318,7 @@ func TestReplicaThatArrivesLateOnAStoppedBrokerBringsItBack(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestTenBrokersOfThirtyGoAtOnce(t *testing.T) {
+func TestTenOfThirtyBrokersAreRemovedAtOnce(t *testing.T) {
 	t.Parallel()
 	e := running(t, 30)
 	e.spread(30)
@@ -339,7 +340,7 @@ func TestTenBrokersOfThirtyGoAtOnce(t *testing.T) {
 	e.gone(gone...)
 }
 
-func TestDisksAreKeptThatThePoolKeepsOnlySinceItsNodesGo(t *testing.T) {
+func TestPVCsAreKeptIfDeleteClaimIsDisabledTogetherWithTheScaleDown(t *testing.T) {
 	t.Parallel()
 	for name, failing := range map[string]bool{"written at once": false, "and cannot be written for a while": true} {
 		t.Run(name, func(t *testing.T) {

@@ -35,9 +35,9 @@ func TestNoPrivilegedPodIsMadeUnlessTheOperatorAllowsIt(t *testing.T) {
 	}
 }
 
-// An upgrade of the operator to one that refuses such pods leaves those alone that run,
-// and keeps none away.
-func TestRunningPodsAreNotRestartedForTheStandard(t *testing.T) {
+// After an upgrade to an operator that refuses privileged pods, existing privileged pods keep running and are still
+// recreated.
+func TestRunningPrivilegedPodsAreNotRestartedForThePodSecurityStandard(t *testing.T) {
 	t.Parallel()
 	k := newKafka()
 	k.Spec.Kafka.Template = &apiv1.KafkaTemplate{KafkaContainer: &apiv1.ContainerTemplate{
@@ -69,7 +69,7 @@ func TestKeptDisksAreNotServedWithoutTheSecurityThatTheKafkaAsksFor(t *testing.T
 	for name, ask := range asksForSecurity {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e, _ := laidDown(t)
+			e, _ := deletedWithKeptDisks(t)
 			k := secondKafka()
 			ask(k)
 			for _, o := range []client.Object{k, keptPool("controllers", 3, apiv1.RoleController), keptPool("brokers", 3, apiv1.RoleBroker)} {
@@ -94,7 +94,7 @@ var asksForSecurity = map[string]func(*apiv1.Kafka){
 	"a TLS listener": func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners[0].TLS = true },
 }
 
-func TestAClusterThatRunsWithoutTheSecurityThatItAsksForGoesOn(t *testing.T) {
+func TestRunningClusterKeepsRunningIfItAsksForEncryptionWithoutCertManager(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", asksForSecurity["encryption"])

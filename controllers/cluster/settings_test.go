@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/settings"
 )
 
-// outcome has the writes, the volumes of the pods, and the calls to Kafka. The reconciler makes some of them side by side.
+// outcome has the writes, the volumes of the pods, and the calls to Kafka. The reconciler makes some of the writes and calls
+// concurrently.
 func (e *env) outcome() string {
 	all := e.takeWrites()
 	for _, name := range e.podNames() {
@@ -51,10 +52,10 @@ func TestAnnotationsChangeHowAClusterStartsAndScales(t *testing.T) {
 	})
 }
 
-func TestAnnotationsOptAClusterIn(t *testing.T) {
+func TestOptInAnnotationsEnableSettingsThatAnEarlierReleaseIgnored(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ClusterOptsIn, func(t *testing.T, c settings.Case) string {
-		e := brought(t, newKafka(), 1, 1)
+		e := startedCluster(t, newKafka(), 1, 1)
 		edit(e, "c-kafka-brokers", func(s *corev1.Service) { s.Annotations = nil }) // as 0.2.0 left it
 		e.addListener(apiv1.ListenerLoadBalancer, `{}`)
 		e.addMetrics()

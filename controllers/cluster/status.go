@@ -44,13 +44,13 @@ func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error 
 	return errors.Join(errs...)
 }
 
-// report records Events about states that last, and the metrics of the cluster.
+// report records Events about lasting states, and updates the cluster's metrics.
 func (r *reconciliation) report() {
 	var ids []int32
 	for _, h := range r.plan.ScaleDown.Held {
 		ids = append(ids, h.ID)
 	}
-	// The message changes with each replica that is moved.
+	// Compare the broker IDs rather than the message, which changes with every replica that is moved.
 	if r.history.reported.IsNew(reasonScaleDownHeld, words.Join(ids, ", ")) {
 		r.event(nil, reasonScaleDownHeld, "%s", r.plan.HeldMessage)
 	}
@@ -74,7 +74,8 @@ func (r *reconciliation) report() {
 	r.opts.Metrics.Brokers(r.key.Namespace, r.key.Name, len(r.plan.Nodes), len(r.plan.Cordoned), len(r.plan.ScaleDown.Held), len(r.plan.ScaleDown.Drain))
 }
 
-// writeCondition replaces all conditions by those that say why the cluster is not reconciled.
+// writeCondition replaces all conditions of the Kafka with the given conditions, which say why the cluster is not being
+// reconciled.
 func (r *reconciliation) writeCondition(ctx context.Context, why ...apiv1.Condition) error {
 	before := r.state.Kafka.Status.Conditions
 	now := conditions.Replace(before, why, conditions.ByReason, r.opts.Clock.Now())
@@ -109,7 +110,7 @@ func (r *reconciliation) publishFacts(ctx context.Context) error {
 	return r.objects.Apply(ctx, desired)
 }
 
-// conditions are those of the Kafka.
+// conditions returns the new conditions of the Kafka.
 func (r *reconciliation) conditions(failed error) []apiv1.Condition {
 	if isOutdated(failed) {
 		failed = nil
@@ -155,10 +156,10 @@ func (r *reconciliation) replacePool(changed *apiv1.KafkaNodePool) {
 	}
 }
 
-// skipPool leaves out a pool that cannot be written, for example because of a policy: its nodes are
-// neither created nor removed before they are recorded. It returns the error if the reconciliation
-// cannot continue without the pool: if the pool changed since it was read, or if its controllers
-// change, which the configurations of all nodes name.
+// skipPool leaves a pool out of this reconciliation because it cannot be written, for example because of a policy. The
+// pool's nodes are neither created nor removed until its status records them. skipPool returns the error if the
+// reconciliation cannot continue without the pool: if the pool changed since it was read, or if its controllers change,
+// because every node's configuration lists the controllers.
 func (r *reconciliation) skipPool(p *apiv1.KafkaNodePool, err error) error {
 	if isOutdated(err) || !r.plan.SkipPool(r.state, p, &r.changes) {
 		return err

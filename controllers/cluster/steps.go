@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 )
 
-// reconciliation is what the steps for one cluster share.
+// reconciliation is the state that the steps share while they reconcile one cluster.
 type reconciliation struct {
 	opts     Options
 	recorder events.Recorder
@@ -30,22 +30,22 @@ type reconciliation struct {
 	history  *history
 	observed observed.Cluster
 	plan     *plan.Plan
-	// outcome is where the steps fell short of the plan.
+	// outcome records the parts of the plan that the steps could not carry out.
 	outcome plan.Outcome
-	// changes of objects that the plan needs.
+	// changes are the changes to Kubernetes objects that the plan needs.
 	changes plan.Changes
-	// objects writes them.
+	// objects writes the cluster's Kubernetes objects.
 	objects *objects.Writer
 	// brokerChanges are the changes that the configurations of brokers need.
 	brokerChanges []plan.BrokerChange
-	// warnings become conditions, in addition to those of the plan.
+	// warnings become conditions, in addition to the plan's own warnings.
 	warnings []plan.Warning
-	// poolErrors is why pools cannot be written, by name.
+	// poolErrors has the error of each pool that could not be written, by pool name.
 	poolErrors map[string]error
-	// evictions are those that are safe, and budgetClosed reports that the budget refuses the others.
+	// evictions says which evictions are safe, and budgetClosed reports that the PDB refuses all other evictions.
 	evictions    rolling.Evictions
 	budgetClosed bool
-	// guard watches the budget while it is open.
+	// guard watches the PDB while the PDB allows evictions.
 	guard *budgetGuard
 	// podsDeleted reports that pods were deleted in this reconciliation.
 	podsDeleted bool
@@ -56,10 +56,10 @@ type reconciliation struct {
 	cordonUnanswered bool
 }
 
-// achieved is the plan as far as the steps have been able to carry it out.
+// achieved returns the plan, adjusted for the parts that the steps could not carry out.
 func (r *reconciliation) achieved() *plan.Plan { return r.plan.After(r.state, r.outcome) }
 
-// step of a reconciliation.
+// step is one step of a reconciliation.
 type step struct {
 	name string
 	do   func(*reconciliation, context.Context) error
@@ -79,9 +79,9 @@ type step struct {
 //     ID; and before nodes are removed, so that a removal continues after a crash. New brokers are
 //     recorded before that: afterwards nothing distinguishes them from the others, and they would
 //     never get their share of the replicas.
-//  3. The services, the network policy, the certificates, the claims and the ConfigMaps are created before the pods
+//  3. The services, the network policy, the certificates, the PVCs and the ConfigMaps are created before the pods
 //     that need them. Pods of controllers wait for permission to format their disks.
-//  4. Brokers are cordoned before other options change, in requests of their own: one option that
+//  4. Brokers are cordoned before other configs change, in requests of their own: one config that
 //     Kafka refuses fails the whole request, and a broker that is being drained must not take new
 //     replicas.
 //  5. Replicas are moved after every request to cordon was answered, even by a refusal. Otherwise
@@ -89,7 +89,7 @@ type step struct {
 //  6. Disks that outlive their nodes are marked before the nodes are removed. Removals come before
 //     restarts, so that no node is restarted just before its removal. Brokers are unregistered
 //     after their pods are gone.
-//  7. The disruption budget closes before a missing pod is created, which may be ready at once. It opens,
+//  7. The PDB closes before a missing pod is created, which may be ready at once. It opens,
 //     and counts the pods, after they are created and removed. The restart is the last step that changes
 //     pods, because it counts which of them are down.
 //  8. The metadata version rises after the restarts, when all nodes run the new version.
@@ -117,8 +117,8 @@ var steps = []step{
 	{name: "publish facts", do: (*reconciliation).publishFacts, evenIfInvalid: true},
 }
 
-// runSteps runs the steps. The others run even if one fails, unless it is required. The statuses
-// are written in any case.
+// runSteps runs the steps in order. If a step fails, the later steps still run, unless the failed step is required. The
+// statuses are written in any case.
 func (r *reconciliation) runSteps(ctx context.Context) error {
 	r.brokerChanges = r.plan.BrokerChanges(r.observed)
 	var failures []error
@@ -152,8 +152,8 @@ func (r *reconciliation) runSteps(ctx context.Context) error {
 // watchInterval is how often a cluster is reconciled while it waits for Kafka, which sends no events.
 const watchInterval = 5 * time.Second
 
-// unansweredInterval is how often a cluster whose brokers do not answer is reconciled, so that its disruption
-// budget opens when they do again. Each time a worker waits for them.
+// unansweredInterval is how often a cluster is reconciled while its brokers do not answer, so that its PDB opens soon after
+// they answer again. Each attempt blocks a worker until the requests time out.
 const unansweredInterval = 30 * time.Second
 
 // requeueAfter is when to reconcile the cluster again without any event.

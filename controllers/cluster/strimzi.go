@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
-// leaveToStrimzi reports that Strimzi runs a cluster, and changes none of its objects. Strimzi's are not watched, and the
-// cluster is down from when the last of its pods is gone, so it is checked often.
+// leaveToStrimzi reports that Strimzi runs a cluster, and changes none of Strimzi's objects. It checks again soon, because
+// those objects are not watched, and during a takeover the cluster is down as soon as Strimzi's last pod is gone.
 func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Result, error) {
 	c := r.begin(client.ObjectKeyFromObject(s.Kafka), s)
 	r.guard.forget(c.key)
@@ -24,9 +24,9 @@ func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Re
 	return ctrl.Result{RequeueAfter: watchInterval}, err
 }
 
-// keepNodes runs only those steps for a contested cluster without which a missing pod could not start. Strimzi
-// deletes the ConfigMaps with the cluster's labels that it does not know, such as that with the trusted CAs
-// (perBrokerKafkaConfiguration in its KafkaReconciler).
+// keepNodes handles a cluster that both Sluice and Strimzi try to run. It runs only the steps that a missing pod needs in
+// order to start. These include the certificates, because Strimzi deletes unknown ConfigMaps that have the cluster's labels,
+// such as the ConfigMap with the trusted CAs (perBrokerKafkaConfiguration in its KafkaReconciler).
 func (r *reconciliation) keepNodes(ctx context.Context) (ctrl.Result, error) {
 	r.guard.forget(r.key)
 	failed := errors.Join(r.requestCertificates(ctx), r.createNodes(ctx), r.permitFormatting(ctx))
@@ -37,8 +37,9 @@ func (r *reconciliation) keepNodes(ctx context.Context) (ctrl.Result, error) {
 	return ctrl.Result{RequeueAfter: watchInterval}, errors.Join(failed, r.reportOnly(ctx, r.plan.Contest(r.state, shown)))
 }
 
-// reportOnly makes a warning the only one and the reason why the Kafka is not ready, and records it as an Event. A
-// takeover is progress, but a contest is a fault.
+// reportOnly replaces the Kafka's conditions with a single warning, which is also the reason why the Kafka is not ready, and
+// records the warning as an Event. A takeover from Strimzi is reported as progress, but a cluster that both operators try to
+// run is reported as a fault.
 func (r *reconciliation) reportOnly(ctx context.Context, w plan.Warning) error {
 	r.eventOnce(reason(w.Reason), w.Message)
 	all := []apiv1.Condition{conditions.Unready(w.Reason, w.Message), plan.Condition(apiv1.ConditionWarning, w.Reason, w.Message)}
@@ -51,10 +52,9 @@ func (r *reconciliation) reportOnly(ctx context.Context, w plan.Warning) error {
 // strimziDelay is how long a new cluster waits in case Strimzi creates it.
 const strimziDelay = time.Minute
 
-// awaitStrimzi returns how much longer a new cluster waits. Strimzi ignores the annotation that has
-// Sluice manage a Kafka, and may create the same cluster if it is installed. Its StrimziPodSets show
-// when it has started to. The time counts from when the cluster can be created, as it does for
-// Strimzi.
+// awaitStrimzi returns how much longer a new cluster waits. Strimzi ignores the annotation that has Sluice manage a Kafka,
+// and may create the same cluster if it is installed. Its StrimziPodSets show when it has begun to do so. The time counts
+// from when the cluster can be created, as it does for Strimzi.
 func (r *reconciliation) awaitStrimzi() (time.Duration, error) {
 	if r.state.Kafka.Status.ClusterID != "" || len(r.state.Pods) > 0 || len(r.plan.Problems) > 0 {
 		r.history.awaitsStrimziSince = time.Time{}

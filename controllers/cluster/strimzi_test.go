@@ -40,13 +40,13 @@ func (e *env) createPodSet() *unstructured.Unstructured {
 	return set
 }
 
-func TestNewClusterWaitsForStrimziToBegin(t *testing.T) {
+func TestNewClusterWaitsInCaseStrimziCreatesIt(t *testing.T) {
 	t.Parallel()
 	both := newPool("both", 3, apiv1.RoleBroker, apiv1.RoleController)
 	t.Run("it does not", func(t *testing.T) {
 		e := newEnv(t, newKafka())
 		e.servePodSets()
-		e.turns(24) // two minutes without pools, in which neither can begin
+		e.turns(24) // two minutes without pools, in which neither operator can create the cluster
 		e.must(e.store.Create(e.byKubelet(), both.DeepCopy()))
 		e.takeWrites()
 		e.turns(12)
@@ -95,7 +95,7 @@ func asStrimzi(o client.Object, pool string) {
 	o.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaNodePool, Name: pool, UID: "the-pool"}})
 }
 
-// overwrite does to the ConfigMaps and claims of all nodes what Strimzi does before it creates pod sets.
+// overwrite does to the ConfigMaps and PVCs of all nodes what Strimzi does before it creates pod sets.
 func (e *env) overwrite() {
 	e.t.Helper()
 	for _, name := range e.podNames() {
@@ -150,7 +150,7 @@ func (e *env) wantOwnNodes() {
 	}
 }
 
-func TestChangesWaitWhileStrimziWantsTheCluster(t *testing.T) {
+func TestChangesWaitWhileStrimziAlsoTriesToRunTheCluster(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	set := e.createPodSet()
@@ -172,7 +172,7 @@ func TestChangesWaitWhileStrimziWantsTheCluster(t *testing.T) {
 	e.wantOwnNodes()
 }
 
-func TestOwnPodsComeBackWhileStrimziWantsTheCluster(t *testing.T) {
+func TestMissingPodsAreRecreatedWhileStrimziAlsoTriesToRunTheCluster(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		before func(*env)
@@ -187,7 +187,7 @@ func TestOwnPodsComeBackWhileStrimziWantsTheCluster(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := brought(t, newKafka(), 1, 2)
+			e := startedCluster(t, newKafka(), 1, 2)
 			tc.before(e)
 			was := e.all()
 			e.overwrite()
@@ -213,7 +213,7 @@ func TestOwnPodsComeBackWhileStrimziWantsTheCluster(t *testing.T) {
 }
 
 // Strimzi creates the first pod of a pod set if it is faster.
-func TestPodOfStrimziAmongOwnOnesIsNamed(t *testing.T) {
+func TestStrimziPodInASluiceClusterIsReported(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.overwrite()
@@ -236,7 +236,7 @@ func TestPodOfStrimziAmongOwnOnesIsNamed(t *testing.T) {
 // givenToStrimzi is a cluster that Sluice once ran, with the pod set and the pods from which Strimzi runs it now.
 func givenToStrimzi(t *testing.T) (*env, *unstructured.Unstructured, []*corev1.Pod) {
 	t.Helper()
-	e := brought(t, newKafka(), 1, 2)
+	e := startedCluster(t, newKafka(), 1, 2)
 	e.overwrite()
 	e.servePodSets()
 	var pods []*corev1.Pod

@@ -58,7 +58,7 @@ func TestUnreadableRevisionIsReportedAndKept(t *testing.T) {
 	}
 }
 
-func TestUnreadableRevisionIsNoSignOfARestart(t *testing.T) {
+func TestUnreadableRevisionIsNotMistakenForAPendingRestart(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.spoilRevision("c-brokers-0")

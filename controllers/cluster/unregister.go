@@ -13,9 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// unregister completes the removal of nodes whose pods are gone. It clears the options of a broker,
-// which is possible only while its ID is registered, then unregisters the ID, then deletes the
-// objects of the node.
+// unregister completes the removal of nodes whose pods are gone. It first clears a broker's dynamic configs, which is
+// possible only while the broker is registered. It then unregisters the broker and deletes the node's objects.
 func (r *reconciliation) unregister(ctx context.Context) error {
 	var failed []error
 	var unregistered []int32
@@ -43,7 +42,7 @@ func (r *reconciliation) unregisterBroker(ctx context.Context, id int32) error {
 	_, refused := errors.AsType[*kafka.RefusedOptionsError](err)
 	switch {
 	case errors.Is(err, kafka.ErrBrokerNotRegistered):
-		return nil // an earlier operator unregistered it, which the broker that was asked does not show yet
+		return nil // already unregistered by an earlier operator process, but the queried broker did not show that yet
 	case err == nil:
 	case refused:
 		r.warn(plan.ReasonInvalidConfig, "some options of broker %d could not be removed, and would apply to the next broker with this ID: %v", id, err)

@@ -74,8 +74,8 @@ func (w *walk) compareWithNewCluster() {
 	}
 }
 
-// isRetained reports whether an object is a PVC that is meant to stay although no pod needs it: it has
-// deleteClaim: false, or it is that of a removed volume, and is deleted with its node.
+// isRetained reports whether an object is a PVC that is meant to stay although no pod needs it: it has deleteClaim: false,
+// or it belongs to a removed volume, and is deleted with its node.
 func (w *walk) isRetained(object string) bool {
 	name, isPVC := strings.CutPrefix(object, "PersistentVolumeClaim ")
 	if !isPVC {
@@ -125,7 +125,7 @@ func (w *walk) newCluster() *platform {
 }
 
 // copyPublishedHosts copies the hosts that clients of a node port may still know, and that stay in the certificates for
-// them. It leaves out those of other types of listeners, at which no node port was ever served.
+// these clients. It leaves out the hosts of other types of listeners, at which no node port was ever served.
 func (w *walk) copyPublishedHosts(to *platform) {
 	for _, s := range w.services() {
 		hosts := slices.DeleteFunc(strings.Fields(s.Annotations[apiv1.AnnotationPublishedHosts]), func(host string) bool {

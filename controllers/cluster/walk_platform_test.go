@@ -86,7 +86,7 @@ func withNodePorts(store client.WithWatch) client.WithWatch {
 	})
 }
 
-// turn is that of the env, after which the cloud and cert-manager act.
+// turn takes a turn of the env, and then lets the cloud and cert-manager act.
 func (p *platform) turn() error {
 	p.t.Helper()
 	err := p.env.turn()

@@ -21,10 +21,9 @@ import (
 
 var walks = flag.Uint64("walks", 5, "number of random walks of TestWalk")
 
-// TestWalk has users, Kubernetes and Kafka do what they do, in any order, and checks each write of
-// the operator. In the end, the cluster must equal a new one that is built from the final manifests.
-// The clusters of odd seeds have cert-manager. `-run 'TestWalk/seed=3$'` repeats a single walk; a
-// higher seed needs more -walks.
+// TestWalk applies a random sequence of user changes and of Kubernetes and Kafka faults, and checks each write of the
+// operator. In the end, the cluster must equal a new one that is built from the final manifests. The clusters of odd seeds
+// have cert-manager. `-run 'TestWalk/seed=3$'` repeats a single walk; a higher seed needs more -walks.
 func TestWalk(t *testing.T) {
 	t.Parallel()
 	const steps = 60
@@ -33,7 +32,7 @@ func TestWalk(t *testing.T) {
 			t.Parallel()
 			r, w := rand.New(rand.NewPCG(seed, 1)), newWalk(t, seed%2 == 1)
 			for i := 0; i < steps && !t.Failed(); i++ {
-				w.step(r.IntN(len(happens)), r.IntN(256))
+				w.step(r.IntN(len(walkEvents)), r.IntN(256))
 			}
 			if !t.Failed() {
 				w.rest()
@@ -48,13 +47,13 @@ func TestWalk(t *testing.T) {
 	}
 }
 
-// walk is a cluster with what happened to it.
+// walk is a cluster together with the history of one random walk.
 type walk struct {
 	*platform
 	log []string
 	// restarting are the pods that ran and were deleted, until they run again or a scale-down has removed them.
 	restarting map[string]bool
-	// fail has some writes fail in the next turn, and die all that follow a few of them.
+	// fail makes some writes fail in the next turn. die makes all writes fail after the first few.
 	fail, die int
 	busyWith  int
 	changes   int
@@ -85,15 +84,15 @@ func newWalk(t *testing.T, hasCertManager bool) *walk {
 	return w
 }
 
-// chance is the same for the same name in the same turn: writes are made side by side, in
-// any order.
+// chance returns a random result that depends only on the name and the turn, because writes are made concurrently, in any
+// order.
 func (w *walk) chance(name string, percent int) bool {
 	h := fnv.New32a()
 	_, _ = fmt.Fprint(h, name, w.clock.Now().UnixNano())
 	return int(h.Sum32()%100) < percent
 }
 
-// fault is why a write does not succeed.
+// fault returns the injected error for a write, or nil.
 func (w *walk) fault(write string) error {
 	if w.die > 0 {
 		if w.die--; w.die == 0 {
@@ -109,8 +108,8 @@ func (w *walk) fault(write string) error {
 	return nil
 }
 
-// happens are the events of a walk.
-var happens = []struct {
+// walkEvents are the events of a walk.
+var walkEvents = []struct {
 	name string
 	do   func(w *walk, how int)
 }{
@@ -187,9 +186,9 @@ var happens = []struct {
 	}},
 }
 
-// step has one thing happen and the operator take a turn.
+// step applies one event and lets the operator take a turn.
 func (w *walk) step(what, how int) {
-	event := happens[what]
+	event := walkEvents[what]
 	w.log = append(w.log, fmt.Sprintf("%s (%d)", event.name, how))
 	event.do(w, how)
 	w.turn()
@@ -250,7 +249,7 @@ func idOf(pod string) int32 {
 	return id
 }
 
-// checkStop verifies what a running pod leaves behind.
+// checkStop verifies that a running pod can be stopped safely.
 func (w *walk) checkStop(pod *corev1.Pod) {
 	id := idOf(pod.Name)
 	unreachable := w.kafka.Unreachable
@@ -286,8 +285,7 @@ func (w *walk) checkStop(pod *corev1.Pod) {
 	}
 }
 
-// rest ends all that goes wrong: the cluster has to become as its resources say, and to be
-// left alone then.
+// rest ends all faults. The cluster must then converge to its resources, after which the operator must write nothing.
 func (w *walk) rest() {
 	w.log = append(w.log, "everything works again")
 	w.fail, w.die, w.busyWith, w.kafka.Unreachable = 0, 0, 0, nil

@@ -48,12 +48,12 @@ func watch[T client.Object](from cache.Cache, obj T, clusters func(context.Conte
 	return source.TypedKind(from, obj, handler.TypedEnqueueRequestsFromMapFunc(clusters), only...)
 }
 
-// topicDelay is the time from a change of a topic to the reconciliation of its cluster that publishes
-// it. Often many topics change at once.
+// topicDelay is the delay between a change to a KafkaTopic and the reconciliation that publishes the cluster's new facts. It
+// batches changes, because many topics often change at once.
 const topicDelay = 5 * time.Second
 
-// topicChanges causes a reconciliation when a KafkaTopic shows that the replicas on brokers changed.
-// Topics that exist at the start cause none.
+// topicChanges causes a reconciliation when a KafkaTopic shows that the replicas on brokers changed. Topics that exist when
+// the operator starts cause no reconciliation.
 func topicChanges() handler.TypedEventHandler[*apiv1.KafkaTopic, key] {
 	enqueue := func(ctx context.Context, t *apiv1.KafkaTopic, queue workqueue.TypedRateLimitingInterface[key]) {
 		for _, k := range byLabel(ctx, t) {
@@ -81,7 +81,7 @@ func stateChanges() predicate.TypedPredicate[*apiv1.KafkaRebalance] {
 	}}
 }
 
-// byLabel is the cluster that an object's label names.
+// byLabel returns the key of the cluster that an object's cluster label names.
 func byLabel[T client.Object](_ context.Context, o T) []key {
 	name := o.GetLabels()[apiv1.LabelCluster]
 	if name == "" {

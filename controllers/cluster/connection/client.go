@@ -24,18 +24,19 @@ type Clients struct {
 	open map[types.NamespacedName]*openClient
 }
 
-// openClient is the client of a cluster with the addresses that it uses.
+// openClient is the client of a cluster, together with the addresses that the client currently uses.
 type openClient struct {
 	Admin
 	brokers, controllers []string
 }
 
-// NewClients returns an empty set of clients, which dial creates.
+// NewClients returns an empty set of clients. Each client is created with dial when it is first needed.
 func NewClients(dial Dial) *Clients {
 	return &Clients{dial: dial, open: map[types.NamespacedName]*openClient{}}
 }
 
-// ForCluster returns the client of a cluster whose nodes have these pods; nil if no broker runs.
+// ForCluster returns the client of a cluster, configured with the addresses of the given pods. It returns nil if no broker
+// runs.
 func (c *Clients) ForCluster(k types.NamespacedName, pods map[string]*corev1.Pod) (Admin, error) {
 	brokers, controllers := brokerhosts.Servers(k, maps.Values(pods))
 	c.mu.Lock()
@@ -92,40 +93,40 @@ type Admin interface {
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	// Features returns the finalized features. They are not cached.
 	Features(ctx context.Context) (observed.Features, error)
-	// Partitions of all topics, with the ongoing reassignments. It takes two requests.
+	// Partitions returns the partitions of all topics, including ongoing reassignments. It takes two requests.
 	Partitions(ctx context.Context) ([]observed.Partition, error)
-	// LogDirs of one broker, which answers itself.
+	// LogDirs asks one broker for its log directories.
 	LogDirs(ctx context.Context, broker int32) ([]observed.LogDir, error)
-	// BrokerConfig of one broker, with synonyms. The broker answers itself.
+	// BrokerConfig asks one broker for its configs, including their synonyms.
 	BrokerConfig(ctx context.Context, broker int32) (observed.Config, error)
-	// DefaultConfig is the dynamic configuration of all brokers.
+	// DefaultConfig returns the cluster-wide dynamic broker configs.
 	DefaultConfig(ctx context.Context) (observed.Config, error)
-	// Quorum of the controllers.
+	// Quorum returns the state of the controller quorum.
 	Quorum(ctx context.Context) (observed.Quorum, error)
-	// MinInSyncReplicas of topics.
+	// MinInSyncReplicas returns min.insync.replicas for each of the topics.
 	MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error)
-	// AlterBrokerConfig changes options of one broker. After an error none of them is changed.
+	// AlterBrokerConfig changes dynamic configs of one broker. If Kafka refuses the request, no config is changed.
 	AlterBrokerConfig(ctx context.Context, broker int32, ops []kafka.ConfigOp) error
-	// AlterDefaultConfig changes options of all brokers. After an error none of them is changed.
+	// AlterDefaultConfig changes cluster-wide dynamic configs. If Kafka refuses the request, no config is changed.
 	AlterDefaultConfig(ctx context.Context, ops []kafka.ConfigOp) error
-	// ClearBrokerConfig deletes options of a broker that is stopped and still
-	// registered, at the active controller.
+	// ClearBrokerConfig deletes dynamic configs of a broker that is stopped but still registered. The request goes to the
+	// active controller.
 	ClearBrokerConfig(ctx context.Context, broker int32, options []string) error
 	// UnregisterBroker removes the registration of a stopped broker.
 	UnregisterBroker(ctx context.Context, broker int32) error
 	// UpdateMetadataVersion raises the finalized metadata version.
 	UpdateMetadataVersion(ctx context.Context, version string) error
-	// SetServers replaces the addresses of the nodes, which have the form of those in Endpoints.
+	// SetServers replaces the addresses of the nodes. They are host:port pairs, as in Endpoints.
 	SetServers(brokers, controllers []string) error
 	// Close ends all calls.
 	Close()
 }
 
-// Endpoints are the addresses of a Kafka cluster. Clients must connect to no others.
+// Endpoints are the addresses of a Kafka cluster. Clients must connect to no other addresses.
 type Endpoints struct {
-	// Namespace and Name of its Kafka.
+	// Namespace and Name identify the Kafka resource.
 	Namespace, Name string
-	// Brokers and Controllers are host:port pairs of the listeners between nodes.
+	// Brokers and Controllers are host:port pairs of the listeners that nodes use among themselves.
 	Brokers, Controllers []string
 }
 

@@ -11,23 +11,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// observeLimit is the timeout of one observation. The user of a cluster may run brokers that list
-// thousands of others and never answer, and all clusters share the workers.
-const observeLimit = 30 * time.Second
+// observeTimeout is the timeout of one observation. All clusters share the workers, so a cluster must not block a worker for
+// long, even if its brokers list thousands of other brokers that never answer.
+const observeTimeout = 30 * time.Second
 
-// Observe reads the state of a Kafka cluster, from up to atATime brokers concurrently. A part that
-// cannot be read has an error of its own. With a nil admin nothing is observed.
+// Observe reads the state of a Kafka cluster, querying up to atATime brokers concurrently. Each part of the result that
+// cannot be read carries its own error. If admin is nil, nothing is observed.
 //
-// The registrations are read first: a broker that is fenced in them was fenced before the partitions
-// were read, so these include everything that was placed on it until then.
+// The broker registrations are read before the partitions. A broker that is reported as fenced was therefore fenced before
+// the partitions were read, so the partitions include every replica that was assigned to it until then.
 func Observe(ctx context.Context, admin Admin, clusterID string, now time.Time, atATime int) observed.Cluster {
-	ctx, cancel := context.WithTimeout(ctx, observeLimit)
+	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
 	observation := Metadata(ctx, admin, clusterID, metadata.Read)
 	observation.At = now
 	registration, known := observation.Registration.Get()
 	if !known {
-		return observation // asking each broker would only take time
+		return observation // querying each broker would only waste time
 	}
 	observation.LogDirs = make(map[int32]observed.Value[[]observed.LogDir], len(registration.Brokers))
 	observation.Configs = make(map[int32]observed.Value[observed.Config], len(registration.Brokers))

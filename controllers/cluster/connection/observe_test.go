@@ -10,10 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// crowd is a cluster with many brokers that do not answer.
-type crowd struct{ *fake.Kafka }
+// unresponsiveCluster is a cluster with many brokers that do not answer.
+type unresponsiveCluster struct{ *fake.Kafka }
 
-func (crowd) DescribeCluster(context.Context) (observed.Registration, error) {
+func (unresponsiveCluster) DescribeCluster(context.Context) (observed.Registration, error) {
 	r := observed.Registration{ClusterID: "crowd"}
 	for id := range int32(10_000) {
 		r.Brokers = append(r.Brokers, observed.Broker{ID: id})
@@ -21,8 +21,8 @@ func (crowd) DescribeCluster(context.Context) (observed.Registration, error) {
 	return r, nil
 }
 
-func (crowd) LogDirs(ctx context.Context, _ int32) ([]observed.LogDir, error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // as the client has it
+func (unresponsiveCluster) LogDirs(ctx context.Context, _ int32) ([]observed.LogDir, error) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // like the real client
 	defer cancel()
 	<-ctx.Done()
 	return nil, ctx.Err()
@@ -31,7 +31,7 @@ func (crowd) LogDirs(ctx context.Context, _ int32) ([]observed.LogDir, error) {
 func TestBrokersThatDoNotAnswerHoldUpAWorkerForAShortTimeOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun := time.Now()
-		observation := Observe(t.Context(), crowd{fake.New()}, "", begun, 16)
+		observation := Observe(t.Context(), unresponsiveCluster{fake.New()}, "", begun, 16)
 		if took := time.Since(begun); took > time.Minute {
 			t.Errorf("the observation took %s", took)
 		}

@@ -10,22 +10,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// PropagationTime is how long a broker may take to show a change that the active controller made. A
-// broker answers DescribeConfigs and DescribeCluster from the part of the metadata log that it has
-// replayed, which takes up to half a second on an idle machine and seconds on a busy one. After this
-// time the answer counts, and the change is made again.
+// PropagationTime is how long a broker may take to show a change that the active controller made. A broker answers
+// DescribeConfigs and DescribeCluster from the part of the metadata log that it has replayed, which takes up to half a
+// second on an idle machine and seconds on a busy one. After this time, the broker's answer is trusted, and a change that is
+// still missing is sent again.
 const PropagationTime = 30 * time.Second
 
-// AllBrokers stands for the default of all brokers in place of a broker's ID.
+// AllBrokers is used in place of a broker ID to refer to the cluster-wide default configs.
 const AllBrokers int32 = -1
 
-// RecentChanges are changes that Kafka made and that its answers may not show yet. Without them the
-// next reconciliation would repeat the changes, or would not know that there is something to revert.
+// RecentChanges remembers changes that Kafka has accepted but that brokers may not report yet. Without this memory, the next
+// reconciliation would repeat a change, or would not know that there is a change to revert.
 type RecentChanges struct {
 	mu sync.Mutex
-	// options by broker, or AllBrokers, and by name.
+	// options are the changed configs, by broker ID (or AllBrokers) and by config name.
 	options map[int32]map[string]recentOption
-	// unregistered is when brokers were unregistered.
+	// unregistered has the time at which each broker was unregistered.
 	unregistered map[int32]time.Time
 }
 
@@ -34,7 +34,7 @@ type recentOption struct {
 	at time.Time
 }
 
-// Add remembers changes of options that Kafka made.
+// Add remembers config changes that Kafka has accepted.
 func (r *RecentChanges) Add(resource int32, at time.Time, ops []kafka.ConfigOp) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -60,8 +60,8 @@ func (r *RecentChanges) AddUnregistered(broker int32, at time.Time) {
 	r.unregistered[broker] = at
 }
 
-// ApplyTo adds the recent changes to an observation that does not show them yet, and reports whether
-// there were any. It drops changes that the observation shows, and those older than PropagationTime.
+// ApplyTo adds the recent changes to an observation that does not show them yet, and reports whether there were any. It
+// forgets changes that the observation already shows, and changes older than PropagationTime.
 func (r *RecentChanges) ApplyTo(observation *observed.Cluster) (late bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,8 +96,8 @@ func (r *RecentChanges) ApplyTo(observation *observed.Cluster) (late bool) {
 	return late
 }
 
-// applyToRegistration removes the unregistered brokers from an observation. One that is not fenced
-// has registered again.
+// applyToRegistration removes the recently unregistered brokers from an observation. A broker that is not fenced has
+// registered again, and is kept.
 func (r *RecentChanges) applyToRegistration(observation *observed.Cluster) (late bool) {
 	registration, ok := observation.Registration.Get()
 	if !ok || len(r.unregistered) == 0 {
@@ -123,7 +123,7 @@ func (op recentOption) showsIn(config observed.Config, source observed.ConfigSou
 	return set != op.Delete && (op.Delete || value == op.Value || entry.Sensitive)
 }
 
-// applyTo returns an entry as it is after the change.
+// applyTo returns a config entry as it will be once the change is in effect.
 func (op recentOption) applyTo(e observed.ConfigEntry, source observed.ConfigSource) observed.ConfigEntry {
 	synonyms := slices.DeleteFunc(slices.Clone(e.Synonyms), func(s observed.ConfigSynonym) bool {
 		return s.Source == source && s.Name == op.Name

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestSentChangesCompleteAnObservation(t *testing.T) {
+func TestRecentConfigChangesAreAddedToAnObservationThatLacksThem(t *testing.T) {
 	t.Parallel()
 	const option = "log.retention.ms"
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -73,9 +73,9 @@ func TestSentChangesCompleteAnObservation(t *testing.T) {
 	}
 }
 
-// The broker was started with a cordon in its file, was uncordoned and is cordoned again. New
-// replicas may come to it until it has heard of that.
-func TestCordonCountsOnlyWhenTheBrokerHasHeardOfIt(t *testing.T) {
+// The broker was started with a cordon in its file, was uncordoned, and is now cordoned again. It may get new replicas until
+// it has applied the new cordon.
+func TestCordonCountsOnlyOnceTheBrokerReportsIt(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	shown := func(value string) observed.Cluster {

@@ -8,14 +8,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Why a part of a Kafka cluster was not observed.
+// Reasons why a part of a Kafka cluster could not be observed.
 var (
 	errNoNodes      = errors.New("no node of the cluster is running yet")
 	errFenced       = errors.New("the broker is fenced")
 	errOtherCluster = errors.New("another Kafka cluster answers at the addresses of its nodes")
 )
 
-// Unreachable says in a condition that a Kafka cluster does not answer.
+// Unreachable returns the condition message for a Kafka cluster that does not answer.
 func Unreachable(err error) string {
 	return fmt.Sprintf("the Kafka cluster could not be observed: %v", err)
 }
@@ -40,7 +40,7 @@ func checkID(registration observed.Registration, clusterID string) error {
 	return nil
 }
 
-// notObserved is an observation without any part.
+// notObserved returns an observation in which every part is unknown because of err.
 func notObserved(err error) observed.Cluster {
 	return observed.Cluster{
 		Registration: observed.Unknown[observed.Registration](err),

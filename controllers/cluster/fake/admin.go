@@ -14,9 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Call is one call that was made.
+// Call records one call to the fake.
 type Call struct {
-	// Name of the call, followed by the ID of the broker if it is about one: "AlterBrokerConfig 3".
+	// Name is the method's name, followed by the broker ID if the call is about one broker: "AlterBrokerConfig 3".
 	Name string
 	// Detail is what the call changes; empty if it only reads.
 	Detail string
@@ -24,7 +24,7 @@ type Call struct {
 	Requests int
 }
 
-// String is the call as tests compare it.
+// String formats the call for comparison in tests.
 func (c Call) String() string {
 	if c.Detail == "" {
 		return c.Name
@@ -32,7 +32,7 @@ func (c Call) String() string {
 	return c.Name + " (" + c.Detail + ")"
 }
 
-// Calls since the last TakeCalls.
+// Calls returns the calls since the last TakeCalls.
 func (k *Kafka) Calls() []Call {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -48,7 +48,7 @@ func (k *Kafka) TakeCalls() []Call {
 	return calls
 }
 
-// TakeWrites returns those of TakeCalls that change something.
+// TakeWrites is like TakeCalls, but returns only the calls that change something.
 func (k *Kafka) TakeWrites() []string {
 	var writes []string
 	for _, c := range k.TakeCalls() {
@@ -227,7 +227,7 @@ func (k *Kafka) UnregisterBroker(ctx context.Context, id int32) error {
 	}
 	b := k.brokers[id]
 	if b == nil || !b.registered {
-		return nil // as the real client has it
+		return nil // like the real client
 	}
 	if n := k.replicasOn(id); n > 0 {
 		k.recordWrong("broker %d was unregistered with %d replicas on it", id, n)

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// minISR is the option that KIP-966's feature takes from the brokers.
+// minISR is the config that individual brokers may no longer set once eligible leader replicas (KIP-966) are enabled.
 const minISR = "min.insync.replicas"
 
 // BrokerConfig implements Admin.
@@ -43,7 +43,7 @@ func (k *Kafka) BrokerConfig(ctx context.Context, id int32) (observed.Config, er
 	return all, nil
 }
 
-// entry puts an option's sources in Kafka's order (DynamicBrokerConfig).
+// entry returns a config with its sources in Kafka's order of precedence (DynamicBrokerConfig).
 func (k *Kafka) entry(b *broker, id int32, name string) observed.ConfigEntry {
 	var e observed.ConfigEntry
 	option, known := configdef.Broker(b.version, name)
@@ -97,7 +97,7 @@ func (k *Kafka) AlterBrokerConfig(ctx context.Context, id int32, ops []kafka.Con
 		return err
 	}
 	for _, op := range ops {
-		if err := k.judge(b, op); err != nil {
+		if err := k.validateConfig(b, op); err != nil {
 			return err
 		}
 	}
@@ -114,14 +114,14 @@ func (k *Kafka) AlterBrokerConfig(ctx context.Context, id int32, ops []kafka.Con
 	return nil
 }
 
-// judge refuses what a broker refuses.
-func (k *Kafka) judge(b *broker, op kafka.ConfigOp) error {
+// validateConfig returns an error for a config change that a real broker would refuse.
+func (k *Kafka) validateConfig(b *broker, op kafka.ConfigOp) error {
 	option, known := configdef.Broker(b.version, op.Name)
 	switch {
 	case k.Refused[op.Name]:
 		return invalidConfig("refused: " + op.Name)
 	case op.Name == cordoned && known:
-		return k.judgeCordon(b, op)
+		return k.validateCordon(b, op)
 	case op.Name == minISR && k.elr:
 		return invalidConfig("broker-level min.insync.replicas is not allowed with ELR")
 	case known && option.Update == configdef.ReadOnly:
@@ -130,7 +130,7 @@ func (k *Kafka) judge(b *broker, op kafka.ConfigOp) error {
 	return nil
 }
 
-func (k *Kafka) judgeCordon(b *broker, op kafka.ConfigOp) error {
+func (k *Kafka) validateCordon(b *broker, op kafka.ConfigOp) error {
 	if k.level() < cordonLevel {
 		return invalidConfig("cordoned.log.dirs requires metadata.version >= 4.3-IV0")
 	}
@@ -156,7 +156,7 @@ func (k *Kafka) AlterDefaultConfig(ctx context.Context, ops []kafka.ConfigOp) er
 		return err
 	}
 	for _, op := range ops {
-		if err := k.judgeDefault(op); err != nil {
+		if err := k.validateDefault(op); err != nil {
 			return err
 		}
 	}
@@ -170,8 +170,8 @@ func (k *Kafka) AlterDefaultConfig(ctx context.Context, ops []kafka.ConfigOp) er
 	return nil
 }
 
-// judgeDefault refuses what brokers refuse as a default for all of them.
-func (k *Kafka) judgeDefault(op kafka.ConfigOp) error {
+// validateDefault returns an error for a change of the cluster-wide defaults that real brokers would refuse.
+func (k *Kafka) validateDefault(op kafka.ConfigOp) error {
 	switch {
 	case k.Refused[op.Name]:
 		return invalidConfig("refused: " + op.Name)
@@ -188,8 +188,8 @@ func (k *Kafka) judgeDefault(op kafka.ConfigOp) error {
 	return nil
 }
 
-// ClearBrokerConfig implements Admin. The active controller answers it, also for a stopped broker.
-// The record of the call names those of the options that were set.
+// ClearBrokerConfig implements Admin. The active controller answers it, also for a stopped broker. The recorded call lists
+// only the configs that were actually set.
 func (k *Kafka) ClearBrokerConfig(ctx context.Context, id int32, names []string) error {
 	k.mu.Lock()
 	var cleared []kafka.ConfigOp

@@ -7,11 +7,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// cordonLevel is the feature level of 4.3-IV0, from which on brokers accept and report cordoned log
+// cordonLevel is the feature level of 4.3-IV0, the first metadata version at which brokers accept and report cordoned log
 // directories (KIP-1066).
 const cordonLevel = 30
 
-// cordoned is the option of KIP-1066.
+// cordoned is the broker config that KIP-1066 introduced.
 const cordoned = "cordoned.log.dirs"
 
 // level is the feature level of the finalized metadata version.

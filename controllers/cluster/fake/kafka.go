@@ -1,6 +1,5 @@
-// Package fake holds a Kafka cluster for tests of the cluster controller. It has
-// brokers that are started and stopped, replicas that a test moves, and answers
-// like the real client does. It records every call and fails on demand.
+// Package fake provides an in-memory Kafka cluster for tests of the cluster controller. Tests start and stop its brokers and
+// move its replicas, and it answers like the real client. It records every call and fails on demand.
 package fake
 
 import (
@@ -14,11 +13,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Kafka is a cluster. It can be used concurrently.
+// Kafka is a fake Kafka cluster. It is safe for concurrent use.
 type Kafka struct {
 	mu         sync.Mutex
 	brokers    map[int32]*broker
-	dynamic    map[int32]map[string]string // by broker; it outlives a registration
+	dynamic    map[int32]map[string]string // dynamic configs by broker ID, which remain after the broker is unregistered
 	defaults   map[string]string
 	partitions []observed.Partition
 	clusterID  string
@@ -30,22 +29,21 @@ type Kafka struct {
 
 	// Now returns the time of the controllers' clock.
 	Now func() time.Time
-	// Unreachable fails every call until it is nil.
+	// Unreachable is returned by every call while it is not nil.
 	Unreachable error
-	// CallErrs fails calls until removed. The keys are calls up to the first parenthesis:
-	// "AlterBrokerConfig 3".
+	// CallErrs has the errors that specific calls return, by Call.Name, such as "AlterBrokerConfig 3".
 	CallErrs map[string]error
-	// Refused options fail the whole call that sets or deletes them.
+	// Refused names the configs that fail any call that sets or deletes them.
 	Refused map[string]bool
-	// OfflineLogDirs are those whose disks failed, by broker.
+	// OfflineLogDirs are the log directories whose disks have failed, by broker ID.
 	OfflineLogDirs map[int32][]string
-	// MinISR of topics that have their own; others use that of the brokers.
+	// MinISR has min.insync.replicas by topic. Topics that are not listed use the brokers' value.
 	MinISR map[string]int
 	// BeforeWrite, if set, is called before each call that changes something. Its error fails the
 	// call.
 	BeforeWrite func(Call) error
-	// ApplyLate delays dynamic options until ApplyNow is called: Kafka answers when the controller
-	// has written a change, and a broker may apply it later.
+	// ApplyLate delays dynamic configs until ApplyNow is called: Kafka answers when the controller has written a change, and
+	// a broker may apply it later.
 	ApplyLate bool
 	applied   map[int32]map[string]string
 	bytes     int64
@@ -69,7 +67,7 @@ type broker struct {
 	starts     int
 }
 
-// New returns an empty cluster. Format formats its disks.
+// New returns a cluster without brokers. Call Format to give it an ID and a metadata version.
 func New() *Kafka {
 	return &Kafka{
 		brokers: map[int32]*broker{}, dynamic: map[int32]map[string]string{}, defaults: map[string]string{},
@@ -113,7 +111,7 @@ func (k *Kafka) Start(id int32, version, file string) {
 	}
 }
 
-// options reads a properties file as the operator writes it.
+// options parses a properties file in the form that the operator writes.
 func options(file string) map[string]string {
 	read := map[string]string{}
 	for line := range strings.Lines(file) {
@@ -175,7 +173,7 @@ func (k *Kafka) registered() []int32 {
 	return ids
 }
 
-// SetQuorum sets the controllers, the active one first. All are caught up.
+// SetQuorum sets the voters of the quorum. The first ID is the active controller, and all voters are caught up.
 func (k *Kafka) SetQuorum(ids ...int32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -192,28 +190,28 @@ func (k *Kafka) SetMetadataVersion(version string) {
 	k.metadata = version
 }
 
-// SetELR switches KIP-966's feature on or off.
+// SetELR turns eligible leader replicas (KIP-966) on or off.
 func (k *Kafka) SetELR(on bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.elr = on
 }
 
-// Dynamic returns a copy of the dynamic options of a broker, registered or not.
+// Dynamic returns a copy of the dynamic configs of a broker, registered or not.
 func (k *Kafka) Dynamic(id int32) map[string]string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return maps.Clone(k.dynamic[id])
 }
 
-// Defaults returns a copy of the dynamic options of all brokers.
+// Defaults returns a copy of the cluster-wide dynamic configs.
 func (k *Kafka) Defaults() map[string]string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return maps.Clone(k.defaults)
 }
 
-// SetDynamic sets an option on a broker, as somebody else would.
+// SetDynamic sets a dynamic config on a broker, as an administrator would.
 func (k *Kafka) SetDynamic(id int32, name, value string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -228,7 +226,7 @@ func (k *Kafka) set(id int32, name, value string) {
 	k.dynamic[id][name] = value
 }
 
-// ApplyNow applies the dynamic options of all brokers.
+// ApplyNow applies the dynamic configs of all brokers.
 func (k *Kafka) ApplyNow() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -239,8 +237,8 @@ func (k *Kafka) ApplyNow() {
 
 func (k *Kafka) apply(id int32) { k.applied[id] = maps.Clone(k.dynamic[id]) }
 
-// Wrong returns the requests that must never be made: to unregister a broker that still holds
-// replicas, or whose dynamic options would remain.
+// Wrong describes the requests that the operator must never make, such as unregistering a broker that still runs, holds
+// replicas or has dynamic configs.
 func (k *Kafka) Wrong() []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -16,8 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
-// byStrimzi reports whether Strimzi wrote an object for this cluster. It gives those of a node to the node's pool.
-func byStrimzi(o client.Object, kafka *apiv1.Kafka) bool {
+// isWrittenByStrimzi reports whether Strimzi wrote an object for this cluster. Strimzi makes the Kafka the owner, or the
+// node pool if the object belongs to a node.
+func isWrittenByStrimzi(o client.Object, kafka *apiv1.Kafka) bool {
 	labels := o.GetLabels()
 	return labels[apiv1.LabelManagedBy] == podsets.Strimzi && labels[apiv1.LabelCluster] == kafka.Name &&
 		!slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool {
@@ -27,14 +28,16 @@ func byStrimzi(o client.Object, kafka *apiv1.Kafka) bool {
 
 func isPool(r metav1.OwnerReference) bool { return isKind(r, apiv1.KindKafkaNodePool) }
 
-// mayAdopt reports whether a claim that Strimzi wrote is a disk of this cluster. One that is older than the Kafka
-// may have the data of an earlier cluster, unless the node has run with it, or a user has given it the cluster's ID.
+// mayAdopt reports whether a PVC that Strimzi wrote is a disk of this cluster. A PVC that is older than the Kafka may hold
+// the data of an earlier cluster, so it is adopted only if the node has run with it, or if a user has annotated it with the
+// cluster ID.
 func mayAdopt(claim client.Object, kafka *apiv1.Kafka, c plan.Change) bool {
 	created, id := claim.GetCreationTimestamp(), claim.GetAnnotations()[apiv1.AnnotationClusterID]
-	return byStrimzi(claim, kafka) && (!created.Before(&kafka.CreationTimestamp) || c.WasMounted || id != "" && id == kafka.Status.ClusterID)
+	return isWrittenByStrimzi(claim, kafka) && (!created.Before(&kafka.CreationTimestamp) || c.WasMounted || id != "" && id == kafka.Status.ClusterID)
 }
 
-// createOrAdopt creates an object. It takes over a claim that Strimzi wrote for the cluster.
+// createOrAdopt creates an object. If the object is a PVC that Strimzi has already written for the cluster, it adopts the
+// PVC.
 func (w *Writer) createOrAdopt(ctx context.Context, c plan.Change) error {
 	// The client overwrites its argument with the API server's answer, and later steps still use the plan's objects.
 	sent, _ := c.Object.DeepCopyObject().(client.Object)
@@ -54,8 +57,9 @@ func (w *Writer) HasCreated(o client.Object) bool {
 	return created
 }
 
-// adoptClaim takes over a claim. It no longer belongs to its pool, whose deletion would delete it without the checks
-// of a scale-down. Its size is changed in a later reconciliation, like that of the cluster's other claims.
+// adoptClaim takes over a PVC from Strimzi. It removes the node pool from the PVC's owners, because deleting the pool would
+// otherwise delete the PVC without the scale-down checks. A later reconciliation resizes the PVC, like any other PVC of the
+// cluster.
 func (w *Writer) adoptClaim(ctx context.Context, desired *corev1.PersistentVolumeClaim, c plan.Change) error {
 	var list corev1.PersistentVolumeClaimList
 	err := w.live.List(ctx, &list, client.InNamespace(desired.Namespace), client.MatchingFields{metav1.ObjectNameField: desired.Name})

@@ -19,8 +19,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 )
 
-// readCertificates reads the certificates of a cluster. cert-manager may be installed or removed while the
-// operator runs, so its resources are not watched: it changes a Secret whenever it issues a certificate.
+// readCertificates reads the certificates of a cluster. cert-manager may be installed or removed while the operator runs, so
+// its resources are not watched. Watching Secrets is enough, because cert-manager changes a Secret whenever it issues a
+// certificate.
 func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s *plan.State) error {
 	if s.NoCertManager = !r.Certificates; s.NoCertManager {
 		return nil
@@ -29,7 +30,7 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 	if err := r.Objects.List(ctx, &secrets, ofCluster(k)...); err != nil {
 		return fmt.Errorf("listing the Secrets of Kafka %s: %w", k, err)
 	}
-	// Their labels are enough: cert-manager may be their owner.
+	// Secrets are recognized by their labels alone, because their owner may be a cert-manager resource.
 	s.Secrets = make(map[string]*corev1.Secret, len(secrets.Items))
 	for i := range secrets.Items {
 		s.Secrets[secrets.Items[i].Name] = &secrets.Items[i]
@@ -61,8 +62,9 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 	return nil
 }
 
-// readOtherSecrets reads the CAs of Strimzi or the user, and that of the user's issuer. Other Secrets that have
-// the name of one of the cluster's are not read: what is read under such a name is overwritten.
+// readOtherSecrets reads the CA Secrets that Strimzi or the user created, and the CA of the user's issuer. An unrelated
+// Secret that merely has the name of one of the cluster's CAs is left out of s.Secrets, because the operator may overwrite
+// any Secret listed there.
 func (r Reader) readOtherSecrets(ctx context.Context, k types.NamespacedName, s *plan.State) error {
 	for _, name := range clustercerts.NamesOfCAs(k.Name) {
 		if s.Secrets[name] != nil {
@@ -89,11 +91,11 @@ func (r Reader) readOtherSecrets(ctx context.Context, k types.NamespacedName, s 
 	return err
 }
 
-// isStrimzisCA reports whether a Secret with the name of one of Strimzi's CAs has the labels by which Strimzi finds
-// it. A user who brings an own CA sets only these, before creating the Kafka
-// (https://strimzi.io/docs/operators/latest/deploying#installing-your-own-ca-certificates-str), and a backup may be
-// restored in this order, too. The Secrets of a CA that the Kafka declares as the user's are never written, so they may
-// belong to something that copies them from a vault.
+// isStrimzisCA reports whether a Secret with the name of one of Strimzi's CAs has the labels by which Strimzi finds it. A
+// user who brings their own CA sets only these labels, before creating the Kafka
+// (https://strimzi.io/docs/operators/latest/deploying#installing-your-own-ca-certificates-str), and a backup may be restored
+// in this order, too. The Secrets of a CA that the Kafka declares as the user's are never written, so they may be owned by a
+// tool that copies them from a vault.
 func isStrimzisCA(secret *corev1.Secret, kafka *apiv1.Kafka) bool {
 	if secret.Labels[apiv1.LabelKind] != apiv1.KindKafka || secret.Labels[apiv1.LabelCluster] != kafka.Name {
 		return false

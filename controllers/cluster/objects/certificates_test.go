@@ -20,9 +20,9 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-// Sluice overwrites the Secrets that it read as the cluster's, so whoever can write a Kafka must not be able to
-// make those of others count.
-func TestSecretsOfOthersAreNotTheClusters(t *testing.T) {
+// Sluice overwrites the Secrets that it considers the cluster's, so a user who can write a Kafka must not be able to pass
+// off other Secrets as the cluster's.
+func TestForeignSecretsAreNotReadAsTheClustersCAs(t *testing.T) {
 	t.Parallel()
 	created := metav1.NewTime(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	before := metav1.NewTime(created.Add(-time.Hour))
@@ -71,7 +71,7 @@ func TestSecretsOfOthersAreNotTheClusters(t *testing.T) {
 	}
 }
 
-func TestATakenNameNeverAdvisesDeletingACA(t *testing.T) {
+func TestNameConflictMessageNeverAdvisesDeletingACA(t *testing.T) {
 	t.Parallel()
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns"}}
 	for secret, want := range map[string]string{

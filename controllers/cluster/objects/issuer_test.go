@@ -14,7 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-// The stored cluster has real certificates. That of the CA of its users stands in for those of another issuer.
+// The stored cluster has real certificates. The certificate of its clients CA stands in for certificates from another
+// issuer.
 func TestBrokersDoNotChangeToCertificatesThatClientsCannotVerify(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ named, mounted, restarts bool }{
@@ -78,7 +79,7 @@ func TestNewNodesWaitForCertificatesThatClientsCanVerify(t *testing.T) {
 	}
 }
 
-// useForeignIssuer returns the Secret whose certificate stands for those of the issuer.
+// useForeignIssuer returns the Secret whose certificate stands in for the issuer's certificates.
 func useForeignIssuer(s *plan.State, named bool) *corev1.Secret {
 	s.Kafka.Annotations[apiv1.AnnotationClusterIssuer] = "corporate"
 	foreign := s.Secrets[s.Kafka.Name+"-clients-ca-issued"]

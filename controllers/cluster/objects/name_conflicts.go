@@ -23,13 +23,13 @@ import (
 // errNameTaken reports that an object that the cluster needs exists and belongs to somebody else.
 var errNameTaken = errors.New("an object of this name exists and does not belong to the cluster")
 
-// ownerConflict says who owns an object if it does not belong to the cluster; empty if it does. An
-// owner of the same name with another UID is the Kafka before it was deleted and created again.
+// ownerConflict describes who owns an object that does not belong to the cluster. It returns "" if the object does belong to
+// the cluster. An owner with the Kafka's name but another UID is the same Kafka before it was deleted and recreated.
 //
-// Claims that outlive their cluster have no owner. Their labels are enough, because they may have
-// been restored from a backup. Any other object without an owner was left by a Kafka that was
-// deleted with --cascade=orphan if Sluice wrote it, or else is a user's own. Caches hold no
-// managedFields, so there the labels decide.
+// PVCs that outlive their cluster have no owner. They are recognized by their labels alone, because they may have been
+// restored from a backup. Any other object without an owner belongs to the cluster only if Sluice wrote it, in which case it
+// was left by a Kafka that was deleted with --cascade=orphan. Cached objects have no managedFields, so only their labels are
+// checked.
 func ownerConflict(o client.Object, cluster string) string {
 	owners, labelled := o.GetOwnerReferences(), o.GetLabels()[apiv1.LabelCluster]
 	switch {
@@ -37,7 +37,7 @@ func ownerConflict(o client.Object, cluster string) string {
 		return ""
 	case len(owners) > 0:
 		return fmt.Sprintf("belongs to %s %s", owners[0].Kind, owners[0].Name)
-	case !bySluice(o):
+	case !isWrittenBySluice(o):
 		return "has no owner and was not created by Sluice"
 	case labelled != cluster:
 		return "belongs to Kafka " + labelled
@@ -52,7 +52,7 @@ func isKind(r metav1.OwnerReference, kind string) bool {
 	return err == nil && group.Group == apiv1.Group && r.Kind == kind
 }
 
-func bySluice(o client.Object) bool {
+func isWrittenBySluice(o client.Object) bool {
 	labels, fields := o.GetLabels(), o.GetManagedFields()
 	if labels[apiv1.LabelManagedBy] != apiv1.FieldManager && labels[apiv1.LabelFacts] != "true" {
 		return false
@@ -65,9 +65,9 @@ func bySluice(o client.Object) bool {
 		slices.ContainsFunc(fields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == apiv1.FieldManager })
 }
 
-// createIfFree creates a missing object of the cluster. If an object of its name belongs to somebody
-// else, which an apply would take over, it returns errNameTaken, and a condition names the owner. The
-// name is reserved meanwhile, because another cluster may create the same object.
+// createIfFree creates a missing object of the cluster, unless an object with that name belongs to somebody else: a
+// server-side apply would take that object over. In that case it returns errNameTaken, and a condition names the owner. The
+// name is reserved during the call, because another cluster may be creating an object with the same name.
 func (w *Writer) createIfFree(ctx context.Context, change plan.Change, create func() error) error {
 	desired := change.Object
 	gvk, err := apiutil.GVKForObject(desired, w.client.Scheme())
@@ -92,9 +92,10 @@ func (w *Writer) createIfFree(ctx context.Context, change plan.Change, create fu
 	return create()
 }
 
-// checkName returns errNameTaken unless the cluster may use a name. It frees that of a ConfigMap which Strimzi wrote for it.
+// checkName returns errNameTaken unless the cluster may use a name. If the name belongs to a ConfigMap that Strimzi wrote
+// for the cluster, it deletes that ConfigMap.
 func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk schema.GroupVersionKind, c plan.Change) error {
-	// A list by name needs no other permission than the caches.
+	// Unlike a get, a list by name needs only the permission that the caches already have.
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(gvk.GroupVersion().WithKind(gvk.Kind + "List"))
 	err := w.live.List(ctx, list, client.InNamespace(namespace), client.MatchingFields{metav1.ObjectNameField: name})
@@ -104,8 +105,8 @@ func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk sche
 	for i := range list.Items {
 		existing := &list.Items[i]
 		existing.SetGroupVersionKind(gvk)
-		if gvk.Kind == "ConfigMap" && byStrimzi(existing, w.kafka) {
-			// An apply would keep its other keys and its owner.
+		if gvk.Kind == "ConfigMap" && isWrittenByStrimzi(existing, w.kafka) {
+			// An apply would keep the ConfigMap's other keys and its owner.
 			return w.Delete(ctx, existing)
 		}
 		if whose := w.otherOwner(existing, c); whose != "" {
@@ -116,12 +117,13 @@ func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk sche
 	return nil
 }
 
-// otherOwner is ownerConflict, except for the objects that others write for the cluster.
+// otherOwner is like ownerConflict, but also accepts the Secrets that cert-manager and the PVCs that Strimzi wrote for the
+// cluster.
 func (w *Writer) otherOwner(existing *metav1.PartialObjectMetadata, c plan.Change) string {
 	switch {
 	case existing.Kind == "Secret" && isLabelled(existing, w.kafka.Name): // cert-manager wrote it
 		return ""
-	case existing.Kind != "PersistentVolumeClaim" || !byStrimzi(existing, w.kafka):
+	case existing.Kind != "PersistentVolumeClaim" || !isWrittenByStrimzi(existing, w.kafka):
 		return ownerConflict(existing, w.kafka.Name)
 	case mayAdopt(existing, w.kafka, c):
 		return ""
@@ -134,17 +136,17 @@ func isLabelled(o client.Object, cluster string) bool {
 	return labels[apiv1.LabelManagedBy] == apiv1.FieldManager && labels[apiv1.LabelCluster] == cluster
 }
 
-// hasOtherOwner reports whether something else than a Kafka of this name owns an object.
+// hasOtherOwner reports whether anything other than a Kafka of this name owns an object.
 func hasOtherOwner(o client.Object, kafka *apiv1.Kafka) bool {
 	return slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return !isKafka(r) || r.Name != kafka.Name })
 }
 
-// nameConflicts collects the objects of others that have the names of the cluster's own. Nodes are
-// created concurrently.
+// nameConflicts collects the objects that have a name that the cluster needs, but belong to somebody else. It has a lock
+// because nodes are created concurrently.
 type nameConflicts struct {
 	mu      sync.Mutex
 	objects []string
-	// secrets are the names of those that are Secrets.
+	// secrets are the names of the conflicting Secrets.
 	secrets []string
 }
 
@@ -157,7 +159,7 @@ func (n *nameConflicts) add(kind, name, whose string) {
 	}
 }
 
-// message is empty if no name is taken.
+// message describes the conflicts; empty if there are none.
 func (n *nameConflicts) message(kafka *apiv1.Kafka) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -169,7 +171,8 @@ func (n *nameConflicts) message(kafka *apiv1.Kafka) string {
 		". Sluice does not change them: rename this Kafka or its node pool" + n.alternative(kafka)
 }
 
-// alternative to renaming is never to delete a Secret, which may have the only copy of a CA's key.
+// alternative suggests what the user can do instead of renaming the Kafka. It never suggests deleting a Secret, which may
+// hold the only copy of a CA's key.
 func (n *nameConflicts) alternative(kafka *apiv1.Kafka) string {
 	cas := slices.DeleteFunc(clustercerts.NamesOfCAs(kafka.Name), func(name string) bool { return !slices.Contains(n.secrets, name) })
 	switch {
@@ -181,7 +184,7 @@ func (n *nameConflicts) alternative(kafka *apiv1.Kafka) string {
 	return ", or delete the objects if nobody needs them"
 }
 
-// IsOwn reports whether an existing object belongs to the cluster. If not, TakenNames names it.
+// IsOwn reports whether an existing object belongs to the cluster. If not, it records the conflict for TakenNames.
 func (w *Writer) IsOwn(kind string, o client.Object) bool {
 	owner := ownerConflict(o, w.kafka.Name)
 	if owner != "" {

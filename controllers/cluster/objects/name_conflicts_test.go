@@ -10,7 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestOtherOwner(t *testing.T) {
+func TestOwnerConflictDescribesWhoOwnsAForeignObject(t *testing.T) {
 	yes := true
 	ours := map[string]string{apiv1.LabelCluster: "c", apiv1.LabelManagedBy: apiv1.FieldManager}
 	owned := func(kind, name string) []metav1.OwnerReference {

@@ -27,19 +27,20 @@ import (
 
 // Reader reads clusters from Kubernetes: through caches or from the API server.
 type Reader struct {
-	// Resources are Strimzi's, Objects are those that the operator creates for a cluster.
+	// Resources reads the custom resources of Strimzi's API, and Objects reads the objects that the operator creates for a
+	// cluster.
 	Resources, Objects client.Reader
-	// Live reads what no cache holds.
+	// Live reads objects that are not cached from the API server.
 	Live client.Reader
 	// Mapper has the kinds that the API server serves.
 	Mapper meta.RESTMapper
-	// Certificates permits to read Secrets and cert-manager's resources.
+	// Certificates permits reading Secrets and cert-manager's resources.
 	Certificates bool
 	// Namespaced is set if the operator may not read Kubernetes nodes.
 	Namespaced bool
 }
 
-// Kafka reads a Kafka; nil is one that does not exist.
+// Kafka reads a Kafka. It returns nil if the Kafka does not exist.
 func (r Reader) Kafka(ctx context.Context, k types.NamespacedName) (*apiv1.Kafka, error) {
 	kafka := &apiv1.Kafka{}
 	err := r.Resources.Get(ctx, k, kafka)
@@ -108,7 +109,7 @@ func (r Reader) readStrimzi(ctx context.Context, k types.NamespacedName, s *plan
 		return err
 	}
 	s.StrimziPods, s.HasEntityOperator = pods.Nodes, len(pods.EntityOperator) > 0
-	if s.IsContested() && len(s.Pods) == 0 { // whole pod sets are large
+	if s.IsContested() && len(s.Pods) == 0 { // read only when needed, because full StrimziPodSets are large
 		s.PodSetsHadPods, err = podsets.HadPods(ctx, r.Mapper, r.Live, k)
 	}
 	return err
@@ -155,7 +156,8 @@ func (r Reader) readObjects(ctx context.Context, k types.NamespacedName, s *plan
 	s.Trust = byName(configMaps.Items, k.Name, false)[brokerpod.TrustConfigMapName(k.Name)]
 	s.SetRevisions(revisions.Items)
 	s.RestoreRevisions()
-	// The facts do not have these labels: admission selects them by another.
+	// The facts ConfigMap is read by name. It lacks the labels of the other objects, because admission selects it by another
+	// label.
 	published := &corev1.ConfigMap{}
 	err := r.Live.Get(ctx, types.NamespacedName{Namespace: k.Namespace, Name: facts.Name(k.Name)}, published)
 	if err == nil {
@@ -169,8 +171,8 @@ func ofCluster(k types.NamespacedName) []client.ListOption {
 	return []client.ListOption{client.InNamespace(k.Namespace), client.MatchingLabels{apiv1.LabelCluster: k.Name, apiv1.LabelManagedBy: apiv1.FieldManager}}
 }
 
-// byName are the objects of a cluster by name: those of its nodes, which have the label of a pool, or
-// all.
+// byName indexes the objects that belong to a cluster by name. If ofNodes is true, it keeps only the objects of Kafka nodes,
+// which have a pool label.
 func byName[T any, P interface {
 	*T
 	client.Object
@@ -185,8 +187,8 @@ func byName[T any, P interface {
 	return objects
 }
 
-// readRacks reads the rack of the Kubernetes nodes that run pods whose ConfigMap has no rack yet. A
-// node without the label has an empty rack, or the container would wait forever.
+// readRacks reads the rack of the Kubernetes nodes that run pods whose ConfigMap has no rack yet. A node without the label
+// gets an empty rack, because otherwise the container would wait forever.
 func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 	rackKey := brokerpod.RackKey(brokerpod.Input{Kafka: s.Kafka})
 	if rackKey == "" || s.RacksUnreadable {
@@ -214,8 +216,8 @@ func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 	return nil
 }
 
-// AutoRebalances are the KafkaRebalances that this operator created when a cluster was scaled.
-// Strimzi's have the same names and finalizer, but no owner.
+// AutoRebalances returns the KafkaRebalances that this operator created when a cluster was scaled. Those that Strimzi
+// creates have the same names and finalizer, but no owner.
 func (r Reader) AutoRebalances(ctx context.Context, k types.NamespacedName) ([]*apiv1.KafkaRebalance, error) {
 	rebalances, err := r.rebalances(ctx, k.Namespace)
 	return slices.DeleteFunc(rebalances, func(rebalance *apiv1.KafkaRebalance) bool {

@@ -16,7 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// These objects belong to others, and are not watched. Their changes take effect with the next resync.
+// The objects that this file reads do not belong to the operator and are not watched. A change to one of them takes effect
+// at the next resync.
 
 func (r Reader) readNodeAddresses(ctx context.Context, s *plan.State) error {
 	s.NodeAddresses = map[string][]corev1.NodeAddress{}
@@ -34,9 +35,10 @@ func (r Reader) readNodeAddresses(ctx context.Context, s *plan.State) error {
 	return nil
 }
 
-// readCordonedMachines finds the machines that are being drained. It reads no Node unless a cordon keeps a pod from starting.
+// readCordonedMachines finds the Kubernetes nodes that are cordoned, as they are during a drain. It reads Nodes only if a
+// cordon keeps a pod from being scheduled.
 func (r Reader) readCordonedMachines(ctx context.Context, s *plan.State) error {
-	if r.Namespaced || !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), meetsCordon) {
+	if r.Namespaced || !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), isBlockedByCordon) {
 		return nil
 	}
 	s.CordonedMachines = map[string]bool{}
@@ -54,9 +56,9 @@ func (r Reader) readCordonedMachines(ctx context.Context, s *plan.State) error {
 	return nil
 }
 
-// meetsCordon reports whether a cordoned machine is among the scheduler's reasons for not placing a pod
+// isBlockedByCordon reports whether a cordoned Kubernetes node is among the scheduler's reasons for not placing a pod
 // (ErrReasonUnschedulable in pkg/scheduler/framework/plugins/nodeunschedulable of Kubernetes).
-func meetsCordon(pod *corev1.Pod) bool {
+func isBlockedByCordon(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodScheduled && strings.Contains(c.Message, "node(s) were unschedulable")
 	})
@@ -89,5 +91,5 @@ func (r Reader) readListenerSecrets(ctx context.Context, s *plan.State) (err err
 	return nil
 }
 
-// isObjectName keeps a mistyped name, for which a request would fail, from stopping the whole reconciliation.
+// isObjectName reports whether a name is valid. A request for an invalid name would fail and stop the whole reconciliation.
 func isObjectName(name string) bool { return len(validation.IsDNS1123Subdomain(name)) == 0 }

@@ -85,10 +85,9 @@ func withTodaysLogging(s *plan.State) {
 	}
 }
 
-// The plan compares the revisions and hashes of pods, the ConfigMaps of nodes and of CAs, the annotations of
-// claims and Certificates, and the Secrets of CAs with its own. If a change has to restart the nodes, say so in
-// docs/guides/upgrade.md.
-func TestReleasedClustersGoOnUnchanged(t *testing.T) {
+// The plan compares the revisions and hashes of pods, the ConfigMaps of nodes and of CAs, the annotations of PVCs and
+// Certificates, and the Secrets of CAs with its own. If a change has to restart the nodes, say so in docs/guides/upgrade.md.
+func TestClustersOfEarlierReleasesKeepRunningUnchanged(t *testing.T) {
 	t.Parallel()
 	for file, encrypted := range map[string]bool{"cluster.jsonl": true, "plain-cluster.jsonl": false} {
 		t.Run(file, func(t *testing.T) {
@@ -113,7 +112,7 @@ func TestReleasedClustersGoOnUnchanged(t *testing.T) {
 }
 
 // Release 0.2.0 stores a hash of what it applied. If the hash were computed differently, every object would be written again.
-func TestAReleasedClusterWithHashesOnlyRecordsThatItNeedsNoOptIn(t *testing.T) {
+func TestUpgradeOfAClusterWithAppliedHashesWritesOnlyItsOptIns(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.Third, "cluster.jsonl")
 	p, changes := decideReleased(t, s)
@@ -134,7 +133,7 @@ func TestAReleasedClusterWithHashesOnlyRecordsThatItNeedsNoOptIn(t *testing.T) {
 
 // The external Services, the advertised addresses, the hosts in certificates, the exporter's rules and the recorded opt-ins
 // all have to be read as release 0.3.0 meant them. Otherwise an upgrade would restart brokers, or open or close a port.
-func TestReleasedClustersKeepTheirExternalAccessAndMetrics(t *testing.T) {
+func TestClustersOfEarlierReleasesKeepTheirExternalAccessAndMetrics(t *testing.T) {
 	t.Parallel()
 	for file, want := range map[string]struct {
 		external []string
@@ -178,7 +177,7 @@ func TestReleasedClustersKeepTheirExternalAccessAndMetrics(t *testing.T) {
 }
 
 // In release 0.3.0, a listener overrode the templates of its Services, and a load balancer could lack the annotations of the others.
-func TestReleasedLoadBalancersStayAsTheyAre(t *testing.T) {
+func TestLoadBalancersOfAnEarlierReleaseAreNotChanged(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.Fourth, "load-balancer-cluster.jsonl")
 	p, changes := decideReleased(t, s)
@@ -195,7 +194,7 @@ func TestReleasedLoadBalancersStayAsTheyAre(t *testing.T) {
 }
 
 // The revision stays the same, so neither an upgrade nor a rollback restarts a pod for the default anti-affinity.
-func TestAReleasedPodIsSpreadWhenItIsCreatedAgain(t *testing.T) {
+func TestPodOfAnEarlierReleaseGetsAntiAffinityWhenItIsRecreated(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.Fourth, "cluster.jsonl")
 	const name = "my-cluster-brokers-0"
@@ -211,7 +210,7 @@ func TestAReleasedPodIsSpreadWhenItIsCreatedAgain(t *testing.T) {
 	}
 }
 
-// isOnlyKeptFromPruning reports whether a change adds the annotations for Argo CD to a claim, and nothing else.
+// isOnlyKeptFromPruning reports whether a change adds the annotations for Argo CD to a PVC, and nothing else.
 func isOnlyKeptFromPruning(c plan.Change) bool {
 	live, ok := c.Live.(*corev1.PersistentVolumeClaim)
 	if !ok {
@@ -261,7 +260,7 @@ func TestTheClusterOfTheFirstReleaseRestartsOnItsDisks(t *testing.T) {
 	}
 }
 
-func TestAReleasedClaimOfARemovedVolumeIsNotMountedAgain(t *testing.T) {
+func TestPVCOfAVolumeRemovedByAnEarlierReleaseIsNotMountedAgain(t *testing.T) {
 	t.Parallel()
 	for id, restarts := range map[int64]bool{1: false, 2: true} {
 		s := readReleased(t, stored.Second, "plain-cluster.jsonl")
@@ -275,7 +274,7 @@ func TestAReleasedClaimOfARemovedVolumeIsNotMountedAgain(t *testing.T) {
 	}
 }
 
-func TestReleasedRevisionsOpenWhole(t *testing.T) {
+func TestControllerRevisionsOfEarlierReleasesAreDecodedCompletely(t *testing.T) {
 	t.Parallel()
 	for _, from := range []struct {
 		release stored.Release

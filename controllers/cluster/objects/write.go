@@ -21,12 +21,12 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-// Writers write the objects of clusters.
+// Writers holds the state that the Writers of all clusters share.
 type Writers struct {
 	client client.Client
-	// live reads what no cache holds.
+	// live reads objects that are not cached from the API server.
 	live client.Reader
-	// creating are the names of objects that are being created, with their clusters.
+	// creating maps the name of each object that is being created to the name of its cluster.
 	creating sync.Map
 }
 
@@ -35,34 +35,34 @@ func NewWriters(c client.Client, live client.Reader) *Writers {
 	return &Writers{client: c, live: live}
 }
 
-// For returns a writer for one cluster. Without a Kafka it can change and delete objects, but not
-// create any by Change.
+// For returns a writer for one cluster. If kafka is nil, the writer's Change method can change and delete objects, but
+// cannot create any.
 func (w *Writers) For(kafka *apiv1.Kafka) *Writer { return &Writer{Writers: w, kafka: kafka} }
 
-// Writer writes the objects of one cluster. All writes have the operator's own field manager (see
-// apiv1.FieldManager), and none changes an object of others.
+// Writer writes the objects of one cluster. All writes have the operator's own field manager (see apiv1.FieldManager), and
+// none changes an object that belongs to somebody else.
 type Writer struct {
 	*Writers
 	kafka *apiv1.Kafka
-	// conflicts are the objects of others that have the names of the cluster's own.
+	// conflicts are the objects that have a name that the cluster needs, but belong to somebody else.
 	conflicts nameConflicts
-	// created has the objects of changes as keys. Nodes are created concurrently.
+	// created is the set of objects that Change has created. It is a sync.Map because nodes are created concurrently.
 	created sync.Map
 }
 
-// Patch writes the difference between an object as it was read, base, and as changed. It fails with a
-// conflict if the object changed since it was read.
+// Patch writes the difference between base, the object as it was read, and changed. It fails with a conflict if the object
+// was modified after it was read.
 func (w *Writer) Patch(ctx context.Context, changed, base client.Object) error {
 	return w.client.Patch(ctx, changed, client.MergeFromWithOptions(base, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 }
 
-// PatchStatus does the same for the status of an object.
+// PatchStatus is like Patch, but writes the status of an object.
 func (w *Writer) PatchStatus(ctx context.Context, changed, base client.Object) error {
 	return w.client.Status().Patch(ctx, changed, client.MergeFromWithOptions(base, client.MergeFromWithOptimisticLock{}),
 		client.FieldOwner(apiv1.FieldManager))
 }
 
-// Create creates an object, whatever else has its name.
+// Create creates an object without checking for name conflicts first.
 func (w *Writer) Create(ctx context.Context, o client.Object, opts ...client.CreateOption) error {
 	return w.client.Create(ctx, o, append(opts, client.FieldOwner(apiv1.FieldManager))...)
 }
@@ -78,15 +78,15 @@ func (w *Writer) Apply(ctx context.Context, o client.Object, opts ...client.Appl
 		append(opts, client.FieldOwner(apiv1.FieldManager), client.ForceOwnership)...)
 }
 
-// Delete deletes the very object that was read, not a later one of the same name. It is no
-// error if the object does not exist.
+// Delete deletes the object that was read, but not a later object with the same name. It is not an error if the object does
+// not exist.
 func (w *Writer) Delete(ctx context.Context, o client.Object) error {
 	uid := o.GetUID()
 	return client.IgnoreNotFound(w.client.Delete(ctx, o, client.Preconditions{UID: &uid}))
 }
 
-// Evict deletes the very pod that was read unless a disruption budget forbids it: the cluster's own,
-// which also counts pods that others evict, or a user's.
+// Evict evicts the pod that was read, but not a later pod with the same name. The eviction can be refused by a user's PDB,
+// or by the cluster's own PDB, which also counts pods that others evict.
 func (w *Writer) Evict(ctx context.Context, pod *corev1.Pod, opts ...client.SubResourceCreateOption) error {
 	return client.IgnoreNotFound(w.client.SubResource("eviction").Create(ctx, pod, &policyv1.Eviction{
 		ObjectMeta:    metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name},
@@ -94,7 +94,7 @@ func (w *Writer) Evict(ctx context.Context, pod *corev1.Pod, opts ...client.SubR
 	}, opts...))
 }
 
-// ChangeAll makes changes one after another, up to the first that fails.
+// ChangeAll makes the changes in order, and stops at the first failure.
 func (w *Writer) ChangeAll(ctx context.Context, changes []plan.Change) error {
 	for _, c := range changes {
 		if err := w.Change(ctx, c); err != nil {
@@ -132,7 +132,7 @@ func (w *Writer) Change(ctx context.Context, c plan.Change) error {
 	return nil
 }
 
-// unstructuredOf is an object in the form that a server-side apply needs.
+// unstructuredOf converts an object to the form that a server-side apply needs.
 func unstructuredOf(scheme *runtime.Scheme, o client.Object) (map[string]any, error) {
 	gvks, _, err := scheme.ObjectKinds(o)
 	if err != nil || len(gvks) == 0 {

@@ -17,10 +17,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// A broker's advertised addresses are in its file, so it is neither created nor restarted until its Services have them,
-// and its certificate does, too. Only the address of its Kubernetes node comes later, while its container waits.
+// A broker's advertised addresses are in its configuration file, so the broker is neither created nor restarted until its
+// Services have addresses and its certificate covers them. The exception is the address of its Kubernetes node, which is
+// filled in after the pod is scheduled, while the container waits.
 
-// advertisedAddresses are those of a node that are known, by the port of the listener.
+// advertisedAddresses returns a node's known advertised addresses by listener port. missing describes an address that is not
+// known yet.
 func (p *Plan) advertisedAddresses(s *State, n nodepool.Node) (_ map[int64]apiv1.ListenerAddress, missing string) {
 	all := map[int64]apiv1.ListenerAddress{}
 	for _, l := range brokerconfig.Listeners(p.kafka) {
@@ -49,7 +51,8 @@ func (p *Plan) advertisedAddresses(s *State, n nodepool.Node) (_ map[int64]apiv1
 	return all, missing
 }
 
-// keptIngress returns the host that a broker advertises if its load balancer still has it, and otherwise the first.
+// keptIngress returns the host that a broker currently advertises if its load balancer still has that host. Otherwise, it
+// returns the load balancer's first host.
 func keptIngress(service *corev1.Service, current, first string) string {
 	if service != nil && current != "" && slices.ContainsFunc(service.Status.LoadBalancer.Ingress, func(i corev1.LoadBalancerIngress) bool {
 		return i.Hostname == current || i.IP == current
@@ -73,7 +76,7 @@ func (s *State) podHost(pod string) string {
 	return brokerconfig.PodHost(s.Kafka.Name, s.Kafka.Namespace, pod)
 }
 
-// pendingAddresses says who waits for what, and how to get out of a wait that may never end.
+// pendingAddresses says which brokers and listeners wait for an address, and how to end a wait that may be a deadlock.
 func (p *Plan) pendingAddresses(s *State) string {
 	message := words.List(p.addressWaits, words.Few)
 	for _, l := range brokerconfig.Listeners(p.kafka) {
@@ -95,10 +98,12 @@ func (n *Node) awaitsServiceWithoutEndpoints(s *State, l apiv1.KafkaListener) bo
 	return pod == nil || !labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(pod.Labels))
 }
 
-// provisioningTime is how long a cloud may take to create a load balancer, and an issuer to certify it. A longer wait is a fault.
+// provisioningTime is how long a cloud may take to create a load balancer, and an issuer to issue a certificate for its
+// address. A longer wait is a fault.
 const provisioningTime = 10 * time.Minute
 
-// hasAwaitedAddressesFor measures by the warning, which outlasts a restart of the operator.
+// hasAwaitedAddressesFor reports whether the AddressPending warning is at least d old. It uses the condition's timestamp,
+// which survives a restart of the operator.
 func (s *State) hasAwaitedAddressesFor(d time.Duration, now time.Time) bool {
 	return slices.ContainsFunc(s.Kafka.Status.Conditions, func(c apiv1.Condition) bool {
 		since, err := time.Parse(time.RFC3339, c.LastTransitionTime)
@@ -106,7 +111,8 @@ func (s *State) hasAwaitedAddressesFor(d time.Duration, now time.Time) bool {
 	})
 }
 
-// serviceAddress leaves out the parts that a Service, which may be nil, does not have yet.
+// serviceAddress returns a listener's address on a Service, which may be nil. The host or the port is empty if the Service
+// does not have it yet.
 func serviceAddress(service *corev1.Service, l apiv1.KafkaListener) (a apiv1.ListenerAddress) {
 	service = cmp.Or(service, &corev1.Service{})
 	if l.Type == apiv1.ListenerLoadBalancer {
@@ -125,8 +131,8 @@ func serviceAddress(service *corev1.Service, l apiv1.KafkaListener) (a apiv1.Lis
 	return a
 }
 
-// resolveHost returns the host that a broker should advertise on the listener with a port. It is empty while the
-// broker's Kubernetes node is needed and not known.
+// resolveHost returns the host that a broker should advertise on the listener with a port. It returns "" if the host is the
+// address of the broker's Kubernetes node, and that address is not known yet.
 func (s *State) resolveHost(n nodepool.Node, port int64, host string) string {
 	if !brokerconfig.HasNodePlaceholder(host) {
 		return host
@@ -154,7 +160,8 @@ func (s *State) nodeAddressesOf(name string) []corev1.NodeAddress {
 	return addresses
 }
 
-// ipFamilies are those in which a broker's node port is served. The API server fills them in if the listener sets none.
+// ipFamilies returns the IP families in which a broker's node port is served. It prefers the Service, on which the API
+// server fills them in if the listener sets none.
 func (s *State) ipFamilies(n nodepool.Node, port int64) []corev1.IPFamily {
 	for _, l := range s.Kafka.Spec.Kafka.Listeners {
 		if l.Port != port {
@@ -168,7 +175,7 @@ func (s *State) ipFamilies(n nodepool.Node, port int64) []corev1.IPFamily {
 	return nil
 }
 
-// writtenEndpoints are those of brokerpod.KeyAdvertised in a pod's ConfigMap.
+// writtenEndpoints returns the endpoints under the key brokerpod.KeyAdvertised of a pod's ConfigMap.
 func (s *State) writtenEndpoints(pod string) []brokerconfig.Endpoint {
 	return parseEndpoints(s.writtenListeners(pod))
 }
@@ -186,7 +193,8 @@ func parseEndpoints(listeners string) []brokerconfig.Endpoint {
 
 func formatEndpoints(endpoints []brokerconfig.Endpoint) string { return words.Join(endpoints, ",") }
 
-// resolvedEndpoints are those in the node's own file, with the present address of its Kubernetes node.
+// resolvedEndpoints returns the endpoints in the node's configuration file, with placeholders replaced by the current
+// address of its Kubernetes node.
 func (n *Node) resolvedEndpoints(s *State) []brokerconfig.Endpoint {
 	endpoints := n.configuredEndpoints()
 	for i, e := range endpoints {
@@ -195,7 +203,7 @@ func (n *Node) resolvedEndpoints(s *State) []brokerconfig.Endpoint {
 	return endpoints
 }
 
-// configuredEndpoints are those in the file that the node has until its next restart.
+// configuredEndpoints returns the endpoints in the configuration file that the node uses until its next restart.
 func (n *Node) configuredEndpoints() []brokerconfig.Endpoint {
 	if n.configMap == nil {
 		return nil
@@ -203,8 +211,8 @@ func (n *Node) configuredEndpoints() []brokerconfig.Endpoint {
 	return brokerconfig.Endpoints(brokerconfig.ParseContent(n.configMap.Data[brokerpod.KeyServerConfig]))
 }
 
-// issuedSecret names the Secret in which cert-manager has to certify an endpoint in addition to the pod's own names;
-// empty if it does not.
+// issuedSecret returns the name of the Secret whose certificate must cover an endpoint's host in addition to the pod's own
+// DNS names. It returns "" if cert-manager does not have to add the host to any certificate.
 func (s *State) issuedSecret(pod string, e brokerconfig.Endpoint) string {
 	switch {
 	case e.Host == s.podHost(pod):
@@ -226,8 +234,8 @@ func (s *State) missingCertificate(pod string, endpoints []brokerconfig.Endpoint
 	return ""
 }
 
-// certificateTime is how long a new pod waits for a certificate with the address of its Kubernetes node. Then it starts
-// without one, for the sake of its replicas and its other listeners.
+// certificateTime is how long a new pod waits for a certificate with the address of its Kubernetes node. After that, the pod
+// starts without such a certificate, so that its replicas and its other listeners are available.
 const certificateTime = 2 * time.Minute
 
 func scheduledAt(pod *corev1.Pod) time.Time {
@@ -252,9 +260,9 @@ func (n *Node) needsNodeAddress() bool {
 	return n.configMap != nil && brokerconfig.HasNodePlaceholder(n.configMap.Data[brokerpod.KeyServerConfig])
 }
 
-// withNodeAddress returns the node's ConfigMap with brokerpod.KeyAdvertised if its pod needs that and may start, and
-// says what is missing. The key never changes while the pod exists. So it says what the broker advertises, even after the
-// kubelet has restarted its container.
+// withNodeAddress returns the node's ConfigMap, with the key brokerpod.KeyAdvertised added if the pod needs the key and may
+// start. missing says what the pod still lacks. The key never changes while the pod exists, so it always shows what the
+// broker advertises, even after the kubelet has restarted the container.
 func (n *Node) withNodeAddress(s *State) (_ *corev1.ConfigMap, missing string) {
 	if !n.needsNodeAddress() {
 		return n.configMap, ""

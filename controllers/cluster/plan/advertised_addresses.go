@@ -36,19 +36,20 @@ const (
 	ReasonAddressShared   = "AddressShared"
 )
 
-// addressStableTime is how long a new address must last before a broker is restarted for it. It begins again when the
+// addressStableTime is how long a new address must last before a broker is restarted for it. The wait starts over when the
 // operator restarts.
 const addressStableTime = 2 * time.Minute
 
-// addressChange is a difference between the addresses that a running broker advertises and those that it has.
+// addressChange is a difference between the addresses that a running broker advertises and the addresses at which it can now
+// be reached.
 type addressChange struct {
 	// difference names both addresses; empty if there is none.
 	difference string
 	pod        types.UID
-	// restarts reports that the broker is going to be restarted for it.
+	// restarts reports that the broker is going to be restarted to pick up the new address.
 	restarts bool
-	// since is when the difference was first seen. isRecent reports that this was less than addressStableTime ago, and
-	// isDue that it was not, and that the certificate has the new address.
+	// since is when the difference was first seen. isRecent reports that this was less than addressStableTime ago. isDue
+	// reports that addressStableTime has passed and that the certificate covers the new address.
 	since           time.Time
 	isRecent, isDue bool
 }
@@ -57,7 +58,8 @@ func (c addressChange) isDueFor(pod *corev1.Pod) bool {
 	return c.isDue && podIsReady(pod) && pod.UID == c.pod
 }
 
-// compareAddresses sets the addressChange and the addressTypes of a broker. file is that of its next pod.
+// compareAddresses sets the addressChange and the addressTypes of a broker. file is the configuration file of the broker's
+// next pod.
 func (p *Plan) compareAddresses(s *State, m *Node, file brokerconfig.File, observation observed.Cluster) {
 	if !m.Broker || m.configMap == nil {
 		return
@@ -95,8 +97,9 @@ func (p *Plan) compareAddresses(s *State, m *Node, file brokerconfig.File, obser
 	}
 }
 
-// changedLoadBalancers returns the hosts of a broker's load balancers by the port of the listener, if nothing but these
-// hosts distinguishes its next pod from the running one. With any other change, the broker is restarted anyway.
+// changedLoadBalancers returns the new hosts of a broker's load balancers by listener port, if these hosts are the only
+// difference between the running pod and the next pod. Otherwise it returns nil, because any other change restarts the
+// broker anyway.
 func (p *Plan) changedLoadBalancers(m *Node, pod *corev1.Pod, file brokerconfig.File) map[int64]string {
 	if m.desired == brokerpod.Revision(pod) {
 		return nil
@@ -149,7 +152,8 @@ func addressDifference(running, desired []brokerconfig.Endpoint) string {
 // loadBalancerType is the type of a load balancer's address in apiv1.AnnotationAddressTypes.
 const loadBalancerType = "LoadBalancer"
 
-// addressType is that of a node's address in apiv1.AnnotationAddressTypes, such as ExternalIP/IPv4.
+// addressType returns the type of a Kubernetes node's address as apiv1.AnnotationAddressTypes lists it, such as
+// ExternalIP/IPv4.
 func addressType(a corev1.NodeAddress) string {
 	return strings.TrimSuffix(string(a.Type)+"/"+string(brokerconfig.FamilyOf(a.Address)), "/")
 }
@@ -183,7 +187,8 @@ func (n *Node) withAddressTypes(cm *corev1.ConfigMap) *corev1.ConfigMap {
 	return cm
 }
 
-// timeAddressChanges decides which restarts are due. earlier are the changes of the last plan.
+// timeAddressChanges decides which restarts for a new address are due. earlier has the address changes of the previous plan,
+// by pod name.
 func (p *Plan) timeAddressChanges(s *State, earlier map[string]addressChange, now time.Time) {
 	for i := range p.Nodes {
 		m := &p.Nodes[i]
@@ -201,7 +206,7 @@ func (p *Plan) timeAddressChanges(s *State, earlier map[string]addressChange, no
 	}
 }
 
-// addressChanges are those for which brokers are going to be restarted, by pod.
+// addressChanges returns the address changes for which brokers are going to be restarted, by pod name.
 func (p *Plan) addressChanges() map[string]addressChange {
 	all := map[string]addressChange{}
 	for _, m := range p.Nodes {
@@ -241,7 +246,8 @@ func (p *Plan) outdatedAddresses(s *State) string {
 	return strings.Join(messages, "; ")
 }
 
-// unservedAddresses describes those that a broker advertises because its Kubernetes node has none of the right IP family.
+// unservedAddresses describes the addresses that a broker advertises in the wrong IP family, because its Kubernetes node has
+// no address in the family of the node port.
 func (s *State) unservedAddresses(m Node) (all []string) {
 	if !m.needsNodeAddress() {
 		return nil
@@ -255,7 +261,8 @@ func (s *State) unservedAddresses(m Node) (all []string) {
 	return all
 }
 
-// sharedAddresses names the addresses that several brokers have. KRaft accepts that, and clients reach only one of them.
+// sharedAddresses names the addresses that several brokers advertise. KRaft accepts duplicate addresses, but clients then
+// reach only one of the brokers.
 func (p *Plan) sharedAddresses(s *State) string {
 	brokers := map[string][]int32{}
 	for _, m := range p.Nodes {

@@ -18,7 +18,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// appendApply adds the apply of an object, unless the live one is as desired.
+// appendApply appends a change that applies the desired object, unless the live object already matches it.
 func appendApply(changes *[]Change, desired, live client.Object) error {
 	desired, err := withHash(desired)
 	if err != nil {
@@ -38,9 +38,9 @@ func appendApply(changes *[]Change, desired, live client.Object) error {
 	return nil
 }
 
-// withHash returns an object with a hash of itself in an annotation. A field that is no longer desired looks like one
-// that others added, and only an apply removes it: the hash says when one is needed. ConfigMaps and Secrets have no
-// fields that a user can take back, other than their data.
+// withHash returns a copy of an object with its own hash in an annotation. A field that the operator no longer sets looks
+// like a field that somebody else added, and only an apply removes it. A changed hash shows that such an apply is needed.
+// ConfigMaps and Secrets get no hash, because their data is the only field from which a user's change can remove anything.
 func withHash(desired client.Object) (client.Object, error) {
 	switch desired.(type) {
 	case *corev1.ConfigMap, *corev1.Secret:
@@ -51,7 +51,7 @@ func withHash(desired client.Object) (client.Object, error) {
 		return nil, err
 	}
 	if _, ok := desired.(*policyv1.PodDisruptionBudget); ok {
-		delete(fields, "spec") // it is also written alone, and is compared exactly
+		delete(fields, "spec") // the spec is also written on its own, and is compared exactly
 	}
 	annotations := map[string]string{}
 	maps.Copy(annotations, desired.GetAnnotations())
@@ -67,9 +67,9 @@ func withHash(desired client.Object) (client.Object, error) {
 	return hashed, nil
 }
 
-// difference names the first field whose live value is not the desired one; empty if there is none.
-// Fields that others added or the API server defaulted do not count, except in the data of a
-// ConfigMap and in the rules of a NetworkPolicy, where one more field can admit everybody.
+// difference names the first field whose live value is not the desired value; empty if there is none. Fields that others
+// added or the API server defaulted do not count, except in the data of a ConfigMap and in the rules of a NetworkPolicy,
+// where one more field can admit everybody.
 func difference(desired, live client.Object) (string, error) {
 	w, err := fieldsOf(desired)
 	if err != nil {
@@ -112,7 +112,8 @@ func fieldsOf(o client.Object) (map[string]any, error) {
 	return fields, nil
 }
 
-// missingField compares two values field by field; lists are compared item by item.
+// missingField returns the path of the first desired field that is missing or different in the live value; empty if there is
+// none. Lists are compared item by item.
 func missingField(desired, live any, path string) string {
 	switch w := desired.(type) {
 	case nil:
@@ -137,7 +138,7 @@ func missingField(desired, live any, path string) string {
 	return ""
 }
 
-// sharedLists are those in which an apply keeps the items of others.
+// sharedLists are the lists in which a server-side apply keeps the items of other field managers.
 var sharedLists = []string{".metadata.finalizers", ".metadata.ownerReferences", ".spec.ports"}
 
 func missingInList(desired []any, live any, path string) string {

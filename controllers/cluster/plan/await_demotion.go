@@ -13,8 +13,9 @@ import (
 // demotionTime is how long a cordon waits for the demotion of its broker.
 const demotionTime = 2 * time.Minute
 
-// awaitDemotion puts off the cordon of brokers that are being demoted: from 4.3.2 on, Kafka refuses to reorder a list
-// of replicas that names a cordoned broker. It neither lifts a cordon, nor delays that of a broker that is being removed.
+// awaitDemotion postpones the cordon of brokers that are being demoted, because Kafka 4.3.2 and later refuses to reorder an
+// assignment that includes a cordoned broker. It never lifts an existing cordon, and never delays the cordon of a broker
+// that is being removed.
 func (p *Plan) awaitDemotion(kafka *apiv1.Kafka, observation observed.Cluster, since time.Time) {
 	demoted, _ := moves.PolicyOf(kafka).Demoted() // the rebalance controller reports an invalid list
 	var waiting []int32
@@ -38,7 +39,7 @@ func (p *Plan) awaitDemotion(kafka *apiv1.Kafka, observation observed.Cluster, s
 	}
 }
 
-// prefersDemoted reports whether a demoted replica comes before one that could lead in its place.
+// prefersDemoted reports whether a demoted replica comes before an in-sync replica that could lead in its place.
 func prefersDemoted(p observed.Partition, demoted map[int32]bool) bool {
 	first := slices.IndexFunc(p.Replicas, func(id int32) bool { return demoted[id] })
 	return first >= 0 && slices.ContainsFunc(p.Replicas[first:], func(id int32) bool { return !demoted[id] && slices.Contains(p.InSync, id) })

@@ -16,7 +16,7 @@ import (
 	kafkarules "github.com/sluice-kafka/sluice/internal/validation/kafka"
 )
 
-// decideCertificates decides on the certificates of a cluster whose nodes need some.
+// decideCertificates plans the cluster's certificates, if its nodes need any.
 func (p *Plan) decideCertificates(s *State, now time.Time, domain string) {
 	if !brokerconfig.UsesCertificates(p.kafka, max(p.encryption.stage, p.encryption.lowest, p.encryption.target)) {
 		return
@@ -35,7 +35,7 @@ func (p *Plan) decideCertificates(s *State, now time.Time, domain string) {
 	p.holdNewNodes(s)
 }
 
-// issuerWait is why new nodes get no pods, the worst last.
+// issuerWait is the reason why new nodes get no pods yet. Higher values are more serious.
 type issuerWait int
 
 const (
@@ -51,11 +51,12 @@ func (w issuerWait) String() string {
 	}[w]
 }
 
-// holdNewNodes creates no new node until clients can verify the certificates of the user's own issuer: a pod
-// would show them as soon as they exist. The nodes of a new cluster then still start together.
+// holdNewNodes delays the pods of new nodes until clients can verify the certificates from the user's own issuer, because a
+// pod would serve these certificates as soon as they exist. All new nodes wait, so that the nodes of a new cluster still
+// start together.
 func (p *Plan) holdNewNodes(s *State) {
 	mounted := s.mountedSecrets()
-	shownAlready := slices.ContainsFunc(p.Certificates.Unverified, func(name string) bool { return mounted[name] })
+	alreadyServed := slices.ContainsFunc(p.Certificates.Unverified, func(name string) bool { return mounted[name] })
 	var fresh []*Node
 	var wait issuerWait
 	for i := range p.Nodes {
@@ -64,7 +65,7 @@ func (p *Plan) holdNewNodes(s *State) {
 			continue
 		}
 		fresh = append(fresh, m)
-		wait = max(wait, m.issuerWait(p.Certificates.Unverified, shownAlready))
+		wait = max(wait, m.issuerWait(p.Certificates.Unverified, alreadyServed))
 	}
 	if wait == noWait {
 		return
@@ -74,11 +75,11 @@ func (p *Plan) holdNewNodes(s *State) {
 	}
 }
 
-func (n *Node) issuerWait(unverified []string, shownAlready bool) issuerWait {
+func (n *Node) issuerWait(unverified []string, alreadyServed bool) issuerWait {
 	switch secret := brokerpod.ListenerCertificate(n.Pod); {
 	case !slices.Contains(brokerpod.CertificateSecrets(n.DesiredPod), secret):
 		return noWait
-	case slices.Contains(unverified, secret) && !shownAlready:
+	case slices.Contains(unverified, secret) && !alreadyServed:
 		return notVerified
 	case n.lacksCertificate:
 		return notIssued
@@ -86,8 +87,8 @@ func (n *Node) issuerWait(unverified []string, shownAlready bool) issuerWait {
 	return noWait
 }
 
-// beginsToMount reports whether the next pod of a node has one of the Secrets, and its current pod does not. A broker
-// that shows such a certificate already is restarted as usual: its clients have the CA from elsewhere.
+// beginsToMount reports whether a node's next pod mounts one of the Secrets that its current pod does not mount. A broker
+// that already serves such a certificate is restarted as usual, because its clients must have the CA from another source.
 func beginsToMount(pod, next *corev1.Pod, secrets []string) bool {
 	return pod != nil && next != nil && slices.ContainsFunc(brokerpod.CertificateSecrets(next), func(name string) bool {
 		return slices.Contains(secrets, name) && !slices.Contains(brokerpod.CertificateSecrets(pod), name)
@@ -105,7 +106,7 @@ func (s *State) mountedSecrets() map[string]bool {
 	return mounted
 }
 
-// certifiedNodes are the desired nodes, and those that still run.
+// certifiedNodes returns the nodes that need certificates: the desired nodes, and removed nodes whose pods still exist.
 func (p *Plan) certifiedNodes(s *State) []nodepool.Node {
 	nodes, desired := make([]nodepool.Node, 0, len(p.Nodes)), map[string]bool{}
 	for _, m := range p.Nodes {
@@ -141,7 +142,7 @@ func (s *State) lacksCertificate(m *Node, now time.Time) bool {
 	return s.Trust == nil || slices.ContainsFunc(secrets, func(name string) bool { return !clustercerts.IsUsable(s.Secrets[name], now) })
 }
 
-// certificateChanges are those of the objects that certificates need.
+// certificateChanges returns the changes to Issuers, Certificates, Secrets and the ConfigMap of trusted CAs.
 func (p *Plan) certificateChanges(s *State) ([]Change, error) {
 	var changes []Change
 	for _, desired := range p.Certificates.Objects {
@@ -156,7 +157,7 @@ func (p *Plan) certificateChanges(s *State) ([]Change, error) {
 		changes = append(changes, Change{Verb: Patch, Object: secret, Live: s.Secrets[secret.Name], Reason: "it has the user's own CA, which outlives this Kafka"})
 	}
 	if len(p.Problems) > 0 {
-		return changes, nil // the nodes may still need them
+		return changes, nil // the nodes may still need the unused objects
 	}
 	for _, unused := range p.Certificates.Unused {
 		changes = append(changes, Change{Verb: Remove, Object: unused, Reason: "nothing uses it any more"})

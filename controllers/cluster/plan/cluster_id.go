@@ -21,11 +21,11 @@ import (
 
 // Reasons not to start a cluster whose ID is not in its Kafka's status.
 var (
-	// ErrLeftovers lasts until the garbage collector is done.
+	// ErrLeftovers means that the cluster must wait for the garbage collector.
 	ErrLeftovers = errors.New("objects of an earlier Kafka of this name are still being deleted")
-	// ErrClusterIDLost lasts until a node answers.
+	// ErrClusterIDLost means that the cluster must wait until a node answers.
 	ErrClusterIDLost = errors.New("the cluster's ID is not known")
-	// ErrKeptDisks lasts until a user acts.
+	// ErrKeptDisks means that the cluster must wait until a user decides what happens to the old disks.
 	ErrKeptDisks = errors.New("disks of an earlier cluster exist, and no node is started that could harm their data")
 )
 
@@ -48,8 +48,8 @@ func isClusterID(text string) bool {
 	return err == nil && len(raw) == 16 && !strings.HasPrefix(text, "-")
 }
 
-// existingClusterID finds the ID of an existing cluster; empty for a new one. If it cannot know, it
-// returns one of the errors above.
+// existingClusterID finds the ID of an existing cluster. It returns "" for a new cluster, and one of the errors above if it
+// is not safe to decide yet.
 func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.Registration]) (string, error) {
 	left := s.leftovers()
 	if known, ok := registration.Get(); ok && len(left) == 0 {
@@ -65,7 +65,7 @@ func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.
 		return "", fmt.Errorf("%w: the cluster starts when these are gone: %s", ErrLeftovers, words.List(slices.Compact(left), words.Few))
 	}
 	if len(s.Claims)+len(s.Pods) == 0 {
-		return "", nil // no disk is left of the cluster whose ID the pools have
+		return "", nil // the pools' statuses may have an old ID, but no disk of that cluster is left
 	}
 	id, err := s.recordedID()
 	if err != nil {
@@ -83,8 +83,7 @@ func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.
 	return id, nil
 }
 
-// leftovers are pods and claims of a deleted Kafka of the same name, which the garbage collector
-// deletes.
+// leftovers are pods and PVCs of a deleted Kafka of the same name, which the garbage collector deletes.
 func (s *State) leftovers() []string {
 	var left []string
 	add := func(kind string, o client.Object) {
@@ -101,7 +100,7 @@ func (s *State) leftovers() []string {
 	return left
 }
 
-// recordedID is the ID in the pools' statuses and in the claims; empty if there is none.
+// recordedID returns the cluster ID from the pools' statuses and the PVCs' annotations; empty if there is none.
 func (s *State) recordedID() (string, error) {
 	by := map[string][]string{}
 	for _, p := range s.Pools {
@@ -137,10 +136,9 @@ func (s *State) deleteClaims() string {
 	return words.Kubectl("delete", "pvc", nil, s.Kafka.Namespace, "-l", apiv1.LabelCluster+"="+s.Kafka.Name)
 }
 
-// checkMetadata checks that the controllers have the cluster's metadata: brokers set aside the replicas
-// on their disks that the metadata does not name (LogManager.isStrayKraftReplica in Kafka). Committed
-// metadata is on a majority of the earlier controllers, so a majority of their disks is needed, and
-// every one that exists has to be used.
+// checkMetadata checks that the controllers have the cluster's metadata: brokers set aside the replicas on their disks that
+// the metadata does not name (LogManager.isStrayKraftReplica in Kafka). Committed metadata is on a majority of the earlier
+// controllers, so a majority of their disks is needed, and every controller disk that exists has to be used.
 func (p *Plan) checkMetadata(s *State) error {
 	controllers := map[string]bool{}
 	var missing []string
@@ -170,7 +168,7 @@ func (p *Plan) checkMetadata(s *State) error {
 	return nil
 }
 
-// hasMetadata reports whether the claim of a controller's metadata log exists.
+// hasMetadata reports whether the PVC that holds a controller's metadata log exists.
 func (n *Node) hasMetadata(s *State) bool {
 	return slices.ContainsFunc(brokerconfig.Volumes(n.pool, n.Node), func(v brokerconfig.Volume) bool {
 		return v.Metadata && v.ClaimName != "" && s.Claims[v.ClaimName] != nil
@@ -184,8 +182,8 @@ func (s *State) isNew() bool {
 	return status.ClusterID == clusterIDFor(s.Kafka.UID) && status.KafkaMetadataVersion == ""
 }
 
-// ClusterID is the ID of the cluster: that of its running nodes or of its disks, or else a new one. An
-// error is ErrLeftovers, ErrClusterIDLost or ErrKeptDisks.
+// ClusterID returns the ID of the running nodes or of the existing disks, or else a new ID. The error is ErrLeftovers,
+// ErrClusterIDLost or ErrKeptDisks.
 func (p *Plan) ClusterID(s *State, registration observed.Value[observed.Registration]) (id string, isNew bool, err error) {
 	id, err = p.existingClusterID(s, registration)
 	if err == nil && id == "" {

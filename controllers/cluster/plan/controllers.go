@@ -10,12 +10,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// The voters of a cluster are in the configuration of each node (controller.quorum.voters), and never change. If
-// they did, new controllers could elect a leader without the metadata, and brokers set aside the partitions that
-// their leader does not know. Admission refuses the change, and keepControllers prevents it if admission was off.
+// The voters of a cluster are in the configuration of each node (controller.quorum.voters), and never change. If they did,
+// new controllers could elect a leader without the metadata, and brokers would set aside the partitions that this leader
+// does not know. Admission refuses the change, and keepControllers prevents it if admission was off.
 
-// controllersWithoutPool are the faults about deleted pools whose controllers were never removed, because a user
-// removed the finalizer: their ConfigMaps still exist. Without these controllers the voters would change.
+// controllersWithoutPool returns a fault for each deleted pool whose controllers were never removed, because a user removed
+// the pool's finalizer. The controllers' ConfigMaps still exist in that case. Continuing without these controllers would
+// change the voters.
 func (s *State) controllersWithoutPool() []string {
 	if s.Kafka.Status.ClusterID == "" {
 		return nil
@@ -35,9 +36,10 @@ func (s *State) controllersWithoutPool() []string {
 	return faults
 }
 
-// keepControllers keeps the controllers of each pool. A pool that would change them stays as it is.
+// keepControllers refuses any change to a pool that would add or remove controllers. Such a pool keeps its current roles and
+// controllers.
 func (l *layout) keepControllers(s *State) {
-	if s.Kafka.Status.ClusterID == "" || l.electsVoters(s) {
+	if s.Kafka.Status.ClusterID == "" || l.mayChooseVoters(s) {
 		return
 	}
 	for i := range l.pools {
@@ -54,10 +56,10 @@ func (l *layout) keepControllers(s *State) {
 	}
 }
 
-// electsVoters reports whether the pools decide who the voters are: in a new cluster, or in one that is restored
-// from its disks. Pools that are applied again while the cluster's ID is known have to meet the same conditions as
-// in checkMetadata. Once the configuration of a node names the voters, they are fixed.
-func (l *layout) electsVoters(s *State) bool {
+// mayChooseVoters reports whether the pools may still decide which nodes are the voters. They may in a new cluster, and in a
+// cluster that is being restored from its disks. Pools that are applied again while the cluster ID is known must meet the
+// same conditions as in checkMetadata. The voters are fixed as soon as a node's configuration lists them.
+func (l *layout) mayChooseVoters(s *State) bool {
 	if voters := s.voters(); len(voters) > 0 {
 		return slices.Equal(voters, l.controllerIDs()) && !slices.ContainsFunc(l.pools, func(n poolNodes) bool {
 			return n.controller != n.wasController && len(n.Current) > 0
@@ -99,7 +101,7 @@ func (s *State) voters() []int32 {
 	return nil
 }
 
-// controllerIDs are the controllers that the pools desire, sorted.
+// controllerIDs returns the sorted IDs of the desired controllers.
 func (l *layout) controllerIDs() []int32 {
 	var ids []int32
 	for _, n := range l.pools {

@@ -1,6 +1,6 @@
 package plan
 
-// Reasons by the names that earlier releases have.
+// Names that these reasons had in earlier releases.
 const (
 	// Deprecated: Use ReasonReconciliationFailed.
 	ReasonFailed = ReasonReconciliationFailed

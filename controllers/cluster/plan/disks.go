@@ -19,9 +19,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// offlineLogDirs names the log directories that brokers stopped using after an error, and their disks.
-// A broker with another directory keeps running without the replicas in them, and uses them again only
-// after a restart (LogManager.handleLogDirFailure in Kafka).
+// offlineLogDirs names the log directories that brokers stopped using after an error, and their disks. A broker with another
+// directory keeps running without the replicas in the failed directory, and uses that directory again only after a restart
+// (LogManager.handleLogDirFailure in Kafka).
 func (p *Plan) offlineLogDirs(observation observed.Cluster) string {
 	var offline []string
 	for _, m := range p.Nodes {
@@ -39,7 +39,7 @@ func (p *Plan) offlineLogDirs(observation observed.Cluster) string {
 		"Repair the disk, then annotate the pod with %s: \"true\" to restart it", words.List(offline, words.Few), apiv1.AnnotationManualRollingUpdate)
 }
 
-// diskOf names the claim of a log directory in parentheses; empty if it has none.
+// diskOf names the PVC of a log directory in parentheses; empty if the directory has no PVC.
 func diskOf(m Node, logDir string) string {
 	for _, v := range brokerconfig.Volumes(m.pool, m.Node) {
 		if v.LogDir == logDir && v.ClaimName != "" {
@@ -49,8 +49,9 @@ func diskOf(m Node, logDir string) string {
 	return ""
 }
 
-// keptClasses names the disks whose storage class differs from their pool's: Kubernetes cannot change
-// the class of a claim. If a pool names none, its disks have the default class at their creation.
+// keptClasses describes the PVCs whose storage class differs from the class in their pool, because Kubernetes cannot change
+// the class of a PVC. A pool that names no class is skipped: its PVCs have the class that was the default when they were
+// created.
 func (p *Plan) keptClasses(s *State) string {
 	var kept, unbound []string
 	var advice string
@@ -86,9 +87,9 @@ func (p *Plan) keptClasses(s *State) string {
 	return strings.Join(messages, ". ")
 }
 
-// returnedClaims are the claims of removed volumes that a node's next pod would mount again. The broker
-// may have created replicas elsewhere since then that are also on these disks, and Kafka does not start
-// with two copies of a partition (LogManager.loadLog; observed with 4.3.2).
+// returnedClaims returns the PVCs of removed volumes that a node's next pod would mount again. The broker may have created
+// replicas elsewhere since then that are also on these disks, and Kafka does not start with two copies of a partition
+// (LogManager.loadLog; observed with 4.3.2).
 func (s *State) returnedClaims(m *Node) []string {
 	var names []string
 	for _, c := range m.claims {
@@ -100,7 +101,7 @@ func (s *State) returnedClaims(m *Node) []string {
 	return names
 }
 
-// claimNames are those of the claims that a pod uses.
+// claimNames returns the names of the PVCs that a pod mounts.
 func claimNames(pod *corev1.Pod) []string {
 	if pod == nil {
 		return nil
@@ -129,8 +130,8 @@ func (p *Plan) returnedDisks() string {
 		"so these pods are not changed: %s. To start with an empty volume, delete the claims or give the volume another id", words.List(claims, words.Few), words.List(pods, words.Few))
 }
 
-// terminatingClaims are the deleted claims of a running pod: Kubernetes deletes them when no pod uses
-// them any more.
+// terminatingClaims returns the PVCs of a running pod that are being deleted. Kubernetes removes them as soon as no pod uses
+// them.
 func (s *State) terminatingClaims(pod *corev1.Pod) []string {
 	if !IsLive(pod) {
 		return nil
@@ -160,8 +161,8 @@ func (p *Plan) terminatingDisks(s *State) string {
 		"once other nodes have all of the data", words.List(claims, words.Few), words.List(pods, words.Few))
 }
 
-// otherClustersDisks names the claims of a cluster's nodes that have the annotation of another Kafka
-// cluster. Their pods are created anyway: Kafka itself compares the IDs, and the annotation may be wrong.
+// otherClustersDisks names the PVCs that are annotated with the ID of another Kafka cluster. Their pods are created anyway,
+// because Kafka compares the IDs itself, and the annotation may be wrong.
 func (p *Plan) otherClustersDisks(s *State) string {
 	var names []string
 	for _, m := range p.Nodes {
@@ -182,11 +183,11 @@ func (p *Plan) otherClustersDisks(s *State) string {
 		"Delete each of them with its pod for an empty disk", words.List(names, words.Few))
 }
 
-// Admission does not let a pool drop a volume that holds replicas. If that happened without it, the
+// Admission does not let a pool drop a volume that holds replicas. If the volume was dropped while admission was off, the
 // brokers keep the volume until it is empty.
 
-// volumesInUse says which volumes a broker would lose with its next pod although they hold replicas or
-// may hold them. Kafka would replace these by empty replicas, even if there is no other copy.
+// volumesInUse says which volumes a broker would lose with its next pod although they hold replicas or may hold them. Kafka
+// would replace these replicas with empty ones, even if there is no other copy.
 func (s *State) volumesInUse(m *Node, observation observed.Cluster) []string {
 	pod := s.Pods[m.Pod]
 	if !IsLive(pod) || pod.Labels[apiv1.LabelBrokerRole] != "true" || s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true" {
@@ -207,7 +208,7 @@ func (s *State) volumesInUse(m *Node, observation observed.Cluster) []string {
 	return kept
 }
 
-// claimNameOf names the claim of a pod's volume; it is empty where the volume has none.
+// claimNameOf returns the name of the PVC behind a pod's volume; empty if the volume has no PVC.
 func claimNameOf(pod *corev1.Pod, volume string) string {
 	for _, v := range pod.Spec.Volumes {
 		if v.Name == volume && v.PersistentVolumeClaim != nil {
@@ -217,18 +218,18 @@ func claimNameOf(pod *corev1.Pod, volume string) string {
 	return ""
 }
 
-// isPending reports whether a claim has no disk yet, and thus no data.
+// isPending reports whether a PVC is not bound yet, and thus holds no data.
 func (s *State) isPending(claim string) bool {
 	c := s.Claims[claim]
 	return c != nil && c.Status.Phase == corev1.ClaimPending
 }
 
-// replicasIn says what a log directory holds; empty if it holds nothing. This is not known of a failed
-// disk, which counts as empty if other brokers have all replicas of its broker.
+// replicasIn describes the replicas in a log directory; empty if there are none. The contents of a failed disk are unknown,
+// so it counts as empty only if every partition of its broker has an in-sync replica on another broker.
 func replicasIn(dir string, broker int32, observation observed.Cluster) string {
 	dirs, ok := observation.LogDirs[broker].Get()
 	if !ok {
-		if isSpare(broker, observation) {
+		if hasReplicasElsewhere(broker, observation) {
 			return ""
 		}
 		return "its broker does not report what it holds"
@@ -237,7 +238,7 @@ func replicasIn(dir string, broker int32, observation observed.Cluster) string {
 	switch {
 	case i < 0:
 		return ""
-	case dirs[i].Offline && !isSpare(broker, observation):
+	case dirs[i].Offline && !hasReplicasElsewhere(broker, observation):
 		return "it is offline, and may hold the only replicas in sync"
 	case dirs[i].Replicas > 0:
 		return fmt.Sprintf("replicas: %d", dirs[i].Replicas)
@@ -245,8 +246,8 @@ func replicasIn(dir string, broker int32, observation observed.Cluster) string {
 	return ""
 }
 
-// isSpare reports whether every partition of a broker has an in-sync replica on another one.
-func isSpare(broker int32, observation observed.Cluster) bool {
+// hasReplicasElsewhere reports whether every partition of a broker has an in-sync replica on another broker.
+func hasReplicasElsewhere(broker int32, observation observed.Cluster) bool {
 	partitions, ok := observation.Partitions.Get()
 	return ok && !slices.ContainsFunc(partitions, func(p observed.Partition) bool {
 		return slices.Contains(p.Replicas, broker) && !slices.ContainsFunc(p.InSync, func(id int32) bool { return id != broker })
@@ -267,8 +268,8 @@ func (p *Plan) volumesInUse(s *State, observation observed.Cluster) string {
 		words.List(kept, words.Few), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
 }
 
-// removedVolumes are the changes after which the claims that pods mount say whether the next restart
-// removes their volumes.
+// removedVolumes returns the changes that annotate each mounted PVC with whether the next restart removes its volume from
+// the pod.
 func (p *Plan) removedVolumes(s *State) []Change {
 	var changes []Change
 	for _, m := range p.Nodes {

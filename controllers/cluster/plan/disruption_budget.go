@@ -12,16 +12,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 )
 
-// ReasonEvictionUnsafe is the reason of the condition that says why the disruption budget is closed.
+// ReasonEvictionUnsafe is the reason of the condition that says why the PDB is closed, which means that it refuses
+// evictions.
 const ReasonEvictionUnsafe = "EvictionUnsafe"
 
-// Budget is the cluster's disruption budget; nil if it has none.
+// Budget returns the cluster's PodDisruptionBudget (PDB); nil if it has none.
 func (s *State) Budget() *policyv1.PodDisruptionBudget {
 	return s.Budgets[brokerpod.BudgetName(s.Kafka.Name)]
 }
 
-// BudgetChanges are the changes of the disruption budget that do not depend on the state of Kafka: one that
-// is closed stays as it is.
+// BudgetChanges returns the changes to the PDB that do not depend on the state of Kafka. A closed PDB stays closed.
 func (p *Plan) BudgetChanges(s *State) ([]Change, error) {
 	if b := s.Budget(); b != nil && minAvailable(b) == p.existingPods(s) {
 		return p.budgetWith(s, b.Spec)
@@ -29,13 +29,13 @@ func (p *Plan) BudgetChanges(s *State) ([]Change, error) {
 	return p.BudgetFor(s, rolling.Evictions{Open: true})
 }
 
-// BudgetFor returns the changes with which the disruption budget allows some evictions, and no others.
+// BudgetFor returns the changes after which the PDB allows exactly the given evictions.
 func (p *Plan) BudgetFor(s *State, e rolling.Evictions) ([]Change, error) {
 	return p.budgetWith(s, brokerpod.BudgetSpec(s.Kafka.Name, p.existingPods(s), e))
 }
 
-// budgetWith returns the changes that give the budget a spec. While the resources are invalid or paused,
-// the rest of it stays as it is.
+// budgetWith returns the changes that give the PDB a spec. While the resources are invalid or paused, the PDB's metadata
+// stays as it is.
 func (p *Plan) budgetWith(s *State, spec policyv1.PodDisruptionBudgetSpec) (changes []Change, err error) {
 	pods, was := p.existingPods(s), s.Budget()
 	if pods == 0 {
@@ -61,8 +61,9 @@ func (p *Plan) budgetWith(s *State, spec policyv1.PodDisruptionBudgetSpec) (chan
 	return changes, nil
 }
 
-// BudgetBeforePods closes the budget if pods are missing. While they are, Kubernetes allows no eviction by
-// itself. But they come back ready before they are in sync, and the operator may have stopped by then.
+// BudgetBeforePods returns the change that closes the PDB if pods are missing. While a pod is missing, Kubernetes refuses
+// evictions anyway. But the new pod becomes ready before its replicas are in sync, and the operator may have stopped by
+// then.
 func (p *Plan) BudgetBeforePods(s *State) []Change {
 	pods, missing := 0, false
 	for _, m := range p.Nodes {
@@ -77,12 +78,12 @@ func (p *Plan) BudgetBeforePods(s *State) []Change {
 	return nil
 }
 
-// CloseBudget is the change after which none of so many pods may be evicted.
+// CloseBudget returns the change after which the PDB refuses all evictions. pods is the number of the cluster's pods.
 func CloseBudget(cluster string, b *policyv1.PodDisruptionBudget, pods int, why string) Change {
 	return withSpec(b, brokerpod.BudgetSpec(cluster, pods, rolling.Evictions{}), why)
 }
 
-// withSpec changes only the spec of a budget. An apply removes the fields that it leaves out.
+// withSpec changes only the spec of a PDB. It copies the metadata, because an apply removes the fields that it leaves out.
 func withSpec(b *policyv1.PodDisruptionBudget, spec policyv1.PodDisruptionBudgetSpec, why string) Change {
 	changed := &policyv1.PodDisruptionBudget{Spec: spec, ObjectMeta: metav1.ObjectMeta{
 		Name: b.Name, Namespace: b.Namespace, Labels: b.Labels, Annotations: b.Annotations, OwnerReferences: b.OwnerReferences,
@@ -97,7 +98,7 @@ func minAvailable(b *policyv1.PodDisruptionBudget) int {
 	return b.Spec.MinAvailable.IntValue()
 }
 
-// NodesToEvict returns the nodes that the budget counts, and the number of its pods.
+// NodesToEvict returns the nodes that the PDB counts, and the number of pods that it covers.
 func (p *Plan) NodesToEvict(s *State, nodes []rolling.Node) (counted []rolling.Node, pods int) {
 	without := map[int32]bool{}
 	for _, m := range p.Nodes {
@@ -106,15 +107,15 @@ func (p *Plan) NodesToEvict(s *State, nodes []rolling.Node) (counted []rolling.N
 	return slices.DeleteFunc(slices.Clone(nodes), func(n rolling.Node) bool { return without[n.ID] }), p.existingPods(s)
 }
 
-// getsNoPod reports whether a node is new and cannot be created. If the budget counted it, no other pod
-// could be evicted.
+// getsNoPod reports whether a node is new and cannot be created. If the PDB counted such a node, no other pod could be
+// evicted.
 func (s *State) getsNoPod(m Node) bool {
 	return s.Pods[m.Pod] == nil && (m.Incomplete || m.DesiredPod == nil) && !s.hadPod(m.Pod)
 }
 
-// existingPods is how many pods exist after this reconciliation created the missing ones. The
-// disruption budget depends on these, not on the desired number: that is lowered before brokers are
-// empty, and would let as many pods be evicted.
+// existingPods returns how many pods exist once this reconciliation has created the missing pods. The PDB uses this number
+// rather than the desired number of nodes. In a scale-down, the desired number drops before the brokers are empty, so the
+// PDB would allow one more eviction for each leaving broker.
 func (p *Plan) existingPods(s *State) int {
 	names := map[string]bool{}
 	for name := range s.Pods {

@@ -13,16 +13,16 @@ import (
 
 // encryption says how the connections between nodes are encrypted.
 type encryption struct {
-	// stage is what nodes get with their next restart, lowest what all of them have reached.
+	// stage is the stage that nodes get with their next restart, and lowest is the stage that all nodes have reached.
 	stage, lowest brokerconfig.Encryption
 	// target is the stage that the cluster moves to.
 	target brokerconfig.Encryption
-	// refusal is why a cluster that does not run yet is not started; empty if it is.
+	// refusal says why a cluster that is not running yet must not start; empty if it may start.
 	refusal string
 }
 
-// decideEncryption returns the next stage of a cluster. A step is finished before the next one begins,
-// because only nodes in neighbouring stages can connect to each other.
+// decideEncryption returns the next stage of a cluster. All nodes reach a stage before the next stage begins, because only
+// nodes in adjacent stages can connect to each other.
 func (p *Plan) decideEncryption(s *State) encryption {
 	desired := s.Kafka.Annotations[apiv1.AnnotationEncryption]
 	stages := p.encryptionStages(s)
@@ -32,7 +32,7 @@ func (p *Plan) decideEncryption(s *State) encryption {
 	slices.Sort(stages)
 	lowest, highest := stages[0], stages[len(stages)-1]
 	if highest-lowest > 1 {
-		// Somebody created pods by hand. Most of the nodes have the stage in the middle.
+		// Somebody created pods by hand. Use the median stage, which most nodes have.
 		e := stages[len(stages)/2]
 		return encryption{stage: e, lowest: lowest, target: e}
 	}
@@ -51,8 +51,8 @@ func (s *State) hasNeverRun() bool {
 	return s.isNew() && !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), podIsReady)
 }
 
-// firstEncryption is that of a cluster that does not run. If its Kafka asks for encryption or ACLs, it never starts
-// without them: Kafka without an authorizer ignores the ACLs on kept disks. Admission may have been off, and
+// firstEncryption returns the stage of a cluster that is not running. If its Kafka asks for encryption or ACLs, it never
+// starts without them: Kafka without an authorizer ignores the ACLs on kept disks. Admission may have been off, and
 // cert-manager may be installed after the Kafka was applied.
 func (s *State) firstEncryption() encryption {
 	needed, stage := kafkarules.NeedsCertificates(s.Kafka), brokerconfig.Encrypted
@@ -81,7 +81,7 @@ func nextStage(lowest, highest, target brokerconfig.Encryption) brokerconfig.Enc
 	return highest
 }
 
-// encryptionStages are those of all pods, and of the missing ones that are recreated as they were.
+// encryptionStages returns the stages of all existing pods, and of the missing pods that will be recreated as they were.
 func (p *Plan) encryptionStages(s *State) []brokerconfig.Encryption {
 	var stages []brokerconfig.Encryption
 	for _, pod := range s.Pods {
@@ -98,7 +98,7 @@ func (p *Plan) encryptionStages(s *State) []brokerconfig.Encryption {
 	return stages
 }
 
-// usesTemporaryPorts reports whether nodes have the ports open that are needed in the middle.
+// usesTemporaryPorts reports whether nodes open the extra ports that are needed between the plain and the encrypted stage.
 func (e encryption) usesTemporaryPorts() bool {
 	between := func(stage brokerconfig.Encryption) bool {
 		return stage > brokerconfig.Plain && stage < brokerconfig.Encrypted
@@ -109,8 +109,8 @@ func (e encryption) usesTemporaryPorts() bool {
 // encryptionSteps is how many rolling restarts it takes to encrypt a plain cluster.
 const encryptionSteps = int(brokerconfig.Encrypted)
 
-// encryptionProgress is the warning about connections that are not, or not completely, encrypted. It is
-// empty if they are.
+// encryptionProgress is the warning about connections that are not, or not completely, encrypted. It is empty once all
+// connections are encrypted.
 func (p *Plan) encryptionProgress(s *State) (reason, message string) {
 	switch e := p.encryption; {
 	case e.lowest == brokerconfig.Encrypted && e.target == brokerconfig.Encrypted:
@@ -140,7 +140,7 @@ func (s *State) neededForCertificates() string {
 	return "install cert-manager"
 }
 
-// openAuthorization says that the authorization of the Kafka is not in effect yet.
+// openAuthorization returns a warning if the Kafka asks for authorization that is not in effect yet.
 func (p *Plan) openAuthorization(s *State) string {
 	if !brokerconfig.Authorizes(s.Kafka, brokerconfig.Encrypted) || brokerconfig.Authorizes(s.Kafka, p.encryption.lowest) {
 		return ""

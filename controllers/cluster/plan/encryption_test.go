@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-func TestEncryptionChangesInSteps(t *testing.T) {
+func TestEncryptionAdvancesOneStageAtATime(t *testing.T) {
 	const plain, encrypted = brokerconfig.Plain, brokerconfig.Encrypted
 	for _, test := range []struct {
 		name          string
@@ -63,7 +63,7 @@ func TestANewClusterThatAsksForEncryptionWaitsForCertManager(t *testing.T) {
 	}
 }
 
-func TestAdviceWithoutCertificates(t *testing.T) {
+func TestEncryptionWarningSaysHowToEnableCertificates(t *testing.T) {
 	for _, lowest := range []brokerconfig.Encryption{brokerconfig.Plain, brokerconfig.PortsUsed} {
 		for name, test := range map[string]struct {
 			secrets map[string]*corev1.Secret

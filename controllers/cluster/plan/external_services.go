@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// externalServiceChanges begins with the deletions, which may free a node port. A broker that is being removed keeps
-// its Services for as long as its pod.
+// externalServiceChanges returns the changes to the external Services. Deletions come first, because they may free a node
+// port. A broker that is being removed keeps its Services until its pod is gone.
 func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 	var brokers []brokerpod.Input
 	leaving, unused := maps.Clone(s.Pods), maps.Clone(s.Services)
@@ -52,7 +52,7 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 	return changes, nil
 }
 
-// serviceChange returns the apply of an external Service, if it needs one and is not held back.
+// serviceChange returns the change that applies an external Service, unless the Service is up to date or held back.
 func (p *Plan) serviceChange(s *State, desired *corev1.Service) (changes []Change, _ error) {
 	if slices.Contains(p.services.held, desired.Name) {
 		return nil, nil
@@ -102,8 +102,8 @@ func (p *Plan) warnOfClass(s *State, l apiv1.KafkaListener, services []string) {
 // maxPublishedHosts bounds the certificates of a cluster whose machines are replaced often.
 const maxPublishedHosts = 50
 
-// publishedHosts are the bootstrap hosts that clients of a node port may have copied from the status, the latest first.
-// They stay in the certificates: a machine that no longer runs a broker still forwards to one.
+// publishedHosts are the bootstrap hosts that clients of a node port may have copied from the status, the latest first. They
+// stay in the certificates: a Kubernetes node that no longer runs a broker still forwards connections to a broker.
 func (s *State) publishedHosts(l apiv1.KafkaListener) []string {
 	service := s.Services[brokerpod.ExternalBootstrapName(s.Kafka.Name, l)]
 	if service == nil || l.Type != apiv1.ListenerNodePort {
@@ -113,15 +113,15 @@ func (s *State) publishedHosts(l apiv1.KafkaListener) []string {
 	return hosts[:min(len(hosts), maxPublishedHosts)]
 }
 
-// recordPublishedHosts annotates a Service if it is the bootstrap Service of a node port. It adds hosts only once they are
-// certified, so that one which the issuer refuses is not kept.
+// recordPublishedHosts annotates a Service if it is the bootstrap Service of a node port. It adds a host only once the
+// certificates cover it, so that a host that the issuer refuses is not kept.
 func (p *Plan) recordPublishedHosts(s *State, service *corev1.Service) {
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		if l.Type != apiv1.ListenerNodePort || service.Name != brokerpod.ExternalBootstrapName(p.kafka.Name, l) {
 			continue
 		}
 		var hosts []string
-		// During a restart, the status also has earlier addresses, which may be those of another type of listener.
+		// During a restart, the status also has earlier addresses, which may belong to another type of listener.
 		current := p.bootstrapAddresses(s, l)
 		for _, a := range p.bootstrap[l.Name] {
 			if len(p.addressWaits) == 0 && slices.Contains(current, a) {

@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// PublishedFacts is the ConfigMap with the facts that admission and the other controllers need; nil if
-// there is nothing to write. Parts that were not observed are left out. If Kafka did not answer, the
-// last facts stay, with the time since when they may be outdated.
+// PublishedFacts is the ConfigMap with the facts that admission and the other controllers need; nil if there is nothing to
+// write. Parts that were not observed are left out. If Kafka did not answer, the last facts stay, and are marked with the
+// time from which they may be outdated.
 func (p *Plan) PublishedFacts(s *State, observation observed.Cluster) (*corev1.ConfigMap, error) {
 	current := facts.Of(observation)
 	if current != nil {
@@ -19,7 +19,7 @@ func (p *Plan) PublishedFacts(s *State, observation observed.Cluster) (*corev1.C
 		for i := range current.Brokers {
 			b := &current.Brokers[i]
 			b.Draining = slices.Contains(p.ScaleDown.Drain, b.ID)
-			// This is not known of a broker without a usable log directory.
+			// Whether a broker is cordoned is unknown if it has no usable log directory.
 			if cordoned, known := observation.Cordoned(b.ID); known {
 				b.Cordoned = &cordoned
 			}

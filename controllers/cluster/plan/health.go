@@ -67,7 +67,7 @@ func (p *Plan) controllersToCheck() string {
 	return "The controllers run in " + words.Named("pod", pods, nodepool.MaxControllersNamed) + ": read the Events and the log there, and check the network between them and the brokers"
 }
 
-// describeMissing continues a message with how to get the replicas of some brokers back.
+// describeMissing returns the rest of a warning, which says how to get the replicas on the given brokers back.
 func (p *Plan) describeMissing(brokers []int32) (text string) {
 	var pods []string
 	var removed []int32
@@ -101,8 +101,9 @@ func (p *Plan) describeFullDisks(disks []health.Disk) string {
 		"or move replicas away with a KafkaRebalance that has the annotation %s: \"80%%\"", words.List(names, words.Few), apiv1.AnnotationRelieve)
 }
 
-// DescribeEmptyDisks says what a broker has lost if some of the objects that were just created for it replace a disk: a
-// PVC that it had before, or a pod with ephemeral storage. It is empty for a broker that had no replicas.
+// DescribeEmptyDisks says which data a broker has lost if a newly created object replaces one of its disks. Such an object
+// is either a PVC that the broker had before, or a pod with ephemeral storage. The result is empty for a broker that had no
+// replicas.
 func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, created []Change) string {
 	volumes := brokerconfig.Volumes(n.pool, n.Node)
 	var empty []string
@@ -129,15 +130,16 @@ func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, create
 		if len(empty) < len(volumes) {
 			loss = "These partitions had no other replica, and their records are gone unless they are on another disk of this broker: "
 		}
-		losses = append(losses, loss+nameMany(onlyCopy))
+		losses = append(losses, loss+listPartitions(onlyCopy))
 	}
 	if len(othersBehind) > 0 {
-		losses = append(losses, "These partitions may have lost records, because no other replica is in sync: "+nameMany(othersBehind))
+		losses = append(losses, "These partitions may have lost records, because no other replica is in sync: "+listPartitions(othersBehind))
 	}
 	return text + cmp.Or(strings.Join(losses, ". "), "No records are lost: it copies its replicas from the other brokers")
 }
 
-// replacesDisk includes a node that has no stored parts, because it may take the ID of a removed broker.
+// replacesDisk reports whether a newly created object replaces a volume with an empty disk. That includes the PVC of a node
+// without stored parts, because the node may reuse the ID of a removed broker.
 func (n *Node) replacesDisk(s *State, v brokerconfig.Volume, created Change) bool {
 	switch o := created.Object.(type) {
 	case *corev1.PersistentVolumeClaim:
@@ -148,7 +150,7 @@ func (n *Node) replacesDisk(s *State, v brokerconfig.Volume, created Change) boo
 	return false
 }
 
-// nameMany names about as many partitions as an Event has room for.
-func nameMany(partitions health.Partitions) string {
+// listPartitions names about as many partitions as an Event has room for.
+func listPartitions(partitions health.Partitions) string {
 	return words.List(partitions.Names(partitions.Count()), 20)
 }

@@ -18,18 +18,20 @@ const (
 	reasonServiceTemplateConflict = "ServiceTemplateConflict"
 )
 
-// externalServices are the decisions that keep a listener from being more open than the user wrote.
+// externalServices has the decisions about external Services that keep a listener from being more exposed than the user
+// intended.
 type externalServices struct {
-	// held are the names of the Services that are not created, or do not become load balancers.
+	// held are the names of the Services that are held back: they are not created, or do not become load balancers.
 	held []string
-	// blockedBrokers are the new brokers that have such a Service.
+	// blockedBrokers are the new brokers that have a held Service.
 	blockedBrokers []int32
 	// keptAnnotations are the keys that load balancers keep although the spec no longer has them, by the Service's name.
 	keptAnnotations map[string][]string
-	// listenerFirst names the listeners that override templates, and templateFirst the Services of the other listeners.
+	// listenerFirst names the listeners whose values override the Service templates. templateFirst has the Services of all
+	// other listeners.
 	listenerFirst []string
 	templateFirst map[string]bool
-	// precedences are the entries of the headless Service's record.
+	// precedences are the entries for the headless Service's annotation apiv1.AnnotationPrecedence.
 	precedences []string
 }
 
@@ -87,11 +89,11 @@ func (p *Plan) warnOfEntries(l apiv1.KafkaListener, review brokerpod.ListenerRev
 	}
 }
 
-// holdLoadBalancers handles the brokers whose load balancers lack annotations of the others:
+// holdLoadBalancers handles the brokers whose load balancers lack annotations that other brokers' load balancers have:
 //
 //   - A load balancer that does not exist yet, or was deleted, is not created. A node port does not become one.
-//   - That of a broker which is being removed keeps the annotations, because users remove its entry in the same change.
-//   - Any other is applied as the user wrote it. Admission has warned.
+//   - A leaving broker's load balancer keeps its annotations, because users remove its entry in the same change.
+//   - Any other load balancer is applied as the user wrote it. Admission has warned about it.
 func (p *Plan) holdLoadBalancers(s *State, l apiv1.KafkaListener, brokers []brokerpod.Broker, review brokerpod.ListenerReview) {
 	held := map[int32]bool{}
 	for _, b := range brokers {
@@ -117,7 +119,7 @@ func (e *externalServices) hold(service string) {
 	}
 }
 
-// hasRunAsBroker is also true while the pod of a broker is missing.
+// hasRunAsBroker reports whether a node runs as a broker, or ran as a broker before its pod went missing.
 func (s *State) hasRunAsBroker(pod string) bool {
 	runs, _ := s.runsAsBroker(pod)
 	cm := s.ConfigMaps[pod]
@@ -168,7 +170,7 @@ func (p *Plan) decideAddresses(s *State, m *Node) *apiv1.Kafka {
 	return kafka
 }
 
-// advertisedOn reads a listener's advertised address from the options of a broker.
+// advertisedOn reads a listener's advertised address from the configs of a broker.
 func advertisedOn(options map[string]string, listenerPort int64) (_ apiv1.ListenerAddress, isOpen bool) {
 	name := brokerconfig.ListenerNames(options["listeners"])[listenerPort]
 	for _, e := range brokerconfig.Endpoints(options) {

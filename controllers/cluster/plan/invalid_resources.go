@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// validate applies the rules of admission, which may have been off when the resources were written, and checks
-// that need all resources together. While there are faults, no pod is changed. Only the rules that declare
-// StopsCluster count, so that a cluster that is older than a rule does not stand still because of it.
+// validate applies the admission rules, because admission may have been off when the resources were written, and runs the
+// checks that need all resources together. While there are faults, no pod is changed. Only rules that declare StopsCluster
+// count, so that a new rule does not halt the reconciliation of an existing cluster.
 //
 // The resources are validated as if they were new. The Kafka's status is left out: the rules that use it are
 // about changes, which are checked elsewhere in this package.
@@ -47,7 +47,7 @@ func validate(s *State, kafka *apiv1.Kafka) (faults, missing []string) {
 			faults = append(faults, err.Error())
 		}
 	}
-	// A broker would be stopped, and its next pod would wait for its rack forever.
+	// Without this check, a broker would be stopped, and its next pod would wait for its rack forever.
 	if s.RacksUnreadable && brokerpod.RackKey(brokerpod.Input{Kafka: kafka}) != "" {
 		faults = append(faults, "Kafka "+kafka.Name+": spec.kafka.rack: a namespaced installation of Sluice cannot read the labels of "+
 			"Kubernetes nodes: remove the field, or install Sluice without watchNamespaces")

@@ -61,8 +61,8 @@ func TestOldSettingsOfAPoolDoNotStopACluster(t *testing.T) {
 	}
 }
 
-// Without encrypted connections between nodes, nobody would check what clients may do.
-func TestAuthorizationIsNotLostWithTheEncryption(t *testing.T) {
+// Authorization needs encrypted connections between nodes. Without them, ACLs would not be enforced.
+func TestDisablingEncryptionIsInvalidWhileAuthorizationIsEnabled(t *testing.T) {
 	t.Parallel()
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", Annotations: map[string]string{
 		apiv1.AnnotationSluiceManaged: "true", apiv1.AnnotationEncryption: "false",

@@ -12,16 +12,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// acceptedFiles are the configuration files with which the nodes start. An option that changes at run
-// time is in them only after the brokers accepted it, so that no node starts with a value that Kafka
-// refuses.
+// acceptedFiles returns the configuration files with which the nodes start. A dynamic config is written to the files only
+// after the brokers have accepted it, so that no node starts with a value that Kafka refuses.
 //
-// While no broker answers, the last accepted value stays, except in a node that keeps failing: the option
-// may be the cause, and may have been corrected. refused are the values that Kafka refused, by the option.
+// While no broker answers, the last accepted value stays. The exception is a node that keeps failing, because the config may
+// be the cause and the user may have corrected it. refused has the values that Kafka refused, by config name.
 func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation observed.Cluster, refused map[string]string) []brokerconfig.File {
 	pending := sync.OnceValues(func() (map[string]bool, bool) { return brokerconfig.Pending(files, liveConfig(observation)) })
 	before := make([]map[string]string, len(files))
-	var others map[string]string // for new nodes
+	var others map[string]string // the configs of an existing node, which new nodes start from
 	for i, m := range p.Nodes {
 		if before[i] = s.optionsOf(m.Pod); others == nil || before[i] != nil && m.Broker {
 			others = before[i]
@@ -33,7 +32,7 @@ func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation ob
 			before[i] = others
 		}
 		if before[i] == nil {
-			continue // of a new cluster
+			continue // a new cluster has no earlier configs
 		}
 		accepted[i] = files[i].Accepted(before[i], func(option string) bool {
 			options, answered := pending()
@@ -47,8 +46,8 @@ func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation ob
 	return accepted
 }
 
-// optionsOf are the options in a node's configuration file; nil if it has none yet. For a node that was
-// stopped for a change, they are the changed ones.
+// optionsOf returns the configs in a node's configuration file; nil if the node has no file yet. For a node that was stopped
+// for a change, it returns the new configs.
 func (s *State) optionsOf(pod string) map[string]string {
 	cm := s.ConfigMaps[pod]
 	if stored := s.revisionsOf(pod); len(stored) > 1 && !IsLive(s.Pods[pod]) {
@@ -62,8 +61,8 @@ func (s *State) optionsOf(pod string) map[string]string {
 	return brokerconfig.ParseContent(cm.Data[brokerpod.KeyServerConfig])
 }
 
-// pendingOptions are the options whose desired values are not in the files yet. Those that Kafka refused
-// are left out, because a warning reports them.
+// pendingOptions returns the configs whose desired values are not in the files yet. Configs that Kafka refused are left out,
+// because a warning reports them.
 func pendingOptions(files, accepted []brokerconfig.File, refused map[string]string) []string {
 	pending := map[string]bool{}
 	for i, f := range files {
@@ -109,7 +108,7 @@ func liveConfig(observation observed.Cluster) brokerconfig.LiveConfig {
 type BrokerChange struct {
 	ID  int32
 	Pod string
-	// DesiredCordon is the Cordon of brokerconfig.File.
+	// DesiredCordon is the value that the broker's cordon should have (see Cordon in brokerconfig.File).
 	DesiredCordon string
 	// IsCordoned reports whether the whole broker takes no new replicas.
 	IsCordoned bool
@@ -135,7 +134,7 @@ func (p *Plan) DefaultChange(observation observed.Cluster) []brokerconfig.Op {
 	return brokerconfig.DiffDefault(p.files(), liveConfig(observation)).Options
 }
 
-// DesiredOption is the value of an option that is the same for all nodes.
+// DesiredOption returns the desired value of a config that is the same for all nodes.
 func (p *Plan) DesiredOption(name string) string { return p.Nodes[0].config.Options[name] }
 
 func (p *Plan) files() []brokerconfig.File {
@@ -146,7 +145,7 @@ func (p *Plan) files() []brokerconfig.File {
 	return files
 }
 
-// IgnoredOptions says which options of spec.kafka.config are not rendered, and why.
+// IgnoredOptions says which entries of spec.kafka.config are not rendered, and why.
 func (p *Plan) IgnoredOptions() string {
 	listed := map[string]bool{}
 	var ignored []string
@@ -161,8 +160,8 @@ func (p *Plan) IgnoredOptions() string {
 	return strings.Join(ignored, "; ")
 }
 
-// OptionsToClear are the options that are set in Kafka for a broker. They would apply to the next broker
-// with its ID.
+// OptionsToClear returns the dynamic configs to delete before a broker is unregistered. They would otherwise apply to the
+// next broker with the same ID.
 func (p *Plan) OptionsToClear(s *State, observation observed.Cluster, broker int32) []string {
 	return brokerconfig.Leftovers(s.Kafka, p.versions.oldest, broker, liveConfig(observation))
 }

@@ -17,12 +17,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// The parts of each node, which are its ConfigMap, claims and pod, are stored in a ControllerRevision as soon
-// as its pod exists. A pod that goes missing is created again from it. Before a node is stopped for a change,
-// its new parts are stored in addition to the old ones. That distinguishes it from a node whose pod went
-// missing.
+// A node's "parts" are its ConfigMap, its PVCs and its pod. They are stored in a ControllerRevision as soon as the pod
+// exists, and a pod that goes missing is recreated from that revision. Before a node is stopped for a change, its new parts
+// are stored in addition to the old parts. Two stored revisions therefore distinguish a node that is being restarted from a
+// node whose pod went missing.
 
-// revisionsOf are the stored parts of a node, the latest first.
+// revisionsOf returns the ControllerRevisions with a node's stored parts, the latest first.
 func (s *State) revisionsOf(pod string) []*appsv1.ControllerRevision {
 	var all []*appsv1.ControllerRevision
 	for _, r := range s.Revisions[pod] {
@@ -42,8 +42,8 @@ func (s *State) owns(pod *corev1.Pod) bool {
 	return len(pod.OwnerReferences) == 0 || metav1.IsControlledBy(pod, s.Kafka)
 }
 
-// Adoptions are the changes that give the pods without an owner to the Kafka. They would outlive it, and kubectl
-// drain refuses them.
+// Adoptions returns the changes that make the Kafka the owner of pods that have no owner. Such pods would outlive the Kafka,
+// and kubectl drain refuses to evict them.
 func (s *State) Adoptions() []Change {
 	var changes []Change
 	for _, name := range slices.Sorted(maps.Keys(s.Pods)) {
@@ -67,7 +67,7 @@ func (s *State) RestoreRevisions() {
 		s.Unannotated = append(s.Unannotated, name)
 		annotations := map[string]string{apiv1.AnnotationRevision: unknownRevision}
 		if revisions := s.revisionsOf(name); len(revisions) > 0 {
-			// The latest parts may be those of a pod that replaces this one later.
+			// Use the oldest revision, because the latest may describe the pod that is going to replace this pod.
 			if parts, err := brokerpod.ReadAccepted(revisions[len(revisions)-1]); err == nil {
 				maps.Copy(annotations, parts.Pod.Annotations)
 			}
@@ -79,13 +79,13 @@ func (s *State) RestoreRevisions() {
 	slices.Sort(s.Unannotated)
 }
 
-// accepted are the last parts of a node, with this Kafka as their owner. They have no pod if none are stored.
+// accepted returns the last parts of a node, with this Kafka as their owner. Their Pod is nil if no parts are known.
 func (s *State) accepted(name string) brokerpod.Parts {
 	return s.lastParts(name).OwnedBy(s.Kafka)
 }
 
-// lastParts are the last parts of a node, which an earlier Kafka may own. Older versions of the operator did
-// not store those of a running pod.
+// lastParts are the last parts of a node, which an earlier Kafka may own. Older versions of the operator did not store the
+// parts of a running pod.
 func (s *State) lastParts(name string) brokerpod.Parts {
 	pod, revisions := s.Pods[name], s.revisionsOf(name)
 	if pod != nil && s.owns(pod) {
@@ -103,8 +103,9 @@ func (s *State) lastParts(name string) brokerpod.Parts {
 	return brokerpod.Parts{}
 }
 
-// partsOfRunning are the parts of a pod that this Kafka has not stored. If they have lost their owner together with the
-// pod, they are a better model than the pod, to which a restore may have added init containers that end only once.
+// partsOfRunning returns the parts of a running pod for which this Kafka owns no revision. If a revision lost its owner
+// together with the pod, that revision is preferred to the pod itself, because a restore from a backup may have added init
+// containers to the pod that can complete only once.
 func (s *State) partsOfRunning(pod *corev1.Pod) brokerpod.Parts {
 	running := brokerpod.Parts{ConfigMap: s.ConfigMaps[pod.Name], Pod: brokerpod.Recreated(pod)}
 	for _, r := range s.Revisions[pod.Name] {
@@ -118,8 +119,8 @@ func (s *State) partsOfRunning(pod *corev1.Pod) brokerpod.Parts {
 	return running
 }
 
-// removeUnowned returns the stored parts of a node that have an owner, and the changes that delete the others:
-// without an owner they would outlive this Kafka.
+// removeUnowned returns a node's revisions that have an owner, and the changes that delete its other revisions, which would
+// outlive this Kafka.
 func (s *State) removeUnowned(pod string) (owned []*appsv1.ControllerRevision, changes []Change) {
 	for _, r := range s.Revisions[pod] {
 		if len(r.OwnerReferences) > 0 {
@@ -131,9 +132,9 @@ func (s *State) removeUnowned(pod string) (owned []*appsv1.ControllerRevision, c
 	return owned, changes
 }
 
-// partsToStore are the parts of the node's running pod, or of the one that is being created. For a
-// terminating pod, the stored parts already say what comes after it. If a user requested a restart that has
-// to wait, they may delete the pod themselves, so the next parts are stored, too.
+// partsToStore are the parts of the node's running pod, or of the pod that is being created. For a terminating pod, the
+// stored parts already say what comes after it. If a user requested a restart that has to wait, they may delete the pod
+// themselves, so the next parts are stored, too.
 func (n *Node) partsToStore(s *State) []brokerpod.Parts {
 	pod := s.Pods[n.Pod]
 	if pod != nil && !s.owns(pod) {
@@ -149,7 +150,7 @@ func (n *Node) partsToStore(s *State) []brokerpod.Parts {
 	return all
 }
 
-// storeAccepted returns the changes after which exactly the parts of a node's pod are stored.
+// storeAccepted returns the changes that store the parts of a node's pod and delete the node's obsolete revisions.
 func (n *Node) storeAccepted(s *State) ([]Change, error) {
 	all := n.partsToStore(s)
 	if len(all) == 0 {
@@ -179,8 +180,8 @@ func (n *Node) storeAccepted(s *State) ([]Change, error) {
 	return changes, nil
 }
 
-// Store returns the change that stores parts as the latest of a node. pending is how many others are being
-// stored.
+// Store returns the change that stores parts as a node's latest revision. pending is the number of other revisions that are
+// being stored for the node.
 func (s *State) Store(parts brokerpod.Parts, pending int64, reason string) (Change, error) {
 	number := 1 + pending
 	if stored := s.revisionsOf(parts.Pod.Name); len(stored) > 0 {
@@ -190,7 +191,8 @@ func (s *State) Store(parts brokerpod.Parts, pending int64, reason string) (Chan
 	return Change{Verb: Create, Object: r, Reason: reason}, err
 }
 
-// PausedPlan keeps the committed nodes with the last accepted configuration.
+// PausedPlan returns the plan for a paused cluster. It keeps the nodes in the pools' statuses running with their last
+// accepted configuration.
 func PausedPlan(s *State) *Plan {
 	p := &Plan{Problems: []string{"paused"}}
 	for _, pool := range s.Pools {

@@ -23,10 +23,10 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 	}
 	for _, m := range p.Nodes {
 		if m.awaitsHeldService {
-			continue // waiting does not help, and another warning says what does
+			continue // waiting does not help, and another warning tells the user what to do
 		}
 		var missing string
-		if pod := s.Pods[m.Pod]; pod != nil && pod.Spec.NodeName != "" { // otherwise the pod's own wait is the cause
+		if pod := s.Pods[m.Pod]; pod != nil && pod.Spec.NodeName != "" { // an unscheduled pod waits for the scheduler, not for an address
 			_, missing = m.withNodeAddress(s)
 		}
 		p.awaitAddress(fmt.Sprint("broker ", m.ID), cmp.Or(m.awaitsAddress, missing))
@@ -37,12 +37,13 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 		all := p.bootstrapAddresses(s, l)
 		known := slices.DeleteFunc(slices.Clone(all), func(a apiv1.ListenerAddress) bool { return a.Host == "" || a.Port == 0 })
 		name := brokerpod.ExternalBootstrapName(p.kafka.Name, l)
-		// A node port has its hosts from the brokers, which report their own waits.
+		// A node port gets its hosts from the brokers, and a broker's missing address is reported above.
 		hasNodePort := l.Type == apiv1.ListenerNodePort && serviceAddress(s.Services[name], l).Port != 0
 		if len(known) == 0 && brokerpod.HasBootstrapService(l) && !hasNodePort {
 			p.awaitAddress("listener "+l.Name, "the address of Service "+name)
 		}
-		// Otherwise each restart would take an address out of the status and the certificates, and put it back.
+		// Keep the earlier addresses while some are unknown. Otherwise, each restart would remove an address from the status
+		// and the certificates, and then add it again.
 		for _, before := range s.Kafka.Status.Listeners {
 			if before.Name == l.Name && len(known) < len(all) {
 				known = append(known, before.Addresses...)
@@ -61,7 +62,7 @@ func (p *Plan) awaitAddress(who, missing string) {
 	}
 }
 
-// bootstrapAddresses includes those that lack their host or their port.
+// bootstrapAddresses returns a listener's bootstrap addresses, including incomplete addresses that lack a host or a port.
 func (p *Plan) bootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.ListenerAddress) {
 	if !brokerconfig.IsExternal(l) {
 		return []apiv1.ListenerAddress{{Host: brokerpod.BootstrapServiceName(p.kafka.Name) + "." + p.kafka.Namespace + ".svc", Port: l.Port}}
@@ -82,7 +83,8 @@ func (p *Plan) bootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.
 	return all
 }
 
-// hostsOn are the hosts by which clients may reach a broker on a listener. A bootstrap address leads to any broker.
+// hostsOn returns the hosts through which clients may reach a broker on a listener. They include the bootstrap hosts, which
+// lead to any broker.
 func (p *Plan) hostsOn(s *State, l apiv1.KafkaListener, pod string) []string {
 	hosts := slices.Concat(brokerconfig.ConfigurationOf(l).Bootstrap.AlternativeNames, s.publishedHosts(l))
 	for _, a := range p.bootstrap[l.Name] {
@@ -96,7 +98,8 @@ func (p *Plan) hostsOn(s *State, l apiv1.KafkaListener, pod string) []string {
 	return slices.DeleteFunc(hosts, func(host string) bool { return !brokerconfig.IsCertificateName(host) })
 }
 
-// externalHosts are those that cert-manager has to certify, by node ID. They include what a broker advertises until its restart.
+// externalHosts returns the external hosts that each node's certificates must cover, by node ID. They include the hosts that
+// a broker still advertises until its next restart.
 func (p *Plan) externalHosts(s *State, nodes []nodepool.Node) map[int32][]string {
 	all := map[int32][]string{}
 	for _, n := range nodes {
@@ -118,7 +121,7 @@ func (p *Plan) externalHosts(s *State, nodes []nodepool.Node) map[int32][]string
 	return all
 }
 
-// listenerCertificates are those that the user provides.
+// listenerCertificates returns the certificates that the user provides for listeners.
 func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertificate) {
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		source := brokerconfig.ConfigurationOf(l).Certificate
@@ -145,7 +148,7 @@ func (p *Plan) awaitBootstrapCertificates() {
 	}
 }
 
-// listenerStatuses leaves out the listeners that have no address yet.
+// listenerStatuses returns the status of each listener that has an address.
 func (p *Plan) listenerStatuses() (all []apiv1.ListenerStatus) {
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		var servers []string

@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// metadataVolume is the volume of a node's metadata log. It is in the node's configuration file, or in
-// the annotation of a claim if the node is restored from its disks.
+// metadataVolume returns the name of the volume that holds a node's metadata log. The name comes from the node's
+// configuration file or, if the node is being restored from its disks, from the annotation of a PVC.
 func (s *State) metadataVolume(pool *apiv1.KafkaNodePool, node nodepool.Node) string {
 	if name := brokerconfig.MetadataVolume(s.optionsOf(node.Pod)); name != "" {
 		return name
@@ -136,8 +136,8 @@ func PermitFormatting(pod *corev1.Pod) *corev1.Pod {
 	return pod
 }
 
-// ControllerPods are the pods of controllers that wait for permission to format their disks, and of
-// those that no longer need it.
+// ControllerPods returns the controller pods that wait for permission to format their disks, and the pods that have the
+// permission but no longer need it.
 func (p *Plan) ControllerPods(s *State) (waiting, done []*corev1.Pod) {
 	for _, m := range p.Nodes {
 		pod := s.Pods[m.Pod]

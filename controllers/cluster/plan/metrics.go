@@ -14,8 +14,8 @@ import (
 // maxMetricsRules leaves room in the ConfigMap and the ControllerRevision of a node, which get a copy.
 const maxMetricsRules = 256 << 10
 
-// metricsRules returns the exporter's rules for each pod; empty for no metrics. While the user's rules are missing or
-// invalid, nodes keep those that they have, so that none is restarted.
+// metricsRules returns a function that gives the exporter's rules for a pod; empty rules mean no metrics. While the user's
+// rules are missing or invalid, nodes keep their current rules, so that no node is restarted.
 func (p *Plan) metricsRules(s *State, image string) func(pod string) string {
 	none := func(string) string { return "" }
 	switch {
@@ -57,7 +57,7 @@ func (s *State) declaredRules() (string, error) {
 		return "", fmt.Errorf("%s in the ConfigMap %s is invalid: %w", source.Key, source.Name, err)
 	}
 	if strings.TrimSpace(rules) == "" {
-		return "{}", nil // which exports everything
+		return "{}", nil // empty rules export all metrics
 	}
 	return rules, nil
 }

@@ -12,15 +12,15 @@ import (
 func (s *State) WithSettling(nodes []rolling.Node, now time.Time, settleTime time.Duration) []rolling.Node {
 	for i, n := range nodes {
 		if pod := s.Pods[n.Pod]; pod != nil {
-			// A kubelet whose clock is far ahead must not hold restarts for as long.
+			// Use the absolute value, so that a kubelet whose clock is far ahead does not block restarts until that time.
 			nodes[i].Settling = now.Sub(addressSince(pod)).Abs() < settleTime
 		}
 	}
 	return nodes
 }
 
-// addressSince is when a pod got its address: the kubelet sets PodReadyToStartContainers when the pod's
-// network is set up. Without that condition a later time stands in, if there is one.
+// addressSince is when a pod got its address: the kubelet sets PodReadyToStartContainers when the pod's network is set up.
+// Without that condition, it uses the time at which the pod became ready, or else the pod's creation time.
 func addressSince(pod *corev1.Pod) time.Time {
 	for _, kind := range []corev1.PodConditionType{corev1.PodReadyToStartContainers, corev1.PodReady} {
 		for _, c := range pod.Status.Conditions {

@@ -25,27 +25,27 @@ type poolNodes struct {
 	// wasBroker reports that the nodes have been brokers until now. While it differs from broker, the
 	// change of their role is not committed.
 	wasBroker bool
-	// wasController reports the same of controllers.
+	// wasController reports that the nodes have been controllers until now.
 	wasController bool
-	// refusal says why the pool stays as it is: it would change the cluster's controllers. It is empty
-	// if it would not.
+	// refusal says why a change to the pool is refused because it would change the cluster's controllers. It is empty if
+	// nothing is refused.
 	refusal string
 }
 
 // layout is the desired assignment of nodes, before the checks of a scale-down.
 type layout struct {
 	pools []poolNodes
-	// leaving are the nodes whose removal is committed and not complete, by ID.
+	// leaving are the nodes whose removal is committed (recorded in the pool's status) but not complete, by ID.
 	leaving map[int32]leavingNode
 	// waiting are the pools whose new nodes wait until Kafka reports which IDs are free.
 	waiting []string
 }
 
-// currentIDs are the node IDs of each pool, by the pool's name. A pod that is not being deleted counts
-// even if no status names it. Claims count only in a restored pool, until its nodes and the cluster's ID
-// are committed: later there may be claims that outlived their nodes.
+// currentIDs are the node IDs of each pool, by the pool's name. A pod that is not being deleted counts even if no status
+// names it. PVCs count only in a restored pool, until its nodes and the cluster's ID are committed: later there may be PVCs
+// that outlived their nodes.
 //
-// Another pool may have got the node ID of a kept claim. It keeps the ID, because two nodes with one ID
+// Another pool may have been given the node ID of a retained PVC. That pool keeps the ID, because two nodes with the same ID
 // would fence each other.
 func (s *State) currentIDs() map[string][]int32 {
 	current, pools := map[string][]int32{}, map[int32]string{}
@@ -76,13 +76,13 @@ func (s *State) currentIDs() map[string][]int32 {
 	return current
 }
 
-// newestFirst orders claims. Of two with the same node ID, the newer one was used last.
+// newestFirst orders PVCs by age. If two PVCs have the same node ID, the newer PVC was used last.
 func newestFirst(a, b *corev1.PersistentVolumeClaim) int {
 	return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
 }
 
-// assignNodes assigns node IDs to the pools. back are the IDs to restore, with their pools: their
-// brokers got replicas after the removal had been committed.
+// assignNodes assigns node IDs to the pools. back maps the IDs of brokers that must be restored to their pools. These
+// brokers got replicas after their removal had been committed.
 func assignNodes(s *State, registration observed.Value[observed.Registration], back map[int32]string) layout {
 	var pools []nodepool.Pool
 	known, answered := registration.Get()
@@ -125,7 +125,7 @@ func assignNodes(s *State, registration observed.Value[observed.Registration], b
 	return out
 }
 
-// takenIDs are the node IDs that no new node may get, in addition to those of the pools' nodes.
+// takenIDs returns the node IDs that no new node may get, in addition to the IDs of the pools' current nodes.
 func (s *State) takenIDs(known observed.Registration) []int32 {
 	var taken []int32
 	for _, b := range known.Brokers {
@@ -134,7 +134,7 @@ func (s *State) takenIDs(known observed.Registration) []int32 {
 	for _, pool := range s.Pools {
 		taken = append(taken, s.idsInUse(pool)...)
 	}
-	// A deleted pool may be applied again to use its kept claims.
+	// A deleted pool may be applied again to use its retained PVCs.
 	for _, c := range s.Claims {
 		if name := c.Labels[apiv1.LabelPoolName]; s.Pool(name) == nil {
 			if id, ok := nodeIDOf(c, s.Kafka.Name, name); ok {
@@ -145,8 +145,8 @@ func (s *State) takenIDs(known observed.Registration) []int32 {
 	return taken
 }
 
-// hasRegistration reports whether the cluster has brokers that can list the registered ones. One of these
-// may no longer exist in Kubernetes, but hold replicas: a new broker with its ID would replace it with an
+// hasRegistration reports whether the cluster has brokers that can be asked which broker IDs are registered. A registered
+// broker may no longer exist in Kubernetes but still hold replicas, and a new broker with its ID would replace it with an
 // empty disk.
 func (s *State) hasRegistration(currentIDs map[string][]int32) bool {
 	return s.Kafka.Status.KafkaMetadataVersion != "" && slices.ContainsFunc(s.Pools, func(p *apiv1.KafkaNodePool) bool {
@@ -154,8 +154,8 @@ func (s *State) hasRegistration(currentIDs map[string][]int32) bool {
 	})
 }
 
-// stayingBrokers are the desired brokers, and those of them that are new, which includes nodes that get
-// the role of a broker.
+// stayingBrokers returns all desired brokers, and separately the new brokers, which include existing nodes that gain the
+// broker role.
 func (l layout) stayingBrokers() (staying, gained []int32) {
 	for _, n := range l.pools {
 		switch {
@@ -194,8 +194,8 @@ func (p *Plan) PoolsToRelease(s *State) []*apiv1.KafkaNodePool {
 	return pools
 }
 
-// UncommittedPools are copies of the pools whose status does not have the nodes and roles of the plan
-// yet, with that status.
+// UncommittedPools returns updated copies of the pools whose status does not yet have the plan's node IDs, roles and cluster
+// ID.
 func (p *Plan) UncommittedPools(s *State) []*apiv1.KafkaNodePool {
 	var pools []*apiv1.KafkaNodePool
 	for _, pool := range s.Pools {
@@ -210,9 +210,9 @@ func (p *Plan) UncommittedPools(s *State) []*apiv1.KafkaNodePool {
 	return pools
 }
 
-// SkipPool removes the changes of a pool's nodes from the plan, because its status or finalizer cannot be
-// written. It returns false if that is impossible: if the pool's controllers change, which the
-// configurations of all nodes name.
+// SkipPool removes the changes of a pool's nodes from the plan, because its status or finalizer cannot be written. It
+// returns false if the pool cannot be skipped because its controllers change: every node's configuration lists the
+// controllers.
 func (p *Plan) SkipPool(s *State, pool *apiv1.KafkaNodePool, changes *Changes) bool {
 	ofPool := func(n nodepool.Node) bool { return n.Pool == pool.Name }
 	if slices.ContainsFunc(p.Removed, func(n nodepool.Node) bool { return ofPool(n) && n.Controller }) {

@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// A change reaches a node with its restart. Until then it keeps its ConfigMap and its pod, even if the
-// pod goes missing and is created again. So a change with which no pod starts affects one node only.
+// A change reaches a node only when the node is restarted. Until then, the node keeps its ConfigMap and its pod spec, even
+// if the pod goes missing and is recreated. A change that keeps pods from starting therefore affects only one node.
 
 // composeNodes renders the configuration and the objects of each node.
 func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[string]string, opts Options) {
@@ -55,7 +55,7 @@ func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[
 	}
 }
 
-// chooseParts renders the next parts of a node, and decides whether it gets them now.
+// chooseParts renders a node's next parts (its ConfigMap, PVCs and pod), and decides whether the node gets them now.
 func (p *Plan) chooseParts(s *State, m *Node, file brokerconfig.File, observation observed.Cluster) {
 	if pod := s.Pods[m.Pod]; pod != nil {
 		m.mayAwaitCertificate = observation.At.Sub(scheduledAt(pod)) < certificateTime
@@ -68,7 +68,7 @@ func (p *Plan) chooseParts(s *State, m *Node, file brokerconfig.File, observatio
 		m.desired = brokerpod.Revision(m.Next.Pod)
 	}
 	m.returnedClaims = s.returnedClaims(m)
-	if len(p.Problems) > 0 || m.Err != nil || m.Incomplete || s.holdsDisks(m, observation) {
+	if len(p.Problems) > 0 || m.Err != nil || m.Incomplete || s.changeEndangersDisks(m, observation) {
 		m.Next.Pod = nil
 		m.useParts(s, s.accepted(m.Pod))
 		return
@@ -85,21 +85,21 @@ func (p *Plan) chooseParts(s *State, m *Node, file brokerconfig.File, observatio
 	}
 }
 
-// holdsDisks reports whether a node must not change because that would harm the data on its disks.
-func (s *State) holdsDisks(m *Node, observation observed.Cluster) bool {
+// changeEndangersDisks reports whether a node must not change because that would harm the data on its disks.
+func (s *State) changeEndangersDisks(m *Node, observation observed.Cluster) bool {
 	return len(s.terminatingClaims(s.Pods[m.Pod])) > 0 || len(s.volumesInUse(m, observation)) > 0 || len(m.returnedClaims) > 0
 }
 
-// usesNext reports whether a node gets its next parts now: a node that has them already, a new node, and
-// one that was stopped for a change, of which both the old and the new parts are stored. If the change
-// was corrected since then, the node gets the corrected one. A node that is never restarted gets them
-// when a user deletes its pod.
+// usesNext reports whether a node gets its next parts now. That is the case for a node that already runs with them, for a
+// new node, and for a node that was stopped for a change, which has both its old and its new parts stored. If the user has
+// corrected the change since then, the node gets the corrected parts. A node that the operator never restarts gets its next
+// parts when a user deletes its pod.
 func (s *State) usesNext(m *Node) bool {
 	if pod := s.Pods[m.Pod]; IsLive(pod) {
 		return brokerpod.Revision(pod) == brokerpod.Revision(m.Next.Pod)
 	}
 	stored, next := s.revisionsOf(m.Pod), brokerpod.AcceptedName(m.Next.Pod)
-	// A restart cannot store the next parts if their name is taken, and would be repeated forever.
+	// If an unreadable revision has the name of the next parts, a restart cannot store them and would be repeated forever.
 	return m.losesMetadata || len(stored) != 1 || stored[0].Name == next || s.isUnreadable(next)
 }
 
@@ -107,7 +107,7 @@ func (n *Node) useNext() {
 	n.parts, n.configMap, n.claims, n.DesiredPod = n.Next, n.Next.ConfigMap, n.Next.Claims, n.Next.Pod
 }
 
-// useParts keeps a node's objects as they were, or restores them. Without a pod in the parts, none are
+// useParts keeps or restores a node's objects as the given parts describe them. If the parts have no pod, no objects are
 // created.
 func (n *Node) useParts(s *State, parts brokerpod.Parts) {
 	n.parts, n.DesiredPod, n.configMap = parts, parts.Pod, parts.ConfigMap
@@ -116,7 +116,7 @@ func (n *Node) useParts(s *State, parts brokerpod.Parts) {
 	}
 	n.claims = n.acceptedClaims(s)
 	if live := s.ConfigMaps[n.Pod]; live != nil && (IsLive(s.Pods[n.Pod]) || n.configMap == nil) {
-		n.configMap = live // it has the options that were changed at run time since then
+		n.configMap = live // the live ConfigMap has the dynamic configs that changed after the parts were stored
 	}
 	if n.configMap != nil {
 		n.configMap = brokerpod.WithRack(n.configMap, s.acceptedRack(n))
@@ -126,8 +126,8 @@ func (n *Node) useParts(s *State, parts brokerpod.Parts) {
 	}
 }
 
-// fallbacks are alternatives for a node whose pod is missing and whose objects are refused: the earlier
-// parts or, if these are refused too, the desired ones.
+// fallbacks returns the alternatives for a node whose pod is missing and whose objects the API server refuses: first the
+// node's earlier parts, and then its desired parts.
 func (n *Node) fallbacks(s *State) []Node {
 	var all []Node
 	for _, r := range s.revisionsOf(n.Pod) {
@@ -173,8 +173,8 @@ func (s *State) WrittenRack(pod string) (string, bool) {
 	return rack, ok
 }
 
-// acceptedRack is the rack of a node's pod. If the invalid resources no longer name a label for it, or
-// the label cannot be read, that of the node's last pod is the best guess.
+// acceptedRack returns the rack of a pod that runs with its stored parts. If the resources are invalid and no longer name a
+// rack label, or if the label cannot be read, the rack of the node's last pod is the best guess.
 func (s *State) acceptedRack(m *Node) *string {
 	if brokerpod.RackKey(m.input) != "" && !s.RacksUnreadable {
 		return s.rackFor(m)
@@ -185,8 +185,8 @@ func (s *State) acceptedRack(m *Node) *string {
 	return nil
 }
 
-// acceptedClaims are the claims that a node has or had. They are still resized, because a full disk has to
-// grow even if something else is refused. New claims are created only for the next pod.
+// acceptedClaims returns the PVCs that a node has or had. They are still resized, because a full disk has to grow even if
+// something else is refused. New PVCs are created only for the next pod.
 func (n *Node) acceptedClaims(s *State) []*corev1.PersistentVolumeClaim {
 	all := map[string]*corev1.PersistentVolumeClaim{}
 	for _, c := range n.parts.Claims {
@@ -209,10 +209,11 @@ func (n *Node) acceptedClaims(s *State) []*corev1.PersistentVolumeClaim {
 	return claims
 }
 
-// Alternatives are the changes to create a node in other ways if its objects are refused, best first.
+// Alternatives returns other sets of changes that create the node, best first, for use when the API server refuses its
+// objects.
 func (n *Node) Alternatives(s *State) [][]Change {
 	unwritten := *s
-	unwritten.ConfigMaps = nil // the node's may have been written since
+	unwritten.ConfigMaps = nil // the node's ConfigMap may have been written since the state was read
 	var all [][]Change
 	for _, other := range n.fallbacks(s) {
 		if changes, err := other.changes(&unwritten); err == nil {

@@ -18,15 +18,15 @@ type Verb string
 const (
 	// Create creates an object that is not changed afterwards.
 	Create Verb = "create"
-	// Apply creates an object, or changes those of its fields that the operator owns.
+	// Apply uses server-side apply to create an object, or to change the fields that the operator owns.
 	Apply Verb = "apply"
-	// Patch changes a claim.
+	// Patch changes some fields of an existing object, such as a PVC.
 	Patch Verb = "patch"
-	// Remove deletes the very object that was observed.
+	// Remove deletes the observed object, but not a later object with the same name.
 	Remove Verb = "delete"
 )
 
-// Change of one object of Kubernetes.
+// Change is a change to one Kubernetes object.
 type Change struct {
 	Verb Verb
 	// Object in its desired state, or the object to delete.
@@ -35,21 +35,22 @@ type Change struct {
 	Live client.Object
 	// Reason for the log.
 	Reason string
-	// WasMounted reports that the claim to create is one with which the node has run.
+	// WasMounted reports that the node has already run with a PVC that has the name of the PVC to create.
 	WasMounted bool
 }
 
-// Changes are the changes of Kubernetes that a plan needs.
+// Changes are the changes to Kubernetes objects that a plan needs.
 type Changes struct {
-	// Cluster are those of the services and the network policy. The budget changes after the pods.
+	// Cluster has the changes to the internal Services and the NetworkPolicy. budget has the changes to the PDB, which is
+	// written after the pods.
 	Cluster, budget []Change
-	// External are those of the Services of external listeners, which do not depend on each other.
+	// External has the changes to the Services of external listeners. They do not depend on each other.
 	External []Change
-	// Certificates are those of issuers, certificates and trusted CAs.
+	// Certificates has the changes to issuers, certificates and trusted CAs.
 	Certificates []Change
-	// Kept mark the disks that outlive their removed nodes or volumes.
+	// Kept has the changes that mark the PVCs that outlive their removed nodes or volumes.
 	Kept []Change
-	// Nodes are those of each node's objects, in the order in which they are needed, by the index in
+	// Nodes has the changes to each node's objects, in the order in which they must be made. The key is the index in
 	// Plan.Nodes.
 	Nodes map[int][]Change
 }
@@ -70,7 +71,7 @@ func (p *Plan) Changes(s *State) (Changes, error) {
 		out.Kept = append(p.keptClaims(s), p.removedVolumes(s)...)
 		out.Kept = append(out.Kept, p.unusedClaims(s, out.Kept)...)
 	}
-	// Without these, pods that go missing could not be recreated.
+	// Certificates are updated even while the resources are invalid, because missing pods cannot be recreated without them.
 	var err error
 	if out.Certificates, err = p.certificateChanges(s); err != nil {
 		return out, err
@@ -87,7 +88,7 @@ func (p *Plan) Changes(s *State) (Changes, error) {
 	return out, nil
 }
 
-// clusterChanges are those of the objects that are not a node's.
+// clusterChanges adds the changes to the Services, the NetworkPolicy and the PDB.
 func (p *Plan) clusterChanges(s *State, out *Changes) error {
 	services, err := brokerpod.Services(p.kafka, p.encryption.usesTemporaryPorts())
 	if err != nil {
@@ -112,7 +113,7 @@ func (p *Plan) clusterChanges(s *State, out *Changes) error {
 	return err
 }
 
-// policyChanges are those of the network policy.
+// policyChanges adds the change that applies or deletes the NetworkPolicy.
 func (p *Plan) policyChanges(s *State, changes *[]Change) error {
 	existing := live(s.Policies, brokerpod.NetworkPolicyName(s.Kafka.Name))
 	if p.noNetworkPolicy {
@@ -136,10 +137,9 @@ func live[T client.Object](objects map[string]T, name string) client.Object {
 	return nil
 }
 
-// changes of a node's objects; none if its pod cannot be created, which a condition reports. The
-// claims and the ConfigMap come first: the pod would wait for them, and would start with old options
-// if the ConfigMap were old. The ConfigMap names the disks that Kafka writes to, so it comes after
-// their claims.
+// changes returns the changes to a node's objects. It returns none if the pod cannot be created, which a condition reports.
+// The PVCs and the ConfigMap come before the pod, which would wait for them, and would start with old configs if the
+// ConfigMap were outdated. The ConfigMap lists the disks that Kafka writes to, so it comes after the PVCs.
 func (n *Node) changes(s *State) ([]Change, error) {
 	if n.DesiredPod == nil || s.hasStrimzisPod(n.Pod) {
 		return nil, nil
@@ -174,8 +174,8 @@ func (n *Node) claimChanges(s *State) []Change {
 	return changes
 }
 
-// unusedClaims are the changes that keep Argo CD from pruning the disks that have outlived their nodes or volumes.
-// A claim that has an earlier change gets its turn in the next reconciliation.
+// unusedClaims are the changes that keep Argo CD from pruning the disks that have outlived their nodes or volumes. A PVC
+// that already has a change in earlier is handled in the next reconciliation.
 func (p *Plan) unusedClaims(s *State, earlier []Change) []Change {
 	unused := maps.Clone(s.Claims)
 	for _, n := range p.Nodes {

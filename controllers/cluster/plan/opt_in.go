@@ -16,7 +16,7 @@ import (
 // broker, so a cluster that already ran with such settings gets them only when its Kafka has an annotation.
 type optIn struct {
 	annotation string
-	// settings names those that a Kafka has, and remove takes them out of it.
+	// settings lists the settings of this group that a Kafka uses, and remove deletes them from the Kafka.
 	settings func(*apiv1.Kafka) []string
 	remove   func(*apiv1.Kafka)
 	usedBy   func(*corev1.Pod) bool

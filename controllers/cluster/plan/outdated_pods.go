@@ -25,7 +25,7 @@ func (p *Plan) outdatedPods(s *State) []string {
 	return outdated
 }
 
-// NeedsRestart reports whether any node's pod differs from the desired one.
+// NeedsRestart reports whether any node's pod differs from the desired pod.
 func (p *Plan) NeedsRestart(s *State) bool {
 	return slices.ContainsFunc(p.Nodes, func(m Node) bool {
 		pod := s.Pods[m.Pod]
@@ -33,8 +33,8 @@ func (p *Plan) NeedsRestart(s *State) bool {
 	})
 }
 
-// revisionAfter is the revision that a node's pod has after its next restart. It is the current one if no
-// other pod can be created, or if the cluster's metadata would be lost with the current one.
+// revisionAfter returns the revision that a node's pod will have after its next restart. That is the current revision if no
+// other pod can be created, or if the cluster's metadata would be lost with the current pod.
 func (n Node) revisionAfter(pod *corev1.Pod) string {
 	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.losesMetadata || n.desired == brokerpod.Revision(pod)) {
 		return brokerpod.Revision(pod)
@@ -58,8 +58,8 @@ func (s *State) isRestartRequested(m Node) bool {
 		pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" && m.Next.Pod.Annotations[apiv1.AnnotationManualRollingUpdate] != "true"
 }
 
-// restartReason says why a node is restarted, in the terms of the resources. Older versions of the operator
-// did not store the parts of pods; then it is empty.
+// restartReason says why a node is restarted, in terms of the user's resources. The result is empty if the pod's parts are
+// unknown, because older versions of the operator did not store them.
 func (s *State) restartReason(m Node) string {
 	pod, was := s.Pods[m.Pod], s.lastParts(m.Pod)
 	switch {
@@ -104,7 +104,7 @@ func (p *Plan) NodesToRoll(s *State, now time.Time) []rolling.Node {
 			n.Revision, n.Starting, n.Failed = brokerpod.Revision(pod), isStarting(pod, now), hasFailed(pod)
 			n.Overdue, n.Draining = isOverdue(pod, now), s.CordonedMachines[pod.Spec.NodeName]
 		}
-		// A restart would delete its disk, or interrupt a user who copies files to it.
+		// A restart would delete the pod's terminating PVC, or interrupt a user who is copying files to its disk.
 		if len(s.terminatingClaims(pod)) > 0 || awaitsFiles(pod) {
 			n.DesiredRevision, n.Requested = n.Revision, false
 		}

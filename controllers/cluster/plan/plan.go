@@ -19,12 +19,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// Plan is the decision what a cluster needs.
+// Plan describes the desired state of a cluster and the next actions toward that state.
 type Plan struct {
-	// kafka is the resource without the settings that still need an opt-in. optedIn are the annotations of the others.
+	// kafka is the resource without the settings that still need an opt-in. optedIn lists the annotations of the opt-ins
+	// that are in effect.
 	kafka   *apiv1.Kafka
 	optedIn []string
-	// bootstrap has the addresses of each listener by name, and addressWaits says who lacks one.
+	// bootstrap has the addresses of each listener by name, and addressWaits names the brokers and listeners that lack an
+	// address.
 	bootstrap      map[string][]apiv1.ListenerAddress
 	addressWaits   []string
 	addressOverdue bool
@@ -41,24 +43,24 @@ type Plan struct {
 	ScaleDown scaledown.Decision
 	// HeldMessage is why brokers are not removed yet; empty if none is held.
 	HeldMessage string
-	// Departure is what happens to brokers whose removal is committed.
+	// Departure says what happens next to the brokers whose removal is recorded in their pool's status.
 	Departure scaledown.Removal
-	// Restored are the pools of leaving brokers that are restored, by ID.
+	// Restored maps the IDs of leaving brokers that have to be restored to their pools.
 	Restored map[int32]string
 	// Rebalance says how replicas are moved after the nodes changed.
 	Rebalance autorebalance.Decision
 	// Problems are why the resources are invalid, or cannot be applied. Meanwhile nodes keep the last
 	// accepted configuration, and only the steps that are evenIfInvalid run.
 	Problems []string
-	// NotStarted is why a cluster without an ID is not started; nil if it is.
+	// NotStarted says why a cluster without an ID must not start; nil if it may start.
 	NotStarted error
 	// LacksPools reports that the only problem is that a new cluster's pools do not all exist yet.
 	LacksPools bool
-	// pendingOptions are the options that have yet to be changed at run time.
+	// pendingOptions are the dynamic configs that have yet to be changed.
 	pendingOptions []string
 	// Nodes are the desired nodes, by ID.
 	Nodes []Node
-	// Removed are the nodes whose removal is committed in this reconciliation, by ID.
+	// Removed are the nodes whose removal this reconciliation commits by recording it in the pool's status, sorted by ID.
 	Removed []nodepool.Node
 	// Cordoned are all brokers that must take no new replicas.
 	Cordoned map[int32]bool
@@ -69,7 +71,7 @@ type Plan struct {
 	commitments map[string]commitment
 	// operatorNamespace is the namespace whose operator pods may connect to all nodes.
 	operatorNamespace string
-	// noNetworkPolicy reports that the cluster must have none.
+	// noNetworkPolicy reports that the cluster must have no NetworkPolicy.
 	noNetworkPolicy bool
 }
 
@@ -80,18 +82,18 @@ type Node struct {
 	// input and config are what its objects are rendered from.
 	input  brokerpod.Input
 	config brokerconfig.File
-	// Next are the parts that the node gets with its next restart. They have no pod if none can be
-	// rendered, which Err explains, or if the node must not change.
+	// Next are the parts (ConfigMap, PVCs and pod) that the node gets with its next restart. Next.Pod is nil if the node
+	// must not change, or if no pod can be rendered, in which case Err says why.
 	Next brokerpod.Parts
 	Err  error
 	// desired is the revision of the pod that the resources describe, even if the node has to wait for it.
 	desired string
-	// parts are those that the node has until then. configMap, claims and DesiredPod are derived from them.
+	// parts are the parts that the node uses until its next restart. configMap, claims and DesiredPod are derived from them.
 	parts      brokerpod.Parts
 	configMap  *corev1.ConfigMap
 	claims     []*corev1.PersistentVolumeClaim
 	DesiredPod *corev1.Pod
-	// returnedClaims are the claims of removed volumes that the next pod would mount again.
+	// returnedClaims are the PVCs of removed volumes that the next pod would mount again.
 	returnedClaims []string
 	// Incomplete reports that an object that the next pod needs could not be written.
 	Incomplete bool
@@ -99,12 +101,14 @@ type Node struct {
 	lacksCertificate bool
 	// awaitsIssuer is why a new node gets no pod yet.
 	awaitsIssuer issuerWait
-	// advertised are its addresses by the port of the listener, and awaitsAddress is why it has no next pod.
+	// advertised has the node's addresses by listener port. awaitsAddress names a missing address or certificate for which
+	// the next pod waits.
 	advertised    map[int64]apiv1.ListenerAddress
 	awaitsAddress string
-	// awaitsHeldService reports that it is a new broker, which does not start because its load balancer is held back.
+	// awaitsHeldService reports that the node is a new broker, which does not start because its load balancer is held back.
 	awaitsHeldService bool
-	// addressChange is how its running broker differs from these, and addressTypes is for apiv1.AnnotationAddressTypes.
+	// addressChange says how the addresses of the running broker differ from advertised. addressTypes is the value of
+	// apiv1.AnnotationAddressTypes.
 	addressChange addressChange
 	addressTypes  string
 	// mayAwaitCertificate reports that its pod was scheduled less than certificateTime ago.
@@ -130,22 +134,23 @@ type Options struct {
 	Domain string
 	// NoNetworkPolicy leaves it to the user to restrict who connects to the nodes.
 	NoNetworkPolicy bool
-	// ExporterImage has the metrics exporter; empty if there is none.
+	// ExporterImage is the image that contains the metrics exporter; empty if there is none.
 	ExporterImage string
 }
 
-// Evidence is what earlier plans of a cluster have found out. It may be lost: then it is gathered again.
+// Evidence is what earlier plans of a cluster have found out. It is kept only in memory, and is gathered again if it is
+// lost.
 type Evidence struct {
 	// guard has the evidence on brokers that leave.
 	guard scaledown.Evidence
-	// rebalance has what failed.
+	// rebalance remembers the automatic rebalances that have failed.
 	rebalance autorebalance.Attempts
 	// demotingSince bounds how long cordons wait for a demotion.
 	demotingSince time.Time
-	// addressChanges say by pod since when a broker has had a new address.
+	// addressChanges records since when each broker has had a new address, by pod name.
 	addressChanges map[string]addressChange
-	// RefusedOptions are the values that Kafka refused at run time, by the option; empty if it refused to
-	// unset the option.
+	// RefusedOptions has the dynamic config values that Kafka refused, by config name. An empty value means that Kafka
+	// refused to delete the config.
 	RefusedOptions map[string]string
 }
 
@@ -168,11 +173,11 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	p.layout = assignNodes(s, observation.Registration, nil)
 	in.Leaving = p.layout.leavingBrokers()
 	p.Departure = scaledown.FinishRemoval(in)
-	if p.Restored = p.layout.backTo(p.Departure); len(p.Restored) > 0 {
+	if p.Restored = p.layout.poolsToRestore(p.Departure); len(p.Restored) > 0 {
 		p.layout = assignNodes(s, observation.Registration, p.Restored)
 		in.Leaving = p.layout.leavingBrokers()
 	}
-	in.Removing, in.LosingRole = p.layout.goingBrokers(s)
+	in.Removing, in.LosingRole = p.layout.brokersToRemove(s)
 	p.ScaleDown = scaledown.Decide(in)
 	p.HeldMessage = heldMessageFor(s.Kafka, p.ScaleDown, opts.NobodyMoves)
 	faults, missing := validate(s, p.kafka)
@@ -203,9 +208,9 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	return p
 }
 
-// Outcome is where the steps of a reconciliation fell short of its plan.
+// Outcome records the parts of a plan that the steps of a reconciliation could not carry out.
 type Outcome struct {
-	// NotStarted is why a cluster without an ID is not started; nil if it is.
+	// NotStarted says why a cluster without an ID was not started; otherwise it is nil.
 	NotStarted error
 	// Incomplete are the IDs of the nodes whose next pods, or objects that these need, could not be written.
 	Incomplete []int32
@@ -213,7 +218,7 @@ type Outcome struct {
 	RebalanceUnchanged bool
 }
 
-// After returns a copy of the plan with an outcome, on which later steps and the statuses depend.
+// After returns a copy of the plan that is adjusted for an outcome. Later steps and the statuses use this copy.
 func (p *Plan) After(s *State, o Outcome) *Plan {
 	after := *p
 	after.NotStarted, after.Nodes = o.NotStarted, slices.Clone(p.Nodes)
@@ -232,8 +237,8 @@ func (p *Plan) held() bool {
 	return len(p.ScaleDown.Held) > 0 || p.Rebalance.RemovalWaits != "" || len(p.Problems) > 0
 }
 
-// decideNodes decides on the nodes and their roles. While anything holds a removal, no node is removed,
-// and the previous nodes and roles stay the desired ones.
+// decideNodes decides on the nodes and their roles. While any removal has to wait, no node is removed, and the previous
+// nodes and roles stay as they are.
 func (p *Plan) decideNodes(s *State) {
 	held := p.held()
 	for _, n := range p.layout.pools {

@@ -137,8 +137,9 @@ func containerFailure(m Node, pod *corev1.Pod, c corev1.ContainerStatus) string 
 	return ""
 }
 
-// awaitsKey reports whether the kubelet came before Sluice, which learns a pod's rack and address only when it is scheduled.
-// The kubelet tries again by itself (makeEnvironmentVariables in its sources).
+// awaitsKey reports whether a container waits for a key in its ConfigMap. Sluice learns a pod's rack and address only after
+// the pod is scheduled, so the kubelet may try to start the container before the key is written. The kubelet retries by
+// itself (makeEnvironmentVariables in its sources).
 func awaitsKey(c corev1.ContainerStatus, key string) bool {
 	return c.State.Waiting != nil && strings.HasPrefix(c.State.Waiting.Message, "couldn't find key "+key+" in ConfigMap")
 }
@@ -153,7 +154,7 @@ func terminationReason(m Node, pod *corev1.Pod, ended *corev1.ContainerStateTerm
 	if ended.Reason != "" && ended.Reason != "Error" {
 		reason += ", " + ended.Reason
 	}
-	if ended.Reason == "OOMKilled" { // its log ends wherever it was
+	if ended.Reason == "OOMKilled" { // the log of a killed process does not show the cause
 		return reason + ": raise its memory limit in spec.resources of KafkaNodePool " + m.Pool + ", or lower -Xmx to about half of it"
 	}
 	if line := lastError(ended.Message); line != "" {
@@ -165,7 +166,7 @@ func terminationReason(m Node, pod *corev1.Pod, ended *corev1.ContainerStateTerm
 	return reason
 }
 
-// remedyFor says what to do about the end of a log; empty if the error itself has to suffice.
+// remedyFor suggests a fix for the error at the end of a container's log; empty if there is no suggestion.
 func remedyFor(m Node, pod *corev1.Pod, log string) string {
 	ndots, tooFew := brokerpod.TooFewNdots(pod.Spec.DNSConfig)
 	switch {
@@ -186,7 +187,7 @@ func remedyFor(m Node, pod *corev1.Pod, log string) string {
 	return ""
 }
 
-// fullDisk names the claim of a node whose path a log mentions, or the only one.
+// fullDisk names the PVC whose mount path appears in a log, or the node's only PVC.
 func fullDisk(m Node, log string) string {
 	volumes := brokerconfig.Volumes(m.pool, m.Node)
 	for _, v := range volumes {
@@ -211,8 +212,9 @@ func lastError(log string) string {
 	return strings.TrimSpace(cmp.Or(last, lastLine))
 }
 
-// reportsError does not match the rest of a frame, with which the end of a log may begin.
+// reportsError matches a log line that reports an error. It does not match a partial stack frame, with which a truncated log
+// may begin.
 var reportsError = regexp.MustCompile(`(Exception|Error)(:|\s*$| in thread)| ERROR | FATAL `)
 
-// truncate limits the length of a message of others.
+// truncate limits the length of a message from Kubernetes or another program.
 func truncate(message string) string { return words.CutAfter(message, 300) }

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestReasonOfAPodNamesOnlyWhatKeepsItFromRunning(t *testing.T) {
+func TestNotReadyReasonNamesOnlyWhatKeepsThePodFromRunning(t *testing.T) {
 	kafka := &apiv1.Kafka{}
 	kafka.Spec.Kafka.Rack = &apiv1.Rack{TopologyKey: "zone"}
 	ended := func(code int32) corev1.PodStatus {

@@ -18,9 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// mainCondition is Ready only if no change is outstanding, because scripts wait for it after a change.
-// A scale-down that is held does not count: a warning reports it, as with Strimzi. fault reports that
-// waiting does not help.
+// mainCondition returns the Ready condition, which is true only if no change is outstanding, because scripts wait for it
+// after a change. A blocked scale-down does not count as outstanding: a warning reports it, as with Strimzi. fault reports
+// that the cluster will not become ready by itself.
 func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed error) (_ apiv1.Condition, fault bool) {
 	if len(p.Problems) > 0 {
 		message := strings.Join(p.Problems, "; ")

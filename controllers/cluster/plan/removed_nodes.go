@@ -30,8 +30,8 @@ type leavingNode struct {
 	staysController bool
 }
 
-// findLeaving finds nodes that the statuses no longer name, and controllers that are still registered
-// as brokers.
+// findLeaving finds the nodes that still have objects but are no longer in their pool's status, and the controllers that
+// have lost the broker role but still run as brokers.
 func (s *State) findLeaving(out *layout, current map[int32]bool) {
 	for _, n := range out.pools {
 		for _, id := range s.idsInUse(n.pool) {
@@ -93,8 +93,8 @@ func (l layout) leavingBrokers() []int32 {
 	return slices.Sorted(slices.Values(ids))
 }
 
-// backTo are the pools of the nodes to restore, by ID. A node whose pool is not known is left out.
-func (l layout) backTo(d scaledown.Removal) map[int32]string {
+// poolsToRestore maps the IDs of the nodes to restore to their pools. A node whose pool is not known is left out.
+func (l layout) poolsToRestore(d scaledown.Removal) map[int32]string {
 	back := map[int32]string{}
 	for _, v := range d.Restore {
 		if pool := l.leaving[v.ID].pool; pool != "" {
@@ -104,8 +104,9 @@ func (l layout) backTo(d scaledown.Removal) map[int32]string {
 	return back
 }
 
-// goingBrokers are the brokers whose removal or loss of that role is desired, but not committed yet.
-func (l layout) goingBrokers(s *State) (removing, losing []int32) {
+// brokersToRemove returns the brokers that are to be removed, and the brokers that are to lose the broker role. Neither change
+// is committed yet.
+func (l layout) brokersToRemove(s *State) (removing, losing []int32) {
 	for _, n := range l.pools {
 		for _, id := range n.Removed {
 			broker, running := s.runsAsBroker(nodepool.PodName(s.Kafka.Name, n.pool.Name, id))
@@ -144,15 +145,15 @@ func (l leavingNode) deletions(s *State) []Change {
 	return changes
 }
 
-// deletes reports whether a claim is deleted with the node.
+// deletes reports whether a PVC is deleted with the node.
 func (l leavingNode) deletes(s *State, claim *corev1.PersistentVolumeClaim) bool {
 	id, ok := nodeIDOf(claim, s.Kafka.Name, l.pool)
 	isOfNode := ok && id == l.id && claim.Labels[apiv1.LabelPoolName] == l.pool
-	return isOfNode && claim.DeletionTimestamp == nil && s.goesWithNode(claim) && !s.outlivesNode(claim)
+	return isOfNode && claim.DeletionTimestamp == nil && s.isDeletedWithNode(claim) && !s.outlivesNode(claim)
 }
 
-// Deletions are the changes that delete the remaining objects of removed nodes, for each node. Brokers
-// are included once they are unregistered; these were just now.
+// Deletions returns the changes that delete the remaining objects of removed nodes, grouped by node. A broker is included
+// only once it is unregistered. unregistered lists the brokers that this reconciliation has just unregistered.
 func (p *Plan) Deletions(s *State, unregistered []int32) [][]Change {
 	ids := map[int32]bool{}
 	for _, id := range slices.Concat(p.Departure.Gone, unregistered) {
@@ -173,8 +174,8 @@ func (p *Plan) Deletions(s *State, unregistered []int32) [][]Change {
 // PoolOf names the pool of a leaving node; empty if it is not known.
 func (p *Plan) PoolOf(leaving int32) string { return p.layout.leaving[leaving].pool }
 
-// keptClaims are the changes after which the disks of removed nodes are deleted neither with their
-// Kafka nor by the operator. A user may set deleteClaim: false together with the scale-down.
+// keptClaims returns the changes that protect the PVCs of removed nodes from being deleted, either with their Kafka or by
+// the operator. This is needed because a user may set deleteClaim: false in the same change as the scale-down.
 func (p *Plan) keptClaims(s *State) []Change {
 	nodes := map[string]bool{}
 	for _, m := range p.Nodes {
@@ -183,7 +184,7 @@ func (p *Plan) keptClaims(s *State) []Change {
 	var changes []Change
 	for _, name := range slices.Sorted(maps.Keys(s.Claims)) {
 		claim := s.Claims[name]
-		if nodes[claim.Labels[apiv1.LabelPodName]] || !s.goesWithNode(claim) || !s.outlivesNode(claim) {
+		if nodes[claim.Labels[apiv1.LabelPodName]] || !s.isDeletedWithNode(claim) || !s.outlivesNode(claim) {
 			continue
 		}
 		desired := claim.DeepCopy()
@@ -196,8 +197,8 @@ func (p *Plan) keptClaims(s *State) []Change {
 	return changes
 }
 
-// goesWithNode reports whether a claim is deleted with its node: then the Kafka owns it.
-func (s *State) goesWithNode(claim *corev1.PersistentVolumeClaim) bool {
+// isDeletedWithNode reports whether a PVC is deleted with its node, which is the case if the Kafka owns the PVC.
+func (s *State) isDeletedWithNode(claim *corev1.PersistentVolumeClaim) bool {
 	for _, o := range claim.OwnerReferences {
 		if o.UID == s.Kafka.UID {
 			return true
@@ -206,7 +207,7 @@ func (s *State) goesWithNode(claim *corev1.PersistentVolumeClaim) bool {
 	return false
 }
 
-// outlivesNode reports whether a claim's pool has deleteClaim: false. The claim itself may not be updated yet.
+// outlivesNode reports whether a PVC's pool has deleteClaim: false. The PVC itself may not be updated yet.
 func (s *State) outlivesNode(claim *corev1.PersistentVolumeClaim) bool {
 	pool := s.Pool(claim.Labels[apiv1.LabelPoolName])
 	if pool == nil {

@@ -14,9 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// If a listener and a Service template set the same annotation or label, the template takes precedence, as in Strimzi.
-// In Sluice 0.3.0 the listener did. The listeners that it opened stay that way, or an upgrade could make their load
-// balancers public. They are recognized by their Services, which lack AnnotationPrecedence.
+// If a listener and a Service template set the same annotation or label, the template takes precedence, as in Strimzi. In
+// Sluice 0.3.0 the listener took precedence. The listeners that 0.3.0 opened keep that behavior, because otherwise an
+// upgrade could make their load balancers public. They are recognized by their Services, which lack AnnotationPrecedence.
 const (
 	ofTemplate = "template"
 	ofListener = "listener"
@@ -47,7 +47,8 @@ func (p *Plan) decidePrecedence(s *State, l apiv1.KafkaListener, services, confl
 	p.warn(reasonServiceTemplateConflict, "%s. The Services get the value of the %s. Remove the other value", conflict, precedence)
 }
 
-// precedenceOf is not known for a listener that brokers have opened, if neither its Services nor the record are left.
+// precedenceOf returns whether the listener or the template takes precedence. known is false if brokers have opened the
+// listener, but neither its Services nor the annotation on the headless Service are left.
 func (s *State) precedenceOf(l apiv1.KafkaListener, services []string) (_ string, known bool) {
 	var recorded []string
 	if headless := s.Services[brokerconfig.HeadlessService(s.Kafka.Name)]; headless != nil {
@@ -69,7 +70,8 @@ func (s *State) precedenceOf(l apiv1.KafkaListener, services []string) (_ string
 	return ofTemplate, true
 }
 
-// servicesOf returns the existing Services of a listener. Those of a renamed listener are found by its port.
+// servicesOf returns the existing Services of a listener. The Services of a renamed listener are found by the listener's
+// port.
 func (s *State) servicesOf(l apiv1.KafkaListener, names []string) (all []*corev1.Service) {
 	for _, name := range names {
 		if service := s.Services[name]; service != nil {

@@ -27,7 +27,7 @@ type State struct {
 	Pools []*apiv1.KafkaNodePool
 	// OtherPools also have the cluster's label, but their nodes belong to another Kafka cluster.
 	OtherPools []string
-	// Pods, ConfigMaps and Claims of nodes, by name.
+	// Pods, ConfigMaps and Claims (PVCs) of the Kafka nodes, by name.
 	Pods       map[string]*corev1.Pod
 	ConfigMaps map[string]*corev1.ConfigMap
 	Claims     map[string]*corev1.PersistentVolumeClaim
@@ -46,27 +46,28 @@ type State struct {
 	Trust *corev1.ConfigMap
 	// NoCertManager reports that cert-manager is not installed, or that the operator may not use it.
 	NoCertManager bool
-	// Revisions store the parts of nodes, by the name of the pod.
+	// Revisions store the parts of each node (its ConfigMap, PVCs and pod), by pod name.
 	Revisions map[string][]*appsv1.ControllerRevision
-	// unreadable are the other ControllerRevisions, by their own names.
+	// unreadable are the ControllerRevisions that cannot be decoded, by revision name.
 	unreadable map[string]unreadableRevision
-	// Unannotated are the names of the pods whose revision was removed, sorted.
+	// Unannotated are the names of the pods whose revision annotation was removed, sorted.
 	Unannotated []string
 	// Facts is the ConfigMap of package facts; nil if there is none.
 	Facts *corev1.ConfigMap
-	// Rebalances in the namespace, sorted by name. Not only the cluster's: templates need no label.
+	// Rebalances are all KafkaRebalances in the namespace, sorted by name, because templates need not have the cluster's
+	// label.
 	Rebalances []*apiv1.KafkaRebalance
 	// PodSets are the names of the StrimziPodSets that Strimzi has created for this cluster.
 	PodSets []string
-	// PodSetsHadPods reports that Strimzi last counted pods of its own in one of them. It is read only if no pod exists.
+	// PodSetsHadPods reports that the status of a StrimziPodSet counts pods of Strimzi. It is read only if no pod exists.
 	PodSetsHadPods bool
 	// StrimziPods are the names of the nodes' pods that Strimzi created, sorted.
 	StrimziPods []string
 	// HasEntityOperator reports that a pod of Strimzi's entity operator exists.
 	HasEntityOperator bool
-	// Racks of Kubernetes nodes, by name. Only those that are needed were read.
+	// Racks has the rack of each Kubernetes node that had to be read, by node name.
 	Racks map[string]string
-	// NodeAddresses are those of the Kubernetes nodes that brokers advertise, by name.
+	// NodeAddresses has the addresses of the Kubernetes nodes that brokers advertise, by node name.
 	NodeAddresses map[string][]corev1.NodeAddress
 	// CordonedMachines tells which Kubernetes nodes are cordoned. It is read only while a cordon keeps a pod from starting.
 	CordonedMachines map[string]bool
@@ -93,7 +94,8 @@ func IsLive(pod *corev1.Pod) bool { return pod != nil && pod.DeletionTimestamp =
 
 func podIsReady(pod *corev1.Pod) bool { return IsLive(pod) && conditions.PodReady(pod) }
 
-// nodeIDOf returns the node ID in the name of an object of a pool's node. The name ends with that of the pod.
+// nodeIDOf parses the node ID from the name of a pod, ConfigMap or PVC. The name of each such object ends with the pod's
+// name.
 func nodeIDOf(o client.Object, cluster, pool string) (int32, bool) {
 	name := o.GetName()
 	prefix := cluster + "-" + pool + "-"
@@ -175,11 +177,10 @@ func hasController[T client.Object](objects map[string]T, pool string) bool {
 func (s *State) idsInUse(pool *apiv1.KafkaNodePool) []int32 {
 	ids := idsOf(s.Pods, s.Kafka.Name, pool.Name, anyObject[*corev1.Pod])
 	ids = append(ids, idsOf(s.ConfigMaps, s.Kafka.Name, pool.Name, anyObject[*corev1.ConfigMap])...)
-	return append(ids, idsOf(s.Claims, s.Kafka.Name, pool.Name, s.goesWithNode)...)
+	return append(ids, idsOf(s.Claims, s.Kafka.Name, pool.Name, s.isDeletedWithNode)...)
 }
 
-// guardedPods are the pods of all nodes for the checks of a scale-down, by node ID. They include terminating
-// ones.
+// guardedPods returns the pods of all nodes for the scale-down checks, by node ID, including terminating pods.
 func (s *State) guardedPods() map[int32]scaledown.Pod {
 	pods := map[int32]scaledown.Pod{}
 	for _, pod := range s.Pods {

@@ -26,7 +26,7 @@ func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *apiv1.
 	}
 	status.KafkaNodePools = nil
 	for _, n := range p.layout.pools {
-		// Admission takes a pool that is listed for one that may be applied again.
+		// Admission lets a listed pool be applied again, so a refused pool without nodes must not be listed.
 		if n.refusal == "" || len(n.Current) > 0 {
 			status.KafkaNodePools = append(status.KafkaNodePools, apiv1.UsedNodePool{Name: n.pool.Name})
 		}
@@ -46,7 +46,7 @@ func (p *Plan) FillPoolStatus(pool *apiv1.KafkaNodePool) {
 		apiv1.LabelCluster, cluster, apiv1.LabelName, cluster, apiv1.LabelPoolName, pool.Name)
 }
 
-// Reasons of conditions, in addition to those of the API.
+// Reasons of conditions, in addition to the reasons that the API package defines.
 const (
 	ReasonReconciliationFailed        = "ReconciliationFailed"
 	ReasonPodsNotReady                = "PodsNotReady"
@@ -93,8 +93,8 @@ const (
 	ReasonMetricsConfigIgnored        = "MetricsConfigIgnored"
 )
 
-// Conditions are Ready, one warning for each reason, and those of a fault. found are the warnings of the
-// steps, in addition to those of the plan.
+// Conditions returns the Kafka's conditions: Ready, one warning for each reason, and the conditions that mark a fault. found
+// has the warnings from the steps, which are added to the plan's own warnings.
 func (p *Plan) Conditions(s *State, observation observed.Cluster, failed error, found []Warning) []apiv1.Condition {
 	main, fault := p.mainCondition(s, observation, failed)
 	list := []apiv1.Condition{main}
@@ -125,7 +125,7 @@ func (p *Plan) warn(reason, format string, args ...any) {
 	p.ignored = append(p.ignored, Warning{reason, fmt.Sprintf(format, args...)})
 }
 
-// warnings are those of the plan itself.
+// warnings returns the warnings that follow from the plan itself.
 func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 	warnings := slices.Clone(p.ignored)
 	add := func(reason, message string) {

@@ -9,10 +9,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Strimzi ignores the annotation that has Sluice run a Kafka, so both operators may want one cluster. It belongs
-// to the one whose pods it has. Strimzi cannot adopt a pod of Sluice, which has a controlling owner, and stops
-// at the first one of each pod set: it creates no missing pod after that (its StrimziPodSetController). The nodes
-// of the two do not accept each other's certificates, so no cluster can run with both.
+// Strimzi ignores the annotation that tells Sluice to run a Kafka, so both operators may try to run the same cluster. The
+// cluster belongs to the operator that created its pods. Strimzi cannot adopt a pod of Sluice, which has a controlling
+// owner. It stops at the first such pod in each pod set, and creates none of the missing pods after that pod (its
+// StrimziPodSetController). The two operators' nodes do not accept each other's certificates, so a cluster cannot run with a
+// mix of both.
 
 // IsStrimzis reports whether Strimzi runs the cluster, or its pods still do.
 func (s *State) IsStrimzis() bool {
@@ -22,19 +23,19 @@ func (s *State) IsStrimzis() bool {
 	case len(s.StrimziPods) > 0 || s.PodSetsHadPods:
 		return true
 	}
-	// No pod exists. If parts are stored, those of Sluice went missing.
+	// No pod exists. If Sluice has stored revisions, the missing pods were Sluice's.
 	return len(s.PodSets) > 0 && len(s.Revisions) == 0
 }
 
-// IsContested reports whether Strimzi tries to run a cluster of Sluice. It overwrites ConfigMaps, claims and
-// Services then, so Sluice only keeps the nodes running as they are.
+// IsContested reports whether Strimzi tries to run a cluster of Sluice. It overwrites ConfigMaps, PVCs and Services then, so
+// Sluice only keeps the nodes running as they are.
 func (s *State) IsContested() bool { return len(s.PodSets) > 0 && !s.IsStrimzis() }
 
 // hasStrimzisPod reports whether Strimzi created the pod that a node has.
 func (s *State) hasStrimzisPod(pod string) bool { return slices.Contains(s.StrimziPods, pod) }
 
-// ObsoleteParts are the changes that delete the stored parts of nodes that Strimzi runs now. It may change their
-// versions and disks, so that a pod from these parts would harm them after a takeover.
+// ObsoleteParts returns the changes that delete the stored parts of nodes that Strimzi now runs. Strimzi may change the
+// nodes' versions and disks, so after a takeover, a pod created from the old parts could harm them.
 func (s *State) ObsoleteParts() []Change {
 	var changes []Change
 	for _, pod := range s.StrimziPods {
@@ -47,7 +48,7 @@ func (s *State) ObsoleteParts() []Change {
 
 const keepStrimziAway = "keep Strimzi away from this Kafka, with its STRIMZI_CUSTOM_RESOURCE_SELECTOR or its watched namespaces"
 
-// Takeover says which steps are left until Sluice runs a cluster that IsStrimzis.
+// Takeover returns a warning that lists the remaining steps before Sluice can take over a cluster from Strimzi.
 func (s *State) Takeover() Warning {
 	w := Warning{ReasonStrimziPodsRemain, fmt.Sprintf("%s of Strimzi still run without a StrimziPodSet, and nobody recreates them. "+
 		"Sluice starts its own when all are gone. Left to do: ", words.Named("pod", s.StrimziPods, words.Few))}
@@ -67,7 +68,7 @@ func (s *State) Takeover() Warning {
 	return w
 }
 
-// Contest says how to repair a cluster that IsContested.
+// Contest returns a warning that says how to repair a cluster that both Strimzi and Sluice try to run.
 func (p *Plan) Contest(s *State, failed error) Warning {
 	message := fmt.Sprintf("Strimzi has created the StrimziPodSets %s for this cluster, which Sluice runs, and overwrites its objects. "+
 		"Sluice recreates missing pods as they were, and all changes wait. To repair this: %s; then %s",

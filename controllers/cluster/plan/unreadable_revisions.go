@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// unreadableRevision is a ControllerRevision whose parts cannot be read. A newer version of Sluice may have
-// written it and may need it again, so it is kept apart from those that plans replace and delete.
+// unreadableRevision is a ControllerRevision whose parts cannot be read. A newer version of Sluice may have written it and
+// may need it again, so it is kept apart from the revisions that plans replace and delete.
 type unreadableRevision struct {
 	pod string
 	err error
@@ -44,7 +44,7 @@ func (s *State) hadPod(pod string) bool {
 		slices.ContainsFunc(slices.Collect(maps.Values(s.unreadable)), func(r unreadableRevision) bool { return r.pod == pod })
 }
 
-// unreadableRevisions names them, with the first error; empty if there is none.
+// unreadableRevisions describes the ControllerRevisions that cannot be read, with the first error; empty if there are none.
 func (s *State) unreadableRevisions() string {
 	names := slices.Sorted(maps.Keys(s.unreadable))
 	if len(names) == 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
 )
 
-// versions are those that a cluster runs and should run.
+// versions has the Kafka and metadata versions that a cluster runs and should run.
 type versions struct {
 	// desired is the version of Kafka for all nodes.
 	desired string
@@ -20,7 +20,7 @@ type versions struct {
 	oldest string
 	// metadata is the full desired metadata version, with which new log directories are formatted.
 	metadata string
-	// refusal is why spec.kafka.version is not used; empty if it is.
+	// refusal says why spec.kafka.version is not used; empty if it is used.
 	refusal string
 	// notLowered is why the metadata version stays above spec.kafka.metadataVersion.
 	notLowered string
@@ -70,11 +70,11 @@ func minorOf(version string) string {
 // cordons reports whether all nodes run a version that can cordon.
 func (v versions) cordons() bool { return brokerconfig.CanCordon(v.oldest) }
 
-// VersionRefusal is why spec.kafka.version is not used; empty if it is.
+// VersionRefusal says why spec.kafka.version is not used; empty if it is used.
 func (p *Plan) VersionRefusal() string { return p.versions.refusal }
 
-// decideMetadata uses the metadata version in the spec, or else the newest of the release. A finalized one
-// is never lowered.
+// decideMetadata uses the metadata version in the spec, or else the newest metadata version of the release. A finalized
+// metadata version is never lowered.
 func (v *versions) decideMetadata(release configdef.Release, desired, finalized string) {
 	v.metadata = fullMetadataVersion(release, desired)
 	if finalized != "" && configdef.MetadataVersionForm(finalized) && configdef.CompareMetadataVersions(v.metadata, finalized) < 0 {
@@ -86,8 +86,8 @@ func (v *versions) decideMetadata(release configdef.Release, desired, finalized 
 	}
 }
 
-// fullMetadataVersion completes a metadata version: "4.3" stands for the newest of that minor version, and none
-// for the newest of the release. validate reports one that the release does not know.
+// fullMetadataVersion expands a metadata version: "4.3" stands for the newest metadata version of 4.3, and "" for the newest
+// of the release. validate reports a metadata version that the release does not know.
 func fullMetadataVersion(release configdef.Release, desired string) string {
 	full := release.LatestMetadataVersion()
 	if desired == "" {
@@ -145,8 +145,8 @@ func (p *Plan) NextMetadataVersion(s *State, observation observed.Cluster) (vers
 	return p.versions.raise(observation.Features, true), p.versions.raise(observation.Features, p.allNodesUpgraded(s, observation)) != ""
 }
 
-// fillMetadataVersion sets the metadata version of the cluster. If Kafka never answered, it is the one at which
-// the disks were formatted. Without one the cluster counts as new.
+// fillMetadataVersion sets the metadata version in the status. If Kafka has never answered, it uses the version at which the
+// disks were formatted, because a cluster without a metadata version in its status counts as new.
 func (p *Plan) fillMetadataVersion(s *State, observation observed.Cluster, status *apiv1.KafkaStatus) {
 	f, answered := observation.Features.Get()
 	switch {

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestVersions(t *testing.T) {
+func TestKafkaAndMetadataVersionsFollowTheSpecOnlyWhenSafe(t *testing.T) {
 	unknown := observed.Unknown[observed.Features](errors.New("nobody answers"))
 	at := func(version string) observed.Value[observed.Features] {
 		return observed.Known(observed.Features{MetadataVersion: version})

@@ -22,11 +22,11 @@ func (e *env) hasOption(pod, line string) bool {
 }
 
 // A node does not start with a value that Kafka refuses.
-func TestRefusedOptionIsInNoFileThatANodeStartsWith(t *testing.T) {
+func TestRefusedBrokerConfigIsNotWrittenToAnyConfigFile(t *testing.T) {
 	t.Parallel()
 	k := newKafka()
 	k.Spec.Kafka.Config = config(map[string]string{"log.cleaner.threads": "2"})
-	e := brought(t, k, 3, 3)
+	e := startedCluster(t, k, 3, 3)
 	e.kafka.Refused["log.cleaner.threads"] = true
 	e.setOptions(map[string]string{"log.cleaner.threads": "9", "message.max.bytes": "2000000"})
 	e.turns(2)
@@ -56,7 +56,7 @@ func TestRefusedOptionIsInNoFileThatANodeStartsWith(t *testing.T) {
 	e.settled()
 }
 
-func TestKafkaIsNotReadyWhileNoBrokerCanTakeAnOption(t *testing.T) {
+func TestKafkaIsNotReadyWhileNoBrokerCanAcceptAConfigChange(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Unreachable = kafka.ErrUnreachable
@@ -70,7 +70,7 @@ func TestKafkaIsNotReadyWhileNoBrokerCanTakeAnOption(t *testing.T) {
 	e.settled()
 }
 
-func TestOptionAndImageTakeOneRestart(t *testing.T) {
+func TestChangingAConfigAndTheImageTogetherRestartsEachNodeOnce(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", func(k *apiv1.Kafka) {
@@ -88,8 +88,8 @@ func TestOptionAndImageTakeOneRestart(t *testing.T) {
 	e.settled()
 }
 
-// No broker runs that could be asked, for all end with the value that they were created with.
-func TestOptionThatKeepsAClusterDownCanBeCorrected(t *testing.T) {
+// No broker can be asked, because all brokers crash with the config value that they were created with.
+func TestBrokerConfigThatKeepsAClusterDownCanBeCorrected(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		refused bool
@@ -101,7 +101,7 @@ func TestOptionThatKeepsAClusterDownCanBeCorrected(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			k := newKafka()
 			k.Spec.Kafka.Config = config(map[string]string{"log.cleaner.threads": "2"})
-			e := brought(t, k, 1, 3)
+			e := startedCluster(t, k, 1, 3)
 			e.kafka.Refused["log.cleaner.threads"] = true
 			if !tc.refused {
 				e.kafka.Unreachable = kafka.ErrUnreachable

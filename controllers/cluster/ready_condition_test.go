@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-// Scripts wait for Ready after a change, and go on when it is there.
+// Scripts wait for Ready after a change, and continue as soon as it is true.
 func TestKafkaIsNotReadyBeforeTheLastNodeWasRestarted(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
@@ -42,7 +42,7 @@ func TestKafkaIsNotReadyBeforeTheLastNodeWasRestarted(t *testing.T) {
 	}
 }
 
-func TestRestartSaysWhatChanged(t *testing.T) {
+func TestRestartEventSaysWhatChanged(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*apiv1.Kafka){
 		"Restarting node 100: spec.kafka.image changed from apache/kafka:4.3.1 to example.com/kafka": func(k *apiv1.Kafka) { k.Spec.Kafka.Image = "example.com/kafka" },
@@ -50,7 +50,7 @@ func TestRestartSaysWhatChanged(t *testing.T) {
 			k.Spec.Kafka.Config = apiv1.Config{"auto.create.topics.enable": apiextensionsv1.JSON{Raw: []byte("false")}}
 		},
 	} {
-		e := brought(t, newKafka(), 1, 1)
+		e := startedCluster(t, newKafka(), 1, 1)
 		edit(e, "c", change)
 		e.turns(1)
 		if all := strings.Join(e.events, "\n"); !strings.Contains(all, want) {
@@ -103,7 +103,7 @@ func TestPodThatIsNotReadyIsNamedWithTheReason(t *testing.T) {
 	}
 }
 
-func TestRefusedClassIsNamed(t *testing.T) {
+func TestRefusedMetricReporterClassIsNamedInTheWarning(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	e.kafka.Refused[metricReporters] = true

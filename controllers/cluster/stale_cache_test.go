@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/fakeapi"
 )
 
-// remembered is the cache of an informer that hears of nothing from now on.
-func (e *env) remembered() client.Reader {
+// frozenCache returns a cache that receives no more updates.
+func (e *env) frozenCache() client.Reader {
 	e.t.Helper()
 	scheme, mapper := kinds()
 	builder := ctrlfake.NewClientBuilder().WithRESTMapper(mapper)
@@ -36,10 +36,10 @@ func (e *env) remembered() client.Reader {
 	return fakeapi.Build(builder, scheme)
 }
 
-func TestCacheThatIsBehindBringsNothingBackAndStopsNothing(t *testing.T) {
+func TestStaleCacheCausesNoWritesAfterAScaleDown(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
-		// when the cache stops to hear.
+		// when brings the cluster to the point at which the cache stops receiving updates.
 		when func(*env)
 	}{
 		"before the removal":                {func(*env) {}},
@@ -47,17 +47,17 @@ func TestCacheThatIsBehindBringsNothingBackAndStopsNothing(t *testing.T) {
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			e := held(t)
+			e := blockedScaleDown(t)
 			e.kafka.Drain(3, 4)
 			tc.when(e)
-			stale := e.remembered()
+			stale := e.frozenCache()
 			e.until("brokers 3 and 4 are forgotten", func() bool { return len(e.kafka.Registered()) == 3 })
 			e.turns(2)
 			e.takeWrites()
 			e.kafka.TakeCalls()
 			e.cached.Resources, e.cached.Objects = stale, stale
 			for range 5 {
-				_ = e.turn() // a conflict is no fault
+				_ = e.turn() // a conflict is acceptable here
 			}
 			for _, w := range append(e.takeWrites(), e.kafka.TakeWrites()...) {
 				if !strings.HasSuffix(w, "/status") {
@@ -70,21 +70,21 @@ func TestCacheThatIsBehindBringsNothingBackAndStopsNothing(t *testing.T) {
 	}
 }
 
-// The end of a KafkaRebalance may be heard of before what the Kafka's status says since.
-func TestCacheThatIsBehindStartsNoRebalance(t *testing.T) {
+// The cache may show the end of a KafkaRebalance before it shows the Kafka's updated status.
+func TestStaleCacheDoesNotStartARebalance(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.spread(3)
 	e.scale("brokers", 4)
 	e.until("broker 3 gets replicas", func() bool { return get[apiv1.KafkaRebalance](e, addition) != nil })
 	e.turns(2)
-	stale := e.remembered()
+	stale := e.frozenCache()
 	e.movingUntil("broker 3 is filled", func() bool { return get[apiv1.KafkaRebalance](e, addition) == nil })
 	e.turns(1)
 	e.noRebalances()
 	e.cached.Resources = stale
 	for range 3 {
-		_ = e.turn() // a conflict is no fault
+		_ = e.turn() // a conflict is acceptable here
 	}
 	e.noRebalances()
 }

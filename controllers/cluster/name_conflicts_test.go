@@ -18,8 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-// The pods of pool x-brokers of Kafka c have the names of those of pool brokers of
-// Kafka c-x.
+// The pods of pool x-brokers in Kafka c have the same names as the pods of pool brokers in Kafka c-x.
 func TestClustersWhosePodsShareNamesLeaveEachOtherAlone(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, newKafka(), newPool("x-brokers", 1, apiv1.RoleBroker, apiv1.RoleController))
@@ -60,8 +59,7 @@ func TestClustersWhosePodsShareNamesLeaveEachOtherAlone(t *testing.T) {
 	}
 }
 
-// The second cluster is created between the first one's check for an object of the name
-// and its write.
+// The second cluster is created after the first cluster has checked that a name is free, and before it writes the object.
 func TestClustersThatAreCreatedAtOnceDoNotTakeEachOthersNames(t *testing.T) {
 	t.Parallel()
 	other, pool := newKafka(), newPool("brokers", 1, apiv1.RoleBroker, apiv1.RoleController)
@@ -91,7 +89,7 @@ func TestClustersThatAreCreatedAtOnceDoNotTakeEachOthersNames(t *testing.T) {
 	}
 }
 
-// all are the objects that clusters are made of, by kind and name.
+// all returns all objects that clusters consist of, by kind and name.
 func (e *env) all() map[string]client.Object {
 	all := map[string]client.Object{}
 	for kind, names := range e.objectNames() {
@@ -115,7 +113,7 @@ func (e *env) all() map[string]client.Object {
 	return all
 }
 
-func TestObjectsOfOthersAreLeftAlone(t *testing.T) {
+func TestForeignObjectsWithConflictingNamesAreLeftAlone(t *testing.T) {
 	t.Parallel()
 	named := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Namespace: theKey.Namespace, Name: name, Labels: map[string]string{"app": "theirs"}}
@@ -164,7 +162,7 @@ func TestObjectsOfOthersAreLeftAlone(t *testing.T) {
 	}
 }
 
-func TestPodOfAnotherIsNeitherCountedNorDeleted(t *testing.T) {
+func TestPodWithAnotherOwnerIsNeitherCountedNorDeleted(t *testing.T) {
 	t.Parallel()
 	theirs := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: theKey.Namespace, Name: "c-brokers-0",
@@ -179,7 +177,7 @@ func TestPodOfAnotherIsNeitherCountedNorDeleted(t *testing.T) {
 	}
 }
 
-// The status of the Kafka and of its pools, and the disks, are what Strimzi leaves.
+// Strimzi leaves behind the disks and the statuses of the Kafka and its pools.
 func TestDisksAreTakenOverFromStrimzi(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

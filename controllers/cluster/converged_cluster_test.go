@@ -12,7 +12,7 @@ func TestConvergedClusterIsLeftAlone(t *testing.T) {
 			for id := range int32(brokers) {
 				e.kafka.Place("data", id, id, (id+1)%int32(brokers), (id+2)%int32(brokers))
 			}
-			e.turns(1) // facts tell of the topic
+			e.turns(1) // publishes the new topic in the facts
 			e.takeWrites()
 			e.kafka.TakeCalls()
 			e.eventReasons()

@@ -32,7 +32,7 @@ func (e *env) voters() []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// podUIDs tell a pod from the next one of its name.
+// podUIDs returns the UID of each pod, which distinguishes it from a later pod with the same name.
 func (e *env) podUIDs() map[string]types.UID {
 	e.t.Helper()
 	all := map[string]types.UID{}
@@ -52,7 +52,7 @@ func (e *env) deletePool(name string) {
 	e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaNodePool](e, name)))
 }
 
-// deletePoolByForce takes the finalizer off first.
+// deletePoolByForce removes a pool's finalizer and deletes the pool.
 func (e *env) deletePoolByForce(name string) {
 	e.t.Helper()
 	edit(e, name, func(p *apiv1.KafkaNodePool) { p.Finalizers = nil })
@@ -67,7 +67,7 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 	tests := map[string]struct {
 		change func(e *env)
 		says   string
-		// back takes the change back.
+		// back reverts the change.
 		back func(e *env)
 	}{
 		"their pool is deleted": {
@@ -180,8 +180,8 @@ func TestBrokersThatWouldBecomeControllersCanBeRemoved(t *testing.T) {
 	}
 }
 
-// The other pools of controllers must not go on without it.
-func TestPoolOfControllersThatWasRemovedByForceIsAwaited(t *testing.T) {
+// The other controller pools must not continue without the deleted pool.
+func TestClusterWaitsForAForceDeletedControllerPoolToBeAppliedAgain(t *testing.T) {
 	t.Parallel()
 	second := func() *apiv1.KafkaNodePool { return newPool("second", 2, apiv1.RoleController) }
 	e := newEnv(t, newKafka(), newPool("first", 1, apiv1.RoleController), second(), newPool("brokers", 3, apiv1.RoleBroker))
@@ -222,7 +222,7 @@ func TestPoolsOfANewClusterMayArriveOneAfterAnother(t *testing.T) {
 	}
 }
 
-// Strimzi wrote down the nodes, and none of its objects is Sluice's.
+// Strimzi has recorded the node IDs in the statuses, and no object belongs to Sluice yet.
 func TestControllersStayWhenAClusterIsTakenOver(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
@@ -241,8 +241,8 @@ func TestControllersStayWhenAClusterIsTakenOver(t *testing.T) {
 	}
 }
 
-// The condition says to remove the finalizer and to apply the pool again, and it has another number.
-func TestPoolOfControllersThatIsAppliedAgainWithMoreReplicasKeepsThem(t *testing.T) {
+// The user follows the condition's advice to remove the finalizer and apply the pool again, but with more replicas.
+func TestControllerPoolThatIsAppliedAgainWithMoreReplicasKeepsItsVoters(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	voters, pods := e.voters(), e.podUIDs()
@@ -282,7 +282,7 @@ func TestNewClusterGetsAllItsControllersWhereverTheOperatorDies(t *testing.T) {
 	}
 }
 
-// Its label was changed from one cluster to the other.
+// The pool's label was changed from one cluster to another.
 func TestPoolOfAnotherClusterIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)

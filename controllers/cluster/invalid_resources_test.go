@@ -25,7 +25,7 @@ func addDuplicateListener(k *apiv1.Kafka) {
 	k.Spec.Kafka.Listeners = append(k.Spec.Kafka.Listeners, apiv1.KafkaListener{Name: "second", Port: 9092, Type: apiv1.ListenerInternal})
 }
 
-// lose deletes a pod, as a drain of its node does, and objects that went with it.
+// lose deletes a pod, as a drain of its Kubernetes node does, and any other given objects.
 func (e *env) lose(pod string, others ...client.Object) {
 	e.t.Helper()
 	e.must(e.store.Delete(e.byKubelet(), e.podOf(pod)))
@@ -43,7 +43,7 @@ func (e *env) deleteRevisions() {
 	e.must(e.store.DeleteAllOf(e.byKubelet(), &appsv1.ControllerRevision{}, client.InNamespace(theKey.Namespace)))
 }
 
-func TestRefusedResourceKeepsNoPodAway(t *testing.T) {
+func TestMissingPodIsRecreatedWhileAResourceIsInvalid(t *testing.T) {
 	t.Parallel()
 	refuse := map[string]func(*env){
 		"a port twice": func(e *env) { edit(e, "c", addDuplicateListener) },
@@ -84,7 +84,7 @@ func TestRefusedResourceKeepsNoPodAway(t *testing.T) {
 	}
 }
 
-func TestRefusalSaysWhatAdmissionSaysAndWhatRunsOn(t *testing.T) {
+func TestInvalidResourceConditionNamesTheFaultAndSaysThatPodsKeepRunning(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -109,7 +109,7 @@ func TestRefusalSaysWhatAdmissionSaysAndWhatRunsOn(t *testing.T) {
 	}
 }
 
-func TestPodsOfAnOlderOperatorAreStoredWhileTheyRun(t *testing.T) {
+func TestRunningPodsOfAnOlderOperatorGetAControllerRevision(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -126,7 +126,7 @@ func TestPodsOfAnOlderOperatorAreStoredWhileTheyRun(t *testing.T) {
 	}
 }
 
-func TestPodThatTerminatesIsStoredWhereNothingIs(t *testing.T) {
+func TestTerminatingPodGetsAControllerRevisionIfItHasNone(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -142,7 +142,7 @@ func TestPodThatTerminatesIsStoredWhereNothingIs(t *testing.T) {
 	}
 }
 
-func TestRefusedResourceKeepsNoDiskAndNoFileAway(t *testing.T) {
+func TestMissingPVCAndConfigMapAreRecreatedWhileAResourceIsInvalid(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -154,7 +154,7 @@ func TestRefusedResourceKeepsNoDiskAndNoFileAway(t *testing.T) {
 	}
 }
 
-func TestDisksGrowWhileAResourceIsRefused(t *testing.T) {
+func TestDisksGrowWhileAResourceIsInvalid(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -167,8 +167,8 @@ func TestDisksGrowWhileAResourceIsRefused(t *testing.T) {
 	}
 }
 
-// The API server sees more than the rules do, and so do policies and quotas.
-func TestPodThatTheAPIServerRefusesKeepsNoNodeDown(t *testing.T) {
+// The API server, policies and quotas can refuse a pod that passes Sluice's own rules.
+func TestNodeFallsBackToItsLastPodWhenTheAPIServerRefusesTheNewPod(t *testing.T) {
 	t.Parallel()
 	for name, refusal := range map[string]func(*corev1.Pod) error{
 		"it is not valid": func(p *corev1.Pod) error { return apierrors.NewInvalid(schema.GroupKind{Kind: "Pod"}, p.Name, nil) },
@@ -205,7 +205,7 @@ func TestPodThatTheAPIServerRefusesKeepsNoNodeDown(t *testing.T) {
 	}
 }
 
-func TestNodesStoreOnlyTheirPresentPod(t *testing.T) {
+func TestNodesKeepOnlyTheControllerRevisionOfTheirCurrentPod(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	for _, class := range []string{"high", "higher"} {
@@ -225,8 +225,8 @@ func TestNodesStoreOnlyTheirPresentPod(t *testing.T) {
 	}
 }
 
-// Only some StorageClasses allow it, and a size cannot be lowered again.
-func TestDiskThatCannotGrowKeepsNoPodAway(t *testing.T) {
+// Only some StorageClasses allow expansion, and a requested size cannot be lowered again.
+func TestMissingPodIsRecreatedAlthoughItsPVCCannotGrow(t *testing.T) {
 	t.Parallel()
 	for name, refusal := range map[string]error{
 		"it is refused": apierrors.NewForbidden(corev1.Resource("persistentvolumeclaims"), "data", errors.New("the storageclass must support resize")),

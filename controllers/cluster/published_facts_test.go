@@ -26,9 +26,9 @@ func (e *env) facts() facts.Cluster {
 	return f
 }
 
-func TestFactsAreWhatWasObserved(t *testing.T) {
+func TestFactsConfigMapDescribesTheObservedBrokers(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	f := e.facts()
 	if len(f.Brokers) != 5 || f.HighestFactor == nil || f.HighestFactor.Factor != 2 {
 		t.Fatalf("facts %+v", f)
@@ -69,9 +69,9 @@ func TestFactsAreWrittenWhenTheyChange(t *testing.T) {
 	}
 }
 
-func TestUnreachableKafkaChangesNothingAndHoldsEverything(t *testing.T) {
+func TestUnreachableKafkaBlocksTheScaleDownAndKeepsTheLastFacts(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.kafka.Drain(3, 4)
 	e.kafka.Unreachable = errors.New("nobody answers")
 	before := e.facts()

@@ -67,7 +67,7 @@ func (k failedDisks) LogDirs(ctx context.Context, id int32) ([]observed.LogDir, 
 	return dirs, err
 }
 
-func TestFailedVolumeGoesWhereOthersHaveItsReplicas(t *testing.T) {
+func TestFailedVolumeIsRemovedOnlyIfOtherBrokersHaveItsReplicas(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		replicas []int32
@@ -89,7 +89,7 @@ func TestFailedVolumeGoesWhereOthersHaveItsReplicas(t *testing.T) {
 	}
 }
 
-func TestStorageOfAnotherTypeLeavesNoReplicaBehind(t *testing.T) {
+func TestChangingTheStorageTypeDoesNotLoseReplicas(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Place("single", 0, 1)

@@ -50,7 +50,7 @@ func TestMissingPodsComeBackDuringAPause(t *testing.T) {
 	e.until("the changes are made", func() bool { return len(e.podNames()) == 8 && e.secretOf("c-brokers-0") != "" })
 }
 
-func TestPauseSaysWhichPodsStayDown(t *testing.T) {
+func TestPausedConditionNamesThePodsThatStayDown(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
@@ -70,7 +70,7 @@ func TestPauseSaysWhichPodsStayDown(t *testing.T) {
 
 func TestPauseNamesTheRebalanceThatItStops(t *testing.T) {
 	t.Parallel()
-	e := held(t)
+	e := blockedScaleDown(t)
 	e.move()
 	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
 	e.turns(1)
@@ -79,7 +79,7 @@ func TestPauseNamesTheRebalanceThatItStops(t *testing.T) {
 	}
 }
 
-func TestPauseIsReadInAnyCase(t *testing.T) {
+func TestPauseAnnotationIsCaseInsensitive(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.annotate("c", apiv1.AnnotationPauseReconciliation, "True")
