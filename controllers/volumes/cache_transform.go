@@ -22,7 +22,7 @@ func stripMetadata(in any) (any, error) {
 	return in, nil
 }
 
-// stripPodSet keeps only the fields of a pod set's pods that are read.
+// stripPodSet drops all fields of a StrimziPodSet that this controller does not read.
 func stripPodSet(in any) (any, error) {
 	set, ok := in.(*unstructured.Unstructured)
 	if !ok {
@@ -41,7 +41,7 @@ func stripPodSet(in any) (any, error) {
 	return set, nil
 }
 
-// stripEntry keeps only the fields of a pod set's entry that are read.
+// stripEntry drops all fields of a pod in a StrimziPodSet that this controller does not read.
 func stripEntry(pod map[string]any) map[string]any {
 	metadata := child(pod, "metadata")
 	out := map[string]any{"metadata": pick(metadata, "name", "labels")}

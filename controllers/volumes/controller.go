@@ -103,8 +103,8 @@ func (c *Controller) Start(ctx context.Context) error {
 	return err
 }
 
-// waitServed waits until the API server serves all kinds that are needed, and
-// returns the version of StrimziPodSets; false if ctx ends before.
+// waitServed waits until the API server serves all kinds that are needed, and returns the version of StrimziPodSets. ok is
+// false if ctx ends first.
 func (c *Controller) waitServed(ctx context.Context) (podSets schema.GroupVersionKind, ok bool) {
 	ok = served.Wait(ctx, ctrl.LoggerFrom(ctx), c.clock, func() error {
 		mapping, err := c.mapper.RESTMapping(schema.GroupKind{Group: apiv1.GroupStrimziPodSet, Kind: apiv1.KindStrimziPodSet})

@@ -26,7 +26,7 @@ var (
 	kafkaC  = key{component: apiv1.ComponentKafka, namespace: "kafka", name: "c"}
 )
 
-// env is a reconciler whose writes and Events are remembered.
+// env is a reconciler whose writes and Events are recorded.
 type env struct {
 	*reconciler
 	store  client.Client

@@ -11,15 +11,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
-// subject is what a note is about.
+// subject identifies a note, so that its Event is not repeated.
 type subject struct {
 	cluster         key
 	owner           types.UID
 	reason, subject string
 }
 
-// recordEvents records the notes of a cluster that are new, and forgets those that no longer apply. It
-// returns the time until the next note is due; zero if none waits.
+// recordEvents records an Event for each new note of a cluster, and forgets the notes that no longer apply. It returns the
+// time until the next delayed note is due, or zero if there is none.
 func (r *reconciler) recordEvents(k key, observed *volumerestarts.Cluster, notes []volumerestarts.Note) (next time.Duration) {
 	lasting := map[subject]bool{}
 	for _, n := range notes {

@@ -19,17 +19,18 @@ import (
 // The API server refuses a pod that needs Sluice's webhook while Sluice is down. Strimzi then tries again only
 // when the pod set or one of its pods changes, or after five minutes (its StrimziPodSetController).
 
-// reminderTimes are how long a pod has been missing when Strimzi is reminded of it. The webhook may begin to
-// answer later than this controller starts. After the last one, Strimzi's own interval is nearly over.
+// reminderTimes are the times after a pod went missing at which Strimzi is asked to try again. There are several, because
+// the webhook may start to answer later than this controller starts. After the last reminder, Strimzi soon retries by
+// itself.
 var reminderTimes = []time.Duration{10 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute}
 
-// absence is a pod that is missing.
-type absence struct {
+// missingPodKey identifies a missing pod.
+type missingPodKey struct {
 	cluster key
 	pod     string
 }
 
-// reminders are those that were sent about an absence.
+// reminders records since when a pod has been missing, and how many reminders were sent.
 type reminders struct {
 	since time.Time
 	sent  int
@@ -39,15 +40,15 @@ type reminders struct {
 // reminder; zero if there is none.
 func (r *reconciler) remindStrimzi(ctx context.Context, k key, observed *volumerestarts.Cluster, missing []volumerestarts.MissingPod) (next time.Duration, err error) {
 	before := maps.Clone(r.absences)
-	maps.DeleteFunc(r.absences, func(a absence, _ *reminders) bool { return a.cluster == k })
+	maps.DeleteFunc(r.absences, func(a missingPodKey, _ *reminders) bool { return a.cluster == k })
 	for _, pod := range missing {
-		a := absence{k, pod.Name}
+		a := missingPodKey{k, pod.Name}
 		if r.absences[a] = before[a]; before[a] == nil {
 			r.absences[a] = &reminders{since: r.clock.Now()}
 		}
 	}
 	for _, pod := range missing {
-		state := r.absences[absence{k, pod.Name}]
+		state := r.absences[missingPodKey{k, pod.Name}]
 		if state.sent < len(reminderTimes) && r.clock.Since(state.since) >= reminderTimes[state.sent] {
 			if err := r.remind(ctx, k, observed, pod); err != nil {
 				return 0, err
@@ -61,7 +62,7 @@ func (r *reconciler) remindStrimzi(ctx context.Context, k key, observed *volumer
 	return next, nil
 }
 
-// remind changes an annotation of a pod's pod set.
+// remind changes an annotation of a missing pod's StrimziPodSet, which makes Strimzi reconcile the pod set.
 func (r *reconciler) remind(ctx context.Context, k key, observed *volumerestarts.Cluster, pod volumerestarts.MissingPod) error {
 	ctrl.LoggerFrom(ctx).Info("Asking Strimzi to try again to create a pod", "pod", pod.Name, "podSet", pod.Set)
 	set := newPodSet(r.live.podSets)
@@ -79,7 +80,7 @@ func (r *reconciler) remind(ctx context.Context, k key, observed *volumerestarts
 	return nil
 }
 
-// sooner returns the shorter of two waits, of which zero means none.
+// sooner returns the shorter of two delays. Zero means that nothing is scheduled.
 func sooner(a, b time.Duration) time.Duration {
 	if a == 0 || b == 0 {
 		return max(a, b)

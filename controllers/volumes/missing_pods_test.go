@@ -59,7 +59,7 @@ func TestStrimziIsRemindedOfAMissingPodAFewTimes(t *testing.T) {
 	}
 }
 
-func TestStrimziIsNotRemindedOfOtherPods(t *testing.T) {
+func TestStrimziIsNotRemindedOfPodsThatTheWebhookDoesNotBlock(t *testing.T) {
 	others := ready("c-brokers-1", "creds-1")
 	others.OwnerReferences = nil
 	withoutList := cluster(ready("c-brokers-0", "creds-0"))
@@ -74,7 +74,7 @@ func TestStrimziIsNotRemindedOfOtherPods(t *testing.T) {
 	}
 }
 
-func TestStrimziGetsTimeToApplyTheListOfAPool(t *testing.T) {
+func TestRestartWarningWaitsForStrimziToApplyAPoolsTemplatedVolumes(t *testing.T) {
 	objects := cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))
 	objects[2].(*apiv1.KafkaNodePool).Spec.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: []apiv1.TemplatedVolume{
 		{Name: "creds", Secret: &corev1.SecretVolumeSource{SecretName: "creds-{nodeId}"}},

@@ -24,8 +24,8 @@ type gatherer struct {
 	podSets            schema.GroupVersionKind
 }
 
-// gather reads everything about one cluster. All errors but NotFound are returned: only that one means that
-// something does not exist.
+// gather reads everything about one cluster. It returns every error except NotFound, because only NotFound proves that an
+// object does not exist.
 func (g gatherer) gather(ctx context.Context, k key) (*volumerestarts.Cluster, error) {
 	observed := &volumerestarts.Cluster{Component: k.component}
 	if err := g.gatherOwners(ctx, k, observed); err != nil {
@@ -72,7 +72,7 @@ func (g gatherer) gatherPods(ctx context.Context, k key, observed *volumerestart
 		return fmt.Errorf("listing the StrimziPodSets of %s %s/%s: %w", k.component, k.namespace, k.name, err)
 	}
 	if len(sets.Items) == 0 {
-		return nil // everybody can give the labels to a pod
+		return nil // without a pod set, pods with these labels are not Strimzi's: anyone can set labels
 	}
 	var pods corev1.PodList
 	err = g.pods.List(ctx, &pods, client.InNamespace(k.namespace),
@@ -97,7 +97,7 @@ func (g gatherer) gatherPods(ctx context.Context, k key, observed *volumerestart
 					"podSet", set.GetName(), "index", j, "pod", name, "reason", err.Error())
 			}
 			p := volumerestarts.Pod{Name: name, Entry: pod, Set: set.GetName()}
-			if made := live[name]; made != nil && madeFrom(made, set) {
+			if made := live[name]; made != nil && isOwnedByPodSet(made, set) {
 				p.Live = made
 			} else {
 				p.NameTaken = made != nil
@@ -108,8 +108,8 @@ func (g gatherer) gatherPods(ctx context.Context, k key, observed *volumerestart
 	return nil
 }
 
-// madeFrom reports whether a pod belongs to a pod set.
-func madeFrom(pod *corev1.Pod, set metav1.Object) bool {
+// isOwnedByPodSet reports whether a pod belongs to a pod set.
+func isOwnedByPodSet(pod *corev1.Pod, set metav1.Object) bool {
 	return slices.ContainsFunc(pod.OwnerReferences, func(r metav1.OwnerReference) bool { return r.UID == set.GetUID() })
 }
 

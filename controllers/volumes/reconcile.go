@@ -22,20 +22,20 @@ type reconciler struct {
 	recorder     events.Recorder
 	reported     events.Once[subject]
 	clock        clock.PassiveClock
-	// notedSince is since when each note has applied.
+	// notedSince has the time at which each note first applied.
 	notedSince map[subject]time.Time
-	absences   map[absence]*reminders
+	absences   map[missingPodKey]*reminders
 }
 
 func newReconciler(cached, live gatherer, writer client.Client, recorder events.Recorder, c clock.PassiveClock) *reconciler {
 	return &reconciler{
 		cached: cached, live: live, writer: writer, recorder: recorder, clock: c,
-		notedSince: map[subject]time.Time{}, absences: map[absence]*reminders{},
+		notedSince: map[subject]time.Time{}, absences: map[missingPodKey]*reminders{},
 	}
 }
 
-// Reconcile decides from the caches whether there is anything to do, and then again from live reads before it does
-// it: with an outdated cache it could restart a second pod.
+// Reconcile decides from the caches whether there is anything to do. Before it writes, it decides again from live reads,
+// because an outdated cache could make it restart a second pod.
 func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
 	log := ctrl.LoggerFrom(ctx).WithValues("component", k.component, "namespace", k.namespace, "name", k.name)
 	ctx = ctrl.LoggerInto(ctx, log)

@@ -30,7 +30,7 @@ func TestAConvergedClusterIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestADriftedPodIsRecordedAndMarked(t *testing.T) {
+func TestDriftedPodIsRecordedAndAnnotatedForARestart(t *testing.T) {
 	e := newEnv(t, cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))...)
 	reconcile(t, e)
 	if diff := cmp.Diff([]string{"patch Kafka c", "patch Pod c-brokers-0"}, e.takeWrites()); diff != "" {
@@ -55,7 +55,7 @@ func TestADriftedPodIsRecordedAndMarked(t *testing.T) {
 	}
 }
 
-func TestAHangingPodIsDeleted(t *testing.T) {
+func TestDriftedPodThatNeverStartedIsDeleted(t *testing.T) {
 	e := newEnv(t, cluster(hanging("c-brokers-0", "old"), ready("c-brokers-1", "old"))...)
 	reconcile(t, e)
 	if diff := cmp.Diff([]string{"patch Kafka c", "delete Pod c-brokers-0"}, e.takeWrites()); diff != "" {
@@ -71,8 +71,8 @@ func TestAHangingPodIsDeleted(t *testing.T) {
 	}
 }
 
-// The cache may not have heard of the last mark when the next reconciliation is due.
-func TestACacheThatIsBehindBeginsNoSecondRestart(t *testing.T) {
+// The cache may not show the last restart annotation yet when the next reconciliation runs.
+func TestStaleCacheDoesNotCauseASecondRestart(t *testing.T) {
 	stale := newEnv(t, cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))...)
 	marked := ready("c-brokers-0", "creds-0")
 	marked.Status.Conditions = nil
@@ -117,7 +117,7 @@ func TestLastingStatesAreReportedOnce(t *testing.T) {
 	}
 }
 
-func TestAPodOfAnotherCreatorIsNoneOfTheSet(t *testing.T) {
+func TestPodThatThePodSetDoesNotOwnIsIgnored(t *testing.T) {
 	foreign := ready("c-brokers-0", "old")
 	foreign.OwnerReferences = nil
 	e := newEnv(t, cluster(foreign, ready("c-brokers-1", "creds-1"))...)
@@ -127,7 +127,7 @@ func TestAPodOfAnotherCreatorIsNoneOfTheSet(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeReadIsNotAbsent(t *testing.T) {
+func TestUnreadableNamespaceFailsTheReconciliation(t *testing.T) {
 	objects := cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))
 	e := newEnv(t, objects[1:]...) // without the namespace
 	if _, err := e.Reconcile(t.Context(), kafkaC); err == nil {
@@ -138,7 +138,7 @@ func TestWhatCannotBeReadIsNotAbsent(t *testing.T) {
 	}
 }
 
-func TestOneBrokenEntryLeavesTheOthersTheirTurn(t *testing.T) {
+func TestInvalidPodSetEntryDoesNotHideOtherPods(t *testing.T) {
 	objects := cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))
 	set := objects[3].(*unstructured.Unstructured)
 	broken := entry("c-brokers-0")
@@ -197,8 +197,8 @@ func TestWorkersOfConnectAndMirrorMaker2AreGathered(t *testing.T) {
 	}
 }
 
-// What the cache drops must not matter to any decision.
-func TestStrippedObjectsAreReadAsWhole(t *testing.T) {
+// The fields that the cache drops must not affect any decision.
+func TestStrippedPodSetIsReadLikeTheFullPodSet(t *testing.T) {
 	set := cluster()[3].(*unstructured.Unstructured)
 	whole, _, _ := unstructured.NestedSlice(set.Object, "spec", "pods")
 	if _, err := stripPodSet(set); err != nil {

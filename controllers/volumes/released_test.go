@@ -11,9 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-// The release has restarted c-brokers-0. Only with the pod's name, its UID and the hash of the volumes is it
-// known that this did not help.
-func TestAReleasedRecordOfRestartsIsUnderstood(t *testing.T) {
+// An earlier release has restarted c-brokers-0. Recognizing that the restart did not help needs all parts of its record: the
+// pod's name, its UID and the hash of the volumes.
+func TestRestartRecordOfAnEarlierReleaseIsUnderstood(t *testing.T) {
 	restarted := ready("c-brokers-0", "old")
 	restarted.UID = "after-the-restart"
 	objects := cluster(restarted, ready("c-brokers-1", "old"))

@@ -20,7 +20,8 @@ import (
 // isStale reports whether a write was refused because its object was changed or deleted meanwhile.
 func isStale(err error) bool { return apierrors.IsConflict(err) || apierrors.IsNotFound(err) }
 
-// apply carries out a decision. The records come first: a restart that is not recorded could be repeated forever.
+// apply carries out a decision. It writes the restart records first, because a restart that is not recorded could be
+// repeated forever.
 func (r *reconciler) apply(ctx context.Context, k key, observed *volumerestarts.Cluster, d volumerestarts.Decision) error {
 	log := ctrl.LoggerFrom(ctx)
 	for _, rec := range d.Records {

@@ -32,7 +32,7 @@ func (m *growingMapper) serve(gvk schema.GroupVersionKind) {
 	m.RESTMapper.(*meta.DefaultRESTMapper).Add(gvk, meta.RESTScopeNamespace)
 }
 
-func TestItStandsByUntilAllKindsAreServed(t *testing.T) {
+func TestControllerWaitsUntilAllKindsAreServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mapper := &growingMapper{RESTMapper: meta.NewDefaultRESTMapper([]schema.GroupVersion{apiv1.GroupVersion, podSets.GroupVersion()})}
 		clock := testingclock.NewFakeClock(time.Unix(0, 0))
@@ -59,7 +59,7 @@ func TestItStandsByUntilAllKindsAreServed(t *testing.T) {
 	})
 }
 
-func TestItStopsWhileItStandsBy(t *testing.T) {
+func TestControllerCanBeStoppedWhileItWaitsForCRDs(t *testing.T) {
 	c := &Controller{
 		mapper: meta.NewDefaultRESTMapper(nil),
 		clock:  testingclock.NewFakeClock(time.Unix(0, 0)),

@@ -27,7 +27,7 @@ type key struct {
 	component, namespace, name string
 }
 
-// components by the kind of their resource.
+// components maps the kind of a resource to the component label of its pods.
 var components = map[string]string{
 	apiv1.KindKafka:             apiv1.ComponentKafka,
 	apiv1.KindKafkaConnect:      apiv1.ComponentKafkaConnect,
@@ -43,8 +43,8 @@ func kindOf(component string) string {
 	return ""
 }
 
-// newPodCache creates the cache of pods, pod sets and namespaces. It only exists while this controller runs, and
-// only has the fields that are read; of pods it has stubs.
+// newPodCache creates the cache of pods, pod sets and namespaces. The cache exists only while this controller runs. It holds
+// only the fields that the controller reads, and only stubs of pods.
 func (c *Controller) newPodCache(podSets schema.GroupVersionKind) (cache.Cache, error) {
 	ours, err := labels.NewRequirement(apiv1.LabelComponentType, selection.In,
 		[]string{apiv1.ComponentKafka, apiv1.ComponentKafkaConnect, apiv1.ComponentMirrorMaker2})
@@ -86,21 +86,21 @@ func newNamespaceMetadata() *metav1.PartialObjectMetadata {
 // sources returns all changes that may affect a cluster.
 func (c *Controller) sources(pods cache.Cache, podSets schema.GroupVersionKind) []source.TypedSource[key] {
 	return []source.TypedSource[key]{
-		watch(c.owners, &apiv1.Kafka{}, func(_ context.Context, o *apiv1.Kafka) []key { return one(apiv1.KindKafka, o, o.Name) }),
+		watch(c.owners, &apiv1.Kafka{}, func(_ context.Context, o *apiv1.Kafka) []key { return keysFor(apiv1.KindKafka, o, o.Name) }),
 		watch(c.owners, &apiv1.KafkaNodePool{}, func(_ context.Context, o *apiv1.KafkaNodePool) []key {
-			return one(apiv1.KindKafka, o, o.Labels[apiv1.LabelCluster])
+			return keysFor(apiv1.KindKafka, o, o.Labels[apiv1.LabelCluster])
 		}),
 		watch(c.owners, &apiv1.KafkaConnect{}, func(_ context.Context, o *apiv1.KafkaConnect) []key {
-			return one(apiv1.KindKafkaConnect, o, o.Name)
+			return keysFor(apiv1.KindKafkaConnect, o, o.Name)
 		}),
 		watch(c.owners, &apiv1.KafkaMirrorMaker2{}, func(_ context.Context, o *apiv1.KafkaMirrorMaker2) []key {
-			return one(apiv1.KindKafkaMirrorMaker2, o, o.Name)
+			return keysFor(apiv1.KindKafkaMirrorMaker2, o, o.Name)
 		}),
 		watch(pods, &corev1.Pod{}, func(_ context.Context, o *corev1.Pod) []key {
-			return one(kindOf(o.Labels[apiv1.LabelComponentType]), o, o.Labels[apiv1.LabelCluster])
+			return keysFor(kindOf(o.Labels[apiv1.LabelComponentType]), o, o.Labels[apiv1.LabelCluster])
 		}),
 		watch(pods, newPodSet(podSets), func(_ context.Context, o *unstructured.Unstructured) []key {
-			return one(o.GetLabels()[apiv1.LabelKind], o, o.GetLabels()[apiv1.LabelCluster])
+			return keysFor(o.GetLabels()[apiv1.LabelKind], o, o.GetLabels()[apiv1.LabelCluster])
 		}),
 		watch(pods, newNamespaceMetadata(), c.inNamespace),
 	}
@@ -110,8 +110,9 @@ func watch[T client.Object](from cache.Cache, obj T, clusters func(context.Conte
 	return source.TypedKind(from, obj, handler.TypedEnqueueRequestsFromMapFunc(clusters))
 }
 
-// one returns the key of the cluster with that kind and name in the namespace of an object.
-func one(kind string, beside client.Object, name string) []key {
+// keysFor returns the key of the cluster with the given kind and name in an object's namespace, or no key if the kind is
+// unknown or the name is empty.
+func keysFor(kind string, beside client.Object, name string) []key {
 	component, ok := components[kind]
 	if !ok || name == "" {
 		return nil
@@ -119,7 +120,8 @@ func one(kind string, beside client.Object, name string) []key {
 	return []key{{component: component, namespace: beside.GetNamespace(), name: name}}
 }
 
-// inNamespace returns the clusters of a namespace, whose label may disable admission.
+// inNamespace returns the clusters in a namespace. They are reconciled when the namespace changes, because its label may
+// disable admission.
 func (c *Controller) inNamespace(ctx context.Context, ns *metav1.PartialObjectMetadata) []key {
 	var keys []key
 	for _, list := range []client.ObjectList{&apiv1.KafkaList{}, &apiv1.KafkaConnectList{}, &apiv1.KafkaMirrorMaker2List{}} {
@@ -130,15 +132,15 @@ func (c *Controller) inNamespace(ctx context.Context, ns *metav1.PartialObjectMe
 		switch list := list.(type) {
 		case *apiv1.KafkaList:
 			for i := range list.Items {
-				keys = append(keys, one(apiv1.KindKafka, &list.Items[i], list.Items[i].Name)...)
+				keys = append(keys, keysFor(apiv1.KindKafka, &list.Items[i], list.Items[i].Name)...)
 			}
 		case *apiv1.KafkaConnectList:
 			for i := range list.Items {
-				keys = append(keys, one(apiv1.KindKafkaConnect, &list.Items[i], list.Items[i].Name)...)
+				keys = append(keys, keysFor(apiv1.KindKafkaConnect, &list.Items[i], list.Items[i].Name)...)
 			}
 		case *apiv1.KafkaMirrorMaker2List:
 			for i := range list.Items {
-				keys = append(keys, one(apiv1.KindKafkaMirrorMaker2, &list.Items[i], list.Items[i].Name)...)
+				keys = append(keys, keysFor(apiv1.KindKafkaMirrorMaker2, &list.Items[i], list.Items[i].Name)...)
 			}
 		}
 	}

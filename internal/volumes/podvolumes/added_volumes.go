@@ -13,11 +13,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Decide plans the templated volumes of a pod. Only a pod with a mount whose volume does not
-// exist gets any, and then all of its owner's list, except for those that it already has. An
-// entry that would make the pod invalid is skipped, and so is a duplicate name. If the volume
-// of a mount would still not exist, and the mount is not an OutdatedMount, the pod is not changed,
-// and the API server refuses it.
+// Decide plans which templated volumes to add to a pod. A pod gets volumes only if it has a dangling mount, which is a mount
+// whose volume does not exist. It then gets every volume in its owner's list that it does not have yet. Entries that would
+// make the pod invalid are skipped, and so are duplicate names. If a mount would still be dangling and is not an
+// OutdatedMount, the pod is not changed, and the API server refuses it.
 func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 	if len(Dangling(pod)) == 0 {
 		return Plan{Reason: "every mount names a volume"}, nil
@@ -57,7 +56,7 @@ func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 	return plan, nil
 }
 
-// Plan is what happens to a pod.
+// Plan describes the changes to a pod.
 type Plan struct {
 	// Add are the volumes that the pod lacks, in the owner's order.
 	Add []corev1.Volume
@@ -68,8 +67,7 @@ type Plan struct {
 	// Dangling are the mounts whose volume would still not exist; if there are any, nothing is
 	// added.
 	Dangling []Mount
-	// Warnings say what was skipped and why. A path is one in the pod or,
-	// where the message names an owner, in that owner.
+	// Warnings say what was skipped and why. Each path refers to the pod or, if the message names an owner, to that owner.
 	Warnings []Warning
 	// Reason explains the plan in a few words.
 	Reason string
@@ -84,8 +82,8 @@ type Warning struct {
 // Empty reports whether the pod stays as it is.
 func (p Plan) Empty() bool { return len(p.Add) == 0 && len(p.Outdated) == 0 && p.Hash == "" }
 
-// complete adds the desired volumes that the pod lacks to the plan. It returns the desired
-// volumes that the pod has then, whoever added them.
+// complete adds the desired volumes that the pod lacks to the plan. It returns the desired volumes that the pod will have,
+// including those that it already has.
 func (p *Plan) complete(pod *corev1.Pod, desired []corev1.Volume, applied templating.Applied) (carried []corev1.Volume) {
 	have := byName(pod.Spec.Volumes)
 	for _, w := range desired {
@@ -104,7 +102,8 @@ func (p *Plan) complete(pod *corev1.Pod, desired []corev1.Volume, applied templa
 	return carried
 }
 
-// expand returns the valid volumes of the list, and warns of the others.
+// expand expands the templated volumes for a node. It returns the valid volumes, and adds a warning for each invalid or
+// duplicate entry.
 func (p *Plan) expand(pod *corev1.Pod, node templating.Node, applied templating.Applied) (desired []corev1.Volume) {
 	claims := ephemeralClaims(pod)
 	seen := sets.New[string]()

@@ -189,8 +189,8 @@ func checkWarnings(t *testing.T, findings []Warning, want []string) {
 	}
 }
 
-// The API server defaults what a patch added before it asks again.
-func TestASecondPassFindsNothingToDo(t *testing.T) {
+// The API server applies defaults to the added volumes before it calls the webhook again.
+func TestSecondWebhookCallChangesNothing(t *testing.T) {
 	list := owners(
 		templatedSecret("creds", "creds-{nodeId}"),
 		apiv1.TemplatedVolume{Name: "conf", ConfigMap: &corev1.ConfigMapVolumeSource{
@@ -220,7 +220,7 @@ func TestASecondPassFindsNothingToDo(t *testing.T) {
 	}
 }
 
-func TestManyDanglingMountsAreNamedInFew(t *testing.T) {
+func TestWarningNamesOnlyAFewOfManyDanglingMounts(t *testing.T) {
 	var mounts []string
 	for i := range 60 {
 		mounts = append(mounts, fmt.Sprintf("v%d", i))
@@ -232,7 +232,7 @@ func TestManyDanglingMountsAreNamedInFew(t *testing.T) {
 	checkWarnings(t, plan.Warnings, []string{`"v0" of container kafka, "v1" of container kafka, "v2" of container kafka and 57 more`})
 }
 
-func TestTheHashIsThatOfTheContent(t *testing.T) {
+func TestHashDependsOnlyOnTheContentOfTheVolumes(t *testing.T) {
 	a, b := secretVolume("a", "1"), secretVolume("b", "2")
 	if mustHash(t, a, b) != mustHash(t, b, a) {
 		t.Error("the order changes the hash")
@@ -243,7 +243,7 @@ func TestTheHashIsThatOfTheContent(t *testing.T) {
 	if mustHash(t, a) == mustHash(t, secretVolume("a", "2")) {
 		t.Error("another Secret does not change the hash")
 	}
-	// Pods keep it over releases of Sluice.
+	// The hash is stored in pods, so it must not change between releases of Sluice.
 	if got, want := mustHash(t, a), "2a5181ff2a08d775"; got != want {
 		t.Errorf("hash = %s, want %s", got, want)
 	}

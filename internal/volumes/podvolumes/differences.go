@@ -15,9 +15,9 @@ import (
 
 // Difference is a desired volume that a pod lacks, or has with other settings.
 type Difference struct {
-	// Actual is the pod's volume; nil where it has none of that name.
+	// Actual is the pod's volume; nil if the pod has no volume of that name.
 	Actual *corev1.Volume
-	// Desired is the volume as the template says.
+	// Desired is the volume that the template describes.
 	Desired corev1.Volume
 }
 
@@ -35,8 +35,8 @@ func Differences(pod *corev1.Pod, desired []corev1.Volume) []Difference {
 	return out
 }
 
-// Overridden lists the volumes of a pod that are used instead of a templated one of the same
-// name: Decide does not change them. The errors are those of Owners.Applied.
+// Overridden lists the volumes of a pod that are used instead of a templated volume of the same name. Decide does not change
+// such volumes. Overridden returns the same errors as Owners.Applied.
 func Overridden(pod *corev1.Pod, id Identity, owners Owners) ([]Difference, error) {
 	applied, err := owners.Applied(id)
 	if err != nil {
@@ -66,9 +66,8 @@ func sameVolume(a, b corev1.Volume) bool {
 	return equality.Semantic.DeepEqual(defaulted(a), defaulted(b))
 }
 
-// defaulted returns a copy of v with the defaults of the two sources that have
-// any (SetDefaults_SecretVolumeSource and SetDefaults_ConfigMapVolumeSource in
-// Kubernetes' pkg/apis/core/v1/defaults.go).
+// defaulted returns a copy of v with the API server's defaults for Secret and ConfigMap volumes
+// (SetDefaults_SecretVolumeSource and SetDefaults_ConfigMapVolumeSource in Kubernetes' pkg/apis/core/v1/defaults.go).
 func defaulted(v corev1.Volume) corev1.Volume {
 	out := *v.DeepCopy()
 	if s := out.Secret; s != nil && s.DefaultMode == nil {

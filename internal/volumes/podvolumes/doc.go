@@ -1,3 +1,3 @@
-// Package podvolumes decides which templated volumes a pod gets. It is pure: it knows a pod
-// and the list that applies to it, and uses no client.
+// Package podvolumes decides which templated volumes a pod gets. It has no side effects: its input is a pod and the pod's
+// owners, and it uses no client.
 package podvolumes

@@ -13,9 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// ErrNoIdentity means that a pod is, by its labels and its name, neither a node of a Kafka
-// cluster nor a worker of a Connect or MirrorMaker 2 cluster, but perhaps a copy made for
-// debugging.
+// ErrNoIdentity means that a pod's labels and name identify neither a Kafka node nor a Connect or MirrorMaker 2 worker. Such
+// a pod may be a copy that was made for debugging.
 var ErrNoIdentity = errors.New("not a pod of a node")
 
 // Identity is what a pod's labels and name say about it.
@@ -26,7 +25,7 @@ type Identity struct {
 	Cluster string
 	// Pool is the name of the KafkaNodePool; only Kafka pods have one.
 	Pool string
-	// Node is what templated volumes are expanded for.
+	// Node has the values that replace the placeholders in templated volumes.
 	Node templating.Node
 }
 
@@ -73,8 +72,8 @@ func noIdentity(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrNoIdentity, fmt.Sprintf(format, args...))
 }
 
-// nodeID reads the number that follows prefix in name. Node IDs are Kafka's
-// int32 without a sign, written in one way only: 7 is one, 07 and +7 are not.
+// nodeID parses the number that follows prefix in name. A node ID is a non-negative int32 in canonical form: 7 is valid, but
+// 07 and +7 are not.
 func nodeID(name, prefix string) (int64, bool) {
 	text, ok := strings.CutPrefix(name, prefix)
 	if !ok {

@@ -12,10 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// fault says why a volume would make its pod invalid, or "". It checks no more than the API
-// server does for a pod (ValidateVolumes in Kubernetes'
-// pkg/apis/core/validation/validation.go): a Secret's name that no Secret can
-// have, for one, makes no pod invalid.
+// fault says why a volume would make its pod invalid, or returns "". It checks no more than the API server does for a pod
+// (ValidateVolumes in Kubernetes' pkg/apis/core/validation/validation.go). For example, an invalid Secret name does not make
+// a pod invalid.
 func fault(entry apiv1.TemplatedVolume, expanded corev1.Volume, ownClaims sets.Set[string]) string {
 	if msgs := validation.IsDNS1123Label(expanded.Name); len(msgs) > 0 {
 		return fmt.Sprintf("%q is not a volume name: %s", expanded.Name, msgs[0])
@@ -127,8 +126,8 @@ func claimFault(claim string, ownClaims sets.Set[string]) string {
 	return ""
 }
 
-// ephemeralClaims returns the names of the claims that Kubernetes creates for the pod's generic
-// ephemeral volumes: no other volume of the pod may use them.
+// ephemeralClaims returns the names of the PVCs that Kubernetes creates for the pod's generic ephemeral volumes: no other
+// volume of the pod may use them.
 func ephemeralClaims(pod *corev1.Pod) sets.Set[string] {
 	out := sets.New[string]()
 	for i := range pod.Spec.Volumes {

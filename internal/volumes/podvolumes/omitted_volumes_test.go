@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-func TestFault(t *testing.T) {
+func TestVolumesThatWouldMakeAPodInvalidAreDetected(t *testing.T) {
 	secret := func(change func(*corev1.SecretVolumeSource)) apiv1.TemplatedVolume {
 		s := &corev1.SecretVolumeSource{SecretName: "s"}
 		change(s)
@@ -87,7 +87,7 @@ func TestFault(t *testing.T) {
 	}
 }
 
-func TestClaimsOfEphemeralVolumesAreThePodsOwn(t *testing.T) {
+func TestPVCsOfEphemeralVolumesAreReservedForThePod(t *testing.T) {
 	pod := brokerPod(nil, corev1.Volume{Name: "scratch", VolumeSource: corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{}}},
 		secretVolume("creds", "s"))
 	if got := ephemeralClaims(pod); !got.Equal(sets.New("c-brokers-7-scratch")) {

@@ -16,17 +16,18 @@ import (
 // renamed meanwhile, the API server would refuse the new pod, and the node would stay down until Strimzi gives up waiting
 // for it. Such a pod gets the owners' current mount instead. Strimzi restarts the pod again when it has updated the pod set.
 
-// OutdatedMount is a mount that the owners no longer have, of a volume that no longer exists.
+// OutdatedMount is a mount that was removed from the owners' templates together with its volume.
 type OutdatedMount struct {
-	// Init says in which list of the pod Container is an index. Index is that of the mount.
+	// Init reports whether Container is an index into the pod's init containers rather than its containers. Index is the
+	// index of the mount in that container.
 	Init             bool
 	Container, Index int
 	// Replacement is what the owners now mount at the same path; nil if they mount nothing there.
 	Replacement *corev1.VolumeMount
 }
 
-// outdatedMounts returns the dangling mounts of a pod if all of them are outdated, and otherwise nil. The pod has the
-// volumes with these names.
+// outdatedMounts returns the dangling mounts of a pod if all of them are outdated, and otherwise nil. volumes has the names
+// of the pod's volumes.
 func outdatedMounts(pod *corev1.Pod, volumes sets.Set[string], id Identity, owners Owners) []OutdatedMount {
 	main, init, changed := owners.containers(id)
 	if !changed {

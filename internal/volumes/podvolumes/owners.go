@@ -11,9 +11,8 @@ import (
 // ErrNoOwner marks a pod whose owner was not found.
 var ErrNoOwner = errors.New("no owner")
 
-// Owners are the resources that a pod's templated volumes come from, as they
-// were observed: nil is one that does not exist. Which of them matter depends
-// on the pod's component.
+// Owners are the resources from which a pod's templated volumes come. A nil field means that the resource does not exist.
+// The pod's component decides which fields are used.
 type Owners struct {
 	// Kafka and Pool own a Kafka pod together.
 	Kafka *apiv1.Kafka
@@ -24,9 +23,9 @@ type Owners struct {
 	MirrorMaker2 *apiv1.KafkaMirrorMaker2
 }
 
-// Applied returns the list that applies to the pod. A Kafka pod needs both its
-// Kafka and its pool, for either may decide. The error is ErrNoOwner where an
-// owner is missing, and templating.ErrAnnotation where the list cannot be read.
+// Applied returns the list of templated volumes that applies to a pod. A Kafka pod needs both its Kafka and its pool,
+// because either may provide the list. The error is ErrNoOwner if an owner is missing, and templating.ErrAnnotation if the
+// list cannot be parsed.
 func (o Owners) Applied(id Identity) (templating.Applied, error) {
 	switch id.Component {
 	case apiv1.ComponentKafkaConnect:

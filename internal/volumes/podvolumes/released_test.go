@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestTheReleasedHashOfAPodIsThatOfItsVolumes(t *testing.T) {
+func TestVolumeHashMatchesTheHashOfAnEarlierRelease(t *testing.T) {
 	pod := stored.Objects[corev1.Pod](t, stored.First, "templated-volumes.jsonl")[0]
 	got, err := podvolumes.Hash(pod.Spec.Volumes)
 	if want := pod.Annotations[apiv1.AnnotationTemplatedVolumesHash]; err != nil || got != want {

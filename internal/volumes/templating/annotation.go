@@ -42,9 +42,9 @@ func List(field []apiv1.TemplatedVolume, annotation string) (list []apiv1.Templa
 	return list, true, nil
 }
 
-// parse needs time and memory in proportion to the annotation: aliases, with which a few KiB can expand
-// to gigabytes, are refused before they are expanded. It uses a single parser, because two parsers may
-// differ about what is an alias.
+// parse decodes the annotation, using time and memory in proportion to its length. It refuses YAML aliases before they are
+// expanded, because a few KiB of aliases can expand to gigabytes. It uses a single parser, because two parsers may disagree
+// about what is an alias.
 func parse(annotation string) ([]apiv1.TemplatedVolume, error) {
 	if len(annotation) > maxAnnotation {
 		return nil, fmt.Errorf("it must have at most %d bytes, and has %d: use the field template.pod.templatedVolumes instead", maxAnnotation, len(annotation))
@@ -68,7 +68,7 @@ func parse(annotation string) ([]apiv1.TemplatedVolume, error) {
 	return list, nil
 }
 
-// withoutGoTypes says what an error of the libraries for YAML and JSON means for the annotation.
+// withoutGoTypes rewrites an error of the YAML or JSON library so that it describes the annotation and names no Go types.
 func withoutGoTypes(err error) error {
 	if syntax, ok := errors.AsType[*yaml.LoadError](err); ok {
 		return fmt.Errorf("line %d: %s", max(syntax.Mark.Line, 1), syntax.Message)
@@ -81,7 +81,7 @@ func withoutGoTypes(err error) error {
 	case !ok:
 		return err
 	case wrong.Field != "":
-		// The path may have the names of embedded structs, so only its end is surely a field.
+		// The path may include the names of embedded structs, so only its last element is certain to be a field name.
 		return fmt.Errorf("the field %s has a value of the wrong type", wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:])
 	case wrong.Type.Kind() == reflect.Slice:
 		return errors.New("it is a single value")
@@ -133,7 +133,7 @@ func fieldsOf(n *yaml.Node) (map[string]any, error) {
 	return fields, nil
 }
 
-// scalarOf returns dates as strings, as in JSON.
+// scalarOf decodes a YAML scalar. Dates stay strings, as in JSON.
 func scalarOf(n *yaml.Node) (value any, err error) {
 	switch n.ShortTag() {
 	case "!!bool", "!!int", "!!float":

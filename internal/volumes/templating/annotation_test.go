@@ -17,7 +17,7 @@ func secretVolume(name, secret string) apiv1.TemplatedVolume {
 	return apiv1.TemplatedVolume{Name: name, Secret: &corev1.SecretVolumeSource{SecretName: secret}}
 }
 
-func TestList(t *testing.T) {
+func TestListReadsTheFieldOrElseTheAnnotation(t *testing.T) {
 	tests := map[string]struct {
 		field          []apiv1.TemplatedVolume
 		annotation     string
@@ -112,14 +112,14 @@ func allocated(do func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// The API server lets 256 KiB of annotations through. What stands there must not
-// cost more than in proportion, whoever wrote it.
+// The API server accepts 256 KiB of annotations. Whatever they contain, parsing must take memory only in proportion to their
+// length.
 const (
 	mostPerByte = 1500
-	mostAtAll   = 256 << 10 // for the shortest
+	mostAtAll   = 256 << 10 // the allowance even for the shortest annotation
 )
 
-func TestListTakesMemoryInProportion(t *testing.T) {
+func TestListUsesMemoryInProportionToTheAnnotation(t *testing.T) {
 	const size = 60 << 10
 	for name, annotation := range map[string]string{
 		"aliases of a long string":        "- &a " + strings.Repeat("x", size/2) + "\n- [" + strings.Repeat("*a,", size/2/3) + "]\n",

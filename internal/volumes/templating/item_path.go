@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// PathFault says why the API server refuses the path of an item, in words that follow the path.
+// PathFault says why the API server would refuse the path of a Secret or ConfigMap item. In a message, the text follows the
+// path.
 type PathFault string
 
 // Faults of a path.

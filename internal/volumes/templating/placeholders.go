@@ -9,10 +9,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Expand returns a node's volume for a templated one. It expands the names of Secrets, ConfigMaps and
-// claims, and the keys and paths of items; everything else, including the volume's own name, is copied.
-// The result shares nothing with v. An entry without a source that can be templated gives a volume with
-// only a name.
+// Expand turns a templated volume into the volume of one node. It replaces placeholders in the names of Secrets, ConfigMaps
+// and PVCs, and in the keys and paths of items. Everything else, including the volume's own name, is copied. The result
+// shares no memory with v. If v has no source that can be templated, the result has only a name.
 func Expand(v apiv1.TemplatedVolume, n Node) corev1.Volume {
 	out := corev1.Volume{Name: v.Name}
 	if v.Secret != nil {
@@ -39,7 +38,7 @@ func expandItems(items []corev1.KeyToPath, n Node) {
 	}
 }
 
-// Node is what an expansion depends on.
+// Node has the values that replace the placeholders.
 type Node struct {
 	// ID is the Kafka node ID, or the ordinal of a Connect or MirrorMaker 2
 	// worker.

@@ -13,7 +13,7 @@ import (
 
 var node7 = Node{ID: 7, PodName: "my-cluster-brokers-7"}
 
-func TestExpand(t *testing.T) {
+func TestExpandReplacesPlaceholdersInAVolume(t *testing.T) {
 	tests := map[string]struct {
 		in   apiv1.TemplatedVolume
 		want corev1.Volume
@@ -92,7 +92,7 @@ func TestExpandSharesNothingWithItsInput(t *testing.T) {
 	}
 }
 
-func TestText(t *testing.T) {
+func TestReplaceSubstitutesOnlyKnownPlaceholders(t *testing.T) {
 	tests := map[string]struct{ in, want string }{
 		"no placeholder":                         {"plain", "plain"},
 		"both":                                   {"{nodePodName}-{nodeId}", "my-cluster-brokers-7-7"},
@@ -111,7 +111,7 @@ func TestText(t *testing.T) {
 	}
 }
 
-func TestPlaceholders(t *testing.T) {
+func TestPlaceholdersFindsKnownUnknownAndUnclosedBraces(t *testing.T) {
 	tests := map[string]struct {
 		in             string
 		known, unknown []string

@@ -22,9 +22,9 @@ type Applied struct {
 // InAnnotation reports whether the list is in the annotation, not in the field.
 func (a Applied) InAnnotation() bool { return a.Path == pathAnnotation }
 
-// ForKafkaNode returns the list that applies to the pods of a pool. The pool's list replaces the Kafka's
-// as a whole if the pool has a pod template (even an empty one) or the annotation. An error is
-// ErrAnnotation; Applied still has the owner of the invalid list.
+// ForKafkaNode returns the list that applies to the pods of a pool. The pool's list replaces the Kafka's as a whole if the
+// pool has a pod template (even an empty one) or the annotation. The only possible error is ErrAnnotation, in which case the
+// result still names the owner of the invalid list.
 func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (Applied, error) {
 	if pool != nil {
 		pod := podTemplate(pool.Spec.Template)
@@ -40,14 +40,13 @@ func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (Applied, error
 	return a, err
 }
 
-// ForConnect returns the list that applies to the workers of a KafkaConnect. An
-// error is as in ForKafkaNode.
+// ForConnect returns the list that applies to the workers of a KafkaConnect. It fails in the same way as ForKafkaNode.
 func ForConnect(c *apiv1.KafkaConnect) (Applied, error) {
 	return forWorkers(apiv1.KindKafkaConnect, c.Name, c.Spec.Template, c.Annotations)
 }
 
-// ForMirrorMaker2 returns the list that applies to the workers of a
-// KafkaMirrorMaker2. An error is as in ForKafkaNode.
+// ForMirrorMaker2 returns the list that applies to the workers of a KafkaMirrorMaker2. It fails in the same way as
+// ForKafkaNode.
 func ForMirrorMaker2(m *apiv1.KafkaMirrorMaker2) (Applied, error) {
 	return forWorkers(apiv1.KindKafkaMirrorMaker2, m.Name, m.Spec.Template, m.Annotations)
 }

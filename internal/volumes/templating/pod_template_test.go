@@ -29,7 +29,7 @@ func withPod(volumes ...apiv1.TemplatedVolume) *apiv1.KafkaTemplate {
 	return &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: volumes}}
 }
 
-func TestForKafkaNode(t *testing.T) {
+func TestPoolsTemplatedVolumesReplaceThoseOfTheKafka(t *testing.T) {
 	ofKafka, ofPool := secretVolume("a", "of-kafka"), secretVolume("a", "of-pool")
 	fromKafka := Applied{
 		Volumes: []apiv1.TemplatedVolume{ofKafka}, Kind: "Kafka", Name: "my-cluster", Path: "spec.kafka.template.pod.templatedVolumes",
@@ -101,7 +101,7 @@ func TestForKafkaNode(t *testing.T) {
 	}
 }
 
-func TestForWorkers(t *testing.T) {
+func TestWorkersGetTheTemplatedVolumesOfTheirResource(t *testing.T) {
 	v := secretVolume("a", "s")
 	template := &apiv1.ConnectTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: []apiv1.TemplatedVolume{v}}}
 	connect := &apiv1.KafkaConnect{ObjectMeta: metav1.ObjectMeta{Name: "c"}, Spec: apiv1.ConnectSpec{Template: template}}

@@ -16,8 +16,8 @@ const list = `[{name: creds, secret: {secretName: "creds-{nodeId}"}}]`
 
 var kafkaC = Owner{Kind: apiv1.KindKafka, Name: "c"}
 
-// cluster is the Kafka c with the pool brokers. Its list stands in an annotation
-// of the Kafka; all of its pods are ready, and were made before there was a list.
+// cluster returns the Kafka c with the pool brokers. The list of templated volumes is in an annotation of the Kafka. All
+// pods are ready, and were created before the list existed.
 func cluster(pods ...Pod) *Cluster {
 	return &Cluster{
 		Component: apiv1.ComponentKafka,
@@ -42,7 +42,7 @@ func (c *Cluster) remember(o Owner, r Record) *Cluster {
 	return c
 }
 
-// entry is broker n as its creator wants it: with a mount, without the volume.
+// entry returns broker n as the pod set describes it: with a mount, but without its volume.
 func entry(n int) *corev1.Pod {
 	name := fmt.Sprintf("c-brokers-%d", n)
 	return &corev1.Pod{
@@ -78,7 +78,7 @@ func pod(n int, secret string, changes ...func(*Pod)) Pod {
 	return p
 }
 
-// right and wrong are pods that have the desired volume, and that have not.
+// right returns a pod that has the desired volume, and wrong returns a pod that does not.
 func right(n int, changes ...func(*Pod)) Pod { return pod(n, fmt.Sprintf("creds-%d", n), changes...) }
 func wrong(n int, changes ...func(*Pod)) Pod { return pod(n, "old", changes...) }
 
@@ -109,7 +109,7 @@ func secretVolume(name, secret string) corev1.Volume {
 	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: secret}}}
 }
 
-// wantedBy is the hash of what a pod is given by the list above.
+// wantedBy returns the hash of the volumes that the list above gives a pod.
 func wantedBy(name string) string {
 	h, err := podvolumes.Hash([]corev1.Volume{secretVolume("creds", "creds-"+name[strings.LastIndexByte(name, '-')+1:])})
 	if err != nil {
@@ -118,7 +118,7 @@ func wantedBy(name string) string {
 	return h
 }
 
-// began is a record of restarts of the first pods of these names.
+// began returns a record of restarts of the original pods with these names.
 func began(names ...string) Record {
 	r := Record{}
 	for _, name := range names {

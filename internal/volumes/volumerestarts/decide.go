@@ -11,24 +11,23 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Decide decides about one cluster. At most one pod is restarted at a time, and a ready one
-// only while nothing else is going on: Strimzi must have reconciled the latest resources and
-// have no pod to replace, and all other pods must be ready. A pod that never started comes
-// first and waits only for the replacement of another: it may keep the others from becoming
-// ready. It does not wait for Strimzi, which writes a Kafka's status only after it has waited
-// for all of its pods (podsReady in its KafkaReconciler).
+// Decide chooses the next pod to restart in one cluster. At most one pod is restarted at a time. A ready pod is restarted
+// only while nothing else is going on: Strimzi must have reconciled the latest resources and have no pod to replace, and all
+// other pods must be ready. A pod that never started goes first, because it may keep other pods from becoming ready, and
+// waits only while another pod is being replaced. Such a pod does not wait for Strimzi, which writes a Kafka's status only
+// after it has waited for all of its pods (podsReady in its KafkaReconciler).
 //
-// A restart is recorded before it begins. If the new pod still lacks the desired volumes, no
-// other pod of that owner is restarted until the desired volumes change or the record is
-// removed. Only a pod that got an older list is restarted once more.
+// A restart is recorded before it begins. If the new pod still lacks the desired volumes, no other pod of that owner is
+// restarted until the desired volumes change or the record is removed. The exception is a pod that got an outdated list of
+// volumes, which is restarted once more.
 func Decide(c *Cluster) Decision {
 	if why := skipReason(c); why != "" {
 		return Decision{Action: Wait, Undecided: true, Reason: why}
 	}
-	verdicts := statesOf(c)
-	records := readRecords(c, verdicts)
-	d := Decision{Action: Wait, Notes: notes(c, verdicts, records), Missing: missingPods(verdicts)}
-	chosen, action, reason := choose(c, verdicts, records)
+	states := statesOf(c)
+	records := readRecords(c, states)
+	d := Decision{Action: Wait, Notes: notes(c, states, records), Missing: missingPods(states)}
+	chosen, action, reason := choose(c, states, records)
 	if action != Wait {
 		d.Action, d.Pod, d.Owner, d.Change = action, chosen.Live, chosen.owner(), describe(chosen.drift)
 		records.begin(chosen)
@@ -40,15 +39,15 @@ func Decide(c *Cluster) Decision {
 
 // Decision is what to do next about one cluster.
 type Decision struct {
-	// Action on Pod, for the list of Owner.
+	// Action is what to do with Pod. Owner is the resource whose list of volumes applies to the pod.
 	Action Action
 	Pod    *corev1.Pod
 	Owner  Owner
 	// Change describes the difference that the restart fixes.
 	Change string
-	// Records to write before the action; an empty one removes the annotation.
+	// Records are the restart records to write before the action. An empty record removes the annotation.
 	Records []OwnerRecord
-	// Notes to report as Events of the owners. They are complete unless Undecided.
+	// Notes are reported as Events on the owners. The list is complete unless Undecided is true.
 	Notes []Note
 	// Missing are the pods that do not exist, and that get volumes from Sluice when they are created.
 	Missing []MissingPod
@@ -88,9 +87,9 @@ type MissingPod struct {
 	Owner Owner
 }
 
-func missingPods(verdicts []*podState) []MissingPod {
+func missingPods(states []*podState) []MissingPod {
 	var out []MissingPod
-	for _, v := range verdicts {
+	for _, v := range states {
 		if v.life == missing && !v.NameTaken && v.getsVolumes {
 			out = append(out, MissingPod{Name: v.Name, Set: v.Set, Owner: v.owner()})
 		}
@@ -113,27 +112,27 @@ func skipReason(c *Cluster) string {
 }
 
 func statesOf(c *Cluster) []*podState {
-	verdicts := make([]*podState, 0, len(c.Pods))
+	states := make([]*podState, 0, len(c.Pods))
 	for _, p := range c.Pods {
-		verdicts = append(verdicts, stateOf(c, p))
+		states = append(states, stateOf(c, p))
 	}
-	slices.SortFunc(verdicts, func(a, b *podState) int {
+	slices.SortFunc(states, func(a, b *podState) int {
 		return cmp.Or(cmp.Compare(a.id.Node.ID, b.id.Node.ID), cmp.Compare(a.Name, b.Name))
 	})
-	return verdicts
+	return states
 }
 
-// choose picks the pod to restart, if there is one that may be.
-func choose(c *Cluster, verdicts []*podState, records *restartRecords) (*podState, Action, string) {
-	if !slices.ContainsFunc(verdicts, func(v *podState) bool { return v.state == drifted }) {
+// choose picks the pod to restart and the action, or returns Wait. The string explains the choice.
+func choose(c *Cluster, states []*podState, records *restartRecords) (*podState, Action, string) {
+	if !slices.ContainsFunc(states, func(v *podState) bool { return v.state == drifted }) {
 		return nil, Wait, "no pod has drifted"
 	}
 	if slices.ContainsFunc(c.owners(), func(o Owner) bool { return apiv1.Paused(c.Object(o)) }) {
 		return nil, Wait, "its reconciliation is paused"
 	}
-	hanging, running := candidates(verdicts, records)
+	hanging, running := candidates(states, records)
 	if hanging != nil {
-		if name := records.underWay(verdicts); name != "" {
+		if name := records.underWay(states); name != "" {
 			return nil, Wait, fmt.Sprintf("pod %s is being replaced", name)
 		}
 		return hanging, Delete, fmt.Sprintf("pod %s never started and has drifted", hanging.Name)
@@ -141,16 +140,16 @@ func choose(c *Cluster, verdicts []*podState, records *restartRecords) (*podStat
 	if running == nil {
 		return nil, Wait, "no drifted pod may be restarted"
 	}
-	if why := blocker(c, verdicts, running); why != "" {
+	if why := blocker(c, states, running); why != "" {
 		return nil, Wait, why
 	}
 	return running, Mark, fmt.Sprintf("pod %s has drifted and all others are ready", running.Name)
 }
 
-// candidates returns the first drifted pod that never started and will not be replaced
-// anyway, and the first one that is ready; nil if there is none.
-func candidates(verdicts []*podState, records *restartRecords) (hanging, running *podState) {
-	for _, v := range verdicts {
+// candidates returns two drifted pods that may be restarted: the first pod that never started and that Strimzi will not
+// replace anyway, and the first ready pod. Each is nil if there is no such pod.
+func candidates(states []*podState, records *restartRecords) (hanging, running *podState) {
+	for _, v := range states {
 		if v.state != drifted || !v.consent || records.stopped(v.owner()) {
 			continue
 		}
@@ -165,13 +164,13 @@ func candidates(verdicts []*podState, records *restartRecords) (hanging, running
 }
 
 // blocker says why no ready pod may be restarted, or "".
-func blocker(c *Cluster, verdicts []*podState, chosen *podState) string {
+func blocker(c *Cluster, states []*podState, chosen *podState) string {
 	for _, o := range c.owners() {
-		if behind(c.Object(o)) {
+		if isUnreconciled(c.Object(o)) {
 			return fmt.Sprintf("%s %s has a generation that was not reconciled yet", o.Kind, o.Name)
 		}
 	}
-	for _, v := range verdicts {
+	for _, v := range states {
 		switch {
 		case v.outdated():
 			return fmt.Sprintf("pod %s is not of its pod set's revision", v.Name)
@@ -184,9 +183,8 @@ func blocker(c *Cluster, verdicts []*podState, chosen *podState) string {
 	return ""
 }
 
-// behind reports whether a resource has a generation that its operator has not
-// reconciled yet.
-func behind(o metav1.Object) bool {
+// isUnreconciled reports whether a resource has a generation that its operator has not reconciled yet.
+func isUnreconciled(o metav1.Object) bool {
 	var observed int64
 	switch o := o.(type) {
 	case *apiv1.Kafka:
@@ -201,8 +199,9 @@ func behind(o metav1.Object) bool {
 	return observed != o.GetGeneration()
 }
 
-// consent reports whether Sluice may restart a pod: its owner says so, or the list is in an
-// annotation, for which nothing else restarts pods.
+// consent reports whether Sluice may restart a pod. AnnotationRollVolumes on the pool or on the cluster's resource decides.
+// Without it, Sluice restarts the pod only if the list of volumes is in an annotation, because nothing else restarts pods
+// when that annotation changes.
 func consent(c *Cluster, v *podState) bool {
 	if pool := c.Pools[v.id.Pool]; pool != nil {
 		if value, ok := pool.Annotations[apiv1.AnnotationRollVolumes]; ok {

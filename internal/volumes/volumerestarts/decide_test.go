@@ -232,7 +232,7 @@ func TestDecide(t *testing.T) {
 			for _, r := range got.Records {
 				recorded = recorded || r.Owner == got.Owner && r.Record[gotPod] == (Attempt{UID: got.Pod.UID, Desired: wantedBy(gotPod)})
 			}
-			// What is recorded already needs not be written again.
+			// A restart that is already recorded is not written again.
 			before, _ := parseRecord(tc.cluster.Object(got.Owner).GetAnnotations()[apiv1.AnnotationVolumeRestarts])
 			if !recorded && before[gotPod] != (Attempt{UID: got.Pod.UID, Desired: wantedBy(gotPod)}) {
 				t.Errorf("the restart is not recorded: %v", got.Records)
@@ -241,7 +241,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func TestWorkersOfConnectAndMirrorMaker2(t *testing.T) {
+func TestDriftedConnectAndMirrorMaker2WorkersAreRestarted(t *testing.T) {
 	for component, name := range map[string]string{apiv1.ComponentKafkaConnect: "c-connect-1", apiv1.ComponentMirrorMaker2: "c-mirrormaker2-1"} {
 		t.Run(component, func(t *testing.T) {
 			meta := metav1.ObjectMeta{Name: "c", Annotations: map[string]string{apiv1.AnnotationPodTemplatedVolumes: list}}
@@ -261,7 +261,7 @@ func TestWorkersOfConnectAndMirrorMaker2(t *testing.T) {
 	}
 }
 
-func TestRecords(t *testing.T) {
+func TestRestartRecordsAreKeptUntilTheRestartIsOver(t *testing.T) {
 	none := []OwnerRecord{{Owner: kafkaC, Record: Record{}}}
 	tests := map[string]struct {
 		cluster *Cluster

@@ -13,19 +13,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// notes returns all notes, in a fixed order.
-func notes(c *Cluster, verdicts []*podState, b *restartRecords) []Note {
+// notes returns the Events to report for all owners of a cluster, in a fixed order.
+func notes(c *Cluster, states []*podState, b *restartRecords) []Note {
 	var out []Note
 	for _, o := range b.owners {
 		var own []*podState
-		for _, v := range verdicts {
+		for _, v := range states {
 			if v.owner() == o || v.applied.Kind == "" && o.Kind == c.mainKind() {
 				own = append(own, v)
 			}
 		}
 		out = append(out, waiting(c, o, own)...)
 		out = append(out, stopped(o, b)...)
-		out = append(out, overruled(o, own)...)
+		out = append(out, overridden(o, own)...)
 		out = append(out, undetermined(o, own)...)
 	}
 	return out
@@ -38,7 +38,7 @@ type Note struct {
 	// Subject distinguishes notes of the same owner and reason.
 	Subject string
 	Message string
-	// After is how long it must have applied before it is reported.
+	// After is how long the note must have applied before it is reported.
 	After time.Duration
 }
 
@@ -47,19 +47,19 @@ func note(o Owner, reason, subject, text string) Note {
 }
 
 // names lists some pods for a message.
-func names(verdicts []*podState) string {
+func names(states []*podState) string {
 	const most = 5
 	texts := make([]string, 0, most)
-	for i, v := range verdicts {
+	for i, v := range states {
 		if i == most {
-			return fmt.Sprintf("Pod %s (and %d more)", strings.Join(texts, ", "), len(verdicts)-most)
+			return fmt.Sprintf("Pod %s (and %d more)", strings.Join(texts, ", "), len(states)-most)
 		}
 		texts = append(texts, v.Name)
 	}
 	return "Pod " + strings.Join(texts, ", ")
 }
 
-// describe shows both versions of the first volumes that differ.
+// describe shows the actual and the desired source of the first few volumes that differ.
 func describe(differences []podvolumes.Difference) string {
 	const most, width = 2, 180
 	texts := make([]string, 0, most)
@@ -85,14 +85,14 @@ func source(v corev1.Volume) string {
 	return string(raw)
 }
 
-// ReasonVolumesDiffer is the reason of Events for a volume that is used instead of a templated one.
+// ReasonVolumesDiffer is the reason of Events for a volume that is used instead of a templated volume of the same name.
 const ReasonVolumesDiffer = "VolumesDiffer"
 
-func overruled(o Owner, own []*podState) []Note {
+func overridden(o Owner, own []*podState) []Note {
 	pods := map[string][]*podState{}
 	var order []podvolumes.Difference
 	for _, v := range own {
-		for _, d := range v.overruled {
+		for _, d := range v.overridden {
 			if pods[d.Desired.Name] == nil {
 				order = append(order, d)
 			}
@@ -138,8 +138,9 @@ func waiting(c *Cluster, o Owner, own []*podState) []Note {
 	for _, v := range own {
 		switch {
 		case v.state != drifted:
-		case !v.consent && (c.behindFor(v) || v.outdated()):
-			// Strimzi 1.2 applies the field itself, and any Strimzi replaces an outdated pod.
+		case !v.consent && (c.ownersAreUnreconciled(v) || v.outdated()):
+			// No note is needed: Strimzi 1.2 applies the templatedVolumes field itself, and every Strimzi replaces an
+			// outdated pod.
 		case !v.consent:
 			asked = append(asked, v)
 		case v.life == unready:

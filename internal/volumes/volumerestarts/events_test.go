@@ -10,7 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestNotes(t *testing.T) {
+func TestNotesExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 	tests := map[string]struct {
 		cluster *Cluster
 		// want has the owner, the reason and parts of the text of each note.

@@ -19,7 +19,7 @@ var errEntry = errors.New("its entry in the StrimziPodSet cannot be read")
 type comparison string
 
 const (
-	// current pods have all that a new one would get.
+	// current pods have all the volumes that a new pod would get.
 	current comparison = "Current"
 	// drifted pods would get other volumes if they were recreated.
 	drifted comparison = "Drifted"
@@ -27,7 +27,7 @@ const (
 	unknown comparison = "Unknown"
 )
 
-// life is the phase of a pod's life.
+// life is the phase of a pod's lifecycle.
 type life string
 
 const (
@@ -49,19 +49,19 @@ type podState struct {
 	state   comparison
 	life    life
 	applied templating.Applied
-	// drift lists what would differ in a new pod; desired is a hash of all volumes that it
-	// would get, and mark the hash that admission would write to the pod.
+	// drift lists the volumes that would differ in a new pod. desired is a hash of all volumes that a new pod would get, and
+	// mark is the hash that admission would write to its annotation.
 	drift   []podvolumes.Difference
 	desired string
 	mark    string
-	// getsVolumes reports whether admission would add any, or correct a mount.
+	// getsVolumes reports whether admission would add a volume to a new pod, or correct one of its mounts.
 	getsVolumes bool
 	// consent reports whether the pod may be restarted.
 	consent bool
 	// fault says why the state is unknown.
 	fault string
-	// overruled are volumes that are used instead of templated ones.
-	overruled []podvolumes.Difference
+	// overridden are the pod's volumes that are used instead of templated volumes of the same name.
+	overridden []podvolumes.Difference
 }
 
 func (p *podState) owner() Owner { return Owner{Kind: p.applied.Kind, Name: p.applied.Name} }
@@ -71,16 +71,16 @@ func (p *podState) marked() bool {
 	return p.Live != nil && p.Live.Annotations[apiv1.AnnotationManualRollingUpdate] == "true"
 }
 
-// outdated reports whether the pod differs from its entry, so that Strimzi will replace it.
+// outdated reports whether the pod differs from its entry in the StrimziPodSet, so that Strimzi will replace it.
 func (p *podState) outdated() bool {
 	return p.Live != nil && p.Entry != nil &&
 		p.Live.Annotations[apiv1.AnnotationRevision] != p.Entry.Annotations[apiv1.AnnotationRevision]
 }
 
-// stateOf compares one pod with a new one in its place.
+// stateOf compares a pod's volumes with the volumes that a replacement pod would get.
 func stateOf(c *Cluster, pod Pod) *podState {
 	v := &podState{Pod: pod, state: unknown, life: lifeOf(pod.Live)}
-	given, err := v.given(c)
+	given, err := v.admittedVolumes(c)
 	switch {
 	case err != nil:
 		v.fault = err.Error()
@@ -95,8 +95,9 @@ func stateOf(c *Cluster, pod Pod) *podState {
 	return v
 }
 
-// given returns the volumes that admission would add to a new pod. It also sets fields of v.
-func (p *podState) given(c *Cluster) ([]corev1.Volume, error) {
+// admittedVolumes returns the volumes that admission would add to a new pod. It also fills in the fields of p that it
+// computes along the way.
+func (p *podState) admittedVolumes(c *Cluster) ([]corev1.Volume, error) {
 	if p.Entry == nil {
 		return nil, errEntry
 	}
@@ -118,8 +119,8 @@ func (p *podState) given(c *Cluster) ([]corev1.Volume, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !c.behindFor(p) {
-		if p.overruled, err = podvolumes.Overridden(p.Entry, p.id, owners); err != nil {
+	if !c.ownersAreUnreconciled(p) {
+		if p.overridden, err = podvolumes.Overridden(p.Entry, p.id, owners); err != nil {
 			return nil, err
 		}
 	}
@@ -164,9 +165,9 @@ func mounts(all []podvolumes.Mount) string {
 	return strings.Join(texts, ", ")
 }
 
-// behindFor reports whether a pod's entry may still be from an older state of its
-// owners.
-func (c *Cluster) behindFor(v *podState) bool {
+// ownersAreUnreconciled reports whether Strimzi has yet to reconcile a pod's owners, so that the pod's entry in the
+// StrimziPodSet may be outdated.
+func (c *Cluster) ownersAreUnreconciled(v *podState) bool {
 	pool := c.Pools[v.id.Pool]
-	return behind(c.main()) || pool != nil && behind(pool)
+	return isUnreconciled(c.main()) || pool != nil && isUnreconciled(pool)
 }

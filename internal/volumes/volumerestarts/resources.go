@@ -16,19 +16,20 @@ import (
 type Cluster struct {
 	// Component is one of the Component constants of the API.
 	Component string
-	// Owners except for the pool; nil means that one does not exist.
+	// Owners are the cluster's resources, except for the pools. A nil field means that the resource does not exist.
 	Owners podvolumes.Owners
 	// Pools of a Kafka, by name.
 	Pools map[string]*apiv1.KafkaNodePool
 	// Pods are the entries of the cluster's pod sets.
 	Pods []Pod
-	// AdmissionDisabled reports whether the namespace has the emergency label.
+	// AdmissionDisabled reports whether the namespace has the label that turns off Sluice's admission webhooks in an
+	// emergency.
 	AdmissionDisabled bool
 }
 
 // Pod is an entry of a pod set, with the pod that was created from it.
 type Pod struct {
-	// Name of both.
+	// Name is the name of both the entry and the pod.
 	Name string
 	// Entry is the desired pod; nil if it could not be read.
 	Entry *corev1.Pod
@@ -58,7 +59,7 @@ func (c *Cluster) main() metav1.Object {
 	return nil
 }
 
-// Object returns the resource that is named, or nil.
+// Object returns the resource that an Owner names, or nil.
 func (c *Cluster) Object(o Owner) metav1.Object {
 	if o.Kind == apiv1.KindKafkaNodePool {
 		if pool := c.Pools[o.Name]; pool != nil {
@@ -82,7 +83,7 @@ func (c *Cluster) mainKind() string {
 	return apiv1.KindKafka
 }
 
-// owners returns all resources that may have a list, in a fixed order.
+// owners returns all resources that may have a list of templated volumes, in a fixed order.
 func (c *Cluster) owners() []Owner {
 	var out []Owner
 	if m := c.main(); m != nil {

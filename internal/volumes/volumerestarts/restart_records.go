@@ -32,18 +32,18 @@ type restartRecords struct {
 	before, after map[Owner]Record
 	// failed are the restarts that did not help, by their owner.
 	failed map[Owner][]*podState
-	// unreadable records, by their owner, stop restarts as well.
+	// unreadable has the error of each owner whose record cannot be parsed. Such a record also stops restarts.
 	unreadable map[Owner]error
 }
 
 // readRecords reads all records and removes the restarts that are over.
-func readRecords(c *Cluster, verdicts []*podState) *restartRecords {
+func readRecords(c *Cluster, states []*podState) *restartRecords {
 	b := &restartRecords{
 		owners: c.owners(), before: map[Owner]Record{}, after: map[Owner]Record{},
 		failed: map[Owner][]*podState{}, unreadable: map[Owner]error{},
 	}
-	byName := make(map[string]*podState, len(verdicts))
-	for _, v := range verdicts {
+	byName := make(map[string]*podState, len(states))
+	for _, v := range states {
 		byName[v.Name] = v
 	}
 	for _, o := range b.owners {
@@ -55,7 +55,7 @@ func readRecords(c *Cluster, verdicts []*podState) *restartRecords {
 		b.before[o], b.after[o] = record, Record{}
 		for _, name := range sortedKeys(record) {
 			attempt, v := record[name], byName[name]
-			if over(attempt, v, o) {
+			if canForget(attempt, v, o) {
 				continue
 			}
 			b.after[o][name] = attempt
@@ -67,8 +67,8 @@ func readRecords(c *Cluster, verdicts []*podState) *restartRecords {
 	return b
 }
 
-// failed reports whether the new pod still differs from the list. One that got an older list is restarted
-// once more.
+// failed reports whether the restarted pod still lacks the desired volumes. The first restart does not count as failed if
+// the pod got an outdated list, so that the pod is restarted once more.
 func (a Attempt) failed(v *podState) bool {
 	return v.state == drifted && v.Live.UID != a.UID && (a.Again || !v.hasOlderList())
 }
@@ -80,9 +80,8 @@ func (p *podState) hasOlderList() bool {
 	return noted != "" && noted != p.mark
 }
 
-// over reports whether a restart can be forgotten. That is not known while the state of the
-// pod is unknown.
-func over(a Attempt, v *podState, o Owner) bool {
+// canForget reports whether a restart can be removed from its record. A restart is kept while the pod's state is unknown.
+func canForget(a Attempt, v *podState, o Owner) bool {
 	switch {
 	case v == nil:
 		return true // the node is gone
@@ -100,8 +99,8 @@ func (r *restartRecords) stopped(o Owner) bool {
 }
 
 // underWay returns the name of a pod that is being restarted and has not been replaced yet.
-func (r *restartRecords) underWay(verdicts []*podState) string {
-	for _, v := range verdicts {
+func (r *restartRecords) underWay(states []*podState) string {
+	for _, v := range states {
 		if v.life != missing && v.life != terminating {
 			continue
 		}
@@ -136,8 +135,8 @@ type Attempt struct {
 	UID types.UID `json:"uid"`
 	// Desired is a hash of the volumes that the new pod should get.
 	Desired string `json:"wanted"`
-	// Again reports that it is the second restart for these volumes: with the first the pod
-	// got those of an older list.
+	// Again reports that this is the second restart for these volumes, because the first restart gave the pod the volumes of
+	// an outdated list.
 	Again bool `json:"again,omitempty"`
 }
 

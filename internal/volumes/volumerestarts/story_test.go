@@ -21,7 +21,7 @@ type creator struct {
 	given func(name string) string
 }
 
-// follow applies a decision, and what the creator does thereupon.
+// follow applies a decision, and recreates the pod as Strimzi would.
 func (s *creator) follow(d Decision) {
 	for _, r := range d.Records {
 		o := s.cluster.Object(r.Owner)
@@ -97,8 +97,8 @@ func TestEachPodIsRestartedOnceAndThenNothingIsWritten(t *testing.T) {
 	}
 }
 
-// late has the webhook give some pods an old list, as often as is said, and note its hash
-// as it does with every list.
+// late makes the webhook give pods an outdated list the given number of times, and annotate them with that list's hash as
+// usual.
 func (s *creator) late(times int) {
 	s.given = func(name string) string {
 		if times--; times >= 0 {
