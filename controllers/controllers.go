@@ -1,4 +1,4 @@
-// Package controllers registers the controllers that were asked for.
+// Package controllers registers the enabled controllers with the manager.
 package controllers
 
 import (
@@ -37,7 +37,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// registrations by the name that --controllers has.
+// registrations maps each name that --controllers accepts to the function that adds the controller.
 var registrations = map[string]func(ctrl.Manager, options.Operator, *moves.Locks) error{
 	options.ControllerTopic:     addTopic,
 	options.ControllerCluster:   addCluster,
@@ -65,7 +65,7 @@ func Add(mgr ctrl.Manager, opts options.Operator) error {
 	return nil
 }
 
-// limitedReads is a manager whose lists by labels have a limited size.
+// limitedReads is a manager whose API reader limits the size of lists that select by labels.
 type limitedReads struct{ ctrl.Manager }
 
 // GetAPIReader implements ctrl.Manager.
@@ -111,7 +111,8 @@ func addTopic(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error
 	return topic.Add(mgr, topics, dialTopics(mgr, topics.Metrics, "", engine))
 }
 
-// warnOfLeftovers records what a change of replication factors has left behind as an Event of the Kafka.
+// warnOfLeftovers returns a function that records an Event on the Kafka when a replication factor change could not clean up
+// after itself.
 func warnOfLeftovers(mgr ctrl.Manager, name types.NamespacedName) func(context.Context, string) {
 	return func(ctx context.Context, message string) {
 		resource := &apiv1.Kafka{}
@@ -150,8 +151,8 @@ func topicOptions(opts options.Topics) (topic.Options, error) {
 	}, nil
 }
 
-// dialTopics makes clients with a client ID; the default one if it is empty. engine returns the
-// options of the engine of a cluster that has one.
+// dialTopics returns a function that creates the Kafka clients of the topic controller. An empty clientID selects the
+// default. engine returns the options for changing replication factors, for clusters that support such changes.
 func dialTopics(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string, engine func(connection.Cluster) replicationfactor.Options) func(connection.Cluster) (connection.Clients, error) {
 	return func(c connection.Cluster) (connection.Clients, error) {
 		config := kafka.Config{
@@ -176,8 +177,8 @@ func dialTopics(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string, 
 	}
 }
 
-// brokerTimeout bounds a call to a broker: an observation waits for the slowest of them, and one
-// that hangs should not delay it for long.
+// brokerTimeout bounds a call to a broker. An observation waits for the slowest broker, so a broker that hangs must not
+// delay it for long.
 const brokerTimeout = 10 * time.Second
 
 func addCluster(mgr ctrl.Manager, opts options.Operator, _ *moves.Locks) error {
@@ -273,7 +274,7 @@ func AddTopicOnly(mgr ctrl.Manager, opts options.TopicOnly) error {
 	}
 	client.Observe = topics.Metrics.CruiseControlObserver(opts.ClusterName)
 	limits := replicationfactor.Limits{CruiseControl: cruisecontrol.Location{URL: client.URL}, RackAware: opts.CruiseControl.RackAware}
-	// There is no Store: Strimzi's Role does not allow one.
+	// No Store is set, because Strimzi's Role does not permit writing one.
 	engine := func(c connection.Cluster) replicationfactor.Options {
 		return replicationfactor.Options{
 			Name:          "Kafka cluster " + c.ID(),

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-func TestFinalizersAndTheReviewOfTheClusterCanBeTurnedOff(t *testing.T) {
-	// The registry of the process takes each metric only once.
+func TestTopicFinalizersAndTheClusterConfigReviewCanBeTurnedOff(t *testing.T) {
+	// The global registry accepts each metric only once.
 	shared := metrics.Registry
 	t.Cleanup(func() { metrics.Registry = shared })
 	for _, on := range []bool{true, false} {

@@ -20,9 +20,9 @@ const (
 	caSuffix  = ".crt"
 )
 
-// trust reads the CAs of the brokers from a Secret, a store or mounted files; if there are none, the system's CAs are
-// used.
-func (l *login) trust(ctx context.Context, data map[string][]byte) error {
+// readTrustedCAs reads the CAs of the brokers into data, from a Secret, a truststore or mounted files. If there are none, the
+// system's CAs are used.
+func (l *login) readTrustedCAs(ctx context.Context, data map[string][]byte) error {
 	switch {
 	case l.TrustSecret.Name != "":
 		secret, err := l.secret(ctx, l.TrustSecret)
@@ -44,7 +44,7 @@ func (l *login) trust(ctx context.Context, data map[string][]byte) error {
 
 func (l *login) mountedCAs(data map[string][]byte) error {
 	mounted := map[string][]byte{}
-	// Files of a mounted Secret are links to a folder that is replaced as a whole.
+	// The files of a mounted Secret are symbolic links into a directory that the kubelet replaces as a whole.
 	entries, err := os.ReadDir(l.path(brokerCAs))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("looking for the CAs of the brokers: %w", err)
@@ -66,8 +66,8 @@ func (l *login) mountedCAs(data map[string][]byte) error {
 	return nil
 }
 
-// allCAs joins all CAs, in the order of their names. Empty ones, which may be filled in later, are left out; if all
-// are empty there is no CA, and the system's must not be used instead.
+// allCAs concatenates all CAs in the order of their names. It skips empty entries, which may be filled in later. If all
+// entries are empty, callers must fail rather than fall back to the system's CAs.
 func allCAs(data map[string][]byte) []byte {
 	var names []string
 	for name, ca := range data {
@@ -83,7 +83,7 @@ func allCAs(data map[string][]byte) []byte {
 	return all
 }
 
-// trustStore reads the CAs of the brokers from a store.
+// trustStore reads the CAs of the brokers from a truststore.
 func (l *login) trustStore(data map[string][]byte) error {
 	raw, err := l.readStore(l.TrustStore)
 	if err != nil {

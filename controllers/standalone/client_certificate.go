@@ -17,11 +17,11 @@ const (
 	ownKey          = "entity-operator.key"
 )
 
-// identify reads the client's own certificate, if it needs one.
-func (l *login) identify(ctx context.Context, data map[string][]byte) error {
+// readClientCertificate reads the client certificate and its key into data, if the connection needs them.
+func (l *login) readClientCertificate(ctx context.Context, data map[string][]byte) error {
 	switch {
 	case l.KeySecret.Name != "":
-		return l.identifyBySecret(ctx, data)
+		return l.readClientCertificateSecret(ctx, data)
 	case l.KeyStore.Path != "":
 		return l.keyStore(data)
 	case l.WithoutCertificate:
@@ -39,7 +39,7 @@ func (l *login) identify(ctx context.Context, data map[string][]byte) error {
 	return nil
 }
 
-func (l *login) identifyBySecret(ctx context.Context, data map[string][]byte) error {
+func (l *login) readClientCertificateSecret(ctx context.Context, data map[string][]byte) error {
 	secret, err := l.secret(ctx, l.KeySecret)
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (l *login) identifyBySecret(ctx context.Context, data map[string][]byte) er
 	return nil
 }
 
-// keyStore reads the client's certificate and key from a store.
+// keyStore reads the client's certificate and key from a keystore.
 func (l *login) keyStore(data map[string][]byte) error {
 	raw, err := l.readStore(l.KeyStore)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package standalone reads how to connect to Kafka from the same places as Strimzi's topic operator: Secrets, stores
-// and mounted files.
+// Package standalone reads the settings for the connection to Kafka from the same places as Strimzi's topic operator:
+// Secrets, keystores, truststores and mounted files.
 package standalone
 
 import (
@@ -17,37 +17,38 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-// secretLimit bounds the reading of one Secret.
-const secretLimit = 30 * time.Second
+// secretTimeout is the timeout for reading one Secret.
+const secretTimeout = 30 * time.Second
 
-// login reads how to connect to Kafka, afresh with each call.
+// login reads the certificates and credentials for the connection to Kafka. It caches nothing.
 type login struct {
 	options.TopicOnlyLogin
 	secrets client.Reader
-	// root is the directory of the files; "" for that of the machine.
+	// root is prepended to all file paths. It is empty except in tests.
 	root string
 }
 
-// Login returns a function that reads how to connect, from the files and Secrets in the settings. It reads them again
-// with each call. Login fails if a named file is invalid.
+// Login returns a function that reads the certificates and credentials from the files and Secrets in the settings. The
+// function reads them again on every call. Login fails if a configured keystore or truststore is invalid.
 func Login(settings options.TopicOnlyLogin, secrets client.Reader) (func(context.Context) (security.Config, error), error) {
 	l := &login{TopicOnlyLogin: settings, secrets: secrets}
-	return l.security, l.files()
+	return l.security, l.checkStores()
 }
 
 // security reads all files and Secrets.
 func (l *login) security(ctx context.Context) (security.Config, error) {
 	data := l.Data.Bytes()
 	if l.TLS {
-		if err := errors.Join(l.trust(ctx, data), l.identify(ctx, data)); err != nil {
+		if err := errors.Join(l.readTrustedCAs(ctx, data), l.readClientCertificate(ctx, data)); err != nil {
 			return security.Config{}, err
 		}
 	}
 	return security.Parse(data)
 }
 
-// files checks the files that variables name. Other files, and Secrets, may be created later.
-func (l *login) files() error {
+// checkStores checks the keystore and the truststore that environment variables name. Other files and Secrets are not checked,
+// because they may be created later.
+func (l *login) checkStores() error {
 	if !l.TLS {
 		return nil
 	}
@@ -63,7 +64,7 @@ func (l *login) files() error {
 }
 
 func (l *login) secret(ctx context.Context, at options.Secret) (map[string][]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, secretLimit)
+	ctx, cancel := context.WithTimeout(ctx, secretTimeout)
 	defer cancel()
 	secret := &corev1.Secret{}
 	if err := l.secrets.Get(ctx, client.ObjectKey{Namespace: at.Namespace, Name: at.Name}, secret); err != nil {

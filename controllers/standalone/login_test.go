@@ -24,13 +24,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-// party is a certificate with its key.
-type party struct {
+// keyPair is a certificate with its key.
+type keyPair struct {
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
 }
 
-func newParty(t *testing.T, name string) party {
+func newKeyPair(t *testing.T, name string) keyPair {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -45,14 +45,14 @@ func newParty(t *testing.T, name string) party {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return party{certificate, key}
+	return keyPair{certificate, key}
 }
 
-func (p party) pem() string {
+func (p keyPair) pem() string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.certificate.Raw}))
 }
 
-func (p party) keyPEM(t *testing.T) string {
+func (p keyPair) keyPEM(t *testing.T) string {
 	t.Helper()
 	der, err := x509.MarshalPKCS8PrivateKey(p.key)
 	if err != nil {
@@ -61,7 +61,7 @@ func (p party) keyPEM(t *testing.T) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 }
 
-// known are the names of the CAs that are trusted, and of the client's own certificates.
+// known returns the names of the trusted CAs and of the client's own certificates.
 func known(t *testing.T, s security.Config) string {
 	t.Helper()
 	if s.TLS == nil {
@@ -87,8 +87,8 @@ func namesIn(t *testing.T, bundle []byte) []string {
 	return names
 }
 
-func TestWhatIsNeededToConnectIsFoundWhereStrimziHasIt(t *testing.T) {
-	ca, other, own := newParty(t, "ca"), newParty(t, "other"), newParty(t, "me")
+func TestCertificatesAreReadFromTheSamePlacesAsInStrimzi(t *testing.T) {
+	ca, other, own := newKeyPair(t, "ca"), newKeyPair(t, "other"), newKeyPair(t, "me")
 	trusted, err := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{ca.certificate, other.certificate}, "letmein")
 	if err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestWhatIsNeededToConnectIsFoundWhereStrimziHasIt(t *testing.T) {
 		// bare has no mounted certificates.
 		bare bool
 		want string
-		// wantErr is a part of the message; early means that it comes before the start.
+		// wantErr is a part of the message; early means that the error is reported at startup.
 		wantErr string
 		early   bool
 	}{
@@ -153,7 +153,7 @@ func TestWhatIsNeededToConnectIsFoundWhereStrimziHasIt(t *testing.T) {
 					write(t, filepath.Join(l.root, path), content)
 				}
 			}
-			if err := l.files(); (err != nil) != tc.early {
+			if err := l.checkStores(); (err != nil) != tc.early {
 				t.Errorf("before the start: %v", err)
 			}
 			got, err := l.security(t.Context())
@@ -174,10 +174,10 @@ func TestWhatIsNeededToConnectIsFoundWhereStrimziHasIt(t *testing.T) {
 }
 
 // A kubelet replaces the files of a mounted Secret; stores may be replaced likewise.
-func TestFilesAreReadAgain(t *testing.T) {
+func TestReplacedCertificateFilesAreReadAgain(t *testing.T) {
 	l := &login{TopicOnlyLogin: options.TopicOnlyLogin{TLS: true, Data: options.Settings{"security.protocol": "SSL"}}, root: t.TempDir()}
 	for _, name := range []string{"first", "second"} {
-		write(t, filepath.Join(l.root, brokerCAs, "ca.crt"), newParty(t, name).pem())
+		write(t, filepath.Join(l.root, brokerCAs, "ca.crt"), newKeyPair(t, name).pem())
 		got, err := l.security(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -188,7 +188,7 @@ func TestFilesAreReadAgain(t *testing.T) {
 	}
 }
 
-func TestMountedCAsThatAreYetToBeFilledInAreNone(t *testing.T) {
+func TestEmptyMountedCAFilesDoNotCountAsCAs(t *testing.T) {
 	l := &login{TopicOnlyLogin: options.TopicOnlyLogin{TLS: true, Data: options.Settings{"security.protocol": "SSL"}}, root: t.TempDir()}
 	write(t, filepath.Join(l.root, brokerCAs, "ca.crt"), "\n")
 	if _, err := l.security(t.Context()); err == nil || !strings.Contains(err.Error(), brokerCAs) {

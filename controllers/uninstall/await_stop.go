@@ -17,8 +17,8 @@ const (
 	stopInterval = time.Second
 )
 
-// awaitStop fails at once if the operator is still installed: tools that do not know Helm's hooks
-// apply the Job together with the Deployment.
+// awaitStop waits until the operator's pods have stopped. It fails at once if the operator is still installed, because tools
+// that do not know Helm's hooks apply the uninstall Job together with the Deployment.
 func (r remover) awaitStop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
@@ -51,7 +51,7 @@ func (r remover) runningPod(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("the operator is still installed (Deployment %s/%s) and needs its finalizers: uninstall it first", r.Namespace, deployments.Items[i].Name)
 	}
 	for _, pod := range pods.Items {
-		// The timestamp is the end of the grace period. A pod on an unreachable node stays beyond it.
+		// The deletion timestamp is the end of the grace period. A pod on an unreachable node still exists after that time.
 		if pod.DeletionTimestamp == nil || pod.DeletionTimestamp.After(r.Clock.Now()) {
 			return pod.Name, nil
 		}

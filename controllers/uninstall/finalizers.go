@@ -14,22 +14,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// release is the decision for a resource.
+// release says which finalizers to remove from one resource.
 type release struct {
-	// finalizers to remove.
+	// finalizers are the finalizers to remove.
 	finalizers []string
 	// warning says which work stays unfinished.
 	warning string
-	// foreign reports that it keeps a finalizer with the name of ours, which is another operator's.
+	// foreign reports that the resource keeps a finalizer that has the same name as Sluice's, but belongs to another
+	// operator.
 	foreign bool
 }
 
-func has(o metav1.Object, finalizer string) bool {
+func hasFinalizer(o metav1.Object, finalizer string) bool {
 	return slices.Contains(o.GetFinalizers(), finalizer)
 }
 
 func decidePool(pool metav1.Object) (r release) {
-	if has(pool, apiv1.FinalizerNodePool) {
+	if hasFinalizer(pool, apiv1.FinalizerNodePool) {
 		r.finalizers = []string{apiv1.FinalizerNodePool}
 	}
 	if pool.GetDeletionTimestamp() != nil {
@@ -39,18 +40,19 @@ func decidePool(pool metav1.Object) (r release) {
 }
 
 func decideRebalance(rebalance metav1.Object) (r release) {
-	if has(rebalance, apiv1.FinalizerRebalance) {
+	if hasFinalizer(rebalance, apiv1.FinalizerRebalance) {
 		r.finalizers = []string{apiv1.FinalizerRebalance}
 		r.warning = "was moving replicas: Kafka completes the moves that have begun, and their throttles stay until Sluice or `sluice rebalance` moves replicas again"
 	}
-	// Those of Strimzi have the same finalizer, but no owner.
-	if owner := metav1.GetControllerOf(rebalance); owner != nil && owner.Kind == apiv1.KindKafka && has(rebalance, apiv1.FinalizerAutoRebalance) {
+	// Strimzi's automatic KafkaRebalances have the same finalizer, but no owner.
+	if owner := metav1.GetControllerOf(rebalance); owner != nil && owner.Kind == apiv1.KindKafka && hasFinalizer(rebalance, apiv1.FinalizerAutoRebalance) {
 		r.finalizers = append(r.finalizers, apiv1.FinalizerAutoRebalance)
 	}
 	return r
 }
 
-// managerOfTopics reads only the fields that matter, so that a Kafka with an invalid spec counts too.
+// managerOfTopics returns the operator that manages a Kafka's topics. It reads only the fields that it needs, so that it
+// also works for a Kafka with an invalid spec.
 func managerOfTopics(resource *unstructured.Unstructured) effective.Operator {
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Annotations: resource.GetAnnotations()}}
 	if topicOperator, _, _ := unstructured.NestedFieldNoCopy(resource.Object, "spec", "entityOperator", "topicOperator"); topicOperator != nil {
@@ -59,15 +61,15 @@ func managerOfTopics(resource *unstructured.Unstructured) effective.Operator {
 	return effective.AssumedOperator(kafka)
 }
 
-// topics decides whose the finalizer of a KafkaTopic is. Strimzi's has the same name, and each
-// operator keeps the one that it finds when it takes over from the other.
+// topics decides which operator owns the finalizer of a KafkaTopic. Sluice and Strimzi use the same finalizer name, and each
+// keeps the existing finalizer when it takes over from the other.
 type topics struct {
 	selector labels.Selector
 	managers map[types.NamespacedName]effective.Operator
 }
 
 func (t topics) decide(topic metav1.Object) (r release) {
-	if !has(topic, apiv1.FinalizerTopic) {
+	if !hasFinalizer(topic, apiv1.FinalizerTopic) {
 		return release{}
 	}
 	if !t.wasManaged(topic) {

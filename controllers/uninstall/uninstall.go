@@ -32,7 +32,7 @@ const (
 	pageSize       = 500
 	writers        = 16
 	requestTimeout = time.Minute
-	// progressEvery is the number of resources between two lines of progress.
+	// progressEvery is the number of resources between two progress messages.
 	progressEvery = 5000
 )
 
@@ -40,13 +40,13 @@ const (
 type Options struct {
 	// Namespace of the operator.
 	Namespace string
-	// WatchNamespaces are those of its resources; empty for all.
+	// WatchNamespaces are the namespaces that the operator watched; empty means all namespaces.
 	WatchNamespaces []string
-	// Controllers that it ran.
+	// Controllers are the names of the controllers that the operator ran.
 	Controllers []string
-	// TopicSelector selects the KafkaTopics that it managed.
+	// TopicSelector selects the KafkaTopics that the operator managed.
 	TopicSelector labels.Selector
-	// ExternalClusters has the name of each external cluster with each of its namespaces.
+	// ExternalClusters has one entry for each combination of an external cluster and one of its namespaces.
 	ExternalClusters []types.NamespacedName
 
 	Clock clock.Clock
@@ -59,8 +59,9 @@ type remover struct {
 	client client.Client
 }
 
-// RemoveFinalizers waits until the operator has stopped, because it would add them again. A
-// resource that cannot be changed does not keep the others from being released.
+// RemoveFinalizers removes the operator's finalizers from all resources. It first waits until the operator has stopped,
+// because a running operator would add them again. If one resource cannot be changed, the other resources are still
+// released.
 func RemoveFinalizers(ctx context.Context, c client.Client, opts Options) error {
 	r := remover{Options: opts, client: c}
 	if err := r.awaitStop(ctx); err != nil {
@@ -137,7 +138,8 @@ func (r remover) releaseAll(ctx context.Context, kind string, decide func(metav1
 	return errors.Join(listErr, err)
 }
 
-// release returns what it did. The webhooks are not called for a change of finalizers alone.
+// release removes the finalizers that decide selects from one resource, and returns that decision. The API server does not
+// call the webhooks for a change to finalizers alone.
 func (r remover) release(ctx context.Context, o *unstructured.Unstructured, decide func(metav1.Object) release) (done release, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -159,8 +161,8 @@ func (r remover) release(ctx context.Context, o *unstructured.Unstructured, deci
 	return done, err
 }
 
-// reread uses a list, so that it needs no other permission. A resource that is gone stays as it
-// is, and the next write finds out.
+// reread reads a resource again. It uses a list, so that it does not need the get permission. If the resource is gone, o
+// stays unchanged, and the next write fails with NotFound.
 func (r remover) reread(ctx context.Context, o *unstructured.Unstructured) error {
 	list, err := r.list(ctx, o.GetKind(), client.InNamespace(o.GetNamespace()), client.MatchingFields{metav1.ObjectNameField: o.GetName()})
 	if err == nil && len(list.Items) == 1 {
@@ -189,8 +191,8 @@ func (r remover) each(ctx context.Context, kind string, visit func(*unstructured
 	return errors.Join(failed...)
 }
 
-// list does not decode the resources, so that an invalid one cannot fail it. It is empty if the
-// kind has no CRD, and after an error.
+// list returns unstructured resources, so that an invalid resource cannot make it fail. The list is empty if the kind has no
+// CRD, and after an error.
 func (r remover) list(ctx context.Context, kind string, opts ...client.ListOption) (*unstructured.UnstructuredList, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
