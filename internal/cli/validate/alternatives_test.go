@@ -20,7 +20,7 @@ spec:
 `, name, topicName)
 }
 
-// kafka mounts a volume that none of its pools has, unless it is given.
+// kafka returns a Kafka that mounts a volume. Unless the volume is passed as the argument, none of its pools defines it.
 func kafka(volume string) string {
 	pod := "{}"
 	if volume != "" {
@@ -64,9 +64,8 @@ spec:
 
 var onePool = strings.NewReplacer("name: brokers", "name: one", "replicas: 3", "replicas: 1").Replace(pool)
 
-// TestRelatedObjects covers which objects of a set are validated together. In all of it
-// "dangling" is what is said of a mount without a volume, and "claimed" of a
-// topic that another resource manages.
+// TestRelatedObjects checks which objects in a set of files are validated together. The constant dangling is part of the message
+// for a mount without a volume, and claimed is part of the message for a topic that another resource manages.
 func TestRelatedObjects(t *testing.T) {
 	t.Parallel()
 	const dangling, claimed, unsettled = "creds", "manages this topic already", "unclear which"

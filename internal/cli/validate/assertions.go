@@ -9,7 +9,8 @@ import (
 var (
 	// assertFile matches 01-assert.yaml, topic-assert.yaml and asserts/topic.yaml.
 	assertFile = regexp.MustCompile(`(^|[/_.-])asserts?([_.-][^/]*|/[^/]*)$`)
-	// stepFile matches the other files of a test: what must not exist, and steps, which kuttl applies as patches.
+	// stepFile matches the other files of a test: those that list objects that must not exist, and the steps, which kuttl applies
+	// as patches.
 	stepFile = regexp.MustCompile(`^\d+-|(^|[_.-])(errors?|patch)[_.-]`)
 )
 
@@ -18,7 +19,7 @@ func (h *header) isTestStep() bool {
 	return strings.HasPrefix(h.APIVersion, "kuttl.dev/") && h.Kind != "TestSuite" || strings.HasPrefix(h.APIVersion, "chainsaw.kyverno.io/")
 }
 
-// markAssertions marks the manifests with which tests of kuttl and Chainsaw compare or change objects.
+// markAssertions marks the manifests that kuttl and Chainsaw tests use as assertions or patches. These are not complete objects.
 func markAssertions(files []File, contents []content) {
 	tests := map[string]bool{}
 	for i, c := range contents {

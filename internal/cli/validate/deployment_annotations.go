@@ -16,7 +16,7 @@ const (
 	ruleRequest   = "annotation-not-for-git"
 )
 
-// Annotations of Helm, Argo CD and Flux. Flux also reads its own as labels.
+// Annotations of Helm, Argo CD and Flux. Flux also accepts its settings as labels.
 const (
 	helmHook           = "helm.sh/hook"
 	helmResourcePolicy = "helm.sh/resource-policy"
@@ -38,13 +38,14 @@ func exemptFromPruning(o metav1.Object) bool {
 	return hasSyncOption(o, "Prune=false") || fluxSetting(o, fluxPrune) == "disabled"
 }
 
-// requests are annotations that ask for something once, and that the operator then removes.
+// requests are the annotations that request a one-time action. The operator removes them afterward.
 var requests = []string{
 	apiv1.AnnotationRebalance, "strimzi.io/restart", "strimzi.io/restart-task",
 	"strimzi.io/restart-connector", "strimzi.io/restart-connector-task", "strimzi.io/connector-offsets",
 }
 
-// checkDeploymentAnnotations warns about what a tool does with a manifest each time that it applies it.
+// checkDeploymentAnnotations warns about annotations that do harm each time that Helm, Argo CD or Flux applies the manifest:
+// one-time requests, which would be repeated, and settings that delete and recreate the resource.
 func checkDeploymentAnnotations(m *manifest, o metav1.Object, related rule.Related) (found []rule.Finding) {
 	for _, name := range requests {
 		value, set := o.GetAnnotations()[name]
@@ -72,7 +73,8 @@ func checkDeploymentAnnotations(m *manifest, o metav1.Object, related rule.Relat
 	return found
 }
 
-// recreation returns the annotation that makes a tool delete a resource and create it again, and says when.
+// recreation returns the annotation that makes a deployment tool delete and recreate a resource, and a description of when that
+// happens. Both are empty if there is no such annotation.
 func recreation(o metav1.Object) (annotation, what string) {
 	const recreates = " deletes the resource and creates it again "
 	switch helm, argo := o.GetAnnotations()[helmHook], o.GetAnnotations()[argoHook]; {

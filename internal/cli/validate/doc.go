@@ -1,5 +1,4 @@
-// Package validate checks manifests in files as the admission webhook checks
-// requests, by the same rules. It reads files into a set of objects, takes from
-// the set what the rules need to know of other objects, and reports findings
-// with the line of the field that they are about.
+// Package validate checks manifests in files with the same rules that the admission webhooks apply to requests. It reads the
+// files into a set of objects, looks up the related objects that the rules need in that set, and reports each finding with the
+// line of the field concerned.
 package validate

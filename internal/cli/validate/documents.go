@@ -26,16 +26,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
-// content is what one file holds.
+// content is the result of reading one file.
 type content struct {
 	manifests []*manifest
-	// messages say where the file cannot be read, and what is odd in it.
+	// messages report syntax errors and other problems that concern the file as a whole.
 	messages []Message
-	// skipped counts the documents that are not validated, by what they are.
+	// skipped counts the documents that are not validated, by API version and kind, or by the reason for skipping them.
 	skipped map[string]int
-	// facts that the operator published, by the key of their Kafka.
+	// facts holds the cluster facts that the operator has published, by the key of their Kafka.
 	facts map[key]facts.Cluster
-	// unread has the name of the file for each template of which nothing can be checked.
+	// unread has one entry, the file's name, for each template that could not be checked at all.
 	unread        []string
 	kustomization *kustomization
 	source        source
@@ -43,7 +43,8 @@ type content struct {
 	failed bool
 	// testStep reports that the file belongs to a test of kuttl or Chainsaw.
 	testStep bool
-	// objectCount is shared by the parts of a file. The items of lists that were not cut are added as they are parsed.
+	// objectCount counts the objects in the file, and is shared by all batches of the file. The items of a list that cutList did
+	// not split are counted when the list is parsed.
 	objectCount *atomic.Int64
 }
 
@@ -51,7 +52,7 @@ func newContent() content {
 	return content{skipped: map[string]int{}, facts: map[key]facts.Cluster{}, objectCount: new(atomic.Int64)}
 }
 
-// add appends what a later part of the file holds.
+// add appends the content of a later batch of the same file.
 func (c *content) add(part content) {
 	c.manifests, c.messages = append(c.manifests, part.manifests...), append(c.messages, part.messages...)
 	c.unread, c.testStep = append(c.unread, part.unread...), c.testStep || part.testStep
@@ -65,11 +66,11 @@ func (c *content) add(part content) {
 
 var digestSeed = maphash.MakeSeed()
 
-// batch is how many documents or manifests of a file one processor takes at a time.
+// batch is the number of documents or manifests of a file that one goroutine processes at a time.
 const batch = 1000
 
-// read takes a file apart. A document that cannot be read does not stand in the
-// way of the others. With slim, only stubs of topics are kept.
+// read parses a file into manifests. An invalid document does not keep the other documents from being read. If slim is true,
+// KafkaTopics are reduced to stubs to save memory.
 func read(ctx context.Context, file File, namespace string, slim bool) (content, error) {
 	c := newContent()
 	if file.Skipped != nil {
@@ -120,14 +121,15 @@ func read(ctx context.Context, file File, namespace string, slim bool) (content,
 	return c, nil
 }
 
-// documents cuts the text of a file, unless it is above a limit.
+// documents splits the text of a file into documents. It returns nil if the file exceeds a limit, or is large and not for
+// Strimzi.
 func (c *content) documents(file File, text []byte, whole bool) []*document {
 	endsWithCR := replaceCR(text)
 	if !whole {
 		c.messages = append(c.messages, tooLarge(file, 0, text, fmt.Sprintf("the file is larger than the limit of %d MiB", maxFile>>20)))
 		return nil
 	}
-	// forStrimzi alone would judge all documents by the kind of the first.
+	// Search for "strimzi" too, because forStrimzi alone would judge all documents by the kind of the first document.
 	if len(text) > maxForeign && !bytes.Contains(text, []byte("strimzi")) && !forStrimzi(text) {
 		c.skipped[largeText]++
 		return nil
@@ -171,7 +173,7 @@ func (c *content) document(file File, doc *document, namespace string) {
 	c.parsed(file, doc, raw, doubled, namespace)
 }
 
-// unreadable reports a document that is not valid YAML, if it is a manifest of Strimzi.
+// unreadable handles a document that is not valid YAML. It reports an error only if the document is meant as a Strimzi manifest.
 func (c *content) unreadable(file File, doc *document, err error) {
 	switch {
 	case isKustomization(file) || !doc.template && !forStrimzi(doc.text):
@@ -184,7 +186,8 @@ func (c *content) unreadable(file File, doc *document, err error) {
 	}
 }
 
-// parsed adds the objects of a document that is valid YAML, and says where it does not mean what it seems to.
+// parsed adds the objects of a document that is valid YAML. It also reports mistakes that silently change the meaning of the
+// YAML, such as invisible characters, a missing --- and duplicate keys.
 func (c *content) parsed(file File, doc *document, raw []byte, doubled bool, namespace string) {
 	if spaceBeforeKey(raw) && forStrimzi(doc.text) {
 		if line, name := doc.invisibleCharacter(false); line > 0 {
@@ -207,19 +210,19 @@ func (c *content) parsed(file File, doc *document, raw []byte, doubled bool, nam
 
 var invisibleKey = regexp.MustCompile(`[{,]"[^\PZ ]|[{,]"\p{Cf}`)
 
-// spaceBeforeKey reports whether a key in JSON begins with what was meant as indentation.
+// spaceBeforeKey reports whether a key in the JSON begins with a special space or an invisible character, which the author
+// probably meant as indentation.
 func spaceBeforeKey(raw []byte) bool {
 	return slices.ContainsFunc(raw, func(b byte) bool { return b >= utf8.RuneSelf }) && invisibleKey.Match(raw)
 }
 
-// maxLists is how many lists may stand in one another. Each is read once more for
-// every one around it.
+// maxLists limits the nesting of lists, because a nested list is parsed again for each list that encloses it.
 const maxLists = 5
 
-// objects adds the object of a document or, of a list, all of them.
+// objects adds the object in a document or, if the document is a list, all of its items.
 func (c *content) objects(file File, doc *document, raw []byte, prefix, namespace string) {
 	var value any
-	_ = utiljson.Unmarshal(raw, &value) // it is JSON already
+	_ = utiljson.Unmarshal(raw, &value) // raw is known to be valid JSON
 	object, _ := value.(map[string]any)
 	var h header
 	h.fill(object)
@@ -257,12 +260,12 @@ func (c *content) list(file File, doc *document, h header, raw []byte, prefix, n
 		list = fields[name]
 	}
 	var items []json.RawMessage
-	// A bare array is a list only if it has manifests.
+	// A top-level array counts as a list only if it contains Strimzi manifests.
 	if !bytes.HasPrefix(bytes.TrimSpace(list), []byte("[")) || name == "" && !forStrimzi(list) ||
 		strings.Count(prefix, "[") >= maxLists || json.Unmarshal(list, &items) != nil {
 		return false
 	}
-	// The list itself is counted already. Nothing is subtracted for an empty one, so that the count only grows.
+	// The list itself was already counted as one object. An empty list subtracts nothing, so that the count never decreases.
 	if c.objectCount.Add(int64(max(len(items)-1, 0))) > maxDocuments {
 		return true
 	}
@@ -270,7 +273,7 @@ func (c *content) list(file File, doc *document, h header, raw []byte, prefix, n
 	for i, item := range items {
 		c.objects(file, doc, item, join(prefix, fmt.Sprintf("%s[%d]", name, i)), namespace)
 	}
-	if bytes.Contains(fields["labels"], []byte(apiv1.LabelCluster)) { // a Template gives them to all its objects
+	if bytes.Contains(fields["labels"], []byte(apiv1.LabelCluster)) { // a Template adds its labels to all its objects
 		for _, m := range c.manifests[before:] {
 			m.supply([]addition{{paths: []string{clusterLabel}}})
 		}
@@ -278,7 +281,7 @@ func (c *content) list(file File, doc *document, h header, raw []byte, prefix, n
 	return true
 }
 
-// foreign counts a document that has no rules, and keeps what it says of other files.
+// foreign counts a document of a kind that has no rules. It keeps the parts that affect other files, such as a kustomization.
 func (c *content) foreign(file File, h header, raw []byte) {
 	c.skipped[h.what()]++
 	c.testStep = c.testStep || h.isTestStep()
@@ -289,8 +292,8 @@ func (c *content) foreign(file File, h header, raw []byte) {
 	c.source.keep(file, h, raw)
 }
 
-// publishedFacts reads a ConfigMap with what the operator observed of a cluster, which
-// may have been saved beside the manifests.
+// publishedFacts decodes a ConfigMap in which the operator has published the facts of a cluster. Users may save such a ConfigMap
+// next to their manifests. The last result is false for any other document.
 func publishedFacts(h header, raw []byte, namespace string) (key, facts.Cluster, bool) {
 	if h.APIVersion != "v1" || h.Kind != "ConfigMap" {
 		return key{}, facts.Cluster{}, false
@@ -307,7 +310,7 @@ func publishedFacts(h header, raw []byte, namespace string) (key, facts.Cluster,
 	return key{apiv1.KindKafka, namespace, cluster}, f, err == nil
 }
 
-// header is what is read of every document.
+// header holds the fields that are read from every document, whatever its kind.
 type header struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
@@ -318,8 +321,7 @@ type header struct {
 	} `json:"metadata"`
 }
 
-// fill completes a header from what can be read of a document, whose other
-// fields may have any type.
+// fill sets the header's fields from a parsed document. Fields that are missing or are not strings become empty.
 func (h *header) fill(content map[string]any) {
 	text := func(m map[string]any, field string) string {
 		s, _ := m[field].(string)
@@ -331,7 +333,7 @@ func (h *header) fill(content map[string]any) {
 		text(meta, "name"), text(meta, "generateName"), text(meta, "namespace")
 }
 
-// key says which object a manifest is of.
+// key identifies the object that a manifest defines.
 type key struct {
 	kind, namespace, name string
 }
@@ -341,27 +343,25 @@ func (k key) String() string { return k.kind + "/" + k.name }
 // manifest is one object of a kind that is validated.
 type manifest struct {
 	key
-	version string // of the API; empty for an object of the live cluster
-	// file as it is shown, and its name below what was given; empty for an object
-	// of the live cluster, which has no document either.
+	version string // API version; empty for an object from the live cluster
+	// file is the path as shown in messages, and relative is the path within the folder that the user named. For an object from
+	// the live cluster, both are empty, and there is no document.
 	file, relative string
 	doc            *document
 	prefix         string // path of the object in its document
 	firstLine      int
 
-	// object is nil where the manifest has values of a wrong type: it is there, and
-	// what it says is not known.
+	// object is nil if the manifest has values of the wrong type. The object is then known to exist, but its content is unknown.
 	object metav1.Object
 	stub   stub
 	gaps   gaps
-	// faults for which the API server itself would refuse it, and what else there
-	// is to say of how it is written.
+	// faults are the findings about how the manifest is written, such as mistakes that the API server itself would refuse.
 	faults []rule.Finding
 
-	// unknown is empty if all fields exist.
+	// unknown is empty if the manifest conforms to the schema.
 	unknown unknownFields
 
-	// old is the object that this one updates; nil where it is new.
+	// old is the object that this manifest updates, or nil if the object is new.
 	old                         metav1.Object
 	oldUnsettled, oldUnreadable bool
 }
@@ -377,16 +377,16 @@ func newManifest(h header, namespace string) *manifest {
 	return m
 }
 
-// read reads the object. Content is that of raw.
+// read decodes the object of the manifest, and records its gaps and faults. content is the parsed form of raw.
 func (m *manifest) read(raw []byte, content map[string]any) {
 	object := validation.NewObject(m.kind)
 	s := scan{text: m.doc.text}
-	if m.file != "" { // what a cluster has stored is filled in
+	if m.file != "" { // stored objects have no placeholders
 		s.fields(content)
 	}
 	m.faults = slices.DeleteFunc(wrongTypes(content, object), func(f rule.Finding) bool { return s.removeAt(f.Path.String()) })
 	if m.gaps = s.gaps; s.changed {
-		raw, _ = json.Marshal(content) // it was JSON before
+		raw, _ = json.Marshal(content) // cannot fail, because the value was decoded from JSON
 	}
 	m.keepIfFaulty(raw, content)
 	if len(m.faults) > 0 {

@@ -10,7 +10,7 @@ import (
 
 const ruleDoubled = "manifest-key-twice"
 
-// doubledKeys warns of keys that an object gives twice.
+// doubledKeys returns a warning for each duplicate key in a manifest.
 func doubledKeys(m *manifest) []rule.Finding {
 	root := m.doc.node()
 	if root == nil {

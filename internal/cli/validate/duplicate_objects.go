@@ -14,7 +14,7 @@ import (
 
 const ruleObjectTwice = "manifest-object-twice"
 
-// definedTwice warns of an object that its file has already. Patches may repeat a name, and so may objects with generateName.
+// definedTwice warns if one file defines the same object twice. Patches may repeat a name, and so may objects with generateName.
 func definedTwice(earlier, m *manifest) []rule.Finding {
 	if earlier.file != m.file || earlier.object == nil || m.object == nil || m.object.GetName() == "" {
 		return nil
@@ -25,7 +25,7 @@ func definedTwice(earlier, m *manifest) []rule.Finding {
 	}}
 }
 
-// unsettled collects which related objects were left out, and for whom.
+// unsettled maps each related object that has several possible definitions to the manifests whose checks needed it.
 type unsettled map[key][]*manifest
 
 func (u unsettled) add(l *lookup) {
@@ -34,8 +34,8 @@ func (u unsettled) add(l *lookup) {
 	}
 }
 
-// notes say it once for each related object: a folder may hold ten thousand topics
-// beside two Kafkas of one name.
+// notes returns one note for each ambiguous object rather than for each manifest that needed it, because a folder may hold ten
+// thousand KafkaTopics next to two Kafkas of the same name.
 func (u unsettled) notes(s *set) []Message {
 	keys := make([]key, 0, len(u))
 	for k := range u {
@@ -64,7 +64,7 @@ func (u unsettled) notes(s *set) []Message {
 	return messages
 }
 
-// few names the first of many.
+// few lists the first three names and counts the rest, as in "a, b, c and 2 more files".
 func few(names []string, what string) string {
 	const shown = 3
 	if len(names) <= shown {

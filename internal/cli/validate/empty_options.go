@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// allowEmptyOptions only warns of options without a value. Since version 1.31, kubectl apply drops such keys, so
-// the webhook, which refuses them, may never get them.
+// allowEmptyOptions turns the refusal of a topic config without a value into a warning. Since version 1.31, kubectl apply drops
+// such keys, so the webhook, which would refuse them, may never see them.
 func allowEmptyOptions(r rule.Result) rule.Result {
 	r.Refusals = slices.DeleteFunc(r.Refusals, func(f rule.Finding) bool {
 		empty := f.Value == "null" && f.Rule == "topic-config-shape"

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// replaceCR replaces, in place, each CR that ends a line by itself, and reports whether there was one.
+// replaceCR replaces each CR that is not part of a CRLF line ending with LF, in place. It reports whether it found any.
 func replaceCR(text []byte) (found bool) {
 	if bytes.IndexByte(text, '\r') < 0 {
 		return false
@@ -24,12 +24,12 @@ func replaceCR(text []byte) (found bool) {
 	return found
 }
 
-// invisible reports whether a character looks like a space or like nothing, and is no space.
+// invisible reports whether a character is invisible or looks like a space, apart from the ordinary space and line endings.
 func invisible(r rune) bool {
 	return r != ' ' && r != '\n' && r != '\r' && unicode.In(r, unicode.Z, unicode.Cc, unicode.Cf)
 }
 
-// nameInvisible names the first invisible character of a string, and says what to do; it is empty if there is none.
+// nameInvisible describes the first invisible character in text and how to fix it. It returns an empty string if there is none.
 func nameInvisible(text []byte) string {
 	i := bytes.IndexFunc(text, invisible)
 	if i < 0 {

@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// stages maps the words by which people name environments to one word for each.
+// stages maps the common names of environments to a canonical name, such as "prd" and "production" to "prod".
 var stages = map[string]string{
 	"dev": "dev", "develop": "dev", "development": "dev", "local": "local", "sandbox": "sandbox",
 	"test": "test", "testing": "test", "qa": "qa", "uat": "uat", "acceptance": "uat",
@@ -16,35 +16,35 @@ var stages = map[string]string{
 }
 
 var (
-	// environmentFolders have a subfolder for each environment, whatever its name.
+	// environmentFolders are the folders in which each subfolder is an environment, whatever the subfolder is called.
 	environmentFolders = []string{"overlays", "environments", "envs", "clusters"}
-	// sharedFolders are the subfolders of those that all environments use.
+	// sharedFolders are the exceptions: subfolders with these names are shared by all environments.
 	sharedFolders = []string{"base", "common", "shared"}
 )
 
-// place is a file or a folder.
+// place is a file or a folder in the tree of places.
 type place struct {
 	name   string
 	parent *place
 	depth  int
 	folder bool
-	// stages are those that its name mentions.
+	// stages are the canonical environment names that occur in the name of this file or folder.
 	stages []string
-	// repeated are the objects in it that several files define.
+	// repeated are the objects in this file or folder that more than one file defines.
 	repeated map[key]bool
 }
 
-// places is the tree of the files, by path. It says which of them are applied together.
+// places is the tree of all files and folders, by path. It is used to guess which files are applied together.
 type places map[string]*place
 
-// newPlaces returns the places of manifests, each of which is at the path that pathOf returns.
+// newPlaces builds the tree for the manifests. pathOf returns the path of each manifest.
 func newPlaces(manifests []*manifest, pathOf func(*manifest) string) places {
 	ps := places{"": {folder: true}}
 	first := map[key]*place{}
 	for _, m := range manifests {
 		here := ps.file(pathOf(m))
 		if m.gaps.patch || m.name == "" {
-			continue // a patch is applied together with the object of its name
+			continue // a patch is not a second definition of its object
 		}
 		if other, ok := first[m.key]; !ok {
 			first[m.key] = here
@@ -82,7 +82,8 @@ func (p *place) repeats(k key) {
 	}
 }
 
-// fork returns the files or folders at which the paths of two places part. They are the same if one path contains the other.
+// fork returns the ancestors of a and b at which their paths diverge. If one path contains the other, both results are the same
+// place.
 func fork(a, b *place) (*place, *place) {
 	for a.depth > b.depth {
 		a = a.parent
@@ -96,8 +97,8 @@ func fork(a, b *place) (*place, *place) {
 	return a, b
 }
 
-// nearness is highest for the file itself. Of other files, those with the longer path in common are nearer, and
-// those in a folder nearer than those in its subfolders.
+// nearness scores how close another file is to p, and is highest for p itself. A longer common path scores higher. With the same
+// common path, a file directly in the common folder scores higher than a file in one of its subfolders.
 func (p *place) nearness(other *place) int {
 	mine, theirs := fork(p, other)
 	switch {
@@ -109,11 +110,11 @@ func (p *place) nearness(other *place) int {
 	return 2 * mine.depth
 }
 
-// nearnessOfFolder is the least nearness of what lies in the folder of a file, or in its subfolders.
+// nearnessOfFolder returns the lowest nearness that a file can have if it is in the same folder as p, or in a subfolder.
 func (p *place) nearnessOfFolder() int { return 2 * p.depth }
 
-// apart reports whether two files belong to different environments. Other files are assumed to be applied together,
-// as the folders of two teams are.
+// apart reports whether two files belong to different environments. All other files, such as those in the folders of two teams,
+// are assumed to be applied together.
 func (p *place) apart(other *place) bool {
 	mine, theirs := fork(p, other)
 	if mine == theirs {
@@ -137,12 +138,14 @@ func (p *place) stagesUpTo(top *place) []string {
 	return all
 }
 
-// disjoint is false if a list is empty: a path that mentions no stage goes with all.
+// disjoint reports whether two lists of stages have no stage in common. It is false if either list is empty, because a path that
+// mentions no stage can belong to any stage.
 func disjoint(a, b []string) bool {
 	return len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(s string) bool { return slices.Contains(b, s) })
 }
 
-// sharesObjectWith reports whether both define one object. If they were applied together, one would overwrite the other.
+// sharesObjectWith reports whether two places define the same object. Such places are taken for alternatives, because one would
+// overwrite the other if they were applied together.
 func (p *place) sharesObjectWith(other *place) bool {
 	fewer, more := p.repeated, other.repeated
 	if len(fewer) > len(more) {

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// shopKafka needs as many brokers as its replication factor.
+// shopKafka returns a Kafka with the given default replication factor, which therefore needs that many brokers.
 func shopKafka(factor int) string {
 	return fmt.Sprintf(`---
 apiVersion: kafka.strimzi.io/v1
@@ -33,7 +33,7 @@ spec: {replicas: %d, roles: [broker, controller], storage: {type: persistent-cla
 `, name, replicas)
 }
 
-// shopOrders claims the topic orders.
+// shopOrders returns a KafkaTopic with the given name for the topic orders.
 func shopOrders(name string) string {
 	return fmt.Sprintf(`---
 apiVersion: kafka.strimzi.io/v1

@@ -29,7 +29,8 @@ func ParseExclude(patterns []string) (Exclude, error) {
 		if !strings.Contains(e.glob, "/") {
 			e.glob = "**/" + e.glob
 		}
-		// To doublestar, a/** is also the folder a. To Git it is only its content, so that ! can take a file back.
+		// In doublestar, a/** also matches the folder a. In Git it matches only the folder's content, so that a pattern with !
+		// can include a file again.
 		if strings.HasSuffix(e.glob, "/**") {
 			e.glob += "/*"
 		}
@@ -39,7 +40,8 @@ func ParseExclude(patterns []string) (Exclude, error) {
 	return all, nil
 }
 
-// has reports whether a file or folder is excluded under one of its paths. The last pattern that matches decides.
+// has reports whether a file or folder is excluded. The patterns are tried on each of the given paths for it, and the last
+// matching pattern decides.
 func (x Exclude) has(folder bool, paths ...string) bool {
 	excluded := false
 	for _, e := range x {

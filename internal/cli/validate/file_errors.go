@@ -23,7 +23,8 @@ func Unreadable(name string, err error) error {
 	return fmt.Errorf("reading %s: %w%s", plainText(name), cause, fix)
 }
 
-// causeOf returns an error of the file system without the system call and the path, which is relative in a folder.
+// causeOf strips the system call and the path from a file system error. For a file in a folder, that path is only relative to the
+// folder.
 func causeOf(err error) error {
 	pathErr, ok := errors.AsType[*fs.PathError](err)
 	switch {

@@ -16,34 +16,34 @@ const Stdin = "-"
 // ErrNoFiles means that a folder holds no manifests.
 var ErrNoFiles = errors.New("no file ends with .yaml, .yml or .json")
 
-// File is one to be read.
+// File is an input file.
 type File struct {
-	// Name as it is shown.
+	// Name is the path as it is shown in messages.
 	Name string
-	// Relative is the name below what was given, by which a file and the one that
-	// it replaces know each other.
+	// Relative is the path within the folder that the user named. It is used to match a new file with its old version.
 	Relative string
-	// Open gives the content.
+	// Open opens the file for reading.
 	Open func() (io.ReadCloser, error)
-	// Skipped says why something that was found in a folder is not read; nil if it is read.
+	// Skipped explains why an entry of a folder is not read. It is nil for a file that is read.
 	Skipped *Message
 
-	// Template marks a file that is no YAML or JSON, but that a tool may render to manifests. It is only checked for changes.
+	// Template marks a file that is neither YAML nor JSON, but from which a tool may render manifests. It is only checked for
+	// changes.
 	Template bool
 
 	// Successor is the path that an old file would have among the new files; empty if that is unknown.
 	Successor string
-	// OutOfScope reports that the new version of an old file, if there is one, is not among the files to read.
+	// OutOfScope is true for an old file whose new version, if one exists, is not among the files to check.
 	OutOfScope bool
 }
 
-// OneFile is a file that was given by name, whatever its ending.
+// OneFile returns a File for a path that the user named directly. It is read whatever its extension is.
 func OneFile(name string, open func() (io.ReadCloser, error)) File {
 	return File{Name: name, Relative: path.Base(name), Open: open}
 }
 
-// Folder lists the manifests of a folder, in order of name; of its subfolders
-// too where recursive. Shown turns a path in the folder into what is shown, and patterns apply to both.
+// Folder lists the manifest files in a folder, sorted by name, and includes subfolders if recursive is true. shown converts a
+// path within the folder to the path to show in messages. The exclude patterns are matched against both paths.
 func Folder(folder fs.FS, recursive bool, shown func(string) string, exclude Exclude) ([]File, error) {
 	l := listing{folder: folder, recursive: recursive, shown: shown, exclude: exclude}
 	err := fs.WalkDir(folder, ".", l.visit)
@@ -57,10 +57,10 @@ func Folder(folder fs.FS, recursive bool, shown func(string) string, exclude Exc
 	return l.files, err
 }
 
-// Templates lists the files of a folder that are no manifests, but from which a tool may render some.
+// Templates lists the files in a folder that are not manifests, but from which a tool may render manifests.
 func Templates(folder fs.FS, recursive bool, shown func(string) string, exclude Exclude) []File {
 	l := listing{folder: folder, recursive: recursive, shown: shown, exclude: exclude, templates: true}
-	_ = fs.WalkDir(folder, ".", l.visit) // Folder reports it
+	_ = fs.WalkDir(folder, ".", l.visit) // Folder reports the same error
 	return slices.DeleteFunc(l.files, func(f File) bool { return f.Skipped != nil })
 }
 
@@ -83,7 +83,7 @@ func (l *listing) visit(name string, entry fs.DirEntry, err error) error {
 		return Unreadable(l.shown(name), err)
 	case name == ".":
 	case err != nil:
-		// Git stores no such folder. It is usually the data of a container.
+		// An unreadable subfolder is only a warning. It cannot come from Git, and usually holds the data of a container.
 		l.skip(name, Warning, fmt.Errorf("the folder cannot be listed (%w)", causeOf(err)), "make it readable, or skip it with --exclude")
 	case !entry.IsDir():
 		l.add(name, entry)
@@ -99,7 +99,7 @@ func (l *listing) excludes(name string, folder bool) bool {
 	return excluded
 }
 
-// add takes a manifest, or a link to one. Opening a pipe or reading a device may never end.
+// add adds a manifest file, or a link to one. It skips pipes and devices, because opening or reading them may block forever.
 func (l *listing) add(name string, entry fs.DirEntry) {
 	mode, err := l.typeOf(name, entry)
 	switch {
@@ -115,7 +115,7 @@ func (l *listing) add(name string, entry fs.DirEntry) {
 	}
 }
 
-// typeOf follows a symbolic link.
+// typeOf returns the file type of an entry. For a symbolic link, it returns the type of the target.
 func (l *listing) typeOf(name string, entry fs.DirEntry) (fs.FileMode, error) {
 	if entry.Type()&fs.ModeSymlink == 0 {
 		return entry.Type(), nil
@@ -127,7 +127,8 @@ func (l *listing) typeOf(name string, entry fs.DirEntry) (fs.FileMode, error) {
 	return info.Mode(), nil
 }
 
-// addLinkedFolder follows no link, which might form a circle. What lies within the folder is read under its own name.
+// addLinkedFolder handles a symbolic link to a folder. Such links are never followed, because they might form a cycle. A target
+// inside the listed folder needs no note, because it is read under its own name.
 func (l *listing) addLinkedFolder(name string) {
 	target, err := fs.ReadLink(l.folder, name)
 	within := err == nil && !filepath.IsAbs(target) && filepath.IsLocal(filepath.Join(path.Dir(name), target))
@@ -143,12 +144,12 @@ func (l *listing) skip(name string, severity Severity, why error, fix string) {
 	})
 }
 
-// isManifest goes by the endings that kubectl reads.
+// isManifest reports whether a file has one of the extensions that kubectl reads.
 func isManifest(name string) bool {
 	return slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(name))
 }
 
-// isTemplate goes by the endings of Helm, Jinja, Jsonnet, CUE and Terraform.
+// isTemplate reports whether a file has an extension of Helm, Jinja, Jsonnet, CUE or Terraform.
 func isTemplate(name string) bool {
 	ending := path.Ext(name)
 	return ending != "" && (slices.Contains(templateEndings, ending) || slices.Contains([]string{".jsonnet", ".libsonnet", ".cue", ".tf", ".tfvars"}, ending))

@@ -57,7 +57,7 @@ func TestExclude(t *testing.T) {
 	}
 }
 
-// lockedFS cannot list the folder data. Permissions would not stop root.
+// lockedFS fails to list the folder data. Real file permissions would not work in a test that runs as root.
 type lockedFS struct{ fstest.MapFS }
 
 func (f lockedFS) ReadDir(name string) ([]fs.DirEntry, error) {

@@ -5,7 +5,7 @@ import (
 	"regexp"
 )
 
-// What skipped documents without a kind are counted as.
+// The categories under which skipped documents without a kind are counted.
 const (
 	noObject  = "no Kubernetes object"
 	notYAML   = "not valid YAML"
@@ -13,16 +13,17 @@ const (
 )
 
 var (
-	// These match what is before the words "strimzi" and "Kafka".
+	// apiVersionKey and kindKey match the text on a line before the words "strimzi" and "Kafka", respectively.
 	apiVersionKey = regexp.MustCompile(`(?i)(^|[{,])[\s\pZ\p{Cf}-]*(apiVersion|"apiVersion"|'apiVersion')[\s\pZ]*[:=：]?[\s\pZ]*["'“‘]?[\w.]*$`)
 	kindKey       = regexp.MustCompile(`(^kind|"kind")[\s\pZ]*:[\s\pZ]*["']?$`)
 
 	topKind = regexp.MustCompile(`(?m)^kind:[ \t]*["']?(\w+)`)
-	// holdsObjects matches the kinds in which an indented apiVersion is that of a manifest, and no reference to one.
+	// holdsObjects matches the top-level kinds under which an indented apiVersion belongs to a manifest rather than to an object
+	// reference.
 	holdsObjects = regexp.MustCompile(`^(Kafka.*|List|Template)$`)
 )
 
-// forStrimzi reports whether text that cannot be parsed is meant as a manifest of Strimzi.
+// forStrimzi guesses, without parsing the text, whether it is meant as a Strimzi manifest.
 func forStrimzi(text []byte) bool {
 	top, nested := apiVersionsOfStrimzi(text)
 	if top {
@@ -37,10 +38,11 @@ func forStrimzi(text []byte) bool {
 	return ours && eachBefore(text, "Kafka", func(before []byte) bool { return bytes.Contains(before, []byte("kind")) && kindKey.Match(before) })
 }
 
-// apiVersionsOfStrimzi reports whether text has such an apiVersion at the beginning of a line, and whether it has any.
+// apiVersionsOfStrimzi searches text for an apiVersion of Strimzi. top is true if one is at the beginning of a line, and nested
+// is true if one is anywhere.
 func apiVersionsOfStrimzi(text []byte) (top, nested bool) {
 	eachBefore(text, "strimzi", func(before []byte) bool {
-		// A large file has the word millions of times, and the expression is slow.
+		// Try cheap checks first, because a large file contains the word millions of times, and the regular expression is slow.
 		mayBeTop := len(before) > 0 && before[0] == 'a'
 		if (mayBeTop || !nested) && bytes.Contains(bytes.ToLower(before), []byte("apiversion")) && apiVersionKey.Match(before) {
 			top, nested = mayBeTop, true
@@ -50,7 +52,8 @@ func apiVersionsOfStrimzi(text []byte) (top, nested bool) {
 	return top, nested
 }
 
-// eachBefore calls match with what is before a word on its line, wherever the word is, until it returns true.
+// eachBefore calls match for each occurrence of word, with the text that precedes the word on its line. It stops and returns true
+// as soon as match returns true.
 func eachBefore(text []byte, word string, match func(before []byte) bool) bool {
 	const longest = 120
 	for from := 0; ; from += len(word) {

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// FuzzRun wants an answer to whatever a file holds, with a line of that file.
+// FuzzRun checks that Run returns a report for any file content, and that each message names a line within the file.
 func FuzzRun(f *testing.F) {
 	for _, pattern := range []string{"testdata/repo/*", "testdata/repo/*/*/*", "../../../examples/*.yaml", "../../../test/cases/admission/*.yaml", "../../../test/examples/valid/*/*"} {
 		names, err := filepath.Glob(pattern)

@@ -12,22 +12,24 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// gaps are what a manifest does not say of the object that will be applied. Paths are dotted.
+// gaps describes how a manifest falls short of the object that will be applied, for example because it has placeholders or is a
+// patch. All paths are in the form that dotted returns.
 type gaps struct {
-	// patch and assertion are not whole objects, and keys reports that the names of some fields are placeholders.
+	// patch and assertion mark a manifest that is only a fragment of an object. keys is true if some field names are
+	// placeholders.
 	patch, assertion, keys bool
-	// vague reports that a value is unknown on which the meaning of others depends.
+	// vague is true if a value is unknown that determines the meaning of other fields, such as the roles of a node pool.
 	vague bool
-	// unplaced reports that the manifest does not say which cluster it belongs to.
+	// unplaced is true if it is unknown which cluster the manifest belongs to.
 	unplaced     bool
 	placeholders []placeholder
-	// supplied are the fields that a kustomization or a Template sets.
+	// supplied are the fields that a kustomization or an OpenShift Template sets later.
 	supplied []string
 }
 
 type placeholder struct {
 	at, text string
-	// affects is the part of the object in which rules may compare other values with it.
+	// affects is the path of the section in which rules may compare other values with the placeholder's value.
 	affects string
 }
 
@@ -35,16 +37,16 @@ const clusterLabel = "metadata.labels." + apiv1.LabelCluster
 
 var brackets = strings.NewReplacer("[", ".", "]", "")
 
-// dotted writes a path with dots only, because rules differ in where they use brackets.
+// dotted converts a path such as a[0].b to a.0.b, because the rules differ in where they use brackets.
 func dotted(path string) string { return brackets.Replace(path) }
 
-// within reports whether a path is another one, or below it.
+// within reports whether path equals outer or is nested below it.
 func within(path, outer string) bool {
 	rest, ok := strings.CutPrefix(path, outer)
 	return ok && (rest == "" || rest[0] == '.')
 }
 
-// affected returns the part of an object that may be compared with a field.
+// affected returns the path of the section whose values a rule may compare with the field at path.
 func affected(path []string) string {
 	switch at := strings.Join(path, "."); {
 	case at == "metadata.name" || at == clusterLabel:
@@ -58,7 +60,7 @@ func affected(path []string) string {
 	}
 }
 
-// decides reports whether the value of a field decides what other fields mean.
+// decides reports whether the value of the field at path determines the meaning of other fields.
 func decides(path []string) bool {
 	key := path[len(path)-1]
 	if path[0] == "spec" {
@@ -67,12 +69,12 @@ func decides(path []string) bool {
 	return len(path) == 3 && path[1] == "annotations" && (strings.HasPrefix(key, "strimzi.io/") || strings.HasPrefix(key, "sluice.dev/"))
 }
 
-// partial reports whether the object will have fields that the manifest lacks.
+// partial reports whether the applied object will have fields that the manifest lacks.
 func (m *manifest) partial() bool {
 	return m.gaps.patch || m.gaps.assertion || m.gaps.keys || m.doc.partial
 }
 
-// certain keeps the findings that hold however the gaps are filled.
+// certain returns the findings that remain true no matter how the manifest's gaps are filled in.
 func (m *manifest) certain(found []rule.Finding) []rule.Finding {
 	return slices.DeleteFunc(found, func(f rule.Finding) bool {
 		reads := ruleOf(f).Reads
@@ -84,10 +86,10 @@ func (m *manifest) certain(found []rule.Finding) []rule.Finding {
 	})
 }
 
-// filledLater reports whether a finding is about something that is missing only so far.
+// filledLater reports whether a finding is about a missing field that a patch, a template or a kustomization may still supply.
 func (m *manifest) filledLater(f rule.Finding, at string) bool {
 	if m.gaps.patch && at == "metadata.name" {
-		return true // with a target, the name of a patch does not count
+		return true // kustomize ignores the name of a patch that has a target
 	}
 	if !m.partial() && !slices.ContainsFunc(m.gaps.supplied, func(set string) bool { return within(at, set) || within(set, at) }) {
 		return false
@@ -100,7 +102,7 @@ func (p placeholder) explains(f rule.Finding, at string, alone bool) bool {
 	return within(at, p.at) || f.Rule != ruleType && quotes(f.Value) || !alone && (within(at, p.affects) || quotes(f.Message))
 }
 
-// written reports whether the manifest has a field.
+// written reports whether the field at path is present in the text of the manifest.
 func (m *manifest) written(path string) bool {
 	root := m.doc.node()
 	if root == nil {
@@ -114,9 +116,9 @@ func (g *gaps) hasPlaceholderAt(path string) bool {
 	return slices.ContainsFunc(g.placeholders, func(p placeholder) bool { return p.at == path })
 }
 
-// forOthers returns the manifests as the checks of other objects may use them. Of one with gaps that matter
-// to these, only its existence is known. An object in a test is left out: it would compete with the whole
-// object that it describes.
+// forOthers returns the manifests in the form in which the checks of other objects may see them. A manifest with significant gaps
+// is replaced by a copy without an object, so that only its existence is known. Test assertions are omitted, because they would
+// compete with the complete objects that they describe.
 func forOthers(manifests []*manifest) []*manifest {
 	others := make([]*manifest, 0, len(manifests))
 	for _, m := range manifests {
@@ -137,8 +139,8 @@ func forOthers(manifests []*manifest) []*manifest {
 	return others
 }
 
-// pairAlike pairs whole objects with whole ones, and patches with patches. If the old object is vague, so is
-// the change.
+// pairAlike gives each manifest its old version, pairing complete objects with complete objects, and fragments with fragments. If
+// the old manifest has significant gaps, the new manifest is marked as vague.
 func pairAlike(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
 	var old []*manifest
 	for _, c := range olds {
@@ -159,13 +161,13 @@ func pairAlike(manifests []*manifest, olds []content, live liveContent, haveOld 
 	}
 }
 
-// hidesChanges reports whether a comparison with this old manifest may find changes that are none.
+// hidesChanges reports whether this old manifest has gaps that could make a comparison report changes that are not real.
 func (m *manifest) hidesChanges() bool {
 	inSpec := func(p placeholder) bool { return within(p.at, "spec") || p.at == clusterLabel }
 	return m.partial() || m.gaps.vague || m.kind != apiv1.KindKafkaTopic && slices.ContainsFunc(m.gaps.placeholders, inSpec)
 }
 
-// What is checked only in part, as Report.Incomplete counts it.
+// The reasons why a manifest is only partly checked. They are the keys of Report.Incomplete.
 const (
 	inTemplate      = "template"
 	withPlaceholder = "placeholder"
@@ -174,7 +176,7 @@ const (
 	unreadTemplate  = "unreadTemplate"
 )
 
-// incomplete returns why a manifest is checked only in part, or nothing.
+// incomplete returns the reason why a manifest is only partly checked, or an empty string if it is fully checked.
 func (m *manifest) incomplete() string {
 	switch {
 	case m.gaps.assertion:
@@ -189,7 +191,8 @@ func (m *manifest) incomplete() string {
 	return ""
 }
 
-// noteIncomplete counts in one line what was checked only in part, and names the first file of each sort.
+// noteIncomplete counts the partly checked manifests by reason. It also returns a single note that names the first file for each
+// reason.
 func noteIncomplete(contents []content) (counts map[string]int, note []Message) {
 	counts, first := map[string]int{}, map[string]string{}
 	count := func(what, file string) {

@@ -33,7 +33,7 @@ func headOf(kind string) string {
 	return strings.NewReplacer("KafkaTopic", kind, "orders", name).Replace(topicHead)
 }
 
-// gapSorts are the ways in which a manifest can be less than a whole object. Rest follows the head of the object.
+// gapSorts are the ways in which a manifest can be incomplete. In each, rest is the text that follows the head of the object.
 var gapSorts = map[string]struct {
 	file, rest, countedAs string
 	beside                repository

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// allocated returns how many bytes do allocates. Other goroutines count too.
+// allocated returns the number of bytes that are allocated while do runs, including by other goroutines.
 func allocated(do func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -19,8 +19,8 @@ func allocated(do func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// Manifests come from pull requests that anyone may open: what a file holds must
-// not cost more than in proportion to its size, but for what aliases may add.
+// Manifests come from pull requests that anyone may open, so memory usage must be proportional to the size of a file, apart from
+// the limited amount that aliases may add.
 func TestHostileFilesTakeMemoryInProportion(t *testing.T) {
 	const size = 100 << 10
 	topic := func(text string) string {

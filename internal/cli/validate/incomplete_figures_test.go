@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
-// partialView is a Kafka that keeps something from the user.
+// partialView wraps a Kafka client, and hides some topics or configs from the user.
 type partialView struct {
 	loss.Admin
 	pattern    string

@@ -7,8 +7,7 @@ import (
 	"io"
 )
 
-// The form of JUnit's reports that CI systems read: a suite a file, a case an
-// object.
+// The JUnit report format that CI systems read. Each file is a test suite, and each object is a test case.
 type (
 	junitSuites struct {
 		XMLName  xml.Name      `xml:"testsuites"`
@@ -31,7 +30,7 @@ type (
 		Failure *junitFailure `xml:"failure"`
 		Output  string        `xml:"system-out,omitempty"`
 	}
-	// junitFailure is one at most in a case, since some readers want that.
+	// junitFailure holds all errors of a test case, because some CI systems accept only one failure per case.
 	junitFailure struct {
 		Message string `xml:"message,attr"`
 		Type    string `xml:"type,attr"`
@@ -39,7 +38,7 @@ type (
 	}
 )
 
-// object is what a case stands for.
+// object identifies the object that a test case represents.
 type object struct {
 	file, kind, namespace, name string
 	line                        int
@@ -82,7 +81,7 @@ type junitBuilder struct {
 	root   *junitSuites
 	suites map[string]*junitSuite
 	cases  map[object]*junitCase
-	// Names for messages without a file, and without an object.
+	// suiteName is the suite for messages without a file, and caseName is the case for messages without an object.
 	suiteName, caseName string
 }
 

@@ -19,16 +19,17 @@ import (
 
 const ruleKind = "manifest-kind"
 
-// oldVersions of the API: Strimzi 0.51 was the last to serve them, all but the first only for topics and users.
+// oldVersions are the API versions that Strimzi 0.51 was the last release to serve. It served v1beta1 and v1alpha1 only for
+// KafkaTopics and KafkaUsers.
 var oldVersions = []string{"v1beta2", "v1beta1", "v1alpha1"}
 
-// strimziKinds are all that Strimzi has or had in its group, with or without rules.
+// strimziKinds are all current and former kinds in Strimzi's API group, whether or not Sluice has rules for them.
 var strimziKinds = []string{
 	apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaTopic, apiv1.KindKafkaUser, apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect,
 	apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaMirrorMaker2, "KafkaMirrorMaker", "KafkaConnectS2I",
 }
 
-// groupVersion returns the parts of apiVersion; they are empty if it is not valid.
+// groupVersion parses apiVersion. The result is empty if apiVersion is invalid.
 func (h *header) groupVersion() schema.GroupVersion {
 	gv, _ := schema.ParseGroupVersion(h.APIVersion)
 	return gv
@@ -46,8 +47,8 @@ func (h *header) templated() bool {
 	return placeholderIn(h.APIVersion, false) != "" || placeholderIn(h.Kind, false) != ""
 }
 
-// wrongKind returns a finding if Strimzi has no such kind, or not in this version, and one of Strimzi's seems to be
-// meant. Content is that of the document.
+// wrongKind returns a finding if a document seems to be meant for Strimzi, but Strimzi does not serve its kind or API version.
+// content is the parsed document.
 func (h *header) wrongKind(content map[string]any) []rule.Finding {
 	if h.validated() || !h.meansStrimzi(content) {
 		return nil
@@ -105,7 +106,7 @@ func (h *header) unknownKind() rule.Finding {
 	return f
 }
 
-// kindsLike returns the kinds of Strimzi that may be meant, in quotes.
+// kindsLike returns the Strimzi kinds that a misspelled kind may stand for, in quotes.
 func kindsLike(written string) []string {
 	if written = visible(written); written == "" {
 		return nil
@@ -116,7 +117,7 @@ func kindsLike(written string) []string {
 	return words.Similar("Kafka"+written, strimziKinds[1:])
 }
 
-// visible returns a name without spaces and invisible characters, and with ordinary letters for full-width ones.
+// visible removes spaces and invisible characters from a name, and replaces full-width letters with their ASCII forms.
 func visible(name string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -129,7 +130,7 @@ func visible(name string) string {
 	}, name)
 }
 
-// what names a document that has no rules.
+// what returns the category under which a skipped document is counted: its API version and kind, or noObject.
 func (h *header) what() string {
 	if h.APIVersion == "" || h.Kind == "" {
 		return noObject
@@ -137,7 +138,8 @@ func (h *header) what() string {
 	return h.APIVersion + " " + h.Kind
 }
 
-// noteRemovedKinds names the skipped kinds of Strimzi, which would vanish among those of other projects.
+// noteRemovedKinds returns a note for each skipped kind that Strimzi has removed. In the summary alone, these would be easy to
+// miss among the skipped kinds of other projects.
 func noteRemovedKinds(skipped map[string]int) []Message {
 	var messages []Message
 	for _, what := range slices.Sorted(maps.Keys(skipped)) {
@@ -149,7 +151,7 @@ func noteRemovedKinds(skipped map[string]int) []Message {
 	return messages
 }
 
-// noteOldVersions counts the manifests that new versions of Strimzi refuse.
+// noteOldVersions returns a note for each old API version in use, because newer releases of Strimzi refuse these versions.
 func noteOldVersions(manifests []*manifest) []Message {
 	count := map[string]int64{}
 	for _, m := range manifests {

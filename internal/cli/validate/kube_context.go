@@ -16,36 +16,35 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// ErrNotKnown means that the cluster does not provide the answer: the kind is not installed, or
-// the user may not read it. Anything else that fails ends the run.
+// ErrNotKnown means that the cluster cannot answer a request, because the kind is not installed or the user may not read it.
+// Validation continues after this error. Any other error from the cluster ends the run.
 var ErrNotKnown = errors.New("not available from the cluster")
 
 // Cluster is the live Kubernetes cluster.
 type Cluster interface {
 	// Objects returns all objects of one of Sluice's kinds in a namespace.
 	Objects(ctx context.Context, kind, namespace string) ([]metav1.Object, error)
-	// Facts returns what the operator published in a namespace, by cluster. What
-	// cannot be read is left out.
+	// Facts returns the facts that the operator has published in a namespace, by cluster name. Facts that cannot be decoded are
+	// omitted.
 	Facts(ctx context.Context, namespace string) (map[string]facts.Cluster, error)
 	// Object returns an object of one of Sluice's kinds with all its fields.
 	Object(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error)
-	// Schema returns which fields the API server knows of a kind.
+	// Schema returns the schema that the API server has for a kind.
 	Schema(ctx context.Context, kind string) (fields.Schema, error)
-	// Exists reports whether a Secret, ConfigMap or PersistentVolumeClaim is there.
+	// Exists reports whether a Secret, ConfigMap or PersistentVolumeClaim exists.
 	Exists(ctx context.Context, kind, namespace, name string) (bool, error)
 	// HasCertManager reports whether cert-manager is installed.
 	HasCertManager() (bool, error)
 }
 
-// readKinds are those whose live objects the rules look at, or that a manifest
-// may update.
+// readKinds are the kinds that are always read from the cluster, because rules look at them or manifests may update them.
 var readKinds = []string{
 	apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaTopic,
 	apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2,
 }
 
-// optionalKinds are those for which Sluice installs no CRD, and which no other object needs. A cluster may not
-// have them, and a user may not be allowed to list them.
+// optionalKinds are the kinds for which Sluice installs no CRD, and which the checks of other kinds do not need. A cluster may
+// lack them, and a user may not be allowed to list them.
 var optionalKinds = []string{apiv1.KindKafkaUser, apiv1.KindKafkaConnector, apiv1.KindKafkaBridge}
 
 // liveContent is what was read from the cluster.
@@ -53,10 +52,10 @@ type liveContent struct {
 	manifests []*manifest
 	facts     map[key]facts.Cluster
 	messages  []Message
-	complete  bool // nothing was kept from us
+	complete  bool // all required kinds and facts could be read
 }
 
-// readCluster reads the namespaces of the manifests.
+// readCluster reads the live objects and facts in the namespaces that the manifests use.
 func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (liveContent, error) {
 	live := liveContent{facts: map[key]facts.Cluster{}}
 	if cluster == nil {
@@ -90,7 +89,7 @@ func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (l
 	return live, nil
 }
 
-// unknown notes what is not available from the cluster, and passes on any other error.
+// unknown turns ErrNotKnown into a note and returns nil. It returns any other error unchanged.
 func (l *liveContent) unknown(err error, kind, what, namespace string) error {
 	if errors.Is(err, ErrNotKnown) {
 		l.complete = l.complete && slices.Contains(optionalKinds, kind)
@@ -114,7 +113,8 @@ func namespaces(manifests []*manifest) []string {
 	return names
 }
 
-// addCertManager adds to the options of the rules whether the cluster has cert-manager, if a manifest needs it.
+// addCertManager records in opts that cert-manager is not installed, if that is the case. It asks the cluster only if a manifest
+// needs certificates.
 func addCertManager(opts *rule.Options, cluster Cluster, manifests []*manifest) error {
 	needsIt := func(m *manifest) bool {
 		k, ok := m.object.(*apiv1.Kafka)

@@ -17,13 +17,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/fields"
 )
 
-// fakeCluster has what a test gives it, in namespace shop.
+// fakeCluster is a live cluster with the objects that a test gives it, in the namespace shop.
 type fakeCluster struct {
 	objects []metav1.Object
 	kinds   []string
 	full    []*unstructured.Unstructured // the same objects with all fields
 	schema  fields.Schema                // of all kinds
-	noCRDs  bool                         // the schemas may not be read
+	noCRDs  bool                         // reading the schemas is forbidden
 	facts   map[string]facts.Cluster
 	there   []string // kind/name
 	denied  string   // a kind that the user may not read
@@ -139,7 +139,7 @@ func TestLiveCluster(t *testing.T) {
 	tests := map[string]struct {
 		cluster func(t *testing.T) *fakeCluster
 		files   map[string]string
-		want    string // the one line; empty for none
+		want    string // the only expected line; empty if none is expected
 	}{
 		"a topic that a live one claims": {
 			cluster: func(t *testing.T) *fakeCluster {

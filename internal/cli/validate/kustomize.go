@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
-// kustomization is what a kustomization.yaml says of other files.
+// kustomization holds the fields of a kustomization.yaml that affect other files.
 type kustomization struct {
 	Resources             []string          `json:"resources"`
 	Bases                 []string          `json:"bases"`
@@ -26,7 +26,7 @@ type kustomization struct {
 	} `json:"labels"`
 	// fields has all fields, including those that are not evaluated.
 	fields map[string]any
-	// name is that of its file.
+	// name is the base name of the kustomization's file.
 	name string
 }
 
@@ -45,7 +45,7 @@ type patchEntry struct {
 	} `json:"target"`
 }
 
-// UnmarshalJSON also reads the older form, which is a path or the patch itself.
+// UnmarshalJSON also accepts the older form of an entry, which is a string with either a path or an inline patch.
 func (p *patchEntry) UnmarshalJSON(raw []byte) error {
 	type plain patchEntry
 	var text string
@@ -64,25 +64,26 @@ func isKustomization(file File) bool {
 	return slices.Contains([]string{"kustomization.yaml", "kustomization.yml", "Kustomization"}, filepath.Base(file.Name))
 }
 
-// addition is what a kustomization sets in the objects of a kind and name; these are empty for all.
+// addition lists the fields that a kustomization sets in the objects that match kind and name. An empty kind or a nil name
+// matches all objects.
 type addition struct {
 	kind  string
 	name  *regexp.Regexp
 	paths []string
 }
 
-// tree is the files of a run, by their clean names with slashes.
+// tree indexes the files of a run by their cleaned, slash-separated paths.
 type tree struct {
 	files     map[string]File
 	manifests map[string][]*manifest
-	// kustomizations and their additions are by folder.
+	// kustomizations and additions are keyed by the folder of the kustomization.
 	kustomizations map[string]*kustomization
 	additions      map[string][]addition
 }
 
 func slashed(name string) string { return path.Clean(filepath.ToSlash(name)) }
 
-// newTree places each file at the path with the same index.
+// newTree builds a tree in which files[i] and contents[i] are at paths[i].
 func newTree(paths []string, files []File, contents []content) tree {
 	t := tree{map[string]File{}, map[string][]*manifest{}, map[string]*kustomization{}, map[string][]addition{}}
 	for i, c := range contents {
@@ -96,7 +97,7 @@ func newTree(paths []string, files []File, contents []content) tree {
 	return t
 }
 
-// applyKustomizations marks the manifests that are patches, and notes in the others which fields they get later.
+// applyKustomizations marks the manifests that are patches, and records in the other manifests which fields kustomize will set.
 func applyKustomizations(files []File, contents []content) {
 	paths := make([]string, len(files))
 	for i, f := range files {
@@ -132,7 +133,7 @@ func (t tree) readAdditions(folder string, k *kustomization) []addition {
 			for _, m := range t.manifests[name] {
 				m.gaps.patch = true
 			}
-			text, _, _ = t.files[name].load(maxForeign) // an error is reported already
+			text, _, _ = t.files[name].load(maxForeign) // readAll has already reported any error
 		}
 		for _, doc := range split(textfile.Plain(text)) {
 			additions = append(additions, p.addition(doc))
@@ -141,7 +142,7 @@ func (t tree) readAdditions(folder string, k *kustomization) []addition {
 	return additions
 }
 
-// addition reads a strategic merge patch or a JSON patch. One that cannot be read adds nothing.
+// addition returns the fields that a strategic merge patch or a JSON patch sets. A patch that cannot be parsed sets no fields.
 func (p *patchEntry) addition(doc *document) addition {
 	raw, _, _ := doc.toJSON()
 	var (
@@ -164,14 +165,14 @@ func (p *patchEntry) addition(doc *document) addition {
 	}
 	a.kind = kind
 	if name != "" {
-		a.name, _ = regexp.Compile("^(" + name + ")$") // kustomize refuses one that is not valid
+		a.name, _ = regexp.Compile("^(" + name + ")$") // kustomize itself refuses an invalid pattern
 	}
 	return a
 }
 
 var pointerToDotted = strings.NewReplacer("/", ".", "~1", "/", "~0", "~")
 
-// leaves returns the paths of the values and lists in an object, except those that say which object it is.
+// leaves returns the paths of all scalars and lists in an object, except apiVersion, kind and metadata.name.
 func leaves(prefix string, object map[string]any) []string {
 	var paths []string
 	for key, value := range object {
@@ -184,7 +185,8 @@ func leaves(prefix string, object map[string]any) []string {
 	return paths
 }
 
-// eachResource calls do for the manifests of a file, or for those that the kustomization of a folder includes.
+// eachResource calls do for each manifest in the named file. If name is a folder, it does so for each manifest that the folder's
+// kustomization includes, directly or indirectly.
 func (t tree) eachResource(name string, visited map[string]bool, do func(*manifest)) {
 	if visited[name] {
 		return
@@ -200,7 +202,7 @@ func (t tree) eachResource(name string, visited map[string]bool, do func(*manife
 	}
 }
 
-// supply notes what additions set in a manifest.
+// supply records which fields of the manifest the matching additions set.
 func (m *manifest) supply(additions []addition) {
 	for _, a := range additions {
 		if a.kind != "" && a.kind != m.kind || a.name != nil && !a.name.MatchString(m.name) {
@@ -208,7 +210,7 @@ func (m *manifest) supply(additions []addition) {
 		}
 		m.gaps.supplied = append(m.gaps.supplied, a.paths...)
 	}
-	// Without one of these, a pool would count wrongly for its cluster.
+	// If one of these fields is only set later, the pool must not be counted in the checks of its cluster.
 	later := func(at string) bool { return slices.Contains(m.gaps.supplied, at) && !m.written(at) }
 	if m.kind == apiv1.KindKafkaNodePool {
 		m.gaps.vague = m.gaps.vague || later("spec.replicas") || later("spec.roles")

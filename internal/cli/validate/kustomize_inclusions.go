@@ -7,16 +7,19 @@ import (
 	"slices"
 )
 
-// inclusions say which kustomizations deploy which Kafkas, pools and topics. A kustomization is known by its folder.
+// inclusions records which kustomizations deploy which Kafkas, node pools and topics. A kustomization is identified by its
+// folder.
 type inclusions struct {
 	tree tree
-	// of has the kustomizations that include a manifest, directly or through others, and in has the opposite.
+	// of maps each manifest to the kustomizations that include it, directly or indirectly. in maps each kustomization to the
+	// resources that it includes.
 	of map[*manifest][]string
 	in map[string]map[key]bool
-	// reached are the files and folders that a kustomization includes, and unread those of them that are not among the files.
+	// reached maps each kustomization to the files and folders that it includes, and unread to those that are not among the input
+	// files.
 	reached map[string]map[string]bool
 	unread  map[string][]string
-	// nested are the kustomizations that another one includes.
+	// nested are the kustomizations that are included by another kustomization.
 	nested map[string]bool
 }
 
@@ -47,13 +50,14 @@ func (i inclusions) roots(m *manifest) []string {
 	return slices.DeleteFunc(slices.Clone(i.of[m]), func(folder string) bool { return i.nested[folder] })
 }
 
-// file returns the path of a kustomization.
+// file returns the path of the kustomization file in a folder.
 func (i inclusions) file(folder string) string {
 	return filepath.FromSlash(path.Join(folder, i.tree.kustomizations[folder].name))
 }
 
-// droppedFrom returns the innermost kustomization that no longer includes a resource, if a root has lost it too. It is empty
-// if the resource may come from a new source that was not read.
+// droppedFrom returns the folder of the innermost kustomization that no longer includes a resource, provided that a root
+// kustomization has lost the resource as well. It returns an empty string if that root has a new source that was not read,
+// because the resource may now come from there.
 func (i inclusions) droppedFrom(m *manifest, after inclusions) (innermost string) {
 	lost := func(folder string) bool { return after.in[folder] != nil && !after.in[folder][m.kindAndName()] }
 	hasNewSource := func(root string) bool {

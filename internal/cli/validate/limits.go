@@ -7,19 +7,20 @@ import (
 	"io/fs"
 )
 
-// Limits of a file. Memory grows with its size and with the number of its documents.
+// Limits for one file. Memory usage grows with the size of a file and with the number of its documents.
 const (
-	// maxFile is enough for 200,000 topics as kubectl exports them in JSON, which is the longest form.
+	// maxFile is enough for 200,000 topics in the JSON that kubectl exports, which is the most verbose format.
 	maxFile      = 400 << 20
 	maxDocuments = 500_000
-	// maxDocument is for one object, or a list that cannot be cut into its items. The parser needs
-	// many times as much.
+	// maxDocument limits the size of one object, or of a list that cannot be split into its items. The parser needs many times
+	// that size in memory.
 	maxDocument = 32 << 20
-	// maxValues is for the same, because the parser needs hundreds of bytes for a value that is written in two.
+	// maxValues limits the number of values in one document, because the parser needs hundreds of bytes for a value that takes
+	// two bytes of text.
 	maxValues = 2_000_000
-	// maxForeign is the size up to which text that is not for Strimzi is parsed to count its kinds.
+	// maxForeign is the size up to which text that is not meant for Strimzi is still parsed, in order to count its kinds.
 	maxForeign = 4 << 20
-	// sample is how much is read of a file above maxFile, to find out whether it is for Strimzi.
+	// sample is the number of bytes that are read from a file larger than maxFile, to find out whether it is meant for Strimzi.
 	sample = 1 << 20
 )
 
@@ -48,7 +49,7 @@ func (f File) load(limit int64) (data []byte, whole bool, err error) {
 	return data, whole, nil
 }
 
-// sizeOf returns 0 if the size is unknown.
+// sizeOf returns the size of a regular file, or 0 if the size is unknown.
 func sizeOf(r io.Reader) int64 {
 	if file, ok := r.(interface{ Stat() (fs.FileInfo, error) }); ok {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
@@ -58,7 +59,8 @@ func sizeOf(r io.Reader) int64 {
 	return 0
 }
 
-// readStream reads in pieces, so that a stream above the limit is never copied.
+// readStream reads input of unknown size. It collects pieces and joins them at the end, so that input above the limit is never
+// copied.
 func readStream(r io.Reader, limit int64) (data []byte, whole bool, err error) {
 	var pieces [][]byte
 	for size := int64(0); size <= limit; {
@@ -74,7 +76,7 @@ func readStream(r io.Reader, limit int64) (data []byte, whole bool, err error) {
 	return pieces[0], false, nil
 }
 
-// aboveDocumentLimit says which limit keeps a document from being parsed, or nothing.
+// aboveDocumentLimit describes the limit that a document exceeds, or returns an empty string if the document may be parsed.
 func aboveDocumentLimit(text []byte) string {
 	if len(text) > maxDocument {
 		return fmt.Sprintf("the document is larger than the limit of %d MiB", maxDocument>>20)
@@ -82,7 +84,7 @@ func aboveDocumentLimit(text []byte) string {
 	if len(text) <= maxValues {
 		return ""
 	}
-	// One of these stands before each field and item.
+	// Estimate the number of values without parsing: one of these separators precedes every field and list item.
 	values := 0
 	for _, mark := range []string{"\n", ",", "[", "{", "- "} {
 		values += bytes.Count(text, []byte(mark))
@@ -97,8 +99,8 @@ func tooManyObjects(file File, text []byte) Message {
 	return tooLarge(file, 0, text, fmt.Sprintf("the file has more than the limit of %d objects", maxDocuments))
 }
 
-// noteOldTooLarge names the old files and documents that are above a limit. Their other faults are of no interest,
-// but this one hides every change.
+// noteOldTooLarge returns a note for each old file or document that exceeds a limit. Other problems in old files are not
+// reported, but this problem hides all changes to their objects.
 func noteOldTooLarge(olds []content) []Message {
 	var notes []Message
 	for _, c := range olds {
@@ -112,8 +114,8 @@ func noteOldTooLarge(olds []content) []Message {
 	return notes
 }
 
-// tooLarge says that a file, or its document at a line, is above a limit. It is an error only
-// if the text is for Strimzi.
+// tooLarge returns the message for a file, or a document at the given line, that exceeds a limit. The message is an error if the
+// text is meant for Strimzi, and a warning otherwise.
 func tooLarge(file File, line int, text []byte, problem string) Message {
 	if forStrimzi(text) {
 		return fileMessage(file, line, Error, ruleSize, "not checked: "+problem+": split it")

@@ -10,9 +10,8 @@ import (
 // maxDepth bounds how deep aliases are followed.
 const maxDepth = 100
 
-// lineOf returns the line of the file at which the field of a path stands, as
-// field.Path writes it, or the nearest one above that is there. Prefix is the
-// path of the object in the document.
+// lineOf returns the line number, within the file, of the field at path, which has the format of field.Path. If that field is
+// missing, it returns the line of the nearest existing parent. prefix is the path of the object within the document.
 func (d *document) lineOf(prefix, path string) int {
 	root := d.node()
 	if root == nil {
@@ -41,9 +40,8 @@ func join(prefix, path string) string {
 	}
 }
 
-// find goes down the tree along path as far as it is there. It returns the line
-// of the last field that is, and the node of the whole path, nil where the path
-// leads nowhere. Line is that of the field above.
+// find follows path down from node n, whose line is given. It returns the line of the deepest field on the path that exists, and
+// the node at the end of the path, or nil if the path does not exist in full.
 func find(n *yaml.Node, path string, line, depth int) (int, *yaml.Node) {
 	switch {
 	case depth == 0:
@@ -53,7 +51,7 @@ func find(n *yaml.Node, path string, line, depth int) (int, *yaml.Node) {
 	case path == "":
 		return line, n
 	case n.Kind == yaml.AliasNode:
-		// Fields of an alias stand where its anchor is.
+		// The fields of an alias are written at its anchor.
 		return find(n.Alias, path, line, depth-1)
 	case n.Kind == yaml.MappingNode:
 		if key, value, rest := step(n, path, depth); key != nil {
@@ -69,13 +67,13 @@ func find(n *yaml.Node, path string, line, depth int) (int, *yaml.Node) {
 	return line, nil
 }
 
-// step finds the entry of a mapping that path goes on with. Keys may hold dots
-// and brackets, so the tree decides where one ends: the longest fits best.
+// step finds the entry of a mapping with which path begins, and returns the rest of the path. A path cannot simply be split,
+// because keys may contain dots and brackets, so the longest matching key wins.
 func step(n *yaml.Node, path string, depth int) (key, value *yaml.Node, rest string) {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		k := n.Content[i]
 		after, ok := cutKey(path, k.Value)
-		// Of a key that is given twice the last counts.
+		// If a key is repeated, its last occurrence counts.
 		if ok && (key == nil || len(after) <= len(rest)) {
 			key, value, rest = k, n.Content[i+1], after
 		}
@@ -93,7 +91,7 @@ func step(n *yaml.Node, path string, depth int) (key, value *yaml.Node, rest str
 	return nil, nil, ""
 }
 
-// stepMerged looks into what a merge key brings in.
+// stepMerged is like step, but searches the value of a YAML merge key (<<).
 func stepMerged(n *yaml.Node, path string, depth int) (key, value *yaml.Node, rest string) {
 	switch {
 	case depth == 0:
@@ -111,7 +109,7 @@ func stepMerged(n *yaml.Node, path string, depth int) (key, value *yaml.Node, re
 	return nil, nil, ""
 }
 
-// cutKey takes ".key" or "[key]" from the beginning of a path.
+// cutKey removes ".key" or "[key]" from the beginning of a path.
 func cutKey(path, key string) (rest string, ok bool) {
 	if rest, ok = strings.CutPrefix(path, "["+key+"]"); ok {
 		return rest, true
@@ -130,8 +128,8 @@ func cutIndex(path string) (i int, rest string, ok bool) {
 	return i, rest, found && closed && err == nil && i >= 0
 }
 
-// insideText follows a path into a string that is YAML itself, as annotations are.
-// In a literal block its lines are those of the file.
+// insideText follows a path into a string that itself contains YAML, as some annotations do. Only in a literal block do the lines
+// of the string match the lines of the file, so for other strings it returns line.
 func insideText(n *yaml.Node, path string, line, depth int) int {
 	if n.Style&yaml.LiteralStyle == 0 {
 		return line
@@ -141,7 +139,7 @@ func insideText(n *yaml.Node, path string, line, depth int) int {
 		if yaml.Load([]byte(n.Value), &inner, yaml.WithV3Defaults()) != nil {
 			return line
 		}
-		n.Content = []*yaml.Node{&inner} // kept for the next path
+		n.Content = []*yaml.Node{&inner} // cache the parsed text for the next lookup
 	}
 	inner := n.Content[0]
 	within, _ := find(inner, path, first(inner), depth-1)

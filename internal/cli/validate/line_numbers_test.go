@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// TestLines marks in each manifest the line that a message has to name.
+// In each manifest, the comment HERE marks the line that the message must name.
 func TestLines(t *testing.T) {
 	t.Parallel()
 	const head = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata:\n  name: t\n  labels: {strimzi.io/cluster: c}\n"

@@ -10,7 +10,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// itemsField returns the field in which a v1 List, a list of Strimzi or a Template of OpenShift has its objects.
+// itemsField returns the name of the field that holds the objects of a v1 List, a Strimzi list or an OpenShift Template. It
+// returns an empty string for other kinds.
 func (h *header) itemsField() string {
 	switch {
 	case h.Kind == "List" && h.APIVersion == "v1", strings.HasSuffix(h.Kind, "List") && h.groupVersion().Group == apiv1.Group:
@@ -21,11 +22,11 @@ func (h *header) itemsField() string {
 	return ""
 }
 
-// longList is the size from which the items of a list are parsed one by one: the tree of a whole
-// export needs many times the memory of its text.
+// longList is the size from which the items of a list are parsed one by one, because the parse tree of a whole export needs many
+// times the memory of its text.
 const longList = 64 << 10
 
-// cutList returns the items of a long list as documents, and any other document itself.
+// cutList splits a long list into one document per item. Any other document is returned unchanged.
 func cutList(doc *document) []*document {
 	if len(doc.text) < longList {
 		return []*document{doc}
@@ -46,7 +47,7 @@ func cutJSONList(doc *document) []*document {
 		return nil
 	}
 	decoder := json.NewDecoder(bytes.NewReader(doc.text))
-	_, _ = decoder.Token() // the text is valid, and an object
+	_, _ = decoder.Token() // skip the opening brace; the text is a valid JSON object
 	for decoder.More() {
 		if key, _ := decoder.Token(); key != "items" {
 			_ = decoder.Decode(new(json.RawMessage))
@@ -59,10 +60,12 @@ func cutJSONList(doc *document) []*document {
 	return nil
 }
 
-// anchor matches what may tie the items of a list together.
+// anchor matches the text before the & of a YAML anchor. A list with anchors is not split, because its items may refer to each
+// other.
 var anchor = regexp.MustCompile(`[:-] +$`)
 
-// cutYAMLList cuts at the dashes below "items:", and replaces them with spaces.
+// cutYAMLList splits a list at the dashes below "items:". It replaces each dash with a space, so that each item is a valid
+// document.
 func cutYAMLList(doc *document) []*document {
 	begin := bytes.Index(doc.text, []byte("items:"))
 	if after := bytes.Index(doc.text, []byte("\nitems:")); begin != 0 {
@@ -90,7 +93,7 @@ func cutYAMLList(doc *document) []*document {
 	return items
 }
 
-// isListAround reports whether the text before and after the items is that of a list.
+// isListAround reports whether the text before and after the items, taken together, is a valid list object.
 func isListAround(before, after []byte) bool {
 	if aboveDocumentLimit(before) != "" || aboveDocumentLimit(after) != "" {
 		return false
@@ -100,8 +103,8 @@ func isListAround(before, after []byte) bool {
 	return err == nil && json.Unmarshal(raw, &h) == nil && h.itemsField() == "items"
 }
 
-// itemStarts returns where the items begin that follow the line at begin, how far their dashes are indented, and where
-// the last one ends.
+// itemStarts scans the list items that follow the line at offset begin. It returns the offset of each item, the indentation of
+// the dashes, and the offset at which the last item ends.
 func itemStarts(text []byte, begin int) (starts []int, indent, end int) {
 	end = begin
 	for line := range bytes.Lines(text[begin:]) {

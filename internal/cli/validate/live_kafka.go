@@ -23,12 +23,13 @@ const ruleKafkaUnread = "kafka-not-compared"
 // Kafka is the running cluster that topics are compared with.
 type Kafka struct {
 	Admin loss.Admin
-	// Name is the label strimzi.io/cluster of its topics. It may be empty if all manifests belong to one cluster.
+	// Name is the value of the label strimzi.io/cluster on the cluster's topics. It may be empty if all manifests belong to one
+	// cluster.
 	Name  string
 	Clock clock.Clock
 }
 
-// liveKafka is what was read from a Kafka. Its methods accept nil, for a run without one.
+// liveKafka holds what was read from the running Kafka cluster. It is nil in a run without --bootstrap-server.
 type liveKafka struct {
 	Kafka
 	// cluster and state are nil if the Kafka could not be read.
@@ -36,7 +37,8 @@ type liveKafka struct {
 	state   *rule.Live
 }
 
-// clusterName returns the name of the cluster that a Kafka or a KafkaTopic belongs to, if the manifest says it.
+// clusterName returns the name of the cluster that a Kafka or a KafkaTopic belongs to, or an empty string if the manifest does
+// not tell.
 func (m *manifest) clusterName() string {
 	switch {
 	case m.object == nil || m.gaps.unplaced:
@@ -60,7 +62,7 @@ func (k *liveKafka) stateFor(m *manifest) *rule.Live {
 	return k.state
 }
 
-// readKafka reads the topics that the manifests name. What Kafka does not tell is a warning, and no error.
+// readKafka reads the topics that the manifests name from the running cluster. A failed request causes a warning, not an error.
 func readKafka(ctx context.Context, req Request, manifests []*manifest) (*liveKafka, []Message, error) {
 	if req.Kafka == nil {
 		return nil, nil, nil
@@ -70,7 +72,7 @@ func readKafka(ctx context.Context, req Request, manifests []*manifest) (*liveKa
 		return nil, nil, err
 	}
 	var topics []string
-	hasKafka := false // whose defaults also reach the topics without a resource
+	hasKafka := false // the defaults in a Kafka also affect topics that have no KafkaTopic
 	for _, m := range manifests {
 		if t, ok := m.object.(*apiv1.KafkaTopic); ok && k.covers(m.clusterName()) && topic.LegalName(t.EffectiveName()) {
 			topics = append(topics, t.EffectiveName())
@@ -88,7 +90,8 @@ func readKafka(ctx context.Context, req Request, manifests []*manifest) (*liveKa
 	return k, k.fillState(), nil
 }
 
-// fillState returns warnings about what is missing.
+// fillState copies the topics' configs and partition counts into k.state. It returns warnings about the data that could not be
+// read.
 func (k *liveKafka) fillState() (warnings []Message) {
 	var unread []string
 	for name, described := range k.cluster.Configs {
@@ -112,7 +115,8 @@ func notCompared(what string, err error) Message {
 	return fileMessage(File{}, 0, Warning, ruleKafkaUnread, what+": "+observed.Reason(err))
 }
 
-// checkName keeps the topics of one cluster from being compared with their namesakes in another.
+// checkName returns an error unless it is clear which manifests belong to the running cluster. Otherwise topics could be compared
+// with topics of the same name in another cluster.
 func (k *liveKafka) checkName(manifests []*manifest) error {
 	seen := map[string]bool{}
 	for _, m := range manifests {
@@ -130,13 +134,13 @@ func (k *liveKafka) checkName(manifests []*manifest) error {
 	return nil
 }
 
-// reachesAllTopics reports whether a message is about a default of a Kafka. It has no losses if no topic that inherits
-// the default is visible.
+// reachesAllTopics reports whether a message is about a change to a cluster-wide default in a Kafka resource. Such a message has
+// no losses if the user cannot see any topic that inherits the default.
 func (m *Message) reachesAllTopics() bool {
 	return m.Kind == apiv1.KindKafka && (len(m.losses) > 0 || m.Rule == "kafka-default-deletes-records")
 }
 
-// addFigures counts the records that the messages are about.
+// addFigures counts the records that each reported change would delete, and adds the figures to its message.
 func (k *liveKafka) addFigures(ctx context.Context, messages []Message) {
 	unchecked := sync.OnceValue(func() string {
 		if k.cluster == nil {

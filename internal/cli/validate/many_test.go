@@ -17,8 +17,8 @@ type steps struct {
 func (s *steps) Start(n int) { s.total.Store(int64(n)) }
 func (s *steps) Step()       { s.done.Add(1) }
 
-// TestManyFiles runs over a large repository, in which a manifest must cost no more than in a small one.
-// The cost is counted in allocated bytes, which are the same on a slow machine.
+// TestManyFiles checks that a manifest costs no more in a large repository than in a small one. The cost is measured in allocated
+// bytes, which do not depend on the speed of the machine.
 func TestManyFiles(t *testing.T) {
 	const few, n = 1000, 10_000
 	var progress *steps
@@ -42,7 +42,7 @@ func TestManyFiles(t *testing.T) {
 	if amongMany > 2*amongFew {
 		t.Errorf("a manifest allocates %d bytes among %d, and %d among %d", amongMany, n, amongFew, few)
 	}
-	// It takes a second. This is for work that explodes without allocating.
+	// The run normally takes a second. This limit catches runaway work that does not allocate.
 	if took > 5*time.Minute {
 		t.Errorf("it took %s", took)
 	}

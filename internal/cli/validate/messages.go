@@ -11,53 +11,55 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Severity of a message.
+// Severity is the severity of a message.
 type Severity string
 
 // Severities.
 const (
-	// Error marks what would be refused.
+	// Error marks a problem for which the manifest would be refused.
 	Error Severity = "error"
-	// Warning marks what would be allowed.
+	// Warning marks a problem that does not keep the manifest from being accepted.
 	Warning Severity = "warning"
 	// Note is about something that was not validated.
 	Note Severity = "note"
 )
 
-// Message is one thing that there is to say.
+// Message is one error, warning or note in a report.
 type Message struct {
-	// File as it was given; "-" is the standard input, and none stands for all, or for the cluster.
+	// File is the path as it was given, or "-" for the standard input. It is empty for a message about the whole run or about a
+	// stored object.
 	File string `json:"file,omitempty"`
-	// Line of the field, counted from 1; 0 where none is known.
+	// Line is the line of the field, counted from 1, or 0 if it is unknown.
 	Line     int      `json:"line,omitempty"`
 	Severity Severity `json:"severity"`
-	// Kind, Namespace and Name of the object; empty where there is none.
+	// Kind, Namespace and Name identify the object. They are empty if the message is not about an object.
 	Kind      string `json:"kind,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name,omitempty"`
-	// Rule that says it; docs/reference/rules.md describes it.
+	// Rule is the name of the rule that produced the message. docs/reference/rules.md describes all rules.
 	Rule string `json:"rule,omitempty"`
-	// Path of the field in the object.
+	// Path is the path of the field within the object.
 	Path string `json:"path,omitempty"`
-	// Text says why and what to write instead.
+	// Text describes the problem and how to fix it.
 	Text string `json:"message"`
 	// Policy is the organization's policy that is violated, and Suggestion a value that it accepts.
 	Policy     string `json:"policy,omitempty"`
 	Suggestion string `json:"suggestion,omitempty"`
-	// Loss has the figures of the text, if it is about deleted records and Kafka was asked.
+	// Loss holds the figures that Text quotes. It is set only if the message is about deleted records and the run has a Kafka
+	// cluster to ask.
 	Loss *loss.Figures `json:"loss,omitempty"`
 
-	// objectLine is where the object begins, which tells alternatives of one file
-	// apart.
+	// objectLine is the line on which the object begins. It distinguishes two definitions of the same object in one file.
 	objectLine int
-	// losses are the changes whose deleted records can be counted, and cluster is where they happen.
+	// losses are the changes whose deleted records can be counted, and cluster is the name of the cluster that they affect.
 	losses  []loss.Change
 	cluster string
-	// removedFrom is the path that the File of a removed manifest has among the new files.
+	// removedFrom is set for a removed manifest. File then names the old file, and removedFrom is the corresponding path among
+	// the new files.
 	removedFrom string
 }
 
-// addClause continues the text, before the name of the rule.
+// addClause appends a clause to the text, before the rule name in brackets at its end.
 func (m *Message) addClause(clause string) {
 	name := " [" + m.Rule + "]"
 	m.Text = strings.TrimSuffix(m.Text, name) + "; " + clause + name
@@ -66,8 +68,8 @@ func (m *Message) addClause(clause string) {
 // longestPath limits the path of a field, whose name may be very long.
 const longestPath = 300
 
-// said returns a message without its place. What a manifest says must neither control the
-// terminal nor look like another message.
+// said formats a message without its file, line and severity. The result is escaped, so that text from a manifest can neither
+// control the terminal nor pose as another message.
 func (m Message) said() string {
 	var b strings.Builder
 	switch {
@@ -84,7 +86,7 @@ func (m Message) said() string {
 	return plainText(b.String())
 }
 
-// String is the line of the text format.
+// String formats the message as one line of the text format.
 func (m Message) String() string {
 	if m.File == "" {
 		return fmt.Sprintf("%s: %s", m.Severity, m.said())
@@ -100,11 +102,10 @@ func (m Message) place() string {
 	return pathAtLineStart(m.File)
 }
 
-// maxMessages bounds what is said of one object, since finding the line of each
-// fault takes time in proportion to the object.
+// maxMessages limits the messages for one object, because finding the line of each takes time proportional to the object's size.
 const maxMessages = 100
 
-// messages leaves out warnings first.
+// messages converts findings to messages. If there are more than maxMessages, warnings are dropped before errors.
 func (m *manifest) messages(found []rule.Finding) []Message {
 	if len(found) > maxMessages {
 		slices.SortStableFunc(found, func(a, b rule.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
@@ -133,7 +134,7 @@ func (m *manifest) message(f rule.Finding) Message {
 	}
 }
 
-// fileMessage is about a file or one of its lines, and about no object.
+// fileMessage returns a message about a file or one of its lines, rather than about an object.
 func fileMessage(file File, line int, severity Severity, name, text string) Message {
 	return Message{File: file.Name, Line: line, Severity: severity, Rule: name, Text: rule.Finding{Rule: name, Message: text}.Text()}
 }
@@ -145,7 +146,7 @@ func (m *manifest) note(text string) Message {
 	}
 }
 
-// line is that of the object's first field.
+// line returns the line of the object's first field.
 func (m *manifest) line() int {
 	return m.firstLine
 }

@@ -12,8 +12,8 @@ import (
 
 const ruleMissing = "templated-volume-object-missing"
 
-// missingReferences warns of Secrets, ConfigMaps and claims that templated
-// volumes come to name and that the live cluster lacks.
+// missingReferences warns about Secrets, ConfigMaps and PVCs that templated volumes refer to, but that do not exist in the live
+// cluster.
 func missingReferences(ctx context.Context, cluster Cluster, manifests []*manifest, s *set) ([]Message, error) {
 	if cluster == nil {
 		return nil, nil
@@ -24,7 +24,7 @@ func missingReferences(ctx context.Context, cluster Cluster, manifests []*manife
 		if m.object == nil {
 			continue
 		}
-		related, _ := validation.FindRelated(ctx, l, m.object, m.old) // no error, as in validateOne
+		related, _ := validation.FindRelated(ctx, l, m.object, m.old) // the lookup never fails
 		if err := r.check(ctx, m, volumes.Objects(m.object, related)); err != nil {
 			return r.messages, err
 		}
@@ -39,7 +39,7 @@ type reference struct {
 
 type references struct {
 	cluster  Cluster
-	seen     map[reference]bool // whether it is there
+	seen     map[reference]bool // whether each object exists
 	messages []Message
 }
 
@@ -61,7 +61,7 @@ func (r *references) check(ctx context.Context, m *manifest, objects []volumes.O
 			r.seen[ref] = there
 		}
 		if at := o.Path.String(); !there && !missing[at] {
-			missing[at] = true // once a field, for the first node
+			missing[at] = true // warn once per field, for the first affected node
 			r.messages = append(r.messages, m.message(rule.Finding{
 				Rule: ruleMissing, Path: o.Path, Value: o.Name,
 				Message: fmt.Sprintf("for node %d it is %s %s, which namespace %s does not have: the pod waits until it is created",

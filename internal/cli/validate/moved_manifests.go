@@ -14,7 +14,8 @@ import (
 
 const ruleMoved = "manifest-moved"
 
-// moveMessages has one warning for all resources that move between the same two folders.
+// moveMessages warns about manifests that have moved to another folder. Resources that move between the same two folders share
+// one warning.
 func (r *removals) moveMessages(s *set, req Request) (messages []Message) {
 	type route struct{ from, to string }
 	var routes []route

@@ -13,12 +13,13 @@ import (
 
 const ruleNotCompared = "change-not-compared"
 
-// source is what is kept of a file to tell whether its change can reach Kafka resources through a tool that renders them.
+// source is the part of a file that is kept to decide whether a change to the file can affect rendered Kafka resources.
 type source struct {
 	digest uint64
 	// aboutKafka reports that a file without manifests mentions Kafka.
 	aboutKafka bool
-	// deployers are the objects that tell Argo CD or Flux what to deploy, by kind and name. A Chart.yaml has the empty key.
+	// deployers are the objects that tell Argo CD or Flux what to deploy, by kind and name. The content of a Chart.yaml is stored
+	// under the empty key.
 	deployers map[string]map[string]any
 	// variables are the short values of ConfigMaps and Secrets, which Flux can substitute for placeholders.
 	variables map[string]string
@@ -30,12 +31,12 @@ var (
 	isValuesFile  = regexp.MustCompile(`(?i)values|helmfile`)
 )
 
-// keep remembers a document that has no rules, if it can decide what is rendered.
+// keep stores a document of a kind that has no rules, if the document can influence what is rendered.
 func (s *source) keep(file File, h header, raw []byte) {
 	switch what := h.what(); {
 	case deployerKinds.MatchString(what), path.Base(slashed(file.Name)) == chartFile:
 		var object map[string]any
-		_ = json.Unmarshal(raw, &object) // anything else is empty
+		_ = json.Unmarshal(raw, &object) // a document that is not an object stays empty
 		if spec, ok := object["spec"].(map[string]any); ok {
 			object = spec
 		}
@@ -58,7 +59,7 @@ func mergeMaps[V any](into, more map[string]V) map[string]V {
 
 const chartFile = "Chart.yaml"
 
-// change is a file that differs between the versions. Its content is empty in a version that lacks it.
+// change is a file that differs between the old and the new version. For an added or removed file, the missing content is empty.
 type change struct {
 	path     string
 	oldName  string
@@ -67,21 +68,23 @@ type change struct {
 	removed, added bool
 }
 
-// renderedChanges finds the changed files whose effect on Kafka resources only a renderer can tell.
+// renderedChanges finds the changed files whose effect on Kafka resources can only be determined by rendering them.
 type renderedChanges struct {
 	versions   [2]version
 	inclusions [2]inclusions
-	// reported are the old manifests whose removal or move has been found.
+	// reported are the old manifests that are already known to be removed or moved.
 	reported map[*manifest]bool
-	// deployed are the kustomizations that include Kafka resources, with their components, and charts the folders of the Helm
-	// charts that have some. folders are all folders with Kafka resources in them.
+	// deployed are the folders of the kustomizations that include Kafka resources, and of their components. charts are the
+	// folders of the Helm charts that contain Kafka resources. folders are all folders that contain Kafka resources, at any
+	// depth.
 	deployed, charts, folders map[string]bool
 	// referenced are the patches and other files that the deployed kustomizations name besides their resources.
 	referenced   map[string]bool
 	placeholders []string
 }
 
-// noteNotCompared has a note for each such file.
+// noteNotCompared returns a note for each changed file that can affect Kafka resources in a way that this command does not
+// evaluate.
 func noteNotCompared(old, current version, removed *removals) (notes []Message) {
 	if len(old.files) == 0 || slices.Contains(current.paths, Stdin) {
 		return nil
@@ -177,7 +180,8 @@ func (r *renderedChanges) addKustomization(t tree, folder string, visited map[st
 	}
 }
 
-// renderingFields leaves out the resources, which are evaluated, and the fields and patches that cannot reach Kafka resources.
+// renderingFields returns the fields of a kustomization that can change Kafka resources in ways that are not evaluated. It omits
+// the list of resources, which is evaluated, and the fields and patches that cannot affect Kafka resources.
 func (k *kustomization) renderingFields() map[string]any {
 	fields := map[string]any{}
 	if k == nil {
@@ -201,7 +205,7 @@ func (k *kustomization) renderingFields() map[string]any {
 			target = p.addition(docs[0])
 		}
 		if target.kind == "" || strings.Contains(target.kind, "Kafka") {
-			raw, _ := json.Marshal(p.Target) // it was JSON before
+			raw, _ := json.Marshal(p.Target) // cannot fail, because the value was decoded from JSON
 			patches = append(patches, p.Path, p.Patch, string(raw))
 		}
 	}
@@ -228,7 +232,8 @@ func stringsIn(value any) (all []string) {
 	return slices.DeleteFunc(all, func(s string) bool { return s == "" })
 }
 
-// rendererOf says why a change has to be rendered, and with which command. Both are empty if it need not be.
+// rendererOf returns the reason why a change must be rendered before it can be compared, and the command that renders it. Both
+// are empty if no rendering is needed.
 func (r *renderedChanges) rendererOf(c change) (why, command string) {
 	const kustomize, helm, yours = "kustomize build", "helm template", "the tool that deploys them"
 	name, manifests := slashed(c.path), slices.Concat(c.old.manifests, c.now.manifests)
@@ -255,7 +260,8 @@ func (r *renderedChanges) rendererOf(c change) (why, command string) {
 
 func (c change) aboutKafka() bool { return c.old.source.aboutKafka || c.now.source.aboutKafka }
 
-// changesValues recognizes the values of a chart that is elsewhere by the name of their file.
+// changesValues reports whether a change is to Helm values that may affect Kafka resources. The file is recognized by its name,
+// because its chart may be in another folder or repository.
 func (r *renderedChanges) changesValues(name string, c change) bool {
 	isValues := isValuesFile.MatchString(name) && len(c.old.manifests) == 0 && c.old.skipped[noObject] > 0
 	return isValues && (c.aboutKafka() || len(r.charts) > 0 && !r.inOtherChart(name))
@@ -266,7 +272,8 @@ func changesTemplate(name string, c change) bool {
 		slices.ContainsFunc(slices.Concat(c.old.manifests, c.now.manifests), isTemplated))
 }
 
-// onlyOtherKinds reports whether a file has nothing but Kubernetes objects of kinds that are not Kafka's, nor kustomize's own.
+// onlyOtherKinds reports whether all skipped documents in a file are ordinary Kubernetes objects, as opposed to kustomize's own
+// configuration or text that is not an object.
 func onlyOtherKinds(c content) bool {
 	for what := range c.skipped {
 		if what == noObject || what == notYAML || strings.HasPrefix(what, "builtin") || strings.Contains(what, "kustomize.config") {
@@ -312,7 +319,8 @@ func (r *renderedChanges) kustomizationChanges(c change) bool {
 	return !slices.Equal(unread[0], unread[1]) || changed && (r.deployed[folder] || len(unread[0]) > 0)
 }
 
-// transformsExisting reports whether a new kustomization can change resources that were deployed before. A new environment cannot.
+// transformsExisting reports whether a newly added kustomization can change resources that were already deployed. The
+// kustomization of a new environment cannot.
 func (r *renderedChanges) transformsExisting(folder string) bool {
 	if !r.deployed[folder] || !r.inclusions[1].nested[folder] {
 		hadManifests := slices.ContainsFunc(r.versions[0].paths, func(old string) bool { return path.Dir(slashed(old)) == folder })
@@ -333,7 +341,8 @@ func (r *renderedChanges) allReported(folder string) bool {
 	return all
 }
 
-// changesChart ignores the templates of other kinds, and the fields of Chart.yaml that only describe the chart.
+// changesChart reports whether a change to a Helm chart can affect Kafka resources. It ignores templates of other kinds, and the
+// descriptive fields of Chart.yaml.
 func (r *renderedChanges) changesChart(name string, c change) bool {
 	if path.Base(name) == chartFile {
 		was, is := c.old.source.deployers[""], c.now.source.deployers[""]
@@ -362,15 +371,16 @@ func (r *renderedChanges) inOtherChart(name string) bool {
 	return r.existed(path.Join(path.Dir(name), chartFile)) && !r.charts[path.Dir(name)]
 }
 
-// redeploys reports whether an Application, an ApplicationSet, a Kustomization or a HelmRelease changes that may deploy Kafka resources.
+// redeploys reports whether the change modifies an Application, ApplicationSet, Kustomization or HelmRelease that may deploy
+// Kafka resources.
 func (r *renderedChanges) redeploys(c change) bool {
 	for name, was := range c.old.source.deployers {
 		if name == "" || reflect.DeepEqual(was, c.now.source.deployers[name]) {
 			continue
 		}
-		raw, _ := json.Marshal(was) // it was JSON before
+		raw, _ := json.Marshal(was) // cannot fail, because the value was decoded from JSON
 		candidates := pathField.FindAllSubmatch(raw, -1)
-		if strings.HasPrefix(name, "ApplicationSet") { // its paths are made of the values of its generators
+		if strings.HasPrefix(name, "ApplicationSet") { // its paths are built from generator values
 			candidates = anyValue.FindAllSubmatch(raw, -1)
 		}
 		if mentionsKafka.Match(raw) || slices.ContainsFunc(candidates, func(match [][]byte) bool { return r.hasFolder(string(match[1])) }) {

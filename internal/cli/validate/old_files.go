@@ -10,8 +10,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// pair gives each manifest the object that it updates: one of the old files, or
-// a live one where no old files are given.
+// pair sets the old object that each manifest updates. It takes that object from the old files or, if none were given, from the
+// live cluster.
 func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
 	byKey, topics := map[key][]*manifest{}, map[string][]*manifest{}
 	for _, c := range olds {
@@ -32,7 +32,7 @@ func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool)
 	}
 	for _, m := range manifests {
 		candidates := predecessors(m, byKey[m.key], ps)
-		if len(candidates) == 0 && m.kind == apiv1.KindKafkaTopic { // the change may only write the namespace down, or leave it out
+		if len(candidates) == 0 && m.kind == apiv1.KindKafkaTopic { // the change may only add or remove the namespace
 			candidates = predecessors(m, slices.DeleteFunc(slices.Clone(topics[m.name]), func(old *manifest) bool {
 				return old.relative != m.relative || !sameNamespace(old, m)
 			}), ps)
@@ -53,8 +53,8 @@ func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool)
 	}
 }
 
-// predecessors returns those of the old alternatives that a manifest may update: not those of other environments,
-// and of several the one whose path ends most like its own.
+// predecessors returns the old manifests that m may be an update of. It ignores those in other environments. Among the rest, it
+// prefers manifests with the same relative path, and then those whose full path shares the longest suffix with that of m.
 func predecessors(m *manifest, olds []*manifest, ps places) []*manifest {
 	var found []*manifest
 	best := 0
@@ -76,7 +76,7 @@ func predecessors(m *manifest, olds []*manifest, ps places) []*manifest {
 	return found
 }
 
-// commonEnd counts the names with which both paths end.
+// commonEnd returns the number of trailing path elements that two paths have in common.
 func commonEnd(a, b string) int {
 	as, bs := strings.Split(filepath.ToSlash(a), "/"), strings.Split(filepath.ToSlash(b), "/")
 	n := 0
@@ -86,8 +86,8 @@ func commonEnd(a, b string) int {
 	return n
 }
 
-// keepObserved gives an update the status and the generation of what it updates:
-// the API server takes neither from the user.
+// keepObserved copies the status and the generation from the old object to its update, because the API server ignores the values
+// that a user sends for them.
 func keepObserved(object, old metav1.Object) {
 	object.SetGeneration(old.GetGeneration())
 	switch o := object.(type) {
@@ -106,10 +106,9 @@ func keepObserved(object, old metav1.Object) {
 	}
 }
 
-// forget drops the status of a Kafka that would be created, as the API server
-// does: an export of a whole cluster must not look as if its pools were new to a
-// Kafka that runs. What a topic's file says of the topic counts, for it is what
-// the author knew of it.
+// forget clears the status of a Kafka that would be created, as the API server does. Otherwise, in an export of a whole cluster,
+// the node pools would seem to be added to a running Kafka. The status of a KafkaTopic is kept, because it is what the author
+// knew about the topic.
 func forget(object metav1.Object) {
 	if k, ok := object.(*apiv1.Kafka); ok {
 		k.Status = apiv1.KafkaStatus{}

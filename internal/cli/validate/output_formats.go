@@ -18,7 +18,7 @@ const (
 	FormatGitHub = "github"
 )
 
-// Formats are those that Write knows.
+// Formats are the formats that Write supports.
 var Formats = []string{FormatText, FormatJSON, FormatJUnit, FormatGitHub}
 
 // Write prints a report in a format.

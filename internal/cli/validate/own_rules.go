@@ -7,7 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// OwnRules describes the rules that the admission webhooks do not have. They have no kinds and no examples.
+// OwnRules describes the rules that only `sluice validate` checks, and the admission webhooks do not. These descriptions list no
+// kinds and no examples.
 func OwnRules() []rule.Description {
 	return []rule.Description{
 		{Name: ruleDoubled, Reads: rule.ReadsValue, Summary: "A key appears twice in a YAML mapping, and only the last value is used. " +
@@ -49,7 +50,7 @@ func OwnRules() []rule.Description {
 	}
 }
 
-// ownRules is for ruleOf, which runs for every finding.
+// ownRules caches the result of OwnRules, because ruleOf runs for every finding.
 var ownRules = OwnRules()
 
 // ruleOf returns the properties of the rule that made a finding, which may be one of OwnRules.

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// placeholderForms are what tools replace before a manifest is applied.
+// placeholderForms matches the placeholders that tools replace before a manifest is applied.
 var placeholderForms = regexp.MustCompile(strings.Join([]string{
 	`\$?\{\{[^{}\n]*\}\}`, `\{%[^%\n]*%\}`, `<%[^%\n]*%>`, // Helm, OpenShift, Jinja, ERB
 	`\{#[a-z][^{}\n]*\}`,                   // Qute
@@ -21,11 +21,12 @@ var placeholderForms = regexp.MustCompile(strings.Join([]string{
 	`^\(.*\)$`, `^ENC\[`, // Chainsaw, SOPS
 }, "|"))
 
-// configProvider matches ${provider:path:key}, which Kafka itself replaces. In a shell, an operator or a
-// number follows the colon.
+// configProvider matches ${provider:path:key}, which Kafka itself resolves. It does not match shell expansions such as
+// ${name:-default}, in which an operator or a number follows the colon.
 var configProvider = regexp.MustCompile(`^\$\{[a-z][\w.-]*:[^-=?+\d}]`)
 
-// isPlaceholder tells the matches of placeholderForms from values that reach the cluster as they are.
+// isPlaceholder reports whether a match of placeholderForms is really a placeholder, rather than a value that is applied as it
+// is.
 func isPlaceholder(match string) bool {
 	return !configProvider.MatchString(match) && !strings.Contains(match, "{nodeId}") && !strings.Contains(match, "{nodePodName}")
 }
@@ -39,7 +40,8 @@ func replacePlaceholders(text string, with func(string) string) string {
 	})
 }
 
-// placeholderIn returns the first placeholder of a value, or nothing. With ownBraces, {name} is not one.
+// placeholderIn returns the first placeholder in a value, or an empty string. If ownBraces is true, {name} does not count as a
+// placeholder.
 func placeholderIn(value string, ownBraces bool) string {
 	if !strings.ContainsAny(value, "${<%@([") && !strings.Contains(value, "__") {
 		return ""
@@ -52,25 +54,26 @@ func placeholderIn(value string, ownBraces bool) string {
 	return ""
 }
 
-// hasOwnBraces reports whether Sluice or Strimzi replaces braces below a key, so that others are mistakes.
+// hasOwnBraces reports whether Sluice or Strimzi itself replaces {name} variables in the values below a key. An unknown variable
+// there is a mistake, not the placeholder of another tool.
 func hasOwnBraces(key string) bool {
 	return key == "templatedVolumes" || strings.HasSuffix(key, "templated-volumes") || strings.HasSuffix(key, "Template")
 }
 
-// patchDirective matches the keys of a strategic merge patch.
+// patchDirective matches the directives of a strategic merge patch, such as $patch.
 var patchDirective = regexp.MustCompile(`^\$(patch$|retainKeys$|setElementOrder/|deleteFromPrimitiveList/)`)
 
-// maxPlaceholders bounds the work for one object. One with more counts as partial.
+// maxPlaceholders limits the work for one object. An object with more placeholders is treated as partial.
 const maxPlaceholders = 500
 
-// scan goes through the content of an object, to find its gaps and to make it what kubectl would send.
+// scan walks the parsed content of an object. It records the gaps, and normalizes the content to what kubectl would send.
 type scan struct {
 	gaps
-	text []byte // of the document
+	text []byte // the text of the document
 	path []string
-	// changed reports that the content is no longer that of the JSON.
+	// changed is true if the scan has modified the content, so that it no longer matches the original JSON.
 	changed bool
-	// remove has, by the path of a placeholder, how to remove its field. It returns the path of that.
+	// remove maps the path of each placeholder to a function that deletes the enclosing field and returns that field's path.
 	remove map[string]func() string
 }
 
@@ -87,7 +90,7 @@ func (s *scan) fields(object map[string]any) {
 	}
 }
 
-// dropsKey reports whether a key is no field, but says something to a tool.
+// dropsKey reports whether a key is a directive or a placeholder instead of a field name, and records the resulting gap.
 func (s *scan) dropsKey(key string) bool {
 	switch {
 	case strings.HasPrefix(key, "$") && patchDirective.MatchString(key):
@@ -102,7 +105,8 @@ func (s *scan) dropsKey(key string) bool {
 	return true
 }
 
-// value returns what replaces a value. It is, or is in, the field of parent that has the first depth parts of the path.
+// value scans a value and returns its normalized form. The value is, or is an element of, the field of parent whose path is
+// s.path[:depth].
 func (s *scan) value(value any, parent map[string]any, depth int) any {
 	switch v := value.(type) {
 	case float64:
@@ -128,7 +132,8 @@ func (s *scan) value(value any, parent map[string]any, depth int) any {
 	return value
 }
 
-// inBraces returns {name} for the object that YAML makes of it.
+// inBraces recognizes an unquoted placeholder such as {name}, which YAML parses as a mapping, and returns its original text. It
+// returns an empty string for any other mapping.
 func (s *scan) inBraces(object map[string]any) string {
 	if len(object) != 1 || len(s.text) > longList {
 		return ""
@@ -141,7 +146,7 @@ func (s *scan) inBraces(object map[string]any) string {
 	return ""
 }
 
-// note records the placeholder of a value, if it has one.
+// note records the placeholder in a value, and reports whether there is one.
 func (s *scan) note(value string, parent map[string]any, depth int) bool {
 	text := placeholderIn(value, slices.ContainsFunc(s.path, hasOwnBraces))
 	if text == "" {
@@ -164,10 +169,10 @@ func (s *scan) note(value string, parent map[string]any, depth int) bool {
 	return true
 }
 
-// firstItem matches a path up to its first index, as that of a listener.
+// firstItem matches a path up to its first list index, such as spec.kafka.listeners.0.
 var firstItem = regexp.MustCompile(`^.*?\.\d+\b`)
 
-// removeAt removes the field of a placeholder that stands where no string can, and reports whether there is one.
+// removeAt is called for a value of the wrong type. If the value is a placeholder, removeAt deletes its field and returns true.
 func (s *scan) removeAt(path string) bool {
 	remove := s.remove[dotted(path)]
 	if remove == nil {
@@ -175,6 +180,6 @@ func (s *scan) removeAt(path string) bool {
 	}
 	field := remove()
 	s.placeholders = append(s.placeholders, placeholder{at: field, affects: cmp.Or(firstItem.FindString(field), field)})
-	s.changed, s.vague = true, s.vague || field != "spec.partitions" // on which nothing else depends
+	s.changed, s.vague = true, s.vague || field != "spec.partitions" // no other field depends on spec.partitions
 	return true
 }

@@ -7,14 +7,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// plainText is words.Line for a string that does not begin its line, so that "::" at its start stays as it is. Files and
-// their names may come from anyone's pull request, and reports go to terminals and to the logs of CI.
+// plainText escapes a string like words.Line, but keeps a leading "::", because the string is not printed at the start of a line.
+// Escaping is needed because files and their names may come from anyone's pull request, and reports go to terminals and CI logs.
 func plainText(s string) string {
 	return words.Line("." + s)[1:]
 }
 
-// plainPath is plainText for a path by which a program finds the file. It keeps spaces such as U+3000, which are
-// harmless, and usual in the names of files in some languages.
+// plainPath is like plainText, but for a path that a program uses to locate the file. It keeps Unicode spaces such as U+3000,
+// which are harmless, and common in file names in some languages.
 func plainPath(path string) string {
 	var b strings.Builder
 	start := 0
@@ -27,9 +27,10 @@ func plainPath(path string) string {
 	return b.String() + plainText(path[start:])
 }
 
-// pathAtLineStart is plainText for a path that begins a line. The result names the same file.
+// pathAtLineStart is like plainText, but for a path that is printed at the start of a line. If GitHub Actions would read the path
+// as a command, it prepends "./", so that the path still names the same file.
 func pathAtLineStart(path string) string {
-	// One colon is enough, because another one follows the path.
+	// A path that consists of one colon also forms "::", because the message puts another colon after the path.
 	if strings.HasPrefix(strings.TrimLeft(path, " ")+":", "::") {
 		path = "./" + path
 	}

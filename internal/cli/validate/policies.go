@@ -17,25 +17,26 @@ import (
 
 const rulePolicySkipped = "policy-not-checked"
 
-// policies are the organization's policies, with the totals that their budgets need.
+// policies holds the organization's policies, and the usage totals that are needed to check their partition budgets.
 type policies struct {
 	all policy.Set
 
 	mu sync.Mutex
-	// charges has what each topic takes from the budget of each policy.
+	// charges caches how much each topic counts against the budget of each policy.
 	charges map[*manifest]map[*policy.Policy]policy.Charge
 	totals  map[budgetScope]map[*policy.Policy]*policy.Ledger
 	// refusedIfExternal are the topics that pass only because of the defaults that were read from Kafka.
 	refusedIfExternal []*manifest
 }
 
-// budgetScope is the same for the topics that are applied together with the same others.
+// budgetScope identifies a group of topics that are applied together with the same other topics, and so share their usage totals.
 type budgetScope struct {
 	namespace string
 	place     *place
 }
 
-// forTopic leaves out the policies that depend on what a manifest does not say.
+// forTopic returns the policies that can be checked for a topic. It omits those that depend on a namespace or a cluster that the
+// manifest does not specify.
 func (p *policies) forTopic(m *manifest) policy.Set {
 	noNamespace, noCluster := m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace"), m.clusterName() == "" && m.file != ""
 	if !noNamespace && !noCluster {
@@ -47,7 +48,7 @@ func (p *policies) forTopic(m *manifest) policy.Set {
 	})
 }
 
-// warnSkipped keeps a check that was left out from looking like one that passed.
+// warnSkipped warns about the topics for which policies were skipped, so that a skipped check is not mistaken for a passed one.
 func (p *policies) warnSkipped(manifests []*manifest) []Message {
 	var names []string
 	for _, m := range manifests {
@@ -63,8 +64,9 @@ func (p *policies) warnSkipped(manifests []*manifest) []Message {
 		words.Named("KafkaTopic", names, words.Few)))}
 }
 
-// checkAsExternal finds out whether a topic passes the policies only because the running Kafka stands in for a Kafka resource.
-// If there is no such resource, the cluster is external, and admission does not know its defaults.
+// checkAsExternal records a topic that passes the policies only thanks to the defaults that were read from the running Kafka
+// cluster. If no Kafka resource exists for that cluster, it is external, and admission, which does not know its defaults, would
+// refuse the topic.
 func (p *policies) checkAsExternal(m *manifest, object metav1.Object, related rule.Related, opts rule.Options, result rule.Result) {
 	if len(related.Policies) == 0 || related.Live == nil || related.Kafka != nil || related.External {
 		return
@@ -79,7 +81,7 @@ func (p *policies) checkAsExternal(m *manifest, object metav1.Object, related ru
 	}
 }
 
-// noteRefusedIfExternal reports what checkAsExternal has found.
+// noteRefusedIfExternal returns a note about the topics that checkAsExternal has recorded.
 func (p *policies) noteRefusedIfExternal() []Message {
 	if len(p.refusedIfExternal) == 0 {
 		return nil
@@ -95,14 +97,14 @@ func (p *policies) noteRefusedIfExternal() []Message {
 			"and refuses the %s: in that case, add --external-cluster=%s", words.Named("KafkaTopic", slices.Compact(names), words.Few), words.Command(cmp.Or(cluster, "NAME"))))}
 }
 
-// budgetUsed is rule.Related.BudgetUsed. The other topics count as they are after the change.
+// budgetUsed implements rule.Related.BudgetUsed. It counts the other topics in their new versions.
 func (l *lookup) budgetUsed(of *policy.Policy, _, topic string) policy.Usage {
 	p := &l.set.policies
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	scope := budgetScope{l.from.namespace, l.set.places[l.from.file]}
 	if file := scope.place; file.parent != nil && len(file.stages)+len(file.repeated) == 0 {
-		scope.place = file.parent // its name does not set the file apart from the others in its folder
+		scope.place = file.parent // the file is applied with the rest of its folder, so they share their totals
 	}
 	if p.totals == nil {
 		p.totals, p.charges = map[budgetScope]map[*policy.Policy]*policy.Ledger{}, map[*manifest]map[*policy.Policy]policy.Charge{}
@@ -131,7 +133,7 @@ func (p *policies) chargesOf(m *manifest) map[*policy.Policy]policy.Charge {
 	t, charges := m.wholeTopic(), map[*policy.Policy]policy.Charge{}
 	for _, one := range p.all {
 		if charge := one.ChargeFor(t); charge.Partitions > 0 {
-			if m.gaps.hasPlaceholderAt("spec.topicName") { // which may stand for any topic
+			if m.gaps.hasPlaceholderAt("spec.topicName") { // the placeholder may stand for any topic
 				charge.Topic = ""
 			}
 			charges[one] = charge

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// Whole and valid objects, and the beginnings of others.
+// Complete and valid manifests, and the first lines of manifests that tests complete.
 const (
 	topicHead  = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata:\n  name: orders\n  labels:\n    strimzi.io/cluster: shop\n" // 6 lines
 	poolHead   = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaNodePool\nmetadata:\n  name: nodes\n  labels:\n    strimzi.io/cluster: shop\n"
@@ -21,7 +21,7 @@ const (
 	zeroPartitions = topicHead + "spec:\n  partitions: 0\n"
 )
 
-// repository has files by their names.
+// repository maps file names to their contents.
 type repository map[string]string
 
 func (r repository) check(t *testing.T) *validate.Report {

@@ -43,7 +43,8 @@ func (l *lookup) Clusters(_ context.Context, object metav1.Object) ([]string, er
 // Topics implements validation.Source.
 func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
 	cluster := t.Labels[apiv1.LabelCluster]
-	// Whether the cluster has an engine is not known here, so a change of replicas is allowed.
+	// It is unknown here whether an external cluster has a replicas engine, so assume that it does, and allow changes to
+	// spec.replicas.
 	external := slices.Contains(l.external, cluster)
 	related := rule.Related{External: external, ReplicasEngine: external, Live: l.set.kafka.stateFor(l.from)}
 	related.Policies, related.BudgetUsed = l.set.policies.forTopic(l.from), l.budgetUsed
@@ -59,16 +60,16 @@ func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, e
 	return related, nil
 }
 
-// similarTopics returns the other resources whose topics have the same name in Kafka's metrics.
+// similarTopics returns the other KafkaTopics whose topic name equals that of t, or collides with it in Kafka's metric names.
 func (l *lookup) similarTopics(t *apiv1.KafkaTopic) (topics []apiv1.KafkaTopic) {
 	cluster, name := t.Labels[apiv1.LabelCluster], t.ClaimedName()
 	for _, similar := range l.set.topics[scoped(l.from.namespace, cluster, topic.MetricName(name))] {
 		if m := l.find(similar.key); m != nil {
 			switch other, ok := m.object.(*apiv1.KafkaTopic); {
 			case !ok, m.key == l.from.key:
-			case other.ClaimedName() == name: // protection compares their configs
+			case other.ClaimedName() == name: // the protection rules need the complete configs
 				topics = append(topics, *m.wholeTopic())
-			case t.Status.TopicName == "": // Kafka has accepted the names of existing topics
+			case t.Status.TopicName == "": // only a new topic can collide; Kafka has accepted existing names
 				topics = append(topics, *other)
 			}
 		}
@@ -76,7 +77,8 @@ func (l *lookup) similarTopics(t *apiv1.KafkaTopic) (topics []apiv1.KafkaTopic) 
 	return topics
 }
 
-// AllTopics implements validation.Source. A protected topic counts as it was, because the Kafka may be applied first.
+// AllTopics implements validation.Source. For a protected topic it returns the old version, because the Kafka may be applied
+// before the topic.
 func (l *lookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaTopic, error) {
 	var topics []apiv1.KafkaTopic
 	for k, alternatives := range l.set.byKey {
@@ -99,8 +101,8 @@ func (l *lookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaTopic, e
 	return topics, nil
 }
 
-// Template implements validation.Source. Files alone do not prove that there is no
-// template, unless they have other templates in the same namespace.
+// Template implements validation.Source. A template that is missing from the files is only known not to exist if the live cluster
+// was read completely, or if the files have other templates in the same namespace.
 func (l *lookup) Template(_ context.Context, _, name string) (template *apiv1.KafkaRebalance, known bool, err error) {
 	at := key{apiv1.KindKafkaRebalance, l.from.namespace, name}
 	if m := l.find(at); m != nil {
@@ -142,21 +144,21 @@ func (l *lookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafka) (rul
 		n.AllPools, n.SameSource = false, false
 		return n, nil
 	}
-	// Of several alternatives, those pools belong to the Kafka that it would find itself.
+	// Search for the pools from the Kafka's own file, so that the same definitions are chosen as when the Kafka is validated.
 	n := (&lookup{set: l.set, from: kafka}).cluster(at, l.from)
 	n.SameSource = kafka.doc != nil
 	return n, nil
 }
 
-// cluster returns what is known of a Kafka besides itself, for the rules of the validated manifest. A folder
-// with a Kafka is assumed to have all of its pools, unless it is ambiguous which these are.
+// cluster returns the node pools and the facts of a Kafka, for the rules that check the validated manifest. A folder with a Kafka
+// is assumed to contain all of its pools, unless it is ambiguous which pools those are.
 func (l *lookup) cluster(kafka key, validated *manifest) rule.Related {
 	var related rule.Related
 	before := len(l.ambiguous)
 	pools, unclear := l.pools(kafka)
 	own := &lookup{set: l.set, from: validated}
 	for _, m := range pools {
-		// A Kafka that several environments share may have other pools in each, or patches of them.
+		// If several environments share a Kafka, each may have different pools, or different patches for them.
 		if m != validated && own.find(m.key) != m || slices.ContainsFunc(pools, func(other *manifest) bool { return l.set.apart(m, other) }) {
 			unclear = true
 			continue
@@ -182,7 +184,7 @@ func (l *lookup) pools(kafka key) (pools []*manifest, unclear bool) {
 			continue
 		}
 		if owner := (&lookup{set: l.set, from: m}).find(kafka); owner != nil && owner != l.from && l.from.key == kafka {
-			// The pool belongs to a nearer alternative, which may be a patch of this Kafka.
+			// The pool belongs to a nearer definition of the Kafka, which may be only a patch for this definition.
 			unclear = unclear || owner.object == nil
 			continue
 		}
@@ -191,8 +193,9 @@ func (l *lookup) pools(kafka key) (pools []*manifest, unclear bool) {
 	return pools, unclear
 }
 
-// missesPool reports whether a pool of which nothing is known may belong to these. One that is farther away than
-// all of them and outside of the folder does not, unless they lack brokers or controllers.
+// missesPool reports whether a node pool whose content is unknown may belong to the same cluster as the given pools. It is
+// assumed not to if it is outside the manifest's folder and farther away than all of the given pools, unless those lack brokers
+// or controllers.
 func (l *lookup) missesPool(pools []*manifest) bool {
 	farthest := l.set.places[l.from.file].nearnessOfFolder()
 	var brokers, controllers bool
@@ -209,36 +212,38 @@ func (l *lookup) missesPool(pools []*manifest) bool {
 	})
 }
 
-// set is everything that is known: the manifests of the files, and the objects
-// of the live cluster that no file replaces.
+// set holds all known objects: the manifests in the files, and the objects of the live cluster that no file replaces.
 type set struct {
-	// byKey has the alternatives of each object, at most two of each file.
+	// byKey holds the definitions of each object, with at most two from each file.
 	byKey map[key][]*manifest
-	// places are those of the files, by their names as they are shown.
+	// places is the tree of the files, keyed by their paths as shown in messages.
 	places places
 	// kafkas are indexed by namespace.
 	kafkas map[string][]key
-	// Indexes by namespace, cluster and what is looked for.
+	// poolsByCluster indexes the node pools by namespace and cluster, and poolsByPods by namespace and the prefix of their pod
+	// names.
 	poolsByCluster, poolsByPods map[string][]key
-	// topics are indexed by namespace, cluster and their name in metrics, with one alternative of each.
+	// topics indexes the KafkaTopics by namespace, cluster and the topic's name in Kafka's metrics. It has one definition of each
+	// KafkaTopic.
 	topics map[string][]*manifest
-	// facts are what the operator published, by the key of the Kafka.
+	// facts holds the cluster facts that the operator has published, by the key of their Kafka.
 	facts map[key]facts.Cluster
-	// complete reports that no object of the live cluster is missing.
+	// complete is true if the live cluster was read, and none of the required kinds was unavailable.
 	complete bool
 	// stored reports that the validated objects are those of the live cluster.
 	stored bool
-	// unreadablePools are the node pools of which nothing is known, by namespace.
+	// unreadablePools are the node pools whose content is unknown, by namespace.
 	unreadablePools map[string][]*manifest
-	// templates for rebalances, by namespace.
+	// templates are the KafkaRebalance templates, by namespace.
 	templates map[string][]*manifest
 	// kafka is nil unless topics are compared with a running cluster.
 	kafka    *liveKafka
 	policies policies
 }
 
-// newSet returns the set in which the validated manifests find those that are visible to others. The search
-// starts at the place of the validated manifest, so each has a place, even if no other object can find it.
+// newSet builds the set in which the validated manifests look up related objects among the visible manifests and the live
+// objects. A lookup starts at the place of the validated manifest, so each of them gets a place, even if it is not visible
+// itself.
 func newSet(validated, visible []*manifest, live liveContent) *set {
 	s := &set{
 		byKey: map[key][]*manifest{}, places: newPlaces(visible, func(m *manifest) string { return m.file }), facts: live.facts, complete: live.complete,
@@ -264,7 +269,7 @@ func (s *set) add(m *manifest) {
 		s.unreadablePools[m.namespace] = append(s.unreadablePools[m.namespace], m)
 	}
 	if m.name == "" {
-		return // its faults say so
+		return // the missing name is already among the manifest's faults
 	}
 	others := s.byKey[m.key]
 	if n := len(others); n > 0 {
@@ -310,38 +315,36 @@ func (s *set) apart(a, b *manifest) bool { return s.places[a.file].apart(s.place
 
 func (s *set) nearness(a, b *manifest) int { return s.places[a.file].nearness(s.places[b.file]) }
 
-// scoped joins what makes an index's key. None of the parts but the last can
-// have a slash.
+// scoped joins the parts of an index key with slashes. Only the last part can contain a slash, so the keys are unambiguous.
 func scoped(parts ...string) string { return strings.Join(parts, "/") }
 
-// maxRelated bounds the work where very many claim one thing; to refuse it
-// takes one of them.
+// maxRelated limits the work if very many objects share an index key, such as a topic name. One of them is enough to report a
+// conflict.
 const maxRelated = 50
 
-// index adds a key once: alternatives are one object.
+// index adds k to an index entry, unless it is already there. Several definitions of an object count as one object.
 func index(to map[string][]key, at string, k key) {
 	if len(to[at]) < maxRelated && !slices.Contains(to[at], k) {
 		to[at] = append(to[at], k)
 	}
 }
 
-// lookup is what is found out about one manifest's related objects.
+// lookup finds the objects that are related to one manifest.
 type lookup struct {
 	set  *set
 	from *manifest
 	// external are the names of external clusters.
 	external []string
-	// ambiguous are the related objects of which no one knows which alternative it is.
+	// ambiguous are the related objects that have several definitions, none of which is nearest to the manifest.
 	ambiguous []key
 }
 
-// goesWith reports whether a manifest may be applied together with the one that the look-up is for.
+// goesWith reports whether m may be applied together with l.from.
 func (l *lookup) goesWith(m *manifest) bool { return !l.set.apart(l.from, m) }
 
-// find returns the one manifest of a key that goes together with the one that
-// the look-up is for; nil where there is none, or where that is not settled.
-// Several of one key are alternatives, as in overlays or in a folder of
-// examples: the nearest one counts.
+// find returns the definition of an object that is applied together with l.from. An object can have several definitions, as in
+// overlays or in a folder of examples, and then the nearest one wins. find returns nil if there is no definition, or if several
+// are equally near.
 func (l *lookup) find(k key) *manifest {
 	if k == l.from.key {
 		return nil

@@ -14,7 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// version is the old or the new files, with what each holds. The paths of both versions are those among the new files.
+// version holds either the old or the new files, with their contents. For old files, paths has the corresponding paths among the
+// new files, so that the two versions can be compared by path.
 type version struct {
 	files    []File
 	contents []content
@@ -39,11 +40,11 @@ func versions(oldFiles []File, olds []content, files []File, contents []content)
 // removal is an old manifest whose resource the deployment tool may prune.
 type removal struct {
 	*manifest
-	// successor is the path of its file among the new ones.
+	// successor is the path that the manifest's file has, or would have, among the new files.
 	successor string
 	// droppedBy is the kustomization that no longer includes the manifest, if the manifest itself remains.
 	droppedBy string
-	// movedTo is the folder that has the resource now.
+	// movedTo is the folder that now contains the resource, if it has moved.
 	movedTo string
 }
 
@@ -58,20 +59,21 @@ func (r removal) how() string {
 // removals compares the Kafkas, pools and topics in the old files with those in the new ones.
 type removals struct {
 	places places
-	// byName has the new manifests by kind and name, and byTopic those of topics by the name in Kafka.
+	// byName indexes the new manifests by kind and name, and byTopic indexes the new KafkaTopics by the topic's name in Kafka.
 	byName  map[key][]*manifest
 	byTopic map[string][]*manifest
 	// oldPaths has the paths of the old manifests, by kind and name.
 	oldPaths map[key][]string
-	// olds are all old manifests that define a resource, and added the new Kafkas and pools that no old file has.
+	// olds are all old manifests that define a resource. added are the Kafkas and node pools that are new in their file.
 	olds  []removal
 	added []*manifest
-	// pools is the result of newPools.
+	// pools caches the result of newPools.
 	pools []*manifest
-	// unclear are the files that may hold objects which could not be read; true for those that became so with this change.
+	// unclear has a key for each new file that may contain objects that could not be read. The value is true if the file's old
+	// version did not have that problem.
 	unclear map[string]bool
-	// found are the removed manifests, and moved those that are in another folder now. unsure are the names of those that may
-	// only not have been read, by kind.
+	// found are the manifests that were removed, and moved are those that are now in another folder. unsure has, by kind, the
+	// names of the resources that are missing but may still be defined in a file that was not read.
 	found, moved []removal
 	unsure       map[string][]string
 }
@@ -102,7 +104,7 @@ func findRemovals(old, current version) *removals {
 	before, after := old.tree.inclusions(), current.tree.inclusions()
 	for i, c := range old.contents {
 		for _, m := range c.manifests {
-			// A kustomization deploys only what it includes.
+			// In a folder with a kustomization, a manifest that no kustomization includes was never deployed.
 			unused := old.tree.kustomizations[filepath.ToSlash(filepath.Dir(old.paths[i]))] != nil && len(before.of[m]) == 0
 			if m.holdsRecords() && m.definesObject() && !unused {
 				r.classify(removal{manifest: m, successor: old.paths[i]}, old.files[i], before, after)
@@ -184,7 +186,7 @@ func (c content) hidesObjects() bool {
 		})
 }
 
-// definesObject reports whether applying a manifest surely creates a resource with its name and annotations.
+// definesObject reports whether applying a manifest is certain to create a resource with the name and the annotations as written.
 func (m *manifest) definesObject() bool {
 	rejected := slices.ContainsFunc(m.faults, func(f rule.Finding) bool { return f.Rule == ruleMetadata && f.Path.String() == "metadata.name" })
 	return !rejected && !m.partial() && !m.doc.template && !slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool {
@@ -192,7 +194,8 @@ func (m *manifest) definesObject() bool {
 	})
 }
 
-// successorOf returns the manifest that still defines the resource of an old one, in its file or in one that it has moved to.
+// successorOf returns the new manifest that defines the same resource as an old manifest, either in the file at path or in a file
+// that it has moved to. It returns nil if there is none.
 func (r *removals) successorOf(old *manifest, path string) (found *manifest) {
 	for _, m := range r.byName[old.kindAndName()] {
 		if sameNamespace(old, m) && (m.file == path || found == nil && !r.existedBefore(m) && r.movedFrom(path, m)) {
@@ -202,8 +205,8 @@ func (r *removals) successorOf(old *manifest, path string) (found *manifest) {
 	return found
 }
 
-// movedFrom reports whether a manifest in a new place may be the one from a path. Between environments, it is only if
-// the environment may have been renamed.
+// movedFrom reports whether manifest m may have been moved from the file at path. A manifest in another environment counts as
+// moved only if the environment may have been renamed.
 func (r *removals) movedFrom(path string, m *manifest) bool {
 	from, to := r.places.file(path), r.places.file(m.file)
 	mine, theirs := fork(from, to)
@@ -211,7 +214,7 @@ func (r *removals) movedFrom(path string, m *manifest) bool {
 	return !from.apart(to) || !hasOwnPredecessor && !disjoint(from.stagesUpTo(mine), to.stagesUpTo(theirs))
 }
 
-// hasCopy reports whether another file has always defined the resource too, and is not clearly for another environment.
+// hasCopy reports whether another file also defines the resource, and does not clearly belong to another environment.
 func (r *removals) hasCopy(old *manifest, path string) bool {
 	return slices.ContainsFunc(r.byName[old.kindAndName()], func(m *manifest) bool {
 		return sameNamespace(old, m) && m.clusterName() == old.clusterName() && r.together(path, m.file)
@@ -224,13 +227,14 @@ func (r *removals) existedBefore(m *manifest) bool {
 
 func (r *removals) together(a, b string) bool { return !r.places.file(a).apart(r.places.file(b)) }
 
-// sameNamespace assumes that a namespace which a manifest leaves open is that of the other.
+// sameNamespace reports whether two manifests may be in the same namespace. A missing namespace or a placeholder matches any
+// namespace.
 func sameNamespace(a, b *manifest) bool {
 	open := func(m *manifest) bool { return m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace") }
 	return a.namespace == b.namespace || open(a) || open(b)
 }
 
-// mayHide reports whether a manifest at a path may now be in a file that could not be read.
+// mayHide reports whether a manifest that was at path may now be in a file that could not be read.
 func (r *removals) mayHide(path string) bool {
 	for file, isNew := range r.unclear {
 		if file == path || isNew && r.together(path, file) {
@@ -292,7 +296,7 @@ func (r *removals) check(removed removal, s *set, req Request) (found []rule.Fin
 	return found
 }
 
-// refusedDeletion returns what admission would answer to the pruning, if it refuses.
+// refusedDeletion returns the findings with which admission would refuse the deletion of the resource, if any.
 func (r removal) refusedDeletion(related rule.Related) []rule.Finding {
 	refusals := validation.ValidateDeletion(r.object, related).Refusals
 	for i := range refusals {

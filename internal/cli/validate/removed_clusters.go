@@ -22,7 +22,7 @@ const (
 	ruleControllersChanged = "kafka-controllers-changed"
 )
 
-// kafkaName returns the name of the Kafka that a manifest is, or belongs to.
+// kafkaName returns the name of a Kafka manifest, or the name of the Kafka that another manifest belongs to.
 func (m *manifest) kafkaName() string {
 	if m.kind == apiv1.KindKafka {
 		return m.name
@@ -50,7 +50,8 @@ func (r *removals) oldCluster(m *manifest, path string) (related rule.Related) {
 	return related
 }
 
-// howOrRenamed names a new manifest of the same kind that has taken the place of a removed one.
+// howOrRenamed is like how, but if a new manifest of the same kind has replaced the removed manifest in its file, it names the
+// replacement.
 func (r *removals) howOrRenamed(removed removal) string {
 	for _, m := range r.added {
 		if m.kind == removed.kind && m.name != removed.name && m.file == removed.successor && removed.droppedBy == "" {
@@ -98,7 +99,7 @@ func (r *removals) checkPool(removed removal, pool *apiv1.KafkaNodePool) []rule.
 	}}
 }
 
-// fateOfDisks says whether the disks of pools are deleted with them.
+// fateOfDisks describes whether deleting the node pools also deletes their disks.
 func fateOfDisks(pools []apiv1.KafkaNodePool) string {
 	var deleted []string
 	cause := "ephemeral storage"
@@ -118,8 +119,9 @@ func fateOfDisks(pools []apiv1.KafkaNodePool) string {
 	return fmt.Sprintf("the disks of %s are deleted with all their records (%s)", words.Named("KafkaNodePool", deleted, words.Few), cause)
 }
 
-// controllerMessages warns once for each cluster whose controllers change. Without a status, the rule of admission cannot tell
-// that the cluster runs, but the old files show it. The removal of a whole cluster has its own warning.
+// controllerMessages returns one warning for each cluster whose set of controllers changes. The admission rule for this needs the
+// Kafka's status to know that the cluster is running, but here the old files are evidence enough. The removal of a whole cluster
+// has its own warning.
 func (r *removals) controllerMessages() (messages []Message) {
 	said := map[string]bool{}
 	for _, m := range r.newPools() {

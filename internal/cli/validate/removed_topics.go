@@ -53,7 +53,7 @@ func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req 
 	}}
 }
 
-// related looks for the Kafka and for other resources of the topic among the new files.
+// related finds, among the new files, the Kafka of a removed topic and the other KafkaTopics for the same topic.
 func (r removal) related(t *apiv1.KafkaTopic, s *set, req Request) rule.Related {
 	s.places.file(r.successor)
 	l := &lookup{set: s, from: &manifest{key: r.key, file: r.successor}, external: req.ExternalClusters}
@@ -62,7 +62,7 @@ func (r removal) related(t *apiv1.KafkaTopic, s *set, req Request) rule.Related 
 	return related
 }
 
-// deletedWithResource reports whether the topic is deleted, or may be, if its resource is.
+// deletedWithResource reports whether deleting a KafkaTopic may also delete the topic in Kafka.
 func deletedWithResource(t *apiv1.KafkaTopic, operator effective.Operator) bool {
 	return effective.MayBeManaged(t) && (operator == effective.Strimzi || !topicplan.OutlivesResource(t))
 }

@@ -7,10 +7,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// ruleEphemeral warns of what tests and examples do on purpose, and so may be a large part of a repository's warnings.
+// ruleEphemeral warns about ephemeral storage. Tests and examples use that on purpose, so this rule can cause most of a
+// repository's warnings.
 const ruleEphemeral = "pool-storage-ephemeral"
 
-// withoutRepetitions returns the messages for people to read: the first warning of ruleEphemeral stands for all.
+// withoutRepetitions merges all warnings of ruleEphemeral into the first one, to keep the text output short.
 func withoutRepetitions(messages []Message) []Message {
 	repeats := func(m Message) bool { return m.Rule == ruleEphemeral && m.Severity == Warning }
 	first := slices.IndexFunc(messages, repeats)

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Object is one that was validated.
+// Object identifies an object that was validated.
 type Object struct {
 	File      string `json:"file"`
 	Line      int    `json:"line"`
@@ -19,17 +19,17 @@ type Object struct {
 	Name      string `json:"name"`
 }
 
-// Report is what came of a run.
+// Report is the result of a run.
 type Report struct {
-	// Files that were read.
+	// Files is the number of files that were read.
 	Files int
-	// Objects that were validated, in the order of the files.
+	// Objects are the validated objects, in the order of the files.
 	Objects []Object
-	// Skipped counts the documents of other kinds by what they are.
+	// Skipped counts the documents that were not validated, by API version and kind, or by the reason for skipping them.
 	Skipped map[string]int
-	// Incomplete counts what was checked only in part, by the reason.
+	// Incomplete counts the manifests that were only partly checked, by reason.
 	Incomplete map[string]int
-	// Messages in the order of files and lines.
+	// Messages are sorted by file and line.
 	Messages []Message
 
 	// stored reports that the objects are from the cluster, and not from files.
@@ -47,7 +47,7 @@ func (r *Report) Count(s Severity) int {
 	return n
 }
 
-// sort orders messages by place. Files keep the order in which they were given.
+// sort orders the messages by file and line. Files keep the order in which they were given.
 func (r *Report) sort(files []File) {
 	order := make(map[string]int, len(files))
 	for i, f := range files {
@@ -65,7 +65,7 @@ func (m *manifest) asObject() Object {
 	return Object{File: m.file, Line: m.line(), Kind: m.kind, Namespace: m.namespace, Name: m.name}
 }
 
-// Summary counts in one line what was done.
+// Summary returns one line with the numbers of objects, errors, warnings and skipped documents.
 func (r *Report) Summary() string {
 	skipped := 0
 	kinds := slices.SortedFunc(maps.Keys(r.Skipped), func(a, b string) int {
@@ -93,7 +93,7 @@ func (r *Report) Summary() string {
 	return s
 }
 
-// sources counts where the objects are from.
+// sources describes where the objects came from, such as "3 files" or "2 namespaces".
 func (r *Report) sources() string {
 	if !r.stored {
 		return words.Count(r.Files, "file")

@@ -16,20 +16,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// Request is what to validate.
+// Request describes what to validate.
 type Request struct {
-	// Files of the manifests. Two of one name are read once.
+	// Files are the files to validate. A file that is listed twice is read once.
 	Files []File
-	// Old are the files of which the manifests are updates; nil where all of them
-	// are new, or the cluster knows better.
+	// Old are the previous versions of the files. If Old is nil, manifests are checked as updates to the objects in Cluster, or
+	// else as new objects.
 	Old []File
-	// Namespace of objects that name none.
+	// Namespace is the default for objects without a namespace.
 	Namespace string
-	// Cluster is the live one; nil where nothing is known of one.
+	// Cluster is the live Kubernetes cluster, or nil if none is used.
 	Cluster Cluster
 	// Kafka is the running cluster to compare topics with; nil if there is none.
 	Kafka *Kafka
-	// Rules are the operator's choices.
+	// Rules are the operator's settings that affect the rules.
 	Rules rule.Options
 	// Policies are the organization's own rules for topics.
 	Policies policy.Set
@@ -37,26 +37,25 @@ type Request struct {
 	ExternalClusters []string
 	// WarnOnly validates as the webhooks do in warn-only mode.
 	WarnOnly bool
-	// Progress receives the number of steps, of which each file takes two, and
-	// every completed step. It is called from several goroutines.
+	// Progress, if set, is told the total number of steps, which is two per file, and then each completed step. It is called from
+	// several goroutines.
 	Progress Progress
 }
 
-// Progress is shown while a run goes on.
+// Progress receives the progress of a run.
 type Progress interface {
 	Start(steps int)
 	Step()
 }
 
-// Run reads, validates and reports. An error means that something could not be
-// read; the report then covers the rest, and is nil only where nothing could be
-// validated.
+// Run reads and validates the files of a request. An error means that something could not be read. The report then covers the
+// rest, and is nil only if nothing could be validated.
 func Run(ctx context.Context, req Request) (*Report, error) {
 	files, oldFiles := distinct(req.Files), distinct(req.Old)
 	if req.Progress != nil {
 		req.Progress.Start(2 * len(files))
 	}
-	// The schema of a cluster is compared with whole objects.
+	// Topics are reduced to stubs only without a cluster, because the comparison with a cluster's schema needs complete objects.
 	contents, unread := readAll(ctx, files, req, req.Cluster == nil)
 	olds, oldUnread := readAll(ctx, oldFiles, Request{Namespace: req.Namespace}, false)
 	if err := cmp.Or(interrupted(ctx), oldUnread); err != nil {
@@ -116,7 +115,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	return report, errors.Join(unread, err)
 }
 
-// ErrInterrupted means that the run was stopped, as by Ctrl-C.
+// ErrInterrupted means that the run was canceled, for example by Ctrl-C.
 var ErrInterrupted error = interruption{}
 
 type interruption struct{}
@@ -131,7 +130,7 @@ func interrupted(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// distinct leaves out what was given twice.
+// distinct removes the files whose name has occurred earlier in the list.
 func distinct(files []File) []File {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(slices.Clone(files), func(f File) bool {
@@ -141,8 +140,7 @@ func distinct(files []File) []File {
 	})
 }
 
-// readAll reads files side by side. One that cannot be read does not stand in
-// the way of the others.
+// readAll reads files concurrently. A file that cannot be read does not keep the other files from being read.
 func readAll(ctx context.Context, files []File, req Request, slim bool) ([]content, error) {
 	contents, errs := make([]content, len(files)), make([]error, len(files))
 	each(ctx, len(files), func(i int) {
@@ -160,7 +158,7 @@ func advance(p Progress) {
 	}
 }
 
-// validateAll keeps the order of the manifests.
+// validateAll validates all files concurrently, and returns the messages in the order of the manifests.
 func validateAll(ctx context.Context, contents []content, s *set, req Request) []Message {
 	said, left := make([][]Message, len(contents)), make([][]*lookup, len(contents))
 	each(ctx, len(contents), func(i int) {
@@ -174,7 +172,7 @@ func validateAll(ctx context.Context, contents []content, s *set, req Request) [
 	return append(slices.Concat(said...), u.notes(s)...)
 }
 
-// validateFile returns the messages of a file, and the look-ups that left something out.
+// validateFile returns the messages for a file, and the lookups that found a related object to be ambiguous.
 func validateFile(ctx context.Context, manifests []*manifest, s *set, req Request) ([]Message, []*lookup) {
 	batches := inBatches(manifests)
 	said, left := make([][]Message, len(batches)), make([][]*lookup, len(batches))
@@ -192,7 +190,8 @@ func validateFile(ctx context.Context, manifests []*manifest, s *set, req Reques
 	return slices.Concat(said...), slices.Concat(left...)
 }
 
-// inBatches keeps the manifests of one document together.
+// inBatches splits manifests into batches. The manifests of one document stay in the same batch, because a document is not safe
+// for concurrent use.
 func inBatches(manifests []*manifest) (batches [][]*manifest) {
 	for len(manifests) > 0 {
 		n := min(batch, len(manifests))
@@ -204,7 +203,7 @@ func inBatches(manifests []*manifest) (batches [][]*manifest) {
 	return batches
 }
 
-// each calls do for 0 to n−1 on all processors until ctx is done.
+// each calls do for 0 to n−1 in parallel on all CPUs. It starts no more calls once ctx is done.
 func each(ctx context.Context, n int, do func(i int)) {
 	if n == 1 && ctx.Err() == nil {
 		do(0)
@@ -224,8 +223,7 @@ func each(ctx context.Context, n int, do func(i int)) {
 	_ = g.Wait() // do returns no error
 }
 
-// validateOne says everything that there is to say of one manifest; left is what the
-// rules could not know.
+// validateOne returns all messages for one manifest, and its lookup, which records the related objects that were ambiguous.
 func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lookup) {
 	l := &lookup{set: s, from: m, external: req.ExternalClusters}
 	object := m.whole()
@@ -242,7 +240,7 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 	if m.oldUnreadable {
 		messages = append(messages, m.note("the old manifest is invalid, so it is unknown whether this change deletes records: compare it with Kafka by --bootstrap-server"))
 	}
-	// Files that could not be read are reported already, so there is no error.
+	// The lookup never fails, and files that could not be read have been reported already.
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
 	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(unknown)
 	if m.file != "" {

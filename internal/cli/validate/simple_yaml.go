@@ -5,15 +5,14 @@ import (
 	"slices"
 )
 
-// Bounds of simple YAML, which keep the search for repeated keys short.
+// Limits for the YAML that simpleJSON accepts. They keep the search for duplicate keys fast.
 const (
 	maxSimpleKeys = 100
 	maxSimpleKey  = 200
 )
 
-// simpleJSON converts YAML that has only nested mappings of words, whole numbers and strings in quotes, as
-// most topics do. It needs a fraction of the time of the parser, which gets all other documents: for these it
-// returns nil.
+// simpleJSON is a fast path for converting YAML to JSON. It handles nested mappings of plain words, integers and quoted strings,
+// which is enough for most KafkaTopics, in a fraction of the time of the real parser. It returns nil for all other documents.
 func simpleJSON(text []byte) []byte {
 	s := simpleYAML{json: make([]byte, 0, len(text)+len(text)/4), expectsValue: true}
 	for line := range bytes.Lines(text) {
@@ -32,7 +31,7 @@ func simpleJSON(text []byte) []byte {
 
 type simpleYAML struct {
 	json []byte
-	// open are the mappings around the next line, and keys those that they have so far.
+	// open is the stack of mappings that enclose the next line, and keys are the keys seen so far in those mappings.
 	open []simpleMapping
 	keys [][]byte
 	// expectsValue reports that the last key has no value on its line.
@@ -41,7 +40,7 @@ type simpleYAML struct {
 
 type simpleMapping struct{ indent, firstKey int }
 
-// field adds a line, and reports whether it is simple.
+// field converts one "key: value" line, and reports whether the line is simple enough.
 func (s *simpleYAML) field(indent int, content []byte) bool {
 	key, value, ok := bytes.Cut(content, []byte(":"))
 	if !ok || len(key) > maxSimpleKey || !isWord(key) || len(value) > 0 && value[0] != ' ' || !s.beginKey(indent, key) {
@@ -49,7 +48,7 @@ func (s *simpleYAML) field(indent int, content []byte) bool {
 	}
 	s.json = append(append(append(s.json, '"'), key...), '"', ':')
 	if comment := bytes.Index(value, []byte(" #")); comment >= 0 {
-		value = value[:comment] // within quotes, this leaves one that is not closed
+		value = value[:comment] // inside a quoted string this leaves an unclosed quote, so the line is not simple
 	}
 	return s.value(indent, bytes.Trim(value, " "))
 }
@@ -71,7 +70,8 @@ func (s *simpleYAML) value(indent int, value []byte) bool {
 	return true
 }
 
-// inBraces adds the rest of a mapping such as {a: b, c: d} as if its fields were on lines of their own.
+// inBraces converts a flow mapping such as {a: b, c: d} as if each field were on its own line. rest is the text after the opening
+// brace.
 func (s *simpleYAML) inBraces(indent int, rest []byte) bool {
 	fields, closed := bytes.CutSuffix(rest, []byte("}"))
 	if !closed || bytes.ContainsAny(fields, "{#") {
@@ -87,7 +87,8 @@ func (s *simpleYAML) inBraces(indent int, rest []byte) bool {
 	return true
 }
 
-// beginKey opens or closes mappings for a key, and reports whether it fits there.
+// beginKey opens or closes mappings according to the indentation of a key. It returns false if the indentation is inconsistent,
+// the key is a duplicate, or there are too many keys.
 func (s *simpleYAML) beginKey(indent int, key []byte) bool {
 	if s.expectsValue && (len(s.open) == 0 || indent > s.open[len(s.open)-1].indent) {
 		s.json, s.open, s.expectsValue = append(s.json, '{'), append(s.open, simpleMapping{indent, len(s.keys)}), false
@@ -133,7 +134,7 @@ func isWord(text []byte) bool {
 		!slices.ContainsFunc(noStrings, func(w []byte) bool { return len(w) == len(text) && bytes.EqualFold(w, text) })
 }
 
-// sameInJSON reports whether a value is a boolean, a string in quotes or a whole number that means the same in both.
+// sameInJSON reports whether a value is a boolean, a quoted string or an integer that means the same in YAML and in JSON.
 func sameInJSON(value []byte) bool {
 	const maxDigits = 18 // within int64
 	if value[0] == '"' {

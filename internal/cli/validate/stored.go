@@ -97,8 +97,8 @@ func readStored(ctx context.Context, store Store, namespace string) (c content, 
 	return c, denied, err
 }
 
-// withoutDuplicates keeps, of the stored resources that claim the topic of t, only the one that manages it.
-// Otherwise the report would advise to delete that one, too.
+// withoutDuplicates removes from others the KafkaTopics that name the same topic as t, except the one that manages the topic.
+// Otherwise the report would also advise deleting the KafkaTopic that manages it.
 func withoutDuplicates(t *apiv1.KafkaTopic, others []apiv1.KafkaTopic) []apiv1.KafkaTopic {
 	var claims []topicplan.Claim
 	for _, o := range append(slices.Clone(others), *t) {

@@ -10,17 +10,18 @@ import (
 	"syscall"
 )
 
-// Scope is what the user has asked to check. It tells an old file that was removed from one that is only not read.
+// Scope describes what the user has asked to check. It is needed to distinguish a file that was removed from a file that still
+// exists but is not being checked.
 type Scope struct {
 	// Paths and OldPaths are the files and folders as they were given.
 	Paths, OldPaths []string
 	Recursive       bool
 	Exclude         Exclude
-	// Files are the new files that were found there.
+	// Files are the new files that were found at Paths.
 	Files []File
 }
 
-// templateEndings turn a manifest into a template that is not read.
+// templateEndings are the suffixes that turn the name of a manifest into the name of a template, which is not validated.
 var templateEndings = []string{"", ".j2", ".jinja", ".tpl", ".tmpl", ".gotmpl", ".template"}
 
 // FindSuccessors sets Successor and OutOfScope of the files that were found at one of OldPaths.
@@ -41,7 +42,8 @@ func (s Scope) FindSuccessors(oldPath string, olds []File) {
 		}
 		switch {
 		case folder == "":
-			// All that is new comes from the standard input. That replaces a file, but maybe not a whole folder.
+			// All new manifests come from the standard input. They are assumed to replace a single old file, but not necessarily
+			// a whole folder.
 			f.OutOfScope = !single
 		case read[absolute(f.Successor)]:
 		case slices.ContainsFunc(templateEndings, func(ending string) bool { return s.isNew(f.Successor + ending) }):
@@ -54,8 +56,9 @@ func (s Scope) FindSuccessors(oldPath string, olds []File) {
 	}
 }
 
-// counterpart returns the folder that is the new version of an old one. It may be above, below or beside those of Paths,
-// as with -f topics/shop --old .old/topics. The best candidate has the same name, or else most of the same files.
+// counterpart returns the folder that is the new version of an old folder. It may be above, below or next to the folders in
+// Paths, as with -f topics/shop --old .old/topics. A folder with the same name is preferred, and then the folder with the most
+// files in common.
 func (s Scope) counterpart(oldFolder string, olds []File) (best string) {
 	var bestRank []int
 	for _, candidate := range s.candidates(oldFolder) {
@@ -76,7 +79,8 @@ func (s Scope) counterpart(oldFolder string, olds []File) (best string) {
 	return best
 }
 
-// candidates returns the folders of Paths and those above them, each also with the last names of the old folder added.
+// candidates returns the folders that may be the new version of oldFolder: the folders in Paths, their ancestors, and the
+// subfolders of those whose relative path is a suffix of oldFolder.
 func (s Scope) candidates(oldFolder string) []string {
 	names := strings.Split(absolute(oldFolder), string(filepath.Separator))
 	var found []string
@@ -101,7 +105,7 @@ func (s Scope) candidates(oldFolder string) []string {
 	return found
 }
 
-// isNew reports whether a path exists and is not one of the old ones.
+// isNew reports whether a path exists and is outside of OldPaths.
 func (s Scope) isNew(path string) bool {
 	_, err := os.Lstat(path)
 	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) &&

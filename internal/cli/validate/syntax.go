@@ -18,25 +18,25 @@ const ruleSyntax = "manifest-syntax"
 
 // document is one YAML or JSON document of a file.
 type document struct {
-	line int // of the file, at which text begins; the first is 1
+	line int // the line of the file on which text begins, counted from 1
 	text []byte
 
-	// template reports that text is what remains of a template, and partial that fields were left out of it.
+	// template is true if text is the result of withoutTemplate, and partial is true if fields were dropped from it.
 	template, partial bool
-	// simple reports that simpleJSON converts the text.
+	// simple is true if simpleJSON can convert the text.
 	simple bool
 
-	// tree is parsed only to find lines.
+	// tree is the YAML tree, which is parsed on demand, and only to find line numbers.
 	tree *parsed
 }
 
 type parsed struct {
-	root *yaml.Node // nil where the text cannot be parsed
+	root *yaml.Node // nil if the text cannot be parsed
 	err  error
 }
 
-// split cuts a file into its documents, and stops above maxDocuments. A file that begins with a brace is a
-// stream of JSON documents, as for kubectl, unless it is none.
+// split splits a file into its documents, and stops once there are more than maxDocuments. As in kubectl, a file that begins with
+// a brace is read as a stream of JSON documents. If that fails, it is read as YAML.
 func split(data []byte) []*document {
 	if trimmed := bytes.TrimLeftFunc(data, unicode.IsSpace); len(trimmed) > 0 && trimmed[0] == '{' {
 		if json.Valid(data) {
@@ -49,7 +49,8 @@ func split(data []byte) []*document {
 	return splitYAML(data)
 }
 
-// jsonValues returns the next values of a decoder of data, which begins at a line; nil where they are not JSON.
+// jsonValues returns the remaining values of a decoder as documents, or nil if they are not valid JSON. data is the decoder's
+// input, and line is the line of the file on which data begins.
 func jsonValues(decoder *json.Decoder, data []byte, line int) []*document {
 	var (
 		docs    []*document
@@ -68,8 +69,8 @@ func jsonValues(decoder *json.Decoder, data []byte, line int) []*document {
 	return docs
 }
 
-// splitYAML cuts at lines that begin with ---, as kubectl does (YAMLReader in
-// k8s.io/apimachinery pkg/util/yaml), and keeps the numbers of the lines.
+// splitYAML splits a file at the lines that begin with ---, as kubectl does (YAMLReader in k8s.io/apimachinery pkg/util/yaml),
+// and records the line on which each document begins.
 func splitYAML(data []byte) []*document {
 	var docs []*document
 	first, number, begin, end := 1, 0, 0, 0
@@ -100,9 +101,8 @@ func separates(line []byte) bool {
 	return ok && (len(rest) == 0 || rest[0] == '#')
 }
 
-// toJSON converts the document with the parser that kubectl uses, so that values
-// mean here what they mean there. Doubled reports that a key is given twice, of
-// which the last counts.
+// toJSON converts the document with the parser that kubectl uses, so that values are interpreted in the same way. doubled is true
+// if the document has a duplicate key, in which case the last value is used.
 func (d *document) toJSON() (asJSON []byte, doubled bool, err error) {
 	if json.Valid(d.text) {
 		return d.text, false, nil
@@ -124,8 +124,8 @@ func (d *document) toJSON() (asJSON []byte, doubled bool, err error) {
 	return nil, false, err
 }
 
-// node returns the document's tree, for looking up lines; nil where there is
-// none. Only one goroutine may work on a document.
+// node returns the document's YAML tree, for looking up lines, or nil if the document cannot be parsed. It is not safe for
+// concurrent use.
 func (d *document) node() *yaml.Node {
 	if d.tree == nil {
 		var root yaml.Node
@@ -136,8 +136,8 @@ func (d *document) node() *yaml.Node {
 	return d.tree.root
 }
 
-// fault tells at which line of the file the document cannot be read, and why.
-// The parser for lines knows better where.
+// fault returns the line of a syntax error and its explanation. It prefers the error of the parser behind node, which reports
+// positions more precisely than the parser that returned err.
 func (d *document) fault(err error) (line int, why string) {
 	if errors.Is(err, errAliases) {
 		return d.firstLine(), err.Error()
@@ -150,7 +150,7 @@ func (d *document) fault(err error) (line int, why string) {
 	} else if k := mapAsKey(root, maxDepth); k != nil {
 		line, why = d.line+k.Line-1, keysAreStrings
 	}
-	// What is missing at the end is missed behind it.
+	// If something is missing at the end of the document, the parser reports a position after the last line.
 	line = min(line, d.line+bytes.Count(bytes.TrimSpace(d.text), []byte("\n")))
 	if at := d.markdownFence(line); at > 0 {
 		return at, "not valid YAML: this line is a code fence of Markdown: remove the fences before and after the manifest"
@@ -177,8 +177,8 @@ func conversionProblem(err error) string {
 
 var fence = regexp.MustCompile("^ *(```|~~~)")
 
-// markdownFence returns the first line with a code fence of Markdown; 0 if there is none. An indented fence may be
-// part of a string, so it counts only at the beginning, or where the parser has failed.
+// markdownFence returns the first line with a Markdown code fence, or 0 if there is none. An indented fence may be part
+// of a string, so it counts only on the first line, or on the line where the parser has failed.
 func (d *document) markdownFence(failedAt int) int {
 	line, first := d.line, d.firstLine()
 	for text := range bytes.Lines(d.text) {
@@ -190,13 +190,14 @@ func (d *document) markdownFence(failedAt int) int {
 	return 0
 }
 
-// layout matches the indentation of a line, and control characters, which it allows nowhere.
+// layout matches the indentation of a line, and the control characters that YAML does not allow anywhere.
 var layout = regexp.MustCompile(`^[\s\pZ\p{Cf}-]+|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]`)
 
-// afterKey matches a key and a character after it that is no ordinary space.
+// afterKey matches a key whose colon is followed by a space or an invisible character.
 var afterKey = regexp.MustCompile(`^[^:#"']*:[\pZ\p{Cf}]`)
 
-// invisibleCharacter returns the first line whose layout has an invisible character, and names that.
+// invisibleCharacter returns the first line that has an invisible character in its indentation or after a key, or a
+// control character anywhere, and a description of that character. It returns 0 if there is no such line.
 func (d *document) invisibleCharacter(withTabs bool) (line int, name string) {
 	line = d.line
 	for text := range bytes.Lines(d.text) {
@@ -214,12 +215,12 @@ func (d *document) invisibleCharacter(withTabs bool) (line int, name string) {
 	return 0, ""
 }
 
-// lostObject returns the line of a document from which kubectl loses an object or stops reading, and why; 0 if
-// there is none.
+// lostObject detects a malformed or missing --- separator, which makes kubectl stop reading or lose an object. It returns
+// the line and an explanation, or 0 if the document has no such mistake.
 func (d *document) lostObject() (line int, severity Severity, why string) {
 	var (
 		seen  [3]bool
-		again int // the line of the first key that is there twice
+		again int // the line of the first repeated key
 		twice int
 	)
 	line = d.line
@@ -243,8 +244,8 @@ func (d *document) lostObject() (line int, severity Severity, why string) {
 	return again, Warning, "another object begins here without --- before it, so only one of them is checked and applied: add a line with ---"
 }
 
-// mapAsKey finds a key that is not a string. YAML allows it, JSON does not; in
-// templates braces come to be read as such.
+// mapAsKey finds a mapping or a list that is used as a key, which YAML allows but JSON does not. The double braces of a
+// template are parsed as such a key.
 func mapAsKey(n *yaml.Node, depth int) *yaml.Node {
 	if n == nil || depth == 0 {
 		return nil
@@ -260,8 +261,8 @@ func mapAsKey(n *yaml.Node, depth int) *yaml.Node {
 	return nil
 }
 
-// firstLine is that of the first field, without taking the document apart: there
-// are many documents, and few of them have faults.
+// firstLine returns the line of the first field. It does not parse the document, because it is called for every document,
+// and few of them ever need their YAML tree.
 func (d *document) firstLine() int {
 	n := 0
 	for line := range bytes.Lines(d.text) {

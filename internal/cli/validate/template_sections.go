@@ -7,17 +7,17 @@ import (
 )
 
 var (
-	// sectionTag matches the tags of Qute, such as {#if a} and {/if}, and those of Handlebars and Mustache, which have
-	// two braces. It also matches the comments and parameter declarations of Qute, and what only looks like a tag.
+	// sectionTag matches the tags of Qute, such as {#if a} and {/if}, and those of Handlebars and Mustache, which have two
+	// braces. It also matches the comments and parameter declarations of Qute, and some text that only looks like a tag.
 	sectionTag = regexp.MustCompile(`\$?\{\{?[#^][A-Za-z][^{}]*\}\}?|\$?\{\{?/[\w.]*\}\}?|\{![^{}]*!\}|\{@[a-z][^{}\n]*\}`)
-	// quteExpression matches values with a default, a method or a namespace, which YAML would read as maps.
+	// quteExpression matches Qute expressions with a default, a method or a namespace, which YAML would parse as mappings.
 	quteExpression = regexp.MustCompile(`[${]?\{[A-Za-z_][\w.]*(\(| \?: | or |:\w)[^{}\n]*\}`)
 )
 
-// markSections replaces each tag of a section with a mark, and keeps its line ends.
+// markSections replaces each section tag with a mark. It keeps the line breaks within a tag, so that line numbers do not change.
 func markSections(text string) string {
 	marked := sectionTag.ReplaceAllStringFunc(text, func(tag string) string {
-		// ${#list} is a length in a shell, and {#note#} a comment of Jinja.
+		// These are not section tags: ${#list} is the length of a shell variable, and {#note#} is a Jinja comment.
 		if tag[0] == '$' || strings.HasSuffix(tag, "#}") {
 			return tag
 		}
@@ -34,8 +34,8 @@ func markSections(text string) string {
 	})
 }
 
-// markOfSection returns the mark for a tag without its braces. Users define their own sections, so every unknown
-// name opens one.
+// markOfSection returns the mark for a tag, which is passed without its braces. Users can define their own sections, so any
+// unknown name is assumed to open a section.
 func markOfSection(tag string) string {
 	name, hasNoEnd := word.FindString(tag), strings.HasSuffix(tag, "/")
 	switch {

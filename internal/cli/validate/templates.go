@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// Marks stand for the actions of a template that do not give one value.
+// Marks are control characters that replace the template actions that do not produce a single value: the start, the else branch
+// and the end of a block, and an action that inserts several fields.
 const (
 	markOpen   = "\x01"
 	markElse   = "\x02"
@@ -15,7 +16,8 @@ const (
 	markFields = "\x04"
 )
 
-// closers end the actions of Helm and Go, OpenShift, Jinja, ERB, Terraform and ytt.
+// closers maps the opening delimiter of a template action to its closing delimiter, for Helm and Go, OpenShift, Jinja, ERB,
+// Terraform and ytt.
 var closers = map[string]string{"{{": "}}", "${{": "}}", "{%": "%}", "{#": "#}", "<%": "%>", "%{": "}", "#@": "\n"}
 
 var (
@@ -34,24 +36,25 @@ var keywords = map[string]string{
 	"end": markEnd, "endif": markEnd, "endfor": markEnd, "endmacro": markEnd, "endblock": markEnd, "endwith": markEnd,
 }
 
-// templateInComments reports whether a document may be a template although it is valid YAML.
+// templateInComments reports whether a document may have template actions that YAML reads as comments, such as those of ytt.
 func templateInComments(text []byte) bool {
 	return bytes.Contains(text, []byte("#@")) || bytes.Contains(text, []byte("#{"))
 }
 
-// withoutTemplate returns what a template gives whatever its values are, on the same lines; nil if the document
-// is no template. An action that gives a value becomes a placeholder. What depends on a condition or a loop
-// inside the object is left out, and the result is then partial.
+// withoutTemplate returns the part of a template that does not depend on its values, with unchanged line numbers. It returns nil
+// if the document is not a template. An action that produces a value becomes a placeholder. Lines that depend on a condition or a
+// loop inside the object are dropped, and the result is then partial.
 func (d *document) withoutTemplate() *document {
 	text := replacePlaceholders(markActions(markSections(string(d.text))), asPlaceholder)
 	if text == string(d.text) {
 		return nil
 	}
 	lines := strings.Split(text, "\n")
-	// A comment of Helm may have begun in an earlier document, and the conditions of ytt need no end.
+	// The result is also partial if a Helm comment may have begun in an earlier document, or if the template uses ytt, whose
+	// conditions need no end marker.
 	partial := strings.Contains(text, "*/") || bytes.Contains(d.text, []byte("#@"))
 	branches, ofObject := branchesOf(lines)
-	dropped := math.MaxInt // the indentation of what was left out last
+	dropped := math.MaxInt // the indentation of the block that is being dropped
 	for i, line := range lines {
 		content := strings.TrimLeft(strings.ReplaceAll(line, markFields, ""), " ")
 		indent := len(line) - len(strings.TrimLeft(line, " "))
@@ -70,7 +73,7 @@ func (d *document) withoutTemplate() *document {
 	return &document{line: d.line, text: []byte(strings.Join(lines, "\n")), template: true, partial: partial}
 }
 
-// markActions replaces each action with a mark or a placeholder, and keeps its line ends.
+// markActions replaces each template action with a mark or a placeholder. It keeps the line breaks within an action.
 func markActions(text string) string {
 	var b strings.Builder
 	for {
@@ -103,7 +106,7 @@ func markOf(open, action string) string {
 	return asPlaceholder(action)
 }
 
-// asPlaceholder returns a placeholder that YAML allows everywhere, named after the longest word of a string.
+// asPlaceholder returns a placeholder of the form $(name), which is valid anywhere in YAML. The name is the longest word in text.
 func asPlaceholder(text string) string {
 	longest := "_"
 	for _, w := range word.FindAllString(text, -1) {
@@ -114,8 +117,8 @@ func asPlaceholder(text string) string {
 	return "$(" + longest + ")"
 }
 
-// branchesOf removes the marks of conditions and loops from lines. It returns the number of the branch that each
-// line is in, and the branches around the whole object.
+// branchesOf removes the marks of conditions and loops from lines. It returns the number of the branch that each line is in, and
+// the set of branches that enclose the whole object.
 func branchesOf(lines []string) (branches []int, ofObject map[int]bool) {
 	const control, unclear = markOpen + markElse + markEnd, -1
 	var open branchStack
@@ -150,13 +153,14 @@ func branchesOf(lines []string) (branches []int, ofObject map[int]bool) {
 	return branches, ofObject
 }
 
-// branchStack has the numbers of the open branches. Outside of all is number 0.
+// branchStack holds the numbers of the open branches of a template. Text outside of all branches has the number 0.
 type branchStack struct {
 	open  []int
 	count int
 }
 
-// follow opens and ends the branches of a line. A branch may have begun in an earlier document.
+// follow opens and closes branches according to the marks in a line. An end without a start is ignored, because the branch may
+// have begun in an earlier document.
 func (s *branchStack) follow(line string) {
 	for _, r := range line {
 		mark := string(r)

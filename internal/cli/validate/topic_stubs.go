@@ -12,19 +12,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-// stub is how a topic is restored of which only a stub is kept.
+// stub holds what is needed to restore a KafkaTopic that keepStub has reduced.
 type stub struct {
-	// raw is the whole object in JSON; nil if the document is simple, and so converted again quickly.
+	// raw is the complete object in JSON. It is nil for a simple document, which simpleJSON can quickly convert again.
 	raw []byte
-	// kept reports that the object of the manifest is a stub, and faulty that it differs from the schema.
+	// kept is true if the manifest's object is only a stub. faulty is true if the complete object may not conform to the schema.
 	kept, faulty bool
 }
 
-// sharedLabels has one map of labels for all stubs of a cluster.
+// sharedLabels holds one label map per cluster, which all stubs of that cluster share.
 type sharedLabels map[string]map[string]string
 
-// keepStub replaces a topic with what the checks of other objects read of it. Of no other kind are there
-// thousands, and text needs a fraction of the memory of maps.
+// keepStub reduces a KafkaTopic to the fields that the checks of other objects read, if slim is true. This saves memory, because
+// the text is much smaller than the decoded maps. Other kinds are kept whole, since only KafkaTopics come in thousands.
 func (m *manifest) keepStub(slim bool, labels sharedLabels) {
 	t, ok := m.object.(*apiv1.KafkaTopic)
 	if !ok || !slim {
@@ -37,7 +37,7 @@ func (m *manifest) keepStub(slim bool, labels sharedLabels) {
 	}
 	m.namespace, m.version = unique.Make(m.namespace).Value(), unique.Make(m.version).Value()
 	if t.Name == m.name {
-		m.name = t.Name // so that it is held once
+		m.name = t.Name // share the string instead of keeping two copies
 	}
 	small := &apiv1.KafkaTopic{
 		ObjectMeta: metav1.ObjectMeta{
@@ -54,7 +54,8 @@ func (m *manifest) keepStub(slim bool, labels sharedLabels) {
 	m.stub.kept, m.stub.faulty, m.unknown.object = true, m.unknown.object != nil, nil
 }
 
-// whole returns the object with all its fields. Until release, the checks of the schema have them too.
+// whole returns the complete object, and restores it if only a stub was kept. It also restores the content that the schema checks
+// need, until release is called.
 func (m *manifest) whole() metav1.Object {
 	if !m.stub.kept {
 		return m.object
@@ -66,13 +67,13 @@ func (m *manifest) whole() metav1.Object {
 	return m.wholeTopic()
 }
 
-// wholeTopic returns a topic with all its fields. It changes nothing, so the checks of other objects can call it.
+// wholeTopic returns the complete KafkaTopic. It does not modify the manifest, so the checks of other objects can call it.
 func (m *manifest) wholeTopic() *apiv1.KafkaTopic {
 	if !m.stub.kept {
 		return m.object.(*apiv1.KafkaTopic)
 	}
 	t := &apiv1.KafkaTopic{}
-	_ = decode.Object(m.stubJSON(), t) // as before the stub was made
+	_ = decode.Object(m.stubJSON(), t) // the same JSON was decoded successfully before
 	t.Namespace = m.namespace
 	if m.old != nil {
 		keepObserved(t, m.old)
@@ -87,7 +88,7 @@ func (m *manifest) stubJSON() []byte {
 	return simpleJSON(m.doc.text)
 }
 
-// release drops what whole has restored.
+// release frees the content that whole has restored.
 func (m *manifest) release() {
 	if m.stub.kept {
 		m.unknown.object = nil

@@ -16,23 +16,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unknownFields is what decides where a manifest differs from the schema.
+// unknownFields holds the data for checking a manifest against the schema of its CRD.
 type unknownFields struct {
 	object, old *unstructured.Unstructured
-	// served is nil unless it was read from a cluster.
+	// served is the schema of the live cluster. It is nil unless it was read from a cluster.
 	served *fields.Schema
 	// onlyWarn is true if the served schema could not be read.
 	onlyWarn bool
 }
 
-// keepIfFaulty keeps the content of a manifest, unless it surely agrees with the schema.
+// keepIfFaulty keeps the parsed content of a manifest for schemaFindings, unless the manifest certainly conforms to the schema.
 func (m *manifest) keepIfFaulty(raw []byte, content map[string]any) {
 	if !fields.Conforms(m.kind, m.version, raw) {
 		m.unknown.object = &unstructured.Unstructured{Object: content}
 	}
 }
 
-// schemaFindings returns where a manifest differs from the schema.
+// schemaFindings returns a finding for each field of a manifest that violates the schema.
 func (m *manifest) schemaFindings(l *lookup) []rule.Finding {
 	if m.unknown.object == nil {
 		return nil
@@ -49,7 +49,7 @@ func (u unknownFields) findings(ofSluice bool) []rule.Finding {
 	return found
 }
 
-// ofSluice reports whether a manifest is judged as one for Sluice's CRDs.
+// ofSluice reports whether a manifest is checked against Sluice's CRDs rather than Strimzi's.
 func (m *manifest) ofSluice(l *lookup) bool {
 	cluster := m.unknown.object.GetLabels()[apiv1.LabelCluster]
 	switch m.kind {
@@ -58,11 +58,12 @@ func (m *manifest) ofSluice(l *lookup) bool {
 		kafka.Annotations = m.unknown.object.GetAnnotations()
 		return kafka.HandedOver()
 	case apiv1.KindKafkaTopic, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance:
-		// A lookup of its own causes no note, and files that could not be read are reported already.
+		// Use a separate lookup, so that an ambiguous Kafka causes no note. The lookup never fails.
 		kafka, _ := (&lookup{set: l.set, from: m}).Kafka(context.Background(), m.namespace, cluster)
 		if m.kind == apiv1.KindKafkaTopic {
-			// Topics are often kept apart from their Kafka, and an external cluster has none. Their own rules refuse
-			// what does not work with Sluice either, if they can be read.
+			// A KafkaTopic whose Kafka is not found is also checked against Sluice's CRD: topics are often stored apart from
+			// their Kafka, and an external cluster has no Kafka. If the topic can be decoded, the topic rules still refuse
+			// whatever would not work with Sluice either.
 			return kafka == nil && m.object != nil || effective.AssumedOperator(kafka) == effective.Sluice || slices.Contains(l.external, cluster)
 		}
 		return kafka.HandedOver()
@@ -78,9 +79,9 @@ func (m *manifest) insideWrongType(f rule.Finding) bool {
 	})
 }
 
-// askCluster completes manifests that seem to differ from the schema: the CRDs of the live cluster may be from
-// a newer version of Strimzi, and an existing object may have the same faults. As in the webhook, these
-// only give warnings if the CRDs cannot be read.
+// askCluster reads the served schema and the stored object for each manifest that seems to violate the schema. The cluster's CRDs
+// may be from a newer version of Strimzi, and the stored object may already have the same violations. As in the webhook,
+// violations are only warnings if the CRDs cannot be read.
 func askCluster(ctx context.Context, cluster Cluster, manifests []*manifest, haveOld bool) (notes []Message, err error) {
 	if cluster == nil {
 		return nil, nil

@@ -22,20 +22,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Rules for what the API server refuses before it asks a webhook.
+// The rules for mistakes that the API server refuses before it calls a webhook.
 const (
 	ruleType     = "manifest-wrong-type"
 	ruleMetadata = "manifest-metadata"
 )
 
-// unmarshaler is implemented by types that read more than one form.
+// unmarshaler is the interface of the types that decode their own JSON, and so may accept several forms.
 var unmarshaler = reflect.TypeFor[json.Unmarshaler]()
 
 var ownTypes = reflect.TypeFor[apiv1.Kafka]().PkgPath()
 
-// wrongTypes compares what is written with the types that the installed schema
-// has for the fields that Sluice knows. Unknown fields are left alone, and so is
-// a null, which the API server takes as not given.
+// wrongTypes returns a finding for each value in content that does not match the type of its field in object. It ignores unknown
+// fields, and also null, which the API server treats as unset.
 func wrongTypes(content map[string]any, object metav1.Object) []rule.Finding {
 	var c typeCheck
 	c.fields(nil, content, reflect.TypeOf(object).Elem())
@@ -57,7 +56,7 @@ func (c *typeCheck) value(at *field.Path, v any, want reflect.Type) {
 	for want.Kind() == reflect.Pointer {
 		want = want.Elem()
 	}
-	// The API's own types keep their form, whatever else they let through.
+	// Sluice's own API types are checked by their Go structure, even if their UnmarshalJSON accepts more.
 	if reflect.PointerTo(want).Implements(unmarshaler) && want.PkgPath() != ownTypes {
 		c.special(at, v, want)
 		return
@@ -81,8 +80,7 @@ func (c *typeCheck) value(at *field.Path, v any, want reflect.Type) {
 	}
 }
 
-// special checks values of types with their own JSON form, of which only times can be
-// invalid.
+// special checks a value whose type decodes its own JSON. Among these types, only timestamps can be invalid.
 func (c *typeCheck) special(at *field.Path, v any, want reflect.Type) {
 	if want != reflect.TypeFor[metav1.Time]() {
 		return
@@ -101,7 +99,7 @@ func (c *typeCheck) object(at *field.Path, v any) (map[string]any, bool) {
 	return m, ok
 }
 
-// fields checks those that a struct names; at is nil for the object itself.
+// fields checks the values in m for which the struct type has a field. at is nil for the top-level object.
 func (c *typeCheck) fields(at *field.Path, m map[string]any, of reflect.Type) {
 	for _, f := range fieldsOf(of) {
 		if v := m[f.name]; v != nil {
@@ -110,16 +108,16 @@ func (c *typeCheck) fields(at *field.Path, m map[string]any, of reflect.Type) {
 	}
 }
 
-// jsonField is a field of a struct by its name in JSON.
+// jsonField is the JSON name and the type of a struct field.
 type jsonField struct {
 	name string
 	of   reflect.Type
 }
 
-// knownFields has the results of fieldsOf, which take longer to find than to check.
+// knownFields caches the results of fieldsOf, because the reflection takes longer than the check itself.
 var knownFields sync.Map
 
-// fieldsOf returns the fields of a struct and of those that it embeds.
+// fieldsOf returns the fields of a struct, including those of embedded structs.
 func fieldsOf(of reflect.Type) []jsonField {
 	if known, ok := knownFields.Load(of); ok {
 		return known.([]jsonField)
@@ -178,7 +176,7 @@ func (c *typeCheck) integer(at *field.Path, v any, want reflect.Type) {
 	}
 }
 
-// unreadable is the last resort, where the types are right and the value is not.
+// unreadable returns the finding for an object that cannot be decoded although wrongTypes found no mistake in it.
 func unreadable(err error) rule.Finding {
 	f := rule.Finding{
 		Rule: ruleType, Severity: rule.Refuse, Path: field.NewPath("spec"), Value: "unreadable",
@@ -214,7 +212,7 @@ func badMetadata(object metav1.Object) []rule.Finding {
 		if e.BadValue != nil && e.BadValue != "" {
 			f.Value = fields.Written(e.BadValue)
 		}
-		// For an owner of the wrong kind, the detail prints a Go struct.
+		// For an owner of the wrong kind, Kubernetes' message contains a dump of a Go struct, so replace the message.
 		if owner, ok := e.BadValue.(metav1.OwnerReference); ok {
 			f.Message = fmt.Sprintf("an object of kind %s cannot be an owner: remove this reference", owner.Kind)
 		}

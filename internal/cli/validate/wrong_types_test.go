@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// TestWrongTypes covers what the API server's schema refuses.
+// TestWrongTypes covers the values that the API server's schema would refuse.
 func TestWrongTypes(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {

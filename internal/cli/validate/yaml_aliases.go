@@ -7,26 +7,25 @@ import (
 	"go.yaml.in/yaml/v2"
 )
 
-// maxAliased is how many bytes aliases may add to a document: as many as the API
-// server takes in one request (maxRequestBodyBytes in k8s.io/apiserver
-// pkg/server/config.go).
+// maxAliased is how many bytes aliases may add to a document: the maximum size of a request to the API server
+// (maxRequestBodyBytes in k8s.io/apiserver pkg/server/config.go).
 const maxAliased = 3 << 20
 
 var errAliases = errors.New("its aliases (*name) expand to more than 3 MiB, which no API server accepts: use fewer of them")
 
-// checkAliases refuses a document of which a few KiB would become gigabytes when
-// every alias is replaced by what it stands for. Until then the parser keeps
-// strings once, and refuses what has too many aliases for their number. It is the
-// parser that converts documents to JSON: another one may see other aliases.
+// checkAliases refuses a document in which a few KiB of aliases would expand to gigabytes. Parsing it for this check is safe,
+// because the parser shares the strings of aliases, and itself refuses documents with excessive aliasing. The check uses the same
+// parser as the conversion to JSON, because another parser might see different aliases.
 func checkAliases(text []byte) error {
 	var value any
 	if bytes.IndexByte(text, '*') >= 0 && yaml.Unmarshal(text, &value) == nil && room(value, len(text)+maxAliased) < 0 {
 		return errAliases
 	}
-	return nil // also for what is not YAML: the conversion says why
+	return nil // invalid YAML is reported later, by the conversion to JSON
 }
 
-// room returns how many bytes are left after a value is written out.
+// room returns how many of the given bytes remain after a value is written out in full. It stops as soon as the result is
+// negative.
 func room(value any, bytes int) int {
 	bytes--
 	switch v := value.(type) {
