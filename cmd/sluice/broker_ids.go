@@ -14,7 +14,7 @@ import (
 // brokerIDs is the value of a flag that names brokers: 3,4,5 or 3-5. The flag can be repeated.
 type brokerIDs []int32
 
-// maxBrokerIDs keeps a mistyped range from filling the memory.
+// maxBrokerIDs limits the number of IDs, so that a mistyped range cannot exhaust the memory.
 const maxBrokerIDs = 10_000
 
 var (
@@ -26,7 +26,7 @@ var (
 // Set implements pflag.Value. It also takes the brackets of Strimzi's annotations, as in "[3, 4]".
 func (ids *brokerIDs) Set(text string) error {
 	text = strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(text), "["), "]")
-	// An empty entry may be an unset variable of a script, so it is not skipped.
+	// An empty entry is an error, because it may come from an unset variable in a script.
 	for entry := range strings.SplitSeq(spacedHyphen.ReplaceAllString(text, "-"), ",") {
 		items := strings.FieldsFunc(entry, unicode.IsSpace)
 		if len(items) == 0 {
@@ -42,7 +42,7 @@ func (ids *brokerIDs) Set(text string) error {
 }
 
 func (ids *brokerIDs) add(item string) error {
-	// Scripts for 0.2.0 may write an ID in hexadecimal.
+	// Version 0.2.0 accepted hexadecimal IDs, so existing scripts may use them.
 	if id, err := strconv.ParseInt(item, 0, 32); err == nil && strings.HasPrefix(strings.ToLower(item), "0x") {
 		item = strconv.FormatInt(id, 10)
 	}

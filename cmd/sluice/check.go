@@ -17,7 +17,8 @@ const checkName = "check"
 
 type checkOptions struct {
 	connection connectionFlags
-	// racks has every --without-rack. If only the last one counted, a gate could pass for too few brokers.
+	// racks collects every value of --without-rack, so that a repeated flag can be refused. If only the last value counted, the
+	// check could pass without covering all the brokers that the user wants to stop.
 	racks     []string
 	diskLimit string
 	check.Options
@@ -92,7 +93,7 @@ func runCheck(cmd *cobra.Command, opts checkOptions) error {
 	defer client.Close()
 	opts.Program = strings.Fields(cmd.Root().CommandPath())
 	opts.Connection = opts.connection.arguments()
-	if opts.Output == check.FormatTable { // scripts may read both streams as JSON
+	if opts.Output == check.FormatTable { // no progress with -o json, since scripts may parse stdout and stderr together
 		opts.Progress = cmd.ErrOrStderr()
 	}
 	return kafka.Explain(check.Run(cmd.Context(), client, opts.Options, cmd.OutOrStdout()))

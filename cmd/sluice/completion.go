@@ -12,17 +12,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// offer makes the shell complete a flag with fixed values.
+// offer registers fixed values for the shell completion of a flag.
 func offer(cmd *cobra.Command, flag string, values ...string) {
 	offerFrom(cmd, flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveKeepOrder))
 }
 
 func offerFrom(cmd *cobra.Command, flag string, values cobra.CompletionFunc) {
-	_ = cmd.RegisterFlagCompletionFunc(flag, values) // a test completes each of these flags
+	_ = cmd.RegisterFlagCompletionFunc(flag, values) // fails only for a wrong flag name, which a test would catch
 }
 
-// completeOnlyPaths keeps the shell from offering files, except where a path belongs. It never asks a cluster, so
-// that the key always answers at once.
+// completeOnlyPaths turns off the completion of file names, except for flags and arguments that take a path. Completion never
+// contacts a cluster, so that the Tab key always responds immediately.
 func completeOnlyPaths(cmd *cobra.Command) {
 	if cmd.ValidArgsFunction == nil {
 		cmd.ValidArgsFunction = cobra.NoFileCompletions
@@ -45,8 +45,8 @@ func describeForCompletion(root *cobra.Command, args []string) {
 	}
 }
 
-// refuseUnknownShells adds cobra's completion command, which by itself answers an unknown shell with its help and exit
-// code 0. The command writes its scripts to the output that root has now.
+// refuseUnknownShells adds cobra's completion command, and makes it fail for an unknown shell. By default, cobra prints the help
+// and exits with 0. Set the output of root before calling this function, because the completion command keeps that writer.
 func refuseUnknownShells(root *cobra.Command) {
 	root.InitDefaultCompletionCmd()
 	completion, _, err := root.Find([]string{"completion"})
@@ -66,7 +66,7 @@ func refuseUnknownShells(root *cobra.Command) {
 	}
 }
 
-// kubeContexts offers the contexts of the kubeconfig.
+// kubeContexts returns the names of the contexts in the kubeconfig, for shell completion.
 func kubeContexts(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = cmd.Flag("kubeconfig").Value.String()

@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// connectionFlags are those of the commands that work on any Kafka.
+// connectionFlags are the flags that tell a command how to connect to a Kafka cluster.
 type connectionFlags struct {
 	bootstrapServers []string
 	commandConfig    string
@@ -35,7 +35,7 @@ func requireBootstrapServer(cmd *cobra.Command) error {
 	return nil
 }
 
-// arguments are the flags for a command that connects in the same way.
+// arguments returns the connection flags as command-line arguments, for use in suggested commands.
 func (c *connectionFlags) arguments() []string {
 	args := []string{"--bootstrap-server", strings.Join(c.bootstrapServers, ",")}
 	if c.commandConfig != "" {
@@ -55,7 +55,7 @@ func (c *connectionFlags) newClient(clientID string, warnings io.Writer) (_ *kaf
 		return nil, errors.New("--bootstrap-server is empty: name a broker, as in kafka:9092")
 	}
 	for _, server := range c.bootstrapServers {
-		if strings.Contains(server, "@") { // not quoted, because that may be a password
+		if strings.Contains(server, "@") { // the error omits the address, which may contain a password
 			return nil, errors.New("--bootstrap-server takes no credentials: write HOST:PORT, and put them into the file of --command-config")
 		}
 		address, err := brokerAddress(server, cfg.Security)
@@ -67,7 +67,8 @@ func (c *connectionFlags) newClient(clientID string, warnings io.Writer) (_ *kaf
 	return kafka.New(cfg)
 }
 
-// brokerAddress returns HOST:PORT. Like Kafka's clients, it takes an address as in advertised.listeners.
+// brokerAddress validates a bootstrap server and returns it as HOST:PORT. Like Kafka's clients, it also accepts the form
+// LISTENER://HOST:PORT of advertised.listeners.
 func brokerAddress(server string, settings security.Config) (string, error) {
 	address := strings.TrimSuffix(strings.TrimSpace(server), "/")
 	if listener, rest, found := strings.Cut(address, "://"); found {
@@ -91,8 +92,8 @@ func brokerAddress(server string, settings security.Config) (string, error) {
 
 var hostName = regexp.MustCompile(`^[\w.-]+$`)
 
-// checkListener refuses a protocol that the settings contradict. Kafka's clients ignore it, but who writes SSL://
-// expects encryption. Other names of listeners say nothing about their protocol.
+// checkListener returns an error if the listener name in an address implies a protocol that contradicts the security settings.
+// Kafka's clients ignore the name, but a user who writes SSL:// expects encryption. Names that imply no protocol are accepted.
 func checkListener(name string, settings security.Config) error {
 	usesTLS := strings.Contains(name, "SSL") || strings.Contains(name, "TLS")
 	protocol := security.ProtocolSASLPlain

@@ -9,7 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// newCopyExporterCommand is for an init container of Kafka's pods. Sluice's image has no cp.
+// newCopyExporterCommand returns the command with which an init container copies the metrics exporter into a Kafka pod. It is
+// needed because Sluice's image has no cp.
 func newCopyExporterCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     brokerpod.CopyExporter + " FROM TO",

@@ -53,7 +53,7 @@ func addStrimziCheck(mgr ctrl.Manager, opts options.Operator) error {
 		return fmt.Errorf("creating a client for the API server's schemas: %w", err)
 	}
 	check := &crds.StrimziCheck{Mapper: mgr.GetRESTMapper(), Documents: documents.OpenAPIV3WithContext(context.Background())}
-	if !opts.Namespaced() && len(opts.Controllers) > 0 { // the permission comes with the controllers
+	if !opts.Namespaced() && len(opts.Controllers) > 0 { // only the controllers' role allows recording Events
 		check.Recorder = events.For(mgr, "sluice")
 	}
 	return mgr.Add(check)

@@ -26,7 +26,7 @@ func TestEveryFlagOfEachReleaseIsAccepted(t *testing.T) {
 			t.Fatalf("%s: read %d of %d flags", record, len(flags), want)
 		}
 		for _, flag := range flags {
-			// The default of a list is printed in brackets, and an empty one cannot be written.
+			// The default of a list flag is printed in brackets. An empty list cannot be passed as a value, so use 1 instead.
 			command, argument := flag[1], flag[2]+"="+strings.NewReplacer("[]", "1", "[", "", "]", "").Replace(flag[3])
 			if command == "validate" && argument == "--policies=" {
 				argument += "policies.yaml" // every release with this flag refuses an empty value

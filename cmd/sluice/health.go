@@ -20,8 +20,8 @@ const syncWait = 200 * time.Millisecond
 
 var errNotSynced = errors.New("the caches are not synced yet")
 
-// health has the readiness and liveness checks. They do not depend on Kafka or on leadership,
-// because these pods admit the pods of Kafka: otherwise they would wait for each other forever.
+// health holds the readiness and liveness checks. The checks depend neither on Kafka nor on leader election. The operator's
+// webhooks admit the Kafka pods, so the operator and Kafka would otherwise wait for each other forever.
 type health struct {
 	alive, ready map[string]healthz.Checker
 }
@@ -57,8 +57,8 @@ type syncWaiter interface {
 	WaitForCacheSync(ctx context.Context) bool
 }
 
-// cachesSynced fails until the caches are synced for the first time. When a replica becomes the
-// leader it starts more informers, but it can still serve webhooks.
+// cachesSynced returns a check that fails until the caches have synced once, and always passes afterward. A replica starts more
+// informers when it becomes the leader, but it can still serve webhooks while they sync.
 func cachesSynced(c syncWaiter) healthz.Checker {
 	var synced atomic.Bool
 	return func(req *http.Request) error {

@@ -32,10 +32,11 @@ const (
 	flagColumn    = 28
 )
 
-// flagGroups is the annotation of a command that has a line for each group of its flags: the title, a tab, and the names.
+// flagGroups is the key of the cobra annotation that stores a command's flag groups. Each group is one line, which consists of
+// the title, a tab, and the flag names.
 const flagGroups = "flag-groups"
 
-// groupFlags lists flags under a title in the help, in the order of the calls and of the names.
+// groupFlags lists the named flags under a title in the help. Groups and flags appear in the order in which they are passed.
 func groupFlags(cmd *cobra.Command, title string, names ...string) {
 	if cmd.Annotations == nil {
 		cmd.Annotations = map[string]string{}
@@ -117,7 +118,7 @@ func visibleFlags(cmd *cobra.Command) (groups []flagGroup) {
 	return groups
 }
 
-// flagSyntax is indented so that the long names of all flags line up.
+// flagSyntax returns a flag as the help shows it, indented so that the long names of all flags line up.
 func flagSyntax(f *pflag.Flag) string {
 	written := "    --" + f.Name
 	if f.Shorthand != "" {
@@ -129,7 +130,7 @@ func flagSyntax(f *pflag.Flag) string {
 	return written
 }
 
-// flagDefault is empty if the default is a zero value.
+// flagDefault returns the default of a flag for the help, or an empty string if the default is a zero value.
 func flagDefault(f *pflag.Flag) string {
 	if slices.Contains([]string{"false", "0", "0s"}, f.DefValue) {
 		return ""
@@ -137,7 +138,8 @@ func flagDefault(f *pflag.Flag) string {
 	return strings.Trim(f.DefValue, "[]")
 }
 
-// printRow wraps a description in a column of its own. It begins on the next line if the name is too long.
+// printRow prints a name, and wraps its description in a second column. If the name is too long, the description begins on the
+// next line.
 func printRow(out io.Writer, name, description string, column int) {
 	line := "  " + name
 	if len(line)+2 > column {

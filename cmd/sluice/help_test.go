@@ -45,7 +45,8 @@ func TestHelpOfRebalanceGroupsAllFlagsAndMentionsTheRollback(t *testing.T) {
 
 func TestTheShellIsOfferedTheValuesOfFlags(t *testing.T) {
 	t.Setenv("KUBECONFIG", write(t, t.TempDir(), "config", `{"kind":"Config","apiVersion":"v1","contexts":[{"name":"prod"},{"name":"dev"}]}`))
-	// The last line is cobra's directive: with 0 the shell offers files, with 4 nothing else, and 36 also keeps the order.
+	// The last line of the output is cobra's directive: 0 lets the shell offer files, 4 turns that off, and 36 also keeps the
+	// order.
 	for typed, want := range map[string]string{
 		"rebalance -o":                    "jsonl",
 		"rebalance --throttle":            "50MB",

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// The names by which kubectl finds the plugin, and the program that completes its arguments.
+// The executable names under which kubectl looks for the plugin and for the plugin's completion helper.
 const (
 	pluginProgram     = "kubectl-sluice"
 	completionProgram = "kubectl_complete-sluice"
@@ -15,8 +15,8 @@ const (
 
 func programName(path string) string { return strings.TrimSuffix(filepath.Base(path), ".exe") }
 
-// argumentsOf returns the arguments for the command. kubectl gives the program for completion the words that were
-// typed so far, and expects the answer of cobra's hidden command.
+// argumentsOf returns the arguments to pass to cobra. When kubectl runs this program as the completion helper, it passes the
+// words typed so far, and expects the output of cobra's hidden __complete command.
 func argumentsOf(program string, args []string) []string {
 	if programName(program) == completionProgram {
 		return append([]string{cobra.ShellCompRequestCmd}, args...)
@@ -30,7 +30,7 @@ func nameAsPlugin(root *cobra.Command, program string) {
 		return
 	}
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl sluice"}
-	// Its scripts would complete the command sluice. Those of kubectl complete the plugin.
+	// Cobra's completion scripts would complete "sluice", not "kubectl sluice". kubectl's own scripts complete the plugin.
 	root.CompletionOptions.DisableDefaultCmd = true
 	for _, cmd := range root.Commands() {
 		rename := strings.NewReplacer(" sluice "+cmd.Name(), " "+cmd.CommandPath())

@@ -36,7 +36,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	case err == nil:
 		return 0
 	case errors.Is(err, errRefused), errors.Is(err, rebalance.ErrIncomplete), errors.Is(err, check.ErrFailed):
-		return 1 // the output has the reason
+		return 1 // the command has already printed the reason
 	case errors.Is(err, check.ErrUnknown), errors.Is(err, export.ErrIncomplete):
 		return 3
 	}
@@ -50,7 +50,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	} else {
 		printError(stderr, err)
 	}
-	// The other commands were released with 1 for this case.
+	// These commands exit with 2 if they cannot run. The other commands were released with exit code 1, and keep it.
 	if slices.Contains([]string{validateName, checkName, rebalanceName, exportName, statusName, explainName}, cmd.Name()) {
 		return 2
 	}

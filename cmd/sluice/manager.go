@@ -73,7 +73,7 @@ func managerOptions(opts options.Operator, source *certs.Source, log logr.Logger
 		HealthProbeBindAddress: opts.Serving.HealthProbeBindAddress,
 		LeaderElection:         opts.LeaderElect,
 		LeaderElectionID:       apiv1.LeaderLease,
-		// This is safe, because the process exits when the manager has stopped.
+		// Releasing the Lease on shutdown is safe, because the process exits as soon as the manager has stopped.
 		LeaderElectionNamespace:       opts.Namespace,
 		LeaderElectionReleaseOnCancel: true,
 	}
@@ -83,15 +83,16 @@ func newScheme() *runtime.Scheme {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, certmanagerv1.AddToScheme, apiv1.AddToScheme} {
 		if err := add(scheme); err != nil {
-			// Only if two types have the same name.
+			// Registration fails only if two types have the same name.
 			panic(fmt.Errorf("registering the API types: %w", err))
 		}
 	}
 	return scheme
 }
 
-// newInformer leaves the index of namespaces out for topics, which nothing lists by namespace alone. With very
-// many topics, it would take a large part of each garbage collection. Of ConfigMaps, it keeps stubs.
+// newInformer creates informers that use less memory than the default. KafkaTopics get no namespace index: nothing lists them by
+// namespace alone, and with very many topics the index would take a large part of each garbage collection. For ConfigMaps, the
+// informer keeps only stubs.
 func newInformer(source toolscache.ListerWatcher, of runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
 	switch of.(type) {
 	case *apiv1.KafkaTopic:
@@ -108,7 +109,7 @@ func smallCopies() toolscache.TransformFunc {
 	compactor := new(topicplan.Compactor)
 	return func(in any) (any, error) {
 		if t, ok := in.(*apiv1.KafkaTopic); ok {
-			// Compact topics share their annotations, so not even a deletion may touch them.
+			// Compacted KafkaTopics share their annotation maps, so dropLastApplied must not delete from those maps.
 			compactor.Compact(t)
 			return t, nil
 		}
@@ -116,13 +117,13 @@ func smallCopies() toolscache.TransformFunc {
 	}
 }
 
-// dropLastApplied removes an annotation of kubectl that is a copy of the whole object. The API
-// server keeps it, because users' resources are only changed with patches, which do not contain
-// it. managedFields stay, because they show who added a finalizer.
+// dropLastApplied removes kubectl's last-applied-configuration annotation, which is a copy of the whole object, from a cached
+// object. The annotation stays on the API server, because Sluice changes users' resources only with patches, which do not mention
+// it. managedFields are kept, because they show who added a finalizer.
 func dropLastApplied(in any) (any, error) {
 	object, err := meta.Accessor(in)
 	if err != nil {
-		// A tombstone, which contains an object that was in the cache before.
+		// The input is a tombstone. The object inside it was already transformed when it entered the cache.
 		return in, nil //nolint:nilerr // nothing to remove
 	}
 	if annotations := object.GetAnnotations(); annotations != nil {
@@ -138,7 +139,7 @@ func metricsOptions(opts options.Operator, source *certs.Source) metricsserver.O
 		m.SecureServing = true
 		m.FilterProvider = metrics.Guard
 		if opts.Webhooks.Enabled {
-			// Without webhooks there is no certificate, and the server issues its own.
+			// The metrics server shares the webhook certificate. Without webhooks, it generates a self-signed certificate.
 			m.TLSOpts = []func(*tls.Config){source.Configure}
 		}
 	}

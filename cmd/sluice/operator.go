@@ -77,7 +77,7 @@ func runOperator(ctx context.Context, opts options.Operator, log logr.Logger) er
 	if err != nil {
 		return err
 	}
-	// The controllers watch these kinds. A missing CRD may not be needed.
+	// The controllers watch these kinds. A missing CRD is not fatal, because the enabled controllers may not need it.
 	if err := ensureCRDs(ctx, config, opts.InstallCRDs); err != nil {
 		log.Error(err, "Not all CRDs are installed")
 	}

@@ -88,8 +88,8 @@ func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 		return err
 	}
 	defer client.Close()
-	// Ctrl-C also ends the reader of a pipe, and the next message would kill the process before it has
-	// cleaned up.
+	// Ctrl-C also ends the process that reads a piped output. The next write would then raise SIGPIPE, and kill this process
+	// before it has cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
 	stop, abandon := twoSignals(cmd.Context())
 	opts.Invocation = append(strings.Fields(cmd.CommandPath()), opts.connection.arguments()...)
@@ -102,19 +102,19 @@ func columns() int {
 	if width, _, err := term.GetSize(int(os.Stderr.Fd())); err == nil && width > 0 {
 		return width
 	}
-	return proposal.Width // the terminal does not report it
+	return proposal.Width // the terminal does not report its width
 }
 
-// twoSignals returns a context that is done after the first signal to stop the process, when
-// the terminal closes or when ctx is done, and a context that is done after the second signal.
+// twoSignals returns two contexts. The first is canceled by the first SIGINT or SIGTERM, when the terminal closes, or when ctx is
+// done. The second is canceled by the next SIGINT or SIGTERM.
 func twoSignals(ctx context.Context) (first, second context.Context) {
 	ending := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	// Otherwise the handler of main would exit at the second signal, without a message about
-	// what is left behind.
+	// Remove the signal handler of main, which would exit at the second signal without reporting what is left behind.
 	signal.Reset(ending...)
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, ending...)
-	// A broken connection may send several. With nohup they are ignored.
+	// SIGHUP never counts as the second signal, because a broken connection may send it several times. Under nohup, it stays
+	// ignored.
 	hangups := make(chan os.Signal, 1)
 	if !signal.Ignored(syscall.SIGHUP) {
 		signal.Notify(hangups, syscall.SIGHUP)

@@ -32,7 +32,7 @@ type rebalanceOptions struct {
 	rebalance.Options
 }
 
-// goalFlags each choose another goal than a balance of the whole cluster.
+// goalFlags are the flags that select a goal other than the default, which is to balance the whole cluster.
 var goalFlags = []string{"remove-brokers", "add-brokers", "remove-disks", "relieve", "leaders-only", "demote-brokers", "promote-brokers", "replication-factor"}
 
 func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
@@ -116,7 +116,7 @@ func refuseAlternatives(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// senseless lists the flags that have no meaning beside others.
+// senseless lists flags that have no effect in combination with certain other flags, and the reason to show to the user.
 var senseless = []struct {
 	flags, beside []string
 	why           string
@@ -151,7 +151,7 @@ func refuseSenseless(flags *pflag.FlagSet, opts *rebalanceOptions) error {
 	return nil
 }
 
-// parse reads the values that are more than a string.
+// parse converts the flag values that need parsing, such as the output format, the topic lists and the throttle.
 func (o *rebalanceOptions) parse() error {
 	if err := parseFormat(&o.Output, rebalance.Formats); err != nil {
 		return err
@@ -220,7 +220,7 @@ func (o *rebalanceOptions) parseFactor() error {
 	return nil
 }
 
-// parsePercent leaves share as it is if the flag is not set.
+// parsePercent parses the percentage in text, and stores it in share as a fraction. An empty text leaves share unchanged.
 func parsePercent(flag, text string, share *float64) (err error) {
 	if text == "" {
 		return nil

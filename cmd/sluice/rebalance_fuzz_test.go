@@ -40,10 +40,10 @@ var fuzzedGoals = []string{
 	"--topics t --replication-factor 3", "--remove-brokers 3",
 }
 
-// hostileText is in the syntax of JSON.
+// hostileText contains terminal escapes and GitHub Actions commands, written as the content of a JSON string.
 const hostileText = `\u001b[2J\u009b\u202e\u007f\n::error::x ##[error]y ::a::b ::c::d ::e::f ::g::h ::i::j ::k::l ::m::n ::o::p ::q::r ::s::t`
 
-// withHostileText returns a file for each of some strings, with control characters in place of it.
+// withHostileText returns one copy of the file for each of the given strings, in which hostileText replaces that string.
 func withHostileText(file string, texts ...string) (files []string) {
 	for _, text := range texts {
 		files = append(files, strings.ReplaceAll(file, `"`+text+`"`, `"`+hostileText+`"`))
@@ -73,7 +73,7 @@ func withEdits(text string, edits []byte) string {
 	return text
 }
 
-// wantPlainText fails if a terminal or a workflow of GitHub would obey the output.
+// wantPlainText fails the test if the output contains terminal escapes or GitHub Actions commands.
 func wantPlainText(t *testing.T, output string) {
 	t.Helper()
 	for line := range strings.SplitSeq(output, "\n") {
@@ -84,7 +84,7 @@ func wantPlainText(t *testing.T, output string) {
 	}
 }
 
-// planOffline runs the command in a format, and checks what holds for all input.
+// planOffline runs the command with the given output format, and checks the properties that must hold for any input.
 func planOffline(t *testing.T, input string, format int, args ...string) (out string, code int) {
 	t.Helper()
 	output := rebalance.Formats[format%len(rebalance.Formats)]
@@ -93,7 +93,7 @@ func planOffline(t *testing.T, input string, format int, args ...string) (out st
 	if code > 2 || code == 2 != strings.Contains("\n"+errOut, "\nsluice: ") {
 		t.Errorf("exit code %d\n%s", code, errOut)
 	}
-	// The input may spell the same words, also with escapes.
+	// Go jargon is allowed in an error if it may be a quotation of the input, which can also spell it with escapes.
 	if jargon := goJargon.FindString(errOut); jargon != "" && !strings.Contains(input, strings.Trim(jargon[:min(4, len(jargon))], " :")) && !strings.Contains(input, `\u`) {
 		t.Errorf("%q in %s", jargon, errOut)
 	}
@@ -137,7 +137,8 @@ func FuzzSnapshot(f *testing.F) {
 	})
 }
 
-// fuzzExecute gives files to --execute. What the command accepts and prints as a plan, it must accept again.
+// fuzzExecute passes fuzzed files to --execute. If the command accepts a file, it must also accept the plan that it prints for
+// it.
 func fuzzExecute(f *testing.F, seeds []string) {
 	for _, seed := range seeds {
 		for format := range rebalance.Formats {

@@ -11,13 +11,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 )
 
-// withExecute are the flags that do not say what to plan.
+// withExecute lists the flags that may be combined with --execute, because they do not select what to plan.
 var withExecute = []string{
 	"execute", "bootstrap-server", "command-config", "from-snapshot", "snapshot", "disk-limit", "throttle",
 	"dry-run", "yes", "stop", "plan", "output",
 }
 
-// refusePlanning refuses flags that a given plan would silently ignore.
+// refusePlanning returns an error if --execute is combined with a planning flag, which would otherwise be silently ignored.
 func refusePlanning(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
 		if flags.Changed("execute") && !slices.Contains(withExecute, f.Name) {
@@ -27,14 +27,14 @@ func refusePlanning(flags *pflag.FlagSet) (err error) {
 	return err
 }
 
-// endStream writes the result of -o jsonl for a command line that was refused. Its flags are read again, because
-// the first mistake ends the parsing.
+// endStream writes the final result line of -o jsonl after a usage error. It parses the arguments again to find the output
+// format, because the original parsing stopped at the first mistake.
 func endStream(args []string, stdout io.Writer, refusal error) {
 	flags := pflag.NewFlagSet(rebalanceName, pflag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	flags.ParseErrorsAllowlist.UnknownFlags = true
 	output := flags.StringP("output", "o", "", "")
-	_ = flags.Parse(args) // the refusal has the mistake
+	_ = flags.Parse(args) // refusal already describes any parsing error
 	if strings.EqualFold(*output, rebalance.FormatJSONL) {
 		rebalance.NewStream(stdout).End(refusal)
 	}

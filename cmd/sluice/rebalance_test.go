@@ -143,7 +143,7 @@ func TestTwoSignals(t *testing.T) {
 }
 
 func testTwoSignals(t *testing.T, signals ...os.Signal) {
-	// Under nohup, the child would ignore SIGHUP: it only inherits signals that are not caught.
+	// Catch SIGHUP here, because under nohup the child would otherwise inherit that the signal is ignored.
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, signals...)
 	defer signal.Stop(caught)

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// explainUsage replaces the errors of the flag parser by what is wrong with the arguments, and what to write instead.
+// explainUsage replaces an error of the flag parser with a message that says what is wrong and what to write instead.
 func explainUsage(cmd *cobra.Command, args []string, err error) error {
 	if dashes := wrongDashes(cmd, args); dashes != nil {
 		return dashes
@@ -43,8 +43,8 @@ func missingValue(f *pflag.Flag) error {
 	return fmt.Errorf("--%[1]s needs a value: write --%[1]s %[2]s", f.Name, strings.ToUpper(placeholder))
 }
 
-// wrongDashes finds a flag with one dash, which the parser takes for several short ones, and one with the long dash
-// that word processors make of two.
+// wrongDashes returns an error if a long flag does not begin with two hyphens. The parser would read a flag with one hyphen as
+// several short flags, and word processors replace two hyphens with a long dash.
 func wrongDashes(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
 		written, _, _ := strings.Cut(arg, "=")
@@ -56,8 +56,8 @@ func wrongDashes(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// otherNames are what Kafka's tools, kubectl and similar commands call a flag. They are only suggested, because
-// their meaning or their values may differ.
+// otherNames maps each flag to the names that Kafka's tools, kubectl and similar commands use for it. These names lead to a
+// suggestion but are not accepted as aliases, because their meaning or their values may differ.
 var otherNames = map[string][]string{
 	"bootstrap-server": {"broker-list", "brokers", "broker", "server", "servers", "zookeeper", "b"},
 	"command-config":   {"config", "consumer.config", "producer.config", "admin.config", "client-config", "properties"},
@@ -95,7 +95,7 @@ func unknownFlag(cmd *cobra.Command, unknown *pflag.NotExistError) error {
 	return errors.New(problem)
 }
 
-// nearestFlags returns the flags that are equally close to what was written.
+// nearestFlags returns the flag whose name is closest to a mistyped name, or several flags if they are equally close.
 func nearestFlags(flags *pflag.FlagSet, written string) (nearest []string) {
 	written = strings.ToLower(words.CutEnd(written, 80))
 	distances := map[string]int{}
@@ -140,14 +140,14 @@ func unknownCommand(root *cobra.Command, args []string, err error) error {
 	return fmt.Errorf("unknown command %s: begin with a command, such as %s", words.Quote(args[0]), words.OneOf(names))
 }
 
-// strayArgumentError is an argument of a command that takes only flags.
+// strayArgumentError reports a positional argument that was passed to a command that takes only flags.
 type strayArgumentError string
 
 func (e strayArgumentError) Error() string {
 	return "unexpected argument " + words.Quote(string(e))
 }
 
-// onlyFlags refuses all arguments.
+// onlyFlags is a cobra argument validator that refuses all positional arguments.
 func onlyFlags(_ *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return strayArgumentError(args[0])
@@ -155,13 +155,13 @@ func onlyFlags(_ *cobra.Command, args []string) error {
 	return nil
 }
 
-// explain goes by the flag that comes before the argument.
+// explain adds advice to the error, based on the flag that precedes the stray argument.
 func (e strayArgumentError) explain(cmd *cobra.Command, args []string) error {
 	stray := string(e)
 	f, value := flagBefore(cmd.Flags(), args, stray)
 	switch {
 	case f != nil && f.NoOptDefVal == "" && strings.HasPrefix(value, "-"):
-		return missingValue(f) // it took the next flag for its value
+		return missingValue(f) // the flag consumed the next flag as its value
 	case f != nil && f.Value.Type() == "bool" && slices.Contains([]string{"true", "false"}, stray):
 		return fmt.Errorf("%w: write --%s=%s", e, f.Name, stray)
 	case strings.Contains(stray, ":") && cmd.Flags().Lookup("bootstrap-server") != nil && !cmd.Flags().Changed("bootstrap-server"):
@@ -185,7 +185,7 @@ func secondValueAdvice(f *pflag.Flag, first, second string) string {
 	return fmt.Sprintf("--%s takes one value, without spaces", f.Name)
 }
 
-// flagBefore returns the flag whose value, or which itself, directly precedes a stray argument; nil if there is none.
+// flagBefore returns the flag that directly precedes a stray argument, and that flag's value. It returns nil if no flag does.
 func flagBefore(flags *pflag.FlagSet, args []string, stray string) (f *pflag.Flag, value string) {
 	for i := 0; i < len(args); i++ {
 		if args[i] == stray {
@@ -222,8 +222,8 @@ func refuseEmpty(flags *pflag.FlagSet) (err error) {
 	return err
 }
 
-// parseFormat takes the value of --output in any case. Some commands call the format for people "text" and others
-// "table", so each accepts both.
+// parseFormat validates and normalizes the value of --output, ignoring case. Some commands call the human-readable format "text"
+// and others call it "table", so every command accepts both names.
 func parseFormat(format *string, known []string) error {
 	if synonym := map[string]string{"text": "table", "table": "text"}[strings.ToLower(*format)]; slices.Contains(known, synonym) {
 		*format = synonym

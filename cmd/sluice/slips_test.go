@@ -37,7 +37,7 @@ func TestSlipsAreUnderstoodOrExplained(t *testing.T) {
 		code int
 		want string
 	}{
-		// Understood.
+		// Input that is accepted.
 		{"validate a.yaml", 1, "a.yaml:1: error: KafkaTopic/a"},
 		{"validate -f a.yaml b.yaml", 1, "b.yaml:1: error: KafkaTopic/b"},
 		{"validate .", 1, "b.yaml:1: error: KafkaTopic/b"},
@@ -59,7 +59,7 @@ func TestSlipsAreUnderstoodOrExplained(t *testing.T) {
 		{"rebalance --bootstrap-server CLOSED,~CLOSED", 2, refused},
 		{"rebalance --bootstrap-server SSL://CLOSED --command-config tls.properties", 2, refused},
 
-		// Ambiguous.
+		// Ambiguous input.
 		{"PLAN --throttle 50Mbps", 2, "write 6.25MB if you mean bits, or 50MB if you mean bytes"},
 		{"PLAN --throttle 50Mb/s", 2, "reads as bits"},
 		{"PLAN --throttle 1gbit", 2, "write 125MB if you mean bits"},
@@ -161,7 +161,7 @@ func TestArgumentsStayTextInErrors(t *testing.T) {
 }
 
 func TestCommandsAgreeOnTheExitCodeForAWrongFlag(t *testing.T) {
-	// top was released with 1.
+	// top keeps exit code 1, with which it was released.
 	for command, want := range map[string]int{"validate": 2, "rebalance": 2, "check": 2, "export": 2, "status": 2, "explain": 2, "top": 1} {
 		if _, stderr, code := run(t, "", command, "--no-such-flag"); code != want {
 			t.Errorf("%s exits with %d, want %d: %s", command, code, want, stderr)

@@ -15,10 +15,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// topWindow is shorter than that of a plan: somebody waits for it, and nothing is moved because of it.
+// topWindow is the default sampling time of `sluice top`. It is shorter than the default for a rebalance, because a user is
+// waiting for the result, and no replicas are moved based on it.
 const topWindow = 30 * time.Second
 
-// windows are offered for --window.
+// windows are the values that shell completion offers for --window.
 var windows = []string{"10s", "30s", "2m", "10m", "1h"}
 
 type topOptions struct {

@@ -30,7 +30,7 @@ func newTopicOnlyCommand() *cobra.Command {
 			"without effect are named in the log. A flag overrides its own variable, which is named in brackets,\n" +
 			"and this variable overrides those of Strimzi. Serves /healthy, /ready and /metrics at one address.\n" +
 			"Stops on SIGTERM or Ctrl-C.",
-		// Strimzi's Deployment runs it by this path; nobody types it.
+		// Users never type this command. Strimzi's Deployment starts it by the path of Strimzi's script.
 		Hidden: true,
 		Args:   onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -92,7 +92,7 @@ func topicOnlyManager(opts options.TopicOnly, log logr.Logger) ctrl.Options {
 	}
 }
 
-// probes are served at the address of the metrics, as in Strimzi.
+// probes holds the liveness and readiness handlers. As in Strimzi, they are served on the same address as the metrics.
 type probes struct{ healthy, ready *healthz.Handler }
 
 func newProbes() probes {
@@ -102,7 +102,7 @@ func newProbes() probes {
 	}
 }
 
-// handlers adds the handlers of the probes.
+// handlers returns the given handlers together with the handlers for /healthy and /ready.
 func (p probes) handlers(others map[string]http.Handler) map[string]http.Handler {
 	all := map[string]http.Handler{
 		"/healthy": http.StripPrefix("/healthy", p.healthy),
@@ -114,7 +114,7 @@ func (p probes) handlers(others map[string]http.Handler) map[string]http.Handler
 	return all
 }
 
-// probed is a manager whose checks are served by probes.
+// probed wraps a manager so that its health and readiness checks are registered with probes instead.
 type probed struct {
 	ctrl.Manager
 	probes probes

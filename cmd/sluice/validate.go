@@ -69,8 +69,8 @@ with 2 if it could not run.`,
 	return cmd
 }
 
-// validateGCPercent is how far the heap may grow between collections. Nearly all that a run keeps lives until its
-// end, so Go's default of 100 would double its memory.
+// validateGCPercent is the GOGC value of `sluice validate`. Nearly everything that a run retains stays live until the end, so
+// Go's default of 100 would double the memory usage.
 const validateGCPercent = 30
 
 func runValidate(cmd *cobra.Command, opts validateOptions) error {
@@ -121,7 +121,7 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 	return runErr
 }
 
-// request lists the files that the flags name.
+// request builds the validation request from the flags, and lists the new and the old files.
 func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 	req := validate.Request{Namespace: o.namespace, Rules: o.rules, WarnOnly: o.warnOnly, ExternalClusters: o.external}
 	exclude, err := validate.ParseExclude(o.exclude)
@@ -130,7 +130,7 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 	}
 	for _, path := range o.files {
 		files, err := list("", path, o.recursive, exclude, stdin)
-		// A change may remove the last manifest of a folder.
+		// With --old, an empty folder is not an error, because the change may have removed its last manifest.
 		if emptied := len(o.old) > 0 && errors.Is(err, validate.ErrNoFiles) && !hasManifests(path); err != nil && !emptied {
 			return req, err
 		}
@@ -142,7 +142,8 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 	scope := validate.Scope{Paths: o.files, OldPaths: o.old, Recursive: o.recursive, Exclude: exclude, Files: req.Files}
 	for _, path := range o.old {
 		files, err := list("--old=", path, o.recursive, exclude, nil)
-		// An empty folder can also be a failed checkout, which must not pass as a change that removes nothing.
+		// An empty --old folder is an error. It may come from a failed checkout, and the change would then seem to remove
+		// nothing.
 		if errors.Is(err, validate.ErrNoFiles) {
 			return req, fmt.Errorf("%w; if there is no previous version, leave out --old", err)
 		} else if err != nil {
@@ -155,7 +156,8 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 	return req, nil
 }
 
-// withoutOld removes the old files that lie within a folder of new ones, as with -f . --old .old.
+// withoutOld removes the old files from the list of new files. This is needed if the old folder is inside a new folder, as with
+// -f . --old .old.
 func withoutOld(files []validate.File, given, olds []string) []validate.File {
 	for _, old := range olds {
 		if !slices.ContainsFunc(given, func(name string) bool { return validate.Within(name, old) }) {
@@ -182,7 +184,7 @@ func (o validateOptions) run(ctx context.Context, req validate.Request) (*valida
 	return validate.Run(ctx, req)
 }
 
-// list returns the files at a path. In errors, the prefix comes before the path.
+// list returns the manifest files at a path, which is a file, a folder or the standard input. Errors show prefix before the path.
 func list(prefix, name string, recursive bool, exclude validate.Exclude, stdin io.Reader) ([]validate.File, error) {
 	if name == validate.Stdin {
 		if stdin == nil {
@@ -208,7 +210,7 @@ func folder(name string, recursive bool, exclude validate.Exclude) ([]validate.F
 	return files, err
 }
 
-// templates returns nothing for a path that is no folder.
+// templates returns the template files in a folder, or nothing if the path is not a folder.
 func templates(name string, recursive bool, exclude validate.Exclude) []validate.File {
 	if name == validate.Stdin {
 		return nil
@@ -236,7 +238,7 @@ func isTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// progress is a bar on a terminal.
+// progress shows a progress bar on a terminal.
 type progress struct {
 	out io.Writer
 	bar *progressbar.ProgressBar

@@ -198,7 +198,7 @@ func TestChangesOfDeploymentsGetTheirVerdicts(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		both, old, now files
-		// want has the severity and the rule of each message, and says a part of the first.
+		// want lists the severity and the rule of each message. says is a part of the first message's text.
 		want, says string
 	}{
 		"a cluster whose PVCs stay": {old: files{"k.yaml": kafka, "p.yaml": kept}, want: "warning kafka-removed warning pool-removed", says: "PVCs stay"},

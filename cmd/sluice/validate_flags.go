@@ -76,7 +76,7 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 	offerFrom(cmd, "kube-context", kubeContexts)
 }
 
-// complete adds the paths that were given as arguments, or returns why the flags are invalid.
+// complete adds the paths from the positional arguments to the files to check, and validates the flags.
 func (o *validateOptions) complete(paths []string) error {
 	if err := o.addPaths(paths); err != nil {
 		return err
@@ -87,8 +87,8 @@ func (o *validateOptions) complete(paths []string) error {
 	return cmp.Or(parseFormat(&o.output, validate.Formats), o.checkSource(), o.checkConnection(), parseKafkaVersion(&o.rules.KafkaVersion))
 }
 
-// addPaths refuses paths beside flags whose pattern the shell may have expanded: all matches but the first would be
-// checked as new files.
+// addPaths adds the positional arguments to the files to check. It refuses them together with --exclude or --old: if the shell
+// has expanded a pattern in one of those flags, all matches but the first would be checked as new files.
 func (o *validateOptions) addPaths(paths []string) error {
 	switch {
 	case len(paths) == 0:
@@ -103,7 +103,7 @@ func (o *validateOptions) addPaths(paths []string) error {
 	return nil
 }
 
-// parseKafkaVersion takes 4.3 for the newest known patch of 4.3.
+// parseKafkaVersion validates --kafka-version, and expands a minor version such as 4.3 to its newest known patch release.
 func parseKafkaVersion(version *string) error {
 	written := strings.TrimPrefix(*version, "v")
 	for _, known := range configdef.Versions() {
@@ -148,7 +148,8 @@ func (o *validateOptions) onlyPolicies() bool {
 	return o.policies != "" && len(o.files)+len(o.old)+len(o.exclude) == 0 && o.kubeContext+o.namespace == "" && !o.allNamespaces && !o.recursive
 }
 
-// singleFile is a flag that refuses an empty value and a second one. Either would silently turn checks off.
+// singleFile is the value of a flag that takes exactly one file. It refuses an empty value and a repeated flag, because either
+// would silently turn checks off.
 type singleFile struct{ path *string }
 
 func (f *singleFile) String() string { return *f.path }

@@ -82,7 +82,7 @@ func folderWrite(t *testing.T, dir string, files []folderFile) {
 	}
 }
 
-// folderCannotRun matches the only reasons for the exit code 2 that a folder of readable files can give.
+// folderCannotRun matches the only errors for which a folder of readable files may cause exit code 2.
 var folderCannotRun = regexp.MustCompile(`no file ends with|its name is not UTF-8`)
 
 // folderCheck runs the command with each format.
@@ -121,12 +121,13 @@ func folderCheck(t *testing.T, input string, args []string) {
 	}
 }
 
-// folderGoWords matches what Go prints of its types and of failed conversions. The one group that matches has the
-// part that the input must have for a message to show it: messages add punctuation, as in the path map[key].
+// folderGoWords matches Go jargon, such as type names and conversion errors. Each alternative has one group, with the text that
+// the input must contain for the match to be a mere quotation. The group omits punctuation that messages add, as in the path
+// map[key].
 var folderGoWords = regexp.MustCompile(`(strconv|parsing regexp|[uU]nmarshal|Go struct|Go value|%!|0xc0|\bu?int(?:32|64)\b|\bfloat64\b)|` +
 	`(interface) ?\{\}|<(nil)>|\b(map)\[|\[\](string)|\b(?:v1|json|yaml|resource|intstr)\.([A-Z][a-z]+)|[ "](json|yaml): `)
 
-// folderWantPlain checks that neither a terminal nor GitHub's runner would obey the output, and that it has no words of Go.
+// folderWantPlain checks that the output has no terminal escapes, no injected GitHub Actions commands, and no Go jargon.
 func folderWantPlain(t *testing.T, input, out string, annotates bool) {
 	t.Helper()
 	controls := func(r rune) bool { return r != '\t' && r != '\n' && unicode.In(r, unicode.Cc, unicode.Bidi_Control) }
@@ -158,7 +159,7 @@ func folderWantXML(t *testing.T, out string) {
 
 var folderAnnotation = regexp.MustCompile(`^::(error|warning|notice)( (file=[^:,]+)?(,line=\d+)?(,?title=[^:,]+)?)?::.`)
 
-// folderWantAnnotations wants one workflow command for each message, with its severity.
+// folderWantAnnotations checks that there is one workflow command for each message, with the message's severity.
 func folderWantAnnotations(t *testing.T, out string, messages []validate.Message) {
 	t.Helper()
 	lines := slices.Collect(strings.Lines(out))

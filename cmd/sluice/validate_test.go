@@ -70,7 +70,7 @@ func TestAdmissionCases(t *testing.T) {
 	}
 }
 
-// said reads the messages of a JSON report.
+// said returns the refusals and the warnings in a JSON report.
 func said(t *testing.T, file, report string) (refusals, warnings []cases.Said) {
 	t.Helper()
 	var r struct {
@@ -146,7 +146,7 @@ func TestValidateExitCodes(t *testing.T) {
 	write(t, dir, "broken/a.yaml", "apiVersion: kafka.strimzi.io/v1: c\n")
 	write(t, dir, "broken/b.yaml", badTopic)
 	write(t, dir, "deep/er/good.yaml", goodTopic)
-	// An option that was added in Kafka 4.2.
+	// This topic config was added in Kafka 4.2.
 	write(t, dir, "new/new.yaml", strings.Replace(goodTopic, "partitions: 3", "config: {remote.copy.lag.ms: 1000}", 1))
 	write(t, dir, "service/topic.yaml", strings.Replace(goodTopic, "partitions: 3", "config: {segment.ms: -1}", 1))
 	if err := os.MkdirAll(filepath.Join(dir, "empty"), 0o755); err != nil {
@@ -159,7 +159,7 @@ func TestValidateExitCodes(t *testing.T) {
 		args  []string
 		stdin string
 		code  int
-		want  []string // in what is printed, on either stream
+		want  []string // expected in stdout or stderr
 	}{
 		"nothing is refused":                    {args: []string{"-f", "good"}, code: 0, want: []string{"1 object checked in 1 file: 0 errors, 0 warnings"}},
 		"an error in a subfolder":               {args: []string{"-R", "-f", "good"}, code: 1, want: []string{"bad.yml:7: error: KafkaTopic/bad: spec.partitions: ", "2 objects checked"}},

@@ -24,7 +24,7 @@ func newVersionCommand() *cobra.Command {
 	}
 }
 
-// currentVersion returns the version of the release, or else that of the module.
+// currentVersion returns the version that a release build has set, or else the version of the Go module.
 func currentVersion() string {
 	if version != "" {
 		return version

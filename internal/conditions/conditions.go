@@ -1,4 +1,4 @@
-// Package conditions sets and reads the conditions in statuses.
+// Package conditions sets and reads the status conditions of resources.
 package conditions
 
 import (
@@ -15,13 +15,14 @@ func True(kind, reason, message string) apiv1.Condition {
 	return apiv1.Condition{Type: kind, Status: "True", Reason: reason, Message: message}
 }
 
-// Unready returns the condition Ready with the status False. Alone, it stands for progress.
+// Unready returns a Ready condition with the status False. Without the conditions of WithFault, it means that work is in
+// progress.
 func Unready(reason, message string) apiv1.Condition {
 	return apiv1.Condition{Type: apiv1.ConditionReady, Status: "False", Reason: reason, Message: message}
 }
 
-// WithFault adds the conditions that say that the first one does not end by itself. Argo CD reads only NotReady,
-// and Flux only Stalled.
+// WithFault appends NotReady and Stalled conditions with the reason and message of the first condition. They signal a problem
+// that will not resolve by itself. Both are needed, because Argo CD reads only NotReady, and Flux reads only Stalled.
 func WithFault(all []apiv1.Condition) []apiv1.Condition {
 	return append(all, True(apiv1.ConditionNotReady, all[0].Reason, all[0].Message), True(apiv1.ConditionStalled, all[0].Reason, all[0].Message))
 }
@@ -33,19 +34,19 @@ func WithoutFault(all []apiv1.Condition) []apiv1.Condition {
 	})
 }
 
-// HasFault reports whether the conditions have those of WithFault.
+// HasFault reports whether WithFault was applied to the conditions.
 func HasFault(all []apiv1.Condition) bool {
 	return slices.ContainsFunc(all, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionStalled })
 }
 
-// ByReason identifies the warnings of a resource that has one for each reason.
+// ByReason is an identity function for Replace. Use it for a resource that has at most one warning for each reason.
 func ByReason(c apiv1.Condition) string { return c.Reason }
 
-// ByMessage identifies the warnings of a resource that may have several with one reason.
+// ByMessage is an identity function for Replace. Use it for a resource that may have several warnings with the same reason.
 func ByMessage(c apiv1.Condition) string { return c.Message }
 
-// Replace sets the times of the conditions that replace those before, and returns them. A condition keeps its
-// time as long as its status stays. Warnings share a type, so identity tells them apart.
+// Replace sets LastTransitionTime in the conditions of next, and returns them. A condition keeps its time from before as long as
+// its status is unchanged. All warnings have the same type, so the identity function tells them apart.
 func Replace(before, next []apiv1.Condition, identity func(apiv1.Condition) string, now time.Time) []apiv1.Condition {
 	for i, c := range next {
 		same := slices.IndexFunc(before, func(b apiv1.Condition) bool {
@@ -66,7 +67,7 @@ func Ready(all []apiv1.Condition) bool {
 	return slices.ContainsFunc(all, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionReady && c.Status == "True" })
 }
 
-// PodReady reports whether a pod exists and has the condition Ready. One that is being deleted may still have it.
+// PodReady reports whether a pod is not nil and its Ready condition is True. A terminating pod may still be ready.
 func PodReady(pod *corev1.Pod) bool {
 	return pod != nil && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue

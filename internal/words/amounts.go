@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Number separates the thousands of a number: "1,200,000".
+// Number formats a number with thousands separators: "1,200,000".
 func Number(n int64) string {
 	digits := strconv.FormatInt(n, 10)
 	for i := len(digits) - 3; i > 0 && digits[i-1] != '-'; i -= 3 {
@@ -16,7 +16,7 @@ func Number(n int64) string {
 	return digits
 }
 
-// LargeCount is Count with separated thousands: "1,200 records".
+// LargeCount is like Count, but with thousands separators: "1,200 records".
 func LargeCount(n int64, noun string) string {
 	_, counted, _ := strings.Cut(Count(n, noun), " ")
 	return Number(n) + " " + counted
@@ -63,7 +63,7 @@ func ExactSize(bytes int64) string {
 	return LargeCount(bytes, "byte")
 }
 
-// SizeRoundedUp is Size for an upper bound.
+// SizeRoundedUp is like Size, but rounds up, so that the result can be used as an upper bound.
 func SizeRoundedUp(bytes int64) string {
 	step := int64(1)
 	for bytes/step >= 1000 {

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Command returns a command line for users to paste. A shell reads each word as exactly one argument, whatever it
-// contains. Every printed command that has a name, a path or a value in it is built here. Put it at the end of a
-// message, so that no punctuation is copied with it.
+// Command returns a command line for users to paste. It quotes the words so that a shell reads each as exactly one argument. Use
+// it for every printed command that contains a name, a path or a value. Put the command at the end of a message, so that no
+// punctuation is copied with it.
 func Command(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {
@@ -17,12 +17,12 @@ func Command(words ...string) string {
 	return strings.Join(quoted, " ")
 }
 
-// Kubectl returns a Command for objects of a kind in a namespace. The namespace is left out if it is empty, which
-// is how a manifest asks for that of the current context.
+// Kubectl returns a kubectl Command for the named objects of a kind. An empty namespace is omitted, so that kubectl uses the
+// namespace of the current context, as it does for a manifest without a namespace.
 func Kubectl(verb, kind string, names []string, namespace string, args ...string) string {
 	line := append([]string{"kubectl", verb, kind}, names...)
 	if strings.Contains(" "+strings.Join(names, " "), " -") {
-		// kubectl would take such a name for a flag, such as --all.
+		// kubectl would read a name that begins with a dash as a flag, such as --all, so use the form KIND/NAME.
 		line = line[:2]
 		for _, name := range names {
 			line = append(line, kind+"/"+name)
@@ -34,7 +34,7 @@ func Kubectl(verb, kind string, names []string, namespace string, args ...string
 	return Command(append(line, args...)...)
 }
 
-// plainWord means the same to sh, bash and zsh. zsh expands an equals sign at the start.
+// plainWord matches the words that need no quotes in sh, bash and zsh. zsh expands a leading equals sign, so that is excluded.
 var plainWord = regexp.MustCompile(`^[\w./:,@+-][\w./:,@+=%-]*$`)
 
 func quoteForShell(word string) string {
@@ -44,8 +44,8 @@ func quoteForShell(word string) string {
 	case Line(word) == word:
 		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 	}
-	// Dollar-single-quotes keep control characters off the terminal. No quote is left inside, so the word stays
-	// one argument even in a shell that lacks them.
+	// Use $'...' quoting, so that control characters are printed as escapes. Quotes inside the word are escaped in octal too, so
+	// the word stays one argument even in a shell that does not support this syntax.
 	var out strings.Builder
 	for _, b := range []byte(word) {
 		if b < ' ' || b > '~' || strings.IndexByte(`'\#`, b) >= 0 {

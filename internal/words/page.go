@@ -6,11 +6,12 @@ import (
 	"unicode/utf8"
 )
 
-// Wrap escapes text, and breaks it into lines between words. The first line and the others each have a prefix.
+// Wrap escapes text, and wraps it at word boundaries. first is the prefix of the first line, and others the prefix of the
+// remaining lines.
 func Wrap(first, others, text string, width int) string {
 	fields := strings.Fields(text)
 	for i := range fields {
-		fields[i] = Line(fields[i]) // any of them may begin a line
+		fields[i] = Line(fields[i]) // any word may end up at the start of a line
 	}
 	return strings.Join(fill(first, others, fields, width), "\n") + "\n"
 }
@@ -34,7 +35,7 @@ func fill(first, others string, fields []string, width int) (lines []string) {
 // PageWidth is the number of columns of a Page.
 const PageWidth = 80
 
-// Page is a report for a terminal.
+// Page builds a text report for a terminal.
 type Page struct{ strings.Builder }
 
 // Paragraph escapes and wraps text, and splits words that are longer than a line. Further lines are indented as far as
@@ -49,7 +50,7 @@ func (p *Page) Paragraph(prefix, text string) {
 	p.WriteString(Wrap(prefix, strings.Repeat(" ", len(prefix)), strings.Join(pieces, " "), PageWidth))
 }
 
-// Command writes a Command, and continues it with backslashes. An argument that is longer than a line stays whole.
+// Command writes a quoted command line, and wraps it with backslashes. An argument that is longer than a line is not split.
 func (p *Page) Command(indent string, args ...string) {
 	const continuation = ` \`
 	quoted := make([]string, len(args))

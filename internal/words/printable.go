@@ -13,9 +13,9 @@ import (
 	"unicode/utf8"
 )
 
-// Printable escapes control characters, invisible characters and invalid UTF-8, so that a string from a user, a
-// file or a broker is one line of plain text. A terminal would obey them, and Kubernetes drops a warning that has
-// them (k8s.io/apimachinery pkg/util/net, NewWarningHeader).
+// Printable escapes control characters, invisible characters and invalid UTF-8, so that a string from a user, a file or a broker
+// is one line of plain text. A terminal would interpret such characters, and Kubernetes drops a warning that contains them
+// (k8s.io/apimachinery pkg/util/net, NewWarningHeader).
 func Printable(s string) string {
 	if !strings.ContainsFunc(s, isUnprintable) {
 		return s
@@ -33,8 +33,9 @@ func Printable(s string) string {
 
 func isUnprintable(r rune) bool { return !unicode.IsPrint(r) || r == unicode.ReplacementChar }
 
-// Line makes a string safe as a line of output. It is Printable, and the runner of GitHub Actions finds no command
-// in it: that is "::" at the start, also after spaces, or "##[" anywhere (ActionCommand.cs in actions/runner).
+// Line makes a string safe to print as a line of output. In addition to what Printable does, it escapes the sequences that the
+// GitHub Actions runner reads as commands: "::" at the start, even after spaces, and "##[" anywhere (ActionCommand.cs in
+// actions/runner).
 func Line(s string) string {
 	s = strings.ReplaceAll(Printable(s), "##[", `#\x23[`)
 	if strings.HasPrefix(strings.TrimLeft(s, " "), "::") {
@@ -43,8 +44,8 @@ func Line(s string) string {
 	return s
 }
 
-// FileError puts the path of a file before an error, and drops the system call that Go adds. The prefix comes before
-// the path, as "--execute=" does.
+// FileError returns an error of the form "PATH: cause", without the name of the system call that Go adds. prefix, such as
+// "--execute=", is written before the path.
 func FileError(prefix, path string, err error) error {
 	if system, ok := err.(*fs.PathError); ok { //nolint:errorlint // what wraps it says more, and stays
 		err = system.Err
@@ -52,7 +53,8 @@ func FileError(prefix, path string, err error) error {
 	return fmt.Errorf("%s%s: %w", prefix, Printable(path), err)
 }
 
-// WriteJSON writes a value and a line break, with EscapeJSON. Without an indent that is one line.
+// WriteJSON writes a value as JSON, escaped with EscapeJSON and followed by a line break. With an empty indent, it writes one
+// line.
 func WriteJSON(w io.Writer, value any, indent string) error {
 	var encoded bytes.Buffer
 	encoder := json.NewEncoder(&encoded)

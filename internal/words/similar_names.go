@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Similar returns the names that are one edit away from what was written, in quotes, the most likely first.
+// Similar returns the names that are at most one typo away from written. They are quoted, and the most likely name comes first.
 func Similar(written string, names []string) []string {
 	var similar []string
 	for _, name := range names {
@@ -21,17 +21,17 @@ func Similar(written string, names []string) []string {
 	return similar
 }
 
-// Edits of a name, the most likely first.
+// The kinds of typo, ordered from the most likely to the least likely.
 const (
 	otherCase = iota
-	// letter is one that is dropped, added, or swapped with its neighbour.
+	// letter means that a letter was dropped, added, or swapped with its neighbor.
 	letter
-	// otherLetter is one letter instead of another.
+	// otherLetter means that one letter was replaced with another.
 	otherLetter
 	different
 )
 
-// edit returns what makes one name of another.
+// edit returns the kind of typo that turns name into written, or different if no single typo does.
 func edit(written, name string) int {
 	written, name = strings.ToLower(written), strings.ToLower(name)
 	begin, a, b := difference(written, name)
@@ -46,11 +46,11 @@ func edit(written, name string) int {
 	return different
 }
 
-// separators are between the parts of a name.
+// separators are the characters that separate the parts of a name.
 const separators = "-."
 
-// partAt returns the part of a name that has the byte at an index. With another letter, a short part is another
-// word: cluster-b is no mistyped cluster-a.
+// partAt returns the part of a name, between separators, that contains the byte at index. edit uses it because replacing a letter
+// in a short part makes a different word: cluster-b is not a typo for cluster-a.
 func partAt(name string, index int) string {
 	begin := strings.LastIndexAny(name[:index], separators) + 1
 	if length := strings.IndexAny(name[begin:], separators); length >= 0 {
@@ -59,7 +59,8 @@ func partAt(name string, index int) string {
 	return name[begin:]
 }
 
-// difference returns what is between the common beginning and the common end of two strings, and where it begins.
+// difference removes the common prefix and suffix of two strings. It returns the length of the prefix, and the rest of each
+// string.
 func difference(a, b string) (begin int, restOfA, restOfB string) {
 	for a != "" && b != "" && a[0] == b[0] {
 		a, b = a[1:], b[1:]

@@ -1,5 +1,5 @@
-// Package words writes the parts that many messages have: numbers with their nouns, sizes, lists and shortened
-// strings. It imports only the standard library, so that every package can use it.
+// Package words formats the common parts of messages: numbers with their nouns, sizes, lists and shortened strings. It imports
+// only the standard library, so that every package can use it.
 package words
 
 import (
@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// ellipsis stands for what was cut off.
+// ellipsis marks the place where a string was cut.
 const ellipsis = "…"
 
 // CutEnd shortens a string to a number of characters by cutting off its end.
@@ -21,7 +21,7 @@ func CutEnd(s string, limit int) string {
 	return string(r[:limit-1]) + ellipsis
 }
 
-// CutAfter keeps a number of characters of a string. Unlike in CutEnd, the sign for the rest does not count.
+// CutAfter keeps the first keep characters of a string. Unlike in CutEnd, the ellipsis does not count toward the limit.
 func CutAfter(s string, keep int) string {
 	if r := []rune(s); len(r) > keep {
 		return string(r[:keep]) + ellipsis
@@ -53,7 +53,7 @@ func Quote(s string) string {
 	return strconv.Quote(CutMiddle(s, 80))
 }
 
-// Limits of lists.
+// Limits for the number of items that List and Named show.
 const (
 	// Few is the usual limit.
 	Few = 5
@@ -70,7 +70,7 @@ func Join[T any](items []T, separator string) string {
 	return strings.Join(texts, separator)
 }
 
-// List names items up to a limit, and counts the others: "a, b and 3 more".
+// List joins up to limit items, and counts the remaining items: "a, b and 3 more".
 func List[T any](items []T, limit int) string {
 	if len(items) <= limit {
 		return Join(items, ", ")
@@ -78,7 +78,7 @@ func List[T any](items []T, limit int) string {
 	return Join(items[:limit], ", ") + " and " + strconv.Itoa(len(items)-limit) + " more"
 }
 
-// Named is a List after its noun: "topic a", or "topics a, b and 3 more".
+// Named returns a noun followed by a List: "topic a", or "topics a, b and 3 more".
 func Named[T any](noun string, items []T, limit int) string {
 	return plural(len(items), noun) + " " + List(items, limit)
 }
@@ -88,7 +88,7 @@ func Brokers(ids []int32, limit int) string {
 	return Named("broker", ids, limit)
 }
 
-// OneOf joins words as a choice.
+// OneOf joins alternatives: "a, b or c".
 func OneOf(all []string) string {
 	if len(all) == 1 {
 		return all[0]

@@ -1,5 +1,5 @@
-// Package check is `sluice check`: it prints what is broken in a Kafka cluster, what would break without each broker
-// and rack, and the risks.
+// Package check implements `sluice check`. It prints what is broken in a Kafka cluster, what would break if any one broker or
+// rack failed, and other risks.
 package check
 
 import (
@@ -34,17 +34,18 @@ var (
 
 // Options are the flags of the command.
 type Options struct {
-	// WithoutBrokers and WithoutRack limit the verdict to one outage, that of all these brokers together.
+	// WithoutBrokers and WithoutRack turn the check into a gate: it then only decides whether all of these brokers can be stopped
+	// at the same time.
 	WithoutBrokers []int32
 	WithoutRack    string
 	// ExcludedTopics are names or regular expressions, as in a placement.Scope.
 	ExcludedTopics []string
-	// DiskLimit is the share below which a disk is no risk; zero for the default.
+	// DiskLimit is the disk usage, as a fraction, below which a disk is not reported as a risk. Zero selects the default.
 	DiskLimit float64
 	Output    string
-	// Program and Connection are the first words and the connection flags of the commands that are suggested.
+	// Program and Connection are the program name and the connection flags to use in suggested commands.
 	Program, Connection []string
-	// Progress, if set, gets a line when Kafka is slow to answer.
+	// Progress, if set, receives a message when Kafka is slow to answer.
 	Progress io.Writer
 }
 
@@ -53,7 +54,7 @@ func (o Options) isGate() bool { return len(o.WithoutBrokers) > 0 || o.WithoutRa
 // Verdict is the overall result.
 type Verdict string
 
-// Verdicts. A problem counts for more than a gap in what was observed.
+// The possible verdicts. Failed takes precedence over Unknown.
 const (
 	Passed  Verdict = "Passed"
 	Failed  Verdict = "Failed"
@@ -72,21 +73,21 @@ type Result struct {
 	Unknown        []Problem       `json:"unknown"`
 	Notices        []Problem       `json:"notices"`
 	Quorum         Quorum          `json:"quorum"`
-	// ExcludedTopics are those that --exclude-topics has matched.
+	// ExcludedTopics are the topics that matched --exclude-topics.
 	ExcludedTopics []string `json:"excludedTopics"`
 }
 
-// Quorum is what is known of the controllers.
+// Quorum describes the controller quorum.
 type Quorum struct {
-	// Checked is false if the quorum could not be seen, and the verdict says nothing about it.
+	// Checked is false if the quorum could not be read. The verdict then does not cover the quorum.
 	Checked bool `json:"checked"`
-	// Leader is missing unless a controller is known to be active.
+	// Leader is the ID of the active controller. It is nil unless a controller is known to be active.
 	Leader *int32  `json:"leader,omitempty"`
 	Voters []int32 `json:"voters,omitempty"`
 	// Behind are the voters that are down or not caught up.
 	Behind []int32 `json:"behind,omitempty"`
 
-	// dedicated are the voters that are no brokers.
+	// dedicated are the voters that are not also brokers.
 	dedicated []int32
 }
 
@@ -136,7 +137,7 @@ func Run(ctx context.Context, kafka health.Kafka, opts Options, out io.Writer) e
 	return nil
 }
 
-// progressDelay is longer than the check of a healthy cluster takes.
+// progressDelay is the time after which the progress message is printed. A healthy cluster is checked in less time.
 const progressDelay = 3 * time.Second
 
 func (o Options) observe(ctx context.Context, kafka health.Kafka) (*health.Cluster, error) {
@@ -148,7 +149,8 @@ func (o Options) observe(ctx context.Context, kafka health.Kafka) (*health.Clust
 	return health.Observe(ctx, kafka)
 }
 
-// checkNames refuses a node or a rack that does not exist. Nothing would break without it, so a typo would pass.
+// checkNames returns an error if the flags name a node or a rack that does not exist. Stopping such a node would break nothing,
+// so a typo would otherwise pass the check.
 func (o Options) checkNames(cluster *health.Cluster) error {
 	const maxNamed = 20
 	var brokers []int32
@@ -156,7 +158,8 @@ func (o Options) checkNames(cluster *health.Cluster) error {
 		brokers = append(brokers, b.ID)
 	}
 	q := quorumOf(cluster)
-	// The ID may be that of a controller. Without the list of voters, such a gate cannot pass anyway.
+	// Without an active controller, the voters are unknown, so an unknown ID may belong to a controller. The gate cannot pass in
+	// that state anyway.
 	if missing := brokerids.Without(o.WithoutBrokers, slices.Concat(brokers, q.Voters)); len(missing) > 0 && !cluster.LacksController() {
 		nodes := words.Brokers(brokers, maxNamed)
 		if len(q.dedicated) > 0 {

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-// newCluster puts the brokers into the racks in turn. Topics have a minimum of 2.
+// newCluster assigns the brokers to the racks in turn. Topics have a min.insync.replicas of 2.
 func newCluster(brokers int, racks ...string) *simulated.Cluster {
 	opts := simulated.Options{Topics: simulated.TopicConfig{MinInSync: 2}}
 	for id := range brokers {

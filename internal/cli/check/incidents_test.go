@@ -24,7 +24,7 @@ func newFourBrokers(opts simulated.Options) *simulated.Cluster {
 
 var minimumOfTwo = simulated.Options{Topics: simulated.TopicConfig{MinInSync: 2}}
 
-// result does not wait for a second reading.
+// result runs the check and returns its result, without waiting in real time for the second reading of the cluster.
 func result(t *testing.T, c *simulated.Cluster, opts Options) (r Result) {
 	t.Helper()
 	opts.Output = FormatJSON
@@ -104,7 +104,7 @@ func TestAGatePassesWhereTheQuorumIsHiddenAndSaysSo(t *testing.T) {
 	}
 }
 
-// The brokers take turns, so each scene is checked several times.
+// Requests go to the brokers in turn, so each scenario is checked several times.
 func TestStaleMetadataNeverPassesAStopThatBlocksWrites(t *testing.T) {
 	for name, test := range map[string]struct {
 		release simulated.Release

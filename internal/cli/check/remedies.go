@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Problem is a finding with what to do about it.
+// Problem is a finding together with its remedy.
 type Problem struct {
 	health.Finding
 	Remedy string `json:"remedy"`
@@ -25,18 +25,18 @@ type Problem struct {
 	LastResort string `json:"lastResort,omitempty"`
 }
 
-// maxCommands limits the lines of a command, and maxTopics the topics in a line to what Linux accepts in one argument.
-// The next check prints the rest.
+// maxCommands limits the number of commands that are suggested for one problem. maxTopics limits the topics in one command, so
+// that the list fits into a single argument on Linux. The next check prints the remaining commands.
 const maxCommands, maxTopics = 5, 400
 
-// offer ends the remedy with a lead-in, and returns the commands that follow it.
+// offer appends leadIn and a colon to the remedy, and returns up to maxCommands commands, one per line.
 func (p *Problem) offer(leadIn string, commands ...string) string {
 	p.Remedy = strings.TrimSuffix(strings.TrimSpace(p.Remedy+" "+leadIn), ".") + ":"
 	return strings.Join(commands[:min(len(commands), maxCommands)], "\n")
 }
 
-// advisor adds commands to the remedies. It prints a command only if the present state lets it work, so it needs the
-// cluster with its excluded topics.
+// advisor adds commands to the remedies. It suggests a command only if the command can work in the cluster's current state, so it
+// needs the whole cluster, including the excluded topics.
 type advisor struct {
 	*health.Cluster
 	opts    Options
@@ -57,7 +57,7 @@ func (a advisor) problems(found []health.Finding) []Problem {
 	problems := make([]Problem, len(found))
 	for i, f := range found {
 		problems[i] = Problem{Finding: f, Remedy: f.Kind.Remedy()}
-		// Every change needs a controller, and stale metadata may show problems that are over.
+		// No command can work without an active controller, and stale metadata may show problems that are already resolved.
 		if !a.LacksController() && a.Stale == nil {
 			a.addCommand(&problems[i])
 		}
@@ -70,7 +70,7 @@ func (a advisor) addCommand(p *Problem) {
 	case health.OfflinePartitions:
 		a.explainUncleanElection(p)
 	case health.BrokersDown, health.ReassignmentsStuck:
-		// One command names all of them, because a reassignment may depend on several.
+		// A single command removes all brokers that are down, because one reassignment may depend on several of them.
 		if down := a.BrokersDown(); len(p.Brokers) > 0 {
 			a.offerRemoval(p, "If you have lost "+words.Brokers(down, words.Few)+" for good", down)
 		}
@@ -89,7 +89,7 @@ func (a advisor) addCommand(p *Problem) {
 	case health.DisksNearlyFull:
 		a.offerRelief(p)
 	case health.LeftoverThrottles:
-		if !slices.ContainsFunc(a.Partitions, func(q observed.Partition) bool { return q.Reassigning() }) { // of an excluded topic
+		if !slices.ContainsFunc(a.Partitions, func(q observed.Partition) bool { return q.Reassigning() }) { // an excluded topic may be moving
 			p.Command = p.offer("", a.rebalance("--stop"))
 		}
 	case health.BrokersDemoted:
@@ -99,8 +99,9 @@ func (a advisor) addCommand(p *Problem) {
 	}
 }
 
-// offerMove holds commands back while `sluice rebalance` would refuse them: if no disk has room, or during a reassignment.
-// It replaces only reassignments that add a replica to a broker that it removes, and passes over those without a leader.
+// offerMove suggests commands that move replicas, unless `sluice rebalance` would refuse to run them. It would refuse if no disk
+// has room, or if a reassignment is in flight. Two kinds of reassignment do not block it: it replaces those that add a replica to
+// a broker that is being removed, and it ignores those of partitions without a leader.
 func (a advisor) offerMove(p *Problem, leadIn string, removed []int32, commands ...string) {
 	if slices.ContainsFunc(a.Partitions, func(q observed.Partition) bool {
 		return q.Reassigning() && (q.Unlisted || q.Leader >= 0 && len(brokerids.Both(q.Adding, removed)) == 0)
@@ -115,7 +116,7 @@ func (a advisor) offerMove(p *Problem, leadIn string, removed []int32, commands 
 	p.Command = p.offer(leadIn, commands...)
 }
 
-// hasDiskBelow is also true for a disk of unknown size.
+// hasDiskBelow reports whether a running broker has a usable disk whose usage is below share, or whose size is unknown.
 func (a advisor) hasDiskBelow(share float64) bool {
 	return slices.ContainsFunc(a.running, func(id int32) bool {
 		dirs, _ := a.LogDirs[id].Get()
@@ -143,7 +144,7 @@ func (a advisor) offerRemoval(p *Problem, condition string, removed []int32) {
 
 func factor(p *observed.Partition) int { return len(p.Replicas) - len(p.Removing) }
 
-// offerRelief needs a disk that is below the level to which the command relieves the others.
+// offerRelief suggests `sluice rebalance --relieve 80%`, provided that some disk is below that limit and can take replicas.
 func (a advisor) offerRelief(p *Problem) {
 	if !a.hasDiskBelow(placement.DefaultDiskLimit) {
 		p.Remedy += " No disk is below 80%."
@@ -152,8 +153,9 @@ func (a advisor) offerRelief(p *Problem) {
 	a.offerMove(p, "", nil, a.rebalance(append([]string{"--relieve", "80%"}, a.exclusions()...)...))
 }
 
-// offerMoreReplicas aims at three replicas, and at one more than min.insync.replicas. For a topic that has three, it
-// suggests a lower minimum. That is never 1, with which one failed disk can lose acknowledged records.
+// offerMoreReplicas suggests a replication factor of three, or of min.insync.replicas plus one if that is higher. If a topic
+// already has three or more replicas, it suggests lowering min.insync.replicas instead. It never suggests a minimum of 1, because
+// a single failed disk could then lose acknowledged records.
 func (a advisor) offerMoreReplicas(p *Problem) {
 	byFactor := map[int][]string{}
 	var raise, lower []string
@@ -185,7 +187,7 @@ func (a advisor) offerMoreReplicas(p *Problem) {
 	}
 }
 
-// explainUncleanElection says what is left if the brokers that were last in sync never return.
+// explainUncleanElection describes the options for offline partitions if the brokers that were last in the ISR never return.
 func (a advisor) explainUncleanElection(p *Problem) {
 	var elections, lost []string
 	for _, topic := range p.Partitions {
@@ -217,7 +219,7 @@ func (a advisor) exclusions() []string {
 	return flags
 }
 
-// move is a rebalance that copies replicas.
+// move returns a `sluice rebalance` command that copies replicas, and passes on the disk limit of the check.
 func (a advisor) move(flags ...string) string {
 	if a.DiskLimit > 0 {
 		flags = append(flags, "--disk-limit", fmt.Sprintf("%.4g%%", 100*a.DiskLimit))
@@ -229,7 +231,7 @@ func (a advisor) rebalance(flags ...string) string {
 	return words.Command(slices.Concat(a.opts.Program, []string{"rebalance"}, a.opts.Connection, flags)...)
 }
 
-// kafkaTool returns a command of Kafka's distribution.
+// kafkaTool returns a command line for one of Kafka's own tools, with the connection flags.
 func (a advisor) kafkaTool(name string, flags ...string) string {
 	connection := slices.Clone(a.opts.Connection)
 	// This tool knows --command-config only from Kafka 4.2 on (KIP-1147).

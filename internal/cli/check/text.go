@@ -12,10 +12,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxRows limits the table of outages to the worst.
+// maxRows limits the table of outages to the worst ones, and also limits lists of names.
 const maxRows = 20
 
-// maxCommandLength is about twelve lines of a screen.
+// maxCommandLength is the length of the longest command that is printed, which is about twelve lines on a screen.
 const maxCommandLength = 1000
 
 type page struct{ words.Page }
@@ -52,7 +52,7 @@ func (r *Result) text(opts Options) string {
 	return p.String()
 }
 
-// stoppedNodes names the nodes of a gate.
+// stoppedNodes names the nodes that --without-brokers or --without-rack selects, such as "brokers 3, 4".
 func (r *Result) stoppedNodes() string {
 	nodes, noun := r.Without[0].Brokers, "node"
 	switch len(brokerids.Without(nodes, r.Quorum.dedicated)) {
@@ -82,7 +82,7 @@ func (r *Result) summary(isGate bool) string {
 	return "nothing is broken, and no partition depends on one broker"
 }
 
-// includesRacks is false for a cluster with fewer than two racks.
+// includesRacks reports whether any of the outages is a rack failure. None is if the cluster has fewer than two racks.
 func includesRacks(outages []health.Outage) bool {
 	return slices.ContainsFunc(outages, func(o health.Outage) bool { return o.Rack != "" })
 }

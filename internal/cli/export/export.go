@@ -23,7 +23,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Admin is the part of the Kafka client that an export needs. All of it only reads.
+// Admin is the part of the Kafka client that an export needs. All of its methods are read-only.
 type Admin interface {
 	Partitions(ctx context.Context) ([]observed.Partition, error)
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
@@ -39,16 +39,16 @@ type Options struct {
 	Cluster, Namespace string
 	// Scope selects topics.
 	Scope placement.Scope
-	// Folder gets a file for each topic. If it is empty, the manifests are printed.
+	// Folder is the directory in which one file per topic is written. If it is empty, the manifests are printed.
 	Folder string
-	// Policies decide which inherited values the manifests state.
+	// Policies determine which inherited config values are written into the manifests.
 	Policies policy.Set
 }
 
 // ErrIncomplete means that some topics could not be read, and were left out.
 var ErrIncomplete = errors.New("some topics were not exported")
 
-// Run writes the manifests, sorted by topic. Everything else that there is to say goes to notes.
+// Run writes the manifests, sorted by topic. Remarks and the summary are written to notes.
 func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) error {
 	e := exporter{Options: opts, admin: admin, notes: notes}
 	topics, err := e.listTopics(ctx)
@@ -56,7 +56,7 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 		return err
 	}
 	names := slices.Sorted(maps.Keys(topics))
-	// Naming configs keeps the answer from holding all inherited ones.
+	// Request only the inherited configs that are needed. Otherwise the response would contain all of them for every topic.
 	inherited := append(opts.Policies.BoundedConfigs(), effective.CleanupPolicy)
 	configs, err := admin.TopicConfigs(ctx, names, inherited...)
 	if err != nil {
@@ -100,7 +100,8 @@ type exporter struct {
 	Options
 	admin Admin
 	notes io.Writer
-	// reassignmentsHidden reports that the user may not list the reassignments in flight, or that the service cannot.
+	// reassignmentsHidden is true if the reassignments in flight could not be listed, because the user lacks the permission or
+	// the Kafka service does not support the request.
 	reassignmentsHidden bool
 	// unevenDefaults has the configs for which the brokers have different defaults.
 	unevenDefaults map[string]bool
@@ -141,7 +142,7 @@ func (e *exporter) listTopics(ctx context.Context) (map[string][]observed.Partit
 		e.notef("note: there may be more topics, because Kafka lists only those that this user may describe")
 	}
 	for _, entry := range e.Scope.Topics {
-		matches, _ := placement.MatchAny([]string{entry}) // as in the filter
+		matches, _ := placement.MatchAny([]string{entry}) // TopicFilter has already validated the pattern
 		if !slices.ContainsFunc(partitions, func(p observed.Partition) bool { return matches(p.Topic) }) {
 			return nil, fmt.Errorf("--topics: no topic matches %s: check its spelling", words.Quote(entry))
 		}
@@ -173,8 +174,8 @@ func (e *exporter) write(manifests []manifest, out io.Writer) error {
 	return nil
 }
 
-// createFile never replaces a file, which someone may have edited. It leaves no partial file, which would be a valid
-// manifest without some configs.
+// createFile writes a new file. It never replaces an existing file, which someone may have edited. If writing fails, it removes
+// the file, because a truncated file could be a valid manifest that lacks some configs.
 func createFile(path string, text []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err

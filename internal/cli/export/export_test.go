@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// listing is a Kafka that shows these partitions, and refuses the configs of the topic "secret".
+// listing is a fake Kafka that has the given partitions, and refuses to describe the configs of the topic "secret".
 type listing struct {
 	partitions []observed.Partition
 	// reassignmentsErr keeps the reassignments from being listed.

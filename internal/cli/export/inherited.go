@@ -13,8 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// stateInherited adds the inherited values that the policies need in a manifest, because admission does not know the
-// defaults of an external cluster. It adds no others, since a stated value no longer follows the cluster's default.
+// stateInherited writes inherited config values into a manifest if the policies require them, because admission does not know the
+// defaults of an external cluster. It adds no other inherited values, since a value in the manifest no longer follows the
+// cluster's default.
 func (e *exporter) stateInherited(m *manifest, configs observed.TopicConfigs) {
 	state := func(name string) bool {
 		config, shown := configs[name]

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
 )
 
-// inheriting is a Kafka whose topic "a" sets no config.
+// inheriting is a fake Kafka whose topic "a" inherits all of its configs.
 type inheriting struct {
 	listing
 	cleanup string

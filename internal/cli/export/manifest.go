@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// manifest is a KafkaTopic with its fields in the order in which people write them. It is written with the YAML library
-// that kubectl reads with, which knows that a name such as "on" or "1e3" needs quotes.
+// manifest is a KafkaTopic with its fields in the order in which people usually write them. It is encoded with the same YAML
+// library that kubectl uses, so that names such as "on" or "1e3" are quoted.
 type manifest struct {
 	APIVersion string `yaml:"apiVersion"`
 	Kind       string `yaml:"kind"`
@@ -60,8 +60,8 @@ func (e *exporter) manifestOf(topic string, partitions []observed.Partition, con
 	return m
 }
 
-// replicationFactor returns 0 unless applying the number surely moves no replica. During a reassignment, Kafka lists both
-// the old replicas and the new ones, and the new ones are not in sync yet.
+// replicationFactor returns the replication factor of a topic, or 0 if applying that factor could move replicas. During a
+// reassignment, Kafka lists both the old and the new replicas, and the new replicas are not in the ISR yet.
 func (e *exporter) replicationFactor(partitions []observed.Partition) int {
 	factor := len(partitions[0].Replicas) - len(partitions[0].Removing)
 	for _, p := range partitions {
@@ -74,8 +74,8 @@ func (e *exporter) replicationFactor(partitions []observed.Partition) int {
 
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 
-// resourceName is the topic's name if Kubernetes allows it. Otherwise it ends with a hash, so that Orders and ORDERS stay
-// apart, and each has the same name in every export.
+// resourceName returns the topic's name if that is a valid Kubernetes name. Otherwise it returns a sanitized name that ends with
+// a hash, so that Orders and ORDERS get different names, which are the same in every export.
 func resourceName(topic string) string {
 	if len(validation.IsDNS1123Subdomain(topic)) == 0 {
 		return topic

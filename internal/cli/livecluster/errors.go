@@ -36,12 +36,13 @@ func explain(cause error, format string, args ...any) error {
 	return explained{words.Printable(fmt.Sprintf(format, args...)), []error{cause}}
 }
 
-// notKnown is validate.ErrNotKnown with a reason.
+// notKnown returns an error with the given message that matches validate.ErrNotKnown.
 func notKnown(cause error, format string, args ...any) error {
 	return explain(errors.Join(validate.ErrNotKnown, cause), format, args...)
 }
 
-// findContext returns the name of a context, or of the current one, if the kubeconfig can be read and has it.
+// findContext checks that the kubeconfig can be read and contains the named context, and returns the context's name. An empty
+// name selects the current context.
 func findContext(rules *clientcmd.ClientConfigLoadingRules, name string) (string, error) {
 	files := strings.Join(rules.GetLoadingPrecedence(), ", ")
 	config, err := rules.Load()
@@ -66,7 +67,7 @@ func findContext(rules *clientcmd.ClientConfigLoadingRules, name string) (string
 	return "", explain(nil, "the kubeconfig has no context %q: it has %s", name, words.List(names, words.Few))
 }
 
-// first returns the first error of a list of Kubernetes, which errors.As does not enter.
+// first returns the first error of a Kubernetes Aggregate, which errors.As cannot unwrap. It returns other errors unchanged.
 func first(err error) error {
 	if list, ok := errors.AsType[utilerrors.Aggregate](err); ok && len(list.Errors()) > 0 {
 		return list.Errors()[0]
@@ -74,7 +75,7 @@ func first(err error) error {
 	return err
 }
 
-// unusable returns the error for a context that exists, and of which no client can be made.
+// unusable explains why no client can be created for a context that exists in the kubeconfig.
 func unusable(name string, err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](first(err)); ok {
 		return explain(err, "context %q needs the file %s, which cannot be read (%v): correct the kubeconfig", name, pathErr.Path, pathErr.Err)
@@ -85,8 +86,8 @@ func unusable(name string, err error) error {
 	return explain(err, "context %q cannot be used (%s): correct the kubeconfig", name, lastCause(first(err)))
 }
 
-// failed explains why a request has failed, and returns nil for nil. What this user may not read, or what the cluster
-// does not have, is validate.ErrNotKnown: everything else is validated nevertheless.
+// failed explains why a request has failed, and returns nil if err is nil. If the user lacks a permission, or the cluster lacks
+// the kind or the object, the result matches validate.ErrNotKnown, so that validation continues without that data.
 func (c *Cluster) failed(what string, err error) error {
 	status, answered := errors.AsType[*apierrors.StatusError](err)
 	switch {
@@ -108,7 +109,8 @@ func (c *Cluster) failed(what string, err error) error {
 	return explain(err, "the answer of %s to the request for %s cannot be read: check the server and its objects with kubectl", c.server, what)
 }
 
-// answerOf returns the words of the API server. The client drops them during discovery, and says only "unknown".
+// answerOf returns the API server's error message, or the HTTP status if the client has dropped the message. During discovery,
+// the client reports only "unknown".
 func answerOf(status *apierrors.StatusError) string {
 	if code := int(status.Status().Code); apierrors.IsUnexpectedServerError(status) {
 		return fmt.Sprintf("HTTP status %d (%s)", code, http.StatusText(code))
@@ -128,7 +130,8 @@ func (c *Cluster) unreachable(err error) error {
 	return explain(err, "the API server %s of context %q cannot be reached (%s): %s", c.server, c.context, why, fix)
 }
 
-// lastCause returns the end of a chain of errors. Kubernetes' client joins many of them only as text.
+// lastCause returns the innermost cause in an error's text. The Kubernetes client joins many errors only as text, so they cannot
+// be unwrapped.
 func lastCause(err error) string {
 	line, _, _ := strings.Cut(err.Error(), "\n")
 	parts := strings.Split(line, ": ")

@@ -15,13 +15,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// kubeconfig has the context prod.
+// kubeconfig returns a kubeconfig with one context, named prod.
 func kubeconfig(cluster, user string) string {
 	return fmt.Sprintf("apiVersion: v1\nkind: Config\nclusters: [{name: c, cluster: {%s}}]\nusers: [{name: u, user: {%s}}]\n"+
 		"contexts: [{name: prod, context: {cluster: c, user: u}}]\n", cluster, user)
 }
 
-// listTopics returns the first error of a run with a kubeconfig, and its text with DIR for the folder of the file.
+// listTopics lists the KafkaTopics with a kubeconfig, and returns the first error. It also returns the error's text, in which DIR
+// replaces the folder of the kubeconfig.
 func listTopics(t *testing.T, config, context string) (string, error) {
 	t.Helper()
 	dir := t.TempDir()

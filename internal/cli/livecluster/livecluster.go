@@ -1,5 +1,5 @@
-// Package livecluster reads the existing objects for `sluice validate` and `sluice status` from a
-// Kubernetes API server. It only reads, and of Secrets only whether they exist.
+// Package livecluster reads the existing objects for `sluice validate` and `sluice status` from a Kubernetes API server. It never
+// writes. For Secrets, it only checks whether they exist.
 package livecluster
 
 import (
@@ -33,13 +33,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation"
 )
 
-// Cluster is a Kubernetes cluster that is read from.
+// Cluster is a read-only client for a Kubernetes cluster.
 type Cluster struct {
 	reader    client.Client
 	discovery *discovery.DiscoveryClient
-	// context and server are for messages.
+	// context and server are the kubeconfig context and the API server's address, for error messages.
 	context, server string
-	// schemas are read once, when they are needed.
+	// schemas caches the OpenAPI document, which is read on first use.
 	schemas    *served.Document
 	schemasErr error
 	clock      *serverClock
@@ -47,14 +47,14 @@ type Cluster struct {
 
 var _ validate.Cluster = (*Cluster)(nil)
 
-// pageSize bounds a single answer of the API server.
+// pageSize is the maximum number of objects in one list response.
 const pageSize = 500
 
-// requestTimeout bounds the wait for it.
+// requestTimeout limits the duration of each request to the API server.
 const requestTimeout = time.Minute
 
-// Open uses a context of a kubeconfig: the given file, else $KUBECONFIG, else the one in the
-// home directory. An empty name is the current context. It also returns the context's namespace.
+// Open returns a client for a kubeconfig context, and the namespace of that context. It reads the given kubeconfig file, or else
+// $KUBECONFIG, or else the file in the home directory. An empty context selects the current context.
 func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err error) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = kubeconfig
@@ -69,7 +69,7 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	if namespace, _, err = loaded.Namespace(); err != nil {
 		return nil, "", unusable(context, err)
 	}
-	// The API server itself is fair between its clients.
+	// Disable client-side rate limiting, because the API server already shares its capacity fairly among clients.
 	config.QPS = -1
 	config.Timeout = requestTimeout
 	clock := &serverClock{}
@@ -174,12 +174,12 @@ func (c *Cluster) Facts(ctx context.Context, namespace string) (map[string]facts
 		if f, err := facts.Decode(cm); err == nil && cm.Name == facts.Name(cluster) {
 			published[cluster] = f
 		}
-		return nil // facts that cannot be read are not known
+		return nil // facts that cannot be decoded are skipped
 	})
 	return published, err
 }
 
-// pages calls do for every item of a list. An empty namespace means all.
+// pages lists objects page by page, and calls do for each object. An empty namespace selects all namespaces.
 func (c *Cluster) pages(ctx context.Context, kind string, list client.ObjectList, namespace string, labels client.MatchingLabels, do func(runtime.Object) error) error {
 	what := kind + "s in all namespaces"
 	if namespace != "" {
@@ -228,8 +228,8 @@ func (c *Cluster) HasCertManager() (bool, error) {
 	return installed, c.failed("the kinds of cert-manager", err)
 }
 
-// askable returns an error for names that no object can have: the client's own one for them
-// looks as if the cluster failed.
+// askable returns validate.ErrNotKnown for a name that no object can have. The client's own error for such a name would look like
+// a failure of the cluster.
 func askable(names ...string) error {
 	for _, name := range names {
 		if name == "" {

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// The cluster has no reader: a request would panic.
+// The Cluster has no client, so any request would panic.
 func TestNamesThatNoObjectCanHave(t *testing.T) {
 	t.Parallel()
 	for name, at := range map[string][2]string{

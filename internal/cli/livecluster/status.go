@@ -42,7 +42,8 @@ func (c *Cluster) failedQuery(q status.Query, err error) error {
 // Now implements status.Kubernetes.
 func (c *Cluster) Now() time.Time { return time.Now().Add(time.Duration(c.clock.offset.Load())) }
 
-// serverClock follows the Date of the API server's answers. A Lease lasts seconds, and a laptop's clock can be off by more.
+// serverClock tracks the API server's time from the Date header of its responses. The local clock is not good enough to tell
+// whether a Lease has expired: a Lease lasts only seconds, and a laptop's clock can be off by more.
 type serverClock struct{ offset atomic.Int64 }
 
 func (c *serverClock) readDates(next http.RoundTripper) http.RoundTripper { return dateReader{c, next} }

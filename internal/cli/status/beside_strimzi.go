@@ -29,7 +29,7 @@ func (c *cluster) addScaling(r *Cluster) {
 		item.Message = subject + ": " + strings.TrimPrefix(item.Message, subject+": ")
 		r.Moving = append(r.Moving, withProgress(item, c.data(name)))
 	case blocker.Cause == moves.NotEnabled, blocker.Cause == moves.ReconciliationPaused, blocker.Cause == moves.NotStarted:
-		// The conditions of the Kafka say what there is to say.
+		// The conditions of the Kafka already report these cases.
 	case blocker.Blocks():
 		if record.State != strimziscaling.Paused {
 			item = Item{Reason: strimziscaling.Paused}
@@ -54,8 +54,8 @@ func (c *cluster) addScaling(r *Cluster) {
 	}
 }
 
-// isAheadOf reports whether the pools were scaled after the operator last found nothing to do. From then on, the record
-// would not list a leaving broker as known, unless Sluice does not empty it.
+// isAheadOf reports whether the node pools were scaled after the operator last recorded that it had nothing to do. Once the
+// operator has seen a scale-down, it removes the leaving brokers from record.Known, unless emptying brokers is turned off.
 func (c *cluster) isAheadOf(record strimziscaling.Record) bool {
 	pools := c.StrimziScaling(record.Known)
 	isAtRest := record.State == strimziscaling.Idle || record.State == string(apiv1.RebalanceReady)
@@ -63,7 +63,8 @@ func (c *cluster) isAheadOf(record strimziscaling.Record) bool {
 	return isAtRest && (len(pools.Gained) > 0 || isToBeEmptied)
 }
 
-// describePending begins a message with the operation that the pools ask for, if any.
+// describePending returns a message prefix that names the scaling that the node pools request, or an empty string if there is
+// none.
 func (c *cluster) describePending(record strimziscaling.Record) string {
 	switch pools := c.StrimziScaling(record.Known); {
 	case len(pools.Leaving) > 0:
@@ -98,7 +99,8 @@ func (c *cluster) nextForScaling(record strimziscaling.Record) []Step {
 	return nil
 }
 
-// repairConnection only offers a KafkaUser that is named after Sluice: any other one is somebody else's identity.
+// repairConnection returns the next step for when Sluice cannot connect to Kafka. It only suggests a KafkaUser with "sluice" in
+// its name, because any other KafkaUser is the identity of another application.
 func (c *cluster) repairConnection() Step {
 	secret := c.Kafka.Annotations[apiv1.AnnotationTopicsCredentials]
 	own := slices.IndexFunc(c.users, func(name string) bool { return strings.Contains(name, "sluice") })
@@ -115,7 +117,8 @@ func (c *cluster) repairConnection() Step {
 	return c.step("Create a KafkaUser named sluice as in examples/beside-strimzi.yaml, unless one of these is meant for Sluice:", "get", "kafkausers", "", "-l", ofCluster)
 }
 
-// requestUnlessBusy returns no step while another request is open, because a new one would stop it.
+// requestUnlessBusy returns a step that requests a rebalance. It returns no step while another request is open, because the new
+// request would stop that one.
 func (c *cluster) requestUnlessBusy(advice, mode string) []Step {
 	record, _ := strimziscaling.ParseRecord(c.data(strimziscaling.ConfigMapName(c.name)))
 	if record.Request.HasPlan() || record.Request.State == apiv1.RebalancePendingProposal {

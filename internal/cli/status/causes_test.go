@@ -9,7 +9,7 @@ import (
 
 const (
 	podIsReady = `{conditions: [{type: Ready, status: "True"}]}`
-	// podLostItsMachine is what the node controller makes of a pod that was ready.
+	// podLostItsMachine is the status that the node controller gives a ready pod when its Node stops reporting.
 	podLostItsMachine = `{conditions: [{type: Ready, status: "False"}, {type: ContainersReady, status: "True"}]}`
 	podIsStarting     = `{conditions: [{type: Ready, status: "False"}, {type: ContainersReady, status: "False"}]}`
 	nodeIsSilent      = `{status: {conditions: [{type: Ready, status: Unknown, lastTransitionTime: "2026-01-01T11:58:00Z"}]}}`
@@ -19,8 +19,8 @@ const (
 	inKafka = " -n kafka"
 )
 
-// scene is a cluster that Sluice runs. Broker 0 and controller 1 are on Node worker-1, where they have local volumes, and
-// broker 2 is elsewhere. Each layer is merged into the objects of the layers before it.
+// scene returns a fake Kubernetes with a Kafka that Sluice runs. Broker 0 and controller 1 are on Node worker-1, where they have
+// local volumes, and broker 2 is elsewhere. The layers of changes are merged into these objects in order.
 func scene(t *testing.T, layers ...changes) *fakeKubernetes {
 	t.Helper()
 	base := changes{
@@ -65,7 +65,8 @@ func forbid(resources ...string) func(Query) error {
 	}
 }
 
-// expectText compares wherever the lines are broken. A phrase after an exclamation mark must not appear.
+// expectText checks that the text of a report contains the phrases, ignoring line breaks. A phrase that begins with an
+// exclamation mark must not appear.
 func expectText(t *testing.T, r *Report, phrases ...string) {
 	t.Helper()
 	text := strings.Join(strings.Fields(strings.ReplaceAll(r.text(now), "\\\n", "")), " ")
@@ -92,7 +93,7 @@ func TestPodsThatAreDownHaveOneRowForEachCause(t *testing.T) {
 	for name, test := range map[string]struct {
 		layers    []changes
 		forbidden []string
-		// cause is the reason and the object; empty if there is none.
+		// cause is the expected reason and object, or empty if no cause is expected.
 		cause string
 		says  []string
 	}{

@@ -31,7 +31,8 @@ func (c *cluster) report() Cluster {
 	c.addDeletions(&r)
 	c.addTopics(&r)
 	if c.isOperatorDown() && c.Kafka != nil && c.Owner() != moves.Strimzi && !c.StrimziRunsCruiseControl() {
-		// Kafka finishes the copies in flight, but nothing starts the next ones, or updates the progress.
+		// Kafka finishes the reassignments in flight, but without the operator nothing starts further moves or updates the
+		// progress.
 		for _, item := range r.Moving {
 			r.Waiting = append(r.Waiting, Item{Reason: "OperatorDown", Object: item.Object, Message: "The moves continue when the operator runs. Its last report: " + item.Message})
 		}
@@ -44,7 +45,7 @@ func (c *cluster) isReady() bool {
 	return conditions.Ready(c.Kafka.Status.Conditions) && c.Kafka.Status.ObservedGeneration >= c.Kafka.Generation
 }
 
-// isStale reports whether Sluice is known not to update the status of a Kafka that it should run.
+// isStale reports whether Sluice should run the Kafka, but is known not to update its status.
 func (c *cluster) isStale() bool {
 	return c.runBy() == runBySluice && (c.isOperatorDown() || c.lacks(clusterController))
 }
@@ -60,12 +61,12 @@ func (c *cluster) runBy() string {
 	case c.Kafka.HandedOver():
 		return runBySluice
 	case len(c.Kafka.Status.Conditions) > 0 && (c.ObservedAt.IsZero() || c.Kafka.Status.ClusterID == ""):
-		return runByStrimzi // its pod sets could not be read, or it has not come as far as creating them
+		return runByStrimzi // the StrimziPodSets could not be read, or Strimzi has not created them yet
 	}
 	return runByNobody
 }
 
-// Names of the controllers, as in the chart's value.
+// The names of the controllers, as written in the Helm chart's values.
 const (
 	topicController     = "topic"
 	clusterController   = "cluster"
@@ -84,7 +85,8 @@ func (c *cluster) topicOperator() effective.Operator {
 	return effective.OperatorOf(c.Kafka, c.runBy() == runByStrimzi)
 }
 
-// addFeatures lists what the annotations ask of Sluice, and warns of what no controller does.
+// addFeatures lists the features of Sluice that are active for the Kafka, and warns about each requested feature whose controller
+// is disabled.
 func (c *cluster) addFeatures(r *Cluster) {
 	if c.operator != nil && c.operator.admits(c.namespaceObject) {
 		r.Features = append(r.Features, "admission")
@@ -124,7 +126,7 @@ const (
 	reasonUnsupportedVersion   = "UnsupportedVersion"
 )
 
-// addConditions adds what Strimzi or Sluice has written to the Kafka.
+// addConditions adds the items that follow from the Kafka's status conditions, which Strimzi or Sluice has written.
 func (c *cluster) addConditions(r *Cluster) {
 	if apiv1.Paused(c.Kafka) {
 		item := Item{Reason: apiv1.ConditionReconciliationPaused, Message: "The Kafka is paused, so no change is applied and no replica is moved"}
@@ -134,7 +136,7 @@ func (c *cluster) addConditions(r *Cluster) {
 	} else if !r.Ready || r.RunBy == runByNobody {
 		item := c.whyNotReady()
 		item.repeats = item.Reason == reasonPodsNotReady && r.podsAreExplained ||
-			item.Reason == string(health.NoActiveController) && c.hasWarning(item.Reason) // the warning becomes a problem of the health
+			item.Reason == string(health.NoActiveController) && c.hasWarning(item.Reason) // the health section shows that warning
 		r.Waiting = append(r.Waiting, item)
 	}
 	for _, condition := range c.Kafka.Status.Conditions {
@@ -143,7 +145,7 @@ func (c *cluster) addConditions(r *Cluster) {
 			item.repeats = c.lacksPods() || r.podsAreExplained
 			r.Warnings = append(r.Warnings, item)
 		case apiv1.ConditionRebalancing:
-			if len(r.Moving) == 0 { // otherwise it repeats its KafkaRebalance
+			if len(r.Moving) == 0 { // otherwise the KafkaRebalance already shows this
 				r.Waiting = append(r.Waiting, item)
 			}
 		case apiv1.ConditionWarning:
@@ -190,7 +192,7 @@ func findCondition(all []apiv1.Condition, kind string) (found apiv1.Condition) {
 	return found
 }
 
-// unreadyCondition is Ready with another status than True, or else Strimzi's NotReady.
+// unreadyCondition returns the Ready condition if its status is not True, and otherwise Strimzi's NotReady condition.
 func unreadyCondition(all []apiv1.Condition) (_ apiv1.Condition, found bool) {
 	c := findCondition(all, apiv1.ConditionReady)
 	if c.Type == "" || c.Status == string(metav1.ConditionTrue) {
@@ -237,7 +239,7 @@ func (c *cluster) nextForNotReady(item Item) []Step {
 	return []Step{c.step("If this lasts, check the pods and their machines:", "get", "pods", "", "-l", ofCluster, "-o", "wide")}
 }
 
-// nextForCondition has the steps for what can be a warning as well as the reason why a Kafka is not ready.
+// nextForCondition returns the next steps for the reasons that can appear both in a warning and in the Ready condition.
 func (c *cluster) nextForCondition(item Item) []Step {
 	switch item.Reason {
 	case reasonLoadBalancerHeld, "ServiceTemplateConflict", "ListenerEntryUnused":
@@ -260,7 +262,7 @@ func (c *cluster) addWarning(r *Cluster, item Item) {
 	switch item.Reason {
 	case apiv1.ReasonScaleDownPreventionCheck:
 		if len(r.Moving) > 0 || c.Owner() == moves.SluiceBesideStrimzi && len(r.Waiting) > 0 {
-			return // these say more
+			return // the existing items give more detail
 		}
 		if c.Owner() == moves.Strimzi && !c.UsesCruiseControl() && !c.lacks(rebalanceController) {
 			c.suggest(&item, c.annotate("To have Sluice empty the brokers:", apiv1.AnnotationSluiceRebalance+"=true", "--overwrite"))

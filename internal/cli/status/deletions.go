@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// finalizers are those whose purpose Sluice knows.
+// finalizers maps each finalizer that Sluice knows to an explanation of when it is removed.
 var finalizers = map[string]string{
 	apiv1.FinalizerTopic:         "The topic operator removes it once the topic is deleted from Kafka. If this lasts, see docs/guides/topic-deletion.md.",
 	apiv1.FinalizerNodePool:      "Sluice's cluster controller removes it once the brokers of the pool are empty and have stopped.",
@@ -20,7 +20,7 @@ var finalizers = map[string]string{
 	"foregroundDeletion":         "Kubernetes removes it once the objects that this resource owns are deleted.",
 }
 
-// addDeletions adds the objects that finalizers keep. Topics have rows of their own.
+// addDeletions adds the objects whose deletion is waiting for finalizers. KafkaTopics are handled by addTopics.
 func (c *cluster) addDeletions(r *Cluster) {
 	add := func(kind string, o metav1.Object) {
 		if o.GetDeletionTimestamp() != nil {
@@ -41,7 +41,8 @@ func (c *cluster) addDeletions(r *Cluster) {
 	}
 }
 
-// deleting never suggests removing a finalizer, because that skips whatever the finalizer protects.
+// deleting returns the item for an object that is being deleted. It never suggests removing a finalizer, because that would skip
+// the cleanup that the finalizer guarantees.
 func (c *cluster) deleting(kind string, o metav1.Object) Item {
 	item := Item{Reason: "Deleting", Object: kind + "/" + o.GetName(), Message: "it is being deleted", Since: o.GetDeletionTimestamp().UTC()}
 	all := o.GetFinalizers()

@@ -26,7 +26,7 @@ import (
 
 var now = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
-// healthy is an operator beside a cluster of Strimzi, with nothing to do. Objects are in the namespace kafka and
+// healthy holds the objects of an idle operator and of a healthy Kafka that Strimzi runs. Objects are in the namespace kafka and
 // belong to the cluster shop, unless they say otherwise.
 var healthy = map[string]string{
 	"namespace": `{apiVersion: v1, kind: Namespace, metadata: {name: kafka, namespace: ""}}`,
@@ -66,7 +66,7 @@ func merge(into, change map[string]any) {
 
 type fakeKubernetes struct {
 	reader client.Reader
-	// refuse may fail a request.
+	// refuse, if set, returns the error with which a request fails, or nil to let it succeed.
 	refuse func(Query) error
 }
 
@@ -120,7 +120,7 @@ func (k *fakeKubernetes) List(ctx context.Context, q Query, into ObjectList) err
 	return k.reader.List(ctx, into, client.InNamespace(q.Namespace), client.MatchingLabels(q.Labels))
 }
 
-// report also checks that the text fits a terminal.
+// report reads the status, and also checks that its text fits a terminal.
 func (k *fakeKubernetes) report(t *testing.T, kubectlFlags ...string) *Report {
 	t.Helper()
 	r, err := read(t.Context(), k, Options{Namespace: "kafka", KubectlFlags: kubectlFlags})
@@ -136,7 +136,7 @@ func (k *fakeKubernetes) report(t *testing.T, kubectlFlags ...string) *Report {
 	return r
 }
 
-// outline has the reason of each item, followed by its commands.
+// outline returns the reason of each item in a report, followed by the item's commands.
 func outline(r *Report) (lines []string) {
 	items := slices.Clone(r.Notes)
 	for _, o := range r.Operators {

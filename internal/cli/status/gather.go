@@ -27,7 +27,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// input is everything that was read.
+// input holds everything that was read from Kubernetes for one report.
 type input struct {
 	Options
 	operators []*operator
@@ -35,32 +35,33 @@ type input struct {
 	unread    []Unread
 
 	foundAllOperators, kafkasWereRead bool
-	// forbiddenNamespace is where the operator is expected, if this user may not look there.
+	// forbiddenNamespace is the namespace in which the operator is expected. It is set only if the user may not list Deployments
+	// there.
 	forbiddenNamespace string
 }
 
-// cluster has the objects with one value of the label strimzi.io/cluster.
+// cluster holds a Kafka and the objects that refer to it with the label strimzi.io/cluster.
 type cluster struct {
 	kubectl
-	// Policy has no Kafka if there is none, or if it could not be read.
+	// Policy.Kafka is nil if the Kafka does not exist or could not be read.
 	moves.Policy
 	name string
-	// operator is nil if none was found for the namespace. noOperator reports that there is none.
+	// operator is nil if no operator was found for the namespace. noOperator is true if it is certain that none exists.
 	operator   *operator
 	noOperator bool
 
 	topics     []*apiv1.KafkaTopic
 	rebalances []*apiv1.KafkaRebalance
 	configMaps map[string]observed.Value[*corev1.ConfigMap]
-	// users are only read if Sluice cannot connect.
+	// users are the names of the cluster's KafkaUsers. They are read only if Sluice cannot connect to Kafka.
 	users           []string
 	namespaceObject *corev1.Namespace
-	// otherKafkas are the names of those in the namespace. They are only set if the cluster has no Kafka.
+	// otherKafkas are the names of the Kafkas in the same namespace. They are set only if this cluster has no Kafka.
 	otherKafkas []string
 
 	readAt time.Time
 	pods   kafkaPods
-	// unexplained are the pods that are down without a cause in Kubernetes.
+	// unexplained are the pods that are down although no machine, volume or finalizer explains why.
 	unexplained []downPod
 	// services and quotas are only read if the Kafka is not ready.
 	services corev1.ServiceList
@@ -69,7 +70,7 @@ type cluster struct {
 	kafkaWasRead, topicsWereRead bool
 }
 
-// gather fails if the API server cannot be asked at all, or if the named cluster does not exist.
+// gather reads the objects for a report. It fails if the API server cannot be queried, or if the named cluster does not exist.
 func gather(ctx context.Context, from Kubernetes, opts Options) (*input, error) {
 	r := &reader{from: from}
 	in := &input{Options: opts}
@@ -167,7 +168,8 @@ func (in *input) readClusters(ctx context.Context, r *reader, kafkas []apiv1.Kaf
 	})
 }
 
-// readDetails gets ConfigMaps by name, because a list would include the stored plans.
+// readDetails reads the pods, ConfigMaps and other objects of a cluster. It gets the ConfigMaps by name, because a list would
+// also download the stored rebalance plans.
 func (c *cluster) readDetails(ctx context.Context, r *reader) {
 	if c.Kafka == nil {
 		return
@@ -197,7 +199,8 @@ func (c *cluster) readDetails(ctx context.Context, r *reader) {
 	}
 }
 
-// data is nil for a ConfigMap that was not read, or that is left from an earlier Kafka of the same name.
+// data returns the data of a ConfigMap. It returns nil if the ConfigMap was not read, or is left over from an earlier Kafka of
+// the same name.
 func (c *cluster) data(configMap string) map[string]string {
 	cm, _ := c.configMaps[configMap].Get()
 	if cm == nil {
@@ -209,10 +212,10 @@ func (c *cluster) data(configMap string) map[string]string {
 	return cm.Data
 }
 
-// defaultOperatorNamespace is the one in which the manual installs the chart.
+// defaultOperatorNamespace is the namespace into which the manual installs the chart.
 const defaultOperatorNamespace = "sluice"
 
-// readOperators tries the likely namespaces for a user who may not search all of them.
+// readOperators finds the operator's Deployments. If the user may not search all namespaces, it tries the likely namespaces.
 func (in *input) readOperators(ctx context.Context, r *reader) {
 	namespaces := []string{in.OperatorNamespace}
 	if in.OperatorNamespace == "" {
@@ -233,7 +236,7 @@ func (in *input) readOperators(ctx context.Context, r *reader) {
 			return
 		}
 	}
-	// Name the smallest permission that helps.
+	// Report the narrowest permission that would have been enough to find the operator.
 	namespace := in.OperatorNamespace
 	if expected := cmp.Or(namespace, defaultOperatorNamespace); errors.Is(failures[expected], ErrForbidden) {
 		namespace, in.forbiddenNamespace = expected, expected

@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// health trusts the ConfigMap only while an operator is known to keep it up to date.
+// health returns the health from the cluster's ConfigMap. The state is Unknown unless an operator is known to keep that ConfigMap
+// up to date.
 func (c *cluster) health() Health {
 	name := health.ConfigMapName(c.name)
 	record, err := health.ParseRecord(c.data(name))
@@ -35,8 +36,9 @@ func (c *cluster) health() Health {
 	return unknown
 }
 
-// mergeWarning reports whether a warning of the Kafka belongs to a current health. Such a warning also names the pods or
-// PVCs, and can be some seconds ahead of the ConfigMap.
+// mergeWarning merges a warning condition of the Kafka into the health, and reports whether it did. It merges only warnings about
+// health problems, and only if the health report is current. The warning is preferred because it also names the pods or PVCs, and
+// can be a few seconds newer than the ConfigMap.
 func (h *Health) mergeWarning(warning Item) bool {
 	state := health.Kind(warning.Reason).State()
 	if h.Message != "" || !state.IsWorseThan(health.Unknown) {
@@ -76,7 +78,7 @@ func (c *cluster) whyNotMonitored() string {
 	return ""
 }
 
-// remedy is that of the kind of problem, and then the commands that help with it in Kubernetes.
+// remedy returns the general remedy for a kind of problem, followed by the kubectl commands that help with it.
 func (c *cluster) remedy(p health.Problem) []Step {
 	if p.Kind.Remedy() == "" {
 		return nil // the operator is newer than this command
@@ -85,7 +87,7 @@ func (c *cluster) remedy(p health.Problem) []Step {
 	if len(steps) == 0 {
 		return []Step{{Advice: p.Kind.Remedy()}}
 	}
-	// The remedy is no step of its own, because scripts find the command in the first step of the JSON output.
+	// The remedy is merged into the first step, because scripts expect a command in the first step of the JSON output.
 	steps[0].Advice = p.Kind.Remedy() + " " + steps[0].Advice
 	return steps
 }
@@ -114,7 +116,7 @@ func (c *cluster) commands(p health.Problem) []Step {
 	return nil
 }
 
-// findBroker returns the pool and the pod of the first of some brokers that a pool has.
+// findBroker returns the node pool and the pod of the first of the given brokers that belongs to a pool.
 func (c *cluster) findBroker(brokers []int32) (pool, pod string) {
 	for _, id := range brokers {
 		for _, p := range c.Pools {

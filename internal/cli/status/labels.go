@@ -10,10 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// hasNoKafka reports whether the label of the resources is known to name no Kafka. Topics can belong to an external cluster all the same.
+// hasNoKafka reports whether it is certain that no Kafka has the name in the resources' cluster label. KafkaTopics with such a
+// label can still belong to an external cluster.
 func (c *cluster) hasNoKafka() bool { return c.Kafka == nil && c.kafkaWasRead }
 
-// addPoolsWithoutKafka adds the node pools that no operator will ever look at.
+// addPoolsWithoutKafka adds the node pools whose cluster label matches no Kafka, so that no operator reconciles them.
 func (c *cluster) addPoolsWithoutKafka(r *Cluster) {
 	for _, pool := range c.Pools {
 		if c.hasNoKafka() && pool.DeletionTimestamp == nil {
@@ -22,7 +23,8 @@ func (c *cluster) addPoolsWithoutKafka(r *Cluster) {
 	}
 }
 
-// meantKafka is the Kafka that admission would suggest for a resource, or the only one if the resource has no label.
+// meantKafka guesses which Kafka a mislabeled resource was meant for. It returns the Kafka that admission would suggest or, for a
+// resource without the label, the only Kafka in the namespace.
 func (c *cluster) meantKafka(o metav1.Object) string {
 	for _, name := range c.otherKafkas {
 		if c.name == "" && len(c.otherKafkas) == 1 || len(rule.CheckClusterLabel(o, rule.Related{Clusters: []string{name}})) > 0 {
@@ -32,7 +34,8 @@ func (c *cluster) meantKafka(o metav1.Object) string {
 	return ""
 }
 
-// mislabeled suggests another label only for a resource that is new: one that has belonged to a cluster may have data there.
+// mislabeled returns the item for a resource whose cluster label matches no Kafka. It suggests another label only for a new
+// resource, because a resource that once belonged to a cluster may have data there.
 func (c *cluster) mislabeled(kind string, o metav1.Object, isNew bool) Item {
 	item := Item{Reason: apiv1.ReasonKafkaNotFound, Object: kind + "/" + o.GetName()}
 	item.Message = "its label " + apiv1.LabelCluster + " is " + words.Quote(c.name) + ", but this namespace has no such Kafka"

@@ -10,12 +10,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// machine is the Kubernetes node that a pod is on, or the only one that has its volume. The name is empty if neither is known.
+// machine is the Kubernetes Node that a pod runs on or, for an unscheduled pod, the only Node that has its volume. The name is
+// empty if no such Node is known.
 type machine struct {
 	name string
-	// node is a known nil if the Node was deleted.
+	// node is known and nil if the Node was deleted.
 	node observed.Value[*corev1.Node]
-	// pvc ties a pod that is not scheduled to the machine.
+	// pvc is the PVC whose local volume ties an unscheduled pod to this machine.
 	pvc *corev1.PersistentVolumeClaim
 }
 
@@ -31,7 +32,8 @@ func readMachine(ctx context.Context, r *reader, pod *corev1.Pod, pvcs []*corev1
 	return machine{}
 }
 
-// readMachineOfVolume finds no machine for a volume that a whole zone can use, even if the zone has only one Node.
+// readMachineOfVolume returns the machine to which a PVC's volume is pinned. It returns no machine for a zonal volume, even if
+// the zone has only one Node.
 func readMachineOfVolume(ctx context.Context, r *reader, pvc *corev1.PersistentVolumeClaim) machine {
 	if pvc.Spec.VolumeName == "" {
 		return machine{}
@@ -39,7 +41,7 @@ func readMachineOfVolume(ctx context.Context, r *reader, pvc *corev1.PersistentV
 	pv, _ := get[corev1.PersistentVolume](ctx, r, Query{Resource: "persistentvolumes", Name: pvc.Spec.VolumeName}).Get()
 	m := machine{pvc: pvc}
 	for key, value := range requiredLabels(pv) {
-		// Drivers for local disks have keys of their own, with the name of the Node as the value.
+		// CSI drivers for local disks use their own topology keys, with the name of the Node as the value.
 		if key == corev1.LabelHostname || value == pvc.Annotations[stuckpod.AnnotationSelectedNode] {
 			m.name = value
 			// The hostname label can differ from the name of the Node.
@@ -56,7 +58,7 @@ func readMachineOfVolume(ctx context.Context, r *reader, pvc *corev1.PersistentV
 	return m
 }
 
-// requiredLabels are those that every Node has on which a volume, which may be nil, is available.
+// requiredLabels returns the labels that a volume's node affinity requires of every Node. pv may be nil.
 func requiredLabels(pv *corev1.PersistentVolume) map[string]string {
 	if pv == nil || pv.Spec.NodeAffinity == nil || pv.Spec.NodeAffinity.Required == nil || len(pv.Spec.NodeAffinity.Required.NodeSelectorTerms) != 1 {
 		return nil
@@ -79,8 +81,8 @@ func readyCondition(node *corev1.Node) (found corev1.NodeCondition) {
 	return found
 }
 
-// machineCause is empty unless the machine of a pod is gone, down or cordoned. The guides apply only to the pods of a
-// Kafka that Sluice runs.
+// machineCause returns a cause if the pod's machine is gone, down or cordoned, and an empty cause otherwise. guidesApply adds
+// links to the recovery guides, which apply only to the pods of a Kafka that Sluice runs.
 func (k kubectl) machineCause(pod downPod, now time.Time, guidesApply bool) cause {
 	m := pod.machine
 	node, known := m.node.Get()

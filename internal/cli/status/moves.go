@@ -25,7 +25,7 @@ func (c *cluster) addRebalances(r *Cluster) {
 		switch one.State() {
 		case apiv1.RebalanceReady:
 		case apiv1.RebalanceRebalancing:
-			if item.Reason != string(apiv1.RebalanceRebalancing) { // each reason is an obstacle
+			if item.Reason != string(apiv1.RebalanceRebalancing) { // any other reason means that the rebalance is blocked
 				r.Waiting = append(r.Waiting, item)
 			} else {
 				r.Moving = append(r.Moving, withProgress(item, c.data(one.Name)))
@@ -70,13 +70,14 @@ func (c *cluster) nextForRebalance(r *apiv1.KafkaRebalance) []Step {
 		}
 	case r.State() == apiv1.RebalanceStopped:
 		return []Step{annotate("It was stopped. To plan what is left:", refresh...)}
-	case r.State() == apiv1.RebalanceNotReady && metav1.GetControllerOf(r) == nil: // an automatic rebalance is repeated
+	case r.State() == apiv1.RebalanceNotReady && metav1.GetControllerOf(r) == nil: // automatic rebalances retry by themselves
 		return []Step{annotate("When the cause is fixed, ask for a new proposal:", refresh...)}
 	}
 	return nil
 }
 
-// withProgress adds the figures from a ConfigMap. Strimzi writes the same keys, but no message.
+// withProgress adds the percentage and the remaining time from a progress ConfigMap to an item. Strimzi writes the same keys but
+// no message, so the figures are also appended to an item that has only its reason as the message.
 func withProgress(item Item, data map[string]string) Item {
 	var figures string
 	if percent, err := strconv.Atoi(data[kafkarebalance.KeyPercent]); err == nil {
@@ -93,7 +94,7 @@ func withProgress(item Item, data map[string]string) Item {
 	return item
 }
 
-// addLeaders adds demotions, and the automatic balancing of leaders.
+// addLeaders adds the state of broker demotions and of automatic leader balancing.
 func (c *cluster) addLeaders(r *Cluster) {
 	name := leadership.ConfigMapName(c.name)
 	record, err := leadership.ParseRecord(c.data(name))
@@ -132,7 +133,7 @@ func (c *cluster) resumeMoves(b moves.Blocker) []Step {
 	return []Step{c.annotate("To continue:", apiv1.AnnotationPauseRebalance+"-")}
 }
 
-// cancelScaleDown gives each pool that is being scaled down the size that it still has.
+// cancelScaleDown returns the steps that scale each shrinking node pool back to its current number of nodes.
 func (c *cluster) cancelScaleDown() (steps []Step) {
 	for _, p := range c.Pools {
 		if size := int64(len(p.Status.NodeIDs)); ptr.Deref(p.Spec.Replicas, size) < size {

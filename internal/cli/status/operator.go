@@ -22,7 +22,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// operator has the objects of an installation.
+// operator holds the Kubernetes objects of one Sluice installation.
 type operator struct {
 	kubectl
 	deployment *appsv1.Deployment
@@ -68,14 +68,14 @@ func (o *operator) values(flag string) []string {
 	return strings.FieldsFunc(o.args[flag], func(r rune) bool { return r == ',' })
 }
 
-// allows reports whether a flag with namespaces has one of them, or is not set.
+// allows reports whether a flag that lists namespaces includes the given namespace. An unset flag allows all namespaces.
 func (o *operator) allows(flag, namespace string) bool {
 	return o.args[flag] == "" || slices.Contains(o.values(flag), namespace)
 }
 
 func (o *operator) watches(namespace string) bool { return o.allows("watch-namespaces", namespace) }
 
-// state is that of the controllers, which run only in the replica that holds the Lease.
+// state returns the state of the controllers, which run only in the replica that holds the leader Lease.
 func (o *operator) state() State {
 	lease, known := o.lease.Get()
 	switch {
@@ -91,14 +91,16 @@ func (o *operator) state() State {
 	return Running
 }
 
-// version prefers the tag of the image, which the value image.tag can set to another version than the chart's.
+// version returns the operator's version. It prefers the image tag to the chart's label, because image.tag can select another
+// version.
 func (o *operator) version() string {
 	image, _, _ := strings.Cut(path.Base(o.image), "@")
 	_, tag, _ := strings.Cut(image, ":")
 	return cmp.Or(tag, o.deployment.Labels["app.kubernetes.io/version"])
 }
 
-// firstWebhook stands for all of them: the chart gives them the same address and namespaces.
+// firstWebhook returns the first validating webhook, or nil. It represents all webhooks, because the chart gives them the same
+// address and namespace selector.
 func (o *operator) firstWebhook() *admissionregistrationv1.ValidatingWebhook {
 	if config, _ := o.validating.Get(); config != nil && len(config.Webhooks) > 0 {
 		return &config.Webhooks[0]
@@ -106,7 +108,7 @@ func (o *operator) firstWebhook() *admissionregistrationv1.ValidatingWebhook {
 	return nil
 }
 
-// admits reports whether the webhooks are known to check the changes in a namespace, which may be nil.
+// admits reports whether the webhooks are known to check the changes in a namespace. It returns false if namespace is nil.
 func (o *operator) admits(namespace *corev1.Namespace) bool {
 	hook := o.firstWebhook()
 	if hook == nil || namespace == nil {
@@ -138,7 +140,7 @@ func (o *operator) webhooks() Webhooks {
 	return w
 }
 
-// readyEndpoints counts a pod with an IPv4 and an IPv6 address once.
+// readyEndpoints returns the number of ready webhook endpoints. A pod with both an IPv4 and an IPv6 address counts once.
 func (o *operator) readyEndpoints() (most int) {
 	all, _ := o.endpoints.Get()
 	ready := map[discoveryv1.AddressType]int{}
@@ -220,7 +222,8 @@ func (o *operator) whyDown() (string, Step) {
 	return message, o.step("Read the Events of the Deployment:", "describe", "deployment", d.Name)
 }
 
-// describeLastLeader names the machine already in the minute that Kubernetes takes to notice that a machine is down.
+// describeLastLeader names the pod and the Node of the last leader. This points to a failed machine even during the minute that
+// Kubernetes takes to notice the failure.
 func (o *operator) describeLastLeader() string {
 	lease, _ := o.lease.Get()
 	for i := range o.pods.Items {
@@ -232,8 +235,8 @@ func (o *operator) describeLastLeader() string {
 	return ""
 }
 
-// webhookTest is a dry run that the API server sends to the webhooks. It is nil if there is no Kafka to try it on, or if
-// the dry run would also succeed without an answer.
+// webhookTest returns a step with a server-side dry run, which tests that the API server can reach the webhooks. It returns nil
+// if there is no Kafka to run it on, or if the dry run would succeed even when the webhooks do not answer.
 func (o *operator) webhookTest(w Webhooks, clusters []*cluster) *Step {
 	i := slices.IndexFunc(clusters, func(c *cluster) bool {
 		return c.operator == o && c.Kafka != nil && c.Kafka.DeletionTimestamp == nil && o.admits(c.namespaceObject)

@@ -22,7 +22,7 @@ type downPod struct {
 	machine machine
 }
 
-// kafkaPods are the pods of a Kafka that do not serve, with the objects that may explain why.
+// kafkaPods holds the pods of a Kafka that are down or missing, and the objects that may explain why.
 type kafkaPods struct {
 	wereRead bool
 	down     []downPod
@@ -39,7 +39,8 @@ func (c *cluster) ownObjects(resource string) Query {
 	return Query{Resource: resource, Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name, apiv1.LabelName: c.name + "-kafka"}}
 }
 
-// readPods does not trust a Kafka that says it is ready, because its operator may be down or minutes behind.
+// readPods finds the pods that are down or missing. It does so even if the Kafka's status says Ready, because the operator may be
+// down or minutes behind.
 func (c *cluster) readPods(ctx context.Context, r *reader) {
 	if c.isReady() && !c.isStale() {
 		r = r.optional()
@@ -76,14 +77,14 @@ func readDownPods(ctx context.Context, r *reader, pods []corev1.Pod, pvcs map[st
 	return all
 }
 
-// cause is an Item whose message still lacks the pods that it keeps down.
+// cause is a reason why pods are down. The function explain appends the names of the affected pods to its message.
 type cause struct {
 	Item
 	// key is the same for all pods that have this cause.
 	key string
 }
 
-// explain returns one Item for each cause, and the pods for which causeOf finds none.
+// explain groups the pods by cause. It returns one Item for each cause, and the pods for which causeOf finds no cause.
 func explain(pods []downPod, causeOf func(downPod) cause) (items []Item, unexplained []downPod) {
 	var causes []cause
 	affected := map[string][]string{}
@@ -106,7 +107,7 @@ func explain(pods []downPod, causeOf func(downPod) cause) (items []Item, unexpla
 	return items, unexplained
 }
 
-// addCauses adds what Kubernetes shows about the pods that do not serve.
+// addCauses adds the machines, volumes and finalizers that keep the Kafka's pods down.
 func (c *cluster) addCauses(r *Cluster) {
 	r.Causes, c.unexplained = explain(c.pods.down, c.causeOf)
 	missing := slices.DeleteFunc(slices.Clone(c.pods.missing), c.awaitsLoadBalancer)
@@ -127,14 +128,14 @@ func (c *cluster) causeOf(pod downPod) cause {
 	return c.volumeCause(pod)
 }
 
-// removalTime is how long after the grace period a kubelet that works has removed a pod.
+// removalTime is the time after the end of the grace period within which a working kubelet removes a pod.
 const removalTime = time.Minute
 
 func isOverdue(pod *corev1.Pod, now time.Time) bool {
 	return pod.DeletionTimestamp != nil && now.Sub(pod.DeletionTimestamp.Time) > removalTime
 }
 
-// unreportedPods stands in for the condition that the operator would write if it ran.
+// unreportedPods returns an item that replaces the PodsNotReady condition, which the operator cannot write while it is down.
 func (c *cluster) unreportedPods(missing []string) Item {
 	item := Item{Reason: reasonPodsNotReady, Next: c.checkPod()}
 	var states []string
@@ -150,7 +151,7 @@ func (c *cluster) unreportedPods(missing []string) Item {
 	return item
 }
 
-// checkPod leads to the first pod that is down for a reason of its own.
+// checkPod returns a step that inspects the first pod that is down without a known cause.
 func (c *cluster) checkPod() []Step {
 	if len(c.unexplained) == 0 {
 		return nil

@@ -18,11 +18,11 @@ import (
 type Kubernetes interface {
 	Get(ctx context.Context, q Query, into Object) error
 	List(ctx context.Context, q Query, into ObjectList) error
-	// Now is the time of the API server.
+	// Now returns the current time according to the API server.
 	Now() time.Time
 }
 
-// Object is a resource of Kubernetes.
+// Object is a Kubernetes resource.
 type Object interface {
 	runtime.Object
 	metav1.Object
@@ -34,19 +34,19 @@ type ObjectList interface {
 	metav1.ListInterface
 }
 
-// Query selects objects. Resource is their name in RBAC rules, for messages.
+// Query selects objects. Resource is the plural name that RBAC rules use, and appears in messages.
 type Query struct {
 	Resource, Namespace, Name string
 	Labels                    map[string]string
 }
 
-// Errors of Kubernetes. ErrNotFound is also for a kind that the API server does not have.
+// Errors that the Kubernetes interface returns. ErrNotFound also means that the API server does not serve the kind.
 var (
 	ErrNotFound  = errors.New("not found")
 	ErrForbidden = errors.New("forbidden")
 )
 
-// reader notes the requests that fail, so that the rest can still be shown.
+// reader reads from Kubernetes and records the requests that fail, so that the rest of the status can still be shown.
 type reader struct {
 	from Kubernetes
 
@@ -54,10 +54,10 @@ type reader struct {
 	unread []Unread
 }
 
-// optional returns a reader for what only adds detail, so that a status without it does not count as incomplete.
+// optional returns a reader whose failures are not reported. It is for details without which the status still counts as complete.
 func (r *reader) optional() *reader { return &reader{from: r.from} }
 
-// note reports whether a request has shown what exists.
+// note records a failed request, and reports whether the request gave a definite answer. "Not found" is a definite answer.
 func (r *reader) note(verb string, q Query, err error) bool {
 	if err == nil || errors.Is(err, ErrNotFound) {
 		return true
@@ -76,7 +76,7 @@ func (r *reader) list(ctx context.Context, q Query, into ObjectList) (wasRead bo
 	return r.note("list", q, r.from.List(ctx, q, into))
 }
 
-// get returns a known nil for an object that does not exist.
+// get reads one object. If the object does not exist, the result is known and nil.
 func get[T any, P interface {
 	*T
 	Object

@@ -17,7 +17,7 @@ type Report struct {
 	Clusters  []Cluster  `json:"clusters"`
 	// Notes say why there is no operator or no cluster to show.
 	Notes []Item `json:"notes,omitempty"`
-	// Unread is what this user may not read, or what the API server failed to return.
+	// Unread lists the requests that were forbidden or that failed.
 	Unread []Unread `json:"unread,omitempty"`
 }
 
@@ -34,32 +34,32 @@ type Operator struct {
 	Problems        []Item   `json:"problems,omitempty"`
 }
 
-// State is that of the controllers or of the webhooks.
+// State is the state of the controllers or of the webhooks.
 type State string
 
-// States. The last three are only those of webhooks.
+// The possible states. The last three apply only to webhooks.
 const (
 	Running       State = "Running"
 	Down          State = "Down"
 	Unknown       State = "Unknown"
 	Disabled      State = "Disabled"
 	NotConfigured State = "NotConfigured"
-	// External webhooks are called at a URL, which has no endpoints to count.
+	// External means that the webhooks are configured with a URL instead of a Service, so there are no endpoints to count.
 	External State = "External"
 )
 
-// Webhooks is the state of admission.
+// Webhooks is the state of the admission webhooks.
 type Webhooks struct {
 	State          State `json:"state"`
 	ReadyEndpoints int   `json:"readyEndpoints"`
 	WarnOnly       bool  `json:"warnOnly"`
 	// FailsOpen reports that the API server accepts creations and updates while no pod answers.
 	FailsOpen bool `json:"failsOpen,omitempty"`
-	// Test shows whether the API server can reach the webhooks, which the state does not.
+	// Test is a command that shows whether the API server can reach the webhooks. State does not show that.
 	Test *Step `json:"test,omitempty"`
 }
 
-// Cluster is a Kafka, or a name that only the labels of other resources have.
+// Cluster is the status of a Kafka, or of the resources whose cluster label names a Kafka that was not found.
 type Cluster struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
@@ -68,18 +68,18 @@ type Cluster struct {
 	Ready bool   `json:"ready"`
 	// Stale reports that no operator keeps Ready and the conditions of the Kafka up to date.
 	Stale bool `json:"stale,omitempty"`
-	// Features are what Sluice does for the cluster.
+	// Features are the features of Sluice that are active for the cluster.
 	Features []string `json:"features,omitempty"`
 	Health   Health   `json:"health"`
 	// Causes are the machines, PVCs and finalizers that keep pods down.
 	Causes []Item `json:"causes,omitempty"`
-	// Topics is nil if they could not be read.
+	// Topics is nil if the KafkaTopics could not be read.
 	Topics   *Topics `json:"topics,omitempty"`
 	Moving   []Item  `json:"moving,omitempty"`
 	Waiting  []Item  `json:"waiting,omitempty"`
 	Warnings []Item  `json:"warnings,omitempty"`
 
-	// podsAreExplained reports that some pods do not serve, and that a row names the cause for each of them.
+	// podsAreExplained is true if some pods are down or missing, and the report names a cause for each of them.
 	podsAreExplained bool
 	hasNoKafka       bool
 }
@@ -91,7 +91,7 @@ const (
 	runByNobody  = "Nobody"
 )
 
-// Health is what the operator reports.
+// Health is the health of a Kafka cluster, as the operator reports it.
 type Health struct {
 	State health.State `json:"state"`
 	Since time.Time    `json:"since,omitzero"`
@@ -109,9 +109,9 @@ type Topics struct {
 	NotReady  []Item `json:"notReady,omitempty"`
 }
 
-// Item is something that moves, waits or is wrong.
+// Item is one entry in the report, such as a running rebalance, a blocked change or a problem.
 type Item struct {
-	// Reason is that of a condition, a state, or the kind of a problem.
+	// Reason is the reason of a condition, the name of a state, or the kind of a health problem.
 	Reason string `json:"reason"`
 	// Object is KIND/NAME, unless the item is about the Kafka or the operator itself.
 	Object      string    `json:"object,omitempty"`
@@ -119,11 +119,11 @@ type Item struct {
 	Since       time.Time `json:"since,omitzero"`
 	Percent     *int      `json:"percent,omitempty"`
 	MinutesLeft *int      `json:"minutesLeft,omitempty"`
-	// Pods are those that a cause keeps down.
+	// Pods are the pods that are down because of this item. It is set only for causes.
 	Pods []string `json:"pods,omitempty"`
 	Next []Step   `json:"next,omitempty"`
 
-	// repeats reports that another item says the same, so that only the JSON output has this one.
+	// repeats is true if another item says the same. Such an item appears only in the JSON output.
 	repeats bool
 }
 
@@ -139,9 +139,9 @@ type Step struct {
 type Unread struct {
 	Verb     string `json:"verb"`
 	Resource string `json:"resource"`
-	// Namespace is empty for the whole cluster.
+	// Namespace is empty if the request was cluster-wide.
 	Namespace string `json:"namespace,omitempty"`
-	// Error is empty for a missing permission.
+	// Error is empty if the request was forbidden.
 	Error string `json:"error,omitempty"`
 }
 
@@ -188,13 +188,14 @@ type kubectl struct {
 	flags     []string
 }
 
-// step takes the names of stored objects, which cannot begin with a dash. The name may be empty.
+// step returns a step with a kubectl command in the namespace. name may be empty. It must come from a stored object, so that it
+// cannot begin with a dash and be read as a flag.
 func (k kubectl) step(advice, verb, kind, name string, more ...string) Step {
 	args := slices.DeleteFunc([]string{verb, kind, name, "-n", k.namespace}, func(arg string) bool { return arg == "" })
 	return k.clusterStep(advice, append(args, more...)...)
 }
 
-// clusterStep is a step for objects that have no namespace.
+// clusterStep returns a step with a kubectl command for cluster-scoped objects.
 func (k kubectl) clusterStep(advice string, args ...string) Step {
 	args = slices.Concat([]string{"kubectl"}, args, k.flags)
 	return Step{Advice: advice, Command: words.Command(args...), args: args}
@@ -205,7 +206,7 @@ func itemOf(c apiv1.Condition) Item {
 	return Item{Reason: cmp.Or(c.Reason, c.Type), Message: cmp.Or(c.Message, c.Reason, c.Type), Since: since}
 }
 
-// suggest adds steps. If the message ends with a clause that has the same command, that clause is dropped.
+// suggest adds steps to an item. If the item's message ends with a clause that contains the same command, that clause is removed.
 func (k kubectl) suggest(item *Item, steps ...Step) {
 	item.Next = append(item.Next, steps...)
 	for _, s := range steps {

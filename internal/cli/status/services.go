@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// readServicesAndQuotas reads what may keep a pod from being created.
+// readServicesAndQuotas reads the Services and ResourceQuotas of a Kafka that is not ready, because they can block pod creation.
 func (c *cluster) readServicesAndQuotas(ctx context.Context, r *reader) {
 	if c.isReady() {
 		return
@@ -20,8 +20,9 @@ func (c *cluster) readServicesAndQuotas(ctx context.Context, r *reader) {
 	r.optional().list(ctx, Query{Resource: "resourcequotas", Namespace: c.namespace}, &c.quotas)
 }
 
-// pendingService names a load balancer that has no address: that of a pod, or any if the name of the pod is empty. It is
-// empty unless the Kafka waits for an address, because a broker with an advertisedHost does not need one.
+// pendingService returns the name of a LoadBalancer Service that has no address yet. If pod is set, only that pod's Service
+// counts. For a Kafka that Sluice runs, the result is empty unless a warning says that an address is pending, because a broker
+// with an advertisedHost does not need one.
 func (c *cluster) pendingService(pod string) string {
 	if c.runBy() == runBySluice && !c.hasWarning(reasonAddressPending) {
 		return ""
@@ -35,7 +36,7 @@ func (c *cluster) pendingService(pod string) string {
 	return ""
 }
 
-// awaitsLoadBalancer reports whether a warning of the Kafka says why a pod does not exist.
+// awaitsLoadBalancer reports whether a pod is missing because of a load balancer that the Kafka already warns about.
 func (c *cluster) awaitsLoadBalancer(pod string) bool {
 	hasService := slices.ContainsFunc(c.services.Items, func(s corev1.Service) bool { return s.Spec.Selector[apiv1.LabelPodName] == pod })
 	isController := slices.Contains(nodepool.ControllerPods(c.name, c.Pools), pod)
@@ -55,7 +56,8 @@ func (c *cluster) listServices(advice string) Step {
 	return c.step(advice, "get", "services", "", "-l", apiv1.LabelCluster+"="+c.name)
 }
 
-// checkQuota leads to the ResourceQuota with which the API server has refused a request. A condition has only the text of the refusal.
+// checkQuota returns a step that describes the ResourceQuota that caused a request to be refused. It searches the message for the
+// quota's name, because a condition contains only the text of the error.
 func (c *cluster) checkQuota(message string) []Step {
 	for i := range c.quotas.Items {
 		name := c.quotas.Items[i].Name

@@ -1,7 +1,7 @@
-// Package status is `sluice status`: it reads the operator and the Kafka clusters from Kubernetes, and prints what is
-// moving, what is waiting and what to do next. gather.go reads; all other steps are pure.
+// Package status implements `sluice status`. It reads the operator and the Kafka clusters from Kubernetes, and prints what is
+// moving, what is waiting and what to do next. The function gather does all the reading, and the later steps are pure functions.
 //
-// Suggested commands are built from names and fields, and never taken from a message, which a tenant may have written.
+// Suggested commands are built from names and fields. They are never taken from a message, because a tenant may have written it.
 package status
 
 import (
@@ -61,7 +61,7 @@ func (r *Report) write(out io.Writer, format string, now time.Time) error {
 	return err
 }
 
-// Watch follows the status until its context ends.
+// Watch prints the status repeatedly until its context is done.
 type Watch struct {
 	Options
 	Out, Err io.Writer
@@ -72,12 +72,13 @@ type Watch struct {
 
 const (
 	watchInterval = 2 * time.Second
-	// pausePerReadTime keeps a watch of very many topics from keeping the API server busy.
+	// pausePerReadTime makes the pause after a read this many times as long as the read, so that watching very many topics does
+	// not keep the API server busy.
 	pausePerReadTime = 5
 	clearScreen      = "\x1b[H\x1b[2J"
 )
 
-// Run fails only if the first report does: later, the API server may just be restarting.
+// Run watches the status. A read error is fatal only for the first report, because later the API server may just be restarting.
 func (w Watch) Run(ctx context.Context, from Kubernetes) error {
 	var last *Report
 	for isFirst := true; ; isFirst = false {

@@ -25,7 +25,7 @@ const (
 type page struct {
 	words.Page
 	now time.Time
-	// suggested has the steps that were printed, because several problems can have one cause.
+	// suggested records the steps that were already printed, because several problems can lead to the same step.
 	suggested map[string]bool
 }
 
@@ -128,7 +128,7 @@ func (p *page) health(h Health, podsAreExplained, connectionIsExplained bool) {
 			problem.Message = "Sluice cannot read the cluster, for the reason below"
 		}
 		if kind := health.Kind(problem.Reason); podsAreExplained && (kind.IsPartOfARestart() || kind == health.NotObserved) {
-			problem.Next = nil // any pod that is down has this effect, and its cause has the next step
+			problem.Next = nil // this follows from the pods that are down, whose cause already has a next step
 		}
 		label := "Problem"
 		if health.Kind(problem.Reason).State() == health.Healthy {

@@ -9,14 +9,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// addTopics lists the topics that have failed before those that only wait for their turn.
+// addTopics counts the KafkaTopics by state, and lists those that are not ready. Failed topics come before pending topics.
 func (c *cluster) addTopics(r *Cluster) {
 	if !c.topicsWereRead {
 		return
 	}
 	r.Topics = &Topics{Total: len(c.topics)}
 	var pending []Item
-	// An operator reports on the topics of an external cluster, although they have no Kafka.
+	// If no KafkaTopic has a status, no operator manages them. The KafkaTopics of an external cluster have no Kafka either, but
+	// they do get a status.
 	isUnclaimed := !slices.ContainsFunc(c.topics, topicplan.HasReport)
 	for _, t := range c.topics {
 		condition, hasFailed := unreadyCondition(t.Status.Conditions)

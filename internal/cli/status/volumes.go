@@ -18,7 +18,7 @@ import (
 
 func (c *cluster) readPVCs(ctx context.Context, r *reader) {
 	var pvcs corev1.PersistentVolumeClaimList
-	// A PVC of a templated volume has none of the cluster's labels.
+	// List all PVCs in the namespace, because the PVC of a templated volume has none of the cluster's labels.
 	r.list(ctx, Query{Resource: "persistentvolumeclaims", Namespace: c.namespace}, &pvcs)
 	c.pods.pvcs = map[string]*corev1.PersistentVolumeClaim{}
 	for i := range pvcs.Items {
@@ -30,7 +30,7 @@ func (c *cluster) readPVCs(ctx context.Context, r *reader) {
 	}
 }
 
-// volumeCause is empty unless a volume keeps a pod from being scheduled.
+// volumeCause returns a cause if a volume keeps the pod from being scheduled, and an empty cause otherwise.
 func (c *cluster) volumeCause(pod downPod) cause {
 	if pvc := stuckpod.AwaitedPVC(pod.Pod, c.pods.pvcs); pvc != nil {
 		return c.unboundPVC(pvc)
@@ -64,7 +64,7 @@ func (c *cluster) volumeCause(pod downPod) cause {
 // noProvisioner is the provisioner of a StorageClass whose volumes an administrator creates.
 const noProvisioner = "kubernetes.io/no-provisioner"
 
-// unboundPVC is one cause for all PVCs of a StorageClass.
+// unboundPVC explains why a PVC is not bound. All unbound PVCs of one StorageClass are reported as a single cause.
 func (c *cluster) unboundPVC(pvc *corev1.PersistentVolumeClaim) cause {
 	name, class := ptr.Deref(pvc.Spec.StorageClassName, ""), stuckpod.DescribeClass(pvc)
 	classes, known := c.pods.classes.Get()

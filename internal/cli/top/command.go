@@ -1,5 +1,5 @@
-// Package top is `sluice top`: it measures a cluster's traffic, and lists the busiest brokers, topics, partitions
-// and consumer groups, once or in a live view.
+// Package top implements `sluice top`. It measures a cluster's traffic, and lists the busiest brokers, topics, partitions and
+// consumer groups, once or in a live view.
 package top
 
 import (
@@ -24,19 +24,19 @@ const (
 	FormatJSON  = "json"
 )
 
-// Formats are all of them.
+// Formats are the values of --output.
 var Formats = []string{FormatTable, FormatJSON}
 
-// Options are the flags.
+// Options are the flags of the command.
 type Options struct {
 	Window time.Duration
 	// Limit is how many topics, partitions and groups are listed; all if zero.
 	Limit  int
 	Output string
-	// Broker and Topic select a part of the traffic, if they are set.
+	// Broker and Topic, if set, limit the report to one broker or one topic.
 	Broker *int32
 	Topic  string
-	// Program and Connection begin and end the commands that a verdict suggests.
+	// Program and Connection are the program name and the connection flags to use in suggested commands.
 	Program, Connection []string
 }
 
@@ -48,7 +48,7 @@ func (o Options) scope() scope {
 	return in
 }
 
-// Validate returns why the flags are invalid.
+// Validate returns an error if the flags are invalid.
 func (o Options) Validate() error {
 	switch err := traffic.CheckWindow(o.Window); {
 	case err != nil:
@@ -59,23 +59,23 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// ErrStopped means that the context ended before the window.
+// ErrStopped means that the context was canceled before the sampling window was over.
 var ErrStopped = errors.New("stopped before the window was over: a shorter one, such as --window 10s, answers sooner")
 
-// Kafka has the requests of the command. All of them are read-only.
+// Kafka is the part of the Kafka client that the command needs. All of its methods are read-only.
 type Kafka interface {
 	traffic.Kafka
 	traffic.StableOffsetReader
 	DefaultConfig(ctx context.Context) (observed.Config, error)
 }
 
-// Command is one run.
+// Command is one run of `sluice top`.
 type Command struct {
 	Kafka   Kafka
 	Options Options
-	// Out gets the result, and Err what the command waits for.
+	// Out receives the result, and Err receives progress messages.
 	Out, Err io.Writer
-	// Clock is the system's if nil.
+	// Clock defaults to the system clock.
 	Clock clock.Clock
 }
 
@@ -108,7 +108,8 @@ func (c Command) measure(ctx context.Context) (sample, error) {
 	return c.newObserver().observe(ctx, s), nil
 }
 
-// checkFilters keeps a mistyped filter from looking like an idle cluster.
+// checkFilters returns an error if --broker or --topic names something that does not exist. A typo would otherwise look like an
+// idle cluster.
 func (c Command) checkFilters(ctx context.Context) error {
 	in := c.Options.scope()
 	if in == (scope{}) {

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-// world is a clock on which each wait is over at once.
+// world is a simulated cluster with a fake clock, on which every wait returns immediately.
 type world struct {
 	*testingclock.FakeClock
 	kafka     *simulated.Cluster

@@ -15,14 +15,15 @@ type Client interface {
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 }
 
-// Impatient returns a client with which a frozen broker delays one sample, and not each.
+// Impatient wraps a client so that an unresponsive broker delays only one sample instead of every sample.
 func Impatient(c Client) Kafka { return &impatient{Client: c} }
 
 type impatient struct {
 	Client
-	// silent has the error of each broker that is being asked in the background until it answers.
+	// silent maps the ID of each unresponsive broker to its last error. These brokers are probed in the background until they
+	// answer.
 	silent sync.Map
-	// listing is how long the last list of the partitions took.
+	// listing is the duration of the last successful request for the partitions, in nanoseconds.
 	listing atomic.Int64
 }
 
@@ -31,7 +32,7 @@ func (c *impatient) DescribeCluster(ctx context.Context) (observed.Registration,
 	return firstAnswer(ctx, c.patience(), c.Client.DescribeCluster)
 }
 
-// Partitions implements traffic.Kafka. It leaves out the reassignments, which would depend on the controller.
+// Partitions implements traffic.Kafka. It omits the reassignments, because listing them would depend on the controller.
 func (c *impatient) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return firstAnswer(ctx, c.patience(), func(ctx context.Context) ([]observed.Partition, error) {
 		began := time.Now()
@@ -53,12 +54,14 @@ func (c *impatient) DefaultConfig(ctx context.Context) (observed.Config, error) 
 	return firstAnswer(ctx, c.patience(), c.Client.DefaultConfig)
 }
 
-// patience is longer where answers are slow anyway, because asking twice would only add to the load.
+// patience returns how long to wait for a response before the request is sent again. The wait is longer in a cluster that is
+// generally slow, where a second request would only add to the load.
 func (c *impatient) patience() time.Duration {
 	return max(time.Second, 3*time.Duration(c.listing.Load()))
 }
 
-// firstAnswer repeats a request that any broker can answer while it is still waiting. The client asks brokers in turn.
+// firstAnswer sends a request that any broker can answer, and returns the first response. Whenever patience elapses without a
+// response, it sends the request again, up to three times in all. The client sends each attempt to the next broker.
 func firstAnswer[T any](ctx context.Context, patience time.Duration, ask func(context.Context) (T, error)) (T, error) {
 	const attempts = 3
 	ctx, cancel := context.WithCancel(ctx)
@@ -77,7 +80,8 @@ func firstAnswer[T any](ctx context.Context, patience time.Duration, ask func(co
 	}
 }
 
-// EndOffsets implements traffic.Kafka. It is a sample's first request to a broker, and no other follows if it fails.
+// EndOffsets implements traffic.Kafka. It fails immediately for an unresponsive broker. That is enough to skip the broker,
+// because this is the first request to it in each sample, and no other request follows a failure.
 func (c *impatient) EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
 	if err, silent := c.silent.Load(broker); silent {
 		return nil, err.(error)
@@ -94,13 +98,14 @@ func (c *impatient) Replicas(ctx context.Context, broker int32) ([]observed.LogD
 	return dirs, c.notice(ctx, broker, began, err)
 }
 
-// notice leaves a broker that has failed slowly out of the samples, until it answers or fails quickly.
+// notice marks a broker as unresponsive if a request to it failed after a second or more, and probes it in the background. The
+// mark is removed when a request succeeds or fails quickly. notice returns err.
 func (c *impatient) notice(ctx context.Context, broker int32, began time.Time, err error) error {
 	if err == nil || time.Since(began) < time.Second {
 		c.silent.Delete(broker)
 		return err
 	}
 	c.silent.Store(broker, err)
-	go func() { _, _ = c.Replicas(ctx, broker) }() // which comes here again
+	go func() { _, _ = c.Replicas(ctx, broker) }() // Replicas calls this method again with the result
 	return err
 }

@@ -36,7 +36,7 @@ func TestIncidents(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		before, midway func(*simulated.Cluster)
-		// out is that of each broker in MB/s, and mark that of broker 0.
+		// out is the expected outgoing traffic of each broker in MB/s, and mark is the expected mark of broker 0.
 		out           [3]float64
 		mark, verdict string
 	}{

@@ -10,18 +10,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// longestName limits a name within a sentence. shortestName is what a table leaves of one, however narrow it is.
+// longestName is the maximum length of a name within a sentence. shortestName is the width below which a table never cuts names.
 const longestName, shortestName = 40, 12
 
-// layout aligns lists with each other. A line has a name, the figures, and the rest for a graph and a mark.
+// layout holds the column widths that several lists share. A line consists of a name, the figures, and the remaining width for a
+// graph and a mark.
 type layout struct {
 	name, rest, marks int
 	figures           [5]int
 }
 
-// newLayout shortens names only as far as the marks, or a graph of minGraph, need it.
+// newLayout computes the column widths. It narrows the name column only as far as needed to fit the marks, or a graph that is
+// minGraph wide.
 func newLayout(width, minGraph int, lists []list) layout {
-	// These fit most values, so that the columns of the live view stay where they are.
+	// These minimum widths fit most values, so that the columns of the live view do not shift between samples.
 	l, columns := layout{figures: [5]int{0, 11, 11, 7, 7}}, 0
 	for _, list := range lists {
 		l.name, columns = max(l.name, len(list.title)+1), max(columns, len(list.columns))
@@ -70,7 +72,8 @@ func (l layout) line(name string, of list, figure func(int) string, graph, mark 
 	return strings.TrimRight(b.String()+"  "+strings.TrimSpace(graph+" "+mark), " ")
 }
 
-// shorten cuts names in the middle. Names that would then look the same show the place where they differ instead.
+// shorten cuts the middle out of names that are longer than width. If several names would then look the same, it shows the part
+// in which they differ instead.
 func shorten(rows []row, width int) []string {
 	names, short, alike := make([]string, len(rows)), make([]string, len(rows)), map[string][]string{}
 	for i, r := range rows {

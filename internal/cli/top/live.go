@@ -41,7 +41,8 @@ func (c Command) Live(ctx context.Context, keys io.Reader) error {
 
 const framesPerSecond = 20
 
-// keepSampling fails only if the first sample does. The view shows later errors.
+// keepSampling passes samples to show until ctx is done. It returns an error only if the first sample fails. Later errors are
+// shown in the view.
 func (c Command) keepSampling(ctx context.Context, show func(sample)) error {
 	o := c.newObserver()
 	s := traffic.NewSampler(c.Kafka, traffic.Options{Window: c.Options.Window, Clock: o.Clock})

@@ -10,16 +10,17 @@ import (
 )
 
 const (
-	// worthCopying is the part of the busiest broker's traffic that a rebalance has to take away if it leaves a broker hot.
+	// worthCopying is the fraction by which a full rebalance must lower the peak traffic to be suggested even though a broker
+	// stays hot.
 	worthCopying = 0.1
-	// ampleCapacity is the size that each disk is assumed to have. The suggested preview goes by the real disks.
+	// ampleCapacity is the capacity that the trial plans assume for each broker. The suggested dry run uses the real disk sizes.
 	ampleCapacity = 1 << 50
-	// planPause is how many times the duration of its plans the live view waits before it plans again. With 100,000
-	// partitions, they take seconds.
+	// planPause makes the live view wait this many times as long as planning took before it plans again. With 100,000 partitions,
+	// planning takes seconds.
 	planPause = 10
 )
 
-// plannedRelief is the last result of findRelief, and what it was for.
+// plannedRelief caches the last result of findRelief, together with its inputs and its expiry time.
 type plannedRelief struct {
 	op      placement.Operation
 	hot     int32
@@ -42,8 +43,8 @@ func (o *observer) relief(a *traffic.Activity, whole *Report, mean float64) plac
 	return o.planned.op
 }
 
-// findRelief asks the planner of `sluice rebalance` for the cheapest operation that relieves the busiest broker. The
-// result has no mode if none does.
+// findRelief asks the planner of `sluice rebalance` for the cheapest operation that relieves the busiest broker. If no operation
+// helps, it returns the zero Operation.
 func findRelief(a *traffic.Activity, whole *Report, demoted []int32, mean float64) placement.Operation {
 	var brokers []placement.Broker
 	for _, b := range a.Registration.Brokers {
@@ -56,14 +57,15 @@ func findRelief(a *traffic.Activity, whole *Report, demoted []int32, mean float6
 			Topic: p.Topic, ID: p.Partition, Replicas: p.Replicas, Leader: p.Leader, InSync: p.InSync, Bytes: p.Size, BytesIn: p.Bytes, BytesOut: p.SteadyOut,
 		}
 	}
-	// A demotion ends sooner or later, so no replicas should be copied to make up for it.
+	// Try the cheapest operation first. Promotion comes before a full rebalance, because a demotion is temporary, and no replicas
+	// should be copied to make up for it.
 	for _, op := range []placement.Operation{{Mode: placement.Leaders}, {Mode: placement.PromoteBrokers, Brokers: demoted}, {Mode: placement.Full}} {
 		if op.Mode == placement.PromoteBrokers && len(demoted) == 0 {
 			continue
 		}
 		plan, err := placement.Make(brokers, partitions, op)
 		if err != nil {
-			continue // `sluice rebalance` could not plan that either
+			continue // `sluice rebalance` would fail to plan this operation too
 		}
 		peak := peakAfter(plan, a, whole)
 		if peak < hotRatio*mean || op.Mode == placement.Full && peak < (1-worthCopying)*whole.Brokers[0].both() {
@@ -73,7 +75,7 @@ func findRelief(a *traffic.Activity, whole *Report, demoted []int32, mean float6
 	return placement.Operation{}
 }
 
-// peakAfter returns the traffic of the busiest broker after a plan, when the preferred leaders lead.
+// peakAfter estimates the traffic of the busiest broker after a plan has run and the preferred leaders have been elected.
 func peakAfter(plan placement.Plan, a *traffic.Activity, whole *Report) (peak float64) {
 	targets := make(map[observed.TopicPartition][]int32, len(plan.Assignments))
 	for _, to := range plan.Assignments {
@@ -83,7 +85,7 @@ func peakAfter(plan placement.Plan, a *traffic.Activity, whole *Report) (peak fl
 	count := func(p *traffic.PartitionActivity, replicas []int32, leader int32, sign float64) {
 		out := p.SteadyOut
 		for _, read := range p.Reads {
-			if read.Broker != p.Leader { // what is fetched from a follower does not move with the leader
+			if read.Broker != p.Leader { // fetches from a follower do not move with the leadership
 				out = max(0, out-p.Bytes)
 			}
 		}

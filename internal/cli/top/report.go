@@ -11,11 +11,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// Report is the output. Its rates are per second, as means of the window. The lists have the busiest first.
+// Report is the result of a measurement. Rates are per second, averaged over the window. Lists are sorted with the busiest entry
+// first.
 type Report struct {
 	ClusterID string         `json:"clusterID"`
 	Window    traffic.Window `json:"window"`
-	// Total is that of all measured partitions that the filters select, also of those that are not listed.
+	// Total covers all measured partitions that match the filters, including those that are not listed.
 	Total      Total               `json:"total"`
 	Brokers    []Broker            `json:"brokers"`
 	Topics     []Topic             `json:"topics"`
@@ -41,14 +42,14 @@ func (r *Rate) add(other Rate) {
 	r.RecordsIn += other.RecordsIn
 }
 
-// Total is what was measured.
+// Total is the sum of the measured traffic, with the number of topics and partitions that it covers.
 type Total struct {
 	Topics     int `json:"topics"`
 	Partitions int `json:"partitions"`
 	Rate
 }
 
-// Marks are the reasons of the blind spots that affect a row.
+// Marks are the reasons why the figures in a row are uncertain. Each is the Reason of a traffic.BlindSpot.
 type Marks []string
 
 func (m *Marks) add(reasons ...string) {
@@ -59,7 +60,7 @@ func (m *Marks) add(reasons ...string) {
 	}
 }
 
-// Broker has the traffic of the replicas and leaders that it has at the end of the window.
+// Broker is the traffic of one broker, based on the replicas and leaders that it has at the end of the window.
 type Broker struct {
 	ID   int32 `json:"id"`
 	Down bool  `json:"down,omitempty"`
@@ -68,12 +69,13 @@ type Broker struct {
 	placement.Traffic
 	RecordsIn float64 `json:"recordsIn"`
 	Marks     Marks   `json:"blindSpots,omitempty"`
-	// readMarks are the doubts about its consumers, and maxReadError is how many bytes they concern.
+	// readMarks are the reasons why the consumer traffic of the broker is uncertain, and maxReadError is the largest possible
+	// error in that traffic.
 	readMarks    Marks
 	maxReadError float64
 }
 
-// Topic is the sum of its measured partitions.
+// Topic is the traffic of one topic, summed over its measured partitions.
 type Topic struct {
 	Topic      string `json:"topic"`
 	Partitions int    `json:"partitions"`
@@ -82,7 +84,8 @@ type Topic struct {
 	Marks Marks `json:"blindSpots,omitempty"`
 }
 
-// Partition has the leader -1 if there is none, and the lag of the group that is furthest behind.
+// Partition is the traffic of one partition. Leader is -1 if there is no leader. Lag is the consumer lag of the group that is
+// furthest behind.
 type Partition struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
@@ -97,7 +100,7 @@ type Consumption struct {
 	Partitions int     `json:"partitions"`
 	BytesOut   float64 `json:"bytesOut"`
 	RecordsOut float64 `json:"recordsOut"`
-	// Lag is in records, and is nil without any committed offset.
+	// Lag is the consumer lag in records. It is nil if no offset has been committed.
 	Lag   *int64 `json:"lag,omitempty"`
 	Marks Marks  `json:"blindSpots,omitempty"`
 }
@@ -116,7 +119,7 @@ type Group struct {
 	Members []Member `json:"members"`
 }
 
-// Member is all consumers of a group with the same client ID and host.
+// Member combines the consumers of a group that have the same client ID and host.
 type Member struct {
 	ClientID string `json:"clientID"`
 	Host     string `json:"host"`
@@ -131,7 +134,7 @@ func sortByTraffic[T interface{ both() float64 }](all []T) {
 	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(b.both(), a.both()) })
 }
 
-// limited returns the report with at most so many topics, partitions and groups; all of them for 0.
+// limited returns a copy of the report with at most limit topics, partitions and groups each. A limit of 0 keeps all of them.
 func (r Report) limited(limit int) *Report {
 	if limit > 0 {
 		r.Topics, r.Partitions, r.Groups = r.Topics[:min(len(r.Topics), limit)], r.Partitions[:min(len(r.Partitions), limit)], r.Groups[:min(len(r.Groups), limit)]

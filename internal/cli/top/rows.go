@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// list is one kind of row, in the printed table and in the live view.
+// list is a table of brokers, topics, partitions, groups or members. The printed report and the live view both use it.
 type list struct {
 	title   string
 	columns []column
@@ -26,11 +26,11 @@ type column struct {
 }
 
 type row struct {
-	// opens is the part of the traffic that the row stands for.
+	// opens is the scope that the live view shows when the user opens this row.
 	opens   scope
 	name    string
 	figures [5]float64
-	// traffic is the bytes in and out.
+	// traffic is the sum of the bytes in and the bytes out per second.
 	traffic float64
 	marks   Marks
 }
@@ -118,7 +118,7 @@ var markLabels = []struct{ reason, label string }{
 	{traffic.NewTopics, "new"}, {traffic.NewPartitions, "new"}, {traffic.NewGroups, "new"}, {traffic.DeletedTopics, "deleted"},
 }
 
-// label names the most serious mark; it is empty without one.
+// label returns the short label of the most serious mark, or an empty string if there are no marks.
 func (m Marks) label() string {
 	for _, l := range markLabels {
 		if slices.Contains(m, l.reason) {
@@ -132,7 +132,7 @@ func perSecond(bytes float64) string {
 	return strings.Replace(words.Size(int64(bytes)), "bytes", "B", 1) + "/s"
 }
 
-// exactly and roughly write a negative number, which stands for none, in words.
+// exactly formats a number in full. A negative number stands for a missing value, here and in roughly.
 func exactly(n float64) string {
 	if n < 0 {
 		return "none"

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// sample is the result of asking Kafka once. Without an activity, the previous figures stay.
+// sample is the result of one round of requests to Kafka. If activity is nil, the view keeps its previous figures.
 type sample struct {
 	activity *traffic.Activity
 	// marks are the configs that show which brokers are demoted.
@@ -21,7 +21,7 @@ type sample struct {
 	err   error
 }
 
-// report returns a part of the traffic, with the verdict of the whole.
+// report returns the report for a scope. Its verdict is always about the whole cluster.
 func (s sample) report(in scope) *Report {
 	if in == s.whole.scope {
 		return s.whole
@@ -31,7 +31,8 @@ func (s sample) report(in scope) *Report {
 	return r
 }
 
-// The live view reads the demotions every marksInterval. A denied request is repeated seldom, because Kafka logs each.
+// The live view reads which brokers are demoted every marksInterval. If that request is denied, it waits for deniedMarksInterval
+// instead, because Kafka logs every denied request.
 const marksInterval, deniedMarksInterval = 5 * time.Second, 15 * time.Minute
 
 // observer turns the state of a Sampler into a sample. It keeps the demotions and the last plan between samples.
@@ -61,7 +62,8 @@ func (o *observer) observe(ctx context.Context, s *traffic.Sampler) sample {
 	return sample{activity: a, marks: o.marks, whole: whole}
 }
 
-// refreshMarks keeps the previous marks after an error. They need DESCRIBE_CONFIGS, which the command does not require.
+// refreshMarks reads which brokers are demoted, if a refresh is due. After an error it keeps the previous marks, because reading
+// them needs DESCRIBE_CONFIGS, which the command does not require.
 func (o *observer) refreshMarks(ctx context.Context, now time.Time) {
 	if now.Before(o.marksDueAt) {
 		return

@@ -16,7 +16,8 @@ import (
 
 var tabNames = [tabs]string{"1 All", "2 Brokers", "3 Topics", "4 Partitions", "5 Groups", "6 Members", "? Blind spots"}
 
-// Bubble Tea removes what a terminal cannot show, and the colors with NO_COLOR. No meaning depends on a style.
+// The styles of the live view. Bubble Tea removes the styles that a terminal does not support, and removes colors if NO_COLOR is
+// set, so no information may depend on a style alone.
 var (
 	bold     = ansi.Style{}.Bold()
 	faint    = ansi.Style{}.Faint()
@@ -65,7 +66,7 @@ func (v *view) header() []string {
 	return []string{status, bold.Styled(summary), strings.TrimSpace(names.String()), ""}
 }
 
-// footer has the verdict below the lists, so that these do not jump when its length changes.
+// footer returns the verdict and the key help. The verdict is below the lists, so that they do not jump when its length changes.
 func (v *view) footer() (lines []string) {
 	switch {
 	case v.latest.err != nil:
@@ -118,7 +119,8 @@ func (v *view) body() (lines []string) {
 	return lines
 }
 
-// styleRow leaves the graph out of the selection, because reversed colors would make a full graph look empty.
+// styleRow colors the graph of a row, and highlights the row if it is selected. The graph is not highlighted, because reversed
+// colors would make a full graph look empty.
 func styleRow(line string, selected bool) string {
 	text, rest := line, ""
 	if at := graphRun.FindStringIndex(line); at != nil {

@@ -9,13 +9,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// sharedColumns is how many columns lists have when they are shown together. That leaves out
-// the lag of topics and partitions, to have more room for names.
+// sharedColumns is the number of columns that each list has when several lists are shown together. It omits the consumer lag of
+// topics and partitions, to leave more room for names.
 const sharedColumns = 4
 
 const shortestBar = 3
 
-// table is the report as text. It lists members only for a part of the traffic.
+// table formats the report as text. It lists group members only if a filter is set.
 func (r *Report) table(limit int) string {
 	var page words.Page
 	page.Paragraph("", fmt.Sprintf("Cluster %s: mean of %s, up to %s", r.ClusterID, r.Window.Length().Round(time.Second), r.Window.To.Format("2006-01-02 15:04:05 MST")))

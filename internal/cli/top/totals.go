@@ -13,11 +13,11 @@ import (
 
 // scope selects a part of the traffic. The zero value selects all of it.
 type scope struct {
-	// broker and partition are numbers in text, so that they can be empty.
+	// broker and partition are stored as strings, so that an empty string can mean "all".
 	broker, topic, partition, group string
 }
 
-// with narrows a scope by another.
+// with returns a copy of s in which the fields that are set in other are replaced.
 func (s scope) with(other scope) scope {
 	return scope{cmp.Or(other.broker, s.broker), cmp.Or(other.topic, s.topic), cmp.Or(other.partition, s.partition), cmp.Or(other.group, s.group)}
 }
@@ -44,17 +44,17 @@ func (s scope) hasPartition(p *traffic.PartitionActivity) bool {
 type totals struct {
 	*Report
 	brokers map[int32]*Broker
-	// groups and members have indexes into the lists of the report.
+	// groups and members hold the index of each group in Report.Groups, and of each member in Group.Members.
 	groups  map[string]int
 	members map[[3]string]int
-	// unmeasured has the marks of the topics that lack a partition.
+	// unmeasured maps each topic that has an unmeasured partition to the reason.
 	unmeasured map[string]string
 }
 
-// negligibleError is the share of a broker's bytes out that may be in doubt without a mark in its row.
+// negligibleError is the fraction of a broker's outgoing traffic that may be uncertain before its row is marked.
 const negligibleError = 0.05
 
-// newReport returns a report without a verdict. marks has the demotions.
+// newReport builds the report for a scope, without a verdict. marks holds the configs that show which brokers are demoted.
 func newReport(a *traffic.Activity, marks observed.Config, in scope) *Report {
 	r := &Report{
 		ClusterID: a.Registration.ClusterID, Window: a.Window, BlindSpots: a.BlindSpots, scope: in,

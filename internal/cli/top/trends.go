@@ -6,14 +6,15 @@ import (
 	"time"
 )
 
-// The graphs have a point for every trendStep, and are kept for the trendRows busiest rows of each kind.
+// A graph gets a new point every trendStep, and keeps trendPoints points. Only the trendRows busiest topics, partitions and
+// groups have graphs.
 const (
 	trendStep   = 3 * time.Second
 	trendPoints = 40
 	trendRows   = 1000
 )
 
-// trends has the recent traffic of brokers, topics, partitions and groups, each as a whole.
+// trends holds the recent traffic of each broker, topic, partition, group and member, regardless of the current scope.
 type trends struct {
 	rows map[trendKey]trend
 	// peaks has the traffic of the busiest row of each list, at each point.
@@ -50,8 +51,8 @@ func (t *trends) add(whole *Report) {
 
 func newest(points []float64, n int) []float64 { return points[max(len(points)-n, 0):] }
 
-// graph draws the latest points of a row. All rows of a list have one scale, from zero to the highest point that fits
-// into widest, so that the hot row stands out.
+// graph draws the latest width points of a row. All rows of a list share one scale, so that the busiest row stands out. The scale
+// runs from zero to the list's peak within the latest widest points.
 func (t *trends) graph(r row, width, widest int) string {
 	levels, of := []rune("▁▂▃▄▅▆▇"), t.rows[trendKey{r.opens, r.name}]
 	points := newest(of.points, width)

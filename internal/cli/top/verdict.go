@@ -12,11 +12,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Verdict says what stands out in the whole cluster, whatever the filters select.
+// Verdict is the most important finding about the whole cluster, regardless of the filters.
 type Verdict struct {
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
-	// Command would help, if there is one. args are its words.
+	// Command is a suggested next command, if there is one. args holds the same command as separate words.
 	Command string `json:"command,omitempty"`
 	args    []string
 }
@@ -37,18 +37,20 @@ const (
 )
 
 const (
-	// hotRatio is the multiple of the mean from which a broker is hot, and quietRate the traffic below which none is.
+	// A broker is hot if its traffic is at least hotRatio times the mean. Below quietRate bytes per second, no broker is hot.
 	hotRatio  = 1.3
 	quietRate = 100_000
-	// causeShare is the part of a broker's traffic from which one thing counts as its cause.
+	// causeShare is the fraction of a broker's traffic that a group, a partition or replication must account for to be named as
+	// the cause.
 	causeShare = 1.0 / 3
 	// namedMembers is how many members of a group a verdict names.
 	namedMembers = 3
 )
 
-// causes splits up the traffic of one broker.
+// causes breaks down the traffic of one broker by its possible causes.
 type causes struct {
-	// backlogs has what each group reads beyond what is written, and copies the same for replicas.
+	// backlogs is the rate at which each group reads in excess of the write rate, and copies is the same excess for followers
+	// that are catching up. asFollower is the rate at which consumers fetch from this broker's follower replicas.
 	backlogs           map[string]float64
 	copies, asFollower float64
 	// hottest is the busiest partition that the broker leads.
@@ -86,7 +88,7 @@ func newVerdict(reason string, command []string, format string, args ...any) Ver
 	return Verdict{reason, fmt.Sprintf(format, args...), words.Command(command...), command}
 }
 
-// judge takes the report of the whole cluster.
+// judge returns the verdict. whole must be the unfiltered report.
 func (o *observer) judge(a *traffic.Activity, whole *Report) Verdict {
 	for _, b := range whole.Brokers {
 		if b.Down || slices.Contains(b.Marks, traffic.UnmeasuredBrokers) {
@@ -100,7 +102,7 @@ func (o *observer) judge(a *traffic.Activity, whole *Report) Verdict {
 			shortName(stalled.Group), partitionName(p))
 	}
 	v := o.judgeLoad(a, whole)
-	// A sink that seldom commits also looks stalled, and must not hide a backlog that loads a broker.
+	// A consumer that rarely commits also looks stalled, so a stall must not hide a backlog that puts load on a broker.
 	if !stalled.Stalled || v.Reason == ConsumerBacklog || v.Reason == ReplicaBacklog {
 		return v
 	}
@@ -108,7 +110,7 @@ func (o *observer) judge(a *traffic.Activity, whole *Report) Verdict {
 		shortName(stalled.Group), partitionName(p), shortMemberName(stalled.Member))
 }
 
-// worstStall returns the stalled read with the most lag, preferably one that an open transaction blocks.
+// worstStall returns the stalled read with the highest consumer lag. Reads that an open transaction blocks take precedence.
 func worstStall(a *traffic.Activity) (of observed.TopicPartition, worst traffic.Read) {
 	for i := range a.Partitions {
 		for _, read := range a.Partitions[i].Reads {
@@ -139,13 +141,13 @@ func (o *observer) judgeLoad(a *traffic.Activity, whole *Report) Verdict {
 		backlog, group = c.backlogs[groups[0]], groups[0]
 	}
 	isHot, least := hot.both() >= hotRatio*mean, causeShare*hot.both()
-	// No plan moves a backlog or reads from a follower.
+	// A rebalance cannot move the traffic that comes from backlogs or from fetching from followers.
 	unplanned := max(backlog, c.copies, c.asFollower)
 	if isHot && unplanned < least {
 		if v, helps := o.suggestRebalance(a, whole, mean, lead); helps {
 			return v
 		}
-		// Then a smaller share counts as the cause, if it explains much of what the broker has above the mean.
+		// No rebalance helps. Accept a smaller share as the cause if it explains much of the broker's traffic above the mean.
 		if c.hottestBytes < hotRatio*mean && unplanned >= causeShare*(hot.both()-mean) {
 			least = unplanned
 		}
@@ -180,7 +182,7 @@ func (o *observer) suggestRebalance(a *traffic.Activity, whole *Report, mean flo
 	}
 }
 
-// busiest returns the names by their traffic, the most first.
+// busiest returns the keys of a map, sorted by descending traffic.
 func busiest(bytes map[string]float64) []string {
 	return slices.SortedFunc(maps.Keys(bytes), func(a, b string) int { return cmp.Or(cmp.Compare(bytes[b], bytes[a]), cmp.Compare(a, b)) })
 }
@@ -205,7 +207,8 @@ func (o Options) sluice(args ...string) []string {
 	return slices.Concat(o.Program, args, o.Connection)
 }
 
-// tool begins with the connection, because kafka-transactions.sh takes it only before its subcommand.
+// tool returns a command line for one of Kafka's own tools. The connection flags come first, because kafka-transactions.sh
+// accepts them only before its subcommand.
 func (o Options) tool(name string, args ...string) []string {
 	return slices.Concat([]string{name}, o.Connection, args)
 }

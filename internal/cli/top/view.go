@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// tab is what the live view lists.
+// tab identifies a tab of the live view.
 type tab int
 
 const (
@@ -26,31 +26,31 @@ const (
 	tabs
 )
 
-// place is where the user is. Opening a row leads to a new one.
+// place is the user's position in the live view. Opening a row leads to a new place.
 type place struct {
 	scope  scope
 	tab    tab
 	filter string
-	// order is 0 for the traffic, a column counted from 1, or one more than the columns for the name.
+	// order selects the sort key: 0 sorts by traffic, 1 to n sort by that column, and n+1 sorts by name.
 	order  int
 	cursor int
-	// pinned is the row that the cursor stays on when the order changes; nil until the user has moved it.
+	// pinned is the row that the cursor follows when the rows are reordered. It is nil until the user moves the cursor.
 	pinned *row
 }
 
 // view is the state of the live view. It never waits for Kafka.
 type view struct {
 	place
-	// above are the places to go back to.
+	// above is the stack of places that Esc returns to.
 	above         []place
 	width, height int
-	// typing reports that keys go to the filter.
+	// typing is true while the user is typing a filter.
 	typing bool
 
 	latest sample
 	now    time.Time
 	trends trends
-	// report is that of the scope, and lists has its rows as the place selects and orders them.
+	// report is the report for the current scope, and lists holds its rows, filtered and sorted for display.
 	report *Report
 	lists  []list
 }
@@ -63,7 +63,7 @@ func newView(opts Options) *view {
 	return v
 }
 
-// tick lets the view show how old its figures are.
+// tick is a message that arrives every second, so that the view can show the age of its figures.
 type tick time.Time
 
 // Init implements tea.Model.
@@ -124,7 +124,7 @@ func (v *view) typeKey(key tea.KeyPressMsg) {
 
 func (v *view) setFilter(text string) { v.filter, v.cursor, v.pinned = text, 0, nil }
 
-// move reports whether a key moves the cursor.
+// move moves the cursor if key is a navigation key, and reports whether it is one.
 func (v *view) move(key string) bool {
 	page, all := v.bodyHeight()-1, v.rowCount()
 	step, moves := map[string]int{"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -page, "pgdown": page, "home": -all, "g": -all, "end": all, "G": all}[key]
@@ -188,7 +188,7 @@ func (v *view) selected() *row {
 	return nil
 }
 
-// selectRows brings report and lists up to date.
+// selectRows updates v.report and v.lists, and moves the cursor to the pinned row.
 func (v *view) selectRows() {
 	if v.latest.whole == nil {
 		return
@@ -227,7 +227,7 @@ func (v *view) listsOfTab() []list {
 	case v.scope == scope{}:
 		return []list{r.brokerList(), r.topicList().withoutIdle(), r.groupList().withoutIdle()}
 	}
-	// What is open is not listed again.
+	// Omit the list of the kind that the scope already selects, such as the topic list when a topic is open.
 	open := map[tab]string{brokers: v.scope.broker, topics: v.scope.topic, partitions: v.scope.partition, groups: v.scope.group}
 	var lists []list
 	for _, t := range []tab{groups, members, topics, partitions, brokers} {
@@ -245,7 +245,7 @@ func (l list) matching(filter string) list {
 	return l
 }
 
-// sortedBy takes a place.order, and shows it in the heading. The rows come sorted by traffic.
+// sortedBy sorts the rows by a place.order, and marks the sort key in the heading. The rows must already be sorted by traffic.
 func (l list) sortedBy(order int) list {
 	byName := func(a, b row) int { return strings.Compare(a.name, b.name) }
 	switch i := order%(len(l.columns)+2) - 1; {
@@ -260,7 +260,7 @@ func (l list) sortedBy(order int) list {
 	return l
 }
 
-// shareLines keeps the first rows of each list, so that all lists fit with their headings and a line between them.
+// shareLines truncates the lists so that they fit into the given number of lines, including their headings and separating lines.
 func shareLines(lists []list, lines int) []list {
 	lists = slices.DeleteFunc(lists, func(l list) bool { return len(l.rows) == 0 })
 	lists = lists[:min(len(lists), max((lines+1)/3, 1))]

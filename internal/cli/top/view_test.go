@@ -17,7 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-// watching returns a view of topics with 20 partitions each, while a group replays one more on broker 1.
+// watching returns a view of a cluster whose topics have 20 partitions each, while a consumer group replays an additional topic
+// from broker 1.
 func watching(t testing.TB, topics int, replayer string) (*view, sample) {
 	t.Helper()
 	clock := clocktesting.NewFakeClock(time.Now())
@@ -44,7 +45,7 @@ func watching(t testing.TB, topics int, replayer string) (*view, sample) {
 
 var namedKeys = map[string]rune{"enter": tea.KeyEnter, "esc": tea.KeyEscape, "tab": tea.KeyTab, "backspace": tea.KeyBackspace, "pgdown": tea.KeyPgDown}
 
-// after returns the screen after some keys.
+// after presses the keys, and returns the resulting screen.
 func (v *view) after(keys string) string {
 	for key := range strings.FieldsSeq(keys) {
 		press := tea.KeyPressMsg{Code: namedKeys[key]}

@@ -1,4 +1,4 @@
-// Package textfile reads text as Windows and editors save it.
+// Package textfile converts text files to plain UTF-8, including the encodings that Windows tools and editors write.
 package textfile
 
 import (
@@ -12,11 +12,11 @@ import (
 
 const byteOrderMark = "\ufeff"
 
-// Plain returns the content of a file as UTF-8 without byte order marks. Like kubectl, it replaces what is
-// not valid, such as Latin-1 in a comment. Files that were joined have a mark at the beginning of each.
+// Plain returns the content of a file as UTF-8 without byte order marks. Like kubectl, it replaces invalid bytes, such as Latin-1
+// in a comment. It also removes marks at the start of later lines, which result from concatenating files.
 func Plain(data []byte) []byte {
 	if wide := wideEncodingOf(data); wide != nil {
-		data, _ = wide.NewDecoder().Bytes(data) // it replaces what is not valid
+		data, _ = wide.NewDecoder().Bytes(data) // the decoder replaces invalid input instead of failing
 	}
 	if !utf8.Valid(data) {
 		data = bytes.ToValidUTF8(data, []byte(string(utf8.RuneError)))
@@ -28,7 +28,7 @@ func Plain(data []byte) []byte {
 	return data
 }
 
-// wideEncodings has UTF-32 first, because its beginning also looks like UTF-16.
+// wideEncodings lists UTF-32 before UTF-16, because the first bytes of a UTF-32 file are also valid UTF-16.
 var wideEncodings = []encoding.Encoding{
 	utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM), utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM),
 	utf16.UTF16(utf16.LittleEndian, utf16.IgnoreBOM), utf16.UTF16(utf16.BigEndian, utf16.IgnoreBOM),
