@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestALeftoverKeyIsOnlyAWarning(t *testing.T) {
+func TestUnusedKeyInCommandConfigOnlyCausesAWarning(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "client.properties")
 	if err := os.WriteFile(path, []byte("security.protocol=SSL\nssl.client.auth=required\n"), 0o600); err != nil {
 		t.Fatal(err)

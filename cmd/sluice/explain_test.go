@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-func TestExplain(t *testing.T) {
+func TestExplainDescribesARuleOrListsAllRules(t *testing.T) {
 	for typed, want := range map[string]string{
 		"explain":                            "\ntopic-renamed\n    A topic cannot be renamed.\n",
 		"explain topic-partitions-shrink":    "\n  kind: KafkaTopic\n",
@@ -22,7 +22,7 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-func TestExplainHelpsWithAWrongName(t *testing.T) {
+func TestExplainSuggestsRulesForAnUnknownName(t *testing.T) {
 	for typed, want := range map[string]string{
 		"topic-partition-shrinks": "did you mean topic-partitions-shrink?",
 		"shrink":                  "pool-storage-shrinks or topic-partitions-shrink?",

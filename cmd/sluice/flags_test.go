@@ -11,7 +11,7 @@ import (
 
 var releasedFlag = regexp.MustCompile(`(?m)^flag sluice (\S+) (-\S+) = "(.*)"$`)
 
-func TestEveryFlagOfEachReleaseIsAccepted(t *testing.T) {
+func TestFlagsOfEarlierReleasesAreStillAccepted(t *testing.T) {
 	records, err := filepath.Glob("../../.release/surface/*/names.txt")
 	if err != nil || len(records) == 0 {
 		t.Fatalf("found no releases: %v", err)

@@ -43,7 +43,7 @@ func TestHelpOfRebalanceGroupsAllFlagsAndMentionsTheRollback(t *testing.T) {
 	}
 }
 
-func TestTheShellIsOfferedTheValuesOfFlags(t *testing.T) {
+func TestShellCompletionOffersFlagValues(t *testing.T) {
 	t.Setenv("KUBECONFIG", write(t, t.TempDir(), "config", `{"kind":"Config","apiVersion":"v1","contexts":[{"name":"prod"},{"name":"dev"}]}`))
 	// The last line of the output is cobra's directive: 0 lets the shell offer files, 4 turns that off, and 36 also keeps the
 	// order.
@@ -80,7 +80,7 @@ func TestTheShellIsOfferedTheValuesOfFlags(t *testing.T) {
 	}
 }
 
-func TestTheShellGetsPlainDescriptionsOfFlags(t *testing.T) {
+func TestShellCompletionShowsFlagDescriptionsWithoutBackquotes(t *testing.T) {
 	if out, _, _ := run(t, "", "__complete", "rebalance", "--dem"); !strings.HasPrefix(out, "--demote-brokers\t") || strings.Contains(out, "`") {
 		t.Errorf("got %s", out)
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestHelpNamesTheCommandAsTyped(t *testing.T) {
+func TestHelpSaysKubectlSluiceOnlyWhenRunAsAPlugin(t *testing.T) {
 	for program, name := range map[string]string{
 		"/usr/local/bin/kubectl-sluice": "kubectl sluice",
 		"/opt/kubectl-sluice/sluice":    "sluice",
@@ -26,7 +26,7 @@ func TestHelpNamesTheCommandAsTyped(t *testing.T) {
 	}
 }
 
-func TestKubectlCompletesThePlugin(t *testing.T) {
+func TestKubectlCompletionHelperCompletesPluginArguments(t *testing.T) {
 	typed := []string{"top", "-o", ""}
 	if out, _, code := run(t, "", argumentsOf("/usr/local/bin/kubectl_complete-sluice", typed)...); code != 0 || !strings.HasPrefix(out, "table\njson\n:") {
 		t.Errorf("exit code %d\n%s", code, out)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestHelpNamesFlagsAndVariables(t *testing.T) {
+func TestOperatorHelpListsFlagsAndEnvironmentVariables(t *testing.T) {
 	root := newRoot()
 	var out bytes.Buffer
 	root.SetOut(&out)
@@ -21,7 +21,7 @@ func TestHelpNamesFlagsAndVariables(t *testing.T) {
 	}
 }
 
-func TestVersion(t *testing.T) {
+func TestVersionCommandPrintsTheVersion(t *testing.T) {
 	root := newRoot()
 	var out bytes.Buffer
 	root.SetOut(&out)
@@ -34,7 +34,7 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-func TestInvalidCommandLines(t *testing.T) {
+func TestInvalidCommandLineFailsAndNamesTheMistake(t *testing.T) {
 	tests := map[string]struct {
 		args []string
 		want string

@@ -25,7 +25,7 @@ const snapshot = `{"at":"2026-05-04T03:02:01Z","clusterID":"abc","metadataVersio
 {"topic":"t","id":0,"replicas":[0],"leader":0,"bytes":100,"logDirs":[0]}
 `
 
-func TestRebalanceOffline(t *testing.T) {
+func TestRebalancePlansFromASnapshotWithoutACluster(t *testing.T) {
 	file := write(t, t.TempDir(), "cluster.json", snapshot)
 	for name, c := range map[string]struct {
 		args []string
@@ -81,7 +81,7 @@ func TestRebalanceOffline(t *testing.T) {
 	}
 }
 
-func TestRebalanceRefusesAWindowBeforeItConnects(t *testing.T) {
+func TestRebalanceRefusesAnInvalidWindowFlagBeforeItConnects(t *testing.T) {
 	for args, want := range map[string]string{"--window 1m": "add --traffic", "--traffic --window 0s": "--window=0s is out of range"} {
 		_, errOut, code := run(t, "", strings.Fields("rebalance --bootstrap-server unused --command-config missing "+args)...)
 		if code != 2 || !strings.Contains(errOut, want) {
@@ -104,7 +104,7 @@ func TestRebalanceTakesAPlanFromAFile(t *testing.T) {
 	}
 }
 
-func TestRebalanceEndsEveryStreamWithItsExitCode(t *testing.T) {
+func TestRebalanceJSONLOutputAlwaysEndsWithTheExitCode(t *testing.T) {
 	file := write(t, t.TempDir(), "cluster.json", snapshot)
 	for args, want := range map[string]int{
 		"--remove-brokers 0": 0, "--remove-brokers 0,1": 1, "--remove-brokers 7": 2, "--remove-brokers x": 2,
@@ -126,8 +126,8 @@ func TestRebalanceEndsEveryStreamWithItsExitCode(t *testing.T) {
 	}
 }
 
-// TestTwoSignals runs in a separate process, with the same signal handler as main.
-func TestTwoSignals(t *testing.T) {
+// TestFirstAndSecondSignalCancelSeparateContexts runs in a separate process, with the same signal handler as main.
+func TestFirstAndSecondSignalCancelSeparateContexts(t *testing.T) {
 	if os.Getenv("SLUICE_TEST_SIGNALS") != "" {
 		first, second := twoSignals(ctrl.SetupSignalHandler())
 		fmt.Println("ready")
@@ -149,7 +149,7 @@ func testTwoSignals(t *testing.T, signals ...os.Signal) {
 	defer signal.Stop(caught)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	child := exec.CommandContext(ctx, os.Args[0], "-test.run=TestTwoSignals$")
+	child := exec.CommandContext(ctx, os.Args[0], "-test.run=TestFirstAndSecondSignalCancelSeparateContexts$")
 	child.Env = append(os.Environ(), "SLUICE_TEST_SIGNALS=1")
 	out, err := child.StdoutPipe()
 	if err != nil {

@@ -21,7 +21,7 @@ func closedPort(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-func TestSlipsAreUnderstoodOrExplained(t *testing.T) {
+func TestCommonCommandLineMistakesAreAcceptedOrExplained(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const topic = "{apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: %s, labels: {strimzi.io/cluster: c}}, spec: {config: {retention.ms: 7d}}}\n"
 	write(t, ".", "a.yaml", strings.Replace(topic, "%s", "a", 1))
@@ -139,14 +139,14 @@ func TestSlipsAreUnderstoodOrExplained(t *testing.T) {
 	}
 }
 
-func TestAnInvalidVariableOfTheOperatorIsExplained(t *testing.T) {
+func TestInvalidEnvironmentVariableOfTheOperatorIsExplained(t *testing.T) {
 	t.Setenv("SLUICE_RESYNC_INTERVAL", "5")
 	if _, errOut, code := run(t, "", "operator"); code != 1 || !strings.Contains(errOut, `SLUICE_RESYNC_INTERVAL="5": write a time with the unit`) {
 		t.Errorf("exit code %d\n%s", code, errOut)
 	}
 }
 
-func TestArgumentsStayTextInErrors(t *testing.T) {
+func TestErrorsEscapeControlCharactersInArguments(t *testing.T) {
 	const hostile = "a\x1b[2J\u009b\n::error::x ##[error]y"
 	for _, args := range [][]string{
 		{hostile}, {"validate", hostile}, {"validate", "--" + hostile}, {"top", hostile}, {"top", "--bootstrap-server", hostile},
@@ -160,7 +160,7 @@ func TestArgumentsStayTextInErrors(t *testing.T) {
 	}
 }
 
-func TestCommandsAgreeOnTheExitCodeForAWrongFlag(t *testing.T) {
+func TestUnknownFlagGivesTheDocumentedExitCodeOfEachCommand(t *testing.T) {
 	// top keeps exit code 1, with which it was released.
 	for command, want := range map[string]int{"validate": 2, "rebalance": 2, "check": 2, "export": 2, "status": 2, "explain": 2, "top": 1} {
 		if _, stderr, code := run(t, "", command, "--no-such-flag"); code != want {

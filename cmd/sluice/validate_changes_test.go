@@ -38,7 +38,7 @@ func validateJSON(t *testing.T, stdin, args string) (messages []validate.Message
 	return report.Messages, code
 }
 
-func TestChangesInFilesGetTheirVerdicts(t *testing.T) {
+func TestValidateWithOldFilesGivesTheExpectedResultForEachChangeCase(t *testing.T) {
 	all, err := cases.Changes()
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestChangesInFilesGetTheirVerdicts(t *testing.T) {
 	}
 }
 
-func TestATopicAndItsKafkaChangeTogether(t *testing.T) {
+func TestTopicChangeIsCheckedTogetherWithTheChangeOfItsKafkaDefaults(t *testing.T) {
 	const protect = "sluice.dev/deletion-policy: protect"
 	for name, tc := range map[string]struct{ oldKafka, kafka, oldTopic, topic, want string }{
 		"the topic is pinned below the old default": {"", "log.retention.hours: 1", "", "retention.ms: 86400000", "kafka-default-deletes-records topic-retention-shorter"},
@@ -171,7 +171,7 @@ func TestGitHubAnnotatesTheRemovedFileOfThePullRequest(t *testing.T) {
 	}
 }
 
-func TestAnUpdateIsNotTakenForANewTopicInSilence(t *testing.T) {
+func TestTopicThatGainsANamespaceIsStillComparedWithItsOldManifest(t *testing.T) {
 	now := strings.Replace(cases.Short("retention.ms: 1").Topic("a"), `"name"`, `"namespace": "shop", "name"`, 1)
 	for old, want := range map[string]validate.Severity{"retention.ms: 2": validate.Warning, `retention.ms: 2, partitions: "3"`: validate.Note} {
 		inFolder(t, map[string]string{"old/a.yaml": cases.Short(old).Topic("a"), "new/a.yaml": now})
@@ -181,7 +181,7 @@ func TestAnUpdateIsNotTakenForANewTopicInSilence(t *testing.T) {
 	}
 }
 
-func TestChangesOfDeploymentsGetTheirVerdicts(t *testing.T) {
+func TestValidateReportsGitOpsChangesThatCanDeleteRecords(t *testing.T) {
 	type files = map[string]string
 	const protect = "sluice.dev/deletion-policy: protect"
 	topic := func(name, fields string) string { return cases.Short(fields).Topic(name) }

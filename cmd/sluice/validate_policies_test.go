@@ -23,7 +23,7 @@ func violations(t *testing.T, stdin, args string) string {
 	return strings.Join(rules, " ")
 }
 
-func TestPublishedRulesCanBeExpressed(t *testing.T) {
+func TestPublishedTopicConventionsCanBeWrittenAsPolicies(t *testing.T) {
 	published, err := cases.PublishedRules()
 	policies, policiesErr := published.Policies()
 	if err := errors.Join(err, policiesErr); err != nil {
@@ -41,7 +41,7 @@ func TestPublishedRulesCanBeExpressed(t *testing.T) {
 	}
 }
 
-func TestPoliciesRefuseOnlyWhatAnUpdateAdds(t *testing.T) {
+func TestPoliciesRefuseOnlyTheViolationsThatAnUpdateAdds(t *testing.T) {
 	const (
 		second, names = "config: {retention.ms: {max: 1s}}", `topicName: '{namespace}\..+'`
 		unmanaged     = `strimzi.io/managed: "false"`
@@ -80,7 +80,7 @@ func TestPoliciesRefuseOnlyWhatAnUpdateAdds(t *testing.T) {
 	}
 }
 
-func TestEachEnvironmentHasItsOwnBudget(t *testing.T) {
+func TestEachEnvironmentHasItsOwnPartitionBudget(t *testing.T) {
 	six := cases.Short("partitions: 6")
 	inFolder(t, map[string]string{
 		"policies.yaml": "policies: [{name: p, budget: {partitions: 10}}]",
@@ -98,7 +98,7 @@ func TestAPolicyThatNeedsTheNamespaceIsNotSkippedSilently(t *testing.T) {
 	}
 }
 
-func TestAWaivedPolicyDoesNotHideALoss(t *testing.T) {
+func TestPolicyViolationInWarnOnlyModeDoesNotHideTheRetentionWarning(t *testing.T) {
 	inFolder(t, map[string]string{"policies.yaml": "policies: [{name: p, config: {retention.ms: {min: 1h}}}]", "old.yaml": cases.Short("retention.ms: -1").Topic("a")})
 	messages, code := validateJSON(t, cases.Short("retention.ms: 1").Topic("a"), "-f - --old old.yaml --policies policies.yaml --warn-only")
 	if code != 0 || !slices.ContainsFunc(messages, func(m validate.Message) bool { return m.Rule == "topic-retention-shorter" }) {
@@ -113,14 +113,14 @@ func TestTheStarterPoliciesAreValid(t *testing.T) {
 	}
 }
 
-func TestAWorseViolationIsAdvisedToKeepItsValue(t *testing.T) {
+func TestAddingPartitionsAboveThePolicyLimitSuggestsTheCurrentCount(t *testing.T) {
 	inFolder(t, map[string]string{"policies.yaml": "policies: [{name: p, partitions: {max: 12}}]", "old.yaml": cases.Short("partitions: 24").Topic("a")})
 	if messages, _ := validateJSON(t, cases.Short("partitions: 30").Topic("a"), "-f - --old old.yaml --policies policies.yaml"); messages[0].Suggestion != "24" {
 		t.Error("partitions cannot be removed, so only 24 would pass")
 	}
 }
 
-func TestANewDefaultDoesNotExcuseANewViolation(t *testing.T) {
+func TestNewPolicyViolationIsRefusedEvenIfItMatchesANewKafkaDefault(t *testing.T) {
 	both := func(kafka, topic string) string {
 		return cases.Short(kafka).Kafka() + "\n---\n" + cases.Short(topic).Topic("a")
 	}

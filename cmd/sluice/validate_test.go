@@ -32,8 +32,8 @@ func write(t testing.TB, dir, name, text string) string {
 	return path
 }
 
-// TestAdmissionCases runs every case through the whole command.
-func TestAdmissionCases(t *testing.T) {
+// TestValidateGivesTheExpectedResultForEachAdmissionCase runs every case through the whole command.
+func TestValidateGivesTheExpectedResultForEachAdmissionCase(t *testing.T) {
 	t.Parallel()
 	all, err := cases.Admission()
 	if err != nil {
@@ -126,7 +126,7 @@ spec:
 `
 )
 
-func TestValidateChecksTheRestBesideAnUnreadableFile(t *testing.T) {
+func TestValidateChecksTheOtherFilesIfOneIsUnreadable(t *testing.T) {
 	t.Parallel()
 	var out, errOut bytes.Buffer
 	args := []string{"validate", "-f", "-", "-f", write(t, t.TempDir(), "b.yaml", badTopic)}
@@ -136,7 +136,7 @@ func TestValidateChecksTheRestBesideAnUnreadableFile(t *testing.T) {
 	}
 }
 
-func TestValidateExitCodes(t *testing.T) {
+func TestValidateExitCodeDistinguishesValidRefusedAndFailedRuns(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, dir, "good/good.yaml", goodTopic)

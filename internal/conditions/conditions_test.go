@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/conditions"
 )
 
-func TestTimeChangesOnlyWithTheStatus(t *testing.T) {
+func TestLastTransitionTimeChangesOnlyWithTheStatus(t *testing.T) {
 	const then, now = "2026-01-01T00:00:00Z", "2026-01-02T03:04:05Z"
 	before := []apiv1.Condition{
 		{Type: "NotReady", Status: "True", Reason: "A", Message: "a", LastTransitionTime: then},
@@ -39,7 +39,7 @@ func TestTimeChangesOnlyWithTheStatus(t *testing.T) {
 	}
 }
 
-func TestPodReady(t *testing.T) {
+func TestPodReadyFollowsTheReadyCondition(t *testing.T) {
 	pod := func(ready corev1.ConditionStatus, deleted *metav1.Time) *corev1.Pod {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: deleted}, Status: corev1.PodStatus{Conditions: []corev1.PodCondition{
 			{Type: corev1.PodScheduled, Status: corev1.ConditionTrue}, {Type: corev1.PodReady, Status: ready},

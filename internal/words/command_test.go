@@ -18,7 +18,7 @@ func TestAShellReadsEachWordOfACommandAsOneArgument(t *testing.T) {
 	}
 }
 
-func TestACommandOfKubectlNamesItsObjectsAndTheirNamespace(t *testing.T) {
+func TestKubectlCommandNamesItsObjectsAndTheirNamespace(t *testing.T) {
 	for want, got := range map[string]string{
 		"kubectl annotate kafka a -n shop x.io/y=z":   Kubectl("annotate", "kafka", []string{"a"}, "shop", "x.io/y=z"),
 		"kubectl annotate kafka a x-":                 Kubectl("annotate", "kafka", []string{"a"}, "", "x-"),

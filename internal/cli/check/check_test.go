@@ -38,7 +38,7 @@ func run(t *testing.T, c *simulated.Cluster, opts Options) (string, error) {
 	return out.String(), err
 }
 
-func TestVerdicts(t *testing.T) {
+func TestVerdictMatchesTheStateOfTheCluster(t *testing.T) {
 	failing := func(name string) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {
 			c.Fail(func(call simulated.Call) (f simulated.Fault) {
@@ -86,7 +86,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-func TestAMistypedNameDoesNotPass(t *testing.T) {
+func TestUnknownBrokerOrRackIsAnError(t *testing.T) {
 	for _, racks := range [][]string{{"a", "b", "c"}, {""}} {
 		for _, opts := range []Options{{WithoutBrokers: []int32{0, 7}}, {WithoutRack: "B"}} {
 			if out, err := run(t, newCluster(4, racks...), opts); out != "" || err == nil || !strings.HasPrefix(err.Error(), "--without-") {
@@ -96,7 +96,7 @@ func TestAMistypedNameDoesNotPass(t *testing.T) {
 	}
 }
 
-func TestTheManualHasTheOutput(t *testing.T) {
+func TestExampleInTheManualMatchesTheOutput(t *testing.T) {
 	manual, err := os.ReadFile("../../../docs/guides/check.md")
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func TestTheManualHasTheOutput(t *testing.T) {
 	}
 }
 
-func TestALargeClusterWithOddNamesFitsAScreen(t *testing.T) {
+func TestReportForALargeClusterWithOddNamesFitsAScreen(t *testing.T) {
 	c := newCluster(60, "a\x1b[2J\n::error::x", strings.Repeat("b", 200), "c\t##[error]")
 	for id := range int32(60) {
 		c.Create(fmt.Sprint(strings.Repeat("long.", 12), id), [][]int32{{id}}, 0)
@@ -129,7 +129,7 @@ func TestALargeClusterWithOddNamesFitsAScreen(t *testing.T) {
 	}
 }
 
-func TestAMinimumOfOneIsNeverSuggested(t *testing.T) {
+func TestMinISROfOneIsNeverSuggested(t *testing.T) {
 	c := newCluster(4, "")
 	c.Create("both", [][]int32{{0, 1}}, 0)
 	if out, _ := run(t, c, Options{}); strings.Contains(out, "kafka-configs.sh") {
@@ -141,7 +141,7 @@ func TestAMinimumOfOneIsNeverSuggested(t *testing.T) {
 	}
 }
 
-func TestRemedyForStoppedBrokersKnowsWhetherTheirReplicasFit(t *testing.T) {
+func TestRemedyForLostBrokersAsksForNewBrokersOnlyIfTooFewAreLeft(t *testing.T) {
 	c := newCluster(4, "a")
 	for stopped, needsBrokers := range []bool{false, true} {
 		c.Wipe(int32(stopped))
@@ -162,7 +162,7 @@ func TestADiskBelowTheDiskLimitIsNoRisk(t *testing.T) {
 	}
 }
 
-func TestTheOnlyRackIsNotCalledSafeToLose(t *testing.T) {
+func TestReportForASingleRackClusterDoesNotMentionRacks(t *testing.T) {
 	c := newCluster(4, "a")
 	c.Create("one", [][]int32{{3}}, 0)
 	if out, err := run(t, c, Options{}); !errors.Is(err, ErrFailed) || strings.Contains(out, "rack") {

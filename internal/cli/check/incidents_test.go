@@ -65,7 +65,7 @@ func reassign(t *testing.T, c *simulated.Cluster, topic string, to ...int32) {
 	}
 }
 
-func TestTheGateKeepsAMajorityOfTheVoters(t *testing.T) {
+func TestStoppingNodesIsRefusedIfTheQuorumWouldLoseItsMajority(t *testing.T) {
 	c := newFourBrokers(simulated.Options{Voters: []int32{0, 1, 2}})
 	if r := result(t, c, without(2)); r.Verdict != Passed || !r.Quorum.Checked || len(r.Quorum.Voters) != 3 {
 		t.Errorf("one of three voters: %+v", r)
@@ -81,14 +81,14 @@ func TestTheGateKeepsAMajorityOfTheVoters(t *testing.T) {
 	}
 }
 
-func TestTheGateAcceptsTheIDOfADedicatedController(t *testing.T) {
+func TestWithoutBrokersFlagAcceptsTheIDOfADedicatedController(t *testing.T) {
 	out, err := run(t, newFourBrokers(minimumOfTwo), without(1000))
 	if !errors.Is(err, ErrFailed) || !strings.Contains(out, "do not stop controller 1000") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
 
-func TestWithoutAnActiveControllerNoGatePassesAndNoCommandIsPrinted(t *testing.T) {
+func TestCheckFailsAndSuggestsNoCommandWithoutAnActiveController(t *testing.T) {
 	c := newFourBrokers(simulated.Options{Voters: []int32{0, 1, 2}})
 	kill(c, 0, 1)
 	for _, opts := range []Options{{}, without(3), without(1000)} {
@@ -98,14 +98,14 @@ func TestWithoutAnActiveControllerNoGatePassesAndNoCommandIsPrinted(t *testing.T
 	}
 }
 
-func TestAGatePassesWhereTheQuorumIsHiddenAndSaysSo(t *testing.T) {
+func TestStoppingABrokerWithZooKeeperPassesAndReportsTheQuorumAsUnchecked(t *testing.T) {
 	if r := result(t, newFourBrokers(simulated.Options{Release: simulated.ZooKeeper3}), without(2)); r.Verdict != Passed || r.Quorum.Checked {
 		t.Errorf("%+v", r)
 	}
 }
 
 // Requests go to the brokers in turn, so each scenario is checked several times.
-func TestStaleMetadataNeverPassesAStopThatBlocksWrites(t *testing.T) {
+func TestBrokerStopThatWouldBlockWritesNeverPassesOnStaleMetadata(t *testing.T) {
 	for name, test := range map[string]struct {
 		release simulated.Release
 		damage  func(*simulated.Cluster)
@@ -160,7 +160,7 @@ func TestAHiddenTopicThatIsBeingReassignedIsNotOffline(t *testing.T) {
 	}
 }
 
-func TestAReassignmentIsANoticeUntilItCannotEnd(t *testing.T) {
+func TestReassignmentIsOnlyANoticeUnlessItIsStuck(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	c.Create("big", [][]int32{{0, 1, 2}}, 1e9)
 	c.SetLists("big", "0:0", "0:3")
@@ -182,7 +182,7 @@ func TestAReassignmentIsANoticeUntilItCannotEnd(t *testing.T) {
 	}
 }
 
-func TestTheThrottleOfAFollowerThatIsBehindIsNamed(t *testing.T) {
+func TestReportNamesTheThrottleThatKeepsAFollowerBehind(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	c.SetLists("orders", "*", "*")
 	if err := c.SetThrottleRates(t.Context(), 3, observed.ThrottleRates{Follower: new(int64(10))}); err != nil {
@@ -217,7 +217,7 @@ func TestAnOfflinePartitionNamesTheBrokerThatMustReturn(t *testing.T) {
 	}
 }
 
-func TestTheSuggestedReplicationFactorFitsTheMinimumAndTheBrokers(t *testing.T) {
+func TestSuggestedReplicationFactorFitsMinISRAndTheBrokerCount(t *testing.T) {
 	c := newFourBrokers(simulated.Options{})
 	c.Create("__consumer_offsets", [][]int32{{0}, {1}}, 0)
 	c.Create("strict", [][]int32{{0}}, 0)
@@ -232,7 +232,7 @@ func TestTheSuggestedReplicationFactorFitsTheMinimumAndTheBrokers(t *testing.T) 
 	}
 }
 
-func TestExcludedTopicsAreNamedAndDoNotBlockTheGate(t *testing.T) {
+func TestExcludedTopicsAreListedAndDoNotBlockStoppingABroker(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	c.Create("scratch-1", [][]int32{{2}}, 0)
 	c.Create("secret", [][]int32{{2}}, 0)
@@ -270,7 +270,7 @@ func TestAFullDiskNamesItsLargestTopics(t *testing.T) {
 	}
 }
 
-func TestAQuorumThatCannotBeReadJustNowIsUnknown(t *testing.T) {
+func TestVerdictIsUnknownIfReadingTheQuorumTimesOut(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	c.Fail(func(call simulated.Call) (f simulated.Fault) {
 		if call.Name == "Quorum" {
@@ -283,7 +283,7 @@ func TestAQuorumThatCannotBeReadJustNowIsUnknown(t *testing.T) {
 	}
 }
 
-func TestAMoveIsSuggestedOnlyWithinTheDiskLimit(t *testing.T) {
+func TestReplicaMoveIsSuggestedOnlyIfADiskIsBelowTheDiskLimit(t *testing.T) {
 	c := newCluster(4, "")
 	c.Create("single", [][]int32{{0}}, 0)
 	for id := range int32(4) {

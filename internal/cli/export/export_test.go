@@ -38,7 +38,7 @@ func (listing) TopicConfigs(context.Context, []string, ...string) (map[string]ob
 	}, nil
 }
 
-func TestTheExportedReplicationFactorMovesNoReplica(t *testing.T) {
+func TestReplicationFactorIsExportedOnlyIfApplyingItMovesNoReplica(t *testing.T) {
 	t.Parallel()
 	two, three := []int32{0, 1}, []int32{0, 1, 2}
 	for name, tc := range map[string]struct {

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestRemoval(t *testing.T) {
+func TestRemovalMovesAllReplicasOffTheBroker(t *testing.T) {
 	w := newWorld(t)
 	if err := w.run(removal(1)); err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func TestRemoval(t *testing.T) {
 }
 
 // A plan that did not fit on the disk leaves an empty file. Nothing was begun with it.
-func TestEmptyPlanIsNone(t *testing.T) {
+func TestEmptyPlanFileIsIgnored(t *testing.T) {
 	w := newWorld(t)
 	if err := os.WriteFile(w.file, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestEmptyPlanIsNone(t *testing.T) {
 }
 
 // What arrives in a log directory while it is emptied is moved too, since its disk will be removed.
-func TestLogDirectoryIsEmptied(t *testing.T) {
+func TestDiskRemovalAlsoMovesReplicasThatArriveDuringTheRun(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Add(simulated.Broker{ID: 4, Rack: "4", LogDirs: []simulated.LogDir{{Path: "/a", Total: 1e12}, {Path: "/b", Total: 1e12}}})
 	lists := [][]int32{{4, 0}, {4, 1}, {4, 2}, {4, 0}}
@@ -72,7 +72,7 @@ func TestDryRunChangesNothing(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestStoppedAndResumed(t *testing.T) {
+func TestStoppedRunContinuesWithTheSameCommand(t *testing.T) {
 	w := newWorld(t)
 	w.duringEveryWait = func() {
 		if w.on(1) < 15 {
@@ -107,7 +107,7 @@ func TestStoppedAndResumed(t *testing.T) {
 	}
 }
 
-func TestAbandonedAndCleanedUp(t *testing.T) {
+func TestStopFlagCleansUpAfterARunThatWasAbortedByASecondCtrlC(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Write("orders", 0, 1000)
 	w.waits, w.more = 3, 1
@@ -125,7 +125,7 @@ func TestAbandonedAndCleanedUp(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestRefusedBesideOthers(t *testing.T) {
+func TestRunIsRefusedWhileAnotherReassignmentIsInFlight(t *testing.T) {
 	w := newWorld(t)
 	if _, err := w.kafka.Reassign(t.Context(), map[string]map[int32][]int32{"orders": {7: {3, 2}}}); err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestRefusedBesideOthers(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestNewReplicasFollow(t *testing.T) {
+func TestRemovalAlsoMovesReplicasThatAreCreatedDuringTheRun(t *testing.T) {
 	w := newWorld(t)
 	w.duringEveryWait = func() {
 		if w.duringEveryWait = nil; len(w.partitions()) == 30 {
@@ -155,7 +155,7 @@ func TestNewReplicasFollow(t *testing.T) {
 	}
 }
 
-func TestOutOfDatePlanIsMadeAnew(t *testing.T) {
+func TestRunPlansAgainIfATopicIsDeletedMidway(t *testing.T) {
 	w := newWorld(t)
 	w.create("short-lived", 30)
 	w.duringEveryWait = func() {
@@ -171,7 +171,7 @@ func TestOutOfDatePlanIsMadeAnew(t *testing.T) {
 	}
 }
 
-func TestAsksBeforeItMoves(t *testing.T) {
+func TestReplicasMoveOnlyAfterConfirmation(t *testing.T) {
 	for name, c := range map[string]struct {
 		answers   string
 		canAnswer bool
@@ -201,7 +201,7 @@ func TestAsksBeforeItMoves(t *testing.T) {
 	}
 }
 
-func TestBarFitsATerminal(t *testing.T) {
+func TestProgressBarFitsTheTerminalWidth(t *testing.T) {
 	// The bar itself has 20 columns here. On a narrow terminal it is as short as it has to be:
 	// 14 fewer, of 40 columns.
 	for columns, most := range map[int]int{40: 54, 80: 80} {
@@ -224,7 +224,7 @@ func TestBarFitsATerminal(t *testing.T) {
 	}
 }
 
-func TestUserWhoMayNotReadThrottlesGetsNoEmptyPlan(t *testing.T) {
+func TestRunFailsIfTheUserMayNotReadThrottles(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Fail(func(c simulated.Call) (f simulated.Fault) {
 		if c.Name == "ThrottleRates" {

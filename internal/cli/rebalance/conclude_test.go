@@ -11,7 +11,7 @@ import (
 
 const emptied = "No replica is left"
 
-func TestBrokerWithAHiddenTopicIsNotCalledEmpty(t *testing.T) {
+func TestBrokerWithAHiddenTopicIsNotReportedAsEmpty(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("payments", [][]int32{{2}}, gb)
 	w.kafka.Hide("payments", true)
@@ -45,14 +45,14 @@ func TestStoppedBrokerIsOnlyEmptyIfNoTopicIsHidden(t *testing.T) {
 	w.ends(removal(3), rebalance.ErrIncomplete, "Not known to be complete", "DESCRIBE")
 }
 
-func TestOfflineDirectoryIsNotCalledEmpty(t *testing.T) {
+func TestOfflineLogDirectoryIsNotReportedAsEmpty(t *testing.T) {
 	w := newWorld(t)
 	w.addTwoDisks()
 	w.kafka.Fill(9, "/a", 1000*gb)
 	w.ends(diskRemoval("/a"), rebalance.ErrIncomplete, "log directory /a of broker 9 is offline")
 }
 
-func TestDirectoryWithAFutureLogIsNotCalledEmpty(t *testing.T) {
+func TestLogDirectoryWithAFutureLogIsNotReportedAsEmpty(t *testing.T) {
 	t.Run("it is there before", func(t *testing.T) {
 		w := newWorld(t)
 		w.addTwoDisks()
@@ -78,7 +78,7 @@ func TestOfflinePartitionElsewhereDoesNotFailARemoval(t *testing.T) {
 	}
 }
 
-func TestRemovalWaitsForBrokersThatAreBehind(t *testing.T) {
+func TestRemovalWaitsUntilASlowBrokerHasDeletedItsReplicas(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Delay(1, 20*time.Second)
 	w.ends(removal(1), nil, emptied)
@@ -91,7 +91,7 @@ func addition(broker int32) rebalance.Options {
 	return rebalance.Options{Operation: placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{broker}}, Yes: true}
 }
 
-func TestAddedBrokerIsFilled(t *testing.T) {
+func TestAddedBrokerGetsItsShareOfReplicas(t *testing.T) {
 	w := newWorld(t)
 	w.ends(addition(3), nil, "hold their share")
 	if n := w.on(3); n < 10 {
@@ -100,7 +100,7 @@ func TestAddedBrokerIsFilled(t *testing.T) {
 	w.atRest()
 }
 
-func TestAddedBrokerThatCannotBeFilledIsIncomplete(t *testing.T) {
+func TestRunIsIncompleteIfAnAddedBrokerCannotTakeReplicas(t *testing.T) {
 	for name, c := range map[string]struct {
 		disk  simulated.LogDir
 		given func(*simulated.Cluster)

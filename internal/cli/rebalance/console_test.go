@@ -43,7 +43,7 @@ func TestMissingPermissionEndsTheCommand(t *testing.T) {
 }
 
 // Kafka does not cancel a reassignment when none of the replicas that were there before is in sync.
-func TestStopSaysWhatItLeavesInFlight(t *testing.T) {
+func TestStoppedRunReportsTheReassignmentsThatItCouldNotCancel(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Delete("orders")
 	w.kafka.Create("payments", [][]int32{{2}}, 500*gb)

@@ -54,7 +54,7 @@ func TestADemotionLastsUntilThePromotion(t *testing.T) {
 	}
 }
 
-func TestPlansThatCopyRespectADemotion(t *testing.T) {
+func TestLaterRebalancesGiveADemotedBrokerNoLeaders(t *testing.T) {
 	for _, opts := range []rebalance.Options{inMode(placement.Full), inMode(placement.AddBrokers, 3), removal(0)} {
 		w := newWorld(t)
 		w.ends(inMode(placement.DemoteBrokers, 1), nil)
@@ -63,7 +63,7 @@ func TestPlansThatCopyRespectADemotion(t *testing.T) {
 	}
 }
 
-func TestADemotionWithoutStepsNeedsConfirmation(t *testing.T) {
+func TestDemotionNeedsConfirmationEvenIfNoLeaderChanges(t *testing.T) {
 	w := newWorld(t)
 	opts := inMode(placement.DemoteBrokers, 3)
 	opts.Yes, w.canAnswer, w.answers = false, true, "n\n"
@@ -72,7 +72,7 @@ func TestADemotionWithoutStepsNeedsConfirmation(t *testing.T) {
 	}
 }
 
-func TestADemotionSaysWhatIsLeft(t *testing.T) {
+func TestDemotionReportsThePartitionsThatTheBrokerMayStillLead(t *testing.T) {
 	for want, prepare := range map[string]func(*world){
 		"replicas only on demoted brokers": func(w *world) { w.kafka.Create("single", [][]int32{{1}}, gb) },
 		"no other replica in sync":         func(w *world) { w.kafka.Kill(2); w.kafka.Step(time.Minute) },
@@ -106,7 +106,7 @@ func TestABrokerThatIsDownIsDemotedButNotPromoted(t *testing.T) {
 	w.leads(1, 0)
 }
 
-func TestPreferredLeadersAreElectedWhereThatServesTheMode(t *testing.T) {
+func TestPreferredLeadersAreElectedIfTheGoalRequiresIt(t *testing.T) {
 	for _, opts := range []rebalance.Options{inMode(placement.Leaders), inMode(placement.PromoteBrokers, 1), inMode(placement.DemoteBrokers, 2)} {
 		w := newWorld(t)
 		w.kafka.Kill(1)
@@ -143,7 +143,7 @@ func TestAReviewedDemotionResumesAndRollsBack(t *testing.T) {
 	}
 }
 
-func TestAnEarlierPlanDoesNotUndoADemotion(t *testing.T) {
+func TestBrokerThatIsDemotedAfterPlanningGetsNoLeaders(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(inMode(placement.AddBrokers, 3), rebalance.FormatJSON)
 	w.afterPlan = func() {
@@ -162,7 +162,7 @@ func TestAReviewedPlanDoesNotStartAfterItsLeaderWasDemoted(t *testing.T) {
 	w.fails(given, "was demoted since the plan was made")
 }
 
-func TestADemotionRunsBesideAnotherRunAndNamesWhatThatIsMoving(t *testing.T) {
+func TestDemotionRunsDuringAnotherRebalanceAndNamesTheMovingPartitions(t *testing.T) {
 	for name, rest := range map[string]func(*world) rebalance.Options{
 		"removal":       func(*world) rebalance.Options { return removal(0) },
 		"full":          func(*world) rebalance.Options { return inMode(placement.Full) },

@@ -106,7 +106,7 @@ func (w *world) writesNothing(do func()) {
 	}
 }
 
-func TestAGivenPlanRunsAsItIsAndOnlyOnce(t *testing.T) {
+func TestPlanFromAFileRunsUnchangedAndIsNotRepeated(t *testing.T) {
 	for _, format := range []string{rebalance.FormatJSON, rebalance.FormatKafka} {
 		for name, opts := range map[string]rebalance.Options{
 			"remove":  removal(1),
@@ -135,7 +135,7 @@ func TestAGivenPlanRunsAsItIsAndOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestAReviewedPlanIsNotMadeAgainForABetterBroker(t *testing.T) {
+func TestReviewedPlanRunsUnchangedAfterABrokerIsAdded(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(removal(1), rebalance.FormatJSON)
 	w.kafka.Add(simulated.Broker{ID: 4, Rack: "4"})
@@ -143,7 +143,7 @@ func TestAReviewedPlanIsNotMadeAgainForABetterBroker(t *testing.T) {
 	w.shows(given)
 }
 
-func TestAReviewedPlanSaysWhatHasChanged(t *testing.T) {
+func TestOutdatedReviewedPlanIsRefusedAndNamesTheChange(t *testing.T) {
 	for want, change := range map[string]func(*world){
 		"entry 1 (orders-0): its replicas have changed from [0 1] to [2 1]": func(w *world) { w.reassign("orders", 2, 1) },
 		"entry 1 (orders-0): its replicas have changed from [0 1] to [1 0]": func(w *world) { w.reassign("orders", 1, 0) },
@@ -170,7 +170,7 @@ func TestAReviewedPlanSaysWhatHasChanged(t *testing.T) {
 	}
 }
 
-func TestAReviewedPlanWithKafka3AndStoppedBrokers(t *testing.T) {
+func TestReviewedPlanOnKafka3IsRefusedWhileItsTargetBrokerIsStopped(t *testing.T) {
 	for mode, release := range simulated.Kafka3 {
 		t.Run(mode, func(t *testing.T) {
 			w := newWorld(t)
@@ -201,7 +201,7 @@ func (w *world) onlyDir(broker int32) string {
 	return dirs[0].Path
 }
 
-func TestAGivenPlanIsCheckedAgainAfterTheQuestion(t *testing.T) {
+func TestPlanFromAFileIsCheckedAgainAfterConfirmation(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(removal(1), rebalance.FormatJSON)
 	given.Yes, w.answers, w.canAnswer = false, "y\n", true
@@ -209,7 +209,7 @@ func TestAGivenPlanIsCheckedAgainAfterTheQuestion(t *testing.T) {
 	w.writesNothing(func() { w.fails(given, "it is cordoned") })
 }
 
-func TestNothingMovesThatNobodyReviewed(t *testing.T) {
+func TestReviewedPlanDoesNotMovePartitionsThatWereCreatedLater(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(removal(1), rebalance.FormatJSON)
 	w.kafka.Create("new", [][]int32{{1, 0}}, gb)
@@ -223,14 +223,14 @@ func TestNothingMovesThatNobodyReviewed(t *testing.T) {
 	w.writesNothing(func() { w.ends(given, rebalance.ErrIncomplete, "new-0") })
 }
 
-func TestAReviewedPlanThatNoLongerRelievesIsIncomplete(t *testing.T) {
+func TestReviewedReliefPlanIsIncompleteIfADiskHasFilledSince(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(rebalance.Options{Operation: placement.Operation{Mode: placement.Relieve}}, rebalance.FormatJSON)
 	w.kafka.Fill(0, w.onlyDir(0), 900*gb)
 	w.ends(given, rebalance.ErrIncomplete, "broker 0 would be 83.7% full")
 }
 
-func TestAGivenPlanThatGetsOutOfDateIsNotReplaced(t *testing.T) {
+func TestPlanFromAFileIsNotReplannedWhenItBecomesOutdated(t *testing.T) {
 	w := newWorld(t)
 	w.create("short-lived", 30)
 	given := w.review(removal(1), rebalance.FormatJSON)
@@ -246,7 +246,7 @@ func TestAGivenPlanThatGetsOutOfDateIsNotReplaced(t *testing.T) {
 	w.atRest()
 }
 
-func TestAReviewedPlanRestoresTheThrottlesOfToday(t *testing.T) {
+func TestReviewedPlanRestoresTheThrottlesThatWereSetWhenItStarted(t *testing.T) {
 	w := newWorld(t)
 	set := func(id int32, rate *int64) {
 		if err := w.kafka.SetThrottleRates(t.Context(), id, observed.ThrottleRates{Leader: rate}); err != nil {
@@ -262,7 +262,7 @@ func TestAReviewedPlanRestoresTheThrottlesOfToday(t *testing.T) {
 	w.throttled(today...)
 }
 
-func TestTheSameFileContinues(t *testing.T) {
+func TestInterruptedExecuteContinuesOnlyWithTheSameFile(t *testing.T) {
 	for _, format := range []string{rebalance.FormatJSON, rebalance.FormatKafka} {
 		for _, lost := range []bool{false, true} {
 			t.Run(fmt.Sprint(format, ", stored plan lost: ", lost), func(t *testing.T) {
@@ -298,7 +298,7 @@ func (w *world) stopWhen(opts rebalance.Options, now func() bool) {
 	w.duringEveryWait = nil
 }
 
-func TestAnAssignmentChangesFactorsOrdersAndLogDirectories(t *testing.T) {
+func TestAssignmentFileChangesReplicationFactorsReplicaOrderAndLogDirectories(t *testing.T) {
 	w := newWorld(t)
 	w.addTwoDisks()
 	before, want := w.layout(), w.layout()
@@ -350,7 +350,7 @@ func TestAnAssignmentThatDoesNotFitTheClusterIsRefused(t *testing.T) {
 	}
 }
 
-func TestAnAssignmentGetsTheDiskLimitAndTheWarningOfRacks(t *testing.T) {
+func TestAssignmentFileObeysTheDiskLimitAndWarnsAboutFewerRacks(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Add(simulated.Broker{ID: 4, Rack: "0"})
 	w.kafka.Fill(4, w.onlyDir(4), 900*gb)
@@ -362,7 +362,7 @@ func TestAnAssignmentGetsTheDiskLimitAndTheWarningOfRacks(t *testing.T) {
 	}
 }
 
-func TestOtherFlagsDoNotTouchTheUsersFile(t *testing.T) {
+func TestOtherFlagsCannotOverwriteTheFileGivenToExecute(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(removal(1), rebalance.FormatJSON)
 	w.writesNothing(func() {

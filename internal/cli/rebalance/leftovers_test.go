@@ -39,7 +39,7 @@ func (w *world) die(opts rebalance.Options) {
 	}
 }
 
-func TestLeftoversAreNamedAndRemovedWithoutAPlan(t *testing.T) {
+func TestLeftoverThrottlesAreReportedAndRemovedWithoutAPlanFile(t *testing.T) {
 	w := newWorld(t)
 	standing := w.setStanding()
 	w.die(removal(2))
@@ -57,7 +57,7 @@ func TestLeftoversAreNamedAndRemovedWithoutAPlan(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestLeftoversOutlastAnotherRun(t *testing.T) {
+func TestLeftoverThrottlesRemainAfterAnotherRunUntilStopRemovesThem(t *testing.T) {
 	w := newWorld(t)
 	w.die(removal(2))
 	w.kafka.Step(time.Hour)
@@ -66,7 +66,7 @@ func TestLeftoversOutlastAnotherRun(t *testing.T) {
 	w.throttled()
 }
 
-func TestLeftoverRateWithinABrokerIsRemoved(t *testing.T) {
+func TestLeftoverThrottleForLogDirectoryMovesIsRemoved(t *testing.T) {
 	w := newWorld(t)
 	standing := w.setStanding()
 	w.addTwoDisks()
@@ -78,7 +78,7 @@ func TestLeftoverRateWithinABrokerIsRemoved(t *testing.T) {
 	w.throttled(standing...)
 }
 
-func TestStandingThrottlesAreNoLeftovers(t *testing.T) {
+func TestPermanentThrottlesAreNotTreatedAsLeftovers(t *testing.T) {
 	w := newWorld(t)
 	standing := w.setStanding()
 	w.fails(stop, "nothing to stop")
@@ -89,7 +89,7 @@ func TestStandingThrottlesAreNoLeftovers(t *testing.T) {
 	w.throttled(standing...)
 }
 
-func TestDryRunRemovesNoLeftovers(t *testing.T) {
+func TestDryRunDoesNotRemoveLeftoverThrottles(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.SetLists("orders", "0:0", "0:3")
 	opts := stop
@@ -100,7 +100,7 @@ func TestDryRunRemovesNoLeftovers(t *testing.T) {
 	}
 }
 
-func TestLeftoversThatStayAreNoSuccess(t *testing.T) {
+func TestStopFailsIfLeftoverThrottlesCannotBeRemoved(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.SetLists("orders", "0:0", "0:3")
 	w.kafka.RefuseLists("orders", simulated.Denied("ALTER_CONFIGS on the topic"))

@@ -63,7 +63,7 @@ func TestDryRunSaysThatAnOfflinePartitionCannotMove(t *testing.T) {
 	w.ends(opts, rebalance.ErrIncomplete, "events-0", "cannot be moved without a leader")
 }
 
-func TestRemovalNamesOfflinePartitionsThatItLeavesOut(t *testing.T) {
+func TestRemovalNamesTheOfflinePartitionsThatItSkips(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("single", [][]int32{{2}}, gb)
 	w.kafka.Create("big", [][]int32{{2}}, 300*gb)

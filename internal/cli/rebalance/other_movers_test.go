@@ -25,7 +25,7 @@ func withOtherTopic(t *testing.T) *world {
 	return w
 }
 
-func TestOtherMoverBeginsAfterThePlan(t *testing.T) {
+func TestRunIsRefusedIfAnotherToolStartsAReassignmentAfterPlanning(t *testing.T) {
 	for name, yes := range map[string]bool{"during the question": false, "without a question": true} {
 		t.Run(name, func(t *testing.T) {
 			w := withOtherTopic(t)
@@ -46,7 +46,7 @@ func TestOtherMoverBeginsAfterThePlan(t *testing.T) {
 	}
 }
 
-func TestOtherMoverCompletesDuringTheQuestion(t *testing.T) {
+func TestRunPlansAgainIfAnotherToolMovesReplicasDuringConfirmation(t *testing.T) {
 	w := newWorld(t)
 	w.answers, w.canAnswer = "y\n", true
 	w.duringQuestion = func() {
@@ -62,7 +62,7 @@ func TestOtherMoverCompletesDuringTheQuestion(t *testing.T) {
 	w.atRest()
 }
 
-func TestOtherMoverBeforeALaterRound(t *testing.T) {
+func TestNextRoundIsRefusedIfAnotherToolHasStartedAReassignment(t *testing.T) {
 	w := withOtherTopic(t)
 	began := w.Now()
 	w.duringEveryWait = func() {
@@ -82,7 +82,7 @@ func TestOtherMoverBeforeALaterRound(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestOtherMoverBeforeAResumedPlan(t *testing.T) {
+func TestResumingIsRefusedWhileAnotherToolsReassignmentIsInFlight(t *testing.T) {
 	w := withOtherTopic(t)
 	opts := removal(2)
 	opts.Throttle = gb / 100
@@ -166,7 +166,7 @@ func (w *world) race(all ...rebalance.Options) []error {
 	return errs
 }
 
-func TestOfTwoRunsThatBeginAtOnceAtMostOneGoesOn(t *testing.T) {
+func TestAtMostOneOfTwoSimultaneousRunsProceeds(t *testing.T) {
 	w := newWorld(t)
 	first, second := removal(1), removal(2)
 	first.Throttle, second.Throttle = gb/50, gb/100

@@ -36,7 +36,7 @@ func (w *world) printed(text string) bool {
 	return strings.Contains(strings.Join(strings.Fields(w.out.String()), " "), text)
 }
 
-func TestRemovalReplacesReassignmentsToItsBrokers(t *testing.T) {
+func TestRemovalReplacesReassignmentsThatTargetTheRemovedBrokers(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, to, removed []int32
 		// then happens while the reassignment is in flight.
@@ -102,7 +102,7 @@ func TestRemovalReplacesAReassignmentWhoseAddedReplicaLeads(t *testing.T) {
 	w.undamaged()
 }
 
-func TestReplacementKeepsOtherThrottlesAndIsNotStarvedByThem(t *testing.T) {
+func TestReplacedReassignmentFinishesDespiteAnotherToolsThrottleAndKeepsIt(t *testing.T) {
 	w := newWorld(t)
 	w.crawl([]int32{1, 0}, []int32{3, 0}, "*")
 	w.lose(3)
@@ -163,7 +163,7 @@ func TestReassignmentIsNotCanceledIfItsAddedReplicaIsNeeded(t *testing.T) {
 	w.ends(removal(3), nil, emptied)
 }
 
-func TestReassignmentIsCanceledWithoutALostBrokerOnlyIfWritesContinue(t *testing.T) {
+func TestReassignmentToALostBrokerIsCanceledOnlyIfThePartitionStaysWritable(t *testing.T) {
 	w := newWorld(t)
 	w.crawl([]int32{1, 0}, []int32{2, 3}, "0:3")
 	w.kafka.Configure("big", simulated.TopicConfig{MinInSync: 2})
@@ -197,7 +197,7 @@ func TestRemovalEndsIfAnotherToolStartsTheReassignmentAgain(t *testing.T) {
 	w.undamaged()
 }
 
-func TestRefusalNamesTheRemovalThatEndsAReassignmentToADeadBroker(t *testing.T) {
+func TestRefusalSuggestsRemovingTheDeadBrokerThatBlocksAReassignment(t *testing.T) {
 	for name, c := range map[string]struct {
 		opts    rebalance.Options
 		removed []int32
@@ -218,7 +218,7 @@ func TestRefusalNamesTheRemovalThatEndsAReassignmentToADeadBroker(t *testing.T) 
 	}
 }
 
-func TestRemovalCancelsNothingBesideAReassignmentToAnotherBroker(t *testing.T) {
+func TestRemovalCancelsNothingWhileAnUnrelatedReassignmentIsInFlight(t *testing.T) {
 	w := withOtherTopic(t)
 	w.crawl([]int32{0, 1}, []int32{0, 3}, "0:3")
 	w.reassign("other", 0, 2)

@@ -109,7 +109,7 @@ func TestInterruptedFactorChangeContinuesOnlyWithTheSameFactor(t *testing.T) {
 	w.throttled()
 }
 
-func TestReviewedFactorChangeRuns(t *testing.T) {
+func TestReviewedPlanChangesTheReplicationFactor(t *testing.T) {
 	w := newWorld(t)
 	opts := factorChange(3, "orders")
 	opts.Yes, opts.DryRun, opts.Output = false, true, rebalance.FormatJSON
@@ -131,7 +131,7 @@ func (w *world) executionOfOutput() rebalance.Options {
 	return rebalance.Options{Execute: file, Yes: true}
 }
 
-func TestUnsafeOrImpossibleFactorIsRefused(t *testing.T) {
+func TestUnsafeOrImpossibleReplicationFactorIsRefused(t *testing.T) {
 	minInSync := func(n int) func(*world) {
 		return func(w *world) { w.kafka.Configure("t", simulated.TopicConfig{MinInSync: n}) }
 	}
@@ -164,7 +164,7 @@ func TestUnsafeOrImpossibleFactorIsRefused(t *testing.T) {
 	}
 }
 
-func TestFactorIsRaisedFromBelowTheMinimumWithAWarning(t *testing.T) {
+func TestReplicationFactorBelowMinISRIsRaisedWithAWarning(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("single", [][]int32{{0}}, gb)
 	w.kafka.Configure("single", simulated.TopicConfig{MinInSync: 2})
@@ -172,7 +172,7 @@ func TestFactorIsRaisedFromBelowTheMinimumWithAWarning(t *testing.T) {
 	w.hasFactor("single", 2)
 }
 
-func TestLowerFactorRemovesTheReplicaThatIsDown(t *testing.T) {
+func TestLoweringTheReplicationFactorRemovesTheReplicaThatIsDown(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("t", [][]int32{{3, 0, 1}}, gb)
 	w.kafka.Configure("t", simulated.TopicConfig{MinInSync: 2})
@@ -182,7 +182,7 @@ func TestLowerFactorRemovesTheReplicaThatIsDown(t *testing.T) {
 	w.undamaged()
 }
 
-func TestLowerFactorWaitsIfARemainingReplicaDiesAfterThePlan(t *testing.T) {
+func TestLoweringTheReplicationFactorWaitsIfARemainingReplicaDies(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("t", [][]int32{{0, 1, 2}}, gb)
 	w.kafka.Configure("t", simulated.TopicConfig{MinInSync: 2})

@@ -28,7 +28,7 @@ func (w *world) rollback() string {
 	return files[0]
 }
 
-func TestTheRollbackIsThereBeforeTheFirstWrite(t *testing.T) {
+func TestRollbackFileIsWrittenBeforeTheFirstChangeToKafka(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Fail(func(c simulated.Call) simulated.Fault {
 		if c.Write == 1 {
@@ -42,7 +42,7 @@ func TestTheRollbackIsThereBeforeTheFirstWrite(t *testing.T) {
 	}
 }
 
-func TestTheRollbackCoversAllRoundsAndResumptions(t *testing.T) {
+func TestRollbackFileCoversAllRoundsOfAResumedRun(t *testing.T) {
 	w := newWorld(t)
 	before := w.layout()
 	w.stopWhen(removal(1), func() bool { return w.on(1) < 15 })
@@ -54,7 +54,7 @@ func TestTheRollbackCoversAllRoundsAndResumptions(t *testing.T) {
 	w.hasLayout(before)
 }
 
-func TestARunThatWasEndedCanBeRolledBack(t *testing.T) {
+func TestInterruptedRunCanBeRolledBackAfterStop(t *testing.T) {
 	w := newWorld(t)
 	before := w.layout()
 	w.stopWhen(removal(1), func() bool { return w.on(1) < 15 })
@@ -64,7 +64,7 @@ func TestARunThatWasEndedCanBeRolledBack(t *testing.T) {
 	w.hasLayout(before)
 }
 
-func TestTheRollbackOfAnotherRunStays(t *testing.T) {
+func TestRollbackFileOfAnotherRunIsNotOverwritten(t *testing.T) {
 	w := newWorld(t)
 	w.ends(removal(1), nil)
 	first := w.rollback()
@@ -79,7 +79,7 @@ func TestTheRollbackOfAnotherRunStays(t *testing.T) {
 	w.hasLayout(newWorld(t).layout())
 }
 
-func TestNothingMovesWithoutARollback(t *testing.T) {
+func TestNothingMovesIfTheRollbackFileCannotBeWritten(t *testing.T) {
 	w := newWorld(t)
 	w.file = filepath.Join(w.file, "missing", "plan")
 	w.writesNothing(func() { w.fails(removal(1), "give --plan a file") })
@@ -93,7 +93,7 @@ func TestNothingMovesWithoutARollback(t *testing.T) {
 }
 
 // Earlier releases wrote none.
-func TestAResumedPlanWithoutARollbackGetsOne(t *testing.T) {
+func TestResumedRunWritesARollbackFileIfItIsMissing(t *testing.T) {
 	w := newWorld(t)
 	before := w.layout()
 	w.stopWhen(removal(1), func() bool { return w.on(1) < 15 })

@@ -34,7 +34,7 @@ func (w *world) brokersOf(topic string) (ids []int32) {
 	return slices.Compact(ids)
 }
 
-func TestTheSameChoiceIsTheSameScope(t *testing.T) {
+func TestSetScopeSortsAndDeduplicatesTopicsAndBrokers(t *testing.T) {
 	op := placement.Operation{Mode: placement.Full}
 	err := rebalance.SetScope(&op, placement.Scope{Topics: []string{"c, a{1,2}", "b\r\nc\r\n"}, Brokers: []int32{2, 1, 2}})
 	want := placement.Operation{Mode: placement.MoveTopics, Scope: placement.Scope{Topics: []string{"a{1,2}", "b", "c"}, Brokers: []int32{1, 2}}}
@@ -43,7 +43,7 @@ func TestTheSameChoiceIsTheSameScope(t *testing.T) {
 	}
 }
 
-func TestAChoiceThatCannotHoldIsRefused(t *testing.T) {
+func TestInvalidTopicOrBrokerSelectionIsRefused(t *testing.T) {
 	type scope = placement.Scope
 	addition := rebalance.Options{Operation: placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{3}}, Yes: true}
 	for want, c := range map[string]struct {
@@ -109,7 +109,7 @@ func TestABrokerWithAnExcludedTopicIsNotEmpty(t *testing.T) {
 	}
 }
 
-func TestChosenTopicsMoveAndContinueWithTheSameChoiceOnly(t *testing.T) {
+func TestMoveOfSelectedTopicsResumesOnlyWithTheSameSelection(t *testing.T) {
 	w := newWorld(t)
 	w.create("payments", 6)
 	to := func(brokers ...int32) rebalance.Options {

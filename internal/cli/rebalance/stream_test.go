@@ -41,7 +41,7 @@ func (w *world) streams(opts rebalance.Options, types, outcome string, code int,
 	return lines
 }
 
-func TestAStreamFollowsARunThatIsStoppedAndResumed(t *testing.T) {
+func TestJSONLOutputReportsARunThatIsStoppedAndResumed(t *testing.T) {
 	w := newWorld(t)
 	w.waits = 5
 	lines := w.streams(removal(1), "plan progress result", "stopped", 1, "Run the same command again")
@@ -55,7 +55,7 @@ func TestAStreamFollowsARunThatIsStoppedAndResumed(t *testing.T) {
 	}
 }
 
-func TestEveryStreamEndsWithItsResult(t *testing.T) {
+func TestJSONLOutputAlwaysEndsWithAResultLine(t *testing.T) {
 	w := newWorld(t)
 	dry, impossible, asks := removal(1), removal(0, 1, 2), removal(1)
 	dry.DryRun, impossible.DryRun, asks.Yes = true, true, false
@@ -75,7 +75,7 @@ func TestEveryStreamEndsWithItsResult(t *testing.T) {
 	w.streams(removal(0, 1, 2), "plan result", "incomplete", 1, "Not complete")
 }
 
-func TestJSONStaysThePlanAlone(t *testing.T) {
+func TestJSONOutputContainsOnlyThePlan(t *testing.T) {
 	w := newWorld(t)
 	opts := removal(1)
 	opts.Output = rebalance.FormatJSON

@@ -30,7 +30,7 @@ func withTraffic(mode placement.Mode, brokers ...int32) rebalance.Options {
 	return opts
 }
 
-func TestTrafficIsBalancedOnceAndNotMeasuredToResume(t *testing.T) {
+func TestResumedTrafficRebalanceDoesNotMeasureAgain(t *testing.T) {
 	w := hotWorld(t)
 	w.afterPlan = func() { w.waits = 2 }
 	w.ends(withTraffic(placement.Full), rebalance.ErrIncomplete, measuring, "1m0s left")
@@ -43,7 +43,7 @@ func TestTrafficIsBalancedOnceAndNotMeasuredToResume(t *testing.T) {
 	w.prints("Nothing moves.")
 }
 
-func TestAnotherPlanOfTheSameRunKeepsTheMeasurement(t *testing.T) {
+func TestReplanningReusesTheTrafficMeasurement(t *testing.T) {
 	w := hotWorld(t)
 	opts, asked := withTraffic(placement.Full), 0
 	opts.Yes, w.canAnswer, w.answers = false, true, "y\n"
@@ -58,7 +58,7 @@ func TestAnotherPlanOfTheSameRunKeepsTheMeasurement(t *testing.T) {
 	}
 }
 
-func TestAReviewedPlanKeepsItsTraffic(t *testing.T) {
+func TestReviewedTrafficPlanRunsWithoutMeasuringAgain(t *testing.T) {
 	w := hotWorld(t)
 	if w.ends(w.review(withTraffic(placement.Leaders), rebalance.FormatJSON), nil); w.said(measuring) || w.on(0) != 44 || w.on(1) != 44 {
 		t.Error("it has measured or copied")
@@ -66,7 +66,7 @@ func TestAReviewedPlanKeepsItsTraffic(t *testing.T) {
 	w.prints("4.00 -> 2.00", "only copying replicas would help")
 }
 
-func TestMistakesAreRefusedBeforeTheWindow(t *testing.T) {
+func TestInvalidOptionsAreRefusedBeforeTrafficIsMeasured(t *testing.T) {
 	w := hotWorld(t)
 	began, opts := w.Now(), withTraffic(placement.Full)
 	w.fails(withTraffic(placement.AddBrokers, 7), "there is no broker 7")
@@ -76,7 +76,7 @@ func TestMistakesAreRefusedBeforeTheWindow(t *testing.T) {
 	}
 }
 
-func TestNothingMovesWithoutAWholeMeasurement(t *testing.T) {
+func TestNothingMovesIfTheTrafficMeasurementIsInterruptedOrFails(t *testing.T) {
 	w := hotWorld(t)
 	w.waits = 3
 	w.ends(withTraffic(placement.Full), rebalance.ErrIncomplete, "Nothing was moved.")
@@ -87,7 +87,7 @@ func TestNothingMovesWithoutAWholeMeasurement(t *testing.T) {
 }
 
 // Goals count replicas, bytes and leaders. Plans have to satisfy them however uneven the traffic is.
-func TestGoalsAgreeWithPlansForTraffic(t *testing.T) {
+func TestTrafficPlansMeetTheirGoalsHoweverUnevenTheTraffic(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w, r := newWorld(t), rand.New(rand.NewPCG(seed, 1))

@@ -170,13 +170,13 @@ func TestLostMachineIsNamedBesideTheScaleDownThatWaitsForIt(t *testing.T) {
 	expectText(t, r, "NOT READY", "Node/worker-1", "broker 0 is down", "broker 2 has replicas", "!describe pod", "!cannot be evicted")
 }
 
-func TestUnreachableKafkaIsLeftOutOnlyIfThePodsExplainIt(t *testing.T) {
+func TestKafkaUnreachableWarningIsHiddenOnlyIfMissingPodsExplainIt(t *testing.T) {
 	kafka := `{status: {conditions: [{type: Ready, status: "False", reason: PodsNotReady}, {type: Warning, status: "True", reason: KafkaUnreachable, message: no answer}]}}`
 	expectText(t, scene(t, changes{"kafka": kafka, "pod1": ""}).report(t), "!no answer")
 	expectText(t, scene(t, changes{"kafka": kafka, "pod0": ""}).report(t), "no answer")
 }
 
-func TestMachineOfTheOperatorIsNamed(t *testing.T) {
+func TestStatusNamesTheFailedNodeOfTheOperator(t *testing.T) {
 	pod := func(name, node, status string) string {
 		return `{apiVersion: v1, kind: Pod, metadata: {name: ` + name + `, namespace: sluice, labels: {app: sluice}}, spec: {nodeName: ` + node + `}, status: ` + status + `}`
 	}
@@ -187,7 +187,7 @@ func TestMachineOfTheOperatorIsNamed(t *testing.T) {
 	expectText(t, scene(t, lost, changes{"b": pod("sluice-b", "worker-2", podIsReady)}).report(t), "running:", "Node/worker-1", "pod sluice-a", "!delete")
 }
 
-func TestKafkaIsNotCalledReadyWhileTheOperatorIsDown(t *testing.T) {
+func TestKafkaIsNotReportedAsReadyWhileTheOperatorIsDown(t *testing.T) {
 	down := changes{"lease": expiredLease}
 	expectText(t, scene(t).report(t), "run by Sluice, ready")
 	expectText(t, scene(t, down).report(t), "not known to be ready")
@@ -200,7 +200,7 @@ func TestKafkaIsNotCalledReadyWhileTheOperatorIsDown(t *testing.T) {
 	expectText(t, k.report(t), "not known to be ready", "list pods in namespace kafka", "!(missing)")
 }
 
-func TestNextStepLeadsToTheObjectThatBlocks(t *testing.T) {
+func TestNextStepNamesTheObjectThatBlocksTheKafka(t *testing.T) {
 	conditions := func(reason, message, warning string) string {
 		return `{status: {conditions: [{type: Ready, status: "False", reason: ` + reason + `, message: '` + message + `'},
 			{type: Warning, status: "True", reason: ` + warning + `, message: the warning}]}}`
@@ -250,7 +250,7 @@ func TestNextStepLeadsToTheObjectThatBlocks(t *testing.T) {
 	}
 }
 
-func TestWebhooksAreNotSaidToBeReachable(t *testing.T) {
+func TestStatusSuggestsAWebhookTestInsteadOfClaimingThatWebhooksAreReachable(t *testing.T) {
 	expectText(t, scene(t).report(t), "not called", "kubectl label kafka shop -n kafka webhook-test=1 --dry-run=server")
 	for _, passesWithoutAnAnswer := range []changes{
 		{"namespace": `{metadata: {labels: {sluice.dev/admission: disabled}}}`},
@@ -260,7 +260,7 @@ func TestWebhooksAreNotSaidToBeReachable(t *testing.T) {
 	}
 }
 
-func TestUserOfOneNamespaceIsToldOfTheSmallRole(t *testing.T) {
+func TestUserLimitedToOneNamespaceIsToldWhichRoleToRequest(t *testing.T) {
 	k := scene(t)
 	k.refuse = func(q Query) error { return map[bool]error{true: ErrForbidden}[q.Namespace != "kafka"] }
 	expectText(t, k.report(t), "Role sluice-status", "list deployments in namespace sluice", "!--operator-namespace", "!deployments in this Kubernetes cluster")

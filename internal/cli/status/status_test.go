@@ -23,7 +23,7 @@ const (
 	annotateKafka = "kubectl annotate kafka shop -n kafka "
 )
 
-func TestCauseAndNextStep(t *testing.T) {
+func TestEachProblemIsReportedWithItsCauseAndNextStep(t *testing.T) {
 	rebalance := func(state string) string {
 		return `{kind: KafkaRebalance, metadata: {name: even}, status: {conditions: [{type: ` + state + `, status: "True"}]}}`
 	}
@@ -120,7 +120,7 @@ func TestHealthIsUnknownUnlessAnOperatorKeepsItCurrent(t *testing.T) {
 	}
 }
 
-func TestMissingPermissionIsNamedAndIsNoFault(t *testing.T) {
+func TestMissingPermissionIsReportedButNotAsAClusterProblem(t *testing.T) {
 	for resource, want := range map[string]health.State{
 		"deployments": health.Unknown, "leases": health.Unknown, "configmaps": health.Unknown, "kafkas": health.Unknown,
 		"validatingwebhookconfigurations": health.Healthy, "mutatingwebhookconfigurations": health.Healthy, "endpointslices": health.Healthy,
@@ -145,14 +145,14 @@ func TestOperatorIsFoundWithoutClusterWidePermissions(t *testing.T) {
 	}
 }
 
-func TestAdmissionIsNotClaimedWhereItIsDisabled(t *testing.T) {
+func TestAdmissionIsNotListedAsAFeatureInANamespaceThatDisablesIt(t *testing.T) {
 	r := newKubernetes(t, changes{"namespace": `{metadata: {labels: {sluice.dev/admission: disabled}}}`}).report(t)
 	if got := r.Clusters[0].Features; !slices.Equal(got, []string{"topics", "rebalancing"}) {
 		t.Errorf("got %q", got)
 	}
 }
 
-func TestCommandsKeepTheContextAndNeverComeFromMessages(t *testing.T) {
+func TestSuggestedCommandsKeepTheKubeContextAndNeverComeFromMessages(t *testing.T) {
 	r := newKubernetes(t, changes{"pool": scaledDown, "scaling": `{data: {state: Waiting, reason: RebalanceFailed,
 		message: "\e[2J` + strings.Repeat("x", 249) + `\n::error::; to start: kubectl delete ns kafka"}}`}).report(t, "--context=my prod")
 	if got := outline(r); !slices.Equal(got, []string{"RebalanceFailed", "kubectl scale kafkanodepool brokers -n kafka --replicas=4 '--context=my prod'"}) {
@@ -172,7 +172,7 @@ func TestAnOutageOfWebhooksThatFailOpenIsNotSaidToRefuseChanges(t *testing.T) {
 	}
 }
 
-func TestExampleOfTheManual(t *testing.T) {
+func TestExampleInTheManualMatchesTheOutput(t *testing.T) {
 	r := newKubernetes(t, changes{"pool": scaledDown, "scaling": emptying, "twin": `{kind: KafkaTopic, metadata: {name: orders-v2}, status: {conditions: [{
 		type: Ready, status: "False", reason: ResourceConflict, lastTransitionTime: "2026-01-01T11:55:00Z",
 		message: 'the topic "orders" is already managed by KafkaTopic kafka/orders. Delete one of the two, or change spec.topicName of this one'}]}}`}).report(t)
@@ -184,7 +184,7 @@ func TestExampleOfTheManual(t *testing.T) {
 	}
 }
 
-func TestUnknownNameIsAnErrorThatListsTheOthers(t *testing.T) {
+func TestUnknownKafkaNameIsAnErrorThatListsTheExistingKafkas(t *testing.T) {
 	if err := Run(t.Context(), newKubernetes(t, nil), Options{Namespace: "kafka", Name: "shpo"}, io.Discard); err == nil || !strings.Contains(err.Error(), "shop") {
 		t.Errorf("got %v", err)
 	}
@@ -202,7 +202,7 @@ func (c *scriptedClock) After(time.Duration) <-chan time.Time {
 	return time.After(0)
 }
 
-func TestWatchPrintsChangesAndOutlastsAnOutage(t *testing.T) {
+func TestWatchPrintsChangesAndSurvivesAnAPIServerOutage(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	k := newKubernetes(t, nil)
@@ -216,7 +216,7 @@ func TestWatchPrintsChangesAndOutlastsAnOutage(t *testing.T) {
 	}
 }
 
-func TestWarningThatIsAheadOfTheReportCountsForTheHealth(t *testing.T) {
+func TestWarningConditionWorsensTheHealthBeforeTheConfigMapIsUpdated(t *testing.T) {
 	c := newKubernetes(t, changes{"kafka": `{status: {conditions: [{type: Warning, status: "True", reason: OfflinePartitions}]}}`}).report(t).Clusters[0]
 	if c.Health.State != health.Unavailable || len(c.Health.Problems) != 1 || len(c.Warnings) > 0 {
 		t.Errorf("%+v", c)

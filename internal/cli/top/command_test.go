@@ -46,7 +46,7 @@ func (w *world) run(ctx context.Context, limit int, format string) error {
 	return top.Command{Kafka: w.kafka, Options: opts, Out: &w.out, Err: &w.errs, Clock: w}.Run(ctx)
 }
 
-func TestTable(t *testing.T) {
+func TestTableOutputShowsTheMeasuredTraffic(t *testing.T) {
 	const want = `Cluster simulated-cluster-1234: mean of 1m0s, up to 2026-05-04 03:03:01 UTC
 5.5 MB/s in and 5 MB/s out, in 4 partitions of 3 topics
 
@@ -84,7 +84,7 @@ the keys.
 	}
 }
 
-func TestJSON(t *testing.T) {
+func TestJSONOutputShowsTheMeasuredTraffic(t *testing.T) {
 	const want = `{"clusterID":"simulated-cluster-1234","window":{"from":"2026-05-04T03:02:01Z","to":"2026-05-04T03:03:01Z"},` +
 		`"total":{"topics":3,"partitions":4,"bytesIn":5500000,"bytesOut":5000000,"recordsIn":5500000},` +
 		`"brokers":[{"id":1,"in":4500000,"leaderIn":4000000,"out":8000000,"recordsIn":4000000},{"id":2,"in":5000000,"leaderIn":1000000,"out":2000000,"recordsIn":1000000},` +
@@ -104,7 +104,7 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-func TestNamesStayTextAndFit(t *testing.T) {
+func TestTableEscapesAndShortensNames(t *testing.T) {
 	w, long := newWorld(), strings.Repeat("x", 249)
 	w.kafka.Create(long, [][]int32{{0}})
 	w.kafka.Write(long, 0, 123_456_789)
@@ -125,7 +125,7 @@ func TestNamesStayTextAndFit(t *testing.T) {
 	}
 }
 
-func TestClusterWithoutTopics(t *testing.T) {
+func TestClusterWithoutTopicsReportsZeroTraffic(t *testing.T) {
 	for format, want := range map[string]string{top.FormatTable: "0 B/s in and 0 B/s out, in 0 partitions", top.FormatJSON: `"topics": []`} {
 		w := newWorld()
 		w.kafka = simulated.New(w.FakeClock, simulated.Options{Brokers: []simulated.Broker{{ID: 0}}})
@@ -144,7 +144,7 @@ func TestCtrlCPrintsNoFigures(t *testing.T) {
 	}
 }
 
-func TestAnOutageIsReportedOnceAndEndsTheWait(t *testing.T) {
+func TestKafkaOutageIsReportedOnceAndFailsTheMeasurement(t *testing.T) {
 	w, gone := newWorld(), errors.New("gone")
 	w.onWait = func() { w.kafka.Fail(func(simulated.Call) simulated.Fault { return simulated.Fault{Err: gone} }) }
 	if err := w.run(t.Context(), 10, top.FormatTable); !errors.Is(err, gone) || strings.Count(w.errs.String(), "Waiting for Kafka") != 1 {

@@ -25,7 +25,7 @@ func (w *world) report(t *testing.T, opts top.Options) (r top.Report) {
 }
 
 // In each scene, broker 0 leads a partition that has 1 GB and gets 1 MB/s, and broker 1 follows it.
-func TestIncidents(t *testing.T) {
+func TestIncidentsShowUpInTheBrokerTrafficAndMarks(t *testing.T) {
 	const mb = 1_000_000
 	reading := func(g simulated.Group) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {
@@ -113,7 +113,7 @@ func TestFiltersSelectAPartOfTheTraffic(t *testing.T) {
 	}
 }
 
-func TestSimilarNamesStayApart(t *testing.T) {
+func TestSimilarNamesRemainDistinctWhenShortened(t *testing.T) {
 	w := newWorld()
 	for _, region := range []string{"eu1", "us1"} {
 		name := "com.example.payments." + region + ".transactions.enriched.v1"

@@ -79,7 +79,7 @@ func TestARebalanceIsSuggestedOnlyIfItRelievesTheBroker(t *testing.T) {
 
 const describeReader = "kafka-consumer-groups.sh --bootstrap-server kafka:9092 --describe --group=reader"
 
-func TestABacklogNamesTheMembersThatReadIt(t *testing.T) {
+func TestBacklogVerdictNamesTheConsumersThatReadTheBacklog(t *testing.T) {
 	w := withOrders([][]int32{{0}})
 	w.kafka.Consume("reader", simulated.Group{Topics: orders, Replays: 9e6, CommitsEvery: time.Second})
 	w.expectVerdict(t, top.ConsumerBacklog, "from broker 0 to member reader-1@127.0.0.1.", describeReader)
@@ -95,7 +95,7 @@ func TestASmallBacklogThatMakesABrokerHotIsNoReasonToRebalance(t *testing.T) {
 	w.expectVerdict(t, top.ConsumerBacklog, "from broker 0", describeReader)
 }
 
-func TestAStalledGroupOutranksSkew(t *testing.T) {
+func TestVerdictReportsAStalledGroupBeforeUnevenTraffic(t *testing.T) {
 	const producers = "kafka-transactions.sh --bootstrap-server kafka:9092 describe-producers --topic=orders --partition=0"
 	for name, tc := range map[string]struct {
 		group simulated.Group

@@ -57,7 +57,7 @@ func (v *view) after(keys string) string {
 	return v.View().Content
 }
 
-func TestKeysLeadToTheCause(t *testing.T) {
+func TestKeysNavigateToTheExpectedRowInTheLiveView(t *testing.T) {
 	for keys, want := range map[string]string{
 		"": "1", "enter": "backfill", "enter j": "app-28", "enter enter": "backfill-1@127.0.0.1", "enter esc": "1",
 		"3": "archive", "3 s s": "topic-29", "3 G": "topic-0", "4 / C - 7 enter": "topic-7-0", "5 / q esc": "backfill",
@@ -71,7 +71,7 @@ func TestKeysLeadToTheCause(t *testing.T) {
 	}
 }
 
-func TestEveryScreenFitsAndNamesStayText(t *testing.T) {
+func TestLiveViewAlwaysFitsTheTerminalAndEscapesNames(t *testing.T) {
 	r, keys := rand.New(rand.NewPCG(1, 2)), strings.Fields("enter enter esc esc esc tab backspace pgdown j k G s / ? 1 2 3 4 5 6")
 	_, latest := watching(t, 5, "\x1b[2J\n"+strings.Repeat("界", 100))
 	v := newView(Options{Topic: "archive"})

@@ -64,9 +64,9 @@ spec:
 
 var onePool = strings.NewReplacer("name: brokers", "name: one", "replicas: 3", "replicas: 1").Replace(pool)
 
-// TestRelatedObjects checks which objects in a set of files are validated together. The constant dangling is part of the message
+// TestManifestsAreValidatedTogetherWithTheirRelatedObjects checks which objects in a set of files are validated together. The constant dangling is part of the message
 // for a mount without a volume, and claimed is part of the message for a topic that another resource manages.
-func TestRelatedObjects(t *testing.T) {
+func TestManifestsAreValidatedTogetherWithTheirRelatedObjects(t *testing.T) {
 	t.Parallel()
 	const dangling, claimed, unsettled = "creds", "manages this topic already", "unclear which"
 	tests := map[string]struct {
@@ -188,7 +188,7 @@ func TestRelatedObjects(t *testing.T) {
 	}
 }
 
-func TestOldObjects(t *testing.T) {
+func TestManifestsAreCheckedAsUpdatesOfTheMatchingOldObjects(t *testing.T) {
 	t.Parallel()
 	was := topic("a", "orders") + "status: {topicName: orders, partitions: 6}\n"
 	tests := map[string]struct {

@@ -57,7 +57,7 @@ func placesOfMessages(t *testing.T, req validate.Request) (places []string, mess
 	return slices.Compact(places), report.Messages
 }
 
-func TestEnvironmentsDoNotMix(t *testing.T) {
+func TestManifestsOfDifferentEnvironmentsAreNotCheckedTogether(t *testing.T) {
 	t.Parallel()
 	type files = map[string]string
 	small, large, one, three := shopKafka(1), shopKafka(3), shopPool("nodes", 1), shopPool("nodes", 3)
@@ -128,7 +128,7 @@ func TestEnvironmentsDoNotMix(t *testing.T) {
 	}
 }
 
-func TestUpdatesStayInTheirEnvironment(t *testing.T) {
+func TestManifestIsComparedOnlyWithOldFilesOfItsEnvironment(t *testing.T) {
 	t.Parallel()
 	big := shopPool("nodes", 3)
 	shrunk := strings.Replace(big, "10Gi", "1Gi", 1)
@@ -161,7 +161,7 @@ func TestUpdatesStayInTheirEnvironment(t *testing.T) {
 	}
 }
 
-func TestObjectTwiceInOneFile(t *testing.T) {
+func TestObjectDefinedTwiceInOneFileCausesAWarning(t *testing.T) {
 	t.Parallel()
 	a := shopOrders("a")
 	generated := strings.Replace(a, "name: a", "generateName: a-", 1)

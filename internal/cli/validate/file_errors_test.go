@@ -50,7 +50,7 @@ func TestBrokenLinkIsNamedOnceWithItsCause(t *testing.T) {
 	}
 }
 
-func TestInterruptedRunSaysSo(t *testing.T) {
+func TestCanceledRunReturnsErrInterrupted(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -71,7 +71,7 @@ func TestValuesAreShownAsWrittenAndNotAsGoPrintsThem(t *testing.T) {
 	}
 }
 
-func TestNameThatIsNotUTF8IsExplained(t *testing.T) {
+func TestFileNameThatIsNotUTF8IsExplained(t *testing.T) {
 	t.Parallel()
 	const latin1, want = "caf\xe9.yaml", `reading caf\ufffd.yaml: its name is not UTF-8; rename it, or skip it with --exclude`
 	_, err := os.DirFS(t.TempDir()).Open(latin1)

@@ -28,7 +28,7 @@ func listed(t *testing.T, files fs.FS, patterns ...string) (string, error) {
 	return strings.Join(names, " "), err
 }
 
-func TestExclude(t *testing.T) {
+func TestExcludePatternsMatchAsInGitignore(t *testing.T) {
 	t.Parallel()
 	files := texts(map[string]string{"a.yaml": "", "app/a.yaml": "", "app/tests/b.json": "", "tests/c.yml": "", "tests/d.yml": ""})
 	for patterns, want := range map[string]string{
@@ -67,7 +67,7 @@ func (f lockedFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	return f.MapFS.ReadDir(name)
 }
 
-func TestFolderOfARepository(t *testing.T) {
+func TestFolderListingSkipsGitDataPipesBrokenLinksAndUnreadableFolders(t *testing.T) {
 	t.Parallel()
 	link := func(target string) *fstest.MapFile {
 		return &fstest.MapFile{Mode: fs.ModeSymlink, Data: []byte(target)}

@@ -34,7 +34,7 @@ func TestPlaceholdersGetNoFindingAndTheRestIsChecked(t *testing.T) {
 	}
 }
 
-func TestRealValuesAreNoPlaceholders(t *testing.T) {
+func TestLiteralValuesAreNotMistakenForPlaceholders(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"${secrets:ns/name:key}", "${env:NAME}", "Outer$Inner", "a-{nodeId}"} {
 		report := repository{"f.yaml": topicHead + "spec:\n  topicName: " + name + "\n"}.check(t)
@@ -47,7 +47,7 @@ func TestRealValuesAreNoPlaceholders(t *testing.T) {
 	wantSaid(t, repository{"f.yaml": wholePool + volumes}.check(t), "[templated-volume-placeholder]")
 }
 
-func TestPlaceholdersDoNotMisleadOtherChecks(t *testing.T) {
+func TestPlaceholdersCauseNoFalseFindingsInRelatedObjects(t *testing.T) {
 	t.Parallel()
 	small := strings.NewReplacer("nodes", "small", "replicas: 3", "replicas: 1").Replace(wholePool)
 	for name, files := range map[string]repository{
@@ -72,7 +72,7 @@ func TestPlaceholdersDoNotMisleadOtherChecks(t *testing.T) {
 	})
 }
 
-func TestTemplatesAreCheckedOutsideTheirConditions(t *testing.T) {
+func TestUnconditionalPartsOfTemplatesAreChecked(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"Helm": `{{- range .Values.pools }}
@@ -108,7 +108,7 @@ spec:
 	}
 }
 
-func TestSectionsAreConditionsOfATemplate(t *testing.T) {
+func TestTemplateSectionsAreSkippedLikeConditionalBlocks(t *testing.T) {
 	t.Parallel()
 	for name, section := range map[string]string{
 		"if and else":           "  {#if large}\n  partitions: 0\n  {#else if small}\n  partitions: -1\n  {#else}\n  partitions: none\n  {/if}\n",
@@ -148,7 +148,7 @@ func TestTemplatesThatCannotBeReadAreCounted(t *testing.T) {
 	wantIncomplete(t, report, "unreadTemplate", 2)
 }
 
-func TestPatchesAreNoWholeObjects(t *testing.T) {
+func TestKustomizePatchesAreNotCheckedAsCompleteObjects(t *testing.T) {
 	t.Parallel()
 	const patch = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaNodePool\nmetadata:\n  name: nodes\nspec:\n  replicas: 5\n"
 	for name, tc := range map[string]struct{ kustomization, patch string }{
@@ -173,7 +173,7 @@ func TestPatchesAreNoWholeObjects(t *testing.T) {
 	}
 }
 
-func TestBaseMayLackWhatAKustomizationSets(t *testing.T) {
+func TestBaseManifestMayOmitFieldsThatAKustomizationSets(t *testing.T) {
 	t.Parallel()
 	base := strings.NewReplacer("  labels:\n    strimzi.io/cluster: shop\n", "", "  roles: [broker, controller]\n", "").Replace(wholePool)
 	const labels = "labels:\n- pairs: {strimzi.io/cluster: shop}\n"
@@ -191,7 +191,7 @@ func TestBaseMayLackWhatAKustomizationSets(t *testing.T) {
 	}
 }
 
-func TestAssertionsAreNoWholeObjects(t *testing.T) {
+func TestKuttlAndChainsawAssertionsAreNotCheckedAsCompleteObjects(t *testing.T) {
 	t.Parallel()
 	const partial = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaNodePool\nmetadata:\n  name: nodes\n"
 	report := repository{
@@ -205,7 +205,7 @@ func TestAssertionsAreNoWholeObjects(t *testing.T) {
 	}
 }
 
-func TestOldPlaceholderIsNoChange(t *testing.T) {
+func TestReplacingAPlaceholderWithAValueIsNotReportedAsAChange(t *testing.T) {
 	t.Parallel()
 	old := repository{"p.yaml": strings.Replace(wholePool, "size: 1Gi", `size: 1Gi, class: "${CLASS}"`, 1)}
 	now := repository{"p.yaml": strings.Replace(wholePool, "size: 1Gi", "size: 1Gi, class: fast", 1)}
@@ -216,7 +216,7 @@ func TestOldPlaceholderIsNoChange(t *testing.T) {
 	wantProblems(t, report)
 }
 
-func TestCordonsAndDuplicateVolumesAreFoundBesideGaps(t *testing.T) {
+func TestCordonedLogDirsAndDuplicateVolumesAreFoundDespitePlaceholders(t *testing.T) {
 	t.Parallel()
 	const mistakes = "      cordoned.log.dirs: '*'\n    template:\n      pod:\n        volumes:\n        - {name: aa, emptyDir: {}}\n        - {name: aa, emptyDir: {}}\n"
 	for name, text := range map[string]string{
@@ -234,7 +234,7 @@ func TestCordonsAndDuplicateVolumesAreFoundBesideGaps(t *testing.T) {
 	wantProblems(t, repository{"k.yaml": wholeKafka + branches}.check(t))
 }
 
-func TestPlaceholderHidesOnlyWhatDependsOnIt(t *testing.T) {
+func TestPlaceholderSuppressesOnlyTheFindingsThatDependOnIt(t *testing.T) {
 	t.Parallel()
 	route := strings.Replace(wholeKafka, "internal", "route", 1)
 	for name, text := range map[string]string{

@@ -21,7 +21,7 @@ func allocated(do func()) uint64 {
 
 // Manifests come from pull requests that anyone may open, so memory usage must be proportional to the size of a file, apart from
 // the limited amount that aliases may add.
-func TestHostileFilesTakeMemoryInProportion(t *testing.T) {
+func TestHostileFilesUseMemoryInProportionToTheirSize(t *testing.T) {
 	const size = 100 << 10
 	topic := func(text string) string {
 		return "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata:\n  name: a\n" + text

@@ -134,7 +134,7 @@ spec:
     listeners: [{name: plain, port: 9092, type: internal, tls: false}]
 `
 
-func TestLiveCluster(t *testing.T) {
+func TestManifestsAreCheckedAgainstTheObjectsOfALiveCluster(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
 		cluster func(t *testing.T) *fakeCluster

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestFileAboveTheLimitGetsOneLineWithoutBeingRead(t *testing.T) {
+func TestOversizedFileGetsOneMessageWithoutBeingReadInFull(t *testing.T) {
 	t.Parallel()
 	for beginning, want := range map[string]Severity{"apiVersion: kafka.strimzi.io/v1\n": Error, "a: b\n": Warning} {
 		name := filepath.Join(t.TempDir(), "f.yaml")
@@ -43,7 +43,7 @@ func TestStreamIsReadUpToTheLimit(t *testing.T) {
 	}
 }
 
-func TestTooManyObjectsGetOneLine(t *testing.T) {
+func TestFileWithTooManyObjectsGetsOneError(t *testing.T) {
 	t.Parallel()
 	c := newContent()
 	docs := c.documents(File{Name: "f"}, []byte(strings.Repeat("kind: Kafka\n---\n", maxDocuments+1)), true)
@@ -52,7 +52,7 @@ func TestTooManyObjectsGetOneLine(t *testing.T) {
 	}
 }
 
-func TestOnlyAStubOfATopicIsKept(t *testing.T) {
+func TestReadKeepsOnlyAStubOfEachKafkaTopicInMemory(t *testing.T) {
 	t.Parallel()
 	const text = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: a, annotations: {a: b}}\nspec: {partitions: 1}\n"
 	c, err := read(t.Context(), OneFile("f", func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }), "", true)
@@ -69,7 +69,7 @@ func fileWith(name, text string) []File {
 	return []File{OneFile(name, func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil })}
 }
 
-func TestListsThatAreNotCutAreLimitedToo(t *testing.T) {
+func TestLimitsAlsoApplyToListsThatCannotBeSplit(t *testing.T) {
 	t.Parallel()
 	const topic = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaTopic"}`
 	for name, tc := range map[string]struct{ text, limit string }{
@@ -87,7 +87,7 @@ func TestListsThatAreNotCutAreLimitedToo(t *testing.T) {
 	}
 }
 
-func TestOldFileAboveALimitIsNamed(t *testing.T) {
+func TestOversizedOldFileIsReportedInANote(t *testing.T) {
 	t.Parallel()
 	old := "apiVersion: kafka.strimzi.io/v1\n" + strings.Repeat("\n", maxValues)
 	report, err := Run(t.Context(), Request{Files: fileWith("new.yaml", ""), Old: fileWith("old.yaml", old)})

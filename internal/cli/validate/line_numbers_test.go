@@ -9,7 +9,7 @@ import (
 )
 
 // In each manifest, the comment HERE marks the line that the message must name.
-func TestLines(t *testing.T) {
+func TestMessagesPointToTheLineOfTheField(t *testing.T) {
 	t.Parallel()
 	const head = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata:\n  name: t\n  labels: {strimzi.io/cluster: c}\n"
 	const connect = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaConnect\nmetadata:\n  name: c\n"

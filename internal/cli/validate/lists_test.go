@@ -19,8 +19,8 @@ func TestObjectsOfAnOpenShiftTemplateAreChecked(t *testing.T) {
 	wantProblems(t, report, "f.yaml:11 error topic-partitions-range")
 }
 
-// TestLongListsGiveTheLinesOfTheFile uses lists that are parsed item by item, and one whose anchor prevents that.
-func TestLongListsGiveTheLinesOfTheFile(t *testing.T) {
+// TestMessagesForLongListsHaveCorrectLineNumbers uses lists that are parsed item by item, and one whose anchor prevents that.
+func TestMessagesForLongListsHaveCorrectLineNumbers(t *testing.T) {
 	t.Parallel()
 	const n = 1100
 	items := func(indent string) string {

@@ -40,7 +40,7 @@ func fakeKafka(t *testing.T, timeout time.Duration, topics ...string) (*kfake.Cl
 	return cluster, &validate.Kafka{Admin: admin, Clock: clocktesting.NewFakeClock(time.Now())}
 }
 
-func TestFiguresOfManyTopicsTakeFewRequestsThatOnlyRead(t *testing.T) {
+func TestCountingRecordLossForManyTopicsTakesFewReadOnlyRequests(t *testing.T) {
 	t.Parallel()
 	const topics, brokers = 10_000, 3
 	var names, manifests []string
@@ -79,7 +79,7 @@ func TestFiguresOfManyTopicsTakeFewRequestsThatOnlyRead(t *testing.T) {
 	}
 }
 
-func TestWithoutKafkaTheWarningsStayAndTheFiguresAreUnknown(t *testing.T) {
+func TestUnreachableKafkaKeepsTheWarningsAndReportsTheRecordLossAsUnknown(t *testing.T) {
 	t.Parallel()
 	cluster, live := fakeKafka(t, time.Second, "a")
 	cluster.Close()

@@ -17,7 +17,7 @@ func written(t *testing.T, report *validate.Report, format string) string {
 	return out.String()
 }
 
-func TestNamesOfFilesStayText(t *testing.T) {
+func TestControlCharactersInFileNamesAreEscaped(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]struct{ text, gitHub, jUnit string }{
 		"a\x1b[2J\a.yaml":     {`a\x1b[2J\a.yaml:8: `, `file=a\x1b[2J\a.yaml,`, `file="a\x1b[2J\a.yaml"`},

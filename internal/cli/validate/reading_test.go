@@ -54,7 +54,7 @@ func wantSaid(t *testing.T, report *validate.Report, part string) {
 	}
 }
 
-func TestForeignFilesNeverFail(t *testing.T) {
+func TestFilesThatAreNotForStrimziNeverCauseErrors(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"another chart":            "{{- if .Values.on }}\napiVersion: v1\nkind: Service\nmetadata:\n  name: {{ .Release.Name }}\n{{- end }}\n",
@@ -114,7 +114,7 @@ func TestBrokenManifestsFailAndNameTheCause(t *testing.T) {
 	}
 }
 
-func TestMissingSeparatorIsNamed(t *testing.T) {
+func TestMissingDocumentSeparatorIsReported(t *testing.T) {
 	t.Parallel()
 	for name, second := range map[string]string{
 		"another topic": topicHead + "spec: {}\n",
@@ -129,7 +129,7 @@ func TestMissingSeparatorIsNamed(t *testing.T) {
 	}
 }
 
-func TestMisspeltHeadersAreErrors(t *testing.T) {
+func TestMisspelledAPIVersionOrKindIsAnError(t *testing.T) {
 	t.Parallel()
 	for header, says := range map[string]string{
 		"apiVersion: kafka.strimzi.com/v1\nkind: KafkaTopic":     "write kafka.strimzi.io/v1",
@@ -153,7 +153,7 @@ func TestMisspeltHeadersAreErrors(t *testing.T) {
 	}
 }
 
-func TestWholeNumbersWithAPointInJSON(t *testing.T) {
+func TestWholeNumbersWithADecimalPointAreAcceptedInJSON(t *testing.T) {
 	t.Parallel()
 	const topic = `{"apiVersion": "kafka.strimzi.io/v1", "kind": "KafkaTopic", "metadata": {"name": "a", "labels": {"strimzi.io/cluster": "c"}}, "spec": %s}`
 	wantProblems(t, repository{"f.json": fmt.Sprintf(topic, `{"partitions": 12.0, "config": {"retention.ms": 6e5}}`)}.check(t))
@@ -161,7 +161,7 @@ func TestWholeNumbersWithAPointInJSON(t *testing.T) {
 	wantProblems(t, repository{"f.json": fmt.Sprintf(topic, `{"partitions": 1.5}`)}.check(t), "f.json:1 error manifest-wrong-type")
 }
 
-func TestOptionWithoutAValueOnlyWarns(t *testing.T) {
+func TestTopicConfigWithoutAValueOnlyCausesAWarning(t *testing.T) {
 	t.Parallel()
 	wantProblems(t, repository{"f.yaml": topicHead + "spec:\n  config:\n    retention.ms:\n"}.check(t), "f.yaml:9 warning topic-config-shape")
 	wantProblems(t, repository{"f.yaml": topicHead + "spec:\n  config:\n    retention.ms: {a: b}\n"}.check(t), "f.yaml:9 error topic-config-shape")

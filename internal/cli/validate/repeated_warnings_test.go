@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-func TestOnlyTheTextSaysEphemeralStorageOnce(t *testing.T) {
+func TestEphemeralStorageWarningsAreMergedOnlyInTheTextFormat(t *testing.T) {
 	t.Parallel()
 	const rule = " [pool-storage-ephemeral]"
 	for pools, ending := range map[int]string{
@@ -36,7 +36,7 @@ func TestOnlyTheTextSaysEphemeralStorageOnce(t *testing.T) {
 	}
 }
 
-func TestRepeatedWarningNamesStoredPools(t *testing.T) {
+func TestMergedWarningListsStoredPoolsByName(t *testing.T) {
 	t.Parallel()
 	report := &validate.Report{}
 	for _, name := range []string{"a", "b"} {

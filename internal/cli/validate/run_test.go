@@ -50,7 +50,7 @@ func reportLines(t *testing.T, req validate.Request) []string {
 	return strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
 }
 
-func TestFormats(t *testing.T) {
+func TestEachOutputFormatMatchesItsGoldenFile(t *testing.T) {
 	t.Parallel()
 	report, err := validate.Run(t.Context(), validate.Request{Files: folder(t, os.DirFS("testdata/repo"))})
 	if err != nil {

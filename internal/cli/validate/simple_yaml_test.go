@@ -25,7 +25,7 @@ func agreesWithTheParser(t *testing.T, text string) bool {
 
 const simpleTopic = "# a topic\nkind: KafkaTopic\r\nmetadata:\n  labels:\n    strimzi.io/cluster: my-cluster\n\nspec:\n  config:\n    a.b: -1\n    c: \"1\"\n    d:\n  e: true\n"
 
-func TestSimpleYAMLMeansWhatTheParserReads(t *testing.T) {
+func TestSimpleYAMLFastPathAgreesWithTheRealParser(t *testing.T) {
 	t.Parallel()
 	if !agreesWithTheParser(t, simpleTopic) {
 		t.Error("a usual topic is not simple")

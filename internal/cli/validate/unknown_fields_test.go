@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
-func TestEveryMisspeltFieldIsAnError(t *testing.T) {
+func TestEveryMisspelledFieldIsAnError(t *testing.T) {
 	t.Parallel()
 	all, err := cases.MisspeltFields("../../validation/fields/strimzi.txt")
 	if err != nil {
@@ -38,7 +38,7 @@ func TestEveryMisspeltFieldIsAnError(t *testing.T) {
 	}
 }
 
-func TestKindsAndVersions(t *testing.T) {
+func TestKindAndAPIVersionDecideWhetherADocumentIsChecked(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		apiVersion, kind string
@@ -70,7 +70,7 @@ func TestKindsAndVersions(t *testing.T) {
 	}
 }
 
-func TestUnknownFieldsBesideOtherFaults(t *testing.T) {
+func TestSchemaCheckDoesNotRepeatTheFindingsOfOtherRules(t *testing.T) {
 	t.Parallel()
 	const topic = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: t, labels: {strimzi.io/cluster: c}}\n"
 	for name, tc := range map[string]struct{ manifest, want string }{
@@ -93,7 +93,7 @@ func TestUnknownFieldsBesideOtherFaults(t *testing.T) {
 	}
 }
 
-func TestWhatStrimziRefusesOnlyWarnsInClustersOfSluice(t *testing.T) {
+func TestViolationOfStrimzisSchemaIsOnlyAWarningInAClusterThatSluiceRuns(t *testing.T) {
 	t.Parallel()
 	const manifests = `apiVersion: kafka.strimzi.io/v1
 kind: Kafka

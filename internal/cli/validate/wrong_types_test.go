@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// TestWrongTypes covers the values that the API server's schema would refuse.
-func TestWrongTypes(t *testing.T) {
+// TestValuesOfTheWrongTypeAreRefused covers the values that the API server's schema would refuse.
+func TestValuesOfTheWrongTypeAreRefused(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
 		manifest string
@@ -77,7 +77,7 @@ func TestWrongTypes(t *testing.T) {
 	}
 }
 
-func TestFoldersAndLinks(t *testing.T) {
+func TestFolderListsSubfoldersOnlyIfRecursive(t *testing.T) {
 	t.Parallel()
 	files := texts(map[string]string{"a.yaml": "", "b.yml": "", "c.json": "", "d.txt": "", "sub/e.yaml": "", "sub/sub/f.yaml": ""})
 	for recursive, want := range map[bool]int{false: 3, true: 5} {
