@@ -63,7 +63,7 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 	f.StringArrayVar(&opts.ExcludedTopics, "exclude-topics", nil, "do not check these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringVar(&opts.diskLimit, "disk-limit", "", "report a disk as nearly full only if it has reached both 85% and this `PERCENT`")
 	f.StringVarP(&opts.Output, "output", "o", check.FormatTable, "`FORMAT` of the output: "+words.OneOf(check.Formats))
-	offer(cmd, "output", check.Formats...)
+	completeWith(cmd, "output", check.Formats...)
 	return cmd
 }
 

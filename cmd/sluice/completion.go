@@ -12,12 +12,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// offer registers fixed values for the shell completion of a flag.
-func offer(cmd *cobra.Command, flag string, values ...string) {
-	offerFrom(cmd, flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveKeepOrder))
+// completeWith registers fixed values for the shell completion of a flag.
+func completeWith(cmd *cobra.Command, flag string, values ...string) {
+	completeWithFunc(cmd, flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveKeepOrder))
 }
 
-func offerFrom(cmd *cobra.Command, flag string, values cobra.CompletionFunc) {
+func completeWithFunc(cmd *cobra.Command, flag string, values cobra.CompletionFunc) {
 	_ = cmd.RegisterFlagCompletionFunc(flag, values) // fails only for a wrong flag name, which a test would catch
 }
 
@@ -30,7 +30,7 @@ func completeOnlyPaths(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		placeholder, _ := pflag.UnquoteUsage(f)
 		if _, offered := cmd.GetFlagCompletionFunc(f.Name); !offered && !slices.Contains([]string{"FILE", "PATH", "PATTERN"}, placeholder) {
-			offerFrom(cmd, f.Name, cobra.NoFileCompletions)
+			completeWithFunc(cmd, f.Name, cobra.NoFileCompletions)
 		}
 	})
 }

@@ -56,7 +56,7 @@ func managerOptions(opts options.Operator, source *certs.Source, log logr.Logger
 		Scheme: newScheme(),
 		Logger: log,
 		Cache: cache.Options{
-			DefaultTransform: smallCopies(), NewInformer: newInformer,
+			DefaultTransform: shrinkCachedObjects(), NewInformer: newInformer,
 			ByObject: webhooks.Cached(), DefaultNamespaces: controllers.Watched(opts),
 		},
 		Client: client.Options{
@@ -103,9 +103,9 @@ func newInformer(source toolscache.ListerWatcher, of runtime.Object, resync time
 	return toolscache.NewSharedIndexInformer(source, of, resync, indexers)
 }
 
-// smallCopies removes data that Sluice does not need from cached objects. There can be tens of
+// shrinkCachedObjects removes data that Sluice does not need from cached objects. There can be tens of
 // thousands of topics.
-func smallCopies() toolscache.TransformFunc {
+func shrinkCachedObjects() toolscache.TransformFunc {
 	compactor := new(topicplan.Compactor)
 	return func(in any) (any, error) {
 		if t, ok := in.(*apiv1.KafkaTopic); ok {

@@ -52,11 +52,11 @@ Lists are separated by commas.`,
 		},
 	}
 	opts.AddFlags(cmd.Flags())
-	offer(cmd, "controllers", opts.Controllers...)
-	offer(cmd, "cert-mode", options.CertModeSelfSigned, options.CertModeCertManager)
-	offer(cmd, "on-unreachable", apiv1.OnUnreachableWait, apiv1.OnUnreachableOrphan)
-	offer(cmd, "log-level", "debug", "info", "error")
-	offer(cmd, "log-format", options.LogFormatJSON, options.LogFormatConsole)
+	completeWith(cmd, "controllers", opts.Controllers...)
+	completeWith(cmd, "cert-mode", options.CertModeSelfSigned, options.CertModeCertManager)
+	completeWith(cmd, "on-unreachable", apiv1.OnUnreachableWait, apiv1.OnUnreachableOrphan)
+	completeWith(cmd, "log-level", "debug", "info", "error")
+	completeWith(cmd, "log-format", options.LogFormatJSON, options.LogFormatConsole)
 	return cmd
 }
 

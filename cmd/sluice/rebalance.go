@@ -74,7 +74,7 @@ func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 		Answers: isTerminal(cmd.InOrStdin()),
 	}
 	if isTerminal(cmd.ErrOrStderr()) {
-		console.Columns = columns
+		console.Columns = terminalWidth
 	}
 	if opts.Output == rebalance.FormatJSONL {
 		console.Stream = rebalance.NewStream(console.Out)
@@ -91,23 +91,23 @@ func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 	// Ctrl-C also ends the process that reads a piped output. The next write would then raise SIGPIPE, and kill this process
 	// before it has cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
-	stop, abandon := twoSignals(cmd.Context())
+	stop, abandon := stopAndAbandonContexts(cmd.Context())
 	opts.Invocation = append(strings.Fields(cmd.CommandPath()), opts.connection.arguments()...)
 	run := rebalance.Command{Kafka: client, Options: opts.Options, Console: console, Abandon: abandon}
 	return kafka.Explain(run.Run(stop))
 }
 
-// columns returns the width of the terminal.
-func columns() int {
+// terminalWidth returns the width of the terminal.
+func terminalWidth() int {
 	if width, _, err := term.GetSize(int(os.Stderr.Fd())); err == nil && width > 0 {
 		return width
 	}
 	return proposal.Width // the terminal does not report its width
 }
 
-// twoSignals returns two contexts. The first is canceled by the first SIGINT or SIGTERM, when the terminal closes, or when ctx is
-// done. The second is canceled by the next SIGINT or SIGTERM.
-func twoSignals(ctx context.Context) (first, second context.Context) {
+// stopAndAbandonContexts returns two contexts. The first is canceled by the first SIGINT or SIGTERM, when the terminal closes, or
+// when ctx is done. The second is canceled by the next SIGINT or SIGTERM.
+func stopAndAbandonContexts(ctx context.Context) (first, second context.Context) {
 	ending := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	// Remove the signal handler of main, which would exit at the second signal without reporting what is left behind.
 	signal.Reset(ending...)

@@ -76,13 +76,13 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.PlanFile, "plan", "", "`FILE` that stores the plan while the rebalance runs (default: sluice-rebalance-CLUSTER.plan in the current folder)")
 	groupFlags(cmd, "Run, stop or roll back", "yes", "throttle", "execute", "stop", "plan")
 
-	offer(cmd, "output", rebalance.Formats...)
-	offer(cmd, "throttle", "10MB", "50MB", "100MB")
-	offer(cmd, "replication-factor", "2", "3")
-	offer(cmd, "window", windows...)
-	offer(cmd, "relieve", "75%", "80%", "85%", "90%")
-	offer(cmd, "disk-limit", "75%", "80%", "85%", "90%")
-	offer(cmd, "balance", "2%", "5%", "10%")
+	completeWith(cmd, "output", rebalance.Formats...)
+	completeWith(cmd, "throttle", "10MB", "50MB", "100MB")
+	completeWith(cmd, "replication-factor", "2", "3")
+	completeWith(cmd, "window", windows...)
+	completeWith(cmd, "relieve", "75%", "80%", "85%", "90%")
+	completeWith(cmd, "disk-limit", "75%", "80%", "85%", "90%")
+	completeWith(cmd, "balance", "2%", "5%", "10%")
 }
 
 // complete sets the operation from the flags, or returns the first reason why they are invalid.
@@ -92,7 +92,7 @@ func (o *rebalanceOptions) complete(cmd *cobra.Command) error {
 		return fmt.Errorf("--bootstrap-server is missing: name a broker, or give a file with --from-snapshot. For example, this shows a plan and moves nothing:\n"+
 			"%s --bootstrap-server kafka:9092 --dry-run", cmd.CommandPath())
 	}
-	return cmp.Or(refuseEmpty(flags), refuseAlternatives(flags), refusePlanning(flags), refuseSenseless(flags, o), o.parse())
+	return cmp.Or(refuseEmpty(flags), refuseAlternatives(flags), refusePlanningFlags(flags), refuseIncompatible(flags, o), o.parse())
 }
 
 // alternatives are the sets of flags of which only one may be given.
@@ -116,8 +116,8 @@ func refuseAlternatives(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// senseless lists flags that have no effect in combination with certain other flags, and the reason to show to the user.
-var senseless = []struct {
+// incompatibleFlags lists flags that have no effect in combination with certain other flags, and the reason to show to the user.
+var incompatibleFlags = []struct {
 	flags, beside []string
 	why           string
 }{
@@ -128,12 +128,12 @@ var senseless = []struct {
 	{[]string{"window"}, []string{"from-snapshot"}, "uses the rates in its file"},
 }
 
-func refuseSenseless(flags *pflag.FlagSet, opts *rebalanceOptions) error {
+func refuseIncompatible(flags *pflag.FlagSet, opts *rebalanceOptions) error {
 	set := func(name string) bool {
 		f := flags.Lookup(name)
 		return f.Changed && (f.Value.Type() != "bool" || f.Value.String() == "true")
 	}
-	for _, s := range senseless {
+	for _, s := range incompatibleFlags {
 		for _, flag := range s.flags {
 			for _, other := range s.beside {
 				if set(flag) && set(other) {

@@ -11,16 +11,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 )
 
-// withExecute lists the flags that may be combined with --execute, because they do not select what to plan.
-var withExecute = []string{
+// allowedWithExecute lists the flags that may be combined with --execute, because they do not select what to plan.
+var allowedWithExecute = []string{
 	"execute", "bootstrap-server", "command-config", "from-snapshot", "snapshot", "disk-limit", "throttle",
 	"dry-run", "yes", "stop", "plan", "output",
 }
 
-// refusePlanning returns an error if --execute is combined with a planning flag, which would otherwise be silently ignored.
-func refusePlanning(flags *pflag.FlagSet) (err error) {
+// refusePlanningFlags returns an error if --execute is combined with a planning flag, which would otherwise be silently ignored.
+func refusePlanningFlags(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
-		if flags.Changed("execute") && !slices.Contains(withExecute, f.Name) {
+		if flags.Changed("execute") && !slices.Contains(allowedWithExecute, f.Name) {
 			err = fmt.Errorf("--%s says what to plan, but --execute runs a plan as it is: remove one of them", f.Name)
 		}
 	})

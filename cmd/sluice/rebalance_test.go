@@ -126,10 +126,11 @@ func TestRebalanceJSONLOutputAlwaysEndsWithTheExitCode(t *testing.T) {
 	}
 }
 
-// TestFirstAndSecondSignalCancelSeparateContexts runs in a separate process, with the same signal handler as main.
-func TestFirstAndSecondSignalCancelSeparateContexts(t *testing.T) {
+// TestTwoSignals checks that the first and the second signal cancel separate contexts. It runs in a separate process, with the
+// same signal handler as main.
+func TestTwoSignals(t *testing.T) {
 	if os.Getenv("SLUICE_TEST_SIGNALS") != "" {
-		first, second := twoSignals(ctrl.SetupSignalHandler())
+		first, second := stopAndAbandonContexts(ctrl.SetupSignalHandler())
 		fmt.Println("ready")
 		<-first.Done()
 		fmt.Println("first, second:", second.Err())
@@ -149,7 +150,7 @@ func testTwoSignals(t *testing.T, signals ...os.Signal) {
 	defer signal.Stop(caught)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	child := exec.CommandContext(ctx, os.Args[0], "-test.run=TestFirstAndSecondSignalCancelSeparateContexts$")
+	child := exec.CommandContext(ctx, os.Args[0], "-test.run=TestTwoSignals$")
 	child.Env = append(os.Environ(), "SLUICE_TEST_SIGNALS=1")
 	out, err := child.StdoutPipe()
 	if err != nil {

@@ -63,7 +63,7 @@ The flags describe the installation that was removed.`,
 	fs.StringSliceVar(&f.Controllers, "controllers", options.Default().Controllers, "controllers whose finalizers are removed")
 	fs.StringVar(&f.selector, "topic-selector", "", "label selector for the KafkaTopics that the operator managed")
 	fs.StringSliceVar(&f.external, "external-cluster", nil, "`NAMESPACE/NAME` of an external cluster; repeat the flag for each namespace that contains its KafkaTopics")
-	offer(cmd, "controllers", options.Default().Controllers...)
+	completeWith(cmd, "controllers", options.Default().Controllers...)
 	return cmd
 }
 

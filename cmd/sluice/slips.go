@@ -17,7 +17,7 @@ import (
 
 // explainUsage replaces an error of the flag parser with a message that says what is wrong and what to write instead.
 func explainUsage(cmd *cobra.Command, args []string, err error) error {
-	if dashes := wrongDashes(cmd, args); dashes != nil {
+	if dashes := checkDashes(cmd, args); dashes != nil {
 		return dashes
 	}
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
@@ -43,9 +43,9 @@ func missingValue(f *pflag.Flag) error {
 	return fmt.Errorf("--%[1]s needs a value: write --%[1]s %[2]s", f.Name, strings.ToUpper(placeholder))
 }
 
-// wrongDashes returns an error if a long flag does not begin with two hyphens. The parser would read a flag with one hyphen as
+// checkDashes returns an error if a long flag does not begin with two hyphens. The parser would read a flag with one hyphen as
 // several short flags, and word processors replace two hyphens with a long dash.
-func wrongDashes(cmd *cobra.Command, args []string) error {
+func checkDashes(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
 		written, _, _ := strings.Cut(arg, "=")
 		name := strings.TrimLeft(written, "-‐‑‒–—−")
@@ -56,9 +56,9 @@ func wrongDashes(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// otherNames maps each flag to the names that Kafka's tools, kubectl and similar commands use for it. These names lead to a
+// namesInOtherTools maps each flag to the names that Kafka's tools, kubectl and similar commands use for it. These names lead to a
 // suggestion but are not accepted as aliases, because their meaning or their values may differ.
-var otherNames = map[string][]string{
+var namesInOtherTools = map[string][]string{
 	"bootstrap-server": {"broker-list", "brokers", "broker", "server", "servers", "zookeeper", "b"},
 	"command-config":   {"config", "consumer.config", "producer.config", "admin.config", "client-config", "properties"},
 	"execute":          {"reassignment-json-file", "apply", "rollback", "undo"},
@@ -114,7 +114,7 @@ func nearestFlags(flags *pflag.FlagSet, written string) (nearest []string) {
 
 func flagDistance(f *pflag.Flag, written string) (distance int, near bool) {
 	const maxEdits = 2
-	if slices.Contains(otherNames[f.Name], written) || written != "" && strings.EqualFold(f.Shorthand, written) {
+	if slices.Contains(namesInOtherTools[f.Name], written) || written != "" && strings.EqualFold(f.Shorthand, written) {
 		return 0, true
 	}
 	if d := levenshtein.ComputeDistance(written, f.Name); d <= min(maxEdits, len(written)/3) {

@@ -65,8 +65,8 @@ Exit codes: 0 if it printed a status, even a bad one, and 2 if it could not.`,
 	f.StringVar(&opts.OperatorNamespace, "operator-namespace", "", "`NAME` of the operator's namespace, needed only if that namespace is not called sluice and you lack permission to search all namespaces")
 	f.BoolVarP(&opts.watch, "watch", "w", false, "keep showing the status as it changes")
 	f.StringVarP(&opts.Output, "output", "o", status.FormatTable, "`FORMAT` of the output: "+words.OneOf(status.Formats))
-	offer(cmd, "output", status.Formats...)
-	offerFrom(cmd, "context", kubeContexts)
+	completeWith(cmd, "output", status.Formats...)
+	completeWithFunc(cmd, "context", kubeContexts)
 	return cmd
 }
 

@@ -71,8 +71,8 @@ Exit codes: 0 if it showed the traffic, and 1 if it could not.`,
 	f.BoolVar(&opts.once, "once", false, "print one report instead of showing the live view")
 	f.Var((*brokerIDs)(&opts.brokers), "broker", "show only the traffic of the broker with this `ID`")
 	f.StringArrayVar(&opts.topics, "topic", nil, "show only the traffic of the topic with this `NAME`")
-	offer(cmd, "output", top.Formats...)
-	offer(cmd, "window", windows...)
+	completeWith(cmd, "output", top.Formats...)
+	completeWith(cmd, "window", windows...)
 	return cmd
 }
 

@@ -65,7 +65,7 @@ func runTopicOnly(ctx context.Context, opts options.TopicOnly, log logr.Logger) 
 		return fmt.Errorf("creating the manager: %w", err)
 	}
 	p.ready.Checks["caches"] = cachesSynced(mgr.GetCache())
-	if err := controllers.AddTopicOnly(probed{mgr, p}, opts); err != nil {
+	if err := controllers.AddTopicOnly(probedManager{mgr, p}, opts); err != nil {
 		return err
 	}
 	metrics.RegisterBuild(ctrlmetrics.Registry, currentVersion())
@@ -84,7 +84,7 @@ func topicOnlyManager(opts options.TopicOnly, log logr.Logger) ctrl.Options {
 		Scheme: newScheme(),
 		Logger: log,
 		Cache: cache.Options{
-			DefaultTransform:  smallCopies(),
+			DefaultTransform:  shrinkCachedObjects(),
 			NewInformer:       newInformer,
 			DefaultNamespaces: map[string]cache.Config{opts.Namespace: {}},
 		},
@@ -114,20 +114,20 @@ func (p probes) handlers(others map[string]http.Handler) map[string]http.Handler
 	return all
 }
 
-// probed wraps a manager so that its health and readiness checks are registered with probes instead.
-type probed struct {
+// probedManager wraps a manager so that its health and readiness checks are registered with probes instead.
+type probedManager struct {
 	ctrl.Manager
 	probes probes
 }
 
 // AddHealthzCheck implements manager.Manager.
-func (m probed) AddHealthzCheck(name string, check healthz.Checker) error {
+func (m probedManager) AddHealthzCheck(name string, check healthz.Checker) error {
 	m.probes.healthy.Checks[name] = check
 	return nil
 }
 
 // AddReadyzCheck implements manager.Manager.
-func (m probed) AddReadyzCheck(name string, check healthz.Checker) error {
+func (m probedManager) AddReadyzCheck(name string, check healthz.Checker) error {
 	m.probes.ready.Checks[name] = check
 	return nil
 }

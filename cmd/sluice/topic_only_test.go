@@ -15,7 +15,7 @@ import (
 
 func TestProbesHaveSamePathsAsInStrimzi(t *testing.T) {
 	p := newProbes()
-	var mgr manager.Manager = probed{probes: p}
+	var mgr manager.Manager = probedManager{probes: p}
 	failure := error(nil)
 	check := func(*http.Request) error { return failure }
 	if err := errors.Join(mgr.AddHealthzCheck("loop", check), mgr.AddReadyzCheck("loop", check)); err != nil {

@@ -129,19 +129,19 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 		return req, fmt.Errorf("--exclude: %w", err)
 	}
 	for _, path := range o.files {
-		files, err := list("", path, o.recursive, exclude, stdin)
+		files, err := listFiles("", path, o.recursive, exclude, stdin)
 		// With --old, an empty folder is not an error, because the change may have removed its last manifest.
 		if emptied := len(o.old) > 0 && errors.Is(err, validate.ErrNoFiles) && !hasManifests(path); err != nil && !emptied {
 			return req, err
 		}
 		if req.Files = append(req.Files, files...); len(o.old) > 0 {
-			req.Files = append(req.Files, templates(path, o.recursive, exclude)...)
+			req.Files = append(req.Files, listTemplates(path, o.recursive, exclude)...)
 		}
 	}
 	req.Files = withoutOld(req.Files, o.files, o.old)
 	scope := validate.Scope{Paths: o.files, OldPaths: o.old, Recursive: o.recursive, Exclude: exclude, Files: req.Files}
 	for _, path := range o.old {
-		files, err := list("--old=", path, o.recursive, exclude, nil)
+		files, err := listFiles("--old=", path, o.recursive, exclude, nil)
 		// An empty --old folder is an error. It may come from a failed checkout, and the change would then seem to remove
 		// nothing.
 		if errors.Is(err, validate.ErrNoFiles) {
@@ -149,7 +149,7 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 		} else if err != nil {
 			return req, err
 		}
-		files = append(files, templates(path, o.recursive, exclude)...)
+		files = append(files, listTemplates(path, o.recursive, exclude)...)
 		scope.FindSuccessors(path, files)
 		req.Old = append(req.Old, files...)
 	}
@@ -184,8 +184,9 @@ func (o validateOptions) run(ctx context.Context, req validate.Request) (*valida
 	return validate.Run(ctx, req)
 }
 
-// list returns the manifest files at a path, which is a file, a folder or the standard input. Errors show prefix before the path.
-func list(prefix, name string, recursive bool, exclude validate.Exclude, stdin io.Reader) ([]validate.File, error) {
+// listFiles returns the manifest files at a path, which is a file, a folder or the standard input. Errors show prefix before the
+// path.
+func listFiles(prefix, name string, recursive bool, exclude validate.Exclude, stdin io.Reader) ([]validate.File, error) {
 	if name == validate.Stdin {
 		if stdin == nil {
 			return nil, fmt.Errorf("%s-: the standard input is not supported: name a file or folder", prefix)
@@ -197,12 +198,12 @@ func list(prefix, name string, recursive bool, exclude validate.Exclude, stdin i
 	case err != nil:
 		return nil, words.FileError(prefix, name, err)
 	case info.IsDir():
-		return folder(name, recursive, exclude)
+		return listFolder(name, recursive, exclude)
 	}
 	return []validate.File{validate.OneFile(filepath.Clean(name), func() (io.ReadCloser, error) { return os.Open(name) })}, nil
 }
 
-func folder(name string, recursive bool, exclude validate.Exclude) ([]validate.File, error) {
+func listFolder(name string, recursive bool, exclude validate.Exclude) ([]validate.File, error) {
 	files, err := validate.Folder(os.DirFS(name), recursive, shownBelow(name), exclude)
 	if errors.Is(err, validate.ErrNoFiles) && !recursive && hasFolders(name) {
 		return nil, fmt.Errorf("%w; -R also reads subfolders", err)
@@ -210,8 +211,8 @@ func folder(name string, recursive bool, exclude validate.Exclude) ([]validate.F
 	return files, err
 }
 
-// templates returns the template files in a folder, or nothing if the path is not a folder.
-func templates(name string, recursive bool, exclude validate.Exclude) []validate.File {
+// listTemplates returns the template files in a folder, or nothing if the path is not a folder.
+func listTemplates(name string, recursive bool, exclude validate.Exclude) []validate.File {
 	if name == validate.Stdin {
 		return nil
 	}
@@ -223,7 +224,7 @@ func shownBelow(folder string) func(string) string {
 }
 
 func hasManifests(name string) bool {
-	files, _ := folder(name, true, nil)
+	files, _ := listFolder(name, true, nil)
 	return len(files) > 0
 }
 

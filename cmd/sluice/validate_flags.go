@@ -71,9 +71,9 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 
 	f.StringVarP(&o.output, "output", "o", validate.FormatText, "`FORMAT` of the report: "+words.OneOf(validate.Formats))
 
-	offer(cmd, "output", validate.Formats...)
-	offer(cmd, "kafka-version", configdef.Versions()...)
-	offerFrom(cmd, "kube-context", kubeContexts)
+	completeWith(cmd, "output", validate.Formats...)
+	completeWith(cmd, "kafka-version", configdef.Versions()...)
+	completeWithFunc(cmd, "kube-context", kubeContexts)
 }
 
 // complete adds the paths from the positional arguments to the files to check, and validates the flags.

@@ -59,7 +59,7 @@ func TestValidateGivesTheExpectedResultForEachAdmissionCase(t *testing.T) {
 				args = append(args, "--old", write(t, dir, "old/case.yaml", string(c.Before)))
 			}
 			out, errOut, code := run(t, "", args...)
-			refusals, warnings := said(t, judged, out)
+			refusals, warnings := reportedFindings(t, judged, out)
 			if fault := c.Verdict(refusals, warnings); fault != "" {
 				t.Errorf("%s\n%s", fault, errOut)
 			}
@@ -70,8 +70,8 @@ func TestValidateGivesTheExpectedResultForEachAdmissionCase(t *testing.T) {
 	}
 }
 
-// said returns the refusals and the warnings in a JSON report.
-func said(t *testing.T, file, report string) (refusals, warnings []cases.Said) {
+// reportedFindings returns the refusals and the warnings in a JSON report.
+func reportedFindings(t *testing.T, file, report string) (refusals, warnings []cases.Said) {
 	t.Helper()
 	var r struct {
 		Objects  int

@@ -10,11 +10,11 @@ import (
 func Similar(written string, names []string) []string {
 	var similar []string
 	for _, name := range names {
-		if edit(written, name) != different {
+		if typoKind(written, name) != different {
 			similar = append(similar, name)
 		}
 	}
-	slices.SortStableFunc(similar, func(a, b string) int { return cmp.Compare(edit(written, a), edit(written, b)) })
+	slices.SortStableFunc(similar, func(a, b string) int { return cmp.Compare(typoKind(written, a), typoKind(written, b)) })
 	for i := range similar {
 		similar[i] = Quote(similar[i])
 	}
@@ -31,8 +31,8 @@ const (
 	different
 )
 
-// edit returns the kind of typo that turns name into written, or different if no single typo does.
-func edit(written, name string) int {
+// typoKind returns the kind of typo that turns name into written, or different if no single typo does.
+func typoKind(written, name string) int {
 	written, name = strings.ToLower(written), strings.ToLower(name)
 	begin, a, b := difference(written, name)
 	switch {
@@ -49,8 +49,8 @@ func edit(written, name string) int {
 // separators are the characters that separate the parts of a name.
 const separators = "-."
 
-// partAt returns the part of a name, between separators, that contains the byte at index. edit uses it because replacing a letter
-// in a short part makes a different word: cluster-b is not a typo for cluster-a.
+// partAt returns the part of a name, between separators, that contains the byte at index. typoKind uses it because replacing a
+// letter in a short part makes a different word: cluster-b is not a typo for cluster-a.
 func partAt(name string, index int) string {
 	begin := strings.LastIndexAny(name[:index], separators) + 1
 	if length := strings.IndexAny(name[begin:], separators); length >= 0 {

@@ -23,17 +23,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// explained is an error whose text is for the user. Its causes are only for errors.Is and errors.As.
-type explained struct {
+// explainedError is an error whose text is for the user. Its causes are only for errors.Is and errors.As.
+type explainedError struct {
 	text   string
 	causes []error
 }
 
-func (e explained) Error() string   { return e.text }
-func (e explained) Unwrap() []error { return e.causes }
+func (e explainedError) Error() string   { return e.text }
+func (e explainedError) Unwrap() []error { return e.causes }
 
 func explain(cause error, format string, args ...any) error {
-	return explained{words.Printable(fmt.Sprintf(format, args...)), []error{cause}}
+	return explainedError{words.Printable(fmt.Sprintf(format, args...)), []error{cause}}
 }
 
 // notKnown returns an error with the given message that matches validate.ErrNotKnown.
@@ -47,7 +47,7 @@ func findContext(rules *clientcmd.ClientConfigLoadingRules, name string) (string
 	files := strings.Join(rules.GetLoadingPrecedence(), ", ")
 	config, err := rules.Load()
 	if err != nil {
-		if pathErr, ok := errors.AsType[*fs.PathError](first(err)); ok {
+		if pathErr, ok := errors.AsType[*fs.PathError](firstOfAggregate(err)); ok {
 			return "", validate.Unreadable("the kubeconfig "+pathErr.Path, pathErr)
 		}
 		return "", explain(err, "%s cannot be read as a kubeconfig: check it with kubectl config view, or name another file with --kubeconfig", files)
@@ -67,28 +67,29 @@ func findContext(rules *clientcmd.ClientConfigLoadingRules, name string) (string
 	return "", explain(nil, "the kubeconfig has no context %q: it has %s", name, words.List(names, words.Few))
 }
 
-// first returns the first error of a Kubernetes Aggregate, which errors.As cannot unwrap. It returns other errors unchanged.
-func first(err error) error {
+// firstOfAggregate returns the first error of a Kubernetes Aggregate, which errors.As cannot unwrap. It returns other errors
+// unchanged.
+func firstOfAggregate(err error) error {
 	if list, ok := errors.AsType[utilerrors.Aggregate](err); ok && len(list.Errors()) > 0 {
 		return list.Errors()[0]
 	}
 	return err
 }
 
-// unusable explains why no client can be created for a context that exists in the kubeconfig.
-func unusable(name string, err error) error {
-	if pathErr, ok := errors.AsType[*fs.PathError](first(err)); ok {
+// unusableContextError explains why no client can be created for a context that exists in the kubeconfig.
+func unusableContextError(name string, err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](firstOfAggregate(err)); ok {
 		return explain(err, "context %q needs the file %s, which cannot be read (%v): correct the kubeconfig", name, pathErr.Path, pathErr.Err)
 	}
 	if clientcmd.IsEmptyConfig(err) {
 		return explain(err, "context %q names no cluster with a server: correct the kubeconfig", name)
 	}
-	return explain(err, "context %q cannot be used (%s): correct the kubeconfig", name, lastCause(first(err)))
+	return explain(err, "context %q cannot be used (%s): correct the kubeconfig", name, lastCause(firstOfAggregate(err)))
 }
 
-// failed explains why a request has failed, and returns nil if err is nil. If the user lacks a permission, or the cluster lacks
-// the kind or the object, the result matches validate.ErrNotKnown, so that validation continues without that data.
-func (c *Cluster) failed(what string, err error) error {
+// explainFailure explains why a request has failed, and returns nil if err is nil. If the user lacks a permission, or the cluster
+// lacks the kind or the object, the result matches validate.ErrNotKnown, so that validation continues without that data.
+func (c *Cluster) explainFailure(what string, err error) error {
 	status, answered := errors.AsType[*apierrors.StatusError](err)
 	switch {
 	case err == nil:
@@ -98,20 +99,20 @@ func (c *Cluster) failed(what string, err error) error {
 	case meta.IsNoMatchError(err):
 		return notKnown(err, "the cluster does not have this kind")
 	case answered && (apierrors.IsForbidden(err) || apierrors.IsNotFound(err)):
-		return notKnown(err, "%s", answerOf(status))
+		return notKnown(err, "%s", serverMessage(status))
 	case apierrors.IsUnauthorized(err):
 		return explain(err, "the API server %s does not accept the credentials of context %q: renew them", c.server, c.context)
 	case answered:
-		return explain(err, "the API server %s answered the request for %s with an error: %s", c.server, what, answerOf(status))
+		return explain(err, "the API server %s answered the request for %s with an error: %s", c.server, what, serverMessage(status))
 	case errors.As(err, new(*url.Error)):
 		return c.unreachable(err)
 	}
 	return explain(err, "the answer of %s to the request for %s cannot be read: check the server and its objects with kubectl", c.server, what)
 }
 
-// answerOf returns the API server's error message, or the HTTP status if the client has dropped the message. During discovery,
-// the client reports only "unknown".
-func answerOf(status *apierrors.StatusError) string {
+// serverMessage returns the API server's error message, or the HTTP status if the client has dropped the message. During
+// discovery, the client reports only "unknown".
+func serverMessage(status *apierrors.StatusError) string {
 	if code := int(status.Status().Code); apierrors.IsUnexpectedServerError(status) {
 		return fmt.Sprintf("HTTP status %d (%s)", code, http.StatusText(code))
 	}

@@ -64,10 +64,10 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	loaded := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: context})
 	config, err := loaded.ClientConfig()
 	if err != nil {
-		return nil, "", unusable(context, err)
+		return nil, "", unusableContextError(context, err)
 	}
 	if namespace, _, err = loaded.Namespace(); err != nil {
-		return nil, "", unusable(context, err)
+		return nil, "", unusableContextError(context, err)
 	}
 	// Disable client-side rate limiting, because the API server already shares its capacity fairly among clients.
 	config.QPS = -1
@@ -85,11 +85,11 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	}
 	c, err := client.New(config, client.Options{Scheme: scheme})
 	if err != nil {
-		return nil, "", unusable(context, err)
+		return nil, "", unusableContextError(context, err)
 	}
 	d, err := discovery.NewDiscoveryClientForConfig(config)
 	if err != nil {
-		return nil, "", unusable(context, err)
+		return nil, "", unusableContextError(context, err)
 	}
 	return &Cluster{reader: c, discovery: d, clock: clock, context: context, server: withoutPassword(config.Host)}, namespace, nil
 }
@@ -126,7 +126,7 @@ func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1
 	if validation.NewObject(kind) == nil {
 		return nil, notKnown(nil, "kind %s is not one of Sluice's", kind)
 	}
-	if err := askable(namespace); err != nil {
+	if err := checkNames(namespace); err != nil {
 		return nil, err
 	}
 	list := newList(kind)
@@ -134,7 +134,7 @@ func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1
 		return c.untypedObjects(ctx, kind, namespace)
 	}
 	var objects []metav1.Object
-	err := c.pages(ctx, kind, list, namespace, nil, func(o runtime.Object) error {
+	err := c.forEachItem(ctx, kind, list, namespace, nil, func(o runtime.Object) error {
 		accessor, err := meta.Accessor(o)
 		objects = append(objects, accessor)
 		return err
@@ -147,7 +147,7 @@ func (c *Cluster) untypedObjects(ctx context.Context, kind, namespace string) ([
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(apiv1.GroupVersion.WithKind(kind + "List"))
 	var objects []metav1.Object
-	err := c.pages(ctx, kind, list, namespace, nil, func(o runtime.Object) error {
+	err := c.forEachItem(ctx, kind, list, namespace, nil, func(o runtime.Object) error {
 		raw, err := json.Marshal(o)
 		if err != nil {
 			return err
@@ -161,11 +161,11 @@ func (c *Cluster) untypedObjects(ctx context.Context, kind, namespace string) ([
 
 // Facts implements validate.Cluster.
 func (c *Cluster) Facts(ctx context.Context, namespace string) (map[string]facts.Cluster, error) {
-	if err := askable(namespace); err != nil {
+	if err := checkNames(namespace); err != nil {
 		return nil, err
 	}
 	published := map[string]facts.Cluster{}
-	err := c.pages(ctx, validate.KindFacts, &corev1.ConfigMapList{}, namespace, client.MatchingLabels{apiv1.LabelFacts: "true"}, func(o runtime.Object) error {
+	err := c.forEachItem(ctx, validate.KindFacts, &corev1.ConfigMapList{}, namespace, client.MatchingLabels{apiv1.LabelFacts: "true"}, func(o runtime.Object) error {
 		cm, ok := o.(*corev1.ConfigMap)
 		if !ok {
 			return nil
@@ -179,8 +179,8 @@ func (c *Cluster) Facts(ctx context.Context, namespace string) (map[string]facts
 	return published, err
 }
 
-// pages lists objects page by page, and calls do for each object. An empty namespace selects all namespaces.
-func (c *Cluster) pages(ctx context.Context, kind string, list client.ObjectList, namespace string, labels client.MatchingLabels, do func(runtime.Object) error) error {
+// forEachItem lists objects page by page, and calls do for each object. An empty namespace selects all namespaces.
+func (c *Cluster) forEachItem(ctx context.Context, kind string, list client.ObjectList, namespace string, labels client.MatchingLabels, do func(runtime.Object) error) error {
 	what := kind + "s in all namespaces"
 	if namespace != "" {
 		what = fmt.Sprintf("%ss in namespace %q", kind, namespace)
@@ -191,15 +191,15 @@ func (c *Cluster) pages(ctx context.Context, kind string, list client.ObjectList
 			options = append(options, labels)
 		}
 		if err := c.reader.List(ctx, list, options...); err != nil {
-			return c.failed(what, err)
+			return c.explainFailure(what, err)
 		}
 		items, err := meta.ExtractList(list)
 		if err != nil {
-			return c.failed(what, err)
+			return c.explainFailure(what, err)
 		}
 		for _, item := range items {
 			if err := do(item); err != nil {
-				return c.failed(what, err)
+				return c.explainFailure(what, err)
 			}
 		}
 		if token = list.GetContinue(); token == "" {
@@ -210,7 +210,7 @@ func (c *Cluster) pages(ctx context.Context, kind string, list client.ObjectList
 
 // Exists implements validate.Cluster. Only metadata is read.
 func (c *Cluster) Exists(ctx context.Context, kind, namespace, name string) (bool, error) {
-	if err := askable(namespace, name); err != nil {
+	if err := checkNames(namespace, name); err != nil {
 		return false, err
 	}
 	o := &metav1.PartialObjectMetadata{}
@@ -219,18 +219,18 @@ func (c *Cluster) Exists(ctx context.Context, kind, namespace, name string) (boo
 	if apierrors.IsNotFound(err) {
 		return false, nil
 	}
-	return err == nil, c.failed(fmt.Sprintf("%s %s/%s", kind, namespace, name), err)
+	return err == nil, c.explainFailure(fmt.Sprintf("%s %s/%s", kind, namespace, name), err)
 }
 
 // HasCertManager implements validate.Cluster.
 func (c *Cluster) HasCertManager() (bool, error) {
 	installed, err := served.Serves(c.reader.RESTMapper(), served.CertManager)
-	return installed, c.failed("the kinds of cert-manager", err)
+	return installed, c.explainFailure("the kinds of cert-manager", err)
 }
 
-// askable returns validate.ErrNotKnown for a name that no object can have. The client's own error for such a name would look like
-// a failure of the cluster.
-func askable(names ...string) error {
+// checkNames returns validate.ErrNotKnown for a name that no object can have. The client's own error for such a name would look
+// like a failure of the cluster.
+func checkNames(names ...string) error {
 	for _, name := range names {
 		if name == "" {
 			return notKnown(nil, "the name is empty")

@@ -19,15 +19,15 @@ var _ status.Kubernetes = (*Cluster)(nil)
 
 // Get implements status.Kubernetes.
 func (c *Cluster) Get(ctx context.Context, q status.Query, into status.Object) error {
-	return c.failedQuery(q, c.reader.Get(ctx, types.NamespacedName{Namespace: q.Namespace, Name: q.Name}, into))
+	return c.explainQueryFailure(q, c.reader.Get(ctx, types.NamespacedName{Namespace: q.Namespace, Name: q.Name}, into))
 }
 
 // List implements status.Kubernetes. It asks for a single page, which the API server answers from its cache.
 func (c *Cluster) List(ctx context.Context, q status.Query, into status.ObjectList) error {
-	return c.failedQuery(q, c.reader.List(ctx, into, client.InNamespace(q.Namespace), client.MatchingLabels(q.Labels)))
+	return c.explainQueryFailure(q, c.reader.List(ctx, into, client.InNamespace(q.Namespace), client.MatchingLabels(q.Labels)))
 }
 
-func (c *Cluster) failedQuery(q status.Query, err error) error {
+func (c *Cluster) explainQueryFailure(q status.Query, err error) error {
 	switch {
 	case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
 		return status.ErrNotFound
@@ -36,7 +36,7 @@ func (c *Cluster) failedQuery(q status.Query, err error) error {
 	case errors.Is(err, context.Canceled):
 		return context.Canceled
 	}
-	return c.failed(q.Resource, err)
+	return c.explainFailure(q.Resource, err)
 }
 
 // Now implements status.Kubernetes.

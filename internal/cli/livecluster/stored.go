@@ -24,7 +24,7 @@ func (c *Cluster) Each(ctx context.Context, kind, namespace string, do func(raw 
 	}
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(version.WithKind(kind + "List"))
-	err := c.pages(ctx, kind, list, namespace, labels, func(o runtime.Object) error {
+	err := c.forEachItem(ctx, kind, list, namespace, labels, func(o runtime.Object) error {
 		if u, ok := o.(*unstructured.Unstructured); ok {
 			u.SetManagedFields(nil) // large, and no rule reads them
 		}

@@ -14,13 +14,13 @@ import (
 
 // Object implements validate.Cluster.
 func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
-	if err := askable(namespace, name); err != nil {
+	if err := checkNames(namespace, name); err != nil {
 		return nil, err
 	}
 	o := &unstructured.Unstructured{}
 	o.SetGroupVersionKind(apiv1.GroupVersion.WithKind(kind))
 	if err := c.reader.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, o); err != nil {
-		return nil, c.failed(fmt.Sprintf("%s %s/%s", kind, namespace, name), err)
+		return nil, c.explainFailure(fmt.Sprintf("%s %s/%s", kind, namespace, name), err)
 	}
 	return o, nil
 }
@@ -36,7 +36,7 @@ func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error
 		err = c.schemas.Decode(kind, &schema)
 	}
 	if err != nil {
-		return fields.Schema{}, notKnown(err, "%v", c.failed("its OpenAPI document", err))
+		return fields.Schema{}, notKnown(err, "%v", c.explainFailure("its OpenAPI document", err))
 	}
 	return schema, nil
 }

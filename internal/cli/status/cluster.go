@@ -47,7 +47,7 @@ func (c *cluster) isReady() bool {
 
 // isStale reports whether Sluice should run the Kafka, but is known not to update its status.
 func (c *cluster) isStale() bool {
-	return c.runBy() == runBySluice && (c.isOperatorDown() || c.lacks(clusterController))
+	return c.runBy() == runBySluice && (c.isOperatorDown() || c.lacksController(clusterController))
 }
 
 func (c *cluster) isOperatorDown() bool {
@@ -73,8 +73,8 @@ const (
 	rebalanceController = "rebalance"
 )
 
-// lacks reports whether a controller is known not to run for this cluster.
-func (c *cluster) lacks(controller string) bool {
+// lacksController reports whether a controller is known not to run for this cluster.
+func (c *cluster) lacksController(controller string) bool {
 	if c.operator == nil {
 		return c.noOperator
 	}
@@ -104,7 +104,7 @@ func (c *cluster) addFeatures(r *Cluster) {
 	} {
 		switch {
 		case !f.isRequested || c.noOperator:
-		case c.lacks(f.controller):
+		case c.lacksController(f.controller):
 			r.Warnings = append(r.Warnings, Item{Reason: "ControllerDisabled", Message: fmt.Sprintf(
 				"The Kafka asks Sluice for %s, but the controller %s does not run for this namespace. Enable it in the values of the chart", f.name, f.controller)})
 		default:
@@ -135,14 +135,14 @@ func (c *cluster) addConditions(r *Cluster) {
 		r.Waiting = append(r.Waiting, item)
 	} else if !r.Ready || r.RunBy == runByNobody {
 		item := c.whyNotReady()
-		item.repeats = item.Reason == reasonPodsNotReady && r.podsAreExplained ||
+		item.isRedundant = item.Reason == reasonPodsNotReady && r.podsAreExplained ||
 			item.Reason == string(health.NoActiveController) && c.hasWarning(item.Reason) // the health section shows that warning
 		r.Waiting = append(r.Waiting, item)
 	}
 	for _, condition := range c.Kafka.Status.Conditions {
 		switch item := itemOf(condition); condition.Type {
 		case apiv1.ConditionEvictionsWait:
-			item.repeats = c.lacksPods() || r.podsAreExplained
+			item.isRedundant = c.lacksPods() || r.podsAreExplained
 			r.Warnings = append(r.Warnings, item)
 		case apiv1.ConditionRebalancing:
 			if len(r.Moving) == 0 { // otherwise the KafkaRebalance already shows this
@@ -204,7 +204,7 @@ func unreadyCondition(all []apiv1.Condition) (_ apiv1.Condition, found bool) {
 func (c *cluster) whyNotReady() Item {
 	if c.runBy() == runByNobody {
 		next := c.annotate("To have Sluice run it instead:", apiv1.AnnotationSluiceManaged+"=true", "--overwrite")
-		if c.lacks(clusterController) {
+		if c.lacksController(clusterController) {
 			next = Step{Advice: "Sluice cannot run it instead, because its cluster controller does not run for this namespace. To enable that controller, see docs/guides/install.md."}
 		}
 		return Item{Reason: "NoOperator", Message: "Neither Strimzi nor Sluice runs this Kafka. If Strimzi should, check that it watches this namespace", Next: []Step{next}}
@@ -264,7 +264,7 @@ func (c *cluster) addWarning(r *Cluster, item Item) {
 		if len(r.Moving) > 0 || c.Owner() == moves.SluiceBesideStrimzi && len(r.Waiting) > 0 {
 			return // the existing items give more detail
 		}
-		if c.Owner() == moves.Strimzi && !c.UsesCruiseControl() && !c.lacks(rebalanceController) {
+		if c.Owner() == moves.Strimzi && !c.UsesCruiseControl() && !c.lacksController(rebalanceController) {
 			c.suggest(&item, c.annotate("To have Sluice empty the brokers:", apiv1.AnnotationSluiceRebalance+"=true", "--overwrite"))
 		}
 		r.Waiting = append(r.Waiting, item)
@@ -273,7 +273,7 @@ func (c *cluster) addWarning(r *Cluster, item Item) {
 		r.Waiting = append(r.Waiting, item)
 	default:
 		c.suggest(&item, c.nextForCondition(item)...)
-		item.repeats = item.Reason == reasonKafkaUnreachable && c.lacksPods() && c.cannotAnswer() ||
+		item.isRedundant = item.Reason == reasonKafkaUnreachable && c.lacksPods() && c.cannotAnswer() ||
 			slices.ContainsFunc(r.Waiting, func(other Item) bool { return other.Reason == item.Reason && other.Message == item.Message })
 		r.Warnings = append(r.Warnings, item)
 	}

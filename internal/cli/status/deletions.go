@@ -24,7 +24,7 @@ var finalizers = map[string]string{
 func (c *cluster) addDeletions(r *Cluster) {
 	add := func(kind string, o metav1.Object) {
 		if o.GetDeletionTimestamp() != nil {
-			r.Waiting = append(r.Waiting, c.deleting(kind, o))
+			r.Waiting = append(r.Waiting, c.deletionItem(kind, o))
 		}
 	}
 	if c.Kafka != nil {
@@ -41,9 +41,9 @@ func (c *cluster) addDeletions(r *Cluster) {
 	}
 }
 
-// deleting returns the item for an object that is being deleted. It never suggests removing a finalizer, because that would skip
-// the cleanup that the finalizer guarantees.
-func (c *cluster) deleting(kind string, o metav1.Object) Item {
+// deletionItem returns the item for an object that is being deleted. It never suggests removing a finalizer, because that would
+// skip the cleanup that the finalizer guarantees.
+func (c *cluster) deletionItem(kind string, o metav1.Object) Item {
 	item := Item{Reason: "Deleting", Object: kind + "/" + o.GetName(), Message: "it is being deleted", Since: o.GetDeletionTimestamp().UTC()}
 	all := o.GetFinalizers()
 	if len(all) == 0 {

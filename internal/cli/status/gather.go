@@ -77,7 +77,7 @@ func gather(ctx context.Context, from Kubernetes, opts Options) (*input, error) 
 	var kafkas apiv1.KafkaList
 	q := Query{Resource: "kafkas", Namespace: opts.Namespace}
 	err := from.List(ctx, q, &kafkas)
-	if in.kafkasWereRead = r.note("list", q, err); !in.kafkasWereRead && !errors.Is(err, ErrForbidden) {
+	if in.kafkasWereRead = r.recordResult("list", q, err); !in.kafkasWereRead && !errors.Is(err, ErrForbidden) {
 		return nil, err
 	}
 	in.readOperators(ctx, r)
@@ -241,7 +241,7 @@ func (in *input) readOperators(ctx context.Context, r *reader) {
 	if expected := cmp.Or(namespace, defaultOperatorNamespace); errors.Is(failures[expected], ErrForbidden) {
 		namespace, in.forbiddenNamespace = expected, expected
 	}
-	r.note("list", Query{Resource: "deployments", Namespace: namespace}, failures[namespace])
+	r.recordResult("list", Query{Resource: "deployments", Namespace: namespace}, failures[namespace])
 }
 
 func (o *operator) read(ctx context.Context, r *reader) {

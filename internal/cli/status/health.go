@@ -70,7 +70,7 @@ func (c *cluster) whyNotMonitored() string {
 		return "the operator is not running"
 	case c.operator == nil || c.operator.state() != Running:
 		return "it is not known whether the operator is running"
-	case c.lacks(rebalanceController) && (c.runBy() != runBySluice || c.lacks(clusterController)):
+	case c.lacksController(rebalanceController) && (c.runBy() != runBySluice || c.lacksController(clusterController)):
 		return "the controller that reports it is disabled"
 	case c.operator.deployment.Annotations[apiv1.AnnotationReportsHealth] != "true":
 		return "this version of the operator does not report it"

@@ -23,9 +23,9 @@ func (c *cluster) addPoolsWithoutKafka(r *Cluster) {
 	}
 }
 
-// meantKafka guesses which Kafka a mislabeled resource was meant for. It returns the Kafka that admission would suggest or, for a
-// resource without the label, the only Kafka in the namespace.
-func (c *cluster) meantKafka(o metav1.Object) string {
+// intendedKafka guesses which Kafka a mislabeled resource was meant for. It returns the Kafka that admission would suggest or,
+// for a resource without the label, the only Kafka in the namespace.
+func (c *cluster) intendedKafka(o metav1.Object) string {
 	for _, name := range c.otherKafkas {
 		if c.name == "" && len(c.otherKafkas) == 1 || len(rule.CheckClusterLabel(o, rule.Related{Clusters: []string{name}})) > 0 {
 			return name
@@ -47,7 +47,7 @@ func (c *cluster) mislabeled(kind string, o metav1.Object, isNew bool) Item {
 		advice += " An external cluster needs an entry in the chart value externalClusters."
 	}
 	item.Next = []Step{c.step(advice+" To list the Kafkas:", "get", "kafkas", "")}
-	if meant := c.meantKafka(o); meant != "" && isNew {
+	if meant := c.intendedKafka(o); meant != "" && isNew {
 		item.Message += ": did you mean " + words.Quote(meant) + "?"
 		item.Next = []Step{c.step("If so, correct the label:", "label", strings.ToLower(kind), o.GetName(), apiv1.LabelCluster+"="+meant, "--overwrite")}
 	}

@@ -160,7 +160,7 @@ func (o *operator) report() Operator {
 		Namespace: o.namespace, Name: o.deployment.Name, Version: o.version(), State: o.state(),
 		Controllers: o.values("controllers"), WatchNamespaces: o.values("watch-namespaces"), Webhooks: o.webhooks(),
 	}
-	machines, elsewhere := explain(o.downPods, func(pod downPod) cause { return o.machineCause(pod, o.readAt, false) })
+	machines, elsewhere := groupByCause(o.downPods, func(pod downPod) cause { return o.machineCause(pod, o.readAt, false) })
 	if r.State == Down || r.Webhooks.State == Down {
 		item := Item{Reason: "OperatorDown"}
 		if lease, _ := o.lease.Get(); r.State == Down && lease != nil && lease.Spec.RenewTime != nil {

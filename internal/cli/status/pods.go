@@ -77,15 +77,15 @@ func readDownPods(ctx context.Context, r *reader, pods []corev1.Pod, pvcs map[st
 	return all
 }
 
-// cause is a reason why pods are down. The function explain appends the names of the affected pods to its message.
+// cause is a reason why pods are down. groupByCause appends the names of the affected pods to its message.
 type cause struct {
 	Item
 	// key is the same for all pods that have this cause.
 	key string
 }
 
-// explain groups the pods by cause. It returns one Item for each cause, and the pods for which causeOf finds no cause.
-func explain(pods []downPod, causeOf func(downPod) cause) (items []Item, unexplained []downPod) {
+// groupByCause groups the pods by cause. It returns one Item for each cause, and the pods for which causeOf finds no cause.
+func groupByCause(pods []downPod, causeOf func(downPod) cause) (items []Item, unexplained []downPod) {
 	var causes []cause
 	affected := map[string][]string{}
 	for _, pod := range pods {
@@ -109,7 +109,7 @@ func explain(pods []downPod, causeOf func(downPod) cause) (items []Item, unexpla
 
 // addCauses adds the machines, volumes and finalizers that keep the Kafka's pods down.
 func (c *cluster) addCauses(r *Cluster) {
-	r.Causes, c.unexplained = explain(c.pods.down, c.causeOf)
+	r.Causes, c.unexplained = groupByCause(c.pods.down, c.causeOf)
 	missing := slices.DeleteFunc(slices.Clone(c.pods.missing), c.awaitsLoadBalancer)
 	r.podsAreExplained = len(c.unexplained)+len(missing) == 0 && len(c.pods.down)+len(c.pods.missing) > 0
 	if c.isStale() && c.isOperatorDown() && len(c.unexplained)+len(missing) > 0 {
@@ -122,7 +122,7 @@ func (c *cluster) causeOf(pod downPod) cause {
 		return found
 	}
 	if isOverdue(pod.Pod, c.readAt) && len(pod.Finalizers) > 0 {
-		item := c.deleting("Pod", pod)
+		item := c.deletionItem("Pod", pod)
 		return cause{item, item.Object}
 	}
 	return c.volumeCause(pod)

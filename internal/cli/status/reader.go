@@ -57,8 +57,8 @@ type reader struct {
 // optional returns a reader whose failures are not reported. It is for details without which the status still counts as complete.
 func (r *reader) optional() *reader { return &reader{from: r.from} }
 
-// note records a failed request, and reports whether the request gave a definite answer. "Not found" is a definite answer.
-func (r *reader) note(verb string, q Query, err error) bool {
+// recordResult records a failed request, and reports whether the request gave a definite answer. "Not found" is a definite answer.
+func (r *reader) recordResult(verb string, q Query, err error) bool {
 	if err == nil || errors.Is(err, ErrNotFound) {
 		return true
 	}
@@ -73,7 +73,7 @@ func (r *reader) note(verb string, q Query, err error) bool {
 }
 
 func (r *reader) list(ctx context.Context, q Query, into ObjectList) (wasRead bool) {
-	return r.note("list", q, r.from.List(ctx, q, into))
+	return r.recordResult("list", q, r.from.List(ctx, q, into))
 }
 
 // get reads one object. If the object does not exist, the result is known and nil.
@@ -85,7 +85,7 @@ func get[T any, P interface {
 	switch err := r.from.Get(ctx, q, o); {
 	case err == nil:
 		return observed.Known(o)
-	case r.note("get", q, err):
+	case r.recordResult("get", q, err):
 		return observed.Known[P](nil)
 	default:
 		return observed.Unknown[P](err)

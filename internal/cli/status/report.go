@@ -123,8 +123,8 @@ type Item struct {
 	Pods []string `json:"pods,omitempty"`
 	Next []Step   `json:"next,omitempty"`
 
-	// repeats is true if another item says the same. Such an item appears only in the JSON output.
-	repeats bool
+	// isRedundant is true if another item says the same. Such an item appears only in the JSON output.
+	isRedundant bool
 }
 
 // Step is what a user can do next.

@@ -161,7 +161,7 @@ func (p *page) topics(t *Topics) {
 }
 
 func (p *page) items(label string, items []Item, limit int) {
-	items = slices.DeleteFunc(slices.Clone(items), func(item Item) bool { return item.repeats })
+	items = slices.DeleteFunc(slices.Clone(items), func(item Item) bool { return item.isRedundant })
 	for _, item := range items[:min(len(items), limit)] {
 		p.item(label, item)
 	}

@@ -18,7 +18,7 @@ func (c *cluster) addTopics(r *Cluster) {
 	var pending []Item
 	// If no KafkaTopic has a status, no operator manages them. The KafkaTopics of an external cluster have no Kafka either, but
 	// they do get a status.
-	isUnclaimed := !slices.ContainsFunc(c.topics, topicplan.HasReport)
+	noneReconciled := !slices.ContainsFunc(c.topics, topicplan.HasReport)
 	for _, t := range c.topics {
 		condition, hasFailed := unreadyCondition(t.Status.Conditions)
 		object := apiv1.KindKafkaTopic + "/" + t.Name
@@ -29,7 +29,7 @@ func (c *cluster) addTopics(r *Cluster) {
 			r.Topics.Paused++
 		case state == topicplan.StateUnmanaged:
 			r.Topics.Unmanaged++
-		case c.hasNoKafka() && state != topicplan.StateDeleting && (condition.Reason == apiv1.ReasonKafkaNotFound || isUnclaimed):
+		case c.hasNoKafka() && state != topicplan.StateDeleting && (condition.Reason == apiv1.ReasonKafkaNotFound || noneReconciled):
 			item := c.mislabeled(apiv1.KindKafkaTopic, t, t.Status.TopicID == "")
 			if !hasFailed {
 				item.Reason = "Pending"
@@ -41,13 +41,13 @@ func (c *cluster) addTopics(r *Cluster) {
 			item.Object = object
 			item.Next = c.nextForTopic(t, item.Reason)
 			if t.DeletionTimestamp != nil {
-				deleting := c.deleting(apiv1.KindKafkaTopic, t)
+				deleting := c.deletionItem(apiv1.KindKafkaTopic, t)
 				item.Message = deleting.Message + ": " + item.Message
 				item.Next = append(item.Next, deleting.Next...)
 			}
 			r.Topics.NotReady = append(r.Topics.NotReady, item)
 		case state == topicplan.StateDeleting:
-			pending = append(pending, c.deleting(apiv1.KindKafkaTopic, t))
+			pending = append(pending, c.deletionItem(apiv1.KindKafkaTopic, t))
 		default:
 			pending = append(pending, Item{Reason: "Pending", Object: object, Message: "its last change has not been applied yet"})
 		}
@@ -90,7 +90,7 @@ func (c *cluster) nextForTopic(t *apiv1.KafkaTopic, reason string) []Step {
 
 func (c *cluster) nextForPendingTopics() []Step {
 	switch {
-	case c.Kafka == nil || c.isOperatorDown() || c.topicOperator() == effective.Strimzi || c.lacks(topicController):
+	case c.Kafka == nil || c.isOperatorDown() || c.topicOperator() == effective.Strimzi || c.lacksController(topicController):
 		return nil
 	case c.topicOperator() == effective.Sluice:
 		return []Step{c.step("If this lasts, read the Events of the Kafka:", "get", "events", "", "--field-selector", "involvedObject.name="+c.name)}

@@ -20,25 +20,25 @@ func Impatient(c Client) Kafka { return &impatient{Client: c} }
 
 type impatient struct {
 	Client
-	// silent maps the ID of each unresponsive broker to its last error. These brokers are probed in the background until they
-	// answer.
-	silent sync.Map
-	// listing is the duration of the last successful request for the partitions, in nanoseconds.
-	listing atomic.Int64
+	// unresponsive maps the ID of each unresponsive broker to its last error. These brokers are probed in the background until
+	// they answer.
+	unresponsive sync.Map
+	// listDuration is the duration of the last successful request for the partitions, in nanoseconds.
+	listDuration atomic.Int64
 }
 
 // DescribeCluster implements traffic.Kafka.
 func (c *impatient) DescribeCluster(ctx context.Context) (observed.Registration, error) {
-	return firstAnswer(ctx, c.patience(), c.Client.DescribeCluster)
+	return firstAnswer(ctx, c.retryDelay(), c.Client.DescribeCluster)
 }
 
 // Partitions implements traffic.Kafka. It omits the reassignments, because listing them would depend on the controller.
 func (c *impatient) Partitions(ctx context.Context) ([]observed.Partition, error) {
-	return firstAnswer(ctx, c.patience(), func(ctx context.Context) ([]observed.Partition, error) {
+	return firstAnswer(ctx, c.retryDelay(), func(ctx context.Context) ([]observed.Partition, error) {
 		began := time.Now()
 		partitions, err := c.ListedPartitions(ctx)
 		if err == nil {
-			c.listing.Store(int64(time.Since(began)))
+			c.listDuration.Store(int64(time.Since(began)))
 		}
 		return partitions, err
 	})
@@ -46,23 +46,23 @@ func (c *impatient) Partitions(ctx context.Context) ([]observed.Partition, error
 
 // Storage implements traffic.Kafka.
 func (c *impatient) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
-	return firstAnswer(ctx, c.patience(), func(ctx context.Context) (map[string]observed.Storage, error) { return c.Client.Storage(ctx, topics) })
+	return firstAnswer(ctx, c.retryDelay(), func(ctx context.Context) (map[string]observed.Storage, error) { return c.Client.Storage(ctx, topics) })
 }
 
 // DefaultConfig implements Kafka.
 func (c *impatient) DefaultConfig(ctx context.Context) (observed.Config, error) {
-	return firstAnswer(ctx, c.patience(), c.Client.DefaultConfig)
+	return firstAnswer(ctx, c.retryDelay(), c.Client.DefaultConfig)
 }
 
-// patience returns how long to wait for a response before the request is sent again. The wait is longer in a cluster that is
+// retryDelay returns how long to wait for a response before the request is sent again. The wait is longer in a cluster that is
 // generally slow, where a second request would only add to the load.
-func (c *impatient) patience() time.Duration {
-	return max(time.Second, 3*time.Duration(c.listing.Load()))
+func (c *impatient) retryDelay() time.Duration {
+	return max(time.Second, 3*time.Duration(c.listDuration.Load()))
 }
 
-// firstAnswer sends a request that any broker can answer, and returns the first response. Whenever patience elapses without a
+// firstAnswer sends a request that any broker can answer, and returns the first response. Whenever retryDelay elapses without a
 // response, it sends the request again, up to three times in all. The client sends each attempt to the next broker.
-func firstAnswer[T any](ctx context.Context, patience time.Duration, ask func(context.Context) (T, error)) (T, error) {
+func firstAnswer[T any](ctx context.Context, retryDelay time.Duration, ask func(context.Context) (T, error)) (T, error) {
 	const attempts = 3
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -75,7 +75,7 @@ func firstAnswer[T any](ctx context.Context, patience time.Duration, ask func(co
 		case answer := <-answers:
 			value, _ := answer.Get()
 			return value, answer.Err()
-		case <-time.After(patience):
+		case <-time.After(retryDelay):
 		}
 	}
 }
@@ -83,29 +83,29 @@ func firstAnswer[T any](ctx context.Context, patience time.Duration, ask func(co
 // EndOffsets implements traffic.Kafka. It fails immediately for an unresponsive broker. That is enough to skip the broker,
 // because this is the first request to it in each sample, and no other request follows a failure.
 func (c *impatient) EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
-	if err, silent := c.silent.Load(broker); silent {
+	if err, unresponsive := c.unresponsive.Load(broker); unresponsive {
 		return nil, err.(error)
 	}
 	began := time.Now()
 	ends, err := c.Client.EndOffsets(ctx, broker, partitions)
-	return ends, c.notice(ctx, broker, began, err)
+	return ends, c.trackResponsiveness(ctx, broker, began, err)
 }
 
 // Replicas implements traffic.Kafka.
 func (c *impatient) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
 	began := time.Now()
 	dirs, err := c.Client.Replicas(ctx, broker)
-	return dirs, c.notice(ctx, broker, began, err)
+	return dirs, c.trackResponsiveness(ctx, broker, began, err)
 }
 
-// notice marks a broker as unresponsive if a request to it failed after a second or more, and probes it in the background. The
-// mark is removed when a request succeeds or fails quickly. notice returns err.
-func (c *impatient) notice(ctx context.Context, broker int32, began time.Time, err error) error {
+// trackResponsiveness marks a broker as unresponsive if a request to it failed after a second or more, and probes it in the
+// background. The mark is removed when a request succeeds or fails quickly. It returns err.
+func (c *impatient) trackResponsiveness(ctx context.Context, broker int32, began time.Time, err error) error {
 	if err == nil || time.Since(began) < time.Second {
-		c.silent.Delete(broker)
+		c.unresponsive.Delete(broker)
 		return err
 	}
-	c.silent.Store(broker, err)
+	c.unresponsive.Store(broker, err)
 	go func() { _, _ = c.Replicas(ctx, broker) }() // Replicas calls this method again with the result
 	return err
 }

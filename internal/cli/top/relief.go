@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// worthCopying is the fraction by which a full rebalance must lower the peak traffic to be suggested even though a broker
+	// minPeakReduction is the fraction by which a full rebalance must lower the peak traffic to be suggested even though a broker
 	// stays hot.
-	worthCopying = 0.1
+	minPeakReduction = 0.1
 	// ampleCapacity is the capacity that the trial plans assume for each broker. The suggested dry run uses the real disk sizes.
 	ampleCapacity = 1 << 50
 	// planPause makes the live view wait this many times as long as planning took before it plans again. With 100,000 partitions,
@@ -68,7 +68,7 @@ func findRelief(a *traffic.Activity, whole *Report, demoted []int32, mean float6
 			continue // `sluice rebalance` would fail to plan this operation too
 		}
 		peak := peakAfter(plan, a, whole)
-		if peak < hotRatio*mean || op.Mode == placement.Full && peak < (1-worthCopying)*whole.Brokers[0].both() {
+		if peak < hotRatio*mean || op.Mode == placement.Full && peak < (1-minPeakReduction)*whole.Brokers[0].totalBytes() {
 			return op
 		}
 	}
@@ -106,7 +106,7 @@ func peakAfter(plan placement.Plan, a *traffic.Activity, whole *Report) (peak fl
 		}
 	}
 	for _, b := range whole.Brokers {
-		peak = max(peak, b.both()+change[b.ID])
+		peak = max(peak, b.totalBytes()+change[b.ID])
 	}
 	return peak
 }

@@ -126,12 +126,12 @@ type Member struct {
 	Consumption
 }
 
-func (r Rate) both() float64        { return r.BytesIn + r.BytesOut }
-func (b Broker) both() float64      { return b.In + b.Out }
-func (c Consumption) both() float64 { return c.BytesOut }
+func (r Rate) totalBytes() float64        { return r.BytesIn + r.BytesOut }
+func (b Broker) totalBytes() float64      { return b.In + b.Out }
+func (c Consumption) totalBytes() float64 { return c.BytesOut }
 
-func sortByTraffic[T interface{ both() float64 }](all []T) {
-	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(b.both(), a.both()) })
+func sortByTraffic[T interface{ totalBytes() float64 }](all []T) {
+	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(b.totalBytes(), a.totalBytes()) })
 }
 
 // limited returns a copy of the report with at most limit topics, partitions and groups each. A limit of 0 keeps all of them.

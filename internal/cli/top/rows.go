@@ -52,7 +52,7 @@ func (r *Report) brokerList() list {
 		} else if b.Demoted {
 			name += " (demoted)"
 		}
-		l.rows = append(l.rows, row{scope{broker: idText(b.ID)}, name, [5]float64{b.LeaderIn, b.In, b.Out, b.RecordsIn}, b.both(), b.Marks})
+		l.rows = append(l.rows, row{scope{broker: idText(b.ID)}, name, [5]float64{b.LeaderIn, b.In, b.Out, b.RecordsIn}, b.totalBytes(), b.Marks})
 	}
 	return l
 }
@@ -60,7 +60,7 @@ func (r *Report) brokerList() list {
 func (r *Report) topicList() list {
 	l := list{title: "TOPIC", columns: []column{count, bytesIn, bytesOut, records, lag}}
 	for _, t := range r.Topics {
-		l.rows = append(l.rows, row{scope{topic: t.Topic}, t.Topic, t.figures(t.Partitions, t.Lag), t.both(), t.Marks})
+		l.rows = append(l.rows, row{scope{topic: t.Topic}, t.Topic, t.figures(t.Partitions, t.Lag), t.totalBytes(), t.Marks})
 	}
 	return l
 }
@@ -69,7 +69,7 @@ func (r *Report) partitionList() list {
 	l := list{title: "PARTITION", columns: []column{{"LEADER", exactly}, bytesIn, bytesOut, records, lag}, rows: make([]row, 0, len(r.Partitions))}
 	for _, p := range r.Partitions {
 		id := idText(p.Partition)
-		l.rows = append(l.rows, row{scope{topic: p.Topic, partition: id}, p.Topic + "-" + id, p.figures(int(p.Leader), p.Lag), p.both(), p.Marks})
+		l.rows = append(l.rows, row{scope{topic: p.Topic, partition: id}, p.Topic + "-" + id, p.figures(int(p.Leader), p.Lag), p.totalBytes(), p.Marks})
 	}
 	return l
 }

@@ -58,7 +58,7 @@ type causes struct {
 	hottestBytes float64
 }
 
-func causesOf(a *traffic.Activity, broker int32) causes {
+func trafficCausesOf(a *traffic.Activity, broker int32) causes {
 	c := causes{backlogs: map[string]float64{}}
 	for i := range a.Partitions {
 		p := &a.Partitions[i]
@@ -127,20 +127,20 @@ func worstStall(a *traffic.Activity) (of observed.TopicPartition, worst traffic.
 func (o *observer) judgeLoad(a *traffic.Activity, whole *Report) Verdict {
 	mean, caveat := 0.0, ""
 	for _, b := range whole.Brokers {
-		if mean += b.both() / float64(len(whole.Brokers)); len(b.Marks) > 0 {
+		if mean += b.totalBytes() / float64(len(whole.Brokers)); len(b.Marks) > 0 {
 			caveat = ", but the rows marked with ? may have more"
 		}
 	}
-	if len(whole.Brokers) == 0 || whole.Brokers[0].both() < quietRate {
+	if len(whole.Brokers) == 0 || whole.Brokers[0].totalBytes() < quietRate {
 		return newVerdict(Quiet, nil, "There is little traffic%s.", caveat)
 	}
 	hot := whole.Brokers[0]
-	c, lead := causesOf(a, hot.ID), fmt.Sprintf("Broker %d has %.1f times the mean", hot.ID, hot.both()/mean)
+	c, lead := trafficCausesOf(a, hot.ID), fmt.Sprintf("Broker %d has %.1f times the mean", hot.ID, hot.totalBytes()/mean)
 	backlog, group := 0.0, ""
 	if groups := busiest(c.backlogs); len(groups) > 0 {
 		backlog, group = c.backlogs[groups[0]], groups[0]
 	}
-	isHot, least := hot.both() >= hotRatio*mean, causeShare*hot.both()
+	isHot, least := hot.totalBytes() >= hotRatio*mean, causeShare*hot.totalBytes()
 	// A rebalance cannot move the traffic that comes from backlogs or from fetching from followers.
 	unplanned := max(backlog, c.copies, c.asFollower)
 	if isHot && unplanned < least {
@@ -148,7 +148,7 @@ func (o *observer) judgeLoad(a *traffic.Activity, whole *Report) Verdict {
 			return v
 		}
 		// No rebalance helps. Accept a smaller share as the cause if it explains much of the broker's traffic above the mean.
-		if c.hottestBytes < hotRatio*mean && unplanned >= causeShare*(hot.both()-mean) {
+		if c.hottestBytes < hotRatio*mean && unplanned >= causeShare*(hot.totalBytes()-mean) {
 			least = unplanned
 		}
 	}
@@ -162,7 +162,7 @@ func (o *observer) judgeLoad(a *traffic.Activity, whole *Report) Verdict {
 		return newVerdict(Even, nil, "Traffic is spread evenly%s.", caveat)
 	case c.asFollower >= least:
 		return newVerdict(FollowerReads, nil, "%s, because the consumers in its rack fetch from it. Spread them over the racks.", lead)
-	case c.hottestBytes >= causeShare*hot.both():
+	case c.hottestBytes >= causeShare*hot.totalBytes():
 		return newVerdict(HotPartition, nil, "%s because of %s. Add partitions, or spread the keys.", lead, partitionName(c.hottest))
 	}
 	return newVerdict(Uneven, nil, "%s, and a rebalance would not relieve it. Check whether all racks have the same number of brokers.", lead)

@@ -64,11 +64,12 @@ spec:
 
 var onePool = strings.NewReplacer("name: brokers", "name: one", "replicas: 3", "replicas: 1").Replace(pool)
 
-// TestManifestsAreValidatedTogetherWithTheirRelatedObjects checks which objects in a set of files are validated together. The constant dangling is part of the message
-// for a mount without a volume, and claimed is part of the message for a topic that another resource manages.
+// TestManifestsAreValidatedTogetherWithTheirRelatedObjects checks which objects in a set of files are validated together. The
+// constant dangling is part of the message for a mount without a volume, and claimed is part of the message for a topic that
+// another resource manages.
 func TestManifestsAreValidatedTogetherWithTheirRelatedObjects(t *testing.T) {
 	t.Parallel()
-	const dangling, claimed, unsettled = "creds", "manages this topic already", "unclear which"
+	const dangling, claimed, ambiguous = "creds", "manages this topic already", "unclear which"
 	tests := map[string]struct {
 		files map[string]string
 		want  []string // file: severity: part of the text, in any order
@@ -96,7 +97,7 @@ func TestManifestsAreValidatedTogetherWithTheirRelatedObjects(t *testing.T) {
 		},
 		"brokers are not counted if one pool has alternatives": {
 			files: map[string]string{"kafka.yaml": threeReplicas, "pool.yaml": onePool, "dev/pool.yaml": pool, "prod/pool.yaml": pool},
-			want:  []string{"kafka.yaml: note: " + unsettled},
+			want:  []string{"kafka.yaml: note: " + ambiguous},
 		},
 		"nor if one pool cannot be read": {
 			files: map[string]string{"kafka.yaml": threeReplicas, "pool.yaml": onePool, "b.yaml": strings.Replace(pool, "replicas: 3", "replicas: three", 1)},
@@ -111,11 +112,11 @@ func TestManifestsAreValidatedTogetherWithTheirRelatedObjects(t *testing.T) {
 		},
 		"a pool whose Kafka is not settled waits": {
 			files: map[string]string{"a.yaml": kafka("creds"), "b.yaml": kafka("creds"), "pool.yaml": pool},
-			want:  []string{"pool.yaml: note: " + unsettled},
+			want:  []string{"pool.yaml: note: " + ambiguous},
 		},
 		"a Kafka in two files takes a pool that belongs to neither": {
 			files: map[string]string{"a.yaml": kafka(""), "b.yaml": kafka("creds"), "pool.yaml": pool},
-			want:  []string{"a.yaml: error: " + dangling, "pool.yaml: note: " + unsettled},
+			want:  []string{"a.yaml: error: " + dangling, "pool.yaml: note: " + ambiguous},
 		},
 		"a pool beside another alternative is not this Kafka's": {
 			files: map[string]string{"a.yaml": kafka(""), "b.yaml": kafka("creds") + "---\n" + pool},
@@ -137,7 +138,7 @@ func TestManifestsAreValidatedTogetherWithTheirRelatedObjects(t *testing.T) {
 		},
 		"a topic that only one of two alternatives clashes with": {
 			files: map[string]string{"dev.yaml": topic("a", "orders"), "prod.yaml": topic("a", "other"), "b.yaml": topic("b", "orders")},
-			want:  []string{"dev.yaml: error: " + claimed, "b.yaml: note: " + unsettled},
+			want:  []string{"dev.yaml: error: " + claimed, "b.yaml: note: " + ambiguous},
 		},
 		"the topic of the same overlay clashes": {
 			files: map[string]string{

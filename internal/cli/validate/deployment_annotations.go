@@ -38,8 +38,8 @@ func exemptFromPruning(o metav1.Object) bool {
 	return hasSyncOption(o, "Prune=false") || fluxSetting(o, fluxPrune) == "disabled"
 }
 
-// requests are the annotations that request a one-time action. The operator removes them afterward.
-var requests = []string{
+// oneTimeAnnotations are the annotations that request a one-time action. The operator removes them afterward.
+var oneTimeAnnotations = []string{
 	apiv1.AnnotationRebalance, "strimzi.io/restart", "strimzi.io/restart-task",
 	"strimzi.io/restart-connector", "strimzi.io/restart-connector-task", "strimzi.io/connector-offsets",
 }
@@ -47,7 +47,7 @@ var requests = []string{
 // checkDeploymentAnnotations warns about annotations that do harm each time that Helm, Argo CD or Flux applies the manifest:
 // one-time requests, which would be repeated, and settings that delete and recreate the resource.
 func checkDeploymentAnnotations(m *manifest, o metav1.Object, related rule.Related) (found []rule.Finding) {
-	for _, name := range requests {
+	for _, name := range oneTimeAnnotations {
 		value, set := o.GetAnnotations()[name]
 		if set && (name != apiv1.AnnotationRebalance || slices.Contains([]string{"approve", "refresh", "stop"}, value)) {
 			consequence := "the request is repeated again and again"

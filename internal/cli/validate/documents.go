@@ -69,9 +69,9 @@ var digestSeed = maphash.MakeSeed()
 // batch is the number of documents or manifests of a file that one goroutine processes at a time.
 const batch = 1000
 
-// read parses a file into manifests. An invalid document does not keep the other documents from being read. If slim is true,
+// read parses a file into manifests. An invalid document does not keep the other documents from being read. If stubTopics is true,
 // KafkaTopics are reduced to stubs to save memory.
-func read(ctx context.Context, file File, namespace string, slim bool) (content, error) {
+func read(ctx context.Context, file File, namespace string, stubTopics bool) (content, error) {
 	c := newContent()
 	if file.Skipped != nil {
 		c.messages, c.failed = []Message{*file.Skipped}, true
@@ -92,7 +92,7 @@ func read(ctx context.Context, file File, namespace string, slim bool) (content,
 	c.objectCount.Store(int64(len(docs)))
 	batches := slices.Collect(slices.Chunk(docs, batch))
 	parts := make([]content, len(batches))
-	each(ctx, len(batches), func(i int) {
+	forEachParallel(ctx, len(batches), func(i int) {
 		part, labels := newContent(), sharedLabels{}
 		part.objectCount = c.objectCount
 		for _, doc := range batches[i] {
@@ -103,7 +103,7 @@ func read(ctx context.Context, file File, namespace string, slim bool) (content,
 			part.document(file, doc, namespace)
 			doc.tree = nil
 			for _, m := range part.manifests[before:] {
-				m.keepStub(slim, labels)
+				m.keepStub(stubTopics, labels)
 			}
 		}
 		parts[i] = part
@@ -129,8 +129,8 @@ func (c *content) documents(file File, text []byte, whole bool) []*document {
 		c.messages = append(c.messages, tooLarge(file, 0, text, fmt.Sprintf("the file is larger than the limit of %d MiB", maxFile>>20)))
 		return nil
 	}
-	// Search for "strimzi" too, because forStrimzi alone would judge all documents by the kind of the first document.
-	if len(text) > maxForeign && !bytes.Contains(text, []byte("strimzi")) && !forStrimzi(text) {
+	// Search for "strimzi" too, because looksLikeStrimzi alone would judge all documents by the kind of the first document.
+	if len(text) > maxForeign && !bytes.Contains(text, []byte("strimzi")) && !looksLikeStrimzi(text) {
 		c.skipped[largeText]++
 		return nil
 	}
@@ -142,7 +142,7 @@ func (c *content) documents(file File, text []byte, whole bool) []*document {
 			return nil
 		}
 	}
-	if endsWithCR && len(cut) > 1 && forStrimzi(text) {
+	if endsWithCR && len(cut) > 1 && looksLikeStrimzi(text) {
 		c.messages = append(c.messages, fileMessage(file, 1, Note, "",
 			"lines end with CR, after which kubectl does not find ---, so it may apply only the first object: save the file with LF or CRLF"))
 	}
@@ -151,7 +151,7 @@ func (c *content) documents(file File, text []byte, whole bool) []*document {
 
 // document adds the objects of one document.
 func (c *content) document(file File, doc *document, namespace string) {
-	if len(doc.text) > maxForeign && !forStrimzi(doc.text) {
+	if len(doc.text) > maxForeign && !looksLikeStrimzi(doc.text) {
 		c.skipped[largeText]++
 		return
 	}
@@ -160,7 +160,7 @@ func (c *content) document(file File, doc *document, namespace string) {
 		return
 	}
 	raw, doubled, err := doc.toJSON()
-	if (err != nil || templateInComments(doc.text)) && (forStrimzi(doc.text) || isKustomization(file)) {
+	if (err != nil || templateInComments(doc.text)) && (looksLikeStrimzi(doc.text) || isKustomization(file)) {
 		if rest := doc.withoutTemplate(); rest != nil {
 			doc = rest
 			raw, _, err = doc.toJSON()
@@ -176,12 +176,12 @@ func (c *content) document(file File, doc *document, namespace string) {
 // unreadable handles a document that is not valid YAML. It reports an error only if the document is meant as a Strimzi manifest.
 func (c *content) unreadable(file File, doc *document, err error) {
 	switch {
-	case isKustomization(file) || !doc.template && !forStrimzi(doc.text):
+	case isKustomization(file) || !doc.template && !looksLikeStrimzi(doc.text):
 		c.skipped[notYAML]++
 	case doc.partial:
 		c.unread = append(c.unread, file.Name)
 	default:
-		line, why := doc.fault(err)
+		line, why := doc.syntaxError(err)
 		c.messages = append(c.messages, fileMessage(file, line, Error, ruleSyntax, why))
 	}
 }
@@ -189,21 +189,21 @@ func (c *content) unreadable(file File, doc *document, err error) {
 // parsed adds the objects of a document that is valid YAML. It also reports mistakes that silently change the meaning of the
 // YAML, such as invisible characters, a missing --- and duplicate keys.
 func (c *content) parsed(file File, doc *document, raw []byte, doubled bool, namespace string) {
-	if spaceBeforeKey(raw) && forStrimzi(doc.text) {
+	if spaceBeforeKey(raw) && looksLikeStrimzi(doc.text) {
 		if line, name := doc.invisibleCharacter(false); line > 0 {
 			c.messages = append(c.messages, fileMessage(file, line, Error, ruleSyntax, "this line has "+name))
 			return
 		}
 	}
-	if line, severity, why := doc.lostObject(); line > 0 && !doc.template && forStrimzi(doc.text) {
-		id := map[Severity]string{Error: ruleSyntax, Warning: ruleDoubled}[severity]
+	if line, severity, why := doc.separatorMistake(); line > 0 && !doc.template && looksLikeStrimzi(doc.text) {
+		id := map[Severity]string{Error: ruleSyntax, Warning: ruleDuplicateKey}[severity]
 		c.messages, doubled = append(c.messages, fileMessage(file, line, severity, id, why)), false
 	}
 	before := len(c.manifests)
 	c.objects(file, doc, raw, "", namespace)
 	if doubled {
 		for _, m := range c.manifests[before:] {
-			m.faults = append(m.faults, doubledKeys(m)...)
+			m.faults = append(m.faults, duplicateKeys(m)...)
 		}
 	}
 }
@@ -235,10 +235,10 @@ func (c *content) objects(file File, doc *document, raw []byte, prefix, namespac
 	}
 	wrong := h.wrongKind(object)
 	switch {
-	case h.templated() && forStrimzi(doc.text):
+	case h.templated() && looksLikeStrimzi(doc.text):
 		c.unread = append(c.unread, file.Name)
 	case !h.validated() && len(wrong) == 0:
-		c.foreign(file, h, raw)
+		c.addOtherKind(file, h, raw)
 	default:
 		m := newManifest(h, namespace)
 		m.file, m.relative, m.doc, m.prefix = file.Name, file.Relative, doc, prefix
@@ -261,7 +261,7 @@ func (c *content) list(file File, doc *document, h header, raw []byte, prefix, n
 	}
 	var items []json.RawMessage
 	// A top-level array counts as a list only if it contains Strimzi manifests.
-	if !bytes.HasPrefix(bytes.TrimSpace(list), []byte("[")) || name == "" && !forStrimzi(list) ||
+	if !bytes.HasPrefix(bytes.TrimSpace(list), []byte("[")) || name == "" && !looksLikeStrimzi(list) ||
 		strings.Count(prefix, "[") >= maxLists || json.Unmarshal(list, &items) != nil {
 		return false
 	}
@@ -281,9 +281,9 @@ func (c *content) list(file File, doc *document, h header, raw []byte, prefix, n
 	return true
 }
 
-// foreign counts a document of a kind that has no rules. It keeps the parts that affect other files, such as a kustomization.
-func (c *content) foreign(file File, h header, raw []byte) {
-	c.skipped[h.what()]++
+// addOtherKind counts a document of a kind that has no rules. It keeps the parts that affect other files, such as a kustomization.
+func (c *content) addOtherKind(file File, h header, raw []byte) {
+	c.skipped[h.skipCategory()]++
 	c.testStep = c.testStep || h.isTestStep()
 	if isKustomization(file) {
 		c.kustomization = &kustomization{}
@@ -362,8 +362,8 @@ type manifest struct {
 	unknown unknownFields
 
 	// old is the object that this manifest updates, or nil if the object is new.
-	old                         metav1.Object
-	oldUnsettled, oldUnreadable bool
+	old                           metav1.Object
+	oldIsAmbiguous, oldUnreadable bool
 }
 
 func newManifest(h header, namespace string) *manifest {

@@ -8,10 +8,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-const ruleDoubled = "manifest-key-twice"
+const ruleDuplicateKey = "manifest-key-twice"
 
-// doubledKeys returns a warning for each duplicate key in a manifest.
-func doubledKeys(m *manifest) []rule.Finding {
+// duplicateKeys returns a warning for each duplicate key in a manifest.
+func duplicateKeys(m *manifest) []rule.Finding {
 	root := m.doc.node()
 	if root == nil {
 		return nil
@@ -23,7 +23,7 @@ func doubledKeys(m *manifest) []rule.Finding {
 	var found []rule.Finding
 	walk(nil, object, maxDepth, func(at *field.Path) {
 		found = append(found, rule.Finding{
-			Rule: ruleDoubled, Path: at, Value: "twice",
+			Rule: ruleDuplicateKey, Path: at, Value: "twice",
 			Message: "duplicate key, and only the last one counts: remove one of them",
 		})
 	})

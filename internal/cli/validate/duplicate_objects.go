@@ -25,10 +25,10 @@ func definedTwice(earlier, m *manifest) []rule.Finding {
 	}}
 }
 
-// unsettled maps each related object that has several possible definitions to the manifests whose checks needed it.
-type unsettled map[key][]*manifest
+// ambiguities maps each related object that has several possible definitions to the manifests whose checks needed it.
+type ambiguities map[key][]*manifest
 
-func (u unsettled) add(l *lookup) {
+func (u ambiguities) add(l *lookup) {
 	for _, k := range l.ambiguous {
 		u[k] = append(u[k], l.from)
 	}
@@ -36,7 +36,7 @@ func (u unsettled) add(l *lookup) {
 
 // notes returns one note for each ambiguous object rather than for each manifest that needed it, because a folder may hold ten
 // thousand KafkaTopics next to two Kafkas of the same name.
-func (u unsettled) notes(s *set) []Message {
+func (u ambiguities) notes(s *set) []Message {
 	keys := make([]key, 0, len(u))
 	for k := range u {
 		keys = append(keys, k)
@@ -59,13 +59,13 @@ func (u unsettled) notes(s *set) []Message {
 		messages = append(messages, u[k][0].note(fmt.Sprintf(
 			"%s is defined more than once, in %s, and it is unclear which of them belongs to this object%s, so rules that need it were skipped: "+
 				"put related objects into one file or folder, or check the alternatives separately",
-			k, few(files, "file"), others)))
+			k, listFirstFew(files, "file"), others)))
 	}
 	return messages
 }
 
-// few lists the first three names and counts the rest, as in "a, b, c and 2 more files".
-func few(names []string, what string) string {
+// listFirstFew lists the first three names and counts the rest, as in "a, b, c and 2 more files".
+func listFirstFew(names []string, what string) string {
 	const shown = 3
 	if len(names) <= shown {
 		return strings.Join(names, ", ")

@@ -82,9 +82,9 @@ func (p *place) repeats(k key) {
 	}
 }
 
-// fork returns the ancestors of a and b at which their paths diverge. If one path contains the other, both results are the same
-// place.
-func fork(a, b *place) (*place, *place) {
+// divergence returns the ancestors of a and b at which their paths diverge. If one path contains the other, both results are the
+// same place.
+func divergence(a, b *place) (*place, *place) {
 	for a.depth > b.depth {
 		a = a.parent
 	}
@@ -100,7 +100,7 @@ func fork(a, b *place) (*place, *place) {
 // nearness scores how close another file is to p, and is highest for p itself. A longer common path scores higher. With the same
 // common path, a file directly in the common folder scores higher than a file in one of its subfolders.
 func (p *place) nearness(other *place) int {
-	mine, theirs := fork(p, other)
+	mine, theirs := divergence(p, other)
 	switch {
 	case mine == theirs:
 		return 2*mine.depth + 2
@@ -113,10 +113,10 @@ func (p *place) nearness(other *place) int {
 // nearnessOfFolder returns the lowest nearness that a file can have if it is in the same folder as p, or in a subfolder.
 func (p *place) nearnessOfFolder() int { return 2 * p.depth }
 
-// apart reports whether two files belong to different environments. All other files, such as those in the folders of two teams,
-// are assumed to be applied together.
-func (p *place) apart(other *place) bool {
-	mine, theirs := fork(p, other)
+// inOtherEnvironment reports whether two files belong to different environments. All other files, such as those in the folders of
+// two teams, are assumed to be applied together.
+func (p *place) inOtherEnvironment(other *place) bool {
+	mine, theirs := divergence(p, other)
 	if mine == theirs {
 		return false
 	}

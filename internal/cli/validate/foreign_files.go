@@ -23,8 +23,8 @@ var (
 	holdsObjects = regexp.MustCompile(`^(Kafka.*|List|Template)$`)
 )
 
-// forStrimzi guesses, without parsing the text, whether it is meant as a Strimzi manifest.
-func forStrimzi(text []byte) bool {
+// looksLikeStrimzi guesses, without parsing the text, whether it is meant as a Strimzi manifest.
+func looksLikeStrimzi(text []byte) bool {
 	top, nested := apiVersionsOfStrimzi(text)
 	if top {
 		return true

@@ -20,9 +20,9 @@ type gaps struct {
 	patch, assertion, keys bool
 	// vague is true if a value is unknown that determines the meaning of other fields, such as the roles of a node pool.
 	vague bool
-	// unplaced is true if it is unknown which cluster the manifest belongs to.
-	unplaced     bool
-	placeholders []placeholder
+	// clusterUnknown is true if it is unknown which cluster the manifest belongs to.
+	clusterUnknown bool
+	placeholders   []placeholder
 	// supplied are the fields that a kustomization or an OpenShift Template sets later.
 	supplied []string
 }
@@ -60,8 +60,8 @@ func affected(path []string) string {
 	}
 }
 
-// decides reports whether the value of the field at path determines the meaning of other fields.
-func decides(path []string) bool {
+// affectsOtherFields reports whether the value of the field at path determines the meaning of other fields.
+func affectsOtherFields(path []string) bool {
 	key := path[len(path)-1]
 	if path[0] == "spec" {
 		return slices.Contains([]string{"type", "mode", "roles"}, key)
@@ -74,8 +74,8 @@ func (m *manifest) partial() bool {
 	return m.gaps.patch || m.gaps.assertion || m.gaps.keys || m.doc.partial
 }
 
-// certain returns the findings that remain true no matter how the manifest's gaps are filled in.
-func (m *manifest) certain(found []rule.Finding) []rule.Finding {
+// certainFindings returns the findings that remain true no matter how the manifest's gaps are filled in.
+func (m *manifest) certainFindings(found []rule.Finding) []rule.Finding {
 	return slices.DeleteFunc(found, func(f rule.Finding) bool {
 		reads := ruleOf(f).Reads
 		at, alone := dotted(f.Path.String()), reads == rule.ReadsValue
@@ -116,17 +116,17 @@ func (g *gaps) hasPlaceholderAt(path string) bool {
 	return slices.ContainsFunc(g.placeholders, func(p placeholder) bool { return p.at == path })
 }
 
-// forOthers returns the manifests in the form in which the checks of other objects may see them. A manifest with significant gaps
-// is replaced by a copy without an object, so that only its existence is known. Test assertions are omitted, because they would
-// compete with the complete objects that they describe.
-func forOthers(manifests []*manifest) []*manifest {
+// asRelatedObjects returns the manifests in the form in which the checks of other objects may see them. A manifest with
+// significant gaps is replaced by a copy without an object, so that only its existence is known. Test assertions are omitted,
+// because they would compete with the complete objects that they describe.
+func asRelatedObjects(manifests []*manifest) []*manifest {
 	others := make([]*manifest, 0, len(manifests))
 	for _, m := range manifests {
 		if m.gaps.assertion {
 			continue
 		}
 		unnamed := m.gaps.hasPlaceholderAt("metadata.name")
-		if unnamed || m.partial() || m.gaps.vague || m.doc.template || m.gaps.unplaced {
+		if unnamed || m.partial() || m.gaps.vague || m.doc.template || m.gaps.clusterUnknown {
 			unknown := *m
 			unknown.object, unknown.faults = nil, nil
 			if unnamed {
@@ -139,9 +139,9 @@ func forOthers(manifests []*manifest) []*manifest {
 	return others
 }
 
-// pairAlike gives each manifest its old version, pairing complete objects with complete objects, and fragments with fragments. If
-// the old manifest has significant gaps, the new manifest is marked as vague.
-func pairAlike(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
+// pairWithOldVersions gives each manifest its old version, pairing complete objects with complete objects, and fragments with
+// fragments. If the old manifest has significant gaps, the new manifest is marked as vague.
+func pairWithOldVersions(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
 	var old []*manifest
 	for _, c := range olds {
 		old = append(old, c.manifests...)
@@ -152,7 +152,7 @@ func pairAlike(manifests []*manifest, olds []content, live liveContent, haveOld 
 	}
 	vague := map[metav1.Object]bool{}
 	for _, m := range old {
-		if m.object != nil && m.hidesChanges() {
+		if m.object != nil && m.mayShowFalseChanges() {
 			vague[m.object] = true
 		}
 	}
@@ -161,8 +161,8 @@ func pairAlike(manifests []*manifest, olds []content, live liveContent, haveOld 
 	}
 }
 
-// hidesChanges reports whether this old manifest has gaps that could make a comparison report changes that are not real.
-func (m *manifest) hidesChanges() bool {
+// mayShowFalseChanges reports whether this old manifest has gaps that could make a comparison report changes that are not real.
+func (m *manifest) mayShowFalseChanges() bool {
 	inSpec := func(p placeholder) bool { return within(p.at, "spec") || p.at == clusterLabel }
 	return m.partial() || m.gaps.vague || m.kind != apiv1.KindKafkaTopic && slices.ContainsFunc(m.gaps.placeholders, inSpec)
 }

@@ -35,7 +35,7 @@ func (r *Report) writeGitHub(w io.Writer) error {
 		if len(properties) > 0 {
 			command += " " + strings.Join(properties, ",")
 		}
-		if _, err := fmt.Fprintf(w, "::%s::%s\n", command, gitHubText.Replace(m.said())); err != nil {
+		if _, err := fmt.Fprintf(w, "::%s::%s\n", command, gitHubText.Replace(m.body())); err != nil {
 			return err
 		}
 	}

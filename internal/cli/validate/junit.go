@@ -116,7 +116,7 @@ func (b *junitBuilder) add(m Message) {
 	case m.Severity != Error:
 		c.Output += line
 	case c.Failure == nil:
-		c.Failure = &junitFailure{Message: m.said(), Type: m.Rule, Text: line}
+		c.Failure = &junitFailure{Message: m.body(), Type: m.Rule, Text: line}
 		b.suites[m.File].Failures++
 	default:
 		c.Failure.Text += line

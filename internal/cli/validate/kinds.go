@@ -130,8 +130,8 @@ func visible(name string) string {
 	}, name)
 }
 
-// what returns the category under which a skipped document is counted: its API version and kind, or noObject.
-func (h *header) what() string {
+// skipCategory returns the category under which a skipped document is counted: its API version and kind, or noObject.
+func (h *header) skipCategory() string {
 	if h.APIVersion == "" || h.Kind == "" {
 		return noObject
 	}

@@ -71,7 +71,7 @@ func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (l
 	for _, namespace := range namespaces(manifests) {
 		for _, kind := range kinds {
 			objects, err := cluster.Objects(ctx, kind, namespace)
-			if err := live.unknown(err, kind, "the objects of kind "+kind, namespace); err != nil {
+			if err := live.noteIfUnavailable(err, kind, "the objects of kind "+kind, namespace); err != nil {
 				return live, err
 			}
 			for _, o := range objects {
@@ -79,7 +79,7 @@ func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (l
 			}
 		}
 		published, err := cluster.Facts(ctx, namespace)
-		if err := live.unknown(err, KindFacts, "the facts of Kafka clusters", namespace); err != nil {
+		if err := live.noteIfUnavailable(err, KindFacts, "the facts of Kafka clusters", namespace); err != nil {
 			return live, err
 		}
 		for name, f := range published {
@@ -89,8 +89,8 @@ func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (l
 	return live, nil
 }
 
-// unknown turns ErrNotKnown into a note and returns nil. It returns any other error unchanged.
-func (l *liveContent) unknown(err error, kind, what, namespace string) error {
+// noteIfUnavailable turns ErrNotKnown into a note and returns nil. It returns any other error unchanged.
+func (l *liveContent) noteIfUnavailable(err error, kind, what, namespace string) error {
 	if errors.Is(err, ErrNotKnown) {
 		l.complete = l.complete && slices.Contains(optionalKinds, kind)
 		l.messages = append(l.messages, Message{

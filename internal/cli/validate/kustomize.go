@@ -214,6 +214,6 @@ func (m *manifest) supply(additions []addition) {
 	later := func(at string) bool { return slices.Contains(m.gaps.supplied, at) && !m.written(at) }
 	if m.kind == apiv1.KindKafkaNodePool {
 		m.gaps.vague = m.gaps.vague || later("spec.replicas") || later("spec.roles")
-		m.gaps.unplaced = m.gaps.unplaced || later(clusterLabel)
+		m.gaps.clusterUnknown = m.gaps.clusterUnknown || later(clusterLabel)
 	}
 }

@@ -117,7 +117,7 @@ func noteOldTooLarge(olds []content) []Message {
 // tooLarge returns the message for a file, or a document at the given line, that exceeds a limit. The message is an error if the
 // text is meant for Strimzi, and a warning otherwise.
 func tooLarge(file File, line int, text []byte, problem string) Message {
-	if forStrimzi(text) {
+	if looksLikeStrimzi(text) {
 		return fileMessage(file, line, Error, ruleSize, "not checked: "+problem+": split it")
 	}
 	return fileMessage(file, line, Warning, ruleSize, "not checked: "+problem+": split it, or skip it with --exclude")

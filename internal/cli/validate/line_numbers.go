@@ -54,7 +54,7 @@ func find(n *yaml.Node, path string, line, depth int) (int, *yaml.Node) {
 		// The fields of an alias are written at its anchor.
 		return find(n.Alias, path, line, depth-1)
 	case n.Kind == yaml.MappingNode:
-		if key, value, rest := step(n, path, depth); key != nil {
+		if key, value, rest := findEntry(n, path, depth); key != nil {
 			return find(value, rest, key.Line, depth-1)
 		}
 	case n.Kind == yaml.SequenceNode:
@@ -67,9 +67,9 @@ func find(n *yaml.Node, path string, line, depth int) (int, *yaml.Node) {
 	return line, nil
 }
 
-// step finds the entry of a mapping with which path begins, and returns the rest of the path. A path cannot simply be split,
+// findEntry finds the entry of a mapping with which path begins, and returns the rest of the path. A path cannot simply be split,
 // because keys may contain dots and brackets, so the longest matching key wins.
-func step(n *yaml.Node, path string, depth int) (key, value *yaml.Node, rest string) {
+func findEntry(n *yaml.Node, path string, depth int) (key, value *yaml.Node, rest string) {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		k := n.Content[i]
 		after, ok := cutKey(path, k.Value)
@@ -83,7 +83,7 @@ func step(n *yaml.Node, path string, depth int) (key, value *yaml.Node, rest str
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		if n.Content[i].Value == "<<" {
-			if key, value, rest = stepMerged(n.Content[i+1], path, depth-1); key != nil {
+			if key, value, rest = findMergedEntry(n.Content[i+1], path, depth-1); key != nil {
 				return key, value, rest
 			}
 		}
@@ -91,17 +91,17 @@ func step(n *yaml.Node, path string, depth int) (key, value *yaml.Node, rest str
 	return nil, nil, ""
 }
 
-// stepMerged is like step, but searches the value of a YAML merge key (<<).
-func stepMerged(n *yaml.Node, path string, depth int) (key, value *yaml.Node, rest string) {
+// findMergedEntry is like findEntry, but searches the value of a YAML merge key (<<).
+func findMergedEntry(n *yaml.Node, path string, depth int) (key, value *yaml.Node, rest string) {
 	switch {
 	case depth == 0:
 	case n.Kind == yaml.AliasNode:
-		return stepMerged(n.Alias, path, depth-1)
+		return findMergedEntry(n.Alias, path, depth-1)
 	case n.Kind == yaml.MappingNode:
-		return step(n, path, depth)
+		return findEntry(n, path, depth)
 	case n.Kind == yaml.SequenceNode:
 		for _, item := range n.Content {
-			if key, value, rest = stepMerged(item, path, depth-1); key != nil {
+			if key, value, rest = findMergedEntry(item, path, depth-1); key != nil {
 				return key, value, rest
 			}
 		}

@@ -41,7 +41,7 @@ type liveKafka struct {
 // not tell.
 func (m *manifest) clusterName() string {
 	switch {
-	case m.object == nil || m.gaps.unplaced:
+	case m.object == nil || m.gaps.clusterUnknown:
 	case m.kind == apiv1.KindKafkaTopic:
 		return m.object.GetLabels()[apiv1.LabelCluster]
 	case m.kind == apiv1.KindKafka && !m.gaps.hasPlaceholderAt("metadata.name") && !m.gaps.patch:
@@ -134,9 +134,9 @@ func (k *liveKafka) checkName(manifests []*manifest) error {
 	return nil
 }
 
-// reachesAllTopics reports whether a message is about a change to a cluster-wide default in a Kafka resource. Such a message has
-// no losses if the user cannot see any topic that inherits the default.
-func (m *Message) reachesAllTopics() bool {
+// isAboutClusterDefault reports whether a message is about a change to a cluster-wide default in a Kafka resource. Such a message
+// has no losses if the user cannot see any topic that inherits the default.
+func (m *Message) isAboutClusterDefault() bool {
 	return m.Kind == apiv1.KindKafka && (len(m.losses) > 0 || m.Rule == "kafka-default-deletes-records")
 }
 
@@ -148,7 +148,7 @@ func (k *liveKafka) addFigures(ctx context.Context, messages []Message) {
 		}
 		return k.cluster.Unchecked(ctx)
 	})
-	isIncomplete := func(m *Message) bool { return m.reachesAllTopics() && unchecked() != "" }
+	isIncomplete := func(m *Message) bool { return m.isAboutClusterDefault() && unchecked() != "" }
 	var counted []*Message
 	var changes [][]loss.Change
 	for i := range messages {

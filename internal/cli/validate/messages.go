@@ -68,9 +68,9 @@ func (m *Message) addClause(clause string) {
 // longestPath limits the path of a field, whose name may be very long.
 const longestPath = 300
 
-// said formats a message without its file, line and severity. The result is escaped, so that text from a manifest can neither
+// body formats a message without its file, line and severity. The result is escaped, so that text from a manifest can neither
 // control the terminal nor pose as another message.
-func (m Message) said() string {
+func (m Message) body() string {
 	var b strings.Builder
 	switch {
 	case m.Kind == "":
@@ -89,9 +89,9 @@ func (m Message) said() string {
 // String formats the message as one line of the text format.
 func (m Message) String() string {
 	if m.File == "" {
-		return fmt.Sprintf("%s: %s", m.Severity, m.said())
+		return fmt.Sprintf("%s: %s", m.Severity, m.body())
 	}
-	return fmt.Sprintf("%s: %s: %s", m.place(), m.Severity, m.said())
+	return fmt.Sprintf("%s: %s: %s", m.place(), m.Severity, m.body())
 }
 
 // place returns the file and, if it is known, the line.

@@ -33,7 +33,7 @@ var (
 
 // keep stores a document of a kind that has no rules, if the document can influence what is rendered.
 func (s *source) keep(file File, h header, raw []byte) {
-	switch what := h.what(); {
+	switch what := h.skipCategory(); {
 	case deployerKinds.MatchString(what), path.Base(slashed(file.Name)) == chartFile:
 		var object map[string]any
 		_ = json.Unmarshal(raw, &object) // a document that is not an object stays empty

@@ -45,10 +45,10 @@ func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool)
 		case m.object == nil:
 		case len(candidates) == 1 && candidates[0].object != nil:
 			m.old = candidates[0].object
-			keepObserved(m.object, m.old)
+			copyStatus(m.object, m.old)
 		case len(candidates) != 1:
-			m.oldUnsettled = len(candidates) > 1
-			forget(m.object)
+			m.oldIsAmbiguous = len(candidates) > 1
+			clearKafkaStatus(m.object)
 		}
 	}
 }
@@ -59,7 +59,7 @@ func predecessors(m *manifest, olds []*manifest, ps places) []*manifest {
 	var found []*manifest
 	best := 0
 	for _, old := range olds {
-		if ps.file(m.relative).apart(ps.file(old.relative)) {
+		if ps.file(m.relative).inOtherEnvironment(ps.file(old.relative)) {
 			continue
 		}
 		alike := 0
@@ -86,9 +86,9 @@ func commonEnd(a, b string) int {
 	return n
 }
 
-// keepObserved copies the status and the generation from the old object to its update, because the API server ignores the values
+// copyStatus copies the status and the generation from the old object to its update, because the API server ignores the values
 // that a user sends for them.
-func keepObserved(object, old metav1.Object) {
+func copyStatus(object, old metav1.Object) {
 	object.SetGeneration(old.GetGeneration())
 	switch o := object.(type) {
 	case *apiv1.Kafka:
@@ -106,10 +106,10 @@ func keepObserved(object, old metav1.Object) {
 	}
 }
 
-// forget clears the status of a Kafka that would be created, as the API server does. Otherwise, in an export of a whole cluster,
-// the node pools would seem to be added to a running Kafka. The status of a KafkaTopic is kept, because it is what the author
-// knew about the topic.
-func forget(object metav1.Object) {
+// clearKafkaStatus clears the status of a Kafka that would be created, as the API server does. Otherwise, in an export of a whole
+// cluster, the node pools would seem to be added to a running Kafka. The status of a KafkaTopic is kept, because it is what the
+// author knew about the topic.
+func clearKafkaStatus(object metav1.Object) {
 	if k, ok := object.(*apiv1.Kafka); ok {
 		k.Status = apiv1.KafkaStatus{}
 	}

@@ -11,7 +11,7 @@ import (
 // kinds and no examples.
 func OwnRules() []rule.Description {
 	return []rule.Description{
-		{Name: ruleDoubled, Reads: rule.ReadsValue, Summary: "A key appears twice in a YAML mapping, and only the last value is used. " +
+		{Name: ruleDuplicateKey, Reads: rule.ReadsValue, Summary: "A key appears twice in a YAML mapping, and only the last value is used. " +
 			"Remove one of the keys, or add the `---` that is missing between two objects. This is a warning."},
 		{Name: ruleKind, Reads: rule.ReadsValue, Summary: "`kind` or `apiVersion` is missing or misspelled, or Strimzi has removed the API version. " +
 			"For example, write `KafkaTopic` instead of `KafkaTopics`. A kind or version that may be newer than Sluice only causes a warning."},

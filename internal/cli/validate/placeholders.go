@@ -158,7 +158,7 @@ func (s *scan) note(value string, parent map[string]any, depth int) bool {
 	}
 	at, field, key := strings.Join(s.path, "."), strings.Join(s.path[:depth], "."), s.path[depth-1]
 	s.placeholders = append(s.placeholders, placeholder{at: at, text: text, affects: affected(s.path[:depth])})
-	s.vague, s.unplaced = s.vague || decides(s.path[:depth]), s.unplaced || at == clusterLabel
+	s.vague, s.clusterUnknown = s.vague || affectsOtherFields(s.path[:depth]), s.clusterUnknown || at == clusterLabel
 	if s.remove == nil {
 		s.remove = map[string]func() string{}
 	}

@@ -72,7 +72,7 @@ func (p *policies) checkAsExternal(m *manifest, object metav1.Object, related ru
 		return
 	}
 	related.External = true
-	if slices.ContainsFunc(m.certain(validation.Validate(object, m.old, related, opts).Refusals), func(f rule.Finding) bool {
+	if slices.ContainsFunc(m.certainFindings(validation.Validate(object, m.old, related, opts).Refusals), func(f rule.Finding) bool {
 		return f.Policy != "" && !slices.ContainsFunc(result.Refusals, func(known rule.Finding) bool { return known.Path.String() == f.Path.String() })
 	}) {
 		p.mu.Lock()

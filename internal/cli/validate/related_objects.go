@@ -33,7 +33,7 @@ func (l *lookup) Clusters(_ context.Context, object metav1.Object) ([]string, er
 	}
 	var names []string
 	for _, k := range l.set.kafkas[l.from.namespace] {
-		if slices.ContainsFunc(l.set.byKey[k], l.goesWith) {
+		if slices.ContainsFunc(l.set.byKey[k], l.isAppliedWith) {
 			names = append(names, k.name)
 		}
 	}
@@ -111,7 +111,7 @@ func (l *lookup) Template(_ context.Context, _, name string) (template *apiv1.Ka
 		}
 		return template, true, nil
 	}
-	return nil, len(l.set.byKey[at]) == 0 && (l.set.complete || slices.ContainsFunc(l.set.templates[l.from.namespace], l.goesWith)), nil
+	return nil, len(l.set.byKey[at]) == 0 && (l.set.complete || slices.ContainsFunc(l.set.templates[l.from.namespace], l.isAppliedWith)), nil
 }
 
 // PoolsWithPodNames implements validation.Source.
@@ -159,14 +159,14 @@ func (l *lookup) cluster(kafka key, validated *manifest) rule.Related {
 	own := &lookup{set: l.set, from: validated}
 	for _, m := range pools {
 		// If several environments share a Kafka, each may have different pools, or different patches for them.
-		if m != validated && own.find(m.key) != m || slices.ContainsFunc(pools, func(other *manifest) bool { return l.set.apart(m, other) }) {
+		if m != validated && own.find(m.key) != m || slices.ContainsFunc(pools, func(other *manifest) bool { return l.set.inOtherEnvironment(m, other) }) {
 			unclear = true
 			continue
 		}
 		related.Pools = append(related.Pools, *m.object.(*apiv1.KafkaNodePool))
 		related.SameSource = related.SameSource || m.doc != nil
 	}
-	related.PoolsUnclear = unclear || len(l.ambiguous) > before || l.missesPool(pools) || own.missesPool(pools)
+	related.PoolsUnclear = unclear || len(l.ambiguous) > before || l.mayMissPool(pools) || own.mayMissPool(pools)
 	related.AllPools = len(related.Pools) > 0 && !related.PoolsUnclear
 	if observed, ok := l.set.facts[kafka]; ok {
 		related.Observed = &observed
@@ -193,10 +193,10 @@ func (l *lookup) pools(kafka key) (pools []*manifest, unclear bool) {
 	return pools, unclear
 }
 
-// missesPool reports whether a node pool whose content is unknown may belong to the same cluster as the given pools. It is
+// mayMissPool reports whether a node pool whose content is unknown may belong to the same cluster as the given pools. It is
 // assumed not to if it is outside the manifest's folder and farther away than all of the given pools, unless those lack brokers
 // or controllers.
-func (l *lookup) missesPool(pools []*manifest) bool {
+func (l *lookup) mayMissPool(pools []*manifest) bool {
 	farthest := l.set.places[l.from.file].nearnessOfFolder()
 	var brokers, controllers bool
 	for _, m := range pools {
@@ -208,7 +208,7 @@ func (l *lookup) missesPool(pools []*manifest) bool {
 		farthest = 0
 	}
 	return slices.ContainsFunc(l.set.unreadablePools[l.from.namespace], func(m *manifest) bool {
-		return l.set.nearness(l.from, m) >= farthest && l.goesWith(m)
+		return l.set.nearness(l.from, m) >= farthest && l.isAppliedWith(m)
 	})
 }
 
@@ -310,8 +310,10 @@ func (s *set) indexTopic(m *manifest, t *apiv1.KafkaTopic) {
 	}
 }
 
-// apart reports whether two manifests belong to different environments.
-func (s *set) apart(a, b *manifest) bool { return s.places[a.file].apart(s.places[b.file]) }
+// inOtherEnvironment reports whether two manifests belong to different environments.
+func (s *set) inOtherEnvironment(a, b *manifest) bool {
+	return s.places[a.file].inOtherEnvironment(s.places[b.file])
+}
 
 func (s *set) nearness(a, b *manifest) int { return s.places[a.file].nearness(s.places[b.file]) }
 
@@ -339,8 +341,8 @@ type lookup struct {
 	ambiguous []key
 }
 
-// goesWith reports whether m may be applied together with l.from.
-func (l *lookup) goesWith(m *manifest) bool { return !l.set.apart(l.from, m) }
+// isAppliedWith reports whether m may be applied together with l.from.
+func (l *lookup) isAppliedWith(m *manifest) bool { return !l.set.inOtherEnvironment(l.from, m) }
 
 // find returns the definition of an object that is applied together with l.from. An object can have several definitions, as in
 // overlays or in a folder of examples, and then the nearest one wins. find returns nil if there is no definition, or if several
@@ -353,7 +355,7 @@ func (l *lookup) find(k key) *manifest {
 	from, best, tie := l.set.places[l.from.file], -1, false
 	for _, m := range l.set.byKey[k] {
 		there := l.set.places[m.file]
-		if n := from.nearness(there); (n > best || n == best && !tie) && !from.apart(there) {
+		if n := from.nearness(there); (n > best || n == best && !tie) && !from.inOtherEnvironment(there) {
 			nearest, best, tie = m, n, n == best
 		}
 	}

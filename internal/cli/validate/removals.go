@@ -48,8 +48,8 @@ type removal struct {
 	movedTo string
 }
 
-// how says what happened to the manifest, in words that follow "the manifest" in a message.
-func (r removal) how() string {
+// describe says what happened to the manifest, in words that follow "the manifest" in a message.
+func (r removal) describe() string {
 	if r.droppedBy != "" {
 		return "is no longer included by " + r.droppedBy
 	}
@@ -209,9 +209,9 @@ func (r *removals) successorOf(old *manifest, path string) (found *manifest) {
 // moved only if the environment may have been renamed.
 func (r *removals) movedFrom(path string, m *manifest) bool {
 	from, to := r.places.file(path), r.places.file(m.file)
-	mine, theirs := fork(from, to)
+	mine, theirs := divergence(from, to)
 	hasOwnPredecessor := slices.ContainsFunc(r.oldPaths[m.kindAndName()], func(other string) bool { return r.together(other, m.file) })
-	return !from.apart(to) || !hasOwnPredecessor && !disjoint(from.stagesUpTo(mine), to.stagesUpTo(theirs))
+	return !from.inOtherEnvironment(to) || !hasOwnPredecessor && !disjoint(from.stagesUpTo(mine), to.stagesUpTo(theirs))
 }
 
 // hasCopy reports whether another file also defines the resource, and does not clearly belong to another environment.
@@ -225,7 +225,9 @@ func (r *removals) existedBefore(m *manifest) bool {
 	return slices.Contains(r.oldPaths[m.kindAndName()], m.file)
 }
 
-func (r *removals) together(a, b string) bool { return !r.places.file(a).apart(r.places.file(b)) }
+func (r *removals) together(a, b string) bool {
+	return !r.places.file(a).inOtherEnvironment(r.places.file(b))
+}
 
 // sameNamespace reports whether two manifests may be in the same namespace. A missing namespace or a placeholder matches any
 // namespace.
@@ -300,7 +302,7 @@ func (r *removals) check(removed removal, s *set, req Request) (found []rule.Fin
 func (r removal) refusedDeletion(related rule.Related) []rule.Finding {
 	refusals := validation.ValidateDeletion(r.object, related).Refusals
 	for i := range refusals {
-		refusals[i].Message = "the manifest " + r.how() + ", but " + refusals[i].Message
+		refusals[i].Message = "the manifest " + r.describe() + ", but " + refusals[i].Message
 	}
 	return refusals
 }

@@ -50,15 +50,15 @@ func (r *removals) oldCluster(m *manifest, path string) (related rule.Related) {
 	return related
 }
 
-// howOrRenamed is like how, but if a new manifest of the same kind has replaced the removed manifest in its file, it names the
-// replacement.
-func (r *removals) howOrRenamed(removed removal) string {
+// describeRemovalOrRename is like describe, but if a new manifest of the same kind has replaced the removed manifest in its file,
+// it names the replacement.
+func (r *removals) describeRemovalOrRename(removed removal) string {
 	for _, m := range r.added {
 		if m.kind == removed.kind && m.name != removed.name && m.file == removed.successor && removed.droppedBy == "" {
 			return "is replaced by " + m.name + ", which starts with empty disks"
 		}
 	}
-	return removed.how()
+	return removed.describe()
 }
 
 func (r *removals) checkKafka(removed removal, kafka *apiv1.Kafka) []rule.Finding {
@@ -68,11 +68,11 @@ func (r *removals) checkKafka(removed removal, kafka *apiv1.Kafka) []rule.Findin
 	}
 	disks := "it has no node pools among the files, so check whether its storage has deleteClaim: true"
 	if len(related.Pools) > 0 {
-		disks = fateOfDisks(related.Pools)
+		disks = describeDiskDeletion(related.Pools)
 	}
 	return []rule.Finding{{
 		Rule: ruleKafkaRemoved, Path: field.NewPath("metadata", "name"), Value: kafka.Name,
-		Message: fmt.Sprintf("the manifest %s: pruning the resource stops the whole cluster, and %s", r.howOrRenamed(removed), disks),
+		Message: fmt.Sprintf("the manifest %s: pruning the resource stops the whole cluster, and %s", r.describeRemovalOrRename(removed), disks),
 	}}
 }
 
@@ -95,12 +95,12 @@ func (r *removals) checkPool(removed removal, pool *apiv1.KafkaNodePool) []rule.
 	}
 	return []rule.Finding{{
 		Rule: rulePoolRemoved, Path: field.NewPath("metadata", "name"), Value: pool.Name,
-		Message: fmt.Sprintf("the manifest %s: pruning the resource stops its nodes, and %s%s", r.howOrRenamed(removed), fateOfDisks([]apiv1.KafkaNodePool{*pool}), advice),
+		Message: fmt.Sprintf("the manifest %s: pruning the resource stops its nodes, and %s%s", r.describeRemovalOrRename(removed), describeDiskDeletion([]apiv1.KafkaNodePool{*pool}), advice),
 	}}
 }
 
-// fateOfDisks describes whether deleting the node pools also deletes their disks.
-func fateOfDisks(pools []apiv1.KafkaNodePool) string {
+// describeDiskDeletion describes whether deleting the node pools also deletes their disks.
+func describeDiskDeletion(pools []apiv1.KafkaNodePool) string {
 	var deleted []string
 	cause := "ephemeral storage"
 	for i := range pools {

@@ -24,7 +24,7 @@ func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req 
 	if refusals := removed.refusedDeletion(related); len(refusals) > 0 {
 		return refusals
 	}
-	what, advice := removed.how(), ""
+	what, advice := removed.describe(), ""
 	for _, other := range r.byTopic[t.EffectiveName()] {
 		switch {
 		case other.name == t.Name, other.clusterName() != removed.clusterName() || !sameNamespace(removed.manifest, other) || !r.together(removed.successor, other.file):
@@ -41,7 +41,7 @@ func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req 
 	switch operator := related.TopicOperator(); {
 	case !t.Managed() && operator != effective.Sluice:
 		advice += fmt.Sprintf(`, because Strimzi's Topic Operator accepts %s: "false" only in lowercase`, apiv1.AnnotationManaged)
-	case !topicplan.OutlivesResource(t) && (!protected || what != removed.how()):
+	case !topicplan.OutlivesResource(t) && (!protected || what != removed.describe()):
 	case operator != effective.Strimzi:
 		return nil
 	default:

@@ -83,8 +83,8 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	}
 	report.Messages = append(report.Messages, live.messages...)
 	maps.Copy(live.facts, published)
-	pairAlike(manifests, olds, live, req.Old != nil)
-	notes, err := askCluster(ctx, req.Cluster, manifests, req.Old != nil)
+	pairWithOldVersions(manifests, olds, live, req.Old != nil)
+	notes, err := readSchemasAndOldObjects(ctx, req.Cluster, manifests, req.Old != nil)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	if err := addCertManager(&req.Rules, req.Cluster, manifests); err != nil {
 		return nil, err
 	}
-	s := newSet(manifests, forOthers(manifests), live)
+	s := newSet(manifests, asRelatedObjects(manifests), live)
 	s.policies.all = req.Policies
 	old, current := versions(oldFiles, olds, files, contents)
 	removed := findRemovals(old, current)
@@ -141,10 +141,10 @@ func distinct(files []File) []File {
 }
 
 // readAll reads files concurrently. A file that cannot be read does not keep the other files from being read.
-func readAll(ctx context.Context, files []File, req Request, slim bool) ([]content, error) {
+func readAll(ctx context.Context, files []File, req Request, stubTopics bool) ([]content, error) {
 	contents, errs := make([]content, len(files)), make([]error, len(files))
-	each(ctx, len(files), func(i int) {
-		contents[i], errs[i] = read(ctx, files[i], req.Namespace, slim)
+	forEachParallel(ctx, len(files), func(i int) {
+		contents[i], errs[i] = read(ctx, files[i], req.Namespace, stubTopics)
 		advance(req.Progress)
 	})
 	applyKustomizations(files, contents)
@@ -161,11 +161,11 @@ func advance(p Progress) {
 // validateAll validates all files concurrently, and returns the messages in the order of the manifests.
 func validateAll(ctx context.Context, contents []content, s *set, req Request) []Message {
 	said, left := make([][]Message, len(contents)), make([][]*lookup, len(contents))
-	each(ctx, len(contents), func(i int) {
+	forEachParallel(ctx, len(contents), func(i int) {
 		said[i], left[i] = validateFile(ctx, contents[i].manifests, s, req)
 		advance(req.Progress)
 	})
-	u := unsettled{}
+	u := ambiguities{}
 	for _, l := range slices.Concat(left...) {
 		u.add(l)
 	}
@@ -176,7 +176,7 @@ func validateAll(ctx context.Context, contents []content, s *set, req Request) [
 func validateFile(ctx context.Context, manifests []*manifest, s *set, req Request) ([]Message, []*lookup) {
 	batches := inBatches(manifests)
 	said, left := make([][]Message, len(batches)), make([][]*lookup, len(batches))
-	each(ctx, len(batches), func(i int) {
+	forEachParallel(ctx, len(batches), func(i int) {
 		for j, m := range batches[i] {
 			messages, l := validateOne(m, s, req)
 			if said[i] = append(said[i], messages...); len(l.ambiguous) > 0 && !m.partial() {
@@ -203,8 +203,8 @@ func inBatches(manifests []*manifest) (batches [][]*manifest) {
 	return batches
 }
 
-// each calls do for 0 to n−1 in parallel on all CPUs. It starts no more calls once ctx is done.
-func each(ctx context.Context, n int, do func(i int)) {
+// forEachParallel calls do for 0 to n−1 in parallel on all CPUs. It starts no more calls once ctx is done.
+func forEachParallel(ctx context.Context, n int, do func(i int)) {
 	if n == 1 && ctx.Err() == nil {
 		do(0)
 		return
@@ -231,9 +231,9 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 	unknown := m.schemaFindings(l)
 	if m.object == nil {
 		unknown = slices.DeleteFunc(unknown, m.insideWrongType)
-		return m.messages(m.certain(slices.Concat(m.faults, unknown))), l
+		return m.messages(m.certainFindings(slices.Concat(m.faults, unknown))), l
 	}
-	if m.oldUnsettled {
+	if m.oldIsAmbiguous {
 		messages = append(messages, m.note("several objects have this name, so it is unclear which one this updates, and it was checked as a new one: "+
 			"pass the old one under the same file name"))
 	}
@@ -244,12 +244,12 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
 	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(unknown)
 	if m.file != "" {
-		result = allowEmptyOptions(result).With(checkDeploymentAnnotations(m, object, related))
+		result = allowEmptyConfigs(result).With(checkDeploymentAnnotations(m, object, related))
 	}
 	if req.WarnOnly {
 		result, _ = validation.WarnOnly(result)
 	} else {
 		s.policies.checkAsExternal(m, object, related, req.Rules, result)
 	}
-	return append(messages, m.messages(m.certain(slices.Concat(m.faults, result.Refusals, result.Warnings)))...), l
+	return append(messages, m.messages(m.certainFindings(slices.Concat(m.faults, result.Refusals, result.Warnings)))...), l
 }

@@ -122,8 +122,8 @@ func isLetter(c byte) bool { return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-// noStrings are the words that YAML 1.1 reads as booleans or null.
-var noStrings = bytes.Fields([]byte("y n yes no on off true false null"))
+// nonStringWords are the words that YAML 1.1 reads as booleans or null.
+var nonStringWords = bytes.Fields([]byte("y n yes no on off true false null"))
 
 // isWord reports whether text is a string in YAML, without a character that YAML or JSON treats specially.
 func isWord(text []byte) bool {
@@ -131,7 +131,7 @@ func isWord(text []byte) bool {
 		return !isLetter(c) && !isDigit(c) && c != '.' && c != '-' && c != '_' && c != '/' && c != ','
 	}
 	return len(text) > 0 && isLetter(text[0]) && !slices.ContainsFunc(text, special) &&
-		!slices.ContainsFunc(noStrings, func(w []byte) bool { return len(w) == len(text) && bytes.EqualFold(w, text) })
+		!slices.ContainsFunc(nonStringWords, func(w []byte) bool { return len(w) == len(text) && bytes.EqualFold(w, text) })
 }
 
 // sameInJSON reports whether a value is a boolean, a quoted string or an integer that means the same in YAML and in JSON.

@@ -32,7 +32,7 @@ func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	notes, err := askCluster(ctx, req.Cluster, c.manifests, true)
+	notes, err := readSchemasAndOldObjects(ctx, req.Cluster, c.manifests, true)
 	if err != nil {
 		return nil, err
 	}

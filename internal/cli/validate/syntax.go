@@ -136,9 +136,9 @@ func (d *document) node() *yaml.Node {
 	return d.tree.root
 }
 
-// fault returns the line of a syntax error and its explanation. It prefers the error of the parser behind node, which reports
-// positions more precisely than the parser that returned err.
-func (d *document) fault(err error) (line int, why string) {
+// syntaxError returns the line of a syntax error and its explanation. It prefers the error of the parser behind node, which
+// reports positions more precisely than the parser that returned err.
+func (d *document) syntaxError(err error) (line int, why string) {
 	if errors.Is(err, errAliases) {
 		return d.firstLine(), err.Error()
 	}
@@ -215,9 +215,9 @@ func (d *document) invisibleCharacter(withTabs bool) (line int, name string) {
 	return 0, ""
 }
 
-// lostObject detects a malformed or missing --- separator, which makes kubectl stop reading or lose an object. It returns
+// separatorMistake detects a malformed or missing --- separator, which makes kubectl stop reading or lose an object. It returns
 // the line and an explanation, or 0 if the document has no such mistake.
-func (d *document) lostObject() (line int, severity Severity, why string) {
+func (d *document) separatorMistake() (line int, severity Severity, why string) {
 	var (
 		seen  [3]bool
 		again int // the line of the first repeated key

@@ -23,11 +23,11 @@ type stub struct {
 // sharedLabels holds one label map per cluster, which all stubs of that cluster share.
 type sharedLabels map[string]map[string]string
 
-// keepStub reduces a KafkaTopic to the fields that the checks of other objects read, if slim is true. This saves memory, because
-// the text is much smaller than the decoded maps. Other kinds are kept whole, since only KafkaTopics come in thousands.
-func (m *manifest) keepStub(slim bool, labels sharedLabels) {
+// keepStub reduces a KafkaTopic to the fields that the checks of other objects read, if stubTopics is true. This saves memory,
+// because the text is much smaller than the decoded maps. Other kinds are kept whole, since only KafkaTopics come in thousands.
+func (m *manifest) keepStub(stubTopics bool, labels sharedLabels) {
 	t, ok := m.object.(*apiv1.KafkaTopic)
-	if !ok || !slim {
+	if !ok || !stubTopics {
 		m.stub.raw = nil
 		return
 	}
@@ -76,7 +76,7 @@ func (m *manifest) wholeTopic() *apiv1.KafkaTopic {
 	_ = decode.Object(m.stubJSON(), t) // the same JSON was decoded successfully before
 	t.Namespace = m.namespace
 	if m.old != nil {
-		keepObserved(t, m.old)
+		copyStatus(t, m.old)
 	}
 	return t
 }
@@ -88,7 +88,7 @@ func (m *manifest) stubJSON() []byte {
 	return simpleJSON(m.doc.text)
 }
 
-// release frees the content that whole has restored.
+// release frees the content that the method whole has restored.
 func (m *manifest) release() {
 	if m.stub.kept {
 		m.unknown.object = nil

@@ -37,20 +37,20 @@ func (m *manifest) schemaFindings(l *lookup) []rule.Finding {
 	if m.unknown.object == nil {
 		return nil
 	}
-	return m.unknown.findings(m.ofSluice(l))
+	return m.unknown.findings(m.usesSluiceCRDs(l))
 }
 
-func (u unknownFields) findings(ofSluice bool) []rule.Finding {
+func (u unknownFields) findings(usesSluiceCRDs bool) []rule.Finding {
 	served := ptr.Deref(u.served, fields.Schema{})
-	found := append(fields.Check(u.object, u.old, served), fields.Violations(u.object, u.old, served, ofSluice)...)
+	found := append(fields.Check(u.object, u.old, served), fields.Violations(u.object, u.old, served, usesSluiceCRDs)...)
 	if u.onlyWarn {
 		rule.OnlyWarn(found)
 	}
 	return found
 }
 
-// ofSluice reports whether a manifest is checked against Sluice's CRDs rather than Strimzi's.
-func (m *manifest) ofSluice(l *lookup) bool {
+// usesSluiceCRDs reports whether a manifest is checked against Sluice's CRDs rather than Strimzi's.
+func (m *manifest) usesSluiceCRDs(l *lookup) bool {
 	cluster := m.unknown.object.GetLabels()[apiv1.LabelCluster]
 	switch m.kind {
 	case apiv1.KindKafka:
@@ -79,10 +79,10 @@ func (m *manifest) insideWrongType(f rule.Finding) bool {
 	})
 }
 
-// askCluster reads the served schema and the stored object for each manifest that seems to violate the schema. The cluster's CRDs
-// may be from a newer version of Strimzi, and the stored object may already have the same violations. As in the webhook,
-// violations are only warnings if the CRDs cannot be read.
-func askCluster(ctx context.Context, cluster Cluster, manifests []*manifest, haveOld bool) (notes []Message, err error) {
+// readSchemasAndOldObjects reads the served schema and the stored object for each manifest that seems to violate the schema. The
+// cluster's CRDs may be from a newer version of Strimzi, and the stored object may already have the same violations. As in the
+// webhook, violations are only warnings if the CRDs cannot be read.
+func readSchemasAndOldObjects(ctx context.Context, cluster Cluster, manifests []*manifest, haveOld bool) (notes []Message, err error) {
 	if cluster == nil {
 		return nil, nil
 	}

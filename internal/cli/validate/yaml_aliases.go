@@ -18,29 +18,29 @@ var errAliases = errors.New("its aliases (*name) expand to more than 3 MiB, whic
 // parser as the conversion to JSON, because another parser might see different aliases.
 func checkAliases(text []byte) error {
 	var value any
-	if bytes.IndexByte(text, '*') >= 0 && yaml.Unmarshal(text, &value) == nil && room(value, len(text)+maxAliased) < 0 {
+	if bytes.IndexByte(text, '*') >= 0 && yaml.Unmarshal(text, &value) == nil && bytesLeftAfter(value, len(text)+maxAliased) < 0 {
 		return errAliases
 	}
 	return nil // invalid YAML is reported later, by the conversion to JSON
 }
 
-// room returns how many of the given bytes remain after a value is written out in full. It stops as soon as the result is
-// negative.
-func room(value any, bytes int) int {
+// bytesLeftAfter returns how many of the given bytes remain after a value is written out in full. It stops as soon as the result
+// is negative.
+func bytesLeftAfter(value any, bytes int) int {
 	bytes--
 	switch v := value.(type) {
 	case string:
 		bytes -= len(v)
 	case []any:
 		for i := 0; i < len(v) && bytes >= 0; i++ {
-			bytes = room(v[i], bytes)
+			bytes = bytesLeftAfter(v[i], bytes)
 		}
 	case map[any]any:
 		for key, field := range v {
 			if bytes < 0 {
 				break
 			}
-			bytes = room(field, room(key, bytes))
+			bytes = bytesLeftAfter(field, bytesLeftAfter(key, bytes))
 		}
 	}
 	return bytes

@@ -17,8 +17,8 @@ type steps struct {
 func (s *steps) Start(n int) { s.total.Store(int64(n)) }
 func (s *steps) Step()       { s.done.Add(1) }
 
-// TestCostPerManifestDoesNotGrowWithTheNumberOfFiles checks that a manifest costs no more in a large repository than in a small one. The cost is measured in allocated
-// bytes, which do not depend on the speed of the machine.
+// TestCostPerManifestDoesNotGrowWithTheNumberOfFiles checks that a manifest costs no more in a large repository than in a small
+// one. The cost is measured in allocated bytes, which do not depend on the speed of the machine.
 func TestCostPerManifestDoesNotGrowWithTheNumberOfFiles(t *testing.T) {
 	const few, n = 1000, 10_000
 	var progress *steps

@@ -6,9 +6,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// allowEmptyOptions turns the refusal of a topic config without a value into a warning. Since version 1.31, kubectl apply drops
+// allowEmptyConfigs turns the refusal of a topic config without a value into a warning. Since version 1.31, kubectl apply drops
 // such keys, so the webhook, which would refuse them, may never see them.
-func allowEmptyOptions(r rule.Result) rule.Result {
+func allowEmptyConfigs(r rule.Result) rule.Result {
 	r.Refusals = slices.DeleteFunc(r.Refusals, func(f rule.Finding) bool {
 		empty := f.Value == "null" && f.Rule == "topic-config-shape"
 		if empty {
