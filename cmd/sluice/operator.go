@@ -52,11 +52,11 @@ Lists are separated by commas.`,
 		},
 	}
 	opts.AddFlags(cmd.Flags())
-	offer(cmd, "controllers", opts.Controllers...)
-	offer(cmd, "cert-mode", options.CertModeSelfSigned, options.CertModeCertManager)
-	offer(cmd, "on-unreachable", apiv1.OnUnreachableWait, apiv1.OnUnreachableOrphan)
-	offer(cmd, "log-level", "debug", "info", "error")
-	offer(cmd, "log-format", options.LogFormatJSON, options.LogFormatConsole)
+	completeWith(cmd, "controllers", opts.Controllers...)
+	completeWith(cmd, "cert-mode", options.CertModeSelfSigned, options.CertModeCertManager)
+	completeWith(cmd, "on-unreachable", apiv1.OnUnreachableWait, apiv1.OnUnreachableOrphan)
+	completeWith(cmd, "log-level", "debug", "info", "error")
+	completeWith(cmd, "log-format", options.LogFormatJSON, options.LogFormatConsole)
 	return cmd
 }
 
@@ -77,7 +77,7 @@ func runOperator(ctx context.Context, opts options.Operator, log logr.Logger) er
 	if err != nil {
 		return err
 	}
-	// The controllers watch these kinds. A missing CRD may not be needed.
+	// The controllers watch these kinds. A missing CRD is not fatal, because the enabled controllers may not need it.
 	if err := ensureCRDs(ctx, config, opts.InstallCRDs); err != nil {
 		log.Error(err, "Not all CRDs are installed")
 	}

@@ -15,10 +15,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// topWindow is shorter than that of a plan: somebody waits for it, and nothing is moved because of it.
+// topWindow is the default sampling time of `sluice top`. It is shorter than the default for a rebalance, because a user is
+// waiting for the result, and no replicas are moved based on it.
 const topWindow = 30 * time.Second
 
-// windows are offered for --window.
+// windows are the values that shell completion offers for --window.
 var windows = []string{"10s", "30s", "2m", "10m", "1h"}
 
 type topOptions struct {
@@ -70,8 +71,8 @@ Exit codes: 0 if it showed the traffic, and 1 if it could not.`,
 	f.BoolVar(&opts.once, "once", false, "print one report instead of showing the live view")
 	f.Var((*brokerIDs)(&opts.brokers), "broker", "show only the traffic of the broker with this `ID`")
 	f.StringArrayVar(&opts.topics, "topic", nil, "show only the traffic of the topic with this `NAME`")
-	offer(cmd, "output", top.Formats...)
-	offer(cmd, "window", windows...)
+	completeWith(cmd, "output", top.Formats...)
+	completeWith(cmd, "window", windows...)
 	return cmd
 }
 

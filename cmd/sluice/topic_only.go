@@ -30,7 +30,7 @@ func newTopicOnlyCommand() *cobra.Command {
 			"without effect are named in the log. A flag overrides its own variable, which is named in brackets,\n" +
 			"and this variable overrides those of Strimzi. Serves /healthy, /ready and /metrics at one address.\n" +
 			"Stops on SIGTERM or Ctrl-C.",
-		// Strimzi's Deployment runs it by this path; nobody types it.
+		// Users never type this command. Strimzi's Deployment starts it by the path of Strimzi's script.
 		Hidden: true,
 		Args:   onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -65,7 +65,7 @@ func runTopicOnly(ctx context.Context, opts options.TopicOnly, log logr.Logger) 
 		return fmt.Errorf("creating the manager: %w", err)
 	}
 	p.ready.Checks["caches"] = cachesSynced(mgr.GetCache())
-	if err := controllers.AddTopicOnly(probed{mgr, p}, opts); err != nil {
+	if err := controllers.AddTopicOnly(probedManager{mgr, p}, opts); err != nil {
 		return err
 	}
 	metrics.RegisterBuild(ctrlmetrics.Registry, currentVersion())
@@ -84,7 +84,7 @@ func topicOnlyManager(opts options.TopicOnly, log logr.Logger) ctrl.Options {
 		Scheme: newScheme(),
 		Logger: log,
 		Cache: cache.Options{
-			DefaultTransform:  smallCopies(),
+			DefaultTransform:  shrinkCachedObjects(),
 			NewInformer:       newInformer,
 			DefaultNamespaces: map[string]cache.Config{opts.Namespace: {}},
 		},
@@ -92,7 +92,7 @@ func topicOnlyManager(opts options.TopicOnly, log logr.Logger) ctrl.Options {
 	}
 }
 
-// probes are served at the address of the metrics, as in Strimzi.
+// probes holds the liveness and readiness handlers. As in Strimzi, they are served on the same address as the metrics.
 type probes struct{ healthy, ready *healthz.Handler }
 
 func newProbes() probes {
@@ -102,7 +102,7 @@ func newProbes() probes {
 	}
 }
 
-// handlers adds the handlers of the probes.
+// handlers returns the given handlers together with the handlers for /healthy and /ready.
 func (p probes) handlers(others map[string]http.Handler) map[string]http.Handler {
 	all := map[string]http.Handler{
 		"/healthy": http.StripPrefix("/healthy", p.healthy),
@@ -114,20 +114,20 @@ func (p probes) handlers(others map[string]http.Handler) map[string]http.Handler
 	return all
 }
 
-// probed is a manager whose checks are served by probes.
-type probed struct {
+// probedManager wraps a manager so that its health and readiness checks are registered with probes instead.
+type probedManager struct {
 	ctrl.Manager
 	probes probes
 }
 
 // AddHealthzCheck implements manager.Manager.
-func (m probed) AddHealthzCheck(name string, check healthz.Checker) error {
+func (m probedManager) AddHealthzCheck(name string, check healthz.Checker) error {
 	m.probes.healthy.Checks[name] = check
 	return nil
 }
 
 // AddReadyzCheck implements manager.Manager.
-func (m probed) AddReadyzCheck(name string, check healthz.Checker) error {
+func (m probedManager) AddReadyzCheck(name string, check healthz.Checker) error {
 	m.probes.ready.Checks[name] = check
 	return nil
 }

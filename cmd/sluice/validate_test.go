@@ -32,8 +32,8 @@ func write(t testing.TB, dir, name, text string) string {
 	return path
 }
 
-// TestAdmissionCases runs every case through the whole command.
-func TestAdmissionCases(t *testing.T) {
+// TestValidateGivesTheExpectedResultForEachAdmissionCase runs every case through the whole command.
+func TestValidateGivesTheExpectedResultForEachAdmissionCase(t *testing.T) {
 	t.Parallel()
 	all, err := cases.Admission()
 	if err != nil {
@@ -59,7 +59,7 @@ func TestAdmissionCases(t *testing.T) {
 				args = append(args, "--old", write(t, dir, "old/case.yaml", string(c.Before)))
 			}
 			out, errOut, code := run(t, "", args...)
-			refusals, warnings := said(t, judged, out)
+			refusals, warnings := reportedFindings(t, judged, out)
 			if fault := c.Verdict(refusals, warnings); fault != "" {
 				t.Errorf("%s\n%s", fault, errOut)
 			}
@@ -70,8 +70,8 @@ func TestAdmissionCases(t *testing.T) {
 	}
 }
 
-// said reads the messages of a JSON report.
-func said(t *testing.T, file, report string) (refusals, warnings []cases.Said) {
+// reportedFindings returns the refusals and the warnings in a JSON report.
+func reportedFindings(t *testing.T, file, report string) (refusals, warnings []cases.Said) {
 	t.Helper()
 	var r struct {
 		Objects  int
@@ -126,7 +126,7 @@ spec:
 `
 )
 
-func TestValidateChecksTheRestBesideAnUnreadableFile(t *testing.T) {
+func TestValidateChecksTheOtherFilesIfOneIsUnreadable(t *testing.T) {
 	t.Parallel()
 	var out, errOut bytes.Buffer
 	args := []string{"validate", "-f", "-", "-f", write(t, t.TempDir(), "b.yaml", badTopic)}
@@ -136,7 +136,7 @@ func TestValidateChecksTheRestBesideAnUnreadableFile(t *testing.T) {
 	}
 }
 
-func TestValidateExitCodes(t *testing.T) {
+func TestValidateExitCodeDistinguishesValidRefusedAndFailedRuns(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, dir, "good/good.yaml", goodTopic)
@@ -146,7 +146,7 @@ func TestValidateExitCodes(t *testing.T) {
 	write(t, dir, "broken/a.yaml", "apiVersion: kafka.strimzi.io/v1: c\n")
 	write(t, dir, "broken/b.yaml", badTopic)
 	write(t, dir, "deep/er/good.yaml", goodTopic)
-	// An option that was added in Kafka 4.2.
+	// This topic config was added in Kafka 4.2.
 	write(t, dir, "new/new.yaml", strings.Replace(goodTopic, "partitions: 3", "config: {remote.copy.lag.ms: 1000}", 1))
 	write(t, dir, "service/topic.yaml", strings.Replace(goodTopic, "partitions: 3", "config: {segment.ms: -1}", 1))
 	if err := os.MkdirAll(filepath.Join(dir, "empty"), 0o755); err != nil {
@@ -159,7 +159,7 @@ func TestValidateExitCodes(t *testing.T) {
 		args  []string
 		stdin string
 		code  int
-		want  []string // in what is printed, on either stream
+		want  []string // expected in stdout or stderr
 	}{
 		"nothing is refused":                    {args: []string{"-f", "good"}, code: 0, want: []string{"1 object checked in 1 file: 0 errors, 0 warnings"}},
 		"an error in a subfolder":               {args: []string{"-R", "-f", "good"}, code: 1, want: []string{"bad.yml:7: error: KafkaTopic/bad: spec.partitions: ", "2 objects checked"}},

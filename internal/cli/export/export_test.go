@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// listing is a Kafka that shows these partitions, and refuses the configs of the topic "secret".
+// listing is a fake Kafka that has the given partitions, and refuses to describe the configs of the topic "secret".
 type listing struct {
 	partitions []observed.Partition
 	// reassignmentsErr keeps the reassignments from being listed.
@@ -38,7 +38,7 @@ func (listing) TopicConfigs(context.Context, []string, ...string) (map[string]ob
 	}, nil
 }
 
-func TestTheExportedReplicationFactorMovesNoReplica(t *testing.T) {
+func TestReplicationFactorIsExportedOnlyIfApplyingItMovesNoReplica(t *testing.T) {
 	t.Parallel()
 	two, three := []int32{0, 1}, []int32{0, 1, 2}
 	for name, tc := range map[string]struct {

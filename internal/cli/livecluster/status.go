@@ -19,15 +19,15 @@ var _ status.Kubernetes = (*Cluster)(nil)
 
 // Get implements status.Kubernetes.
 func (c *Cluster) Get(ctx context.Context, q status.Query, into status.Object) error {
-	return c.failedQuery(q, c.reader.Get(ctx, types.NamespacedName{Namespace: q.Namespace, Name: q.Name}, into))
+	return c.explainQueryFailure(q, c.reader.Get(ctx, types.NamespacedName{Namespace: q.Namespace, Name: q.Name}, into))
 }
 
 // List implements status.Kubernetes. It asks for a single page, which the API server answers from its cache.
 func (c *Cluster) List(ctx context.Context, q status.Query, into status.ObjectList) error {
-	return c.failedQuery(q, c.reader.List(ctx, into, client.InNamespace(q.Namespace), client.MatchingLabels(q.Labels)))
+	return c.explainQueryFailure(q, c.reader.List(ctx, into, client.InNamespace(q.Namespace), client.MatchingLabels(q.Labels)))
 }
 
-func (c *Cluster) failedQuery(q status.Query, err error) error {
+func (c *Cluster) explainQueryFailure(q status.Query, err error) error {
 	switch {
 	case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
 		return status.ErrNotFound
@@ -36,13 +36,14 @@ func (c *Cluster) failedQuery(q status.Query, err error) error {
 	case errors.Is(err, context.Canceled):
 		return context.Canceled
 	}
-	return c.failed(q.Resource, err)
+	return c.explainFailure(q.Resource, err)
 }
 
 // Now implements status.Kubernetes.
 func (c *Cluster) Now() time.Time { return time.Now().Add(time.Duration(c.clock.offset.Load())) }
 
-// serverClock follows the Date of the API server's answers. A Lease lasts seconds, and a laptop's clock can be off by more.
+// serverClock tracks the API server's time from the Date header of its responses. The local clock is not good enough to tell
+// whether a Lease has expired: a Lease lasts only seconds, and a laptop's clock can be off by more.
 type serverClock struct{ offset atomic.Int64 }
 
 func (c *serverClock) readDates(next http.RoundTripper) http.RoundTripper { return dateReader{c, next} }

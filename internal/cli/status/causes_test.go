@@ -9,7 +9,7 @@ import (
 
 const (
 	podIsReady = `{conditions: [{type: Ready, status: "True"}]}`
-	// podLostItsMachine is what the node controller makes of a pod that was ready.
+	// podLostItsMachine is the status that the node controller gives a ready pod when its Node stops reporting.
 	podLostItsMachine = `{conditions: [{type: Ready, status: "False"}, {type: ContainersReady, status: "True"}]}`
 	podIsStarting     = `{conditions: [{type: Ready, status: "False"}, {type: ContainersReady, status: "False"}]}`
 	nodeIsSilent      = `{status: {conditions: [{type: Ready, status: Unknown, lastTransitionTime: "2026-01-01T11:58:00Z"}]}}`
@@ -19,8 +19,8 @@ const (
 	inKafka = " -n kafka"
 )
 
-// scene is a cluster that Sluice runs. Broker 0 and controller 1 are on Node worker-1, where they have local volumes, and
-// broker 2 is elsewhere. Each layer is merged into the objects of the layers before it.
+// scene returns a fake Kubernetes with a Kafka that Sluice runs. Broker 0 and controller 1 are on Node worker-1, where they have
+// local volumes, and broker 2 is elsewhere. The layers of changes are merged into these objects in order.
 func scene(t *testing.T, layers ...changes) *fakeKubernetes {
 	t.Helper()
 	base := changes{
@@ -65,7 +65,8 @@ func forbid(resources ...string) func(Query) error {
 	}
 }
 
-// expectText compares wherever the lines are broken. A phrase after an exclamation mark must not appear.
+// expectText checks that the text of a report contains the phrases, ignoring line breaks. A phrase that begins with an
+// exclamation mark must not appear.
 func expectText(t *testing.T, r *Report, phrases ...string) {
 	t.Helper()
 	text := strings.Join(strings.Fields(strings.ReplaceAll(r.text(now), "\\\n", "")), " ")
@@ -92,7 +93,7 @@ func TestPodsThatAreDownHaveOneRowForEachCause(t *testing.T) {
 	for name, test := range map[string]struct {
 		layers    []changes
 		forbidden []string
-		// cause is the reason and the object; empty if there is none.
+		// cause is the expected reason and object, or empty if no cause is expected.
 		cause string
 		says  []string
 	}{
@@ -169,13 +170,13 @@ func TestLostMachineIsNamedBesideTheScaleDownThatWaitsForIt(t *testing.T) {
 	expectText(t, r, "NOT READY", "Node/worker-1", "broker 0 is down", "broker 2 has replicas", "!describe pod", "!cannot be evicted")
 }
 
-func TestUnreachableKafkaIsLeftOutOnlyIfThePodsExplainIt(t *testing.T) {
+func TestKafkaUnreachableWarningIsHiddenOnlyIfMissingPodsExplainIt(t *testing.T) {
 	kafka := `{status: {conditions: [{type: Ready, status: "False", reason: PodsNotReady}, {type: Warning, status: "True", reason: KafkaUnreachable, message: no answer}]}}`
 	expectText(t, scene(t, changes{"kafka": kafka, "pod1": ""}).report(t), "!no answer")
 	expectText(t, scene(t, changes{"kafka": kafka, "pod0": ""}).report(t), "no answer")
 }
 
-func TestMachineOfTheOperatorIsNamed(t *testing.T) {
+func TestStatusNamesTheFailedNodeOfTheOperator(t *testing.T) {
 	pod := func(name, node, status string) string {
 		return `{apiVersion: v1, kind: Pod, metadata: {name: ` + name + `, namespace: sluice, labels: {app: sluice}}, spec: {nodeName: ` + node + `}, status: ` + status + `}`
 	}
@@ -186,7 +187,7 @@ func TestMachineOfTheOperatorIsNamed(t *testing.T) {
 	expectText(t, scene(t, lost, changes{"b": pod("sluice-b", "worker-2", podIsReady)}).report(t), "running:", "Node/worker-1", "pod sluice-a", "!delete")
 }
 
-func TestKafkaIsNotCalledReadyWhileTheOperatorIsDown(t *testing.T) {
+func TestKafkaIsNotReportedAsReadyWhileTheOperatorIsDown(t *testing.T) {
 	down := changes{"lease": expiredLease}
 	expectText(t, scene(t).report(t), "run by Sluice, ready")
 	expectText(t, scene(t, down).report(t), "not known to be ready")
@@ -199,7 +200,7 @@ func TestKafkaIsNotCalledReadyWhileTheOperatorIsDown(t *testing.T) {
 	expectText(t, k.report(t), "not known to be ready", "list pods in namespace kafka", "!(missing)")
 }
 
-func TestNextStepLeadsToTheObjectThatBlocks(t *testing.T) {
+func TestNextStepNamesTheObjectThatBlocksTheKafka(t *testing.T) {
 	conditions := func(reason, message, warning string) string {
 		return `{status: {conditions: [{type: Ready, status: "False", reason: ` + reason + `, message: '` + message + `'},
 			{type: Warning, status: "True", reason: ` + warning + `, message: the warning}]}}`
@@ -249,7 +250,7 @@ func TestNextStepLeadsToTheObjectThatBlocks(t *testing.T) {
 	}
 }
 
-func TestWebhooksAreNotSaidToBeReachable(t *testing.T) {
+func TestStatusSuggestsAWebhookTestInsteadOfClaimingThatWebhooksAreReachable(t *testing.T) {
 	expectText(t, scene(t).report(t), "not called", "kubectl label kafka shop -n kafka webhook-test=1 --dry-run=server")
 	for _, passesWithoutAnAnswer := range []changes{
 		{"namespace": `{metadata: {labels: {sluice.dev/admission: disabled}}}`},
@@ -259,7 +260,7 @@ func TestWebhooksAreNotSaidToBeReachable(t *testing.T) {
 	}
 }
 
-func TestUserOfOneNamespaceIsToldOfTheSmallRole(t *testing.T) {
+func TestUserLimitedToOneNamespaceIsToldWhichRoleToRequest(t *testing.T) {
 	k := scene(t)
 	k.refuse = func(q Query) error { return map[bool]error{true: ErrForbidden}[q.Namespace != "kafka"] }
 	expectText(t, k.report(t), "Role sluice-status", "list deployments in namespace sluice", "!--operator-namespace", "!deployments in this Kubernetes cluster")

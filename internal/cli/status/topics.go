@@ -9,15 +9,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// addTopics lists the topics that have failed before those that only wait for their turn.
+// addTopics counts the KafkaTopics by state, and lists those that are not ready. Failed topics come before pending topics.
 func (c *cluster) addTopics(r *Cluster) {
 	if !c.topicsWereRead {
 		return
 	}
 	r.Topics = &Topics{Total: len(c.topics)}
 	var pending []Item
-	// An operator reports on the topics of an external cluster, although they have no Kafka.
-	isUnclaimed := !slices.ContainsFunc(c.topics, topicplan.HasReport)
+	// If no KafkaTopic has a status, no operator manages them. The KafkaTopics of an external cluster have no Kafka either, but
+	// they do get a status.
+	noneReconciled := !slices.ContainsFunc(c.topics, topicplan.HasReport)
 	for _, t := range c.topics {
 		condition, hasFailed := unreadyCondition(t.Status.Conditions)
 		object := apiv1.KindKafkaTopic + "/" + t.Name
@@ -28,7 +29,7 @@ func (c *cluster) addTopics(r *Cluster) {
 			r.Topics.Paused++
 		case state == topicplan.StateUnmanaged:
 			r.Topics.Unmanaged++
-		case c.hasNoKafka() && state != topicplan.StateDeleting && (condition.Reason == apiv1.ReasonKafkaNotFound || isUnclaimed):
+		case c.hasNoKafka() && state != topicplan.StateDeleting && (condition.Reason == apiv1.ReasonKafkaNotFound || noneReconciled):
 			item := c.mislabeled(apiv1.KindKafkaTopic, t, t.Status.TopicID == "")
 			if !hasFailed {
 				item.Reason = "Pending"
@@ -40,13 +41,13 @@ func (c *cluster) addTopics(r *Cluster) {
 			item.Object = object
 			item.Next = c.nextForTopic(t, item.Reason)
 			if t.DeletionTimestamp != nil {
-				deleting := c.deleting(apiv1.KindKafkaTopic, t)
+				deleting := c.deletionItem(apiv1.KindKafkaTopic, t)
 				item.Message = deleting.Message + ": " + item.Message
 				item.Next = append(item.Next, deleting.Next...)
 			}
 			r.Topics.NotReady = append(r.Topics.NotReady, item)
 		case state == topicplan.StateDeleting:
-			pending = append(pending, c.deleting(apiv1.KindKafkaTopic, t))
+			pending = append(pending, c.deletionItem(apiv1.KindKafkaTopic, t))
 		default:
 			pending = append(pending, Item{Reason: "Pending", Object: object, Message: "its last change has not been applied yet"})
 		}
@@ -89,7 +90,7 @@ func (c *cluster) nextForTopic(t *apiv1.KafkaTopic, reason string) []Step {
 
 func (c *cluster) nextForPendingTopics() []Step {
 	switch {
-	case c.Kafka == nil || c.isOperatorDown() || c.topicOperator() == effective.Strimzi || c.lacks(topicController):
+	case c.Kafka == nil || c.isOperatorDown() || c.topicOperator() == effective.Strimzi || c.lacksController(topicController):
 		return nil
 	case c.topicOperator() == effective.Sluice:
 		return []Step{c.step("If this lasts, read the Events of the Kafka:", "get", "events", "", "--field-selector", "involvedObject.name="+c.name)}

@@ -17,7 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-// watching returns a view of topics with 20 partitions each, while a group replays one more on broker 1.
+// watching returns a view of a cluster whose topics have 20 partitions each, while a consumer group replays an additional topic
+// from broker 1.
 func watching(t testing.TB, topics int, replayer string) (*view, sample) {
 	t.Helper()
 	clock := clocktesting.NewFakeClock(time.Now())
@@ -44,7 +45,7 @@ func watching(t testing.TB, topics int, replayer string) (*view, sample) {
 
 var namedKeys = map[string]rune{"enter": tea.KeyEnter, "esc": tea.KeyEscape, "tab": tea.KeyTab, "backspace": tea.KeyBackspace, "pgdown": tea.KeyPgDown}
 
-// after returns the screen after some keys.
+// after presses the keys, and returns the resulting screen.
 func (v *view) after(keys string) string {
 	for key := range strings.FieldsSeq(keys) {
 		press := tea.KeyPressMsg{Code: namedKeys[key]}
@@ -56,7 +57,7 @@ func (v *view) after(keys string) string {
 	return v.View().Content
 }
 
-func TestKeysLeadToTheCause(t *testing.T) {
+func TestKeysNavigateToTheExpectedRowInTheLiveView(t *testing.T) {
 	for keys, want := range map[string]string{
 		"": "1", "enter": "backfill", "enter j": "app-28", "enter enter": "backfill-1@127.0.0.1", "enter esc": "1",
 		"3": "archive", "3 s s": "topic-29", "3 G": "topic-0", "4 / C - 7 enter": "topic-7-0", "5 / q esc": "backfill",
@@ -70,7 +71,7 @@ func TestKeysLeadToTheCause(t *testing.T) {
 	}
 }
 
-func TestEveryScreenFitsAndNamesStayText(t *testing.T) {
+func TestLiveViewAlwaysFitsTheTerminalAndEscapesNames(t *testing.T) {
 	r, keys := rand.New(rand.NewPCG(1, 2)), strings.Fields("enter enter esc esc esc tab backspace pgdown j k G s / ? 1 2 3 4 5 6")
 	_, latest := watching(t, 5, "\x1b[2J\n"+strings.Repeat("界", 100))
 	v := newView(Options{Topic: "archive"})

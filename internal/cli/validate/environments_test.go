@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// shopKafka needs as many brokers as its replication factor.
+// shopKafka returns a Kafka with the given default replication factor, which therefore needs that many brokers.
 func shopKafka(factor int) string {
 	return fmt.Sprintf(`---
 apiVersion: kafka.strimzi.io/v1
@@ -33,7 +33,7 @@ spec: {replicas: %d, roles: [broker, controller], storage: {type: persistent-cla
 `, name, replicas)
 }
 
-// shopOrders claims the topic orders.
+// shopOrders returns a KafkaTopic with the given name for the topic orders.
 func shopOrders(name string) string {
 	return fmt.Sprintf(`---
 apiVersion: kafka.strimzi.io/v1
@@ -57,7 +57,7 @@ func placesOfMessages(t *testing.T, req validate.Request) (places []string, mess
 	return slices.Compact(places), report.Messages
 }
 
-func TestEnvironmentsDoNotMix(t *testing.T) {
+func TestManifestsOfDifferentEnvironmentsAreNotCheckedTogether(t *testing.T) {
 	t.Parallel()
 	type files = map[string]string
 	small, large, one, three := shopKafka(1), shopKafka(3), shopPool("nodes", 1), shopPool("nodes", 3)
@@ -128,7 +128,7 @@ func TestEnvironmentsDoNotMix(t *testing.T) {
 	}
 }
 
-func TestUpdatesStayInTheirEnvironment(t *testing.T) {
+func TestManifestIsComparedOnlyWithOldFilesOfItsEnvironment(t *testing.T) {
 	t.Parallel()
 	big := shopPool("nodes", 3)
 	shrunk := strings.Replace(big, "10Gi", "1Gi", 1)
@@ -161,7 +161,7 @@ func TestUpdatesStayInTheirEnvironment(t *testing.T) {
 	}
 }
 
-func TestObjectTwiceInOneFile(t *testing.T) {
+func TestObjectDefinedTwiceInOneFileCausesAWarning(t *testing.T) {
 	t.Parallel()
 	a := shopOrders("a")
 	generated := strings.Replace(a, "name: a", "generateName: a-", 1)

@@ -33,7 +33,7 @@ func headOf(kind string) string {
 	return strings.NewReplacer("KafkaTopic", kind, "orders", name).Replace(topicHead)
 }
 
-// gapSorts are the ways in which a manifest can be less than a whole object. Rest follows the head of the object.
+// gapSorts are the ways in which a manifest can be incomplete. In each, rest is the text that follows the head of the object.
 var gapSorts = map[string]struct {
 	file, rest, countedAs string
 	beside                repository
@@ -50,7 +50,7 @@ var gapSorts = map[string]struct {
 	"a template":              {file: "t/p.yaml", rest: "spec:\n  {{- toYaml .Values.spec | nindent 2 }}\n", countedAs: "template"},
 }
 
-func TestEveryKindIsCheckedWithEverySortOfGap(t *testing.T) {
+func TestEveryKindCanBeCheckedAsAnIncompleteManifest(t *testing.T) {
 	t.Parallel()
 	whole := repository{}
 	for kind, text := range wholeObjects {
@@ -89,7 +89,7 @@ func wantNoErrorIn(t *testing.T, report *validate.Report, file string) {
 	}
 }
 
-func TestAssertionDoesNotHideTheObjectThatItDescribes(t *testing.T) {
+func TestKuttlAssertionDoesNotHideTheObjectThatItDescribes(t *testing.T) {
 	t.Parallel()
 	report := repository{
 		"kafka.yaml": wholeKafka, "pool.yaml": strings.Replace(wholePool, "replicas: 3", "replicas: 1", 1),

@@ -22,7 +22,7 @@ const (
 	ruleControllersChanged = "kafka-controllers-changed"
 )
 
-// kafkaName returns the name of the Kafka that a manifest is, or belongs to.
+// kafkaName returns the name of a Kafka manifest, or the name of the Kafka that another manifest belongs to.
 func (m *manifest) kafkaName() string {
 	if m.kind == apiv1.KindKafka {
 		return m.name
@@ -50,14 +50,15 @@ func (r *removals) oldCluster(m *manifest, path string) (related rule.Related) {
 	return related
 }
 
-// howOrRenamed names a new manifest of the same kind that has taken the place of a removed one.
-func (r *removals) howOrRenamed(removed removal) string {
+// describeRemovalOrRename is like describe, but if a new manifest of the same kind has replaced the removed manifest in its file,
+// it names the replacement.
+func (r *removals) describeRemovalOrRename(removed removal) string {
 	for _, m := range r.added {
 		if m.kind == removed.kind && m.name != removed.name && m.file == removed.successor && removed.droppedBy == "" {
 			return "is replaced by " + m.name + ", which starts with empty disks"
 		}
 	}
-	return removed.how()
+	return removed.describe()
 }
 
 func (r *removals) checkKafka(removed removal, kafka *apiv1.Kafka) []rule.Finding {
@@ -67,11 +68,11 @@ func (r *removals) checkKafka(removed removal, kafka *apiv1.Kafka) []rule.Findin
 	}
 	disks := "it has no node pools among the files, so check whether its storage has deleteClaim: true"
 	if len(related.Pools) > 0 {
-		disks = fateOfDisks(related.Pools)
+		disks = describeDiskDeletion(related.Pools)
 	}
 	return []rule.Finding{{
 		Rule: ruleKafkaRemoved, Path: field.NewPath("metadata", "name"), Value: kafka.Name,
-		Message: fmt.Sprintf("the manifest %s: pruning the resource stops the whole cluster, and %s", r.howOrRenamed(removed), disks),
+		Message: fmt.Sprintf("the manifest %s: pruning the resource stops the whole cluster, and %s", r.describeRemovalOrRename(removed), disks),
 	}}
 }
 
@@ -94,12 +95,12 @@ func (r *removals) checkPool(removed removal, pool *apiv1.KafkaNodePool) []rule.
 	}
 	return []rule.Finding{{
 		Rule: rulePoolRemoved, Path: field.NewPath("metadata", "name"), Value: pool.Name,
-		Message: fmt.Sprintf("the manifest %s: pruning the resource stops its nodes, and %s%s", r.howOrRenamed(removed), fateOfDisks([]apiv1.KafkaNodePool{*pool}), advice),
+		Message: fmt.Sprintf("the manifest %s: pruning the resource stops its nodes, and %s%s", r.describeRemovalOrRename(removed), describeDiskDeletion([]apiv1.KafkaNodePool{*pool}), advice),
 	}}
 }
 
-// fateOfDisks says whether the disks of pools are deleted with them.
-func fateOfDisks(pools []apiv1.KafkaNodePool) string {
+// describeDiskDeletion describes whether deleting the node pools also deletes their disks.
+func describeDiskDeletion(pools []apiv1.KafkaNodePool) string {
 	var deleted []string
 	cause := "ephemeral storage"
 	for i := range pools {
@@ -118,8 +119,9 @@ func fateOfDisks(pools []apiv1.KafkaNodePool) string {
 	return fmt.Sprintf("the disks of %s are deleted with all their records (%s)", words.Named("KafkaNodePool", deleted, words.Few), cause)
 }
 
-// controllerMessages warns once for each cluster whose controllers change. Without a status, the rule of admission cannot tell
-// that the cluster runs, but the old files show it. The removal of a whole cluster has its own warning.
+// controllerMessages returns one warning for each cluster whose set of controllers changes. The admission rule for this needs the
+// Kafka's status to know that the cluster is running, but here the old files are evidence enough. The removal of a whole cluster
+// has its own warning.
 func (r *removals) controllerMessages() (messages []Message) {
 	said := map[string]bool{}
 	for _, m := range r.newPools() {

@@ -24,7 +24,7 @@ func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req 
 	if refusals := removed.refusedDeletion(related); len(refusals) > 0 {
 		return refusals
 	}
-	what, advice := removed.how(), ""
+	what, advice := removed.describe(), ""
 	for _, other := range r.byTopic[t.EffectiveName()] {
 		switch {
 		case other.name == t.Name, other.clusterName() != removed.clusterName() || !sameNamespace(removed.manifest, other) || !r.together(removed.successor, other.file):
@@ -41,7 +41,7 @@ func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req 
 	switch operator := related.TopicOperator(); {
 	case !t.Managed() && operator != effective.Sluice:
 		advice += fmt.Sprintf(`, because Strimzi's Topic Operator accepts %s: "false" only in lowercase`, apiv1.AnnotationManaged)
-	case !topicplan.OutlivesResource(t) && (!protected || what != removed.how()):
+	case !topicplan.OutlivesResource(t) && (!protected || what != removed.describe()):
 	case operator != effective.Strimzi:
 		return nil
 	default:
@@ -53,7 +53,7 @@ func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req 
 	}}
 }
 
-// related looks for the Kafka and for other resources of the topic among the new files.
+// related finds, among the new files, the Kafka of a removed topic and the other KafkaTopics for the same topic.
 func (r removal) related(t *apiv1.KafkaTopic, s *set, req Request) rule.Related {
 	s.places.file(r.successor)
 	l := &lookup{set: s, from: &manifest{key: r.key, file: r.successor}, external: req.ExternalClusters}
@@ -62,7 +62,7 @@ func (r removal) related(t *apiv1.KafkaTopic, s *set, req Request) rule.Related 
 	return related
 }
 
-// deletedWithResource reports whether the topic is deleted, or may be, if its resource is.
+// deletedWithResource reports whether deleting a KafkaTopic may also delete the topic in Kafka.
 func deletedWithResource(t *apiv1.KafkaTopic, operator effective.Operator) bool {
 	return effective.MayBeManaged(t) && (operator == effective.Strimzi || !topicplan.OutlivesResource(t))
 }
