@@ -288,7 +288,9 @@ func (c *Client) askForBrokers(ctx context.Context, broker int32) error {
 func (c *Client) listBrokers(ctx context.Context) error {
 	s := c.toCluster()
 	s.quiet = true
-	_, err := firstAnswer(ctx, func(ctx context.Context, _ int) (kmsg.Response, error) { return s.Request(ctx, brokersOnly()) })
+	_, err := observed.FirstAnswer(ctx, patience, maxWaiting, func(ctx context.Context, _ int) (kmsg.Response, error) {
+		return s.Request(ctx, brokersOnly())
+	})
 	return err
 }
 

@@ -78,6 +78,15 @@ func List[T any](items []T, limit int) string {
 	return Join(items[:limit], ", ") + " and " + strconv.Itoa(len(items)-limit) + " more"
 }
 
+// AtMost returns the first texts, followed by "and 3 more" if there are more than limit. It is for texts that the caller
+// joins with its own separator.
+func AtMost(texts []string, limit int) []string {
+	if len(texts) <= limit {
+		return texts
+	}
+	return append(texts[:limit:limit], "and "+strconv.Itoa(len(texts)-limit)+" more")
+}
+
 // Named returns a noun followed by a List: "topic a", or "topics a, b and 3 more".
 func Named[T any](noun string, items []T, limit int) string {
 	return plural(len(items), noun) + " " + List(items, limit)

@@ -63,21 +63,7 @@ func (c *impatient) retryDelay() time.Duration {
 // firstAnswer sends a request that any broker can answer, and returns the first response. Whenever retryDelay elapses without a
 // response, it sends the request again, up to three times in all. The client sends each attempt to the next broker.
 func firstAnswer[T any](ctx context.Context, retryDelay time.Duration, ask func(context.Context) (T, error)) (T, error) {
-	const attempts = 3
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	answers := make(chan observed.Value[T], attempts)
-	for asked := 0; ; asked++ {
-		if asked < attempts {
-			go func() { answers <- observed.From(ask(ctx)) }()
-		}
-		select {
-		case answer := <-answers:
-			value, _ := answer.Get()
-			return value, answer.Err()
-		case <-time.After(retryDelay):
-		}
-	}
+	return observed.FirstAnswer(ctx, retryDelay, 3, func(ctx context.Context, _ int) (T, error) { return ask(ctx) })
 }
 
 // EndOffsets implements traffic.Kafka. It fails immediately for an unresponsive broker. That is enough to skip the broker,

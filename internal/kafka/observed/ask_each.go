@@ -1,7 +1,9 @@
 package observed
 
 import (
+	"context"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -27,4 +29,25 @@ func AskEach[B comparable, A any](brokers []B, ask func(B) A) map[B]A {
 	}
 	_ = group.Wait() // none of them fails
 	return answers
+}
+
+// FirstAnswer hedges a small read that any broker can answer. Whenever patience elapses without a result, it starts another
+// attempt, up to maxAttempts, and it returns the first result. This avoids waiting for a timeout when a frozen broker accepts
+// the connection, or when a broker that is cut off from the controllers holds a forwarded request. ask receives the number of
+// the attempt, and is called concurrently.
+func FirstAnswer[T any](ctx context.Context, patience time.Duration, maxAttempts int, ask func(ctx context.Context, attempt int) (T, error)) (T, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	answers := make(chan Value[T], maxAttempts)
+	for attempt := 0; ; attempt++ {
+		if attempt < maxAttempts {
+			go func() { answers <- From(ask(ctx, attempt)) }()
+		}
+		select {
+		case answer := <-answers:
+			value, _ := answer.Get()
+			return value, answer.Err()
+		case <-time.After(patience):
+		}
+	}
 }

@@ -1,3 +1,3 @@
-// Package metrics defines Sluice's metrics. All names begin with sluice_. The values of every label except the
-// cluster's name are from a fixed set; topic names are never labels.
+// Package metrics defines Sluice's metrics. All names begin with sluice_. The number of series does not grow with the number
+// of topics: only the traffic of the ten busiest partitions has a topic's name as a label.
 package metrics

@@ -9,6 +9,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 const (
@@ -249,10 +250,7 @@ type unreadyBrokers struct {
 // String lists the reasons for the first few brokers.
 func (n unreadyBrokers) String() string {
 	const few = 5
-	if len(n.reasons) > few {
-		return fmt.Sprintf("%s, and %d more", strings.Join(n.reasons[:few], ", "), len(n.reasons)-few)
-	}
-	return strings.Join(n.reasons, ", ")
+	return strings.Join(words.AtMost(n.reasons, few), ", ")
 }
 
 func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, before Waiting) unreadyBrokers {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Answer says whether a goal is met. Only Met is a success.
@@ -98,7 +100,7 @@ func (f *findings) warn(format string, args ...any) {
 const maxNamed = 5
 
 func (f *findings) verdict() Verdict {
-	v := Verdict{Answer: Met, Obstacles: truncateReasons(f.obstacles), Warnings: truncateReasons(f.warnings)}
+	v := Verdict{Answer: Met, Obstacles: words.AtMost(f.obstacles, maxNamed), Warnings: words.AtMost(f.warnings, maxNamed)}
 	switch {
 	case len(f.unmet) > 0:
 		v.Answer = NotMet
@@ -108,14 +110,7 @@ func (f *findings) verdict() Verdict {
 		return v
 	}
 	others := slices.DeleteFunc(slices.Concat(f.unmet, f.unverified), func(why string) bool { return slices.Contains(f.obstacles, why) })
-	v.Why = strings.Join(truncateReasons(slices.Concat(f.obstacles, others)), "; ")
+	v.Why = strings.Join(words.AtMost(slices.Concat(f.obstacles, others), maxNamed), "; ")
 	v.Settling = !f.final
 	return v
-}
-
-func truncateReasons(all []string) []string {
-	if len(all) <= maxNamed {
-		return all
-	}
-	return append(all[:maxNamed:maxNamed], fmt.Sprintf("and %d more", len(all)-maxNamed))
 }

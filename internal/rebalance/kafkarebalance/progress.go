@@ -72,13 +72,10 @@ func stalledFirst(waits []executor.Wait) []executor.Wait {
 func Waits(p executor.Progress) string {
 	const few = 3
 	var texts []string
-	for _, w := range stalledFirst(p.Waits)[:min(few, len(p.Waits))] {
+	for _, w := range stalledFirst(p.Waits) {
 		texts = append(texts, w.Message)
 	}
-	if more := len(p.Waits) - few; more > 0 {
-		texts = append(texts, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(texts, "; ")
+	return strings.Join(words.AtMost(texts, few), "; ")
 }
 
 // describeSkipped says what is left out of a run.
