@@ -74,6 +74,10 @@ func writeCommand(b *strings.Builder, cmd *cobra.Command) {
 	}
 	fmt.Fprintf(b, "\nUsage: `%s`\n", cmd.UseLine())
 	writeExamples(b, cmd.Example)
+	if cmd.Name() == "operator" {
+		b.WriteString("\n[Configuration](configuration.md) lists the flags, with their environment variables and chart values.\n")
+		return
+	}
 	writeFlagTables(b, cmd)
 }
 

@@ -57,7 +57,7 @@ var (
 	}
 )
 
-// sourcePackage has the nodes of a package without its imports, and its strings by the names of their constants.
+// sourcePackage holds a package's syntax nodes, except for imports, and its string constants by name.
 type sourcePackage struct {
 	nodes     []ast.Node
 	constants map[string]string
@@ -97,7 +97,7 @@ func (p sourcePackage) keys() sets.Set[string] {
 	return keys
 }
 
-// value evaluates literals, constants and their sums. It returns the name of a library's key that libraryKeys lacks.
+// value evaluates literals, constants and their sums. For a library's constant that libraryKeys lacks, it returns the name.
 func (p sourcePackage) value(node ast.Node) (string, bool) {
 	switch n := node.(type) {
 	case *ast.BasicLit:

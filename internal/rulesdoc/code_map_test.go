@@ -10,7 +10,7 @@ import (
 
 const contributing = "CONTRIBUTING.md"
 
-// codeMap returns the rows of the product: a folder, and a description in which each word in backticks is a package below it.
+// codeMap returns the product's rows of the code map. Each row has a folder, and a description that names its packages in backticks.
 func codeMap(t *testing.T) [][]string {
 	t.Helper()
 	_, section, _ := strings.Cut(read(t, contributing), "\n## Where to find what in the code\n")

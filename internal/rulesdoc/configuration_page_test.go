@@ -52,7 +52,7 @@ func TestConfigurationPageNamesTheChartValueOfEveryFlag(t *testing.T) {
 		if flag == nil {
 			continue
 		}
-		// A block that has only this flag decides about it, too.
+		// If the flag is alone in an if or with block, the values in that condition also control the flag.
 		if regexp.MustCompile(`\{\{- (if|with) `).MatchString(lines[i-1]) && strings.Contains(lines[i+1], "{{- end") {
 			line += lines[i-1]
 		}

@@ -21,27 +21,27 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// example is the YAML file of a rule. Each of its documents begins with a comment that
-// says what it is. Several documents can have the same comment:
+// example is the parsed example file of a rule. Each YAML document in the file begins with a comment that
+// names the role of the document. Several documents can have the same comment:
 //
 //	policies          the policies of the organization
-//	existing          another object, which exists already
+//	existing          another object that already exists
 //	before            the object before the update
 //	refused           the object that the rule refuses
 //	refused deletion  the object that the rule refuses to delete
-//	warned            the object that the rule warns of
+//	warned            the object that the rule warns about
 //	refused without cert-manager
 //	                  the object that the rule refuses if cert-manager is not installed
 //	fixed             the object after the fix
 //	written           the object of a common mistake
 //
-// What does not matter is left out; see complete.
+// Examples omit the fields that do not matter to the rule, and the method complete adds the required ones.
 type example struct {
 	rule, policies   string
 	existing, before string
-	// kind is that of the deleted object.
+	// kind is the kind of the deleted object.
 	kind string
-	// wrong is the object that is refused or warned of.
+	// wrong is the object that the rule refuses or warns about.
 	wrong, fixed      string
 	refused, deletion bool
 	// noCertManager reports that cert-manager is not installed.
@@ -83,7 +83,7 @@ func parse(d rule.Description) (example, error) {
 	return e, nil
 }
 
-// add appends a document to others of its sort.
+// add appends a document to a string of YAML documents.
 func add(to *string, document string) {
 	if *to != "" {
 		*to += "---\n"
@@ -91,8 +91,8 @@ func add(to *string, document string) {
 	*to += document
 }
 
-// complete adds what an example leaves out: the version of the API, a name and, except
-// in examples about that, the label with the name of the cluster.
+// complete adds the fields that examples omit: apiVersion, the name and the cluster label. It does not add the
+// label if the rule is about a missing label.
 func (e example) complete(text string) (map[string]any, error) {
 	var o map[string]any
 	if err := yaml.UnmarshalStrict([]byte(text), &o); err != nil {
@@ -121,7 +121,7 @@ func (e example) complete(text string) (map[string]any, error) {
 	return o, nil
 }
 
-// documents completes each of several documents, and returns them as YAML.
+// documents splits the text into YAML documents, and completes each document.
 func (e example) documents(text string) ([][]byte, error) {
 	var all [][]byte
 	for part := range strings.SplitSeq(text, "---\n") {
@@ -141,14 +141,13 @@ func (e example) documents(text string) ([][]byte, error) {
 	return all, nil
 }
 
-// Names of the files that the parts of an example are validated as.
+// The parts of an example are validated as files with these names.
 const (
 	existingFile = "existing.yaml"
 	exampleFile  = "example.yaml"
 )
 
-// validate returns the messages for an object of the example, which is the wrong or the
-// fixed one.
+// validate returns the messages for the given object, which is either e.wrong or e.fixed.
 func (e example) validate(ctx context.Context, object string, opts rule.Options) ([]validate.Message, error) {
 	if e.deletion {
 		return e.validateDeletion(object)
@@ -185,7 +184,7 @@ func (e example) validate(ctx context.Context, object string, opts rule.Options)
 	}
 	var messages []validate.Message
 	for _, m := range report.Messages {
-		// Examples leave out the fields that do not matter, also required ones.
+		// Examples leave out the fields that do not matter, even if the schema requires them.
 		if m.File == exampleFile && (m.Rule != "field-required" || e.rule == m.Rule) {
 			messages = append(messages, m)
 		}
@@ -193,8 +192,8 @@ func (e example) validate(ctx context.Context, object string, opts rule.Options)
 	return messages, nil
 }
 
-// validateDeletion validates a deletion as the webhook does. The object replaces that of the same kind in the example,
-// so a fix can change the deleted object or another one.
+// validateDeletion validates a deletion as the webhook does. The given object replaces the example's object of the
+// same kind, so a fix can change either the deleted object or a related object.
 func (e example) validateDeletion(object string) ([]validate.Message, error) {
 	documents, err := e.documents(e.existing + "---\n" + e.wrong + "---\n" + object)
 	if err != nil {
@@ -220,7 +219,7 @@ func (e example) validateDeletion(object string) ([]validate.Message, error) {
 	return messages, nil
 }
 
-// addRelated decodes a document, and makes it the related object of its kind.
+// addRelated decodes a document, and stores the object in the field of related for its kind.
 func addRelated(related *rule.Related, raw []byte) (kind string, object metav1.Object, err error) {
 	metadata := &metav1.PartialObjectMetadata{}
 	if err := yaml.Unmarshal(raw, metadata); err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// allRules returns the admission rules and those that only sluice validate has, sorted by name.
+// allRules returns the admission rules and the rules that only sluice validate has, sorted by name.
 func allRules() []rule.Description {
 	all := slices.Concat(validation.Rules(), validate.OwnRules())
 	slices.SortFunc(all, func(a, b rule.Description) int { return cmp.Compare(a.Name, b.Name) })
@@ -54,7 +54,7 @@ func Explain(ctx context.Context, name string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		return forTerminal(e.section(), addressOf(d)), nil
+		return forTerminal(e.section(scope(d)), addressOf(d)), nil
 	}
 	if similar := similarNames(name); len(similar) > 0 {
 		return "", fmt.Errorf("unknown rule %s: did you mean %s?", words.Quote(name), words.OneOf(similar))
@@ -62,7 +62,7 @@ func Explain(ctx context.Context, name string) (string, error) {
 	return "", fmt.Errorf("unknown rule %s: run this command without an argument to list the rules of this Sluice version", words.Quote(name))
 }
 
-// similarNames returns the closest names that are a few edits away from what was written, or that contain it.
+// similarNames returns the rule names that contain the written name or are a few edits away from it, closest first.
 func similarNames(written string) []string {
 	const maxEdits, maxNames = 3, 5
 	written = words.CutEnd(written, words.PageWidth)

@@ -14,9 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// mistake is something that people really wrote. Its file begins with comments that say
-// what, in Markdown, and where somebody asked about it. The rest is like an example, with
-// the object under "# written".
+// mistake is a faulty manifest that someone really wrote. Its file begins with comments that describe the mistake in
+// Markdown and say where it was reported. The rest has the format of an example, with the object under "# written".
 type mistake struct {
 	example
 	what string
@@ -49,7 +48,7 @@ func readMistakes() ([]mistake, error) {
 	return all, nil
 }
 
-// answers are the refusals and warnings that the object gets.
+// answers returns the refusals and warnings for the faulty manifest.
 func (m mistake) answers(ctx context.Context) ([]validate.Message, error) {
 	said, err := m.validate(ctx, m.wrong, rule.Options{})
 	return slices.DeleteFunc(said, func(s validate.Message) bool { return s.Severity == validate.Note }), err

@@ -2,7 +2,7 @@ package rulesdoc
 
 import "testing"
 
-func TestMistakesAreAnswered(t *testing.T) {
+func TestEveryCommonMistakeGetsARefusalOrWarning(t *testing.T) {
 	t.Parallel()
 	all, err := readMistakes()
 	if err != nil {

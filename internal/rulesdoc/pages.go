@@ -22,10 +22,10 @@ const overview = generated + `# Admission rules
 Sluice checks your resources when you create or update them, and [` + "`sluice validate`" + `](../guides/validate.md) applies the same rules to files
 and stored resources. To look up a rule, use the [index](#index-of-rules) or run ` + "`sluice explain RULE`" + `.
 
-The following pages show an example for each rule, with the resulting message and the fix.
+The following pages show an example for each rule, with the resulting message and the fix. A rule that covers several kinds is on only one page.
 
-| Page | Rules | What they check |
-| --- | --- | --- |
+| Rules for | What they check |
+| --- | --- |
 %s
 ## Refusals and warnings
 
@@ -44,14 +44,14 @@ An update is refused only for what it changes, so an existing mistake never bloc
 A refused update has the status 403 (Forbidden), and a refused creation or deletion has 422 (Invalid). Both list the fields and messages in
 ` + "`details.causes`" + `. Updates differ because tools answer 422 by [deleting the resource](../guides/data-loss.md#forced-applies) if you force them.
 
-Two settings change how strict the rules are. ` + "`--strict-config`" + ` turns some warnings into refusals, as the **Result** column of each page shows.
-[Warn-only mode](../guides/warn-only.md) turns refusals into warnings, except for the [rules that always refuse](rules/always-enforced.md).
+Two settings change how strict the rules are. ` + "`--strict-config`" + ` turns some warnings into refusals, as the [index](#index-of-rules) shows.
+[Warn-only mode](../guides/warn-only.md) turns refusals into warnings, except for the rules that the index marks with "always".
 
 ## Where the rules apply
 
-Most rules apply to all clusters. Some apply only to [clusters that Sluice runs](../guides/clusters.md), for example because they need to know
-which replicas each broker holds. The **Clusters** column shows where a rule applies, and the rule's section says what ` + "`sluice validate`" + ` needs
-to check it. A few more rules, such as the YAML syntax check, [exist only in the command](rules/validate.md).
+Unless its section says otherwise, a rule applies to all clusters, and ` + "`sluice validate`" + ` needs only the manifests to check it.
+Some rules apply only to [clusters that Sluice runs](../guides/clusters.md), for example because they need to know which replicas each broker holds.
+A few more rules, such as the YAML syntax check, [exist only in the command](rules/validate.md).
 
 Rules whose names begin with ` + "`join-`" + ` compare a Kafka with its node pools. Because you can apply these resources in any order, the rules warn instead of refusing until the Kafka is ready. ` + "`sluice validate`" + ` reports an error if the files contain both the Kafka and its node pools.
 
@@ -65,44 +65,47 @@ unless the rule depends on them.
 
 ## Index of rules
 
+| Rule | Kinds | Result |
+| --- | --- | --- |
 %s`
 
 // sample is the rule whose message the overview shows.
 const sample = "topic-partitions-shrink"
 
-// kinds in the order of the overview.
+// kinds lists the resource kinds in the order of the page of common mistakes.
 var kinds = []string{
 	apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaTopic, apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2,
 	apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser,
 }
 
-// Pages that are not about one kind.
+// The names of the pages that cover more than one kind.
 const (
+	clientsPage    = "clients"
 	volumesPage    = "volumes"
 	protectionPage = "protection"
 	validatePage   = "validate"
 )
 
-// about says what the rules of each page check.
-var about = map[string]string{
-	"kafka":             "broker configs, versions, listeners, certificates, authorization, pod templates",
-	"kafkanodepool":     "roles, storage, scaling down, deletion, pod templates",
-	"kafkatopic":        "names, duplicates, partitions, replicas, topic configs, data loss, your own policies",
-	"kafkarebalance":    "modes, brokers, throttles",
-	"kafkaconnect":      "authentication, configs, builds, plugins, resources, volumes",
-	"kafkamirrormaker2": "aliases, patterns, authentication, configs, resources, volumes",
-	"kafkaconnector":    "class, configs, annotations, whether a KafkaConnect runs the connector",
-	"kafkabridge":       "HTTP, authentication, configs, resources, volumes",
-	"kafkauser":         "names, passwords, ACLs, quotas",
-	volumesPage:         "names, paths and placeholders, in all kinds that have pods",
-	protectionPage:      "the deletion of a protected cluster, and of its PVCs, namespace and CRDs",
+// rulePages lists the pages of admission rules in the order of the overview, with what the rules on each page check.
+var rulePages = []struct{ name, title, about string }{
+	{"kafka", "Kafka resources", "broker configs, versions, listeners, certificates, authorization, pod templates"},
+	{"kafkanodepool", "KafkaNodePool resources", "roles, storage, scaling down, deletion, pod templates"},
+	{"kafkatopic", "KafkaTopic resources", "names, duplicates, partitions, replicas, topic configs, data loss, your own policies"},
+	{"kafkarebalance", "KafkaRebalance resources", "modes, brokers, throttles"},
+	{"kafkauser", "KafkaUser resources", "names, passwords, ACLs, quotas"},
+	{clientsPage, "Connect, MirrorMaker 2, connectors and bridges", "authentication, configs, builds, plugins, aliases, patterns, HTTP"},
+	{volumesPage, "volumes and mounts", "names, paths and placeholders, in all kinds that have pods"},
+	{protectionPage, "protected clusters", "the deletion of a protected cluster, and of its PVCs, namespace and CRDs"},
 }
 
-// entry is a rule with its example and the messages that it gives.
+// clientKinds lists the kinds whose rules are on clientsPage.
+var clientKinds = []string{apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaConnector, apiv1.KindKafkaBridge}
+
+// entry is a rule with its example and the messages that the example produces.
 type entry struct {
 	rule.Description
 	example
-	// page is the name of the page with the rule's section, without its ending.
+	// page is the name of the page with the rule's section, without the file extension.
 	page     string
 	messages []validate.Message
 	// strict reports that StrictConfig turns the warning into a refusal.
@@ -111,7 +114,7 @@ type entry struct {
 	resources, observed string
 }
 
-// Pages returns the generated pages by their paths below docs/reference.
+// Pages returns the generated pages, keyed by their paths below docs/reference.
 func Pages(ctx context.Context) (map[string][]byte, error) {
 	var entries []entry
 	var shown string
@@ -125,22 +128,14 @@ func Pages(ctx context.Context) (map[string][]byte, error) {
 		}
 		entries = append(entries, e)
 	}
-	var index bytes.Buffer
+	var contents bytes.Buffer
 	pages := map[string][]byte{}
-	for _, kind := range kinds {
-		name := strings.ToLower(kind)
-		of := func(e entry) bool { return slices.Contains(e.Kinds, kind) }
-		pages["rules/"+name+".md"] = page(fmt.Sprintf("Rules for %s resources", kind), name, entries, of)
-		indexRow(&index, kind, name, entries, of)
+	for _, p := range rulePages {
+		pages["rules/"+p.name+".md"] = page("Rules for "+p.title, p.name, entries)
+		fmt.Fprintf(&contents, "| [%s](rules/%s.md) | %s |\n", p.title, p.name, p.about)
 	}
-	for _, shared := range []struct{ name, title string }{{volumesPage, "Volumes and mounts"}, {protectionPage, "Protected clusters"}} {
-		of := func(e entry) bool { return e.page == shared.name }
-		pages["rules/"+shared.name+".md"] = page("Rules for "+strings.ToLower(shared.title), shared.name, entries, of)
-		indexRow(&index, shared.title, shared.name, entries, of)
-	}
-	pages["rules.md"] = fmt.Appendf(nil, overview, &index, shown, indexByName())
+	pages["rules.md"] = fmt.Appendf(nil, overview, &contents, shown, indexByName(entries))
 	pages["rules/"+validatePage+".md"] = validateOnlyPage()
-	pages["rules/always-enforced.md"] = alwaysEnforcedPage(entries)
 	mistakes, err := renderMistakes(ctx)
 	pages["common-mistakes.md"] = mistakes
 	return pages, err
@@ -156,6 +151,8 @@ func pageOf(d rule.Description) string {
 		return volumesPage
 	case slices.ContainsFunc(protection.Rules(), same):
 		return protectionPage
+	case slices.Contains(clientKinds, d.Kinds[0]):
+		return clientsPage
 	}
 	return strings.ToLower(d.Kinds[0])
 }
@@ -163,10 +160,15 @@ func pageOf(d rule.Description) string {
 // addressOf returns the link to a rule's section, relative to docs/reference/rules.
 func addressOf(d rule.Description) string { return pageOf(d) + ".md#" + d.Name }
 
-func indexByName() string {
+// indexByName returns the rows of the index, which also lists the rules that only sluice validate has.
+func indexByName(entries []entry) string {
 	var b strings.Builder
 	for _, d := range allRules() {
-		fmt.Fprintf(&b, "- [`%s`](rules/%s)\n", d.Name, addressOf(d))
+		covered, result := "files", "only in `sluice validate`"
+		if i := slices.IndexFunc(entries, func(e entry) bool { return e.Name == d.Name }); i >= 0 {
+			covered, result = strings.Join(d.Kinds, ", "), entries[i].result()
+		}
+		fmt.Fprintf(&b, "| [`%s`](rules/%s) | %s | %s |\n", d.Name, addressOf(d), covered, result)
 	}
 	return b.String()
 }
@@ -175,11 +177,12 @@ func validateOnlyPage() []byte {
 	b := bytes.NewBufferString("<!-- Written by make generate from internal/cli/validate; do not edit. -->\n\n" +
 		"# Rules for manifest files\n\n`sluice validate` checks these rules in addition to the [admission rules](../rules.md).\n")
 	for _, d := range validate.OwnRules() {
-		b.WriteString(validateSection(d))
+		fmt.Fprintf(b, "\n## %s\n\n%s\n", d.Name, d.Summary)
 	}
 	return b.Bytes()
 }
 
+// validateSection returns the text that sluice explain shows for a rule that only sluice validate has.
 func validateSection(d rule.Description) string {
 	return fmt.Sprintf("\n## %s\n\n%s\n\nOnly [`sluice validate`](../../guides/validate.md) checks this rule.\n", d.Name, d.Summary)
 }
@@ -205,53 +208,19 @@ func newEntry(ctx context.Context, d rule.Description) (entry, error) {
 	return e, err
 }
 
-// MessagesOfExample returns what a rule says about its example.
+// MessagesOfExample returns the messages that a rule produces for its own example.
 func MessagesOfExample(ctx context.Context, d rule.Description) ([]validate.Message, error) {
 	e, err := newEntry(ctx, d)
 	return e.messages, err
 }
 
-func indexRow(b *bytes.Buffer, title, name string, entries []entry, in func(entry) bool) {
-	rules := 0
-	for _, e := range entries {
-		if in(e) {
-			rules++
-		}
-	}
-	fmt.Fprintf(b, "| [%s](rules/%s.md) | %d | %s |\n", title, name, rules, about[name])
-}
-
-func alwaysEnforcedPage(entries []entry) []byte {
-	b := bytes.NewBufferString(generated + "# Rules that always refuse\n\n" +
-		"These rules protect data or other tenants, so they refuse requests even in [warn-only mode](../../guides/warn-only.md).\n\n" +
-		"| Rule | Reason |\n| --- | --- |\n")
-	for _, e := range entries {
-		if why := e.AlwaysEnforced; why != "" {
-			fmt.Fprintf(b, "| [`%[1]s`](%[2]s.md#%[1]s) | %[3]s |\n", e.Name, e.page, why)
-		}
-	}
-	return b.Bytes()
-}
-
-// page has a table of the rules that are in it, and a section for each that is not on
-// another page.
-func page(title, name string, entries []entry, in func(entry) bool) []byte {
+// page returns the page with the given name, which has a section for each of its rules.
+func page(title, name string, entries []entry) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s# %s\n\n[Admission rules](../rules.md) explains how to read this page.\n\n", generated, title)
-	b.WriteString("| Rule | Result | Clusters | Description |\n| --- | --- | --- | --- |\n")
-	for _, e := range entries {
-		if !in(e) {
-			continue
-		}
-		link := "#" + e.Name
-		if e.page != name {
-			link = e.page + ".md" + link
-		}
-		fmt.Fprintf(&b, "| [`%s`](%s) | %s | %s | %s |\n", e.Name, link, e.result(), clustersText[e.Clusters].cell, e.Summary)
-	}
+	fmt.Fprintf(&b, "%s# %s\n\n[Admission rules](../rules.md) explains how to read this page, and has the index of all rules.\n", generated, title)
 	for _, e := range entries {
 		if e.page == name {
-			b.WriteString(e.section())
+			b.WriteString(e.section(unusualScope(e.Description)))
 		}
 	}
 	return b.Bytes()
@@ -272,11 +241,12 @@ func (e entry) result() string {
 	return "warns"
 }
 
-func (e entry) section() string {
+// section describes the rule in Markdown. The paragraph where, which may be empty, says where the rule applies.
+func (e entry) section(where string) string {
 	b := &bytes.Buffer{}
-	fmt.Fprintf(b, "\n## %s\n\n%s\n\n%s\n", e.Name, e.Summary, scope(e.Description))
-	if len(e.Kinds) > 1 {
-		fmt.Fprintf(b, "\nThe rule covers these kinds: %s.\n", strings.Join(e.Kinds, ", "))
+	fmt.Fprintf(b, "\n## %s\n\n%s\n", e.Name, e.Summary)
+	if where != "" {
+		fmt.Fprintf(b, "\n%s\n", where)
 	}
 	if e.strict {
 		b.WriteString("\nWith `--strict-config`, the warning becomes a refusal.\n")
@@ -291,7 +261,7 @@ func (e entry) section() string {
 	block(b, "Existing resources", e.resources)
 	block(b, "Before the update", e.before)
 	switch {
-	case e.deletion && e.kind != protection.KindPod: // an annotation asks for the deletion of a pod
+	case e.deletion && e.kind != protection.KindPod: // the rule for pods refuses an annotation, not a deletion
 		block(b, "Sluice refuses to delete this resource", e.wrong)
 	case e.noCertManager:
 		block(b, "Without cert-manager, Sluice refuses this manifest", e.wrong)

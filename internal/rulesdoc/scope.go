@@ -1,12 +1,15 @@
 package rulesdoc
 
-import "github.com/sluice-kafka/sluice/internal/validation/rule"
+import (
+	"strings"
 
-// clustersText has the words for a sentence, and for the cell of a table.
-var clustersText = map[rule.Clusters]struct{ sentence, cell string }{
-	rule.AllClusters: {"in all clusters", "all"},
-	rule.OfSluice:    {"only in clusters that Sluice runs", "Sluice's"},
-	rule.OfStrimzi:   {"only in clusters that Sluice does not run", "Strimzi's"},
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var clustersText = map[rule.Clusters]string{
+	rule.AllClusters: "in all clusters",
+	rule.OfSluice:    "only in clusters that Sluice runs",
+	rule.OfStrimzi:   "only in clusters that Sluice does not run",
 }
 
 var offlineText = map[rule.Needs]string{
@@ -16,7 +19,27 @@ var offlineText = map[rule.Needs]string{
 	rule.NeedsDeletion:  "`sluice validate` checks only the deletion of topics, and needs `--old` for that.",
 }
 
-// scope says where a rule works.
+// scope says in which clusters the webhook checks a rule, what sluice validate needs to check it, and which kinds it covers.
 func scope(d rule.Description) string {
-	return "The admission webhook checks this rule " + clustersText[d.Clusters].sentence + ". " + offlineText[d.Needs]
+	text := webhookText(d) + " " + offlineText[d.Needs]
+	if len(d.Kinds) > 1 {
+		text += "\n\nThe rule covers these kinds: " + strings.Join(d.Kinds, ", ") + "."
+	}
+	return text
+}
+
+// unusualScope is the scope for the manual. It leaves out the defaults and the kinds, which the overview of the rules states once.
+func unusualScope(d rule.Description) string {
+	var sentences []string
+	if d.Clusters != rule.AllClusters {
+		sentences = append(sentences, webhookText(d))
+	}
+	if d.Needs != rule.NeedsManifests {
+		sentences = append(sentences, offlineText[d.Needs])
+	}
+	return strings.Join(sentences, " ")
+}
+
+func webhookText(d rule.Description) string {
+	return "The admission webhook checks this rule " + clustersText[d.Clusters] + "."
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// TestRulesWorkWhereTheirPagesSay tries the example of each rule in other places.
-func TestRulesWorkWhereTheirPagesSay(t *testing.T) {
+// TestRulesApplyOnlyInTheirDocumentedScope validates each rule's example in both kinds of cluster, and as files.
+func TestRulesApplyOnlyInTheirDocumentedScope(t *testing.T) {
 	t.Parallel()
 	for _, d := range validation.Rules() {
 		t.Run(d.Name, func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestRulesWorkWhereTheirPagesSay(t *testing.T) {
 				"files":                      {created, d.Needs == rule.NeedsManifests},
 			} {
 				if e.deletion && strings.HasPrefix(place, "files") {
-					continue // they have no deletions
+					continue // files cannot express a deletion
 				}
 				said, err := tc.example.validate(t.Context(), tc.example.wrong, rule.Options{})
 				found := slices.ContainsFunc(said, func(m validate.Message) bool { return m.Rule == d.Name })
@@ -53,7 +53,7 @@ func TestRulesWorkWhereTheirPagesSay(t *testing.T) {
 	}
 }
 
-// edited returns the example with each document changed; those for which edit returns false are left out.
+// edited returns the example with edit applied to each document. It drops the documents for which edit returns false.
 func (e example) edited(t *testing.T, edit func(*unstructured.Unstructured) bool) example {
 	t.Helper()
 	for _, text := range []*string{&e.existing, &e.before, &e.wrong} {
@@ -79,7 +79,7 @@ func (e example) edited(t *testing.T, edit func(*unstructured.Unstructured) bool
 	return e
 }
 
-// withoutState leaves only what users write.
+// withoutState removes the cluster state from the example, so that only what users write remains.
 func (e example) withoutState(t *testing.T) example {
 	t.Helper()
 	e.noCertManager = false
@@ -89,7 +89,7 @@ func (e example) withoutState(t *testing.T) example {
 	})
 }
 
-// runBy gives the cluster to Sluice, or to Strimzi. In that case, the facts become those of the monitor.
+// runBy makes Sluice or Strimzi run the cluster. For Strimzi, it marks the facts as written by the health monitor.
 func (e example) runBy(t *testing.T, sluice bool) example {
 	t.Helper()
 	if !slices.Contains(strings.Split(e.existing+e.wrong, "\n"), "kind: Kafka") {

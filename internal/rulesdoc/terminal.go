@@ -10,8 +10,9 @@ import (
 
 var markdownLink = regexp.MustCompile(`\[([^\[\]]+)\]\(([^)]+)\)`)
 
-// forTerminal converts a rule's section, in which each paragraph is one line. YAML is never wrapped, so that it can
-// be copied. The targets of links are listed at the end, after the section's own address.
+// forTerminal converts a rule's Markdown section, with one line per paragraph, to plain text.
+// YAML is never wrapped, so that it can be copied.
+// The targets of links are listed at the end, after the section's own address.
 func forTerminal(section, address string) string {
 	var page words.Page
 	targets := []string{address}
@@ -43,7 +44,7 @@ func forTerminal(section, address string) string {
 	return page.String()
 }
 
-// plain removes links, and turns code into quotations: values such as "." or "full" would get lost in a sentence.
+// plain removes links, and replaces backticks with quotes, without which a value such as "." would get lost in a sentence.
 func plain(markdown string) string {
 	return strings.ReplaceAll(markdownLink.ReplaceAllString(markdown, "$1"), "`", `"`)
 }

@@ -28,7 +28,7 @@ import (
 
 const otherDisksGuide = "docs/guides/other-disks.md"
 
-// The blocks of that guide, in its order.
+// The indexes of the command blocks in otherDisksGuide.
 const (
 	blockReplacePool = iota
 	blockDeleteOldPool
@@ -74,7 +74,7 @@ func poolInRack(t *testing.T, pool, rack, ids string, replicas int, roles ...str
 	return p
 }
 
-// createDisksCluster lets adapt say who runs the Kafka.
+// createDisksCluster creates the cluster. The function adapt decides whether Sluice or Strimzi runs it.
 func (c *cluster) createDisksCluster(adapt func(*unstructured.Unstructured)) disksCluster {
 	c.t.Helper()
 	k := &unstructured.Unstructured{}
@@ -145,7 +145,7 @@ func (d disksCluster) follow(block int) string {
 	return out
 }
 
-// bytesOn returns what a broker reports of its replicas, and the share of its first disk that is in use.
+// bytesOn returns the size that a broker reports for its replicas, and the share of its first disk that is in use.
 func (d disksCluster) bytesOn(broker int32) (bytes int64, usage float64) {
 	d.t.Helper()
 	dirs, err := d.admin.Replicas(d.t.Context(), broker)
@@ -158,7 +158,7 @@ func (d disksCluster) bytesOn(broker int32) (bytes int64, usage float64) {
 	return bytes, 1 - float64(dirs[0].Usable)/float64(dirs[0].Total)
 }
 
-// factsShowTheData waits until Sluice has observed all that the topic "bulk" was filled with.
+// factsShowTheData waits until Sluice has observed all the data in the topic "bulk".
 func (d disksCluster) factsShowTheData(ctx context.Context) error {
 	cm := &corev1.ConfigMap{}
 	if err := d.client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: facts.Name(name)}, cm); err != nil {

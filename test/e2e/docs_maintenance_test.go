@@ -32,7 +32,7 @@ const writeRecords = `
 kafka-topics.sh --bootstrap-server "$BOOTSTRAP" --create --topic orders --partitions 4
 seq 100 | sed 's/.*/&\t&/' | kafka-console-producer.sh --bootstrap-server "$BOOTSTRAP" --topic orders --reader-property parse.key=true`
 
-// rollBack takes the way back that the upgrade guide promises, and leaves it to the guide to pin the metadata version.
+// rollBack performs the rollback that the guide to upgrading Kafka promises. The guide itself then pins the metadata version.
 const rollBack = `
 kubectl patch kafka my-cluster -n kafka --type merge -p '{"spec":{"kafka":{"version":"` + kafka.DefaultVersion + `"}}}'
 kubectl wait kafka my-cluster -n kafka --for=jsonpath='{.status.kafkaVersion}'=` + kafka.DefaultVersion + ` --timeout=20m

@@ -15,10 +15,12 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// page of the documentation, with what its reader already has.
+// page is a page of the manual, with the setup that its commands assume.
 type page struct {
 	path string
-	// prepare, then the script before, create what the page assumes.
+	// from and until are headings. If they are set, only the blocks after from and before until are run.
+	from, until string
+	// prepare and then the script in before create the page's prerequisites.
 	prepare func(*terminal)
 	before  string
 	// afterInstall is called after a block with helm install.
@@ -53,6 +55,13 @@ const afterPolicies = `
 	grep policy-config answer
 	helm upgrade sluice charts/sluice -n sluice --reset-then-reuse-values --wait --set-json 'policies=[]'`
 
+// These headings divide pages whose two parts need different setups.
+const (
+	keepBalancedHeading = "## Balancing automatically"
+	undoHeading         = "## Undo a run of the command"
+	lostDiskHeading     = "## Replacing a lost disk"
+)
+
 // The pages of a list share a Kubernetes cluster, and each continues where the previous one ended.
 var (
 	pagesWithoutBrokers = []page{
@@ -77,7 +86,6 @@ var (
 		{path: "docs/guides/troubleshooting.md"},
 		{path: "docs/guides/upgrade.md"},
 		{path: "docs/guides/kafka-permissions.md", prepare: startKafkaWithACLs},
-		{path: "docs/guides/webhook-certificate.md"},
 		{path: "docs/reference/configuration.md"},
 		{path: "docs/reference/annotations.md"},
 		{path: "docs/explanation/security.md"},
@@ -104,7 +112,7 @@ var (
 		{path: "docs/guides/export.md", after: `
 			kubectl annotate -n kafka -f exported sluice.dev/deletion-policy-
 			kubectl delete -n kafka -f exported`},
-		{path: "docs/guides/traffic-operator.md"},
+		{path: "docs/guides/keeping-balanced.md", until: keepBalancedHeading},
 		{path: "docs/guides/scaling.md"},
 		{path: "docs/guides/rebalancing.md", before: `
 			kubectl annotate kafka my-cluster -n kafka sluice.dev/auto-rebalance=none
@@ -114,9 +122,9 @@ var (
 			kubectl wait pod/my-cluster-brokers-103 kafka/my-cluster -n kafka --for=condition=Ready --timeout=10m`},
 		{path: "docs/guides/check.md", before: "BROKERS=100,101"},
 		{path: "docs/guides/traffic.md"},
-		// It rolls back what it moves.
-		{path: "docs/guides/rebalance-plans.md"},
-		{path: "docs/guides/undo-rebalance.md", before: `
+		// This part of the page rolls back the moves that it makes.
+		{path: "docs/guides/rebalance-plans.md", until: undoHeading},
+		{path: "docs/guides/rebalance-plans.md", from: undoHeading, before: `
 			sluice rebalance --bootstrap-server "$BOOTSTRAP" --snapshot original.json --remove-brokers 103 --dry-run
 			sluice rebalance --bootstrap-server "$BOOTSTRAP" --remove-brokers 103 --yes`, after: `
 			sluice rebalance --bootstrap-server "$BOOTSTRAP" --remove-brokers 103 --yes
@@ -126,7 +134,7 @@ var (
 			test -n "$(replicas original.json)"
 			diff <(replicas original.json) <(replicas restored.json)`},
 		{path: "docs/guides/demoting.md"},
-		{path: "docs/guides/keeping-balanced.md"},
+		{path: "docs/guides/keeping-balanced.md", from: keepBalancedHeading},
 		{path: "docs/guides/rebalance-command.md"},
 		{path: "docs/guides/recovery.md", prepare: loseControllerDisks, before: `
 			kubectl wait pod -n kafka -l strimzi.io/controller-role=true --timeout=5m \
@@ -143,8 +151,9 @@ var (
 	}
 	maintenancePages = []page{
 		{path: "docs/guides/upgrade-kafka.md", before: writeRecords + rollBack, after: "BROKERS='100 101 102'" + awaitInSync},
-		{path: "docs/guides/lost-disk.md", before: "kubectl annotate kafka my-cluster -n kafka sluice.dev/deletion-policy=protect", after: "BROKERS='100 101 102'" + awaitInSync},
-		{path: "docs/guides/lost-machine.md", prepare: loseMachine, after: "BROKERS='100 101 103'" + awaitInSync + readRecords},
+		{path: "docs/guides/lost-machine.md", from: lostDiskHeading,
+			before: "kubectl annotate kafka my-cluster -n kafka sluice.dev/deletion-policy=protect", after: "BROKERS='100 101 102'" + awaitInSync},
+		{path: "docs/guides/lost-machine.md", until: lostDiskHeading, prepare: loseMachine, after: "BROKERS='100 101 103'" + awaitInSync + readRecords},
 		{path: "docs/guides/spreading.md", after: `
 			test "$(kubectl get pod my-cluster-brokers-100 -n kafka -o jsonpath='{.spec.nodeName}')" != "$NODE"`},
 	}
@@ -261,7 +270,9 @@ func TestDocsAreRun(t *testing.T) {
 				notRun++
 			case b.mark == markBeside && path != besidePage:
 				t.Errorf("%s:%d: the scenes beside Strimzi run only the commands of %s", path, b.line, besidePage)
-			case slices.ContainsFunc(listed, func(p page) bool { return p.path == path }):
+			case slices.ContainsFunc(listed, func(p page) bool {
+				return p.path == path && slices.ContainsFunc(p.blocks(t), func(other block) bool { return other.line == b.line })
+			}):
 				run++
 			default:
 				t.Errorf("%s:%d: nothing runs these commands: add the page to a list in docs_test.go", path, b.line)
@@ -277,7 +288,7 @@ func TestDocsAreRun(t *testing.T) {
 	}
 }
 
-// maxNotRun keeps the comment "not run" an exception.
+// maxNotRun limits the blocks marked "not run", so that they remain an exception.
 const maxNotRun = 6
 
 // follow runs the pages. It continues after a block that fails, because clusters take long to start.
@@ -289,7 +300,7 @@ func (c *cluster) follow(pages []page) {
 				p.prepare(term)
 			}
 			term.mustRun(p.before)
-			for _, b := range readBlocks(t, p.path) {
+			for _, b := range p.blocks(t) {
 				if b.whyNotRun() != "" || b.mark == markBeside {
 					continue
 				}
@@ -306,6 +317,22 @@ func (c *cluster) follow(pages []page) {
 			c.t.Fatalf("the pages after %s were not run, because they depend on it", p.path)
 		}
 	}
+}
+
+// blocks returns the command blocks between the headings from and until.
+func (p page) blocks(t *testing.T) []block {
+	t.Helper()
+	lines := strings.Split(readPage(t, p.path), "\n")
+	lineOf := func(heading string) int {
+		i := slices.Index(lines, heading)
+		if i < 0 {
+			t.Fatalf("%s has no heading %q", p.path, heading)
+		}
+		return i + 1
+	}
+	return slices.DeleteFunc(readBlocks(t, p.path), func(b block) bool {
+		return p.from != "" && b.line < lineOf(p.from) || p.until != "" && b.line > lineOf(p.until)
+	})
 }
 
 var disablesControllers = regexp.MustCompile(`(?s)helm upgrade .*controllers[=:]`)
@@ -350,11 +377,11 @@ func repositoryRoot(t *testing.T) string {
 	return root
 }
 
-// mountEmptyDisk gives the claims their own disk. The pages use the default limit for disks, and
-// that of this machine may be fuller.
+// mountEmptyDisk gives the PVCs their own disk, because the pages use the default disk limit, which this machine's
+// disk may exceed.
 func (c *cluster) mountEmptyDisk() { c.mountDisk(4 << 30) }
 
-// mountDisk returns the folder of a disk that all claims share.
+// mountDisk returns the folder of a disk that all PVCs share.
 func (c *cluster) mountDisk(bytes int64) string {
 	dir := filepath.Join(c.plane.Dir, "nodes", "claims")
 	if err := os.MkdirAll(dir, 0o755); err != nil {

@@ -211,7 +211,7 @@ func (c *spreadKafka) loseAndReplace(t *testing.T) {
 	c.awaitWrites(t)
 	run(t, "machine start node-4")
 
-	machineGuide, diskGuide := scriptsOf(t, "docs/guides/lost-machine.md"), scriptsOf(t, "docs/guides/lost-disk.md")
+	machineGuide, diskGuide := scriptsOf(t, "docs/guides/lost-machine.md"), scriptsOf(t, "docs/guides/lost-machine.md")
 	t.Log(run(t, "NODE="+lost+"\n"+scriptWith(t, machineGuide, "kubectl delete node")))
 	awaitCause(t, "MachineGone", lost)
 	for _, pod := range pods {

@@ -103,7 +103,7 @@ func (k kubectl) machineCause(pod downPod, now time.Time, guidesApply bool) caus
 	case known && node.Spec.Unschedulable && m.pvc != nil:
 		item.Reason, item.Message = "MachineCordoned", "the machine is cordoned, as after a drain"
 		item.Next = []Step{k.clusterStep("When its maintenance is over:", "uncordon", m.name)}
-		guide = "Until its pods run again, a drain of another machine has to wait. To retire the machine instead, replace the disks as described in docs/guides/lost-disk.md."
+		guide = "Until its pods run again, a drain of another machine has to wait. To retire the machine instead, replace the disks as described in docs/guides/lost-machine.md."
 	case !known && m.pvc == nil && (stuckpod.LostItsMachine(pod.Pod) || isOverdue(pod.Pod, now) && len(pod.Finalizers) == 0):
 		item.Message = "the machine seems to be down or cut off: its kubelet no longer updates its pods"
 	default:

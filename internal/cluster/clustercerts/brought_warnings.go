@@ -29,7 +29,7 @@ func (c *cluster) broughtWarnings(a *authority) []Warning {
 			return nil
 		}
 		return []Warning{{"GeneratedCAInUse", fmt.Sprintf("generateCertificateAuthority is false, but the cluster keeps the CA that Sluice generated, because clients may depend on it: "+
-			"remove that field, or put your own CA into Secrets %s and %s as docs/guides/tls.md describes", a.name, published)}}
+			"remove that field, or put your own CA into Secrets %s and %s as docs/reference/certificates.md describes", a.name, published)}}
 	}
 	all := []Warning{{"CertificateMissing", c.unreadable(a)}, a.ignoredWarning()}
 	if len(a.forbiddenHosts) > 0 {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestEveryKindHasAStateARemedyAndALineInTheManual(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/guides/check.md")
+	manual, err := os.ReadFile("../../../docs/reference/health.md")
 	if err != nil {
 		t.Fatal(err)
 	}

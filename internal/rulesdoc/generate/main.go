@@ -23,8 +23,8 @@ func main() {
 	}
 }
 
-// run writes the pages into a folder. It removes those of before, so that none is left of
-// a kind that has no rules any more.
+// run writes the pages into a folder. It first removes the old rule pages, so that no page remains that is
+// no longer generated.
 func run(ctx context.Context, docs string) error {
 	pages, err := rulesdoc.Pages(ctx)
 	if err != nil {

@@ -61,7 +61,7 @@ func checkCertificateRenewal(in input) []rule.Finding {
 
 var ownCA = rule.Rule[input]{
 	Name: "kafka-own-ca",
-	Summary: "With `generateCertificateAuthority: false`, you must provide and renew [the CA](../../guides/tls.md#your-own-ca) yourself. You do not " +
+	Summary: "With `generateCertificateAuthority: false`, you must provide and renew [the CA](../certificates.md#your-own-ca) yourself. You do not " +
 		"need this setting to use cert-manager.",
 	Clusters: rule.OfSluice,
 	Check:    checkOwnCA,
