@@ -202,7 +202,7 @@ func (c *spreadKafka) cutOffDuringScaleDown(t *testing.T) {
 	c.awaitEndOfRebalance(t)
 }
 
-// loseAndReplace runs the commands of the guides.
+// loseAndReplace runs the commands of the guide.
 func (c *spreadKafka) loseAndReplace(t *testing.T) {
 	const lost = "node-3"
 	pods := kafkaPodsOn(t, lost)
@@ -211,14 +211,14 @@ func (c *spreadKafka) loseAndReplace(t *testing.T) {
 	c.awaitWrites(t)
 	run(t, "machine start node-4")
 
-	machineGuide, diskGuide := scriptsOf(t, "docs/guides/lost-machine.md"), scriptsOf(t, "docs/guides/lost-machine.md")
-	t.Log(run(t, "NODE="+lost+"\n"+scriptWith(t, machineGuide, "kubectl delete node")))
+	guide := scriptsOf(t, "docs/guides/lost-machine.md")
+	t.Log(run(t, "NODE="+lost+"\n"+scriptWith(t, guide, "kubectl delete node")))
 	awaitCause(t, "MachineGone", lost)
 	for _, pod := range pods {
 		names := strings.NewReplacer("data-0-", "data-", "c-brokers-100", pod)
-		t.Log(run(t, names.Replace(scriptWith(t, diskGuide, "kubectl delete pvc"))))
+		t.Log(run(t, names.Replace(scriptWith(t, guide, "kubectl delete pvc"))))
 	}
-	run(t, scriptWith(t, machineGuide, "kubectl wait kafka"))
+	run(t, scriptWith(t, guide, "kubectl wait kafka"))
 	wantSpread(t)
 }
 

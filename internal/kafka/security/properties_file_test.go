@@ -54,7 +54,7 @@ func continued(text string) string {
 	return strings.ReplaceAll(strings.TrimSpace(text), "\n", " \\\n") + "\n"
 }
 
-// TestKafkaSecurity in test/integration authenticates to a broker with such files, using both Sluice and Kafka's own client.
+// TestClientConnectsWithEachSecuritySettingAndReportsWrongOnes in test/integration authenticates to a broker with such files, using both Sluice and Kafka's own client.
 func TestPropertiesFilesThatKafkasToolsAcceptAreParsed(t *testing.T) {
 	t.Setenv("SLUICE_TEST_USER", "me")
 	ca, certificate, key := stored(t, "ca.pem"), stored(t, "client.pem"), stored(t, "client.key")
