@@ -23,9 +23,10 @@ type answers struct {
 	kind string
 	// refused is called for each rule that refuses a request.
 	refused func(kind, rule string)
-	// waived is set in warn-only mode. It is called for each refusal that becomes a warning.
+	// waived is set only in warn-only mode, in which most refusals become warnings. It is called for each such refusal.
 	waived func(kind, rule string)
-	// violated is called once for each policy that a request breaks.
+	// violated is called once for each of the organization's topic policies that a request breaks. The three functions update
+	// metrics.
 	violated func(policy, verdict string)
 }
 
@@ -56,7 +57,7 @@ func (a answers) unchecked(req admission.Request, name, path, why string) admiss
 
 // resource returns the resource that warnings name. The caller passes the name, because a request that deletes a collection has none.
 func (a answers) resource(req admission.Request, name string) rule.Resource {
-	if a.kind == protection.KindNamespace { // the API server also gives its name as the request's namespace
+	if a.kind == protection.KindNamespace { // req.Namespace would only repeat the namespace's own name
 		return rule.Resource{Kind: a.kind, Name: name}
 	}
 	return rule.Resource{Kind: a.kind, Namespace: req.Namespace, Name: name}

@@ -13,8 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
 )
 
-// budgets keeps running totals of the partitions that count toward each policy's budget, so that no request has to
-// list the topics of a namespace. Like the cache, it lags behind the API server by a moment.
+// budgets keeps running totals of the partitions in each namespace, for the topic policies that limit this total with a
+// partition budget. It is updated by the informer for KafkaTopics, so that no request has to list the topics of a namespace.
+// Like the informer's cache, it lags behind the API server by a moment.
 type budgets struct {
 	policies policy.Set
 	// synced reports whether all stored topics were counted.
@@ -49,7 +50,8 @@ func watchBudgets(ctx context.Context, informers cache.Informers, policies polic
 	return b, nil
 }
 
-// usedIn returns rule.Related.BudgetUsed for a namespace.
+// usedIn returns the function for rule.Related.BudgetUsed, which says how much of a policy's budget the topics in a namespace
+// use, apart from the validated topic. It waits until all stored topics have been counted.
 func (b *budgets) usedIn(ctx context.Context, namespace string) (policy.Used, error) {
 	if !b.synced() && !toolscache.WaitForCacheSync(ctx.Done(), b.synced) {
 		return nil, errors.New("the partitions of the stored topics have not been counted yet")

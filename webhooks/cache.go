@@ -48,8 +48,8 @@ func poolPodKeys(obj client.Object) []string {
 // shared is the option to read objects from the cache without copying them. This is safe, because the rules never change their input.
 const shared = client.UnsafeDisableDeepCopyOption(true)
 
-// withConfigMaps reads from the manager's cache, but reads ConfigMaps through a separate reader, because the cache has only their
-// stubs.
+// withConfigMaps reads from the manager's cache, but reads ConfigMaps through a separate reader, because the cache keeps
+// ConfigMaps without their data, to save memory.
 type withConfigMaps struct {
 	client.Reader
 	configMaps client.Reader
@@ -70,8 +70,9 @@ type cacheSource struct {
 	policies policy.Set
 	// budgets is nil if no policy has a partition budget.
 	budgets *budgets
-	// decodedFacts caches the *facts.Cluster of recent ConfigMaps by their factsVersion. For 200 brokers, decoding the facts
-	// would take longer than the rest of a request.
+	// decodedFacts caches the decoded facts of recently used clusters. The facts are the observed state of a Kafka cluster,
+	// which the operator publishes in a ConfigMap. The key is that ConfigMap's factsVersion, and the value is a *facts.Cluster.
+	// For 200 brokers, decoding the facts would take longer than the rest of a request.
 	decodedFacts *lru.Cache
 }
 
@@ -80,7 +81,7 @@ type factsVersion struct {
 	resourceVersion string
 }
 
-// maxDecodedFacts bounds the memory, because a ConfigMap can have a megabyte.
+// maxDecodedFacts is the number of entries in decodedFacts. It is small, because one ConfigMap can hold a megabyte.
 const maxDecodedFacts = 8
 
 func newCacheSource(reader client.Reader) cacheSource {
@@ -123,8 +124,8 @@ func (s cacheSource) Clusters(ctx context.Context, object metav1.Object) ([]stri
 	return names, nil
 }
 
-// Cluster implements validation.Source. Once the Kafka is settled, its node pools are in
-// the cache.
+// Cluster implements validation.Source. The list of pools counts as complete only once the operator has reconciled the Kafka
+// (rule.Settled), because until then more pools may still be applied.
 func (s cacheSource) Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
 	pools, err := s.pools(ctx, namespace, indexPoolCluster, name)
 	if err != nil {
@@ -183,7 +184,7 @@ func (s cacheSource) AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1
 		return nil, nil
 	}
 	var list apiv1.KafkaTopicList
-	// The cache has no index of topics by namespace.
+	// The list selects by label in all namespaces, and is filtered below. The cache has no index of topics by namespace.
 	err := s.reader.List(ctx, &list, client.MatchingLabels{apiv1.LabelCluster: kafka.Name}, shared)
 	if err != nil && !meta.IsNoMatchError(err) {
 		return nil, fmt.Errorf("looking up the topics in namespace %s: %w", kafka.Namespace, err)

@@ -25,7 +25,7 @@ func (d *servedKinds) RESTMapping(schema.GroupKind, ...string) (*meta.RESTMappin
 	return &meta.RESTMapping{}, d.err
 }
 
-func TestCertManagerIsOnlyMissingIfTheAPIServerSaysSo(t *testing.T) {
+func TestTLSListenerIsRefusedOnlyIfCertificatesAreKnownToBeUnavailable(t *testing.T) {
 	t.Parallel()
 	kafka := func(tls bool) *apiv1.Kafka {
 		k := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "c", Annotations: map[string]string{apiv1.AnnotationSluiceManaged: "true"}}}

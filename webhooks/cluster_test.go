@@ -36,7 +36,7 @@ func published(t *testing.T) *corev1.ConfigMap {
 	return cm
 }
 
-func TestFactsAreReadFromTheCache(t *testing.T) {
+func TestObservedClusterStateIsReadFromItsCachedConfigMap(t *testing.T) {
 	t.Parallel()
 	broken := published(t)
 	broken.Data[facts.Key] = "{}"
@@ -78,7 +78,7 @@ func TestFactsAreReadFromTheCache(t *testing.T) {
 	}
 }
 
-func TestFactsOfAKafkaThatSluiceNoLongerRunsAreIgnored(t *testing.T) {
+func TestObservedStateOfAKafkaThatSluiceNoLongerRunsIsIgnored(t *testing.T) {
 	t.Parallel()
 	left := runningKafka()
 	left.Annotations = nil
@@ -90,7 +90,7 @@ func TestFactsOfAKafkaThatSluiceNoLongerRunsAreIgnored(t *testing.T) {
 	}
 }
 
-func TestDeletionAsksTheAPIServerForTheKafka(t *testing.T) {
+func TestPoolDeletionReadsTheKafkaFromTheAPIServerInsteadOfTheCache(t *testing.T) {
 	t.Parallel()
 	brokers := nodePool(1, apiv1.RoleBroker)
 	brokers.TypeMeta = metav1.TypeMeta{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaNodePool}
@@ -225,7 +225,7 @@ func TestPoolWhosePodNamesCollideWithAnotherClusterIsRefused(t *testing.T) {
 	}
 }
 
-func TestFactsOfTheMonitorCountOnlyWhileItRefreshesThem(t *testing.T) {
+func TestObservedStateOfAStrimziClusterIsIgnoredOnceExpiredOrNoLongerMonitored(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		annotation string
@@ -250,7 +250,7 @@ func TestFactsOfTheMonitorCountOnlyWhileItRefreshesThem(t *testing.T) {
 	}
 }
 
-func TestNewVersionOfTheFactsReplacesTheDecodedOne(t *testing.T) {
+func TestObservedClusterStateIsDecodedAgainWhenItsConfigMapChanges(t *testing.T) {
 	t.Parallel()
 	cm := published(t)
 	s := cached(t, interceptor.Funcs{}, cm, runningKafka())

@@ -21,9 +21,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// deletion answers a request to delete an object. If the related objects cannot be read, it acts like the chart's failure policy
-// while Sluice is down: the deletion of a node pool is refused, and other deletions are accepted. A protected Kafka or topic
-// needs no related objects, so its deletion is always refused.
+// deletion answers a request to delete an object. If the related objects cannot be read, the deletion of a node pool is
+// refused, and other deletions are accepted with a warning. This matches the failurePolicy in the Helm chart, which applies
+// while Sluice is down. A Kafka or a topic with sluice.dev/deletion-policy: protect is checked without related objects, so its
+// deletion is refused even then.
 func (h *handler) deletion(ctx context.Context, req admission.Request, raw []byte) admission.Response {
 	object, err := h.deletedObject(raw)
 	if err != nil {
@@ -61,7 +62,8 @@ func (h *handler) deletedObject(raw []byte) (validation.Object, error) {
 func (v validator) deletion(ctx context.Context, object validation.Object) (rule.Result, error) {
 	switch o := object.(type) {
 	case *apiv1.KafkaNodePool:
-		// Helm deletes the node pools right after their Kafka, possibly before the cache has seen that deletion, and does not retry.
+		// Helm deletes the node pools right after their Kafka, and does not retry a refused deletion. The cache may not have
+		// seen the Kafka's deletion yet, so clusterAndTopics reads the Kafka from the API server.
 		return validateDeletionWithRetry(ctx, o, func() (rule.Related, error) { return v.clusterAndTopics(ctx, o) })
 	case *apiv1.Kafka:
 		if !protection.Protected(o) {
@@ -104,7 +106,7 @@ func validateDeletionWithRetry(ctx context.Context, object validation.Object, fi
 	return result, err
 }
 
-// liveKafka is a source that reads Kafkas from the API server.
+// liveKafka wraps a validation.Source, and reads Kafkas from the API server instead of the cache.
 type liveKafka struct {
 	validation.Source
 	live client.Reader
@@ -146,7 +148,8 @@ func (v validator) pvcsOfProtectedTopics(ctx context.Context, topics []apiv1.Kaf
 	return v.pvcsIn(ctx, namespaces...)
 }
 
-// pvcsIn returns rule.Related.PVCs. Sluice may list PVCs only where it runs clusters, so an error is expected.
+// pvcsIn lists the metadata of the Kafka clusters' PVCs in the given namespaces, for rule.Related.PVCs. A namespace whose PVCs
+// cannot be listed is left out without an error, because Sluice has that permission only where it runs clusters.
 func (v validator) pvcsIn(ctx context.Context, namespaces ...string) map[string][]metav1.PartialObjectMetadata {
 	ctx, cancel := context.WithTimeout(ctx, freshWithin)
 	defer cancel()
@@ -160,12 +163,14 @@ func (v validator) pvcsIn(ctx context.Context, namespaces ...string) map[string]
 	return pvcs
 }
 
-// freshWithin limits the search for PVCs, and all reads from the API server for the deletion of a PVC, a namespace or a CRD. The API
-// server accepts such a deletion if Sluice does not answer within three seconds, so an answer from the cache is better than a late one.
+// freshWithin is the timeout for listing PVCs, and for all reads from the API server that check the deletion of a PVC, a
+// namespace or a CRD. The API server accepts such a deletion unchecked if Sluice does not answer within three seconds, so it is
+// better to fall back to the cache than to answer late.
 const freshWithin = time.Second
 
-// dependentsOf finds the resources that may depend on a PVC, a pod, a namespace or a CRD. It prefers the API server to the cache, so
-// that the protection holds from the moment it is set, and a PVC is free from the moment its node leaves the pool.
+// dependentsOf finds the resources that may depend on a PVC, a pod, a namespace or a CRD. It prefers the API server to the
+// cache, so that a Kafka is protected from the moment it is annotated, and a PVC can be deleted from the moment its node leaves
+// the pool.
 func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjectMetadata) (rule.Related, error) {
 	liveCtx, cancel := context.WithTimeout(ctx, freshWithin)
 	defer cancel()
@@ -207,7 +212,7 @@ func readClusters(ctx context.Context, reader client.Reader, object *metav1.Part
 	return related, err
 }
 
-// list treats a kind that is not installed as one without objects.
+// list lists objects without copying them. If the kind is not installed, it leaves the list empty and returns no error.
 func list(ctx context.Context, reader client.Reader, into client.ObjectList, opts ...client.ListOption) error {
 	if err := reader.List(ctx, into, append(opts, shared)...); client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) {
 		return fmt.Errorf("reading the %s: %w", reflect.TypeOf(into).Elem().Name(), err)

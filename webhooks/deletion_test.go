@@ -56,7 +56,7 @@ func TestNamespaceDeletionReadsTheAPIServerAndFallsBackToTheCache(t *testing.T) 
 	}
 }
 
-func TestFailedLookupsBlockOnlyTheDeletionOfAProtectedKafka(t *testing.T) {
+func TestKafkaWhosePoolsCannotBeListedCanBeDeletedUnlessItIsProtected(t *testing.T) {
 	t.Parallel()
 	v := validator{source: cached(t, listsFail)}
 	if resp := deleteWith(t, v, apiv1.KindKafka, protectedKafka()); resp.Allowed || verdictOf(resp) != "refused" {

@@ -22,7 +22,7 @@ const maxReview = 7 << 20
 // reviewer answers the AdmissionReviews of the API server. The HTTP handler of controller-runtime would decode each review twice,
 // once only for its kind, which takes longer than the validation itself.
 type reviewer struct {
-	// webhook recovers from a panic, and refuses with code 500.
+	// webhook wraps the handler. If the handler panics, the wrapper recovers and refuses the request with status 500.
 	webhook admission.Webhook
 }
 
@@ -44,7 +44,7 @@ func (r *reviewer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	answer := r.webhook.Handle(req.Context(), admission.Request{AdmissionRequest: *review.Request})
 	w.Header().Set("Content-Type", "application/json")
 	err = json.NewEncoder(w).Encode(admissionv1.AdmissionReview{TypeMeta: review.TypeMeta, Response: &answer.AdmissionResponse})
-	if err != nil { // the API server does not wait any more
+	if err != nil { // the API server has stopped waiting and closed the connection
 		log.FromContext(req.Context()).V(1).Info("Could not answer a review", "reason", err.Error())
 	}
 }

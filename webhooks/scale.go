@@ -20,7 +20,7 @@ import (
 
 const subresourceScale = "scale"
 
-// liveWithin limits the time to read a pool that the cache does not have.
+// liveWithin is the timeout for reading a node pool from the API server, if the cache does not have it.
 const liveWithin = time.Second
 
 // scaleHandler validates the Scale of a pool, which `kubectl scale` and autoscalers
@@ -46,13 +46,13 @@ func (h *scaleHandler) Handle(ctx context.Context, req admission.Request) admiss
 	pool, err := h.pool(ctx, client.ObjectKey{Namespace: req.Namespace, Name: req.Name})
 	switch {
 	case apierrors.IsNotFound(err):
-		return admission.Allowed("") // the API server says so itself
+		return admission.Allowed("") // the API server itself reports that the pool does not exist
 	case err != nil:
 		return h.unavailable(req.Name, err)
 	}
 	old, scaled := pool.DeepCopy(), pool.DeepCopy()
 	if utiljson.Unmarshal(req.OldObject.Raw, &was) == nil && len(req.OldObject.Raw) > 0 {
-		// The API server knows the current number, even if the cache is behind.
+		// The old Scale in the request has the current number of replicas, whereas the cached pool may be outdated.
 		old.Spec.Replicas = int64Pointer(was.Spec.Replicas)
 	}
 	scaled.Spec.Replicas = int64Pointer(now.Spec.Replicas)

@@ -9,8 +9,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-// Drain wraps a webhook server for a graceful shutdown. Once stopping is done, the returned server closes each connection after
-// its next response. The returned context ends after a further delay, and should be used to stop the server.
+// Drain wraps a webhook server for a graceful shutdown. Once the context stopping is canceled, the returned server closes each
+// connection after its next response. The returned context is canceled when delay has passed after that, and the caller should
+// use it to stop the server.
 //
 // API servers keep calling a pod until they notice that it has left the Service, and keep using their open connections even then.
 // They do not retry a request on a connection that is being closed, so a preStop hook that only waits is not enough.
@@ -32,7 +33,7 @@ func (s drainingServer) Register(path string, hook http.Handler) {
 	s.Server.Register(path, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case <-s.stopping:
-			w.Header().Set("Connection", "close") // GOAWAY with HTTP/2
+			w.Header().Set("Connection", "close") // with HTTP/2, net/http sends a GOAWAY frame instead
 		default:
 		}
 		hook.ServeHTTP(w, r)

@@ -14,9 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
 )
 
-// topicBuckets is the number of values in the index of topics. The cache has a map for each value,
-// so a value for each topic would take nearly as much memory as the topics themselves. With 100,000
-// topics, a lookup reads about 25.
+// topicBuckets is the number of hash buckets in the cache's index of KafkaTopics by topic name. The index uses buckets instead
+// of the names themselves, because the cache allocates a map for each distinct index value, and a map for each topic would take
+// nearly as much memory as the topics themselves. With 100,000 topics, a lookup reads about 25 of them.
 const topicBuckets = 4096
 
 // metricName returns a key that is equal for the topics of one cluster whose names are equal or collide in Kafka's metrics. The
@@ -37,8 +37,10 @@ func topicMetricKeys(obj client.Object) []string {
 	return []string{bucketOf(metricName(t))}
 }
 
-// indexTopics adds an index in the format that IndexField uses, but without the second entry per topic that serves lists across
-// all namespaces. Fewer entries save CPU time, because each garbage collection follows all of them to random places in memory.
+// indexTopics adds the index of KafkaTopics by bucket to the cache. It uses the key format of controller-runtime's IndexField,
+// so that List can use the index. IndexField itself would add a second entry for each topic, for lists across all namespaces,
+// which admission does not need. Fewer entries save CPU time, because each garbage collection follows all of them to random
+// places in memory.
 func indexTopics(ctx context.Context, informers cache.Informers) error {
 	informer, err := informers.GetInformer(ctx, &apiv1.KafkaTopic{})
 	if err != nil {

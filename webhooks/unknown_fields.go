@@ -33,7 +33,8 @@ func (h *handler) unknownFields(ctx context.Context, req admission.Request) []ru
 	if len(violations) == 0 && len(fields.Check(object, old, fields.Schema{})) == 0 {
 		return nil
 	}
-	// The CRDs may be from a newer version of Strimzi, and have the field.
+	// The installed CRDs may come from a newer version of Strimzi, which has fields that Sluice does not know. So the object is
+	// checked again with the schema that the API server serves.
 	served, err := h.served.fields(ctx, h.kind)
 	found := fields.Check(object, old, served)
 	if err != nil || served.OfSluice() { // with Strimzi's CRDs, the API server has checked the values
@@ -56,7 +57,7 @@ func (h *handler) content(raw []byte) *unstructured.Unstructured {
 	return &o
 }
 
-// schemaWithin limits the time to read the schemas.
+// schemaWithin is the timeout for reading the CRDs' schemas from the API server's OpenAPI document.
 const schemaWithin = 3 * time.Second
 
 // servedSchemas has the schemas of the installed CRDs.
@@ -72,7 +73,8 @@ func newServedSchemas(documents openapi.ClientWithContext) *servedSchemas {
 	return &servedSchemas{documents: documents, reading: make(chan struct{}, 1)}
 }
 
-// fields returns the schema of a kind. The document is read again only if it has changed.
+// fields returns the schema of a kind. The OpenAPI document is downloaded again only if its URL, which contains a hash of its
+// content, differs from s.location.
 func (s *servedSchemas) fields(ctx context.Context, kind string) (fields.Schema, error) {
 	ctx, cancel := context.WithTimeout(ctx, schemaWithin)
 	defer cancel()
@@ -90,14 +92,14 @@ func (s *servedSchemas) fields(ctx context.Context, kind string) (fields.Schema,
 		kinds := map[string]fields.Schema{}
 		for _, kind := range fields.Kinds() {
 			var schema fields.Schema
-			if err := document.Decode(kind, &schema); err == nil { // else the kind is not installed
+			if err := document.Decode(kind, &schema); err == nil { // an error means that the kind is not installed
 				kinds[kind] = schema
 			}
 		}
 		s.location, s.kinds = document.Location, kinds
 	}
 	schema, ok := s.kinds[kind]
-	if !ok { // the document is older than the CRD, since there are requests for the kind
+	if !ok { // the request proves that the CRD exists, so the OpenAPI document lags behind
 		return fields.Schema{}, fmt.Errorf("the API server's OpenAPI document does not describe the kind %s yet", kind)
 	}
 	return schema, nil

@@ -139,7 +139,7 @@ func TestWebhookReportsViolationsOfStrimzisCRDs(t *testing.T) {
 }
 
 // Sluice's CRDs have these fields only because several kinds use the same Go types.
-func TestFieldsOfOtherKindsAreReportedAsUnknown(t *testing.T) {
+func TestConnectFieldsInAMirrorMakerAndViceVersaAreReportedAsUnknown(t *testing.T) {
 	t.Parallel()
 	all, err := crds.All()
 	if err != nil {
@@ -169,7 +169,7 @@ func TestFieldsOfOtherKindsAreReportedAsUnknown(t *testing.T) {
 	}
 }
 
-func TestSchemasAreReadOnlyOnce(t *testing.T) {
+func TestOpenAPIDocumentIsReadAgainOnlyAfterACRDChanges(t *testing.T) {
 	t.Parallel()
 	published := &schemas{spec: ofSluice}
 	served := newServedSchemas(published)

@@ -27,7 +27,7 @@ type validator struct {
 	// live reads from the API server, and cache from the manager's cache.
 	live, cache client.Reader
 	opts        rule.Options
-	// mapper has the kinds that the API server serves.
+	// mapper knows the kinds that the API server serves, and so tells whether cert-manager is installed.
 	mapper meta.RESTMapper
 }
 
@@ -61,7 +61,9 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) admission.R
 	switch {
 	case req.Operation == admissionv1.Delete:
 		return h.deletion(ctx, req, req.OldObject.Raw)
-	case h.kind == protection.KindPod && req.Operation == admissionv1.Update: // the chart selects the updates that ask Strimzi for a deletion
+	case h.kind == protection.KindPod && req.Operation == admissionv1.Update:
+		// The Helm chart sends a pod update here only if it asks Strimzi to delete the pod and its PVCs, with the annotation
+		// strimzi.io/delete-pod-and-pvc. The update is therefore checked as a deletion.
 		return h.deletion(ctx, req, req.Object.Raw)
 	case protection.IsKubernetesKind(h.kind): // only their deletion is checked
 	case req.Operation == admissionv1.Create, req.Operation == admissionv1.Update:

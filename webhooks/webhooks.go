@@ -66,11 +66,12 @@ type Options struct {
 	Policies policy.Set
 }
 
-// Cluster is an external Kafka cluster, which can serve the topics of several namespaces.
+// Cluster is an external Kafka cluster: it has no Kafka resource, but the operator is configured to manage topics in it. Its
+// KafkaTopics can be in several namespaces.
 type Cluster struct {
 	// Name is the value of the label strimzi.io/cluster on the cluster's topics.
 	Name string
-	// Namespaces of the topics.
+	// Namespaces are the namespaces whose KafkaTopics may belong to this cluster.
 	Namespaces []string
 	// ReplicasEngine reports that Sluice may change replication factors.
 	ReplicasEngine bool
@@ -78,8 +79,8 @@ type Cluster struct {
 	Alterable *topicplan.Alterable
 }
 
-// Cached returns the cache settings for built-in kinds. The cache holds only the ConfigMaps in which the operator publishes the
-// state of a Kafka cluster, and only as stubs.
+// Cached returns the settings that the manager's cache needs for built-in Kubernetes kinds. Of all ConfigMaps, the cache holds
+// only those in which the operator publishes the state of a Kafka cluster, and it drops their data to save memory.
 func Cached() map[client.Object]cache.ByObject {
 	return map[client.Object]cache.ByObject{
 		&corev1.ConfigMap{}: {Label: labels.SelectorFromSet(labels.Set{apiv1.LabelFacts: "true"}), Transform: labelled.Stub},
@@ -91,7 +92,8 @@ func Add(mgr ctrl.Manager, opts Options) error {
 	if err := addIndexes(context.Background(), mgr.GetCache()); err != nil {
 		return err
 	}
-	// These kinds have no index that would start their informers, so the first request would otherwise have to wait for them.
+	// Start the informers for these kinds now, so that the first request does not have to wait for them. The informers for
+	// topics and pools were already started by adding their indexes.
 	for _, obj := range []client.Object{&corev1.ConfigMap{}, &apiv1.Kafka{}, &apiv1.KafkaRebalance{}} {
 		_, err := mgr.GetCache().GetInformer(context.Background(), obj, cache.BlockUntilSynced(false))
 		if err != nil && !meta.IsNoMatchError(err) {

@@ -97,7 +97,7 @@ const (
 	brokenObject = `{"apiVersion":`
 )
 
-func TestEachKindOfRequestGetsTheExpectedAdmissionResponse(t *testing.T) {
+func TestValidInvalidAndUncheckableRequestsGetTheirOwnStatusCodeAndMessage(t *testing.T) {
 	t.Parallel()
 	unavailable := interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
 		return errors.New("the cache is not synced")
@@ -252,7 +252,7 @@ func TestAMistypedClusterLabelCausesAWarning(t *testing.T) {
 	}
 }
 
-func TestMetricCollisionIsFound(t *testing.T) {
+func TestNewTopicWhoseNameCollidesInKafkaMetricsIsRefused(t *testing.T) {
 	t.Parallel()
 	s := cached(t, interceptor.Funcs{}, newTopic("kafka", "other", "a.b"))
 	v := validator{source: s}
@@ -267,7 +267,7 @@ func TestMetricCollisionIsFound(t *testing.T) {
 	}
 }
 
-func TestPoolsAndTheirKafkaFindEachOther(t *testing.T) {
+func TestPoolsAndTheirKafkaAreRelatedByNamespaceAndClusterLabel(t *testing.T) {
 	t.Parallel()
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "my-cluster"}}
 	pool := func(namespace, name, cluster string) *apiv1.KafkaNodePool {
@@ -322,7 +322,7 @@ func FuzzHandler(f *testing.F) {
 	})
 }
 
-func TestATopicIsValidatedByTheVersionOfItsKafka(t *testing.T) {
+func TestTopicConfigsAreValidatedAgainstTheVersionOfTheirKafka(t *testing.T) {
 	t.Parallel()
 	small := newTopic("kafka", "x", "")
 	small.Spec.Config = apiv1.Config{"segment.bytes": {Raw: []byte("1000")}} // enough for Kafka 4.0 alone

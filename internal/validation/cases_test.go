@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
-// TestSharedAdmissionCasesGiveTheExpectedFindings runs every shared admission case directly against the rules, without a webhook.
-func TestSharedAdmissionCasesGiveTheExpectedFindings(t *testing.T) {
+// TestEachSampleManifestGetsItsListedRefusalsAndWarnings runs every shared admission case directly against the rules, without a webhook.
+func TestEachSampleManifestGetsItsListedRefusalsAndWarnings(t *testing.T) {
 	t.Parallel()
 	all, err := cases.Admission()
 	if err != nil {

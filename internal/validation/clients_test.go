@@ -405,7 +405,7 @@ func TestInvalidBridgesAreReported(t *testing.T) {
 	})
 }
 
-func TestConnectorNeedsAConnectThatRunsIt(t *testing.T) {
+func TestConnectorGetsAWarningIfItsKafkaConnectWouldNotRunIt(t *testing.T) {
 	t.Parallel()
 	connector := manifestCase{spec: `{class: C}`}.object(t, apiv1.KindKafkaConnector)
 	const accepts = `{annotations: {strimzi.io/use-connector-resources: "true"}}`

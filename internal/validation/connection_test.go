@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestAnnotatingAKafkaSaysWhatSluiceNeedsToConnect(t *testing.T) {
+func TestKafkaWithoutAListenerOrCredentialsForSluiceGetsAWarning(t *testing.T) {
 	t.Parallel()
 	moves, topics := withAnnotation(apiv1.AnnotationSluiceRebalance, "true"), withAnnotation(apiv1.AnnotationSluiceTopics, "true")
 	login := withAnnotation(apiv1.AnnotationTopicsCredentials, "sluice")

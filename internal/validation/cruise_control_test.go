@@ -83,7 +83,7 @@ func TestCruiseControlSpecWarnsThatSluiceDoesNotStartIt(t *testing.T) {
 	wantFindings(t, validation.Validate(kafka(empty), nil, rule.Related{}, rule.Options{}))
 }
 
-func TestRebalanceFindingsDependOnTheEngine(t *testing.T) {
+func TestRebalanceSettingsAreReportedIfTheBuiltInEngineOrCruiseControlCannotUseThem(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		spec                           apiv1.KafkaRebalanceSpec

@@ -187,7 +187,7 @@ func TestPoolVolumesAreCheckedTogetherWithItsKafka(t *testing.T) {
 	}
 }
 
-func TestKafkaNeedsBrokersAndControllers(t *testing.T) {
+func TestKafkaWithoutBrokersOrControllersIsReported(t *testing.T) {
 	t.Parallel()
 	brokers, controllers := *pool("brokers", 3), *pool("controllers", 3, roles(apiv1.RoleController))
 	noBrokers, noControllers := *pool("brokers", 0), *pool("controllers", 0, roles(apiv1.RoleController))

@@ -20,7 +20,7 @@ func runsImage(image, version, metadata string) mod[apiv1.Kafka] {
 	}
 }
 
-func TestOnlyATagThatClearlyNamesAnOlderKafkaIsRefused(t *testing.T) {
+func TestImageIsRefusedOnlyIfItsTagClearlyNamesAnOlderKafka(t *testing.T) {
 	t.Parallel()
 	digest := "@sha256:" + strings.Repeat("4", 64)
 	for image, want := range map[string][]string{

@@ -133,7 +133,7 @@ func TestEstimatedScaleDownTimeUsesTheEffectiveThrottle(t *testing.T) {
 	}
 }
 
-func TestObservedReplicasOnStrimziBrokersCauseRefusals(t *testing.T) {
+func TestPoolChangesThatConflictWithObservedReplicasAreRefusedInStrimziClusters(t *testing.T) {
 	t.Parallel()
 	old := pool("a", 4, jbod("0:1Gi", "1:1Gi"), nodeIDs(0, 1, 2, 3))
 	related := relatedWith(kafka(running, sluiceMovesReplicas), observe(3, 0, 1, 2, 3))

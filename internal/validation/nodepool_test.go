@@ -101,7 +101,7 @@ func unanswered(f *facts.Cluster) *facts.Cluster {
 	return f
 }
 
-func TestInvalidPoolsAreReportedWithoutTheirKafka(t *testing.T) {
+func TestInvalidPoolsAreReportedEvenIfTheirKafkaIsUnknown(t *testing.T) {
 	t.Parallel()
 	noLabel := func(p *apiv1.KafkaNodePool) { p.Labels = nil }
 	otherCluster := func(p *apiv1.KafkaNodePool) { p.Labels = map[string]string{apiv1.LabelCluster: "other"} }

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestPauseValueIsCheckedOnEveryKind(t *testing.T) {
+func TestInvalidPauseAnnotationValueIsReportedOnEveryKind(t *testing.T) {
 	t.Parallel()
 	path := rule.AnnotationPath(apiv1.AnnotationPauseReconciliation).String()
 	for _, kind := range []string{

@@ -247,7 +247,7 @@ func TestInvalidVolumesAndMountsOfConnectWorkersAreReported(t *testing.T) {
 	}
 }
 
-func TestNamesOfStrimzisSecretVolumesCauseAWarning(t *testing.T) {
+func TestVolumeNamedLikeOneThatStrimziCreatesForASecretCausesAWarning(t *testing.T) {
 	t.Parallel()
 	const warned = "warn volume-name-reserved " + atVolume
 	connect := func(volumes ...apiv1.TemplatedVolume) apiv1.ConnectSpec {

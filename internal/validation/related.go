@@ -25,15 +25,16 @@ type Source interface {
 	Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error)
 	// Connect returns the KafkaConnect with that name; nil if it does not exist or is unknown.
 	Connect(ctx context.Context, namespace, name string) (*apiv1.KafkaConnect, error)
-	// Cluster returns the fields Pools, AllPools, SameSource, Observed and Live for the Kafka
-	// with that name. kafka is nil if it is unknown.
+	// Cluster returns a rule.Related in which Pools, AllPools, SameSource, Observed and Live are set for the Kafka with that
+	// name. kafka is that Kafka resource, or nil if it is unknown.
 	Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error)
-	// Pools returns only Pools and AllPools, which takes less time.
+	// Pools returns the node pools of a Kafka, and whether that list is complete. It is cheaper than Cluster.
 	Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, all bool, err error)
-	// Clusters returns the names of the clusters that an object can belong to; nil if a Kafka has the
-	// name in its label strimzi.io/cluster.
+	// Clusters returns the names that the object's label strimzi.io/cluster could have, to suggest one for a typo. It returns
+	// nil if the label already names an existing Kafka.
 	Clusters(ctx context.Context, object metav1.Object) ([]string, error)
-	// Topics returns the fields Topics, External, ReplicasEngine, Alterable, OldKafka, Live, Policies and BudgetUsed.
+	// Topics returns a rule.Related in which Topics, External, ReplicasEngine, Alterable, OldKafka, Live, Policies and
+	// BudgetUsed are set for a topic.
 	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Related, error)
 	// AllTopics returns the topics of a Kafka.
 	AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error)
@@ -85,9 +86,11 @@ func ofUntyped(ctx context.Context, s Source, o *untyped.Object, cluster string)
 	return n
 }
 
-// ofCluster finds the pools and the published facts of a cluster. Facts from the cluster controller become Observed, facts from
-// the monitor become Monitored, and facts that nobody refreshes anymore are dropped. If the Kafka is unknown, it is assumed to
-// match its facts.
+// ofCluster finds the pools of a cluster and its facts, which are the observed state of Kafka that Sluice publishes in a
+// ConfigMap. Facts without an expiry come from the cluster controller, and become Related.Observed if Sluice runs the Kafka.
+// Facts with an expiry come from Sluice's monitor of a Strimzi cluster. They become Related.Monitored if they have not expired
+// and Sluice still moves that cluster's replicas. All other facts are outdated and are dropped. If kafka is nil, only the
+// expiry is checked.
 func ofCluster(ctx context.Context, s Source, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
 	n, err := s.Cluster(ctx, namespace, name, kafka)
 	published := n.Observed
@@ -174,7 +177,7 @@ func ofTopicUpdate(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rul
 func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rule.Related, error) {
 	cluster := t.Labels[apiv1.LabelCluster]
 	n, err := s.Topics(ctx, t)
-	if err != nil || cluster == "" || n.External { // a Kafka with the name of an external cluster is another one
+	if err != nil || cluster == "" || n.External { // a Kafka resource with an external cluster's name is unrelated
 		return n, err
 	}
 	if topic.NeedsKafka(t, old) || annotations.NeedsKafka(t) || topic.HasDuplicate(t, n.Topics) || n.Live != nil || len(n.Policies) > 0 {

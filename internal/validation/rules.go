@@ -29,7 +29,7 @@ func Rules() []rule.Description {
 	for _, d := range all {
 		if last := len(merged) - 1; last >= 0 && merged[last].Name == d.Name {
 			kinds := slices.Concat(merged[last].Kinds, d.Kinds)
-			if d.Summary != "" { // the properties are declared beside the summary
+			if d.Summary != "" { // of the rules with this name, the one with the summary declares the properties
 				d.Example = cmp.Or(merged[last].Example, d.Example)
 				merged[last] = d
 			}

@@ -142,7 +142,7 @@ func TestUnsupportedSecuritySettingsCauseAWarning(t *testing.T) {
 	wantFindings(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}))
 }
 
-func TestEncryptionOfAClusterThatStrimziRunsOnlyWarns(t *testing.T) {
+func TestEncryptionAnnotationOnAStrimziClusterWarnsThatItHasNoEffect(t *testing.T) {
 	t.Parallel()
 	for _, value := range []string{"true", "yes"} {
 		r := validation.Validate(kafka(withAnnotation(apiv1.AnnotationEncryption, value)), nil, rule.Related{}, rule.Options{NoCertificates: rule.NoCertManager})

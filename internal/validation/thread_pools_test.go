@@ -28,7 +28,7 @@ func threadPoolWarnings(config, from, to string, mods ...mod[apiv1.Kafka]) strin
 	return strings.Join(own.WarningTexts(), "\n")
 }
 
-func TestResizingAThreadPoolTooFarNamesTheNextStep(t *testing.T) {
+func TestMoreThanDoublingOrHalvingAThreadPoolWarnsWithAnIntermediateSize(t *testing.T) {
 	t.Parallel()
 	const fetchers, io = "num.replica.fetchers", "num.io.threads"
 	for name, tc := range map[string]struct {
@@ -65,7 +65,7 @@ func TestResizingAThreadPoolTooFarNamesTheNextStep(t *testing.T) {
 	}
 }
 
-func TestTheAdviceOnEachThreadPoolIsNotCutOff(t *testing.T) {
+func TestThreadPoolResizeWarningsAreNotTruncated(t *testing.T) {
 	t.Parallel()
 	for _, config := range brokerconfig.ThreadPools() {
 		if got := threadPoolWarnings(config, "128", ""); !strings.Contains(got, "first set 64 and let Strimzi apply it") {

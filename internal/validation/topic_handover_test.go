@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
-func TestHandoverToStrimziDependsOnTheStatusOfAProtectedTopic(t *testing.T) {
+func TestHandingTopicsToStrimziIsRefusedWhileAProtectedTopicFailsToApply(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		status  string

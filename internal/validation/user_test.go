@@ -68,7 +68,7 @@ func TestInvalidKafkaUsersAreReported(t *testing.T) {
 	})
 }
 
-func TestACLsNeedAKafkaThatStoresThem(t *testing.T) {
+func TestUserWithACLsGetsAWarningIfItsKafkaDoesNotSupportACLs(t *testing.T) {
 	t.Parallel()
 	user := manifestCase{spec: `{authorization: {type: simple, acls: []}}`}.object(t, apiv1.KindKafkaUser)
 	const operator = `entityOperator: {userOperator: {}}`

@@ -59,7 +59,8 @@ func validateKind(object, old metav1.Object, related rule.Related, opts rule.Opt
 // ValidateDeletion returns what the rules find in the deletion of an object. A PVC, a namespace or a CRD is given as
 // PartialObjectMetadata.
 func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
-	// A protection finding is reported alone, because the fixes that the other rules suggest would not get past the protection.
+	// If the object is protected by sluice.dev/deletion-policy: protect, only that finding is reported. The other rules would
+	// suggest fixes after which the deletion would still be refused.
 	if result := protection.ValidateDeletion(object, related); len(result.Refusals)+len(result.Warnings) > 0 {
 		return result
 	}

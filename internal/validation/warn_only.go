@@ -2,8 +2,9 @@ package validation
 
 import "github.com/sluice-kafka/sluice/internal/validation/rule"
 
-// WarnOnly turns refusals into warnings, except for the rules that are always enforced, and also returns the refusals that it
-// waived. The waived refusals come before the other warnings, because a response shows only a few.
+// WarnOnly implements the webhook's warn-only mode. It turns refusals into warnings, except for the rules that have
+// AlwaysEnforced set. waived has the refusals that became warnings. In result, they come before the other warnings, because an
+// admission response shows only the first few.
 func WarnOnly(r rule.Result) (result rule.Result, waived []rule.Finding) {
 	for _, f := range r.Refusals {
 		if RuleOf(f).AlwaysEnforced != "" {

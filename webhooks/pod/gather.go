@@ -14,10 +14,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-// plan decides which volumes a pod gets. It reads the pod's owners from the API server, because a pod keeps the volumes with
-// which it is created, and the cache may be outdated. Such pods are rare, so these reads are cheap. If the API server does not
-// answer, the cache is used, but only if it has everything that the pod needs: an object that the cache lacks may still exist,
-// and a mount that seems outdated may be newer than the cache.
+// plan decides which templated volumes a pod gets from its owners, which are its Kafka and node pool, its KafkaConnect or its
+// KafkaMirrorMaker2. It reads the owners from the API server, because the cache may be outdated, and a pod's volumes cannot be
+// corrected later. Few pods need templated volumes, so these reads cost little. If the API server does not answer, plan uses
+// the cache, but only if the cached owners explain every mount of the pod. Otherwise it returns an error, because an owner that
+// the cache lacks may still exist, and a mount that seems outdated may be newer than the cache.
 func (h *handler) plan(ctx context.Context, namespace string, pod *corev1.Pod, id podvolumes.Identity) (podvolumes.Plan, error) {
 	owners, unread := h.gatherer.round(ctx, h.gatherer.live, namespace, id)
 	if unread == nil {
@@ -37,8 +38,8 @@ func (h *handler) plan(ctx context.Context, namespace string, pod *corev1.Pod, i
 // errNotObserved marks an owner that could not be read, so it is unknown whether the owner exists.
 var errNotObserved = errors.New("could not be read")
 
-// defaultBound is the timeout for one round of reads. A request makes at most one round against the API server and one against
-// the cache, which together stay well below the webhook's timeout.
+// defaultBound is the timeout for one round of reads, which reads all owners of a pod. A request makes at most one round
+// against the API server and one against the cache, which together stay well below the webhook's timeout.
 const defaultBound = time.Second
 
 // getter reads one object.

@@ -15,9 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-// handler answers for pods that are being created. It never refuses a pod because of its contents,
-// because a crashed broker could then not start again. If it cannot decide, it answers with 503, so
-// that the pod's creator tries again.
+// handler answers the admission requests for new pods, and adds the per-node (templated) volumes that their mounts refer to. It
+// never refuses a pod because of its contents, because a crashed broker could then not start again. If it cannot determine the
+// volumes, it answers with status 503, so that the pod's creator tries again.
 type handler struct {
 	gatherer gatherer
 }

@@ -157,7 +157,7 @@ func TestPodsOfEachKindGetTheirTemplatedVolumes(t *testing.T) {
 	}
 }
 
-func TestPatchAddsOnlyTheMissingVolumesAndTheHash(t *testing.T) {
+func TestPatchAddsOnlyTheMissingVolumesAndTheirHashAnnotation(t *testing.T) {
 	pod := broker("creds", "data", "extra")
 	pod.Annotations = map[string]string{"strimzi.io/revision": "1"}
 	pod.Spec.Volumes = []corev1.Volume{{Name: "data"}}
@@ -336,7 +336,7 @@ func TestEachOwnerIsReadFromTheAPIServerAtMostOnce(t *testing.T) {
 	}
 }
 
-func TestBothRoundsOfReadsFitWithinTheWebhookTimeout(t *testing.T) {
+func TestAPIServerAndCacheReadTimeoutsTogetherFitWithinTheWebhookTimeout(t *testing.T) {
 	h := newHandler(reader(t), hanging())
 	if got := 2 * h.gatherer.bound; got >= 5*time.Second {
 		t.Errorf("a round of the cache and one of live reads may take %s, longer than the webhook's timeout", got)

@@ -16,8 +16,8 @@ import (
 // path is where the manager's webhook server serves the handler.
 const path = "/mutate-pod"
 
-// Add registers the handler through serve. It also starts the informers for the owners of pods, so that the manager's cache is
-// synced when the first pod arrives.
+// Add registers the handler through serve. It also starts the informers for the resources that define the pods' templated
+// volumes, so that the manager's cache is synced when the first pod arrives.
 func Add(mgr ctrl.Manager, serve func(path, kind string, h admission.Handler)) error {
 	for _, owner := range []client.Object{
 		&apiv1.Kafka{}, &apiv1.KafkaNodePool{}, &apiv1.KafkaConnect{}, &apiv1.KafkaMirrorMaker2{},

@@ -17,8 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-// respond turns a plan into a minimal patch. The patch is built by hand, because a diff against the decoded pod would also remove
-// the fields that a newer API server has and this build does not know.
+// respond admits a pod with a minimal JSON patch that carries out the plan, which lists the volumes to add and the outdated
+// mounts to replace or remove. The patch is built by hand, because a diff against the decoded pod would also remove the fields
+// that a newer API server has and this build does not know.
 func respond(resource rule.Resource, pod *corev1.Pod, plan podvolumes.Plan) admission.Response {
 	var result rule.Result
 	for _, w := range plan.Warnings {
@@ -32,14 +33,15 @@ func respond(resource rule.Resource, pod *corev1.Pod, plan podvolumes.Plan) admi
 func patches(pod *corev1.Pod, plan podvolumes.Plan) []jsonpatch.JsonPatchOperation {
 	var ops []jsonpatch.JsonPatchOperation
 	if len(plan.Add) > 0 && len(pod.Spec.Volumes) == 0 {
-		// Adds the member, or replaces an empty one (RFC 6902, section 4.1).
+		// The pod has no list to append to. An "add" of the whole list works whether spec.volumes is missing or empty (RFC
+		// 6902, section 4.1).
 		ops = append(ops, jsonpatch.NewOperation("add", "/spec/volumes", plan.Add))
 	} else {
 		for _, v := range plan.Add {
 			ops = append(ops, jsonpatch.NewOperation("add", "/spec/volumes/-", v))
 		}
 	}
-	// Backward, because a removal shifts the later mounts.
+	// The mounts are patched from the last to the first, because removing a mount shifts the indexes of the later mounts.
 	for _, m := range slices.Backward(plan.Outdated) {
 		containers := "containers"
 		if m.Init {

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// input is what the rules of this package read. entries are the object's annotations and labels that are meant for Sluice.
 type input struct {
 	kind   string
 	object metav1.Object
@@ -27,8 +28,8 @@ type input struct {
 
 var rules = []rule.Rule[input]{unknown, misplaced, withoutEffect, valueUnknown}
 
-// AddWarnings adds the warnings about the annotations and labels of an object to what the other rules have found; old
-// is nil on creation. If another rule reports the same key, its more specific message is enough.
+// AddWarnings adds the warnings about the annotations and labels of an object to what the other rules have found; old is nil on
+// creation. A key that another rule has already reported gets no second warning, because that rule's message is more specific.
 func AddWarnings(result rule.Result, object, old metav1.Object, related *rule.Related) rule.Result {
 	kind := kindOf(object)
 	if kind == "" {
@@ -77,10 +78,11 @@ func each(check func(input, entry) string) func(input) []rule.Finding {
 	return func(in input) (found []rule.Finding) {
 		for _, e := range in.entries {
 			if message := check(in, e); message != "" {
-				// The value is used only for comparison and is never shown, because the value of a misspelled key may contain a password.
+				// The annotation's value goes into Element, which is only compared and never shown, because the value of a
+				// misspelled key may contain a password.
 				f := rule.Finding{Path: e.path(), Message: message}
 				f.Element = f.Path.String() + "=" + e.value
-				if e.value != "" { // a patch removes a key with null
+				if e.value != "" { // an empty value may be a null, with which a patch removes the key
 					f.Value = "given"
 				}
 				found = append(found, f)
@@ -126,7 +128,7 @@ func checkMisplaced(in input, e entry) string {
 	case s == nil || in.reads(e):
 		return ""
 	case e.isLabel && !s.isLabel && in.isAlsoAnnotation(e):
-		return "" // a copy for selectors
+		return "" // the label repeats the annotation, probably so that label selectors can match it
 	case e.template != nil && e.key == apiv1.AnnotationDeletionPolicy && e.isOfPVC && !e.isLabel:
 		if strings.EqualFold(strings.TrimSpace(e.value), apiv1.DeletionPolicyDelete) {
 			return ""

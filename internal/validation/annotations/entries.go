@@ -16,10 +16,11 @@ import (
 // entry is an annotation or a label that is meant for Sluice.
 type entry struct {
 	key, value string
-	// setting is nil if the key is unknown.
+	// setting is the key's row in the table of Sluice's annotations and labels. It is nil if the key is unknown.
 	setting *setting
 	isLabel bool
-	// template is the path of the template that has the entry; nil for the object's own metadata.
+	// template is the path of the template in the spec, such as spec.template.pod, whose metadata has the entry. It is nil for
+	// an entry in the object's own metadata. isOfPVC reports that this is the template of the PVCs.
 	template *field.Path
 	isOfPVC  bool
 }
@@ -38,10 +39,13 @@ func (e entry) path() *field.Path {
 const (
 	// maxUnknown limits how many unknown keys are reported, because each of them is compared with all settings.
 	maxUnknown = 100
-	// maxFieldName is longer than the name of any component or template.
+	// maxFieldName is longer than any real field name of a component or a template in a spec. Fields with longer names are
+	// skipped.
 	maxFieldName = 40
 )
 
+// entriesOf returns the annotations and labels that are meant for Sluice, from the object's metadata and from the templates in
+// its spec. It includes at most maxUnknown unknown keys.
 func entriesOf(kind string, object metav1.Object) []entry {
 	var all []entry
 	add := func(e entry, key, value string) {
@@ -77,14 +81,16 @@ func entriesOf(kind string, object metav1.Object) []entry {
 	})
 }
 
-// templatesOf returns spec.template, and the field template of each component of a Kafka.
+// templatesOf returns the fields named "template" in an object's spec. A Kafka has one in each component, such as
+// spec.kafka.template, and other kinds have spec.template. To save time, it returns nil if the spec contains neither Sluice's
+// nor Strimzi's domain.
 func templatesOf(kind string, object metav1.Object) []untyped.Value {
 	var raw []byte
 	switch o := object.(type) {
 	case *apiv1.Kafka:
 		spec := o.Spec
 		spec.Kafka = apiv1.KafkaClusterSpec{Template: withoutVolumes(spec.Kafka.Template)}
-		raw, _ = json.Marshal(&spec) // it was decoded from JSON
+		raw, _ = json.Marshal(&spec) // cannot fail, because the spec was decoded from JSON
 	case *apiv1.KafkaNodePool:
 		raw, _ = json.Marshal(&apiv1.KafkaNodePoolSpec{Template: withoutVolumes(o.Spec.Template)})
 	case *apiv1.KafkaConnect:

@@ -15,7 +15,8 @@ const (
 	strimziDomain = "strimzi.io"
 )
 
-// byKey has the settings by their key, and names has the keys without their prefix.
+// byKey indexes the settings, which are the annotations and labels that users set for Sluice, by their full key, such as
+// sluice.dev/cordon. names is the set of these keys without their prefix, such as cordon.
 var byKey, names = func() (map[string]*setting, map[string]bool) {
 	byKey, names := map[string]*setting{}, map[string]bool{}
 	for i := range settings {
@@ -27,8 +28,10 @@ var byKey, names = func() (map[string]*setting, map[string]bool) {
 
 func nameOf(key string) string { return key[strings.IndexByte(key, '/')+1:] }
 
-// looksLikeSetting reports whether an unknown key was probably meant as a setting. A key that lacks Sluice's prefix must have the exact
-// name of a setting, because other tools and later versions of Strimzi have keys that Sluice does not know.
+// looksLikeSetting reports whether an unknown key was probably meant as a setting. Every key with the prefix sluice.dev/
+// counts, except the keys that Sluice itself writes to objects (isWritten). Any other key must have the exact name of a
+// setting, and a prefix that is Strimzi's or resembles Sluice's. This is stricter, because other tools and later versions of
+// Strimzi have keys that Sluice does not know.
 func looksLikeSetting(key string) bool {
 	domain, name, _ := strings.Cut(key, "/")
 	switch {
@@ -48,6 +51,8 @@ func nearest(key, kind string) *setting {
 	if len(name) > validation.LabelValueMaxLength {
 		return nil
 	}
+	// Each similar setting gets a score, and the lowest score wins. A name must have at least shortestPart characters to match
+	// by containment. partOnly is the penalty for such a match, so that it ranks behind every match by spelling.
 	const shortestPart, partOnly = 5, 1000
 	var best *setting
 	var lowest int
@@ -76,6 +81,7 @@ func nearest(key, kind string) *setting {
 	return best
 }
 
+// described names the setting for a message, as in "the annotation sluice.dev/cordon".
 func (s *setting) described() string {
 	if s.isLabel {
 		return "the label " + s.key
@@ -83,6 +89,7 @@ func (s *setting) described() string {
 	return "the annotation " + s.key
 }
 
+// places says, for a message, on which resources the setting belongs, as in "a Kafka".
 func (s *setting) places() string {
 	if len(s.kinds) == len(allKinds) {
 		return "the resource itself"

@@ -249,7 +249,7 @@ func TestEveryDeclaredEffectOfAnAnnotationHasATest(t *testing.T) {
 	}
 }
 
-func TestKeysThatAnyReleaseWritesGetNoWarning(t *testing.T) {
+func TestAnnotationsAndLabelsThatAnySluiceReleaseWritesGetNoWarning(t *testing.T) {
 	t.Parallel()
 	keys := documented(t, "Annotations that Sluice sets").Union(documented(t, "Labels"))
 	for _, names := range glob(t, ".release/surface/*/names.txt") {

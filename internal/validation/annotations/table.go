@@ -20,14 +20,16 @@ type setting struct {
 	// kinds are the kinds of resources on which the key is read.
 	kinds   []string
 	isLabel bool
-	// unused says why the annotation has no effect in its cluster, and what to do. It returns an empty string if the
-	// annotation has an effect. For other kinds than Kafka, the Kafka may be unknown.
+	// unused, if set, returns a warning that says why the annotation has no effect in the object's cluster, and what to do. It
+	// returns an empty string if the annotation has an effect. in.kafka may be nil if the validated object is not itself a
+	// Kafka.
 	unused func(in input, value string) string
 	// values are the allowed values. The list is nil if a rule of the resource's kind checks the value.
 	values []string
 }
 
-// Built-in Kubernetes kinds that have settings. Only their templates in a spec can be checked.
+// The built-in Kubernetes kinds that have settings, as messages name them. This package never validates objects of these kinds,
+// and sees their annotations only in the templates of a spec.
 const (
 	kindPod       = "pod"
 	kindPVC       = "PVC"
@@ -43,8 +45,8 @@ var (
 	allKinds    = slices.Concat(withVolumes, onTopic, onRebalance, []string{apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser})
 )
 
-// settings has every key that users set for Sluice. The tests in test/settings try each key on every kind and in every mode, and
-// require that the key has an effect or causes a warning.
+// settings has every key that users set for Sluice. The tests in test/settings try each key on every kind and in every way of
+// running a cluster, and require that the key has an effect or causes a warning.
 var settings = []setting{
 	{key: apiv1.AnnotationSluiceManaged, kinds: onKafka},
 	{key: apiv1.AnnotationSluiceTopics, kinds: onKafka, unused: topicsAreDecided},
@@ -98,8 +100,9 @@ var settings = []setting{
 	{key: apiv1.LabelAdmission, kinds: []string{kindNamespace}, isLabel: true},
 }
 
-// written are the keys below sluice.dev/ that this release or an earlier one writes. They are accepted anywhere, because
-// manifests are often copied from stored objects.
+// written are the keys with the prefix sluice.dev/ that Sluice itself writes to objects, in this release or an earlier one.
+// writtenPrefixes are the beginnings of more such keys. These keys cause no warning anywhere, because users often copy
+// manifests from stored objects.
 var (
 	written = []string{
 		apiv1.AnnotationApplied, apiv1.AnnotationClusterID, apiv1.AnnotationKeptConfig, apiv1.AnnotationMetadataLog, apiv1.AnnotationMetricsRulesHash,
@@ -114,6 +117,8 @@ func isWritten(key string) bool {
 	return slices.Contains(written, key) || slices.ContainsFunc(writtenPrefixes, func(p string) bool { return strings.HasPrefix(key, p) })
 }
 
+// noEffectIf returns the warning that an annotation has no effect if condition is true, and otherwise an empty string. The
+// functions below use it to implement setting.unused.
 func noEffectIf(condition bool, why string) string {
 	if !condition {
 		return ""
@@ -134,6 +139,7 @@ func needsStrimzi(why string) func(input, string) string {
 	return func(in input, _ string) string { return noEffectIf(in.kafka.HandedOver(), why) }
 }
 
+// topicsAreDecided warns if the annotation that hands the topics to Sluice cannot change who manages them.
 func topicsAreDecided(in input, value string) string {
 	if in.kafka.HandedOver() {
 		return noEffectIf(value == "false", "Sluice manages the topics of every Kafka that it runs: remove it")
@@ -159,6 +165,7 @@ func needsAutomaticMoves(in input, value string) string {
 	return why
 }
 
+// hasTasks reports whether Sluice manages the Kafka's topics or moves its replicas.
 func (in input) hasTasks() bool {
 	return in.kafka.TopicsHandedOver() || moves.PolicyOf(in.kafka).Owner() != moves.Strimzi
 }
@@ -176,6 +183,7 @@ func needsTopics(in input, _ string) string {
 	return noEffectIf(!in.kafka.TopicsHandedOver(), "it decides only who changes replication factors, and Sluice does not manage the topics: "+addTopics)
 }
 
+// changesIssuer returns a check that warns if the cluster would use the same cert-manager issuer without the annotation key.
 func changesIssuer(key, why string) func(input, string) string {
 	return func(in input, value string) string {
 		if !in.kafka.HandedOver() {
@@ -197,7 +205,9 @@ func resetByStrimzi(in input, _ string) string {
 	return noEffectIf(in.isTopicOfStrimzi(), "Strimzi's Topic Operator manages this topic, and resets the configs that spec.config lacks: set them there")
 }
 
-// deletedByStrimzi does not apply to the value protect, which admission enforces whoever manages the topic.
+// deletedByStrimzi warns about the deletion policy "retain" on a topic that Strimzi's Topic Operator manages, because that
+// operator deletes the topic anyway. The policy "protect" gets no warning, because admission enforces it whoever manages the
+// topic.
 func deletedByStrimzi(in input, value string) string {
 	isManaged := in.object.GetAnnotations()[apiv1.AnnotationManaged] != "false"
 	return noEffectIf(in.isTopicOfStrimzi() && isManaged && isRetain(value),
@@ -213,12 +223,14 @@ func NeedsKafka(t *apiv1.KafkaTopic) bool {
 	return t.Annotations[apiv1.AnnotationUnmanagedConfig] != "" || isRetain(t.Annotations[apiv1.AnnotationDeletionPolicy])
 }
 
+// needsOwnRebalance warns about an annotation on a KafkaRebalance whose cluster Sluice does not run.
 func needsOwnRebalance(in input, _ string) string {
 	return noEffectIf(in.kind == apiv1.KindKafkaRebalance && in.kafka != nil && !in.kafka.HandedOver(),
 		"Sluice runs the KafkaRebalances only of its own clusters, and Strimzi ignores this annotation: remove it")
 }
 
-// needsOwnRun is like needsOwnRebalance, but also warns about an annotation on a template, because automatic rebalances do not copy it.
+// needsOwnRun is like needsOwnRebalance, but also warns about an annotation on a KafkaRebalance that is a template, because
+// automatic rebalances do not copy the annotation from their template.
 func needsOwnRun(in input, value string) string {
 	if r, ok := in.object.(*apiv1.KafkaRebalance); ok && r.IsTemplate() {
 		return noEffectIf(value != "false", "automatic rebalances do not copy it from their template: remove it")

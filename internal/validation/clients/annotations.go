@@ -24,9 +24,11 @@ var connectorAnnotation = rule.Rule[input]{
 	Check:   func(in input) []rule.Finding { return append(checkForms(in), checkOffsets(in)...) },
 }
 
+// restartArguments matches the comma-separated options of a connector restart.
 const restartArguments = `\s*(includeTasks|onlyFailed)\s*(,\s*(includeTasks|onlyFailed)\s*)*`
 
-// forms describe the annotation values that KafkaConnectAssemblyOperator and KafkaMirrorMaker2AssemblyOperator understand.
+// forms has a regular expression for each annotation, which matches the values that Strimzi understands
+// (KafkaConnectAssemblyOperator and KafkaMirrorMaker2AssemblyOperator). described says the same in words, for the warning.
 var forms = []struct {
 	kinds      []string
 	annotation string
@@ -56,8 +58,9 @@ func (in input) warnOf(annotation, message string) []rule.Finding {
 	return []rule.Finding{{Path: rule.AnnotationPath(annotation), Element: annotation, Value: cmp.Or(in.meta.Annotations[annotation], `""`), Message: message}}
 }
 
-// checkOffsets has the checks of AbstractConnectOperator. It only warns, because the annotations and the spec can
-// be changed one after the other.
+// checkOffsets warns if Strimzi could not list, alter or reset a connector's offsets as the annotations ask, because a second
+// annotation or a field of the spec is missing (AbstractConnectOperator in Strimzi). It does not refuse, because the user may
+// change the annotations and the spec in separate updates.
 func checkOffsets(in input) []rule.Finding {
 	action, asked := in.meta.Annotations[annotationOffsets]
 	name, named := in.meta.Annotations[annotationOfConnector]
@@ -82,6 +85,8 @@ func checkOffsets(in input) []rule.Finding {
 	return nil
 }
 
+// missingFor returns what the user still has to set in the connector's spec before Strimzi can carry out an action on its
+// offsets.
 func (c connectorSpec) missingFor(action string) []string {
 	var missing []string
 	if field := action + "Offsets"; (action == "list" || action == "alter") && !c.Has(field) {

@@ -17,7 +17,8 @@ var authentication = rule.Rule[input]{
 
 var withPassword = untyped.Variant{Needs: []string{"username", "passwordSecret"}, Ignores: []string{"certificateAndKey", "config", "sasl"}}
 
-// authentications has the checks of AuthenticationUtils.
+// authentications lists, for each authentication type, the fields that Strimzi requires and the fields that it ignores
+// (AuthenticationUtils in Strimzi).
 var authentications = untyped.Variants{
 	"tls":           {Needs: []string{"certificateAndKey"}, Ignores: []string{"username", "passwordSecret", "config", "sasl"}},
 	"plain":         withPassword,
@@ -29,7 +30,8 @@ var authentications = untyped.Variants{
 // connection has the fields bootstrapServers, tls and authentication for one Kafka cluster.
 type connection struct {
 	untyped.Value
-	// ofPods reports that the pods themselves use this connection, and not only the connectors of MirrorMaker 2.
+	// ofPods reports that the Connect workers or the bridge themselves use this connection. It is false for a cluster that only
+	// the connectors of a MirrorMaker 2 connect to.
 	ofPods bool
 	// unused reports that nothing uses this connection, so Strimzi does not read all of its fields.
 	unused bool
@@ -66,7 +68,8 @@ func checkAuthentication(in input) []rule.Finding {
 	return all
 }
 
-// oauthGrants are the ways to get a token, each with its fields. Only v1beta2 has the type oauth.
+// oauthGrants are the ways to get an OAuth token, each with the fields that it requires. Only API version v1beta2 has the
+// authentication type oauth.
 var oauthGrants = [][]string{
 	{"accessToken"},
 	{"accessTokenLocation"},

@@ -1,8 +1,8 @@
 // Package clients has the rules for the clients of Kafka that Strimzi runs: KafkaConnects, KafkaMirrorMaker2s,
 // KafkaConnectors and KafkaBridges. Names of classes in comments are those of Strimzi's cluster operator.
 //
-// The rules tell versions of the API apart by their fields if they can: admission gets a request
-// for v1beta2 with the version v1.
+// Where possible, the rules infer a manifest's API version from the fields that it has. The apiVersion is not reliable, because
+// the API server converts a v1beta2 object to v1 before it calls the webhook.
 package clients
 
 import (
@@ -25,7 +25,7 @@ type input struct {
 	kind string
 	meta *metav1.ObjectMeta
 	spec untyped.Value
-	// old reports that the manifest may be for a Strimzi before 0.49.
+	// old reports that the manifest has an API version before v1, and so may be meant for a Strimzi release before 0.49.
 	old     bool
 	related rule.Related
 }

@@ -69,7 +69,8 @@ var connectorNotRun = rule.Rule[input]{
 	Check:   checkConnectorNotRun,
 }
 
-// checkConnectorNotRun only warns: the change of the KafkaConnect may be applied after the connector.
+// checkConnectorNotRun warns if the connector's KafkaConnect does not accept KafkaConnectors or has no workers. It does not
+// refuse, because an update that fixes the KafkaConnect may be applied after the connector.
 func checkConnectorNotRun(in input) []rule.Finding {
 	cluster := in.related.Connect
 	var problem string

@@ -12,7 +12,7 @@ import (
 // In API version v1, a MirrorMaker 2 has spec.target, and a source in each mirror. In v1beta2, it can either have these fields,
 // or refer to the aliases of spec.clusters in connectCluster, sourceCluster and targetCluster.
 
-// mirrorConnectors has the classes of the connectors of a mirror, and their fields.
+// mirrorConnectors lists the connectors that a mirror can have, each with its field in the mirror and its Java class.
 var mirrorConnectors = []struct{ field, class string }{
 	{"sourceConnector", "MirrorSourceConnector"}, {"checkpointConnector", "MirrorCheckpointConnector"}, {"heartbeatConnector", "MirrorHeartbeatConnector"},
 }
@@ -27,7 +27,7 @@ func sourceAlias(mirror untyped.Value) untyped.Value {
 	return mirror.Get("sourceCluster")
 }
 
-// targetAlias returns the field that names the cluster of the workers.
+// targetAlias returns the field that names the target cluster, which is the Kafka cluster that the Connect workers use.
 func targetAlias(spec untyped.Value) untyped.Value {
 	if spec.Has("target") {
 		return spec.Get("target.alias")
@@ -61,7 +61,8 @@ var mirrorAlias = rule.Rule[input]{
 	Check:   func(in input) []rule.Finding { return append(checkRepeatedAliases(in.spec), checkReferences(in)...) },
 }
 
-// checkRepeatedAliases only warns, because Strimzi 0.51 rejects repeated aliases, but 0.45 and 1.2 do not.
+// checkRepeatedAliases warns if a mirror's source has the same alias as the target or as another source. It does not refuse,
+// because Strimzi 0.51 rejects repeated aliases, but 0.45 and 1.2 accept them.
 func checkRepeatedAliases(spec untyped.Value) []rule.Finding {
 	var found []rule.Finding
 	taken := map[string]bool{targetAlias(spec).Text(): true}
@@ -75,8 +76,8 @@ func checkRepeatedAliases(spec untyped.Value) []rule.Finding {
 	return found
 }
 
-// checkReferences has the checks of KafkaMirrorMaker2Cluster in Strimzi 0.51. The checks that KafkaMirrorMaker2Connectors in
-// Strimzi 0.45 did not have only cause warnings.
+// checkReferences checks a v1beta2 spec as Strimzi 0.51 does (KafkaMirrorMaker2Cluster): above all, each alias must name an
+// entry of spec.clusters. A fault that Strimzi 0.45 still accepted (KafkaMirrorMaker2Connectors) only causes a warning.
 func checkReferences(in input) []rule.Finding {
 	spec := in.spec
 	if !in.old && !spec.Has("clusters") {
@@ -131,11 +132,12 @@ var mirrorPattern = rule.Rule[input]{
 	Check:   checkPatterns,
 }
 
-// maxPatterns limits the bytes of all patterns that are parsed.
+// maxPatterns is the total length, in bytes, of the topic and group patterns that are checked in one resource.
 const maxPatterns = 8 << 10
 
-// checkPatterns only warns: the workers start, and only a connector that uses the pattern fails. Kafka joins
-// the parts to one expression (MirrorUtils.compilePatternList).
+// checkPatterns warns about a topic or group pattern that is not a valid regular expression. It does not refuse, because the
+// workers still start, and only the connector that uses the pattern fails. Like Kafka, it joins the comma-separated parts of a
+// pattern into one expression (MirrorUtils.compilePatternList).
 func checkPatterns(in input) []rule.Finding {
 	var found []rule.Finding
 	parsed := 0

@@ -11,10 +11,12 @@ import (
 
 // filter describes which keys Strimzi drops from a config (see AbstractConfiguration and the constants in Strimzi's API).
 type filter struct {
+	// Strimzi drops the keys that begin with one of prefixes, except for the keys in exceptions.
 	prefixes, exceptions []string
 	// only, if set, makes Strimzi drop every key that does not have one of these prefixes.
 	only []string
-	// fields maps each key whose value Strimzi takes from a field next to the config to the name of that field.
+	// fields has the keys that Strimzi drops because it sets them itself. Each key maps to the field next to "config" that the
+	// user should set instead, or to an empty string if there is no such field.
 	fields map[string]string
 	// optionalFields is like fields, but Strimzi drops the key only if the field is set. In v1beta2, the field may be missing.
 	optionalFields map[string]string
@@ -98,7 +100,8 @@ var optionValue = rule.Rule[input]{
 	Check:   checkOptionValues,
 }
 
-// checkOptionValues is the check of OrderedProperties.addIterablePairs.
+// checkOptionValues reports config values that are not a string, a number or a boolean, which Strimzi rejects
+// (OrderedProperties.addIterablePairs).
 func checkOptionValues(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, c := range in.configs() {

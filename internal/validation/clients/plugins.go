@@ -19,13 +19,14 @@ var build = rule.Rule[input]{
 
 var download = untyped.Variant{NeedsText: []string{"url"}, Ignores: []string{"group", "artifact", "version", "repository"}}
 
-// artifacts has the checks of KafkaConnectDockerfile.
+// artifacts lists, for each type of build artifact, the fields that Strimzi requires and the fields that it ignores
+// (KafkaConnectDockerfile in Strimzi).
 var artifacts = untyped.Variants{
 	"jar": download, "tgz": download, "zip": download, "other": download,
 	"maven": {NeedsText: []string{"group", "artifact", "version"}, Ignores: []string{"url", "sha512sum"}},
 }
 
-// checkBuild has the checks of KafkaConnectBuild.
+// checkBuild checks the plugins and the output image in spec.build, as Strimzi does in KafkaConnectBuild.
 func checkBuild(in input) []rule.Finding {
 	var found []rule.Finding
 	names := map[string]bool{}
@@ -49,7 +50,7 @@ func checkBuild(in input) []rule.Finding {
 	return append(found, in.checkBuildOptions(output)...)
 }
 
-// The options that Strimzi passes to the programs that build images (DockerOutput in its API).
+// The command-line options that Strimzi allows for the image builders Kaniko and Buildah (DockerOutput in Strimzi's API).
 var (
 	kaniko = strings.Fields(`--custom-platform --customPlatform --ignore-path --insecure --insecure-pull --insecure-registry --log-format
 		--log-timestamp --registry-certificate --registry-client-cert --registry-mirror --reproducible --single-snapshot --skip-tls-verify
@@ -77,7 +78,7 @@ func (in input) checkBuildOptions(output untyped.Value) []rule.Finding {
 		found = append(found, o.Refuse(fmt.Sprintf("Strimzi rejects it: use only %s with Buildah, or %s with Kaniko",
 			strings.Join(buildahBuild, ", "), strings.Join(kaniko, ", "))))
 	})
-	if !in.old { // the default was Kaniko
+	if !in.old { // older Strimzi releases build with Kaniko by default
 		each("additionalBuildOptions", buildahBuild, func(o untyped.Value) { found = append(found, o.Warn(buildah+strings.Join(buildahBuild, ", "))) })
 	}
 	each("additionalPushOptions", buildahPush, func(o untyped.Value) { found = append(found, o.Warn(buildah+strings.Join(buildahPush, ", "))) })
@@ -93,7 +94,8 @@ var plugin = rule.Rule[input]{
 	Check: checkPlugins,
 }
 
-// maxPluginName is the length of a volume name minus the text that Strimzi adds (KafkaConnectCluster.getMountedPluginVolumes).
+// maxPluginName is the longest name that a plugin can have. Strimzi names the plugin's volume plugin-<name>-<8-character hash>,
+// and a volume name is limited to 63 characters (KafkaConnectCluster.getMountedPluginVolumes).
 const maxPluginName = 63 - len("plugin--") - 8
 
 func checkPlugins(in input) []rule.Finding {
@@ -102,7 +104,7 @@ func checkPlugins(in input) []rule.Finding {
 	for _, p := range in.spec.Get("plugins").Items("name") {
 		name, list := p.Get("name"), p.Get("artifacts")
 		switch text := name.Text(); {
-		case !list.Exists(): // the CRD requires it
+		case !list.Exists(): // the schema check reports the missing list
 		case list.IsEmpty():
 			found = append(found, list.Warn("Strimzi ignores a plugin without artifacts: add its image"))
 		case len(text) > maxPluginName || strings.Contains(text, "_"):

@@ -15,7 +15,8 @@ var variableIgnored = rule.Rule[input]{
 	Check:   checkVariables,
 }
 
-// checkVariables has the checks of ContainerUtils.addContainerEnvsToExistingEnvs.
+// checkVariables warns about the environment variables in container templates that Strimzi ignores, because they have no value
+// or because Strimzi sets them itself (ContainerUtils.addContainerEnvsToExistingEnvs).
 func checkVariables(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, container := range []string{"connectContainer", "bridgeContainer", "initContainer", "buildContainer"} {
@@ -36,8 +37,8 @@ func checkVariables(in input) []rule.Finding {
 	return found
 }
 
-// ownVariables returns the variables that Strimzi sets in the main container, each with the field that decides
-// its value (getEnvVars of the models, and JvmOptionUtils).
+// ownVariables returns the variables that Strimzi sets in the main container, each with the field that decides its value (see
+// getEnvVars in Strimzi's model classes, and JvmOptionUtils).
 func (in input) ownVariables() map[string]string {
 	jvm, resources := in.spec.Get("jvmOptions"), in.spec.Get("resources")
 	own := map[string]string{"STRIMZI_GC_LOG_ENABLED": "jvmOptions.gcLoggingEnabled"}
@@ -66,7 +67,8 @@ var volumeRejected = rule.Rule[input]{
 	Check: checkVolumes,
 }
 
-// checkVolumes checks the pods that cannot have templated volumes. Package volumes has the rules for all other pods.
+// checkVolumes checks the volumes and mounts of a bridge's pods and of a Connect cluster's build pod. These pods cannot have
+// templated volumes, which differ from node to node. Package volumes has the rules for the pods that can.
 func checkVolumes(in input) []rule.Finding {
 	template := in.spec.Get("template")
 	if in.kind == apiv1.KindKafkaBridge {
@@ -77,6 +79,6 @@ func checkVolumes(in input) []rule.Finding {
 		return nil
 	}
 	found := component.CheckVolumes(template.Get("buildPod"), []string{"dockerfile"}, template.Get("buildContainer"))
-	rule.OnlyWarn(found) // OpenShift builds without this pod
+	rule.OnlyWarn(found) // on OpenShift, Strimzi builds the image without this pod, so the fault may not matter
 	return found
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// Spec is the part of a resource that configures one component.
+// Spec is the part of a resource that configures one component, such as the Kafka nodes, Cruise Control or the Connect workers.
 type Spec struct {
 	// Path is the path of the object that contains the other fields.
 	Path          *field.Path           `json:"-"`
@@ -22,15 +22,15 @@ type Spec struct {
 	Template      *apiextensionsv1.JSON `json:"template"`
 }
 
-// Read returns the component whose fields are in parent, which may be nil.
+// Read decodes a Spec from parent, the JSON object at path. parent may be nil.
 func Read(path *field.Path, parent *apiextensionsv1.JSON) Spec {
 	s := Decode[Spec](parent)
 	s.Path = path
 	return s
 }
 
-// Decode decodes as much of a JSON field as fits into T, and ignores errors, which the CRD's schema reports. Field names are
-// case-sensitive, as they are for the API server.
+// Decode decodes as much of a JSON field as fits into T, and ignores errors, because the check against the CRD's schema reports
+// malformed values. Field names are case-sensitive, as they are for the API server.
 func Decode[T any](j *apiextensionsv1.JSON) T {
 	var v T
 	if j != nil {

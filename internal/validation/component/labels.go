@@ -31,7 +31,8 @@ var labelReserved = rule.Rule[Spec]{
 
 func hasReservedPrefix(key string) bool { return strings.HasPrefix(key, reservedPrefix) }
 
-// isReservedLabel follows Labels.additionalLabels in Strimzi.
+// isReservedLabel reports whether Strimzi rejects a label key. It rejects the keys that begin with strimzi.io/, unless they
+// begin with strimzi.io/cluster (Labels.additionalLabels in Strimzi).
 func isReservedLabel(key string) bool {
 	return hasReservedPrefix(key) && !strings.HasPrefix(key, apiv1.LabelCluster)
 }
@@ -85,7 +86,8 @@ func checkTemplate(s Spec) []rule.Finding {
 	return found
 }
 
-// CheckMerged warns about reserved keys in the labels and annotations of parent, which Strimzi merges with its own.
+// CheckMerged warns about the keys that begin with strimzi.io/ in the fields "labels" and "annotations" of parent. Use it where
+// Strimzi merges the user's keys with its own, because it rejects that prefix there.
 func CheckMerged(path *field.Path, parent map[string]any) []rule.Finding {
 	return append(checkKeys(path, parent, "labels", hasReservedPrefix), checkKeys(path, parent, "annotations", hasReservedPrefix)...)
 }

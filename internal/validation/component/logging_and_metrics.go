@@ -21,7 +21,7 @@ var loggingMetricsIncomplete = rule.Rule[Spec]{
 	Check:        checkLoggingAndMetrics,
 }
 
-// source has the fields of logging and of metricsConfig.
+// source is the decoded form of a component's logging or metricsConfig, which share most of their fields.
 type source struct {
 	Type      string `json:"type"`
 	ValueFrom struct {
@@ -55,7 +55,8 @@ func (r KeyReference) Check(path *field.Path, kind, content string) []rule.Findi
 	return []rule.Finding{f}
 }
 
-// checkLoggingAndMetrics follows LoggingUtils, JmxPrometheusExporterModel and StrimziMetricsReporterModel in Strimzi.
+// checkLoggingAndMetrics reports an incomplete ConfigMap reference in logging or metricsConfig, and an invalid allowList.
+// Strimzi has these checks in LoggingUtils, JmxPrometheusExporterModel and StrimziMetricsReporterModel.
 func checkLoggingAndMetrics(s Spec) []rule.Finding {
 	var found []rule.Finding
 	if logging := Decode[source](s.Logging); logging.Type == "external" {
@@ -71,8 +72,8 @@ func checkLoggingAndMetrics(s Spec) []rule.Finding {
 	return found
 }
 
-// sharedSyntaxErrors are the errors in Go's regular expressions that are also errors in Java, except inside nested character
-// classes. Because of that exception, they only cause a warning.
+// sharedSyntaxErrors are the errors of Go's regular expression parser that are also errors in Java, which Strimzi uses. The two
+// parsers can disagree inside nested character classes, so the rules only warn about these errors.
 var sharedSyntaxErrors = []syntax.ErrorCode{
 	syntax.ErrMissingBracket, syntax.ErrMissingParen, syntax.ErrUnexpectedParen, syntax.ErrMissingRepeatArgument, syntax.ErrTrailingBackslash,
 }

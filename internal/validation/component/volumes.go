@@ -9,8 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// CheckVolumes checks the volumes of a pod that cannot have templated volumes, and the mounts of its containers. own has the
-// names of the volumes that Strimzi adds itself.
+// CheckVolumes checks the names of the volumes in a pod template, and the mounts in the templates of its containers. own has
+// the names of the volumes that Strimzi adds itself. It is for pods with plain volumes only; package volumes checks the pods
+// that can have a different volume on each node (templatedVolumes).
 func CheckVolumes(pod untyped.Value, own []string, containers ...untyped.Value) []rule.Finding {
 	var found []rule.Finding
 	names := map[string]bool{}

@@ -14,7 +14,7 @@ var jvmHeap = rule.Rule[Container]{
 	Name:         "jvm-heap",
 	Summary:      "The JVM would not start with these heap settings. Write sizes such as `512m` or `2g`, and do not set `-Xms` higher than `-Xmx`.",
 	Reads:        rule.ReadsValue,
-	StopsCluster: false, // only the nodes with this heap do not start
+	StopsCluster: false, // the fault stops only the nodes with this heap size, so other pods may still be updated
 	Check:        checkHeap,
 }
 
@@ -26,7 +26,7 @@ const (
 	smallestMaximumHeap = 2 << 20
 )
 
-// otherSize matches a size as people often write it, such as 2Gi, 2 GB or 1.5g.
+// otherSize matches the sizes that people often write but Java rejects, such as 2Gi, 2 GB or 1.5g.
 var otherSize = regexp.MustCompile(`^(?i)([0-9]{1,6}(?:\.[0-9]{1,6})?) ?([mg])i?b?$`)
 
 func checkHeap(c Container) []rule.Finding {
@@ -90,8 +90,8 @@ func asJavaSize(text string) string {
 	return fmt.Sprintf("%.0f%s", n, unit)
 }
 
-// Heap returns the JVM option that sets the maximum heap size, its value as written, and its value in bytes. All results are
-// empty if neither -Xmx nor -Xms has a valid size.
+// Heap returns the name of the JVM option that says how large the heap gets, its value as written, and its value in bytes. The
+// option is -Xmx or, if that has no valid size, -Xms. All results are empty if neither option has a valid size.
 func (c Container) Heap() (option, value string, bytes float64) {
 	if c.JVMOptions == nil {
 		return "", "", 0

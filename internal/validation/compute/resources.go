@@ -17,11 +17,12 @@ var resourcesAmount = rule.Rule[Container]{
 	Summary: "Kubernetes rejects a pod if a resource request exceeds its limit, or if a quantity is negative. Strimzi also rejects a quantity of " +
 		"zero for CPU and memory.",
 	Reads:        rule.ReadsValue,
-	StopsCluster: false, // only the pods of this pool cannot be created
+	StopsCluster: false, // the fault blocks only this pool's pods, so other pods may still be updated
 	Check:        checkResources,
 }
 
-// quantityForm leaves out long numbers and exponents, which take very long to parse and compare.
+// quantityForm matches the quantities that are worth parsing. It excludes very long numbers and large exponents, because
+// resource.Quantity takes very long to parse and compare them.
 var quantityForm = regexp.MustCompile(`^[-+]?[0-9.]{1,40}(?:[A-Za-z]{0,2}|[eE][-+]?[0-9]{1,2})$`)
 
 // amount is a request or a limit as it is written: a string or a number.
@@ -29,7 +30,7 @@ type amount struct{ json.RawMessage }
 
 func (a amount) String() string { return strings.Trim(string(a.RawMessage), `" `) }
 
-// quantity returns false if the amount is not a valid quantity, which the CRD's schema reports.
+// quantity parses the amount. It returns false for an invalid quantity, which the check against the CRD's schema reports.
 func (a amount) quantity() (resource.Quantity, bool) {
 	if !quantityForm.MatchString(a.String()) {
 		return resource.Quantity{}, false
@@ -38,7 +39,8 @@ func (a amount) quantity() (resource.Quantity, bool) {
 	return q, err == nil
 }
 
-// checkResources follows validateResourceRequirements in Kubernetes and ModelUtils.validateComputeResources in Strimzi.
+// checkResources reports negative amounts, zero CPU or memory, and requests above their limit. It follows
+// validateResourceRequirements in Kubernetes and ModelUtils.validateComputeResources in Strimzi.
 func checkResources(c Container) []rule.Finding {
 	requests, limits := c.amounts()
 	return append(c.checkAmounts("requests", requests, limits), c.checkAmounts("limits", limits, nil)...)
@@ -52,7 +54,7 @@ func (c Container) amounts() (requests, limits map[string]amount) {
 		Requests map[string]amount `json:"requests"`
 		Limits   map[string]amount `json:"limits"`
 	}
-	_ = utiljson.Unmarshal(c.Resources.Raw, &written) // the schema of the CRD says what is wrong
+	_ = utiljson.Unmarshal(c.Resources.Raw, &written) // the check against the CRD's schema reports malformed values
 	return written.Requests, written.Limits
 }
 
@@ -62,7 +64,7 @@ type Memory struct {
 	Bytes   float64
 }
 
-// Memory returns the request and the limit of a container.
+// Memory returns the memory request and the memory limit of a container.
 func (c Container) Memory() (request, limit Memory) {
 	of := func(a amount) Memory {
 		q, _ := a.quantity()

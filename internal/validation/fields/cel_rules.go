@@ -2,27 +2,29 @@ package fields
 
 import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 
-// broken names a field that breaks a CEL rule. If the field is missing, the message is appended to "add this field".
+// broken describes the violation of a CEL rule: the field at fault, and the message for the user. If that field is missing from
+// the object, the message continues the words "add this field", and so begins with punctuation.
 type broken struct{ field, message string }
 
-// celRules reimplement the CEL rules of Strimzi's CRDs. The key is the CRC-32 of a rule's text, so a test fails if a new version
-// of Strimzi adds or changes a rule. Each function returns the zero value for an object that follows the rule.
+// celRules reimplement in Go the CEL validation rules (x-kubernetes-validations) of Strimzi's CRDs. The key is the CRC-32 of a
+// rule's text, so a test fails if a new version of Strimzi adds or changes a rule. Each function gets the fields of the object
+// that the rule applies to, and returns the zero value if the object follows the rule.
 var celRules = map[string]func(given map[string]any) broken{
-	// rack
+	// The rules for rack.
 	"02411172": func(given map[string]any) broken {
 		return needs(given, "topologyKey", given["type"] == nil || given["type"] == apiv1.RackTopologyLabel, "the label of nodes that has their rack")
 	},
 	"8b470f82": func(given map[string]any) broken {
 		return needs(given, "envVarName", given["type"] == apiv1.RackEnvironmentVariable, "the variable that has the rack")
 	},
-	// metricsConfig
+	// The rules for metricsConfig.
 	"e8405c00": func(given map[string]any) broken {
 		return when(given["type"] == "jmxPrometheusExporter" && given["valueFrom"] == nil, "valueFrom", ": the exporter reads its rules from a ConfigMap")
 	},
 	"117600d4": func(given map[string]any) broken {
 		return when(given["type"] == "strimziMetricsReporter", "type", "Cruise Control does not support it: use jmxPrometheusExporter")
 	},
-	// authentication of a KafkaUser
+	// The rules for the authentication of a KafkaUser.
 	"2b87e225": func(given map[string]any) broken {
 		name := validityDays
 		if given[name] == nil {
@@ -56,7 +58,8 @@ func when(isBroken bool, field, message string) broken {
 	return broken{}
 }
 
-// needs requires a string field to be present and not empty if needed is true.
+// needs returns a violation if needed is true and the string field is missing or empty. what describes the expected value, for
+// the message.
 func needs(given map[string]any, field string, needed bool, what string) broken {
 	if given[field] == nil {
 		return when(needed, field, ": "+what)

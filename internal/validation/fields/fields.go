@@ -1,5 +1,6 @@
-// Package fields compares objects with Strimzi's CRDs. It finds unknown fields, such as misspelled ones, and values that the API
-// server would refuse with those CRDs. With Sluice's CRDs, the API server accepts both.
+// Package fields compares objects with Strimzi's CRDs. It finds unknown fields, such as misspelled ones, and values that the
+// API server would refuse with those CRDs. Sluice ships its own, more permissive CRDs for the same kinds, with which the API
+// server itself refuses neither of these faults.
 package fields
 
 import (
@@ -33,7 +34,8 @@ func schemaVersion(version string) string {
 type Schema struct {
 	Properties map[string]Schema `json:"properties"`
 	Items      *Schema           `json:"items"`
-	// Open is true in Sluice's CRDs, and false in Strimzi's.
+	// Open reports that the API server keeps unknown fields in this value. For spec, it is true in Sluice's CRDs, and false in
+	// Strimzi's.
 	Open bool `json:"x-kubernetes-preserve-unknown-fields"`
 
 	Type     string   `json:"type"`
@@ -72,7 +74,8 @@ func (p *place) String() string {
 	return strings.TrimPrefix(p.parent.String()+"."+p.name, ".")
 }
 
-// unknown is a field that does not exist.
+// unknown is a field that an object has, but that Strimzi's CRD does not define in this API version. place is the nested object
+// that contains the field.
 type unknown struct {
 	*place
 	name    string
@@ -116,11 +119,12 @@ func Kinds() []string {
 	return kinds
 }
 
-// maxFound limits the work for an object with very many faults.
+// maxFound is the number of faults after which the search stops. It limits the work for an object with very many faults.
 const maxFound = 200
 
 // Check returns a finding for each unknown field that the object's old version did not already have; old is nil on creation.
-// Fields in the served schema are accepted, because they come from a newer version of Strimzi.
+// served is the schema of the CRD that is installed in the Kubernetes cluster, or the zero value. A field that served has is
+// accepted even if Sluice does not know it, because it comes from a newer version of Strimzi.
 func Check(object, old *unstructured.Unstructured, served Schema) []rule.Finding {
 	if object.GetDeletionTimestamp() != nil {
 		return nil
@@ -132,7 +136,8 @@ func Check(object, old *unstructured.Unstructured, served Schema) []rule.Finding
 	return rule.Run(rules, found)
 }
 
-// added returns the faults that an update adds. Equal faults are counted, so one more of the same fault is new.
+// added returns the faults in found that are not in before, the faults of the old object. Equal faults are counted, so a
+// further occurrence of an existing fault is new.
 func added[T fmt.Stringer](found, before []T) []T {
 	if len(before) == maxFound {
 		return nil // the old object may have more faults, which would look new

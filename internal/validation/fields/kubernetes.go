@@ -16,7 +16,8 @@ type certificateAuthority struct {
 	CertManager any    `json:"certManager"`
 }
 
-// raw has the Go types of the fields that package api/v1 stores as raw JSON. The key is "Type.field".
+// raw has the real Go types of the fields that package api/v1 stores as raw JSON. The key is the name of the struct and the
+// JSON name of the field.
 var raw = map[string]reflect.Type{
 	"KafkaSpec.clusterCa":                   reflect.TypeFor[certificateAuthority](),
 	"PodTemplate.imagePullSecrets":          reflect.TypeFor[corev1.LocalObjectReference](),
@@ -35,8 +36,9 @@ var raw = map[string]reflect.Type{
 
 var ownTypes = reflect.TypeFor[apiv1.Kafka]().PkgPath()
 
-// addKubernetes adds the fields that Kubernetes or cert-manager has and Strimzi lacks, such as valueFrom.fieldRef of an
-// environment variable. These fields work in clusters that Sluice runs.
+// addKubernetes adds to o, the known fields of an object, the fields of the Go type t that Kubernetes or cert-manager has and
+// Strimzi's CRD lacks, such as valueFrom.fieldRef of an environment variable. These fields work in clusters that Sluice runs,
+// so they must not be reported as unknown.
 func (o object) addKubernetes(t reflect.Type) {
 	for i := range t.NumField() {
 		f := t.Field(i)

@@ -52,7 +52,8 @@ func asText(is string) string {
 	return "write a single value"
 }
 
-// hint says what a missing field should be, as the rest of a sentence.
+// hint describes the value that a missing field should have. The result continues the words "add this field", as in ", with the
+// value true or false".
 func (s *shape) hint() string {
 	switch {
 	case s.enum != nil:
@@ -69,7 +70,8 @@ func (s *shape) hint() string {
 	return ", with " + typeNames[s.is]
 }
 
-// notListed explains a value that is not one of the allowed ones.
+// notListed returns the message for a text that is not among the allowed values of an enum. by names the source of that list,
+// such as "the cluster's CRD".
 func notListed(text string, allowed []string, by string) string {
 	all := fmt.Sprintf("%s allows only %s", by, words.OneOf(allowed))
 	if near, ok := configdef.Nearest(text, allowed); ok && len(allowed) > 1 {
@@ -85,7 +87,8 @@ const (
 	formNetwork = "a rate such as 10000KiB/s or 100MB/s"
 )
 
-// forms describe in words what each field's pattern allows. The key is the end of the field's path.
+// forms has, for each field whose CRD requires a regular expression, a description of the allowed values in words. The key is
+// the end of the field's path.
 var forms = map[string]string{
 	"limits": formAmount, "requests": formAmount,
 	"sizeLimit": formSize, "tmpDirSizeLimit": formSize, "disk": formSize,
@@ -98,7 +101,7 @@ var forms = map[string]string{
 	"plugins.name":   "at least 2 lowercase letters, digits, '-' and '_', and begin and end with a letter or digit",
 }
 
-// wrongForm explains a string that does not match the pattern.
+// wrongForm returns the message for a string that does not match the regular expression in its field's schema.
 func (p position) wrongForm() string {
 	for end, form := range forms {
 		if strings.HasSuffix(p.place, "."+end) {

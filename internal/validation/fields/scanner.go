@@ -9,10 +9,10 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
-// Conforms reports whether a JSON object certainly has only known fields and values that Strimzi's CRD allows. It runs for every
-// request, so it reads the object only once, and allocates only for the few small objects that have CEL rules. It returns false
-// if in doubt, for example for a name with an escape such as "\u0061". Check and Violations then find out what, if anything, is
-// wrong.
+// Conforms reports whether a JSON object certainly has only known fields and values that Strimzi's CRD allows. It is the fast
+// path that runs for every admission request, so it reads the object only once, and allocates only for the few small objects
+// that have CEL rules. It returns false if in doubt, for example for a name with an escape such as "\u0061". Check and
+// Violations then find out what, if anything, is wrong.
 func Conforms(kind, version string, object []byte) bool {
 	root := load().shapes[resource{kind, schemaVersion(version)}]
 	s := scanner{json: object}
@@ -25,7 +25,8 @@ type scanner struct {
 	at   int
 }
 
-// value reads a value, and reports whether it matches the wanted shape. After a mismatch, the scanner's position is undefined.
+// value reads a value, and reports whether it matches the wanted shape, which is what the CRD requires of the value. After a
+// mismatch, the scanner's position is undefined.
 func (s *scanner) value(want *shape) bool {
 	first, begin := s.next(), s.at
 	switch {
@@ -39,6 +40,7 @@ func (s *scanner) value(want *shape) bool {
 }
 
 func (s *scanner) object(want *shape) bool {
+	// given has one bit for each field that the object has and that is required or part of a oneOf.
 	var given uint64
 	for s.at++; s.next() == '"'; {
 		name, f := s.text(), member{shape: want.of}
@@ -84,7 +86,8 @@ func followsRules(want *shape, object []byte) bool {
 	return utiljson.Unmarshal(object, &given) == nil && len(want.brokenRules(given)) == 0
 }
 
-// allows reports whether a JSON value matches a shape that does not describe any fields or items.
+// allows reports whether a raw JSON value matches the shape, without looking inside the value. It is for scalars, and for
+// objects that may have arbitrary fields.
 func (s *shape) allows(value []byte) bool {
 	switch {
 	case len(value) == 0:

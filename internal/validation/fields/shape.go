@@ -22,16 +22,19 @@ const (
 
 // shape is what a CRD requires of a value, in one version of the API.
 type shape struct {
+	// is holds the OpenAPI type of the value, which is one of the constants above.
 	is string
-	// fields is nil if the value can have arbitrary fields.
+	// fields has the known fields of an object, by name. It is nil if the value can have arbitrary fields.
 	fields map[string]member
 	// of is the shape of the items of a list, or of the values of a map.
 	of *shape
 
-	// An object must have all fields in required, and exactly one of the fields in oneOf.
+	// An object must have all fields in required, and exactly one of the fields in oneOf. requiredBits and oneOfBits are the
+	// same two sets as bit masks; see member.bit.
 	required, oneOf         []string
 	requiredBits, oneOfBits uint64
-	// rules are keys of celRules.
+	// rules identifies the CEL rules that the CRD has for the value. Each entry is a key of the map celRules, which implements
+	// them.
 	rules []string
 
 	enum             []string
@@ -95,10 +98,11 @@ func typeOf(value any) string {
 	return typeAny
 }
 
-// shapes has the shapes of the table by name.
+// shapes has the shapes that strimzi.txt defines, by name. That file is a table that is generated from Strimzi's CRDs.
 type shapes map[string]*shape
 
-// readShapes parses the lines of the table. A line refers only to earlier lines.
+// readShapes parses the lines of strimzi.txt. Each line has a shape's name and type, followed by constraints (key=value) and
+// fields (name:shape). A line refers only to shapes on earlier lines.
 func readShapes(lines string) shapes {
 	all := shapes{"any": {}}
 	for _, is := range []string{typeBoolean, typeInteger, typeIntOrString, typeNumber, typeObject, typeString} {
@@ -129,7 +133,8 @@ func (all shapes) named(name string) *shape {
 	return all[name]
 }
 
-// addField must be called after addLimit.
+// addField adds a field to the shape of an object. A name that ends with "!" marks a required field. addField must be called
+// after addLimit, because it needs s.oneOf to assign the field's bit.
 func (s *shape) addField(name string, value *shape) {
 	name, required := strings.CutSuffix(name, "!")
 	f, next := member{shape: value}, (s.requiredBits|s.oneOfBits)+1
@@ -148,7 +153,7 @@ func (s *shape) addField(name string, value *shape) {
 }
 
 func (s *shape) addLimit(key, value string) {
-	number, _ := strconv.ParseFloat(value, 64) // only used for the keys that have one
+	number, _ := strconv.ParseFloat(value, 64) // number is used only for the keys whose value is numeric
 	switch key {
 	case "enum":
 		s.enum = strings.Split(value, ",")

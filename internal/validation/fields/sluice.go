@@ -8,11 +8,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// neededBySluice are the required fields without which Sluice creates no pod.
+// neededBySluice are the fields that Strimzi's CRD requires and that Sluice also needs, because it cannot create a pod without
+// them.
 var neededBySluice = []string{"spec.storage", "spec.storage.type", "spec.storage.volumes.type"}
 
-// doesNotWork reports whether a violation of Strimzi's CRD also breaks a cluster that Sluice runs. For all other violations,
-// Sluice has a default, ignores the field, or has a separate rule.
+// doesNotWork reports whether a violation of Strimzi's CRD also breaks a cluster that Sluice runs. place is the path of the
+// field, without list indexes. For all other violations, Sluice has a default, ignores the field, or has a separate rule.
 func doesNotWork(place string, f rule.Finding) bool {
 	return f.Rule == ruleRequired && slices.Contains(neededBySluice, place)
 }

@@ -14,10 +14,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// explain returns the severity and the message for an unknown field, with a guess at the intended field. A likely typo and a
-// misplaced field next to spec are refused: of all fields that Strimzi has added since 0.22, none is one edit away from another
-// field of the same object, and none is next to spec. If the guess is less certain, the result is a warning, because a newer
-// version of Strimzi may have the field.
+// explain returns the severity and the message for an unknown field, with a guess at the intended field. It refuses the field
+// only if a newer version of Strimzi is very unlikely to have it. That holds for a field of the other API version, for a config
+// key or label outside of its map, for a name that is one edit away from a known field, and for a misplaced field at the top
+// level, next to spec. Of all fields that Strimzi has added since 0.22, none is one edit away from another field of the same
+// object, and none is at the top level. All other unknown fields cause a warning.
 func (u unknown) explain() (rule.Severity, string) {
 	what := fmt.Sprintf("unknown field %s: ", words.Quote(u.name))
 	if f, ok := u.known[u.name]; ok {
@@ -61,7 +62,7 @@ func (u unknown) explain() (rule.Severity, string) {
 // maxGuesses is the most field names that a message suggests. If more names are equally likely, the message suggests none.
 const maxGuesses = 3
 
-// maxCompared bounds the work for very long names, in bytes.
+// maxCompared is the length in bytes above which a field name gets no suggestion, because comparing it would take too long.
 const maxCompared = 100
 
 // otherVersion explains a field that only another version of the API has.
@@ -87,7 +88,8 @@ func (u unknown) candidates() []string {
 	})
 }
 
-// inMap returns the path in config or labels where a name with a dot belongs. No field has a dot in its name.
+// inMap guesses that a name with a dot, such as retention.ms, is a key that belongs in the neighboring map "config" or
+// "labels", because no field has a dot in its name. It returns the path of the key in that map.
 func (u unknown) inMap() []string {
 	for _, name := range []string{"config", "labels"} {
 		if _, ok := u.known[name]; ok && strings.Contains(u.name, ".") {
@@ -97,7 +99,8 @@ func (u unknown) inMap() []string {
 	return nil
 }
 
-// qualified returns the field whose name repeats that of its object, such as secretName for name in secret.
+// qualified guesses that the user left out the first part of a field name, which repeats the name of the enclosing object. For
+// example, it returns secretName for the unknown field "name" inside "secret".
 func (u unknown) qualified() []string {
 	for _, c := range u.candidates() {
 		first, ok := strings.CutSuffix(strings.ToLower(c), strings.ToLower(u.name))
@@ -108,8 +111,9 @@ func (u unknown) qualified() []string {
 	return nil
 }
 
-// related returns fields whose names differ from the unknown one by a word at the beginning or the end, such as
-// partitions for numPartitions and class for storageClassName, or else the nearest one.
+// related returns the known fields whose names differ from the unknown name by a word at the beginning or the end, such as
+// partitions for numPartitions and class for storageClassName. If there are none, it returns the field with the most similar
+// spelling, if any.
 func (u unknown) related() []string {
 	candidates := u.candidates()
 	written, count := stem(u.name)
@@ -157,8 +161,9 @@ func (u unknown) setNearby() []string {
 	return paths
 }
 
-// elsewhere returns the paths, the given number of levels away, at which a field with the same name is allowed but not set. It
-// searches the objects that the resource has first, and then the absent objects straight below the unknown field.
+// elsewhere guesses that the unknown field has the wrong indentation. It returns the paths, the given number of nesting levels
+// away, at which a field with the same name is allowed but not set. It first searches the nested objects that the resource has.
+// If that finds nothing, it also searches the objects that could be added next to the unknown field.
 func (u unknown) elsewhere(levels int) []string {
 	var paths []string
 	above := u.place
@@ -172,7 +177,8 @@ func (u unknown) elsewhere(levels int) []string {
 	return u.missing(u.name, u.version, levels, false)
 }
 
-// missing returns the paths, the given number of levels below p, at which the named field is allowed but not set.
+// missing returns the paths, the given number of levels below p, at which the named field is allowed but not set. With inGiven,
+// it descends only into objects that the resource has.
 func (p *place) missing(name, version string, levels int, inGiven bool) []string {
 	if levels == 0 {
 		_, given := p.given[name]

@@ -11,13 +11,14 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// data has a line for each shape of a value, with its name, its type, its limits and its fields:
+// data is the table that is generated from Strimzi's CRDs. Each line describes one shape, which is what a CRD requires of a
+// value. A line has the shape's name, its type, its constraints (key=value) and its fields (name:shape):
 //
 //	port integer minimum=9092
 //	listeners object port!:port tls!:boolean networkPolicyPeers:[]networkPolicyPeers
 //
-// A field with "!" is required. The lines of whole resources have names such as Kafka@v1. The first line has the
-// versions of Strimzi that v1 and v1beta2 are from.
+// A field with "!" is required. The lines of whole resources have names such as Kafka@v1. The first line names the Strimzi
+// releases from which the schemas of the API versions v1 and v1beta2 were taken.
 //
 //go:embed strimzi.txt
 var data string
@@ -25,6 +26,7 @@ var data string
 // object has the fields of an object in all versions of the API, by name.
 type object map[string]property
 
+// property describes one field of an object.
 type property struct {
 	// only is the API version that has the field. It is empty if both versions have the field.
 	only string
@@ -39,6 +41,7 @@ func (p property) in(version string) bool { return p.only == "" || p.only == ver
 // resource is a kind in a version of the API.
 type resource struct{ kind, version string }
 
+// table is the parsed form of data. kinds has the fields of each kind, merged across both API versions.
 type table struct {
 	// strimzi has the version of Strimzi that each version of the API is from.
 	strimzi map[string]string
@@ -65,7 +68,7 @@ var specs = []struct {
 	{apiv1.KindKafkaBridge, untyped},
 }
 
-// untyped stands for a specification that package api/v1 has no type for.
+// untyped is the placeholder in specs for a kind whose spec has no Go type in package api/v1.
 var untyped = reflect.TypeFor[struct{}]()
 
 // load reads the table on first use.
@@ -78,7 +81,8 @@ var load = sync.OnceValue(func() table {
 	}
 	metadata := object{}
 	metadata.addKubernetes(reflect.TypeFor[metav1.ObjectMeta]())
-	// The API server validates these fields by other rules, or ignores them.
+	// common has the top-level fields besides spec. Their values are not checked here, because the API server validates them
+	// itself or ignores them.
 	common := map[string]*shape{"apiVersion": {}, "kind": {}, "metadata": {fields: map[string]member{}}, "status": {}}
 	for name := range metadata {
 		common["metadata"].fields[name] = member{shape: &shape{}}
@@ -132,7 +136,7 @@ func addShared(paths map[string]bool, path string, of reflect.Type, known object
 	for _, f := range reflect.VisibleFields(of) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if name == "" || name == "-" {
-			continue // its fields follow, or it is not in JSON
+			continue // an embedded struct, whose fields VisibleFields lists too, or a field that is not encoded
 		}
 		at, value := path+"."+name, item(f.Type)
 		property, ok := known[name]

@@ -49,7 +49,7 @@ func violationRule(name string, reads rule.Reads, summary string) rule.Rule[[]vi
 // violation is something that the API server would refuse with Strimzi's CRDs.
 type violation struct {
 	rule.Finding
-	// place is the path without indexes, so that reordering a list makes no old fault a new one.
+	// place is the field's path without list indexes, so that reordering a list does not make an existing fault look new.
 	place string
 }
 
@@ -57,9 +57,10 @@ func (v violation) String() string { return v.Rule + " " + v.place + " " + v.Val
 
 // Violations returns a finding for everything in an object that the API server would refuse with Strimzi's CRDs, unless the old
 // version already had the same fault; old is nil on creation. A finding has an empty value only if it is about a missing field.
-// If ofSluice is true, the object is meant for Sluice's CRDs, so Sluice's own values are valid, and only settings that cannot
-// work are refused. A served schema that is not empty overrides ofSluice. If that schema comes from another version of Strimzi,
-// everything that it allows is valid.
+// ofSluice says that the object is meant for Sluice's more permissive CRDs. The values that only Sluice supports are then
+// valid, and a violation is only a warning unless Sluice cannot work with it. served is the schema of the CRD that is installed
+// in the Kubernetes cluster, or the zero value if that is unknown. A known schema overrides ofSluice, and if it comes from
+// another version of Strimzi, everything that it allows is valid.
 func Violations(object, old *unstructured.Unstructured, served Schema, ofSluice bool) []rule.Finding {
 	if object.GetDeletionTimestamp() != nil {
 		return nil
@@ -85,7 +86,8 @@ func violations(o *unstructured.Unstructured, served Schema, ofSluice bool) []vi
 	return c.found
 }
 
-// position is the path of a value, with the shape and the served schema that the value must match.
+// position is the path of a value, with the two descriptions that the value is compared with: its shape in Sluice's built-in
+// table of Strimzi's CRDs, and its schema in the installed CRD (served).
 type position struct {
 	*shape
 	path   *field.Path
@@ -108,7 +110,7 @@ type checker struct {
 	found    []violation
 }
 
-// add records a violation. value is empty if something is missing.
+// add records a violation of the rule with the given name. value is empty if the violation is a missing field.
 func (c *checker) add(name string, at position, value, message string) {
 	f := rule.Finding{Rule: name, Severity: rule.Refuse, Path: at.path, Value: value, Message: message}
 	switch {
@@ -212,7 +214,7 @@ func (c *checker) oneOf(at position, given map[string]any) {
 	}
 }
 
-// hasNewerField reports whether an object has a field that only the API server knows.
+// hasNewerField reports whether an object has a field that the installed CRD defines and the built-in table lacks.
 func (p position) hasNewerField(given map[string]any) bool {
 	for name := range p.served.Properties {
 		if given[name] != nil && p.fields[name].shape == nil {
@@ -267,6 +269,6 @@ func Written(value any) string {
 	if text, ok := value.(string); ok && text != "" {
 		return text
 	}
-	asJSON, _ := json.Marshal(value) // it was read from JSON
+	asJSON, _ := json.Marshal(value) // cannot fail, because the value was decoded from JSON
 	return string(asJSON)
 }

@@ -205,7 +205,7 @@ func eachShape(visit func(s *shape, place string, with func(any) *unstructured.U
 	}
 }
 
-func TestScannerAgreesWithTheFullCheckOnEveryShape(t *testing.T) {
+func TestFastJSONScannerAgreesWithTheFullSchemaCheckOnEveryFieldType(t *testing.T) {
 	t.Parallel()
 	eachShape(func(s *shape, _ string, with func(any) *unstructured.Unstructured) {
 		for _, value := range []any{least(s), nil, "", "x y", int64(-1), int64(1 << 40), 0.5, true, []any{}, []any{nil}, map[string]any{}, map[string]any{"x": 1.5}} {

@@ -21,7 +21,9 @@ var listenerSharedAddress = rule.Rule[input]{
 	Check:   checkListenerSharedAddress,
 }
 
-// These bound the time and memory for a Kafka with very many listeners or entries, or with templates too long to be valid.
+// These limits bound the time and memory of the check. maxComparedAddresses is the most broker addresses that are compared
+// across all listeners. A listener is skipped if its advertised host and port templates together are longer than
+// maxAddressTemplates bytes, which is too long to be valid.
 const (
 	maxComparedAddresses = 1000
 	maxAddressTemplates  = 1000
@@ -83,7 +85,8 @@ func (in input) comparedBrokers(c brokerconfig.ListenerConfiguration) []int32 {
 	return ids
 }
 
-// configuredAddress is what a broker advertises on a listener; empty if Kubernetes assigns the host or the port.
+// configuredAddress returns the host and port that a broker advertises on a listener. It returns an empty string if Kubernetes
+// assigns the host or the port.
 func configuredAddress(l apiv1.KafkaListener, c brokerconfig.ListenerConfiguration, id int32) string {
 	own, err := c.Of(nodepool.Node{ID: id, Pod: fmt.Sprint("pod-", id)})
 	port := l.Port

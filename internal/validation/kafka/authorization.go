@@ -35,7 +35,8 @@ func checkAuthorization(in input) []rule.Finding {
 		f.Severity = rule.Refuse
 		f.Message = fmt.Sprintf("needs certificates, but %s, or remove spec.kafka.authorization", in.opts.NoCertificates)
 	case in.kafka.Annotations[apiv1.AnnotationEncryption] == "false":
-		// An annotation must not give everybody access to a running cluster.
+		// Without encryption the nodes have no certificates, which authorization needs. Setting this annotation would therefore
+		// open a running cluster to all clients.
 		f.Severity = rule.Refuse
 		f.Message = fmt.Sprintf("clients would not be restricted, because the connections between nodes would not be encrypted: remove the annotation %s, "+
 			"or first spec.kafka.authorization", apiv1.AnnotationEncryption)
@@ -49,7 +50,7 @@ var superUser = rule.Rule[input]{
 	Name: "kafka-super-user",
 	Summary: "`superUsers` contains a name that would never match a user. A user with a certificate is identified by the full subject, such as `CN=my-user`, and a " +
 		"user with a password by the plain username. Names that contain `;` are refused.",
-	StopsCluster:   false, // this entry is left out of super.users
+	StopsCluster:   false, // the nodes still run, because Sluice leaves an invalid name out of super.users
 	AlwaysEnforced: "one name with a `;` can stand for several super users",
 	Check:          checkSuperUser,
 }
@@ -74,8 +75,9 @@ func checkSuperUser(in input) []rule.Finding {
 	return found
 }
 
-// unlikelyUser says why no client can have this username, if all listeners use the same authentication type. Otherwise, it
-// returns an empty string.
+// unlikelyUser returns a warning if a super user's name does not fit the authentication type that all authenticating listeners
+// share, such as a certificate subject where users have passwords. It returns an empty string if the name fits, or if the
+// listeners use several types or none.
 func (in input) unlikelyUser(name string) string {
 	var types []string
 	for _, l := range in.kafka.Spec.Kafka.Listeners {

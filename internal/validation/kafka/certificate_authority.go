@@ -28,7 +28,7 @@ type certificateAuthority struct {
 func authorityOf(j *apiextensionsv1.JSON) certificateAuthority {
 	var ca certificateAuthority
 	if j != nil {
-		_ = json.Unmarshal(j.Raw, &ca) // the schema of the CRD says what is wrong
+		_ = json.Unmarshal(j.Raw, &ca) // the check against the CRD's schema reports malformed values
 	}
 	return ca
 }
@@ -37,7 +37,7 @@ var certificateRenewal = rule.Rule[input]{
 	Name:         "kafka-certificate-renewal",
 	Summary:      "`renewalDays` must be less than `validityDays`, or certificates would be renewed continuously.",
 	Reads:        rule.ReadsSection,
-	StopsCluster: false, // certificates are renewed after two thirds of their validity
+	StopsCluster: false, // with this fault, certificates are renewed after two thirds of their validity instead
 	Check:        checkCertificateRenewal,
 }
 

@@ -12,7 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// checkComponents applies the rules that all kinds with pods share. Sluice starts only the nodes.
+// checkComponents applies the shared rules for resources, JVM options, logging, metrics and labels to each component of a
+// Kafka, such as the nodes, the entity operator and Cruise Control. If Sluice runs the cluster, only the JVM options of the
+// nodes are checked, because Sluice starts no other component.
 func checkComponents(in input) []rule.Finding {
 	k, nodes := in.kafka, in.kafka.Spec.Kafka
 	path := field.NewPath("spec", "kafka")
@@ -35,7 +37,8 @@ func checkComponents(in input) []rule.Finding {
 	return append(found, ofStrimzi...)
 }
 
-// templateWithLabels leaves out the containers and the volumes, which have no labels and can be most of a Kafka.
+// templateWithLabels returns the template as JSON for the check of its labels and annotations. It leaves out the containers and
+// the volumes, which have no labels and can make up most of a Kafka resource.
 func templateWithLabels(template *apiv1.KafkaTemplate) *apiextensionsv1.JSON {
 	if template == nil {
 		return nil
@@ -48,8 +51,9 @@ func templateWithLabels(template *apiv1.KafkaTemplate) *apiextensionsv1.JSON {
 	return component.JSON(&t)
 }
 
-// checkListenerLabels checks the labels and annotations of routes and ingresses, which Strimzi merges with its own. Strimzi does
-// not merge those of Services.
+// checkListenerLabels checks the labels and annotations of routes and ingresses, because Strimzi merges them with its own and
+// rejects keys with its prefix. The labels and annotations of Services are not merged in this way, so other listener types are
+// skipped.
 func checkListenerLabels(l listener) []rule.Finding {
 	if !slices.Contains(withHosts, l.Type) {
 		return nil

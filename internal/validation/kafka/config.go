@@ -27,7 +27,7 @@ func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions 
 }
 
 // userOptions returns the broker configs that reach the brokers, sorted by key. The operator ignores the configs that it sets
-// itself, and optionOwned reports those.
+// itself, so they are left out here, and the rule optionOwned reports them.
 func userOptions(kafka *apiv1.Kafka) []userOption {
 	config := kafka.Spec.Kafka.Config
 	list := make([]userOption, 0, len(config))
@@ -45,6 +45,8 @@ func userOptions(kafka *apiv1.Kafka) []userOption {
 	return list
 }
 
+// userOption is an entry of spec.kafka.config. key is the key as the user wrote it, and name is the broker config that it sets,
+// without any listener prefix.
 type userOption struct {
 	key, name string
 	// ofListener reports that the key sets the config for a single listener.
@@ -80,8 +82,8 @@ func checkOptionValue(in input) []rule.Finding {
 // reporter (KIP-606), Kafka's authorizer, Cruise Control's reporter, and Strimzi's plugins.
 var pluginPrefixes = []string{brokerconfig.AllowWithoutACL, "config.providers", "metrics.jmx.", "cruise.control.metrics.", "client.quota.callback.", "strimzi."}
 
-// remotePrefixes has the default config prefixes of the tiered storage plugins. The key is the config that overrides the prefix
-// (RemoteLogManagerConfig in Kafka).
+// remotePrefixes describes the config prefixes of the tiered storage plugins. Each key is the broker config with which a user
+// can choose a plugin's prefix, and its value is the default prefix (RemoteLogManagerConfig in Kafka).
 var remotePrefixes = map[string]string{
 	"remote.log.storage.manager.impl.prefix":  "rsm.config.",
 	"remote.log.metadata.manager.impl.prefix": "rlmm.config.",
@@ -118,7 +120,7 @@ func checkOptionUnknown(in input) []rule.Finding {
 			fix = kafkaoption.Fix(kafkaoption.BrokerOptions, kafkaoption.TopicOptions, o.name)
 		}
 		if open && fix == "" {
-			continue // a plugin or the unknown version may well have it
+			continue // probably not a typo: a plugin, or a Kafka version that Sluice does not know, may have this config
 		}
 		found = append(found, rule.Finding{
 			Path: ConfigPath(o.key), Element: o.key, Value: kafkaoption.Text(config[o.key]),
@@ -128,6 +130,8 @@ func checkOptionUnknown(in input) []rule.Finding {
 	return found
 }
 
+// openPrefixes returns the prefixes under which plugins have their own configs, so that any name with such a prefix is
+// accepted.
 func openPrefixes(config apiv1.Config) []string {
 	open := slices.Clone(pluginPrefixes)
 	for option, prefix := range remotePrefixes {

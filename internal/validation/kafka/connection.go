@@ -16,6 +16,7 @@ var topicsListener = rule.Rule[input]{
 	Check: checkTopicsListener,
 }
 
+// checkTopicsListener warns if Sluice has to connect to the Kafka, but finds no listener that it can use.
 func checkTopicsListener(in input) []rule.Finding {
 	var annotations []string
 	switch a := in.kafka.Annotations; {
@@ -23,10 +24,12 @@ func checkTopicsListener(in input) []rule.Finding {
 		annotations = []string{apiv1.AnnotationTopicsListener}
 	case in.kafka.HandedOver() && a[apiv1.AnnotationTopicsCredentials] != "":
 		annotations = []string{apiv1.AnnotationTopicsCredentials}
-	case len(in.kafka.Spec.Kafka.Listeners) > 0: // Strimzi's CRD requires one
+	case len(in.kafka.Spec.Kafka.Listeners) > 0: // the schema check reports a Kafka without any listener
 		annotations = in.tasksBesideStrimzi()
 	}
-	// Sluice has a certificate for the clusters that it runs, so it needs credentials there only if the user names a listener.
+	// If Sluice runs the cluster, this rule reports every connection problem, including missing credentials. Sluice has its own
+	// certificate for such a cluster, so it needs credentials only if the user names a listener. If Strimzi runs the cluster,
+	// the rule topicsCredentials reports missing credentials.
 	return in.connectionProblem(annotations, func(c adminlistener.Cause) bool { return c == adminlistener.NoListener || in.kafka.HandedOver() })
 }
 
@@ -50,8 +53,10 @@ func (in input) tasksBesideStrimzi() []string {
 	return slices.DeleteFunc([]string{apiv1.AnnotationSluiceRebalance, apiv1.AnnotationSluiceTopics}, func(name string) bool { return in.kafka.Annotations[name] != "true" })
 }
 
-// connectionProblem returns at most one warning, at the first of the annotations. The warning's element lists all annotations, so
-// an update that adds another annotation gets the warning again.
+// connectionProblem returns a warning if Sluice could not connect to the Kafka for a cause that the function reports accepts.
+// annotations are the Kafka's annotations that ask for the connection, and the warning is placed at the first of them. The
+// finding's Element, which decides whether a fault is new, lists all of them, so an update that adds another such annotation
+// gets the warning again.
 func (in input) connectionProblem(annotations []string, reports func(adminlistener.Cause) bool) []rule.Finding {
 	if len(annotations) == 0 {
 		return nil

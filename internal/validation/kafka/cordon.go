@@ -17,8 +17,8 @@ func cordonPath() *field.Path {
 	return rule.AnnotationPath(apiv1.AnnotationCordon)
 }
 
-// cordoned returns the broker IDs in the cordon annotation. It returns none if the annotation is invalid, or if Sluice does not
-// run the cluster.
+// cordoned returns the broker IDs in the annotation sluice.dev/cordon, which lists the brokers that should get no new replicas.
+// It returns none if the annotation is invalid, or if Sluice does not run the cluster.
 func (in input) cordoned() nodepool.IDs {
 	ids, err := nodepool.ParseCordon(in.kafka.Annotations[apiv1.AnnotationCordon])
 	if err != nil || !in.kafka.HandedOver() {
@@ -60,6 +60,7 @@ func checkCordonUnknownBroker(in input) []rule.Finding {
 	if known == nil {
 		return nil
 	}
+	// enough limits how many unknown IDs are collected for the message, because a range of IDs can be huge.
 	const enough = 6
 	unknown := in.cordoned().Without(known, enough)
 	if len(unknown) == 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// notShown replaces a value that may contain a password. The value is then the finding's Element, which is
-// only compared.
+// notShown is what a finding shows instead of an annotation value that may contain a password. The real value goes into the
+// finding's Element, which is never printed, and only serves to tell whether an update has changed the fault.
 const notShown = "(not shown)"
 
 func (in input) cruiseControlURL() string {

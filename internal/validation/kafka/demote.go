@@ -37,7 +37,9 @@ var demoteBrokers = rule.Rule[input]{
 	Check:   checkDemoteBrokers,
 }
 
-// checkDemoteBrokers only warns: more brokers may come with the same apply.
+// checkDemoteBrokers warns if the annotation sluice.dev/demote, which lists the brokers that should give up their partition
+// leadership, names all brokers or a broker that does not exist. It does not refuse, because a node pool that adds brokers may
+// be applied right after the Kafka.
 func checkDemoteBrokers(in input) []rule.Finding {
 	ids, _ := moves.PolicyOf(in.kafka).Demoted()
 	if len(ids) == 0 {

@@ -20,7 +20,7 @@ var imageVersion = rule.Rule[input]{
 		"for the metadata version, because the nodes would not start, and otherwise warns. It also only warns if the image has a digest, or if the tag is " +
 		"a plain version and the image is not named `kafka`. Tags with a vendor's own numbering, such as `7.9.0`, are not checked.",
 	Clusters:     rule.OfSluice,
-	StopsCluster: false, // the image may contain another Kafka than its tag says
+	StopsCluster: false, // the tag can be misleading, so the nodes may still run with this image
 	Check:        checkImageVersion,
 }
 
@@ -50,8 +50,9 @@ func checkImageVersion(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// metadataVersionAtStart is the metadata version that nodes pass to Kafka's storage tool at every start. The tool
-// fails on a version that it does not know, even if the disk is already formatted.
+// metadataVersionAtStart returns the metadata version that the nodes pass to Kafka's storage tool at every start. This is the
+// version in the spec, by default the latest of the release, unless the cluster has already finalized a higher version. The
+// tool fails on a version that it does not know, even if the disk is already formatted.
 func metadataVersionAtStart(kafka *apiv1.Kafka, release configdef.Release) string {
 	desired, finalized := kafka.Spec.Kafka.MetadataVersion, kafka.Status.KafkaMetadataVersion
 	if !configdef.MetadataVersionForm(desired) {
@@ -63,7 +64,8 @@ func metadataVersionAtStart(kafka *apiv1.Kafka, release configdef.Release) strin
 	return desired
 }
 
-// versionInTag captures the minor version and the optional patch.
+// versionInTag matches a version in an image tag. Its two groups capture the minor version, such as 4.3, and the optional
+// patch, such as .2.
 const versionInTag = `v?(\d{1,2}\.\d{1,2})(\.\d+)?(?:$|[-_])`
 
 var (
@@ -77,7 +79,7 @@ var (
 // is not certain if the number could be the vendor's own, or if a digest overrides the tag.
 func kafkaInImage(image string) (minor string, certain bool) {
 	reference, _, hasDigest := strings.Cut(image, "@")
-	parent, last := path.Split(reference) // the registry's port also follows a colon
+	parent, last := path.Split(reference) // split first, so that a registry's port is not mistaken for the tag
 	name, tag, _ := strings.Cut(last, ":")
 	publisher := path.Base(parent)
 

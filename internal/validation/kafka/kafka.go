@@ -18,7 +18,7 @@ import (
 
 // input is what the rules for a Kafka read.
 type input struct {
-	// old is nil on creation.
+	// kafka is the validated Kafka, and old is its stored version, which is nil on creation.
 	kafka, old *apiv1.Kafka
 	related    rule.Related
 	opts       rule.Options
@@ -103,7 +103,8 @@ var rules = []rule.Rule[input]{
 }
 
 // Validate returns the findings for a Kafka; old is nil on creation. Rules that compare the Kafka with its pools refuse only if
-// the stored Kafka is settled (see rule.Settled), or if the Kafka and its pools come from the same manifests.
+// the stored Kafka has been reconciled (see rule.Settled), or if the Kafka and its pools come from the same manifests.
+// Otherwise they warn, because more pools may still be applied.
 func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) rule.Result {
 	settled := rule.Settled(old) || related.SameSource
 	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
@@ -120,7 +121,8 @@ func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) 
 //go:embed examples
 var examples embed.FS
 
-// Rules describes the rules of this package, and those for its components.
+// Rules describes the rules of this package, and those of the packages component and compute, which it applies to a Kafka's
+// components.
 func Rules() []rule.Description {
 	return slices.Concat(rule.Describe(rules, examples, apiv1.KindKafka), rule.Describe(topicRules, examples, apiv1.KindKafka),
 		rule.Describe(nodeTemplateRules, examples, apiv1.KindKafka, apiv1.KindKafkaNodePool), component.Rules(), compute.Rules())

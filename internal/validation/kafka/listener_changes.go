@@ -27,7 +27,7 @@ func checkListenerMoved(in input) []rule.Finding {
 	for _, l := range in.listeners {
 		was, changed := byName[l.Name], ""
 		switch {
-		case brokerconfig.WhyClosed(l.KafkaListener) != "": // kafka-listener-closed refuses that
+		case brokerconfig.WhyClosed(l.KafkaListener) != "": // the rule kafka-listener-closed refuses this change
 		case was != nil && was.Port != l.Port:
 			changed = "port"
 		case was != nil && was.Type != l.Type:
@@ -65,7 +65,7 @@ func checkListenerClass(in input) []rule.Finding {
 		if was == nil || was.Type != apiv1.ListenerLoadBalancer || l.Type != apiv1.ListenerLoadBalancer {
 			continue
 		}
-		delete(byName, l.Name) // kafka-listener-duplicate refuses a second listener of this name
+		delete(byName, l.Name) // check each name once; the rule kafka-listener-duplicate refuses a repeated name
 		if class := brokerconfig.ConfigurationOf(l.KafkaListener).Class; !ptr.Equal(class, brokerconfig.ConfigurationOf(*was).Class) {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: l.path.Child("configuration", "class"), Element: l.Name, Value: ptr.Deref(class, "removed"), Forbidden: true,
@@ -76,8 +76,10 @@ func checkListenerClass(in input) []rule.Finding {
 	return found
 }
 
-// externalListenersInUse returns the external listeners that clients can use before an update of a cluster that Sluice
-// runs. A listener that waits for its address or for an opt-in is not in the status. Files have no status.
+// externalListenersInUse returns the external listeners of the old Kafka that clients may be using, by name and by port. It
+// returns nil unless Sluice runs the cluster before and after the update. A listener is in use if the status lists it, which is
+// not the case while it waits for its address or for the annotation that enables external access. If the old Kafka has no
+// cluster ID in its status, as in a manifest file, all its external listeners count.
 func (in input) externalListenersInUse() (byName map[string]*apiv1.KafkaListener, byPort map[int64]*apiv1.KafkaListener) {
 	if in.old == nil || !in.old.HandedOver() || !in.kafka.HandedOver() {
 		return nil, nil

@@ -40,7 +40,7 @@ func checkNodePorts(in input) []rule.Finding {
 			port, _ := a.options["nodePort"].(int64)
 			f := rule.Finding{Path: a.path.Child("nodePort"), Value: strconv.FormatInt(port, 10)}
 			switch {
-			case port == 0: // Kubernetes chooses one
+			case port == 0: // no node port is set, so Kubernetes chooses a free one
 				continue
 			case first[port] != nil:
 				f.Severity, f.Message = rule.Refuse, fmt.Sprintf("%s has this node port too: give each Service its own, or remove the field", first[port])

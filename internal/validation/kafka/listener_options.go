@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Types of listeners that share options.
+// Groups of listener types that support the same settings: host names, node ports, or a Service for each broker.
 var (
 	withHosts       = []string{listenerIngress, listenerRoute, listenerTLSRoute}
 	withNodePorts   = []string{apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer}
@@ -94,7 +94,8 @@ func (l listener) checkMisplacedOptions() []rule.Finding {
 	return found
 }
 
-// address is the bootstrap or one of the brokers in the configuration of a listener.
+// address is the entry configuration.bootstrap, or one entry of configuration.brokers, of a listener. options has the entry's
+// fields, and element names the entry in findings, as in "broker 3".
 type address struct {
 	options map[string]any
 	path    *field.Path
@@ -128,12 +129,13 @@ func (l listener) checkTypes(options []typedOption, part map[string]any, path *f
 	return found
 }
 
-// operand is a number with the parentheses around it.
+// operand matches a number in a port formula, together with any spaces and parentheses around it.
 const operand = `[\s(]*(?:[0-9][0-9,]*\.?[0-9]*|\.[0-9]+)(?:E[0-9]+)?[\s)]*`
 
 var portFormula = regexp.MustCompile(`^` + operand + `(?:[-+*]` + operand + `)*$`)
 
-// isPortFormula reports whether Strimzi can evaluate a template (ListenersUtils).
+// isPortFormula reports whether an advertisedPortTemplate is arithmetic that Strimzi can evaluate, such as 9000 + {nodeId}
+// (ListenersUtils in Strimzi).
 func isPortFormula(template string) bool {
 	open := 0
 	for i := 0; i < len(template) && open >= 0; i++ {
@@ -157,7 +159,7 @@ func (l listener) checkPortTemplate() []rule.Finding {
 		Message: "may have only numbers, {nodeId}, +, -, * and parentheses: write a formula such as 9000 + {nodeId}",
 	}
 	if slices.ContainsFunc(l.brokers(), func(b map[string]any) bool { return b["advertisedPort"] != nil }) {
-		f.Severity = rule.Warn // all brokers may have a port of their own
+		f.Severity = rule.Warn // the template is unused if every broker has its own advertisedPort
 	}
 	return []rule.Finding{f}
 }

@@ -13,7 +13,8 @@ import (
 // withoutDefaultHosts are the listener types that have no default host names, so the user must set them.
 var withoutDefaultHosts = []string{listenerIngress, listenerTLSRoute}
 
-// requiredOptions are options in configuration that some types of listener need (ListenersValidator in Strimzi).
+// requiredOptions are the settings in a listener's configuration that some listener types require (ListenersValidator in
+// Strimzi). fix is the end of the message for a listener that lacks the setting.
 var requiredOptions = []struct {
 	// anyOf has dot-separated paths, at least one of which must be set.
 	anyOf []string

@@ -26,10 +26,12 @@ var listenerServices = rule.Rule[input]{
 	},
 }
 
-// maxReviewCost bounds the work for a huge Kafka, roughly in bytes read. The cluster controller checks the remaining listeners.
+// maxReviewCost bounds the work of CheckListenerServices for a huge Kafka, roughly in bytes read. Admission skips the listeners
+// beyond this limit, and leaves them to the cluster controller, which runs the same review.
 const maxReviewCost = 4 << 20
 
-// CheckListenerServices returns the warnings about the Services that a Kafka with these pools has or gets.
+// CheckListenerServices warns about inconsistent settings for the Services of a Kafka's external listeners, such as a load
+// balancer that lacks an annotation that the others have, and so may be public. pools determine which brokers get a Service.
 func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Related) []rule.Finding {
 	var found []rule.Finding
 	var ofPools []brokerpod.Broker
@@ -57,7 +59,7 @@ func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related
 			review.Missing = nil
 		}
 		if !k.HandedOver() {
-			review.Repeated = nil // Strimzi merges them
+			review.Repeated = nil // Strimzi merges several entries for the same broker, so they are not a fault
 		}
 		found = append(found, reviewFindings(k, kl.Name, listenersPath().Index(i).Child("configuration"), review)...)
 	}
@@ -74,8 +76,9 @@ func brokersOf(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Relat
 	return brokers
 }
 
-// assumedBrokers returns placeholder brokers for a cluster whose pools are unknown: one for each entry in configuration.brokers,
-// and one without an entry if there are templates or no entries.
+// assumedBrokers returns placeholder brokers for a cluster whose pools are unknown: one for each entry in
+// configuration.brokers, and one more, with the ID -1, that stands for all brokers without an entry. That broker is added only
+// if there are no entries, or if the listener has a per-broker template for annotations or labels.
 func assumedBrokers(c brokerconfig.ListenerConfiguration) (brokers []brokerpod.Broker) {
 	ids := map[int32]bool{}
 	for _, entry := range c.Brokers {

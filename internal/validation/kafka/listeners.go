@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// Types of listeners that only Strimzi opens.
+// The listener types that Strimzi supports and Sluice does not.
 const (
 	listenerClusterIP = "cluster-ip"
 	listenerIngress   = "ingress"
@@ -25,8 +25,8 @@ const (
 // (GenericKafkaListener and ListenersValidator).
 var (
 	listenerNameForm = regexp.MustCompile(`^[a-z0-9]{1,11}$`)
-	// operatorPorts are in use in every pod: control plane, replication, metrics,
-	// JMX, health.
+	// operatorPorts are reserved in every Kafka pod. In order, they are the ports for the control plane, replication, metrics,
+	// JMX and health checks.
 	operatorPorts = []int64{9090, 9091, 9404, 9999, 8080}
 	listenerTypes = []string{apiv1.ListenerInternal, listenerClusterIP, apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
 )

@@ -14,8 +14,9 @@ var maintenanceWindow = rule.Rule[input]{
 	Check:    checkMaintenanceWindow,
 }
 
-// checkMaintenanceWindow only warns, because earlier releases accepted any text. It skips Strimzi's clusters, because Strimzi's
-// cron library, Quartz, tolerates some mistakes.
+// checkMaintenanceWindow warns about each entry of spec.maintenanceTimeWindows that is not a valid cron expression. It does not
+// refuse, because earlier releases of Sluice accepted any text. It skips clusters that Strimzi runs, because Strimzi's cron
+// library, Quartz, tolerates some mistakes.
 func checkMaintenanceWindow(in input) []rule.Finding {
 	if !in.kafka.HandedOver() {
 		return nil

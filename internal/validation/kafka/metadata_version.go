@@ -17,8 +17,9 @@ var metadataVersion = rule.Rule[input]{
 	Check:        checkMetadataVersion,
 }
 
-// checkMetadataVersion checks the format version of the cluster's metadata records (KIP-584). Brokers of an older Kafka version
-// cannot read these records.
+// checkMetadataVersion refuses a spec.kafka.metadataVersion that is malformed, or that the cluster's Kafka version does not
+// support. The metadata version is the format of the cluster's metadata records (KIP-584), and brokers cannot read a format
+// that is newer than they are.
 func checkMetadataVersion(in input) []rule.Finding {
 	desired := in.kafka.Spec.Kafka.MetadataVersion
 	if desired == "" {

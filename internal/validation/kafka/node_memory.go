@@ -17,11 +17,12 @@ var nodeMemory = rule.Rule[input]{
 	Name:         "node-memory",
 	Summary:      "Kafka does not start with 64Mi of memory or less, and is killed if its heap outgrows its memory.",
 	Clusters:     rule.OfSluice,
-	StopsCluster: false, // only the nodes of this pool do not start
+	StopsCluster: false, // the fault stops only the nodes of one pool, so other pods may still be updated
 	Check:        checkInheritedHeap,
 }
 
-// tooLittleMemory is less than what Java needs for the classes and threads of Kafka, whatever the heap.
+// tooLittleMemory is the memory limit, 64 MiB, at or below which a node cannot start. Whatever the heap size, the JVM needs
+// more than that for Kafka's classes and threads.
 const tooLittleMemory = 64 << 20
 
 // checkInheritedHeap compares the heap size in the Kafka with the memory limit of each pool that has no jvmOptions of its own.

@@ -60,7 +60,8 @@ func poolsWithRole(pools []apiv1.KafkaNodePool, role string) []*apiv1.KafkaNodeP
 	return with
 }
 
-// hasNodes reports whether a pool has nodes or will get some. The controllers of a running cluster stay, regardless of spec.replicas.
+// hasNodes reports whether a pool has nodes or will get some. The nodes in the status count even if spec.replicas is 0, because
+// the controllers of a running cluster are never removed.
 func hasNodes(p *apiv1.KafkaNodePool) bool {
 	return p.Spec.Replicas == nil || *p.Spec.Replicas > 0 || len(p.Status.NodeIDs) > 0
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// NodeTemplate is the template of a Kafka that Sluice runs, or of one of its pools.
+// NodeTemplate is the input of the rules for the pod and container templates of nodes that Sluice runs. The templates are in
+// spec.kafka.template of a Kafka, or in spec.template of a node pool, and Path says which.
 type NodeTemplate struct {
 	*apiv1.KafkaTemplate
 	Path *field.Path
@@ -30,7 +31,7 @@ var nodeTemplateRules = []rule.Rule[NodeTemplate]{
 		Name:         "node-dns",
 		Summary:      "With `ndots` below 4, nodes that run Kafka's own image cannot find each other. If the pods use another image or have `hostAliases`, the rule only warns.",
 		Clusters:     rule.OfSluice,
-		StopsCluster: false, // the image may have been replaced by a policy
+		StopsCluster: false, // an admission policy may have replaced the image with one that works with this ndots
 		Check:        checkNdots,
 	},
 	{
@@ -63,7 +64,8 @@ func checkNodeTemplate(in input) []rule.Finding {
 	return NodeTemplate{spec.Template, field.NewPath("spec", "kafka", "template"), spec.Image == "", true, in.opts}.Check()
 }
 
-// decoded returns nil for a field that is missing or unreadable, which another rule reports.
+// decoded decodes a raw JSON field. It returns nil if the field is missing or cannot be decoded; another rule reports the
+// latter.
 func decoded[T any](j *apiextensionsv1.JSON) *T {
 	var v *T
 	if j == nil || json.Unmarshal(j.Raw, &v) != nil {
@@ -84,7 +86,7 @@ func checkNdots(t NodeTemplate) []rule.Finding {
 		Path: t.Path.Child("pod", "dnsConfig", "options"), Value: "ndots: " + value,
 		Message: fmt.Sprintf("on Alpine Linux, as in Kafka's own image, the nodes cannot find each other: set ndots to %d or more, or remove it", brokerpod.LeastNdots),
 	}
-	if t.DefaultImage && len(t.Pod.HostAliases) == 0 { // host aliases may replace DNS
+	if t.DefaultImage && len(t.Pod.HostAliases) == 0 { // with hostAliases, the nodes may find each other without DNS
 		f.Severity = rule.Refuse
 	}
 	return []rule.Finding{f}

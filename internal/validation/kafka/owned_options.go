@@ -16,8 +16,9 @@ var cordonedLogDirs = rule.Rule[input]{
 	Check:        checkCordonedLogDirs,
 }
 
-// checkCordonedLogDirs refuses cordoned.log.dirs (KIP-1066), because a value in the broker's config file would outlast every
-// scale-down. A key with spaces around it is refused too, because java.util.Properties drops the spaces.
+// checkCordonedLogDirs refuses the broker config cordoned.log.dirs (KIP-1066), which keeps new replicas off a broker. The
+// operator sets it temporarily during a scale-down, whereas a value in the broker's config file would apply permanently. The
+// key is also refused with spaces around it, because java.util.Properties drops the spaces.
 func checkCordonedLogDirs(in input) []rule.Finding {
 	var owned brokerconfig.Owned
 	var found []rule.Finding

@@ -23,14 +23,14 @@ var poolsRejected = rule.Rule[input]{
 	Check:        ofStrimzi(func(in input) []rule.Finding { return CheckPools(in.kafka, in.related.StayingPools()) }),
 }
 
-// CheckPools returns what Strimzi rejects in a Kafka that has these pools.
+// CheckPools returns a finding for each reason why Strimzi would reject the combination of a Kafka and these node pools.
 func CheckPools(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 	brokers, ok := nodepool.DesiredBrokers(pools)
 	if !ok {
 		return nil
 	}
 	found := slices.Concat(checkBrokerHosts(k, pools), checkSeveralDisks(k, pools))
-	if k.Spec.CruiseControl != nil && brokers == 1 { // CruiseControlMetricsReporter in Strimzi
+	if k.Spec.CruiseControl != nil && brokers == 1 { // Strimzi checks this in CruiseControlMetricsReporter
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: "given", Forbidden: true,
 			Message: "Cruise Control needs two brokers, and the node pools have one: add a broker, or remove this field",
@@ -81,8 +81,9 @@ func (l listener) brokersWithHost() map[int64]bool {
 	return hosts
 }
 
-// brokerIDs returns the IDs that the brokers of pools have or get, and whether all of them exist already.
-// Files do not show the IDs of a running cluster, which depend on its history.
+// brokerIDs returns the sorted IDs that the brokers in the pools have or will get. certain is false if some IDs are only
+// predicted, because the pools' status does not list them. The prediction can be wrong for manifest files, which have no
+// status, because the IDs in a running cluster depend on its history.
 func brokerIDs(pools []*apiv1.KafkaNodePool) (ids []int32, certain bool) {
 	assigned := new(rule.Related).Assign(pools, nodepool.IsBroker)
 	certain = true
@@ -99,7 +100,8 @@ func brokerIDs(pools []*apiv1.KafkaNodePool) (ids []int32, certain bool) {
 // firstWithSeveralDisks is the first metadata version that supports JBOD (KIP-858).
 const firstWithSeveralDisks = "3.7-IV2"
 
-// checkSeveralDisks follows NodePoolUtils in Strimzi.
+// checkSeveralDisks refuses a metadata version that is too old for a pool with several JBOD volumes, as Strimzi does in
+// NodePoolUtils.
 func checkSeveralDisks(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 	version := k.Spec.Kafka.MetadataVersion
 	if !configdef.MetadataVersionForm(version) || configdef.CompareMetadataVersions(version, firstWithSeveralDisks) >= 0 {

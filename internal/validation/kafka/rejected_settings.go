@@ -32,7 +32,8 @@ func refuseOption(path *field.Path, value apiextensionsv1.JSON, message string) 
 	return rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String(), Value: kafkaoption.Text(value), Message: message}
 }
 
-// checkScalars refuses list values, because Strimzi does not join their items (OrderedProperties). optionValue checks all other values.
+// checkScalars refuses list values, because Strimzi does not join their items (OrderedProperties). The rule optionValue checks
+// the other values of broker configs.
 func checkScalars(config apiv1.Config, path func(key string) *field.Path) []rule.Finding {
 	var found []rule.Finding
 	for key, value := range config {
@@ -43,7 +44,8 @@ func checkScalars(config apiv1.Config, path func(key string) *field.Path) []rule
 	return found
 }
 
-// ownProviders are Strimzi's config providers (KafkaBrokerConfigurationBuilder).
+// ownProviders are the names of the config providers that Strimzi defines itself, and that users therefore cannot use
+// (KafkaBrokerConfigurationBuilder).
 var ownProviders = []string{"strimzienv", "strimzisecrets", "strimzifile", "strimzidir"}
 
 func checkProviders(k *apiv1.Kafka) []rule.Finding {
@@ -63,8 +65,9 @@ const (
 	metricsTopicMinISR = "cruise.control.metrics.topic.min.insync.replicas"
 )
 
-// checkNumbers checks the configs that Strimzi itself parses as numbers (KafkaCluster and CruiseControlMetricsReporter). For
-// Kafka's own configs it reports only placeholders, because optionValue reports all other invalid values.
+// checkNumbers checks the configs that Strimzi itself parses as numbers (KafkaCluster and CruiseControlMetricsReporter).
+// Strimzi does not resolve config provider placeholders such as ${env:X} in them. For Kafka's own configs, only such
+// placeholders are reported here, because the rule optionValue reports all other invalid values.
 func checkNumbers(k *apiv1.Kafka) []rule.Finding {
 	ofKafka := []string{defaultFactor, offsetsFactor, transactionsFactor, transactionsMinISR}
 	var ofReporter []string
@@ -79,7 +82,7 @@ func checkNumbers(k *apiv1.Kafka) []rule.Finding {
 		}
 		f := refuseOption(ConfigPath(key), value, "Strimzi reads this option itself, without config providers: write a whole number")
 		if strings.Contains(f.Value, "${") {
-			f.Severity = rule.Warn // a tool may replace it before it is applied
+			f.Severity = rule.Warn // a tool such as envsubst may replace the placeholder before the manifest is applied
 		} else if !slices.Contains(ofReporter, key) {
 			continue
 		}
@@ -88,7 +91,8 @@ func checkNumbers(k *apiv1.Kafka) []rule.Finding {
 	return found
 }
 
-// checkQuotas follows KafkaCluster.validateConfigurationOfQuotasPlugin in Strimzi.
+// checkQuotas refuses a quotas plugin that sets the minimum free disk space both in bytes and as a ratio
+// (KafkaCluster.validateConfigurationOfQuotasPlugin in Strimzi).
 func checkQuotas(k *apiv1.Kafka) []rule.Finding {
 	quotas := component.Decode[map[string]any](k.Spec.Kafka.Quotas)
 	if quotas["type"] != "strimzi" || quotas["minAvailableBytesPerVolume"] == nil || quotas["minAvailableRatioPerVolume"] == nil {
@@ -113,7 +117,8 @@ func checkTieredStorage(k *apiv1.Kafka) []rule.Finding {
 	}}
 }
 
-// checkCruiseControl follows HashLoginServiceApiCredentials and CruiseControlConfiguration in Strimzi.
+// checkCruiseControl refuses Cruise Control configs that are lists or maps, and an incomplete reference to the Secret with its
+// API users (CruiseControlConfiguration and HashLoginServiceApiCredentials in Strimzi). It also checks the metrics topic.
 func checkCruiseControl(k *apiv1.Kafka) []rule.Finding {
 	spec, path := k.Spec.CruiseControl, field.NewPath("spec", "cruiseControl")
 	if spec == nil {
@@ -137,10 +142,11 @@ func checkCruiseControl(k *apiv1.Kafka) []rule.Finding {
 	return found
 }
 
-// checkMetricsTopic follows CruiseControlMetricsReporter in Strimzi.
+// checkMetricsTopic refuses a min.insync.replicas of Cruise Control's metrics topic that is above that topic's replication
+// factor (CruiseControlMetricsReporter in Strimzi).
 func checkMetricsTopic(config apiv1.Config) []rule.Finding {
 	factor, known := int64(1), true
-	for _, key := range []string{defaultFactor, metricsTopicFactor} { // the last one wins
+	for _, key := range []string{defaultFactor, metricsTopicFactor} { // the topic's own factor overrides the default
 		if _, set := config[key]; set {
 			factor, known = kafkaoption.Int(config, key)
 		}

@@ -36,8 +36,9 @@ const (
 	transactionsMinISR = "transaction.state.log.min.isr"
 )
 
-// factorOptions are the broker configs that hold a replica count, each with the severity of a value above the number of brokers.
-// Kafka itself starts with any minimum ISR size.
+// factorOptions are the broker configs that hold a replica count, each with the severity of a value above the number of
+// brokers. A minimum ISR size that is too high is refused only where Strimzi rejects it, because Kafka itself starts with any
+// such value.
 var factorOptions = []struct {
 	name     string
 	severity func(*apiv1.Kafka) rule.Severity
@@ -59,7 +60,7 @@ func always(s rule.Severity) func(*apiv1.Kafka) rule.Severity {
 var replicationFactor = rule.Rule[input]{
 	Name:         "join-replication-factor",
 	Summary:      "A replication factor or minimum ISR size is higher than the number of brokers.",
-	StopsCluster: false, // only topics with this factor cannot be created
+	StopsCluster: false, // the nodes still run, and only the creation of topics with this factor fails
 	Check:        checkReplicationFactor,
 }
 

@@ -22,13 +22,14 @@ var threadPool = rule.Rule[input]{
 	Check:    ofStrimzi(checkThreadPools),
 }
 
-// poolsOfControllers are the thread pools that a dedicated controller resizes, too. Strimzi sends their sizes to such a controller
-// first, which stores any value and then fails to apply it.
+// poolsOfControllers are the configs of the thread pools that dedicated controllers have, too. Strimzi sends a new size to such
+// a controller first. The controller stores any value, but keeps its old number of threads if the change is too large.
 var poolsOfControllers = map[string]bool{"num.io.threads": true, "num.network.threads": true}
 
-// checkThreadPools warns about a thread pool change that running nodes would refuse. Strimzi restarts a broker that refuses a
-// dynamic update (KafkaRoller). An earlier dynamic value overrides the new config file, so the broker refuses again in the next
-// reconciliation. The manifests do not show whether the old value is dynamic.
+// checkThreadPools warns if an update more than doubles or halves a thread pool, which a running node refuses as a dynamic
+// config update. Strimzi then restarts the broker (KafkaRoller). If the old size was itself set dynamically, it overrides the
+// new config file after the restart, so the broker refuses again and is restarted in every reconciliation. The rule only warns,
+// because the manifests do not show whether the old size was set dynamically.
 func checkThreadPools(in input) []rule.Finding {
 	if in.old == nil {
 		return nil

@@ -18,7 +18,8 @@ func NeedsCertificates(k *apiv1.Kafka) bool {
 		slices.ContainsFunc(k.Spec.Kafka.Listeners, func(l apiv1.KafkaListener) bool { return l.TLS }))
 }
 
-// withoutCertificates reports that the nodes are known to get no certificates.
+// withoutCertificates reports whether Sluice runs the Kafka and is known to be unable to get TLS certificates for its nodes,
+// for example because cert-manager is not installed.
 func (in input) withoutCertificates() bool {
 	return in.kafka.HandedOver() && in.opts.NoCertificates != ""
 }
@@ -52,11 +53,12 @@ var listenerAuthentication = rule.Rule[input]{
 	Name:         "kafka-listener-authentication",
 	Summary:      "A listener with `tls` authentication also requires `tls: true`.",
 	Reads:        rule.ReadsSection,
-	StopsCluster: false, // the listener is not opened
+	StopsCluster: false, // the nodes still run, because Sluice does not open such a listener
 	Check:        checkListenerAuthentication,
 }
 
-// checkListenerAuthentication refuses what Strimzi refuses, too (ListenersValidator).
+// checkListenerAuthentication refuses authentication by client certificate on a listener without TLS. Strimzi rejects that, too
+// (ListenersValidator).
 func checkListenerAuthentication(in input) []rule.Finding {
 	var found []rule.Finding
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
@@ -74,7 +76,7 @@ var encryption = rule.Rule[input]{
 	Name:           "kafka-encryption",
 	Summary:        "`sluice.dev/encryption` must be \"true\" or \"false\", and \"true\" needs cert-manager.",
 	Clusters:       rule.OfSluice,
-	StopsCluster:   false, // the annotation is ignored
+	StopsCluster:   false, // the nodes still run, because Sluice ignores a value that it cannot apply
 	AlwaysEnforced: "connections that should be encrypted might not be",
 	Check:          checkEncryption,
 }

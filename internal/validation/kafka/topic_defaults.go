@@ -26,7 +26,7 @@ var topicRules = []rule.Rule[effectOnTopics]{
 		Check: func(e effectOnTopics) []rule.Finding { return checkDefaultDeletesRecords(e.defaults) },
 	},
 	topicHandover,
-	{Name: topic.ProtectedChange, Check: func(e effectOnTopics) []rule.Finding { // described in package topic
+	{Name: topic.ProtectedChange, Check: func(e effectOnTopics) []rule.Finding { // the rule's summary is in package topic
 		return append(checkDefaultOfProtected(e.defaults), checkHandoverOfProtected(e.handover)...)
 	}},
 }
@@ -41,7 +41,8 @@ func checkEffectOnTopics(kafka, old *apiv1.Kafka, related rule.Related, opts rul
 	return rule.Run(topicRules, effectOnTopics{changedDefaults(kafka, old, related, opts), handoverOf(kafka, old, related, opts)})
 }
 
-// defaultChange is a change of one default that can delete records.
+// defaultChange is the change of one broker config that topics inherit as a default, such as log.retention.ms, in a direction
+// that can delete records.
 type defaultChange struct {
 	loss.Change
 	// resources are the KafkaTopics that are likely to lose records. protected are the protected KafkaTopics for which a loss
@@ -85,6 +86,7 @@ func topicDefaults(kafka, old *apiv1.Kafka, live *rule.Live) (all []defaults) {
 	return all
 }
 
+// changedDefaults returns the changes of topic defaults that can delete records, each with the topics that it affects.
 func changedDefaults(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) []defaultChange {
 	if !changesTopicDefaults(kafka, old, related.Live) {
 		return nil
@@ -94,9 +96,9 @@ func changedDefaults(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Op
 	if related.Live != nil {
 		inKafka = related.Live.Configs
 	}
-	d.add("", d.brokers[0].before, nil, false) // a topic without configs of its own
+	d.add("", d.brokers[0].before, nil, false) // the empty name stands for any topic that inherits all its configs
 	cluster := effective.Cluster{Defaults: effective.DefaultsOf(cmp.Or(old, kafka)), Operator: effective.AssumedOperator(cmp.Or(old, kafka)), Alterable: opts.Alterable}
-	updated := changesTopicDefaults(kafka, old, nil) // admission does not see what differs in the running cluster
+	updated := changesTopicDefaults(kafka, old, nil) // true only if the manifests differ, which is all that the webhook sees
 	protected, withResource := protectedNames(related.AllTopics), map[string]bool{}
 	for i := range related.AllTopics {
 		t := &related.AllTopics[i]
@@ -115,7 +117,8 @@ func changedDefaults(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Op
 	return d.changes
 }
 
-// protectedNames returns the names of the topics that at least one KafkaTopic protects.
+// protectedNames returns the names of the topics that at least one KafkaTopic protects with sluice.dev/deletion-policy:
+// protect.
 func protectedNames(topics []apiv1.KafkaTopic) map[string]bool {
 	names := map[string]bool{}
 	for i := range topics {
@@ -144,8 +147,10 @@ func certainValuesOf(t *apiv1.KafkaTopic, cluster effective.Cluster) effective.V
 	}
 }
 
-// ownValuesOf combines the configs of a KafkaTopic with the configs that Kafka reports, if any. If the resource sets the same
-// value that Kafka reports, Kafka decides whether the value counts as inherited, unless trusted is true.
+// ownValuesOf returns a topic's configs, given the values from its KafkaTopic and the configs that Kafka reports (inKafka,
+// which may be nil). Kafka's report is used, unless there is none or the KafkaTopic sets the config to a different value. If
+// the KafkaTopic sets the value that Kafka reports, the topic may still only inherit that value, so Kafka's report is used as
+// well. trusted turns this last case off, for a KafkaTopic whose configs are known to be set on the topic.
 func ownValuesOf(resource effective.Values, inKafka observed.TopicConfigs, trusted bool) effective.Values {
 	return func(config string) effective.Value {
 		v, reported := resource(config), effective.Observed(inKafka)(config)
@@ -168,7 +173,8 @@ func (d *defaultsComparison) add(name string, values effective.Values, resource 
 	for _, broker := range d.brokers {
 		with := func(defaults effective.Values) effective.Values {
 			return func(config string) effective.Value {
-				// An unmanaged config may be inherited too, and protection has to assume that it is.
+				// A config that the KafkaTopic does not manage may be either set on the topic or inherited. For a protected
+				// topic, assume the worse case, in which it is inherited and follows the new default.
 				v := values(config)
 				if v.Source == effective.Inherited || protected && v.Source == effective.Unmanaged && broker.changes(config) {
 					return defaults(config)

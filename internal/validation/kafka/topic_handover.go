@@ -24,10 +24,13 @@ var topicHandover = rule.Rule[effectOnTopics]{
 	Check:    func(e effectOnTopics) []rule.Finding { return checkHandover(e.handover) },
 }
 
-// handover is an update after which Strimzi's Topic Operator may make every topic match its spec.config, even if that deletes
-// records. It has the names of the KafkaTopics that are at risk, grouped by the reason.
+// handover describes an update of a Kafka after which Strimzi's Topic Operator may manage the topics. That operator makes every
+// topic match its spec.config, even if that deletes records. The maps protected and ordinary have the names of the KafkaTopics
+// that are at risk, keyed by the text from riskOfHandover. protected is for the topics with sluice.dev/deletion-policy:
+// protect, and ordinary for all others.
 type handover struct {
-	// toStrimzi is false if the Kafka enables no topic operator, so that only a standalone Topic Operator would apply the topics.
+	// toStrimzi reports that the new Kafka enables Strimzi's Topic Operator. If it is false, Sluice merely stops managing the
+	// topics, and they are at risk only if a standalone Topic Operator runs.
 	toStrimzi           bool
 	protected, ordinary map[string][]string
 }
@@ -58,8 +61,8 @@ func handoverOf(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options
 	return h
 }
 
-// riskOfHandover says what Strimzi would do to a topic and how to prevent it, with a %s for the names of the resources.
-// It is empty if no records are at risk.
+// riskOfHandover returns a part of a message that says what Strimzi would do to a topic, and how to prevent it. The text is a
+// format string with a %s for the names of the KafkaTopics. It is empty if no records are at risk.
 func riskOfHandover(t *apiv1.KafkaTopic, bySluice effective.Cluster, protected bool) string {
 	byStrimzi := bySluice
 	byStrimzi.Operator = effective.Strimzi

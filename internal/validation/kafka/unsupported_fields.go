@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unsupported is a field of Strimzi's API that Sluice does not support. On a cluster
-// that Sluice runs it has no effect.
+// unsupported describes a field of Strimzi's API that has no effect in a cluster that Sluice runs. isSet reports whether the
+// user has set the field in T, which is a Kafka or a part of one.
 type unsupported[T any] struct {
 	path  *field.Path
 	isSet func(T) bool
@@ -155,7 +155,8 @@ func checkFieldWithoutEffect(in input) []rule.Finding {
 	return append(found, CheckUnsupportedTemplate(in.kafka.Spec.Kafka.Template, field.NewPath("spec", "kafka", "template"))...)
 }
 
-// checkCruiseControlNotStarted is not in ofKafka, because a part of spec.cruiseControl works.
+// checkCruiseControlNotStarted warns that Sluice does not start Cruise Control. spec.cruiseControl is not in the table ofKafka
+// and has its own message, because Sluice does support one of its fields, autoRebalance.
 func checkCruiseControlNotStarted(in input) []rule.Finding {
 	if in.kafka.Spec.CruiseControl == nil {
 		return nil

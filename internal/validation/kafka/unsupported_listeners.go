@@ -12,7 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unsupportedOption describes an unsupported setting of a listener, or of one of its addresses.
+// unsupportedOption describes a setting that Sluice does not support in a listener's configuration, or in its entries for the
+// bootstrap address and the brokers. effect tells the user the consequence.
 func unsupportedOption(name, effect string) unsupported[map[string]any] {
 	return unsupported[map[string]any]{field.NewPath(name), func(options map[string]any) bool { return options[name] != nil && options[name] != any(false) }, effect}
 }
@@ -23,7 +24,8 @@ var (
 		unsupportedOption("maxConnectionCreationRate", "the rate is not limited; set listener.name.NAME-PORT.max.connection.creation.rate in spec.kafka.config"),
 		unsupportedOption("useServiceDnsDomain", "brokers advertise names that end with .svc"),
 	}
-	// With external IPs, anyone who can edit a Kafka could intercept the traffic of other pods (CVE-2020-8554).
+	// Sluice ignores externalIPs on purpose: with them, anyone who can edit a Kafka could intercept the traffic of other pods
+	// (CVE-2020-8554).
 	ofListenerAddress = []unsupported[map[string]any]{unsupportedOption("externalIPs", "the Service gets no external IPs")}
 )
 
@@ -54,7 +56,9 @@ func checkListenerClosed(in input) []rule.Finding {
 	if in.old == nil || !in.old.HandedOver() || !in.kafka.HandedOver() {
 		return nil
 	}
-	// An external listener that waits for its address or for an opt-in is not in the status. Files have no status.
+	// Find the listeners that are open before the update. An external listener is open only if the status lists it, which is
+	// not the case while it waits for its address or for the annotation that enables external access. A Kafka from a manifest
+	// file has no status and so no cluster ID, and all its listeners count as open.
 	published := map[string]bool{}
 	for _, l := range in.old.Status.Listeners {
 		published[l.Name] = true
@@ -76,6 +80,7 @@ func checkListenerClosed(in input) []rule.Finding {
 	return found
 }
 
+// whyClosed says why Sluice would not open a listener after the update. It returns an empty string if Sluice would open it.
 func (in input) whyClosed(l apiv1.KafkaListener) string {
 	awaitsOptIn := in.kafka.Annotations[apiv1.AnnotationExternalAccess] != "true" && slices.ContainsFunc(in.old.Status.Conditions, func(c apiv1.Condition) bool {
 		return c.Reason == apiv1.ReasonOptInRequired && strings.Contains(c.Message, apiv1.AnnotationExternalAccess)

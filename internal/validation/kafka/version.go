@@ -20,7 +20,7 @@ var versionUnknown = rule.Rule[input]{
 	Check:        checkVersionUnknown,
 }
 
-// kafka4OrNewer matches the beginning of a version, which may end with the name of a vendor.
+// kafka4OrNewer matches a three-part version of Kafka 4 or newer. It allows any suffix, because vendors append their name.
 var kafka4OrNewer = regexp.MustCompile(`^([4-9]|[1-9][0-9]+)\.[0-9]+\.[0-9]+`)
 
 func checkVersionUnknown(in input) []rule.Finding {
@@ -37,7 +37,7 @@ func checkVersionUnknown(in input) []rule.Finding {
 		f.Severity = rule.Refuse
 		f.Message = "Sluice does not support this version of Kafka: use one of " + strings.Join(configdef.Versions(), ", ") + " or another patch of these"
 	case untyped.IsOld(in.kafka.TypeMeta) || kafka4OrNewer.MatchString(version):
-		return nil // Strimzi may well support it
+		return nil // Sluice does not know this version, but the installed Strimzi may support it
 	default:
 		f.Message = "Strimzi with the API v1 runs only Kafka 4 and newer: write a whole version that your release supports, or remove this field"
 	}
@@ -52,8 +52,8 @@ var versionDowngrade = rule.Rule[input]{
 	Check:    checkVersionDowngrade,
 }
 
-// checkVersionDowngrade refuses an impossible downgrade at admission. The operator would refuse it too, but only after the change
-// was stored.
+// checkVersionDowngrade refuses a Kafka version that cannot read the metadata version that the cluster already uses. The
+// cluster controller would reject this downgrade too, but only after the change was stored.
 func checkVersionDowngrade(in input) []rule.Finding {
 	version := in.kafka.Spec.Kafka.Version
 	if !in.kafka.HandedOver() || version == "" {

@@ -25,8 +25,8 @@ const (
 	ShapeMap
 )
 
-// ShapeOf returns the form of a value. A list with anything but strings, numbers and
-// booleans is a nested one.
+// ShapeOf returns the JSON form of a value. A list is ShapeList if it has only strings, numbers and booleans, and
+// ShapeNestedList if it has a list, a map or a null.
 func ShapeOf(v apiextensionsv1.JSON) Shape {
 	raw := bytes.TrimSpace(v.Raw)
 	if len(raw) == 0 || string(raw) == "null" {
@@ -51,7 +51,7 @@ func ShapeOf(v apiextensionsv1.JSON) Shape {
 	}
 }
 
-// Text returns a scalar value without quotes, and any other as JSON.
+// Text returns a config value for display: a string without its quotes, and any other value as JSON.
 func Text(v apiextensionsv1.JSON) string {
 	if len(v.Raw) == 0 {
 		return "null"
@@ -83,7 +83,7 @@ func Keys(config apiv1.Config) []string {
 	return keys
 }
 
-// Render returns a value as Kafka gets it.
+// Render converts a config value from JSON to the string that is sent to Kafka.
 func Render(v apiextensionsv1.JSON) (string, error) {
 	return configdef.RenderValue(v.Raw)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Unknown reports whether none of the versions has a config with this name.
+// Unknown reports whether none of the Kafka versions in v has a config with this name. set is TopicOptions or BrokerOptions.
 func (v Versions) Unknown(set set, name string) bool {
 	return !slices.ContainsFunc(v.ofNames, func(version string) bool {
 		_, ok := set.find(version, name)
@@ -45,8 +45,9 @@ func Fix(set, other set, name string) string {
 	}
 }
 
-// Meant returns the config that an unknown name probably stands for, with its unit if that differs, or an empty string if no name
-// is similar. The result is certain if the unknown name is the same config's name in the other set.
+// Meant returns the config in set that an unknown name probably stands for, or an empty string if no name is similar. certain
+// is true if the user has taken the name from the other set, such as the broker's log.retention.hours for the topic's
+// retention.ms. If the two configs differ in their unit, as these do, the result ends with ", in milliseconds".
 func Meant(set, other set, name string) (like string, certain bool) {
 	if like = counterpart(set, other, name); like != "" {
 		if strings.HasSuffix(like, ".ms") && !strings.HasSuffix(name, ".ms") {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// set is either all topic configs or all broker configs.
+// set is the catalog of either all topic configs or all broker configs. of is the word "topic" or "broker", for messages.
 type set struct {
 	of    string
 	find  func(version, name string) (configdef.Option, bool)
@@ -27,7 +27,7 @@ var (
 type Versions struct {
 	// Named is the version of the object's Kafka, or empty if that is unknown.
 	Named string
-	// Open reports that Sluice does not know the version, which may therefore have additional configs.
+	// Open reports that the Kafka version may be one that Sluice does not know. An unknown config name may then still be valid.
 	Open bool
 	// ofValues are the versions against which values are checked, and ofNames the versions against which names are checked.
 	ofValues, ofNames []string

@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// checkComponent applies the rules that all kinds with pods share; k is nil if it is unknown.
+// checkComponent applies the shared rules for resources, JVM options and labels to a node pool. k is the pool's Kafka, or nil
+// if that is unknown.
 func checkComponent(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
 	path, mayWork := field.NewPath("spec"), kafka.StrimziRejects(k) == rule.Warn
 	found := warnIfEmpty(pool, compute.Check(compute.Container{Path: path, Resources: pool.Spec.Resources, JVMOptions: pool.Spec.JVMOptions, ZeroWorks: mayWork}))
@@ -33,7 +34,7 @@ func warnIfEmpty(pool *apiv1.KafkaNodePool, found []rule.Finding) []rule.Finding
 }
 
 var nodeMemory = rule.Rule[input]{
-	Name:  "node-memory", // described in package kafka
+	Name:  "node-memory", // the rule's summary and properties are in package kafka
 	Check: checkMemory,
 }
 

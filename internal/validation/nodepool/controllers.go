@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// controllersOf returns the number of controllers that a pool's spec asks for.
+// controllersOf returns the number of controllers that a pool's spec asks for, and whether that number is known.
 func controllersOf(p *apiv1.KafkaNodePool) (int64, bool) {
 	if !nodepool.IsController(p) {
 		return 0, true
@@ -49,7 +49,8 @@ func (in input) desiredControllers() (int64, bool) {
 // no pool's status lists controllers yet, it uses the pool's old spec.
 func (in input) currentControllers() (int64, bool) {
 	if in.old == nil {
-		// A force-deleted pool may be recreated while its controllers still run, so their number is unknown.
+		// If the Kafka's status already lists the new pool, the pool was force-deleted and is now being recreated. Its
+		// controllers may still run, so their number is unknown.
 		again := slices.ContainsFunc(in.related.Kafka.Status.KafkaNodePools, func(p apiv1.UsedNodePool) bool { return p.Name == in.pool.Name })
 		return 0, !again
 	}
@@ -81,7 +82,8 @@ func checkControllersChanged(in input) []rule.Finding {
 	}
 	f := rule.Finding{
 		Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(now, 10),
-		// A pool of a cluster that is being set up may arrive after its Kafka runs.
+		// While a cluster is being set up, its first pool of controllers may be applied after the Kafka already has a cluster
+		// ID. Joining makes the finding a mere warning until the Kafka has been reconciled.
 		Joining: in.old == nil && !in.otherControllers(),
 		Message: "the controllers of a running cluster cannot change, and this pool " + in.keepControllers(now, was),
 	}
@@ -94,6 +96,7 @@ func checkControllersChanged(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
+// keepControllers returns the end of the message, which says how to keep the pool's number of controllers unchanged.
 func (in input) keepControllers(now, was int64) string {
 	switch {
 	case was == 0:

@@ -93,8 +93,10 @@ var deletionProtectedTopics = rule.Rule[input]{
 	Check:          checkDeletionProtectedTopics,
 }
 
-// checkDeletionProtectedTopics assumes that a broker with any replica has one of a protected topic, because admission does
-// not know which topics a broker holds. Without the annotation, pool-deletion-replicas refuses.
+// checkDeletionProtectedTopics refuses to delete a pool together with its disks while the cluster has a topic with
+// sluice.dev/deletion-policy: protect. It assumes that every broker with replicas holds a replica of that topic, because
+// admission does not know which topics a broker holds. It applies only if the Kafka has the annotation
+// strimzi.io/skip-broker-scaledown-check, because otherwise the rule pool-deletion-replicas already refuses.
 func checkDeletionProtectedTopics(in input) []rule.Finding {
 	loss := in.lossByDeletion()
 	if loss == "" || !skipsCheck(in.related.Kafka) {
@@ -104,7 +106,8 @@ func checkDeletionProtectedTopics(in input) []rule.Finding {
 	if len(topics) == 0 {
 		return nil
 	}
-	// With the annotation, a scale-down would not empty the brokers either.
+	// The message first asks to remove strimzi.io/skip-broker-scaledown-check, because with that annotation, a scale-down would
+	// also remove the brokers without moving their replicas.
 	emptying := "scale the pool to 0 (spec.replicas)"
 	if nodepool.HasControllers(in.pool) {
 		emptying = "remove the role broker from the pool"

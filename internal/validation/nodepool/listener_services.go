@@ -12,12 +12,13 @@ import (
 )
 
 var listenerServices = rule.Rule[input]{
-	Name:  kafka.RuleListenerServices, // described in package kafka
+	Name:  kafka.RuleListenerServices, // the rule's summary and properties are in package kafka
 	Check: checkListenerServices,
 }
 
-// checkListenerServices gives the warnings about the Kafka's listeners that this change of a pool causes. If both are in
-// the same manifests, the Kafka has the findings.
+// checkListenerServices warns if this change of a pool causes a new problem with the Services of the Kafka's external
+// listeners, for example a new broker whose load balancer lacks an annotation that the others have. If the pool and the Kafka
+// are validated from the same manifests, it returns nothing, because the Kafka then gets these warnings.
 func checkListenerServices(in input) []rule.Finding {
 	k := in.related.Kafka
 	if k == nil || in.related.PoolsUnclear || in.related.SameSource || in.pool == in.old {

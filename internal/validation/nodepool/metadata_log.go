@@ -55,7 +55,7 @@ var metadataVolumeDuplicate = rule.Rule[input]{
 	Name:           "pool-metadata-volume-duplicate",
 	Summary:        "Only one volume can have `kraftMetadata`, because a node has one metadata log.",
 	Reads:          rule.ReadsValue,
-	StopsCluster:   false, // the first of the volumes has the metadata log
+	StopsCluster:   false, // the nodes still run, with the metadata log on the first such volume
 	AlwaysEnforced: "the metadata log can end up on another volume",
 	Check:          checkMetadataVolumeDuplicate,
 }

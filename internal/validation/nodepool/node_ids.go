@@ -40,7 +40,8 @@ var removeNodeIDsUsed = rule.Rule[input]{
 	Check:   checkRemoveNodeIDsUsed,
 }
 
-// checkRemoveNodeIDsUsed warns if the annotation is left over from an earlier scale-down, and selects brokers again in this one.
+// checkRemoveNodeIDsUsed warns if an update scales a pool down without changing the annotation strimzi.io/remove-node-ids, and
+// that annotation selects brokers to remove. It may be left over from an earlier scale-down.
 func checkRemoveNodeIDsUsed(in input) []rule.Finding {
 	text := in.pool.Annotations[apiv1.AnnotationRemoveNodeIDs]
 	remove, err := nodepool.ParseIDs(text)

@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
 
-// input is what the rules for a node pool read. old is nil on creation.
+// input is what the rules for a node pool read. old is nil on creation. removal describes the brokers that the update removes,
+// and is computed once because several rules need it.
 type input struct {
 	pool, old *apiv1.KafkaNodePool
 	related   rule.Related
@@ -57,9 +58,9 @@ var rules = []rule.Rule[input]{
 	listenerServices,
 }
 
-// Validate returns the findings for a node pool; old is nil on creation. Rules about the
-// pool and its Kafka refuse only if the Kafka is settled, or if both come from the same
-// manifests.
+// Validate returns the findings for a node pool; old is nil on creation. Rules that compare the pool with its Kafka refuse only
+// if the Kafka has been reconciled (see rule.Settled), or if both come from the same manifests. Otherwise they warn, because a
+// matching change of the other resource may still follow.
 func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Options) rule.Result {
 	settled := rule.Settled(related.Kafka) || related.SameSource
 	return rule.Changes(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {

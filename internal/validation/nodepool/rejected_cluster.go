@@ -11,7 +11,7 @@ import (
 )
 
 var poolsRejected = rule.Rule[input]{
-	Name:  kafka.RulePoolsRejected, // described in package kafka
+	Name:  kafka.RulePoolsRejected, // the rule's summary and properties are in package kafka
 	Check: checkPoolsRejected,
 }
 

@@ -28,8 +28,9 @@ func (in input) removedVolumes() (removed []volume, stay int) {
 	return removed, stay
 }
 
-// volumesUnknown says why the contents of the pool's volumes are unknown. It returns an empty string if they are known, or if the
-// pool has no nodes. Manifest files have no status, so the nodes in spec.replicas count too.
+// volumesUnknown says why the contents of the pool's volumes are unknown. It returns an empty string if they are known, or if
+// the pool has no nodes. A pool from a manifest file has no status that lists its nodes, so it is assumed to have nodes if
+// spec.replicas is above 0.
 func (in input) volumesUnknown() string {
 	ids, observed := nodepool.ValidIDs(in.observed().NodeIDs), in.related.Facts()
 	replicas, _ := nodepool.DesiredReplicas(in.old)
@@ -51,8 +52,9 @@ func (in input) volumesUnknown() string {
 	return ""
 }
 
-// mayFillUnnoticed reports whether a volume that was empty can get replicas before it is removed. The cluster controller
-// checks again and waits, and Strimzi does not.
+// mayFillUnnoticed reports whether a volume that was observed to be empty could get new replicas and still be removed. This is
+// the case in a cluster that Strimzi runs, because Strimzi does not check the volume before it removes it. Sluice's cluster
+// controller checks again, and waits until the volume is empty.
 func (in input) mayFillUnnoticed() bool {
 	return in.related.Monitored != nil && len(in.observed().NodeIDs) > 0
 }
@@ -127,8 +129,8 @@ func (in input) howToEmpty() string {
 	return "a KafkaRebalance of mode " + apiv1.ModeRemoveDisks
 }
 
-// hasControllerMetadata reports whether Strimzi keeps the metadata log of controllers on a volume. For the clusters
-// that Sluice runs, metadataLogMoves knows where the log is.
+// hasControllerMetadata reports whether Strimzi keeps the metadata log of controllers on a volume. In clusters that Sluice
+// runs, the rule metadataLogMoves protects that volume instead.
 func (in input) hasControllerMetadata(v volume) bool {
 	return len(in.observed().NodeIDs) > 0 && nodepool.HasControllers(in.old) &&
 		slices.ContainsFunc(brokerconfig.Volumes(in.old, nodepool.Node{}), func(old brokerconfig.Volume) bool { return old.Metadata && old.ID == v.id })

@@ -13,12 +13,13 @@ import (
 )
 
 var replicationFactor = rule.Rule[input]{
-	Name:  "join-replication-factor", // described in package kafka
+	Name:  "join-replication-factor", // the rule's summary and properties are in package kafka
 	Check: checkReplicationFactor,
 }
 
-// checkReplicationFactor returns findings only if the update removes brokers: otherwise
-// the fault is the Kafka's.
+// checkReplicationFactor reports each replication factor or minimum ISR size in the Kafka's broker configs that exceeds the
+// number of brokers in all pools. An update of a pool gets these findings only if it lowers the number of brokers. Otherwise,
+// the update did not cause the fault, which is reported when the Kafka is validated.
 func checkReplicationFactor(in input) []rule.Finding {
 	k := in.related.Kafka
 	if k == nil || in.related.PoolsUnclear {

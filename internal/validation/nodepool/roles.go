@@ -51,12 +51,16 @@ var brokerRoleRemoved = rule.Rule[input]{
 	Check:   checkBrokerRoleRemoved,
 }
 
+// checkBrokerRoleRemoved warns if an update removes the broker role from a pool. If the pool's status lists its nodes, the
+// warning names them and says what happens to their replicas.
 func checkBrokerRoleRemoved(in input) []rule.Finding {
 	if !in.losesRole() {
 		return nil
 	}
+	// atRemoval returns a warning without a message that points at the field that removes the brokers, here spec.roles.
 	f := in.atRemoval()
 	f.Message = "the pool's nodes would stop being brokers"
+	// leave builds a message such as "broker 3 would stop being a broker; it holds 12 replicas, which have to move first".
 	switch ids := nodepool.ValidIDs(in.observed().NodeIDs); {
 	case len(ids) == 1:
 		f.Message = in.leave(ids, "stop being a broker")

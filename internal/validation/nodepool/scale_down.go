@@ -69,7 +69,8 @@ func checkScaleDown(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// leave returns the warning for brokers that leave the cluster or lose their role, and says what happens to their replicas.
+// leave returns the text of the warning about brokers that leave the cluster or lose their role, including what happens to
+// their replicas. what completes the words "broker 3 would", as in "leave the cluster".
 func (in input) leave(ids []int32, what string) string {
 	text, once := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), what), "they do so once they are known to hold no replicas"
 	if len(ids) == 1 {
@@ -87,7 +88,8 @@ func (in input) leave(ids []int32, what string) string {
 	case replicas == 0 && skipsCheck(in.related.Kafka):
 		return text + "replicas that are there by then are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
 	case replicas == 0:
-		// The observation may be minutes old, and topics may have been created since then.
+		// The message does not call the brokers empty, because the replica counts may be minutes old, and topics may have been
+		// created since then.
 		return text + once
 	case skipsCheck(in.related.Kafka):
 		return text + holdings + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
@@ -126,8 +128,9 @@ func (in input) describeHoldings(ids []int32) (text string, replicas int64, know
 	return text, replicas, true
 }
 
-// outcomeBesideStrimzi says whether Sluice empties the leaving brokers of a cluster that Strimzi runs. It returns an empty
-// string if the Kafka does not ask Sluice for that, or leaves the moves to Cruise Control.
+// outcomeBesideStrimzi returns the part of a warning that says whether Sluice moves the replicas off the leaving brokers of a
+// cluster that Strimzi runs. It returns an empty string if the Kafka does not ask Sluice for that, or leaves the moves to
+// Cruise Control.
 func outcomeBesideStrimzi(k *apiv1.Kafka, brokers int) string {
 	policy := moves.PolicyOf(k)
 	if k == nil || policy.Owner() != moves.SluiceBesideStrimzi {
@@ -149,7 +152,8 @@ func outcomeBesideStrimzi(k *apiv1.Kafka, brokers int) string {
 	return "Sluice empties " + them + " first"
 }
 
-// unansweredSince says since when Kafka has not answered, which is why the facts may be outdated.
+// unansweredSince returns the part of a message that says since when Kafka has not answered the operator. The state that the
+// operator has published, such as the replica counts, may be outdated since then.
 func unansweredSince(observed *facts.Cluster) string {
 	return "Kafka has not answered since " + observed.UnobservedSince.UTC().Format(time.RFC3339)
 }
@@ -195,7 +199,8 @@ func checkScaleDownNeverEnds(in input) []rule.Finding {
 
 func (in input) removesBrokers() bool { return in.scalesDown() || in.losesRole() }
 
-// atRemoval returns a finding at the field that removes the brokers.
+// atRemoval returns a warning without a message that points at the field that removes the brokers. That field is spec.roles if
+// the pool loses the broker role, and otherwise spec.replicas.
 func (in input) atRemoval() rule.Finding {
 	if in.losesRole() {
 		return rule.Finding{Path: field.NewPath("spec", "roles"), Value: strings.Join(in.pool.Spec.Roles, ",")}

@@ -23,7 +23,9 @@ import (
 type removal struct {
 	// leaving are the nodes that the validated pool loses.
 	leaving []int32
-	// drain is set if the cluster has published facts. destinations is set if those facts also show that data has to move.
+	// drain describes the brokers that leave and join the whole cluster. It is set if the operator has published the cluster's
+	// observed state (package facts). destinations are the groups of remaining brokers, such as those of one rack, that would
+	// receive the replicas. They are set only if that state is current and shows that data has to move.
 	drain        facts.Drain
 	destinations []facts.Destination
 }
@@ -85,8 +87,9 @@ func requestedCapacity(p *apiv1.KafkaNodePool) (bytes int64) {
 	return bytes
 }
 
-// describeCost continues a warning with how long the drain takes, and whether its data fits. If the data does not fit,
-// scaleDownFillsDisks says so instead.
+// describeCost returns the end of a scale-down warning, which says how long moving the replicas takes at least, and how full
+// the remaining disks become. It omits the disks if they would exceed the disk limit, because the rule scaleDownFillsDisks then
+// has its own warning.
 func (in input) describeCost() (text string) {
 	destinations, limit := in.removal.destinations, in.removal.drain.DiskLimit
 	if len(destinations) == 0 {
@@ -106,8 +109,8 @@ func (in input) describeCost() (text string) {
 	return text
 }
 
-// leastTime returns the minimum duration of the drain, and the rate per broker. Both are zero if it is unknown who moves the
-// replicas, or how fast.
+// leastTime returns the minimum duration of the drain, and the copy rate per broker in bytes per second. Both are zero if it is
+// unknown who moves the replicas, or how fast.
 func (in input) leastTime(destinations []facts.Destination) (least time.Duration, rate int64) {
 	policy := moves.PolicyOf(in.related.Kafka)
 	var throttle int64

@@ -16,7 +16,8 @@ import (
 // storage.
 type volume struct {
 	path *field.Path
-	// key tells the volumes of a pool apart; id is 0 for the whole storage.
+	// key identifies the volume within its pool. It is "id N" for a JBOD volume, empty for a JBOD volume without an ID, and
+	// "single" for storage that is not JBOD. id is the JBOD volume's ID, and otherwise 0.
 	key string
 	id  int64
 	apiv1.SingleVolume
@@ -24,8 +25,7 @@ type volume struct {
 
 func storagePath() *field.Path { return field.NewPath("spec", "storage") }
 
-// volumesOf returns the disks of a pool's nodes. JBOD volumes without an
-// ID cannot be distinguished.
+// volumesOf returns the disks that each node of a pool has.
 func volumesOf(p *apiv1.KafkaNodePool) []volume {
 	s := p.Spec.Storage
 	switch {
@@ -45,7 +45,7 @@ func volumesOf(p *apiv1.KafkaNodePool) []volume {
 	return all
 }
 
-// byKey returns the first volume of each key.
+// byKey indexes volumes by their key. It skips volumes without a key, and keeps the first of several volumes with the same key.
 func byKey(all []volume) map[string]volume {
 	m := make(map[string]volume, len(all))
 	for _, v := range all {
@@ -88,11 +88,12 @@ var volumeIDMissing = rule.Rule[input]{
 	Name:         "pool-volume-id-missing",
 	Summary:      "A JBOD volume needs an ID. If the ID is missing, Strimzi rejects the cluster, whereas Sluice omits the disk.",
 	Reads:        rule.ReadsSection,
-	StopsCluster: false, // the disk is left out
+	StopsCluster: false, // the nodes still run, because Sluice omits a volume without an ID
 	Check:        checkVolumeIDMissing,
 }
 
-// checkVolumeIDMissing leaves further volumes without an ID to volumeIDDuplicate.
+// checkVolumeIDMissing refuses the first JBOD volume that has no ID. The rule volumeIDDuplicate reports any further volumes
+// without an ID.
 func checkVolumeIDMissing(in input) []rule.Finding {
 	for _, v := range volumesOf(in.pool) {
 		if v.key == "" {

@@ -16,7 +16,8 @@ var storageSize = rule.Rule[input]{
 	Check:        checkStorageSize,
 }
 
-// checkStorageSize skips clusters that Sluice runs, because fieldUnreadable checks their sizes.
+// checkStorageSize refuses a persistent volume whose size is missing or is not a Kubernetes quantity. It skips clusters that
+// Sluice runs, because the rule fieldUnreadable checks the sizes there.
 func checkStorageSize(in input) []rule.Finding {
 	if in.related.Kafka.HandedOver() {
 		return nil
@@ -24,7 +25,7 @@ func checkStorageSize(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, v := range volumesOf(in.pool) {
 		if v.Type != apiv1.StoragePersistentClaim || v.Size == "" && len(in.pool.Spec.Storage.Volumes) > 0 && storageType(in.pool) != apiv1.StorageJBOD {
-			continue // jbodVolumes reports volumes in storage that is not JBOD
+			continue // not a PVC, or the real fault is a missing "type: jbod", which the rule jbodVolumes reports
 		}
 		f := rule.Finding{Severity: rule.Refuse, Path: v.path.Child("size"), Element: v.key, Value: v.Size}
 		if v.Size == "" {
@@ -43,7 +44,7 @@ var jbodVolumes = rule.Rule[input]{
 	Name:           "pool-jbod-volumes",
 	Summary:        "Storage of type `jbod` needs `volumes`, and other types ignore them.",
 	Reads:          rule.ReadsSection,
-	StopsCluster:   false, // without volumes, only the nodes of this pool cannot be created
+	StopsCluster:   false, // the fault blocks only this pool's nodes, so other pods may still be updated
 	AlwaysEnforced: "nodes would lose all their volumes",
 	Check:          checkJBODVolumes,
 }
@@ -58,7 +59,7 @@ func checkJBODVolumes(in input) []rule.Finding {
 			Message: "ignores spec.storage.volumes: set type: jbod to use them, or remove them",
 		}
 		if s.Type == apiv1.StoragePersistentClaim && s.Size == "" {
-			f.Severity = rule.Refuse // there is no disk at all
+			f.Severity = rule.Refuse // the volumes are ignored and there is no size, so the nodes would have no disk
 		}
 		return []rule.Finding{f}
 	case s.Type == apiv1.StorageJBOD && len(s.Volumes) == 0:

@@ -60,7 +60,8 @@ func checkProtectionLifted(u update) []rule.Finding {
 	}}
 }
 
-// sameSpec compares the values, because parts of a spec are JSON text whose keys may be in any order.
+// sameSpec reports whether two Kafkas have the same spec. It compares the decoded values, because parts of a spec are stored as
+// raw JSON, whose keys may be in any order.
 func sameSpec(a, b *apiv1.Kafka) bool {
 	first, errFirst := runtime.DefaultUnstructuredConverter.ToUnstructured(&a.Spec)
 	second, errSecond := runtime.DefaultUnstructuredConverter.ToUnstructured(&b.Spec)

@@ -32,7 +32,7 @@ func checkPoolDeletion(d deletion[*apiv1.KafkaNodePool]) []rule.Finding {
 	nodes, fix := "brokers", "scale the pool to 0 first (spec.replicas), and delete it once its brokers are gone"
 	if nodepool.HasControllers(pool) {
 		if !hasBrokers(pool) && kafka.Status.ClusterID != "" {
-			return nil // pool-deletion-controllers knows which pools a running quorum needs
+			return nil // for a running cluster, the rule pool-deletion-controllers decides whether the quorum needs this pool
 		}
 		nodes, fix = "controllers", "keep the pool"
 	}
@@ -46,7 +46,8 @@ func hasNodes(pool *apiv1.KafkaNodePool) bool {
 	return replicas > 0 || len(pool.Status.NodeIDs) > 0
 }
 
-// hasBrokers also counts nodes that are about to lose the broker role.
+// hasBrokers reports whether a pool has brokers or asks for some. Nodes that are still brokers according to the status count,
+// even if the spec no longer has that role.
 func hasBrokers(pool *apiv1.KafkaNodePool) bool {
 	return hasNodes(pool) && (nodepool.IsBroker(pool) || slices.Contains(pool.Status.Roles, apiv1.RoleBroker))
 }
@@ -81,8 +82,9 @@ var podDeletion = rule.Rule[deletion[metav1.Object]]{
 }
 
 // checkPodDeletion refuses strimzi.io/delete-pod-and-pvc on a pod with protected PVCs. Strimzi first deletes the pod, and then
-// the PVCs whose names end with the pod's name (ManualPodCleaner). It notices a refusal only after it has waited five minutes for
-// the PVC to disappear (internalDelete in AbstractNamespacedResourceOperator).
+// the PVCs whose names end with the pod's name (ManualPodCleaner). If Sluice refuses the deletion of a PVC, the node stays down
+// meanwhile, because Strimzi notices the refusal only after it has waited five minutes for the PVC to disappear (internalDelete
+// in AbstractNamespacedResourceOperator).
 func checkPodDeletion(d deletion[metav1.Object]) []rule.Finding {
 	pod, kafka := d.object, d.related.Kafka
 	if !Protected(kafka) || kafka.HandedOver() || !strings.EqualFold(pod.GetAnnotations()[apiv1.AnnotationDeletePodAndPVC], "true") {
@@ -122,12 +124,14 @@ func protectedDisk(pvc metav1.Object, related rule.Related) (node int64, protect
 	return 0, false
 }
 
+// releaseCommand returns the kubectl command that lifts the protection of some PVCs.
 func releaseCommand(namespace string, pvcs ...string) string {
 	return words.Kubectl("annotate", "pvc", pvcs, namespace, apiv1.AnnotationDeletionPolicy+"="+apiv1.DeletionPolicyDelete, "--overwrite")
 }
 
-// nodeOf returns the node of a pool that uses a PVC. Sluice and Strimzi name it <volume>-<cluster>-<pool>-<node ID>, and both
-// remove a node from the pool's status before they delete its PVCs, so a scale-down is not refused.
+// nodeOf returns the ID of the pool's node that uses a PVC, if there is one. Sluice and Strimzi both name a PVC
+// <volume>-<cluster>-<pool>-<node ID>. In a scale-down, both operators remove a node from the pool's status before they delete
+// its PVCs. Those PVCs then belong to no node, so their deletion is not refused.
 func nodeOf(pvc string, kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (id int64, found bool) {
 	id, err := strconv.ParseInt(pvc[strings.LastIndex(pvc, "-")+1:], 10, 32)
 	if err != nil {

@@ -1,8 +1,10 @@
 // Package protection has the rules that keep a cluster from being deleted. A Kafka with the annotation
 // sluice.dev/deletion-policy: protect protects everything whose deletion would take the cluster's data with it.
 //
-// Each object is guarded at its own deletion. Kubernetes deletes the resources of a CRD without admission
-// (crd_finalizer.go in apiextensions-apiserver), and refusing the namespace controller would leave a half-deleted namespace.
+// Such objects, like node pools and PVCs, are checked when they are deleted. CRDs and namespaces need their own rules, because
+// it is not enough to check the resources that are deleted with them. Kubernetes deletes the resources of a CRD without calling
+// admission webhooks (crd_finalizer.go in apiextensions-apiserver), and refusing the requests of the namespace controller would
+// leave a half-deleted namespace.
 package protection
 
 import (
@@ -22,18 +24,21 @@ const (
 	KindPVC       = "PersistentVolumeClaim"
 	KindNamespace = "Namespace"
 	KindCRD       = "CustomResourceDefinition"
-	// KindPod is checked when a pod gets the annotation that has Strimzi delete it with its PVCs.
+	// KindPod is not checked on deletion, but when a pod gets the annotation strimzi.io/delete-pod-and-pvc, which makes Strimzi
+	// delete the pod and its PVCs.
 	KindPod = "Pod"
 )
 
-// cannotBeUndone is why the rules also refuse in warn-only mode.
+// cannotBeUndone is the reason why the deletion rules refuse even if the webhook runs in warn-only mode (see
+// Rule.AlwaysEnforced).
 const cannotBeUndone = "a deletion cannot be undone"
 
-// liftProtection is how to delete an object that a Kafka protects.
+// liftProtection is the advice at the end of a refusal. "There" refers to the protected resources that the message has named
+// before.
 const liftProtection = "first remove the annotation " + apiv1.AnnotationDeletionPolicy + " there in a separate change"
 
-// Protected reports whether a Kafka protects its cluster; false for nil. The chart's webhooks for the deletion of a
-// Kafka have the same condition.
+// Protected reports whether a Kafka protects its cluster; false for nil. The Helm chart repeats this condition in the
+// configuration of the webhooks for the deletion of a Kafka.
 func Protected(kafka *apiv1.Kafka) bool {
 	return kafka != nil && kafka.DeletionTimestamp == nil && isPolicy(kafka.Annotations[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyProtect)
 }

@@ -154,7 +154,7 @@ func TestPVCOfAProtectedKafkaCannotBeDeletedWhileItsNodeUsesIt(t *testing.T) {
 	}
 }
 
-func TestOnlyTheAnnotationOfAKafkaProtectsItsNamespace(t *testing.T) {
+func TestNamespaceDeletionIsRefusedOnlyIfItContainsAProtectedKafka(t *testing.T) {
 	t.Parallel()
 	for metadata, want := range map[string]string{protect: "namespace-protected-deletion", protect + ", namespace: other": "", "": ""} {
 		related := rule.Related{Kafkas: []apiv1.Kafka{*kafka(metadata)}, AllTopics: topics(protect), Pools: []apiv1.KafkaNodePool{pool("", "replicas: 1, roles: [broker], "+deletedDisk, "")}}

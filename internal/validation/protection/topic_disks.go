@@ -52,8 +52,8 @@ func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
 	return nil
 }
 
-// protectedTopicsOf returns the sorted names of a Kafka's protected topics. An unmanaged topic counts too, because its records
-// are on the same disks.
+// protectedTopicsOf returns the sorted names of a Kafka's KafkaTopics that have sluice.dev/deletion-policy: protect. A topic
+// with strimzi.io/managed: "false" counts too, because its records are on the same disks.
 func protectedTopicsOf(kafka *apiv1.Kafka, topics []apiv1.KafkaTopic) []string {
 	var names []string
 	for i := range topics {
@@ -65,8 +65,9 @@ func protectedTopicsOf(kafka *apiv1.Kafka, topics []apiv1.KafkaTopic) []string {
 	return names
 }
 
-// TopicsLostWithPool returns the sorted names of the protected topics of a pool's Kafka, if the disks of the pool's brokers
-// may not outlive the pool.
+// TopicsLostWithPool returns the sorted names of the protected KafkaTopics that may lose records if a pool is deleted. These
+// are all protected topics of the pool's Kafka if the pool's storage is ephemeral, or if its brokers' PVCs may be deleted with
+// it. Otherwise, it returns nil.
 func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []string {
 	related.Pools = []apiv1.KafkaNodePool{*pool}
 	if pvcs, known := related.PVCs[pool.Namespace]; known {
@@ -82,15 +83,19 @@ func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []strin
 
 // deletedDisks has the sorted names of the pools and PVCs whose disks are deleted with their cluster.
 type deletedDisks struct {
+	// ofBrokers and ofControllers are the pools with deleteClaim: true that have brokers, or only controllers. ofControllers
+	// also has the pools of controllers whose PVCs still have an owner reference.
 	ofBrokers, ofControllers []string
-	// ownedPVCs are the PVCs that may hold records and have an owner reference to the Kafka (Sluice) or to a pool (Strimzi). That
-	// reference causes the PVC's deletion, and it remains after deleteClaim: false until the operator has updated the PVC.
+	// ownedPVCs are the PVCs that may hold records and have an owner reference to the Kafka, as Sluice sets it, or to a pool,
+	// as Strimzi sets it. That reference causes the PVC's deletion, and it remains after deleteClaim: false until the operator
+	// has updated the PVC.
 	ownedPVCs []string
-	// unapplied is used instead of ownedPVCs if the PVCs are unknown. It has the pools of brokers whose spec keeps the disks,
-	// but may have said otherwise when the operator last updated the PVCs.
+	// unapplied is used instead of ownedPVCs if the PVCs could not be read. It has the broker pools that now have deleteClaim:
+	// false, but whose latest spec the operator may not have applied, so their PVCs may still have an owner reference.
 	unapplied []string
 }
 
+// haveRecords reports whether any of the deleted disks may belong to a broker, and so may hold the records of topics.
 func (d deletedDisks) haveRecords() bool {
 	return len(d.ofBrokers)+len(d.ownedPVCs)+len(d.unapplied) > 0
 }
@@ -137,7 +142,8 @@ func isKafkaOrPool(owner metav1.OwnerReference) bool {
 }
 
 // mayBeUnapplied reports whether the PVCs of a pool may still follow an earlier spec. Sluice also writes the pool's
-// observedGeneration while the cluster is invalid or a write fails, so there only a settled Kafka is proof.
+// observedGeneration while the cluster is invalid or a write fails, so in a cluster that Sluice runs, the Kafka must also have
+// been reconciled successfully (rule.Settled).
 func mayBeUnapplied(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) bool {
 	observed := pool.Status.ObservedGeneration
 	return observed > 0 && (observed < pool.Generation || kafka.HandedOver() && !rule.Settled(kafka))

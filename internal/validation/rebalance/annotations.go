@@ -27,7 +27,7 @@ func checkActionUnknown(in input) []rule.Finding {
 	}
 	fix := fmt.Sprintf("use %s, %s or %s", apiv1.RebalanceApprove, apiv1.RebalanceRefresh, apiv1.RebalanceStop)
 	if action == "template" {
-		// Strimzi's documentation described this value for a while.
+		// For a while, Strimzi's documentation told users to mark a template with this value, so it gets its own advice.
 		fix = fmt.Sprintf("for a template, use the annotation %s: %q", apiv1.AnnotationRebalanceTemplate, "true")
 	}
 	return []rule.Finding{{

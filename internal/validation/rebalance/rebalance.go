@@ -37,7 +37,8 @@ var rules = []rule.Rule[input]{
 	withoutCruiseControl,
 }
 
-// Validate returns the findings for a rebalance; old is nil on creation. A template gets no findings, because it is never run.
+// Validate returns the findings for a rebalance; old is nil on creation. A KafkaRebalance that is marked as a template for
+// automatic rebalances gets no findings, because it is never run itself.
 func Validate(rebalance, old *apiv1.KafkaRebalance, related rule.Related) rule.Result {
 	return rule.Changes(rebalance, old, old != nil, func(r, _ *apiv1.KafkaRebalance) []rule.Finding {
 		if r.IsTemplate() {

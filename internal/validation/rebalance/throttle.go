@@ -38,7 +38,8 @@ func checkSettingNegative(in input) []rule.Finding {
 	return found
 }
 
-// lowestThrottle is in bytes per second. A user who sets less most likely means megabytes.
+// lowestThrottle is the lowest replication throttle that causes no warning, in bytes per second. A user who sets less has most
+// likely mistaken the unit for megabytes per second.
 const lowestThrottle = 1_000_000
 
 var throttleLow = rule.Rule[input]{

@@ -16,7 +16,8 @@ var leadersOnly = rule.Rule[input]{
 	Check: checkLeadersOnly,
 }
 
-// checkLeadersOnly refuses settings that would copy data although the user has asked to change only leaders.
+// checkLeadersOnly refuses an invalid value of sluice.dev/leaders-only. It also refuses that annotation together with settings
+// that would copy data, because the user has asked to change only partition leaders.
 func checkLeadersOnly(in input) []rule.Finding {
 	if _, err := kafkarebalance.LeadersOnly(in.rebalance, in.plannedByCruiseControl()); err != nil {
 		return []rule.Finding{{

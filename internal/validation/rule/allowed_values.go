@@ -16,7 +16,7 @@ import (
 type Choice struct {
 	Annotation string
 	Values     []string
-	// Otherwise says what happens with any other value.
+	// Otherwise says what happens if the annotation has any other value. It becomes the end of the warning.
 	Otherwise string
 }
 
@@ -60,8 +60,8 @@ func CheckPercentages(annotations map[string]string, names ...string) []Finding 
 	return found
 }
 
-// CheckSupported refuses a value that is not supported. An empty
-// one is not checked.
+// CheckSupported refuses a value that is not among the supported values. An empty value is not checked. path and element become
+// the Path and the Element of the finding.
 func CheckSupported(path *field.Path, element, value string, supported ...string) []Finding {
 	if value == "" || slices.Contains(supported, value) {
 		return nil

@@ -35,12 +35,15 @@ type Finding struct {
 	Message string
 	// Forbidden marks a field that must not be there, whatever its value is.
 	Forbidden bool
-	// Joining marks a finding that depends on another object, which may be applied later. Such a finding is only a warning until
-	// the Kafka is settled; see Settle.
+	// Joining marks a finding that results from joining two objects, such as a Kafka and one of its node pools. The other
+	// object may still be applied later, so Settle turns such a refusal into a warning until the operator has reconciled the
+	// Kafka.
 	Joining bool
-	// Losses are the changes that the finding is about, so that the deleted records can be counted.
+	// Losses are the changes to topics that the finding is about and that make Kafka delete records. They let a caller count
+	// the records that would be deleted.
 	Losses []loss.Change
-	// Policy names the organization's policy that is violated, and Suggestion is a value that it accepts.
+	// Policy is the name of the violated topic policy, which the user's organization has defined, and Suggestion is a value
+	// that this policy accepts. Both are empty for the findings of built-in rules.
 	Policy, Suggestion string
 }
 
@@ -64,7 +67,8 @@ func (f Finding) identity() identity {
 	return identity{rule: f.Rule, severity: f.Severity, element: f.Element, value: f.Value}
 }
 
-// Text returns the text that follows a finding's path. A refusal has the same text as in AsError, and a warning has its whole message.
+// Text returns the text that follows a finding's path. For a refusal, this is the body of the field error that AsError returns.
+// For a warning, it is the unshortened message and the rule's name.
 func (f Finding) Text() string {
 	if f.Severity == Refuse {
 		return f.AsError().ErrorBody()

@@ -22,7 +22,8 @@ func (r Result) Status(kind schema.GroupKind, name string, update bool) metav1.S
 	if !update {
 		return status
 	}
-	// kubectl prints the whole patch before the message, and no causes, so each refusal gets a line of its own at the end.
+	// When an update is forbidden, kubectl prints the whole patch and then the message, but not the causes. So the message
+	// itself lists the refusals, each on a line of its own.
 	lines := []string{apierrors.NewInvalid(kind, name, nil).Error() + ":"}
 	for _, refusal := range refusals {
 		lines = append(lines, "* "+refusal.Error())
@@ -44,8 +45,8 @@ func WithoutRecreateHint(message string) string {
 	return immutableField.ReplaceAllString(isImmutable.ReplaceAllString(message, "is\u00a0immutable"), "immutable\u00a0field")
 }
 
-// IsRefusal reports whether the API server or admission refused the content of a request. A missing permission has the
-// status Forbidden too, but no causes.
+// IsRefusal reports whether the API server or admission refused the content of a request. That is the case for the status
+// Invalid, and for the status Forbidden if it lists causes. A request that RBAC denies is Forbidden too, but has no causes.
 func IsRefusal(err error) bool {
 	status, ok := errors.AsType[*apierrors.StatusError](err)
 	hasCauses := ok && status.ErrStatus.Details != nil && len(status.ErrStatus.Details.Causes) > 0

@@ -8,10 +8,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxRefusals bounds the answer to an object with very many faults.
+// maxRefusals is the most refusals that Errors lists. It bounds the size of the response for an object with very many faults.
 const maxRefusals = 100
 
-// Sizes of the parts of a refusal, in characters.
+// The maximum lengths of a refusal's field path, value and message, in characters.
 const (
 	maxField  = 400
 	maxValue  = 300

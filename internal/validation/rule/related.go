@@ -17,10 +17,10 @@ import (
 
 // Related has the other objects that the rules compare the validated object with, as far as they are known.
 type Related struct {
-	// Kafka that a topic or a node pool belongs to; nil if it is unknown.
+	// Kafka is the Kafka resource that the validated object, such as a topic or a node pool, belongs to; nil if it is unknown.
 	Kafka *apiv1.Kafka
-	// Kafkas are the clusters that may depend on a namespace or a CRD that is to be deleted. For a CRD, Pools and AllTopics cover
-	// all namespaces.
+	// Kafkas is set for the deletion of a namespace or a CRD, and has the clusters that may depend on that object. For the
+	// deletion of a CRD, the fields Pools and AllTopics cover all namespaces.
 	Kafkas []apiv1.Kafka
 	// OldKafka is the Kafka resource before the change, if a topic is applied together with a change of its Kafka.
 	OldKafka *apiv1.Kafka
@@ -40,7 +40,8 @@ type Related struct {
 	// Topics are the KafkaTopics of the same Kafka whose topic name equals that of the validated topic, or collides with it in
 	// Kafka's metrics. The validated topic may be among them.
 	Topics []apiv1.KafkaTopic
-	// Former has the related objects in the cluster that a topic's old label names, if the update changes that label.
+	// Former is set if an update changes a topic's label strimzi.io/cluster. It has the related objects in the cluster that the
+	// old label names.
 	Former *Related
 	// AllTopics are all topics of a validated Kafka. They are set if the Kafka is to be deleted, changes a default that decides
 	// which records are deleted, or hands its topics over to another operator.
@@ -50,8 +51,7 @@ type Related struct {
 	Policies   policy.Set
 	BudgetUsed policy.Used
 
-	// Pools of the same Kafka, in any order. The validated pool may be among them, as it
-	// is stored.
+	// Pools are the node pools of the same Kafka, in any order. The stored version of the validated pool may be among them.
 	Pools []apiv1.KafkaNodePool
 	// AllPools reports that Pools is complete.
 	AllPools bool
@@ -60,16 +60,18 @@ type Related struct {
 	// PVCs has the metadata of the PVCs of Kafka clusters by namespace, if a deletion may take the disks of a protected topic with
 	// it. It lacks the namespaces whose PVCs could not be read.
 	PVCs map[string][]metav1.PartialObjectMetadata
-	// SameSource reports that the Kafka and its pools come from the same manifests:
-	// none of them is still to be applied, and rules about both can refuse.
+	// SameSource reports that the Kafka and its pools come from the same set of manifests. No further pool is then expected to
+	// follow, so the rules that compare a Kafka with its pools can refuse instead of only warning.
 	SameSource bool
 	// SamePodNames are the pools in the namespace whose pod names have the same prefix as those of the validated pool, which may
 	// be among them.
 	SamePodNames []apiv1.KafkaNodePool
-	// Observed is what the operator observed of a cluster that Sluice runs; nil if unknown.
+	// Observed has the facts of a cluster that Sluice runs; nil if they are unknown. The facts are the state that the operator
+	// last observed in Kafka and published in a ConfigMap, such as the brokers and their replica counts.
 	Observed *facts.Cluster
-	// Monitored has the facts of a cluster that Strimzi runs; nil if there are no current ones. They may add a refusal or a
-	// figure, but never show that a change is safe: Strimzi does not check again before it deletes a pool or a volume.
+	// Monitored has the facts of a cluster that Strimzi runs; nil if there are no current facts. A rule may use them to refuse
+	// a change, or to add numbers to a warning. It must not conclude from them that a change is safe, because they may be
+	// outdated, and Strimzi does not check again before it deletes a pool or a volume.
 	Monitored *facts.Cluster
 	// DrainTemplate is the KafkaRebalance template that is used to drain a pool's brokers; nil if there is none.
 	DrainTemplate *apiv1.KafkaRebalance
@@ -80,12 +82,14 @@ type Related struct {
 
 // Live is what a running Kafka reports about its topics.
 type Live struct {
-	// Defaults are what topics inherit.
+	// Defaults has, for each broker, the values that topics inherit for the configs that they do not set.
 	Defaults effective.Brokers
-	// Configs and Partitions are by topic. They lack the topics that could not be read.
+	// Configs has the configs of each topic, and Partitions its number of partitions, by topic name. Both maps lack the topics
+	// that could not be read.
 	Configs    map[string]observed.TopicConfigs
 	Partitions map[string]int64
-	// KnowsOld reports that the old manifests were given too, so a resource without an old version is really new.
+	// KnowsOld reports that `sluice validate` was also given the manifests from before the change, so a resource without an old
+	// version is really new.
 	KnowsOld bool
 }
 
@@ -108,7 +112,7 @@ func (r *Related) Guarded() bool { return r.External || effective.Guarded(r.Kafk
 func (r *Related) TopicCluster(opts Options) effective.Cluster {
 	c := effective.Cluster{Defaults: effective.DefaultsOf(r.Kafka), Operator: r.TopicOperator(), Alterable: ptr.Deref(r.Alterable, opts.Alterable)}
 	if !r.External && r.Kafka == nil && r.Live != nil {
-		// The running cluster stands in for the Kafka resource, which admission would have.
+		// `sluice validate` was not given the Kafka resource, so the defaults of the first running broker are used instead.
 		c.Defaults = r.Live.Defaults[0]
 	}
 	return c
@@ -151,8 +155,8 @@ func (r *Related) StayingPools() []*apiv1.KafkaNodePool {
 	return pools
 }
 
-// PoolsWith returns the pools of the cluster with the validated one in place of its
-// stored version, without those that are being deleted.
+// PoolsWith returns the given pool, followed by the other pools of the cluster that are not being deleted. The given pool takes
+// the place of its stored version.
 func (r *Related) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool {
 	all := make([]*apiv1.KafkaNodePool, 1, len(r.Pools)+1)
 	all[0] = pool

@@ -14,8 +14,9 @@ type Result struct {
 	Warnings []Finding
 }
 
-// NewResult sorts findings into refusals and warnings. A warning is dropped if its path is also refused. A refusal by a policy
-// does not drop warnings, because the value itself is valid and is applied in warn-only mode.
+// NewResult sorts findings into refusals and warnings. A warning is dropped if a refusal has the same path. The exception is a
+// refusal by one of the organization's topic policies: Kafka accepts such a value, and it is applied if the webhook runs in
+// warn-only mode, so the warnings about it still matter.
 func NewResult(found []Finding) Result {
 	all := make([]findingWithPath, len(found))
 	refused := map[string]bool{}
@@ -38,7 +39,7 @@ func NewResult(found []Finding) Result {
 	return r
 }
 
-// With adds findings.
+// With returns a result that has the findings of r and the given findings.
 func (r Result) With(found []Finding) Result {
 	if len(found) == 0 {
 		return r
@@ -46,8 +47,8 @@ func (r Result) With(found []Finding) Result {
 	return NewResult(slices.Concat(r.Refusals, r.Warnings, found))
 }
 
-// WithSchemaFindings adds findings about unknown fields, which are marked Forbidden, and about other schema violations. It skips
-// the findings that another rule already explains better.
+// WithSchemaFindings adds the findings from the comparison of an object with Strimzi's CRDs. These are unknown fields, which
+// have Finding.Forbidden set, and other schema violations. It skips the findings that another rule already explains better.
 func (r Result) WithSchemaFindings(found []Finding) Result {
 	if len(found) == 0 {
 		return r
@@ -83,7 +84,10 @@ func (e explanations) add(f Finding) {
 	}
 }
 
-// explain reports whether the existing findings already cover a schema finding.
+// explain reports whether the existing findings already cover a schema finding. An unknown field is covered only by a finding
+// at the same path. Any other schema finding is covered if its path or an enclosing path is refused, if it is a warning and its
+// path already has a finding, or if it reports a missing value and a refusal already reports a missing value at or below its
+// path.
 func (e explanations) explain(f Finding) bool {
 	path := f.Path.String()
 	switch {
@@ -98,7 +102,7 @@ func (e explanations) explain(f Finding) bool {
 // enclosingPaths returns a path, and the paths of all objects and lists that contain it.
 func enclosingPaths(path string) []string {
 	all := []string{path}
-	for end, c := range path[:min(len(path), maxField)] { // only a key makes a path longer
+	for end, c := range path[:min(len(path), maxField)] { // only a long map key makes a path exceed maxField
 		if c == '.' || c == '[' {
 			all = append(all, path[:end])
 		}

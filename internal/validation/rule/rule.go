@@ -22,8 +22,8 @@ type Options struct {
 	// AllowPrivilegedPods allows pods that violate the restricted Pod Security
 	// Standard in clusters that Sluice runs.
 	AllowPrivilegedPods bool
-	// NoCertificates says why the nodes of clusters that Sluice runs cannot have certificates,
-	// and how to change that. It is empty if they can, or if this is unknown.
+	// NoCertificates is a part of an error message. It says why Sluice cannot get TLS certificates for the Kafka nodes that it
+	// runs, and how to change that. It is empty if Sluice can get certificates, or if this is unknown.
 	NoCertificates string
 }
 
@@ -44,21 +44,23 @@ type Rule[In any] struct {
 	// Kinds are the kinds that the rule applies to. If it is nil, the rule applies to all kinds that are passed to Describe.
 	Kinds []string
 
-	// Set the following properties only on the rule that has the Summary.
+	// Several kinds can have a rule with the same name. Set the following properties only on the one rule that has the Summary.
 
-	// Clusters and Needs say where the rule works.
+	// Clusters says whether the rule applies to clusters that Sluice runs, that Strimzi runs, or both. Needs says what the rule
+	// has to know besides the manifests, such as the old object.
 	Clusters Clusters
 	Needs    Needs
-	// Reads says which findings still hold if a manifest is incomplete.
+	// Reads says how much of an object the rule depends on, and so whether its findings hold for an incomplete manifest, such
+	// as a patch.
 	Reads Reads
 	// StopsCluster keeps the cluster controller from changing any pod while the rule refuses a stored Kafka or pool. Set it only
 	// if the nodes cannot run with the mistake, because existing clusters that break the rule stop being updated after an upgrade
 	// of Sluice.
 	StopsCluster bool
-	// AlwaysEnforced, if not empty, makes the rule refuse even in warn-only mode. Its text describes the harm that a request
-	// could otherwise do. Set it if the rule protects other tenants, if data could be lost without the rule, or if breaking the
-	// rule bypasses such a rule. The faults that all other rules find are also rejected or ignored by a controller, Kubernetes or
-	// Kafka.
+	// AlwaysEnforced, if not empty, makes the rule refuse even in warn-only mode, in which the webhook turns other refusals
+	// into warnings. Its text describes the harm that a request could otherwise do. Set it if the rule protects other tenants,
+	// if data could be lost without the rule, or if breaking the rule bypasses such a rule. The other rules need no
+	// enforcement, because a controller, Kubernetes or Kafka later rejects or ignores the faults that they find.
 	AlwaysEnforced string
 
 	Check func(In) []Finding
@@ -122,8 +124,8 @@ func Changes[T metav1.Object](object, old T, update bool, find func(object, old 
 	return NewResult(found)
 }
 
-// introduced returns the findings that are new. Equal ones are counted: a third
-// volume of the same name is new if there were two.
+// introduced returns the findings in now that are not in before. Equal findings are counted, so a third volume with the same
+// name is a new fault even if the old object already had two.
 func introduced(now, before []Finding) []Finding {
 	known := make(map[identity]int, len(before))
 	for _, f := range before {

@@ -8,7 +8,8 @@ type Clusters int
 const (
 	// AllClusters is the default.
 	AllClusters Clusters = iota
-	// OfSluice are the clusters that Sluice runs. Only they have Related.Observed.
+	// OfSluice are the clusters that Sluice runs. Related.Observed, the state that the operator observed in Kafka, is set only
+	// for these clusters.
 	OfSluice
 	// OfStrimzi are the clusters that Sluice does not run.
 	OfStrimzi
@@ -18,13 +19,14 @@ const (
 // some. A test in internal/rulesdoc also tries the rule's example without the information.
 type Needs int
 
-// Needs of a rule; each includes those before it.
+// The values of Needs. Each value includes the needs that are listed before it.
 const (
 	// NeedsManifests is the default.
 	NeedsManifests Needs = iota
 	// NeedsOldObject is for a rule about an update.
 	NeedsOldObject
-	// NeedsState is for a rule that reads a status, the facts or Options.NoCertificates.
+	// NeedsState is for a rule that depends on the state of a running system: a resource's status, the state of Kafka that the
+	// operator has published (package facts), or whether cert-manager is available (Options.NoCertificates).
 	NeedsState
 	// NeedsDeletion is for a rule about a deletion.
 	NeedsDeletion

@@ -8,8 +8,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Settle turns the refusals that depend on another object (see Finding.Joining) into warnings, unless settled is true. Resources
-// may be applied in any order, so a missing object may still follow.
+// Settle turns the refusals that depend on another object (see Finding.Joining) into warnings, unless settled is true.
+// Resources may be applied in any order, so a missing object may still follow. The caller sets settled if no more objects are
+// expected; see Settled.
 func Settle(found []Finding, settled bool) []Finding {
 	if settled {
 		return found
@@ -42,9 +43,10 @@ func Settled(k *apiv1.Kafka) bool {
 	return k != nil && (ReadyAtGeneration(k.Status.Conditions, k.Status.ObservedGeneration, k.Generation) || isRolling(k))
 }
 
+// isRolling reports whether the status says that the nodes are being restarted for the current generation of the Kafka.
 func isRolling(k *apiv1.Kafka) bool {
 	return k.Status.ObservedGeneration == k.Generation && slices.ContainsFunc(k.Status.Conditions, func(c apiv1.Condition) bool {
-		// Earlier releases wrote only NotReady.
+		// Earlier releases of Sluice wrote the condition NotReady=True instead of Ready=False.
 		unready := c.Type == apiv1.ConditionReady && c.Status == string(metav1.ConditionFalse) ||
 			c.Type == apiv1.ConditionNotReady && c.Status == string(metav1.ConditionTrue)
 		return unready && c.Reason == apiv1.ReasonRollingUpdate

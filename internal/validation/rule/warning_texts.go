@@ -10,9 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Limits on the number of warnings, and on the characters in a warning and in its path. The API server cuts each warning to
-// maxWarning characters if all warnings together exceed 4,096 characters (k8s.io/apiserver pkg/endpoints/filters/warning.go). Ten
-// warnings of maxNamedWarning characters stay below that total.
+// maxWarnings limits the number of warnings in a response. The other constants are lengths in characters: maxWarning of a plain
+// warning, maxNamedWarning of a warning that also names its resource, and maxPath of the field path in a warning. The API
+// server cuts each warning to 256 characters if all warnings together exceed 4,096 characters (k8s.io/apiserver
+// pkg/endpoints/filters/warning.go). Ten warnings of maxNamedWarning characters stay below that total.
 const (
 	maxWarnings     = 10
 	maxWarning      = 256
@@ -36,7 +37,7 @@ func (r Resource) Warnings(result Result) []string {
 	return texts
 }
 
-// Warning returns a warning that comes from no rule.
+// Warning formats a warning that is not the finding of a rule, and so ends without a rule name.
 func (r Resource) Warning(path, message string) string { return r.warning(path, message, "") }
 
 // warning formats one warning. If it is too long, the resource's name is shortened, so that the path and the message keep at
@@ -61,6 +62,7 @@ func (r Result) WarningTexts() []string {
 	return texts
 }
 
+// shownWarnings returns at most maxWarnings warnings. If there are more, the last one sums up those that are left out.
 func (r Result) shownWarnings() []Finding {
 	if len(r.Warnings) <= maxWarnings {
 		return r.Warnings
@@ -81,8 +83,8 @@ func moreWarnings(rest []Finding) Finding {
 	return Finding{Path: rest[0].Path, Message: fmt.Sprintf("%d more warnings, at %s", len(rest), strings.Join(paths, ", "))}
 }
 
-// warning returns the finding's path, message and rule name. The rule name is omitted if it alone would cut off the end of the
-// message, which says what to do.
+// warning returns the finding's path, message and rule name. If the path and the message fit into maxWarning only without the
+// rule name, the name is omitted, because the end of the message says what to do and must not be cut off.
 func (f Finding) warning() string {
 	text, name := warningLine(f.Path.String(), f.Message), f.ruleName()
 	if size := utf8.RuneCountInString(text); size <= maxWarning && size+len(name) > maxWarning {

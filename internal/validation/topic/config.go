@@ -71,7 +71,7 @@ func checkOptionValue(in input) []rule.Finding {
 		case err == nil:
 			err = in.versions.Check(kafkaoption.TopicOptions, key, value)
 		case !errors.Is(err, configdef.ErrNumberRange):
-			continue // topic-config-shape reports this value
+			continue // the rule topic-config-shape reports this value
 		}
 		if err == nil {
 			continue
@@ -145,7 +145,8 @@ func (in input) unknownOptions(names []string, onlySimilar bool, findingOf func(
 }
 
 // fix suggests a replacement for an unknown config name, or returns an empty string if no name is similar. For an external
-// cluster it never suggests a removal, which would reset one of the service's own configs.
+// cluster it never suggests a removal, because the name may be a valid config of a Kafka-compatible service, and removing it
+// would reset that config.
 func (in input) fix(name string) string {
 	if !in.related.External {
 		return kafkaoption.Fix(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name)

@@ -22,7 +22,8 @@ var deletionRules = []rule.Rule[input]{{
 	Check:          checkProtectedDeletion,
 }}
 
-// ValidateDeletion returns the findings for the deletion of a topic's resource. A protected one needs no related objects.
+// ValidateDeletion returns the findings for the deletion of a KafkaTopic. If the KafkaTopic itself has
+// sluice.dev/deletion-policy: protect, the result does not depend on related, which may then be empty.
 func ValidateDeletion(topic *apiv1.KafkaTopic, related rule.Related) rule.Result {
 	return rule.NewResult(rule.Run(deletionRules, input{topic: topic, related: related}))
 }
@@ -45,7 +46,8 @@ func checkProtectedDeletion(in input) []rule.Finding {
 	case neverApplied(t, protector):
 		return nil
 	default:
-		// Strimzi does not look for a second resource when it deletes a topic (BatchingTopicController.deleteInternal).
+		// Another KafkaTopic protects the same topic, but Strimzi deletes the topic without looking for other KafkaTopics that
+		// name it (BatchingTopicController.deleteInternal).
 		f.Path, f.Value = field.NewPath("metadata", "name"), t.Name
 		f.Message = fmt.Sprintf(`Strimzi's Topic Operator would delete the topic %s, which KafkaTopic %s protects: `+
 			`to delete only this resource, first annotate it %s: "false" in a separate change`, t.ClaimedName(), qualifiedName(protector), apiv1.AnnotationManaged)
@@ -53,8 +55,8 @@ func checkProtectedDeletion(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// neverApplied reports whether t has no finalizer although the other resource has one. The operator then uses finalizers, but has
-// not taken t over, and ignores its deletion.
+// neverApplied reports whether the topic operator has never managed t, and so ignores its deletion. The evidence is that t has
+// no finalizer, although the operator has put its finalizer on other, a KafkaTopic for the same topic.
 func neverApplied(t, other *apiv1.KafkaTopic) bool {
 	return len(t.Finalizers) == 0 && slices.Contains(other.Finalizers, apiv1.FinalizerTopic)
 }

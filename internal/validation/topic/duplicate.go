@@ -59,7 +59,8 @@ func oldestManagingResource(in input, others []apiv1.KafkaTopic, matches func(to
 		o := &others[i]
 		switch {
 		case o.Namespace == in.topic.Namespace && o.Name == in.topic.Name,
-			// The old object may have belonged to another Kafka than the related objects do.
+			// Skip the topics of other clusters. If an update changes the cluster label, the old version of the resource is
+			// validated too, but with the related topics of the new cluster.
 			o.Labels[apiv1.LabelCluster] != in.topic.Labels[apiv1.LabelCluster],
 			o.DeletionTimestamp != nil, !effective.MayBeManaged(o), !matches(o.ClaimedName()):
 			continue

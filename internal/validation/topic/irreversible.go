@@ -89,7 +89,9 @@ func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Ope
 	return loss.Compare(to.EffectiveName(), before, after)
 }
 
-// lossesInKafka returns the worst loss on any broker, whether or not a new default of the Kafka takes effect there.
+// lossesInKafka compares a topic's current configs in Kafka with those after the update, and returns the changes that can
+// delete records. Brokers can have different defaults, and a default that changes in the Kafka resource may or may not take
+// effect on a broker. So it tries both cases for every broker, and keeps the worst result.
 func (in input) lossesInKafka(configs observed.TopicConfigs) (changes []loss.Change) {
 	cluster, brokers, old, kafka := in.related.TopicCluster(in.opts), in.related.Live.Defaults, in.related.OldKafka, in.related.Kafka
 	for i, running := range brokers {
@@ -110,13 +112,18 @@ func (in input) lossesInKafka(configs observed.TopicConfigs) (changes []loss.Cha
 type fate int
 
 const (
+	// reset means that the operator removes the config from the topic, which then inherits the broker's default.
 	reset fate = iota
+	// kept means that the config keeps its value in Kafka.
 	kept
+	// resetUnlessTakenOver means that the config is kept if Sluice starts to manage the topic with this change, and is reset
+	// otherwise. The manifests do not show which is the case.
 	resetUnlessTakenOver
 )
 
-// fateOf returns the fate of a config, which depends on who takes the topic over. Sluice keeps the configs that it finds, and
-// lists them in an annotation that manifests do not have. Strimzi resets them.
+// fateOf returns the fate of a config, which depends on the operator. When Sluice starts to manage an existing topic, it keeps
+// the configs that it finds there, and lists them in the annotation sluice.dev/kept-config. That annotation is only on the
+// stored resource, and not in the user's manifests. Strimzi resets such configs.
 func (in input) fateOf(config string) fate {
 	cluster := in.related.TopicCluster(in.opts)
 	managedBefore := in.sameTopic() && effective.MayBeManaged(in.old)
@@ -129,11 +136,13 @@ func (in input) fateOf(config string) fate {
 	return resetUnlessTakenOver
 }
 
-// mayBeKept reports whether a change would not happen if Sluice took the topic over.
+// mayBeKept reports whether a loss comes from the reset of a config that Sluice would keep if it only now starts to manage the
+// topic.
 func (in input) mayBeKept(c loss.Change) bool {
 	return c.To.Source == effective.Inherited && in.fateOf(c.Config) == resetUnlessTakenOver
 }
 
+// lossRule returns a rule that warns if the update is likely to delete records for the given cause.
 func lossRule(name, summary string, cause loss.Cause) rule.Rule[update] {
 	return rule.Rule[update]{Name: name, Summary: summary, Needs: rule.NeedsOldObject, Check: func(u update) []rule.Finding {
 		for _, c := range u.expected {

@@ -43,8 +43,9 @@ var partitionsShrink = rule.Rule[input]{
 	Check:   checkPartitionsShrink,
 }
 
-// checkPartitionsShrink takes the current number of partitions from the status, and from the old spec if that was applied. An
-// increase that Kafka never carried out may be reverted.
+// checkPartitionsShrink refuses fewer partitions than the topic has. It takes the current number from the status, or from the
+// old spec if that is higher and the resource was ready with it. An old spec that was never applied does not count, so a user
+// can revert an increase that Kafka never carried out.
 func checkPartitionsShrink(in input) []rule.Finding {
 	p := in.topic.Spec.Partitions
 	if p == nil || *p < 1 {

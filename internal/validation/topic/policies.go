@@ -7,7 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// policyRules report the violations of the organization's own policies, with a rule for each aspect.
+// policyRules report the violations of the topic policies that the user's organization has configured. There is one rule for
+// each thing that a policy can restrict, such as the topic's name or its number of partitions.
 var policyRules = []rule.Rule[violations]{
 	policyRule("policy-topic-name", policy.Name, "The topic's name in Kafka does not match the `topicName` of a policy."),
 	policyRule("policy-label", policy.Label, "A label that a policy requires is missing, or has a value that the policy does not list."),

@@ -12,7 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// ProtectedChange is the name of the rule that guards the records of protected topics. Kafkas have it too.
+// ProtectedChange is the name of the rule that refuses changes that can delete records of a protected topic, which is a topic
+// whose KafkaTopic has sluice.dev/deletion-policy: protect. Package kafka has a rule with the same name for changes of a Kafka.
 const ProtectedChange = "topic-protected-change"
 
 var protectedChange = rule.Rule[update]{
@@ -25,7 +26,8 @@ var protectedChange = rule.Rule[update]{
 	Check:          checkProtectedChange,
 }
 
-// checkProtectedChange uses the protection as it was before the update, so that a single mistaken edit cannot both lift the
+// checkProtectedChange tries each way in which an update can delete protected records, and returns the findings of the first
+// that applies. It uses the protection as it was before the update, so that a single mistaken edit cannot both lift the
 // protection and delete records.
 func checkProtectedChange(u update) []rule.Finding {
 	if u.topic.DeletionTimestamp != nil {
@@ -39,7 +41,8 @@ func checkProtectedChange(u update) []rule.Finding {
 	return nil
 }
 
-// protectorAmong returns the first protected resource, or nil.
+// protectorAmong returns the KafkaTopic that protects a topic: first if it is protected, or else the first protected resource
+// in others, which are further KafkaTopics for the same topic. It returns nil if none is protected.
 func protectorAmong(first *apiv1.KafkaTopic, others []*apiv1.KafkaTopic) *apiv1.KafkaTopic {
 	if first.Protected() {
 		return first
@@ -50,7 +53,8 @@ func protectorAmong(first *apiv1.KafkaTopic, others []*apiv1.KafkaTopic) *apiv1.
 	return nil
 }
 
-// controllerProtects reports whether Sluice's topic controller holds back every loss after this update.
+// controllerProtects reports whether Sluice's topic controller will itself refuse to apply changes that delete records after
+// this update. That requires that the topic is still protected, and that no other operator writes to it.
 func (u update) controllerProtects() bool {
 	return u.related.Guarded() && protectorAmong(u.topic, u.duplicates) != nil
 }
@@ -72,8 +76,9 @@ func (u update) refuseEdit() []rule.Finding {
 	if protector == nil {
 		return nil
 	}
-	// Drift from Kafka is refused only if the update can cause a write. Pausing is always accepted, because it is how a user
-	// stops the loss.
+	// u.expected may come from a comparison with the topic's real configs in Kafka, and so include losses from drift that
+	// existed before the update. Those are refused only if the update can cause a write to Kafka. An update that pauses the
+	// resource is not refused for drift, because pausing is how a user prevents the loss.
 	if u.observed && !apiv1.Paused(u.topic) && (u.old == nil || changesWhatIsApplied(u.old, u.topic)) {
 		for _, c := range u.expected {
 			if !u.mayBeKept(c) && (c.Evident() || !u.controllerProtects()) && !slices.ContainsFunc(changes, sameCause(c)) {
@@ -93,8 +98,8 @@ func (u update) possibleLosses(from, to *apiv1.KafkaTopic) []loss.Change {
 	return changes
 }
 
-// reportsFailure reports whether the status says that a resource has not taken its topic over, or could not be applied. Its
-// spec then says nothing about the topic.
+// reportsFailure reports whether the status says that the operator has not started to manage the topic, or could not apply the
+// resource. The topic's configs in Kafka may then differ from the spec.
 func reportsFailure(t *apiv1.KafkaTopic) bool {
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
 		return t.Status.TopicName == "" || c.Type == apiv1.ConditionReady && c.Status != "True"
@@ -123,9 +128,10 @@ func changesWhatIsApplied(old, t *apiv1.KafkaTopic) bool {
 	return !maps.Equal(inputs(old), inputs(t))
 }
 
-// refuseLiftWithOtherChanges refuses an update that lifts the protection while the topic may differ from its resource, and that
-// can also cause a write, for example by removing the pause. The manifests show no loss in that case, but the controller would
-// apply them without protection.
+// refuseLiftWithOtherChanges refuses an update that removes the protection and can also cause a write to Kafka, for example by
+// unpausing the resource, while the topic in Kafka may differ from the old spec. Comparing the old and the new spec shows no
+// loss in that case. But the controller would apply the spec without protection, and could so shorten the topic's real
+// retention.
 func (u update) refuseLiftWithOtherChanges() []rule.Finding {
 	if !u.old.Protected() || u.topic.Protected() || InEffect(u.old) || !changesWhatIsApplied(u.old, u.topic) {
 		return nil
@@ -140,7 +146,7 @@ func (u update) refuseLiftWithOtherChanges() []rule.Finding {
 // startsManaging reports whether the update may cause an operator to start applying the resource to its topic.
 func (u update) startsManaging() bool {
 	if u.old == nil {
-		return effective.MayBeManaged(u.topic) && len(u.topic.Status.Conditions) == 0 // else it is stored already
+		return effective.MayBeManaged(u.topic) && len(u.topic.Status.Conditions) == 0 // an object with a status is not really new
 	}
 	return effective.MayBeManaged(u.topic) && (!effective.MayBeManaged(u.old) || u.related.Former != nil || u.old.ClaimedName() != u.topic.ClaimedName())
 }
@@ -172,7 +178,8 @@ func (u update) refuseReturnWhileDeleted() []rule.Finding {
 	}}
 }
 
-// checkLeaving checks an update after which a resource is no longer applied to its topic.
+// checkLeaving checks an update after which a resource is no longer applied to its topic, because it becomes unmanaged or its
+// cluster label changes. Another KafkaTopic may then take the topic over, or the topic stays behind without protection.
 func (u update) checkLeaving() []rule.Finding {
 	if u.related.Former == nil {
 		return u.refuseSuccessor(!effective.MayBeManaged(u.topic))
@@ -188,15 +195,17 @@ func (u update) checkLeaving() []rule.Finding {
 	f := rule.Finding{Path: rule.ClusterLabelPath(), Value: u.topic.Labels[apiv1.LabelCluster], Message: fmt.Sprintf(
 		"the topic %s stays in the cluster %s, and this resource no longer protects it there", u.old.Status.TopicName, u.old.Labels[apiv1.LabelCluster])}
 	if former.related.TopicOperator() == effective.Strimzi && effective.MayBeManaged(u.old) {
-		// Changing the label back later would be a takeover that no rule checks.
+		// This is refused, because changing the label back later would make Strimzi apply the resource to the topic again, and
+		// no rule would check that for a loss of records.
 		f.Severity, f.Forbidden = rule.Refuse, true
 		f.Message += fmt.Sprintf(`: if this is intended, first annotate the resource %s: "false" in a separate change`, apiv1.AnnotationManaged)
 	}
 	return []rule.Finding{f}
 }
 
-// refuseSuccessor compares a resource that stops managing its topic with the duplicates that Strimzi may apply instead. Strimzi
-// prefers the oldest resource.
+// refuseSuccessor refuses to let a resource stop managing a protected topic if Strimzi would then apply another KafkaTopic for
+// the same topic, whose configs can delete records. leaves says whether the resource stops managing the topic. Strimzi applies
+// the oldest managed KafkaTopic, so nothing changes if an older one exists.
 func (u update) refuseSuccessor(leaves bool) []rule.Finding {
 	protector := protectorAmong(u.old, u.duplicates)
 	if !leaves || !effective.MayBeManaged(u.old) || protector == nil || u.related.Guarded() {

@@ -90,8 +90,8 @@ func checkReplicasWithoutEngine(in input) []rule.Finding {
 	}}
 }
 
-// missingEngine says why nothing would move the topic's replicas, and how to fix that. Both results are empty if an engine
-// exists, or if it is unknown who manages the topic. Strimzi's Topic Operator needs Cruise Control.
+// missingEngine says why nothing would move the topic's replicas, and how to fix that. Both results are empty if Sluice or
+// Cruise Control can move them, or if it is unknown who manages the topic. Strimzi's Topic Operator needs Cruise Control.
 func (in input) missingEngine() (why, fix string) {
 	k := in.related.Kafka
 	switch operator := effective.AssumedOperator(k); {

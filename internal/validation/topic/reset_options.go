@@ -17,7 +17,9 @@ var optionReset = rule.Rule[input]{
 	Check: checkOptionReset,
 }
 
-// checkOptionReset only warns, because the same update is also how users reset a config on purpose.
+// checkOptionReset warns if an update removes a config from sluice.dev/unmanaged-config or sluice.dev/kept-config without
+// adding it to spec.config. These annotations list the configs that Sluice leaves unchanged in Kafka, so the config is then
+// reset. The rule does not refuse, because this is also how users reset a config on purpose.
 func checkOptionReset(in input) []rule.Finding {
 	if in.old == nil || !in.topic.Managed() {
 		return nil
@@ -31,7 +33,8 @@ func checkOptionReset(in input) []rule.Finding {
 				found = append(found, f)
 				continue
 			}
-			// This warning goes first, because a response shows only a few warnings.
+			// Resetting this config can delete records, so its warning goes first: an admission response shows only a few
+			// warnings.
 			f.Message = fmt.Sprintf("%s is not listed any more, so it is reset in Kafka, which can delete records: set it in spec.config, unless that is intended", name)
 			found = slices.Insert(found, 0, f)
 		}

@@ -55,8 +55,9 @@ var rules = []rule.Rule[input]{
 	replicasWithoutEngine,
 }
 
-// Validate returns the findings for a topic; old is nil on creation. For an unmanaged topic, only the protection and policy rules
-// refuse.
+// Validate returns the findings for a topic; old is nil on creation. No operator applies a topic with strimzi.io/managed:
+// "false", so its faults are only warnings. The exceptions are the rules that protect records, and the organization's topic
+// policies.
 func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) rule.Result {
 	whole := input{topic: topic, old: old, related: related, opts: opts}
 	return rule.Changes(topic, old, old != nil, func(topic, old *apiv1.KafkaTopic) []rule.Finding {

@@ -25,7 +25,8 @@ var optionLeftAlone = rule.Rule[input]{
 // managed.
 func checkOptionLeftAlone(in input) []rule.Finding {
 	unmanaged := topicplan.UnmanagedOptions(in.topic)
-	// When Sluice takes over a topic of an external cluster, it adds the service's own configs to this annotation.
+	// For an external cluster, only names that look like typos are reported. Such a cluster may be a Kafka-compatible service
+	// with configs of its own, which Sluice adds to this annotation when it starts to manage a topic.
 	found := in.unknownOptions(unmanaged, in.versions.Open || in.related.External, func(name string) rule.Finding {
 		return rule.Finding{Path: rule.AnnotationPath(apiv1.AnnotationUnmanagedConfig), Element: name, Value: name}
 	})

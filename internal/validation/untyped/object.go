@@ -10,8 +10,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Object is a KafkaUser, KafkaConnector or KafkaBridge. It is in no scheme: Sluice installs no CRDs
-// for these kinds and does not watch them.
+// Object is a KafkaUser, KafkaConnector or KafkaBridge. It is not registered in any runtime.Scheme, because Sluice installs no
+// CRDs for these kinds and does not watch them.
 type Object struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

@@ -20,7 +20,8 @@ import (
 // is left for the schema check to report.
 type Value struct {
 	Path *field.Path
-	// element is the path with the names of items in place of their indexes; see rule.Finding.
+	// element becomes the Element of a rule.Finding. It is like Path, but has the names of list items in place of their
+	// indexes, so that it stays the same when a list is reordered.
 	element string
 	content any
 }
@@ -37,7 +38,8 @@ func Spec(raw []byte) Value {
 	return v
 }
 
-// Get returns a field, or a field of a field as in "valueFrom.secretKeyRef". It need not exist.
+// Get returns a field, or a nested field as in "valueFrom.secretKeyRef". If the field is missing, the result still has its
+// path, and Exists returns false.
 func (v Value) Get(names string) Value {
 	for name := range strings.SplitSeq(names, ".") {
 		fields, _ := v.content.(map[string]any)
@@ -77,7 +79,7 @@ func (v Value) Items(name string) []Value {
 	return items
 }
 
-// Exists reports whether anything but null is written.
+// Exists reports whether the value is present and not null.
 func (v Value) Exists() bool { return v.content != nil }
 
 // IsEmpty reports whether the value is missing, an empty string or an empty list.
@@ -106,7 +108,7 @@ func (v Value) Text() string {
 	return fmt.Sprint(v.content)
 }
 
-// Number returns a number, whole or not.
+// Number returns an integer or a floating-point value as a float64. ok is false for other values.
 func (v Value) Number() (n float64, ok bool) {
 	if whole, ok := v.content.(int64); ok {
 		return float64(whole), true
@@ -120,7 +122,7 @@ func (v Value) JSON() *apiextensionsv1.JSON {
 	if !v.Exists() {
 		return nil
 	}
-	raw, _ := json.Marshal(v.content) // it was decoded from JSON
+	raw, _ := json.Marshal(v.content) // cannot fail, because the content was decoded from JSON
 	return &apiextensionsv1.JSON{Raw: raw}
 }
 

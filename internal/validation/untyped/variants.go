@@ -11,18 +11,19 @@ import (
 // the fields of all types, and require none of them.
 type Variants map[string]Variant
 
-// Variant has the fields of one type.
+// Variant lists the fields that one value of "type" requires or ignores.
 type Variant struct {
-	// Needs are the required fields, in the syntax of Get. Strimzi's operator rejects a resource that lacks one.
+	// Needs are the required fields, as dot-separated paths. Strimzi's operator rejects a resource that lacks one.
 	Needs []string
 	// NeedsText are the required fields that also must not be empty.
 	NeedsText []string
-	// Ignores are fields of other types. The operator reports them as unknown (ValidationVisitor in
-	// Strimzi's operator-common).
+	// Ignores are the fields that belong to other types, and have no effect with this type. Strimzi's operator reports them as
+	// unknown (ValidationVisitor in Strimzi's operator-common).
 	Ignores []string
 }
 
-// Check returns the findings for an object, which need not exist.
+// Check refuses the fields that an object lacks for its type, and warns about the fields that its type ignores. It returns nil
+// if the object does not exist.
 func (all Variants) Check(v Value) []rule.Finding {
 	if !v.Exists() {
 		return nil

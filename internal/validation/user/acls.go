@@ -44,11 +44,12 @@ var withoutAuthorization = rule.Rule[input]{
 	Check:   checkWithoutAuthorization,
 }
 
-// aclSwitches has, by type of authorization, the field that makes the Kafka's user operator accept ACLs
-// (supportsAdminApi of KafkaAuthorization in Strimzi's API).
+// aclSwitches maps a type of spec.kafka.authorization to the boolean field that must be true for Strimzi's user operator to
+// accept ACLs (supportsAdminApi of KafkaAuthorization in Strimzi's API).
 var aclSwitches = map[string]string{"custom": "supportsAdminApi", "keycloak": "delegateToKafkaAcls"}
 
-// checkWithoutAuthorization only warns: the change of the Kafka may be applied after the user.
+// checkWithoutAuthorization warns if a user has ACLs that its Kafka does not support. It does not refuse, because an update
+// that enables authorization in the Kafka may be applied after the user.
 func checkWithoutAuthorization(in input) []rule.Finding {
 	kafka, wanted := in.related.Kafka, in.spec.Get("authorization.type")
 	if kafka == nil || !wanted.Exists() {
@@ -72,7 +73,8 @@ func missingForACLs(kafka *apiv1.Kafka) string {
 	}
 	authorization := untyped.Spec(kafka.Spec.Kafka.Authorization.Raw)
 	kind := authorization.Get("type").Text()
-	// A standalone user operator has its own setting.
+	// A user operator that is deployed separately from the Kafka has its own setting for ACL support, so the fields in
+	// aclSwitches do not matter for it.
 	standalone := !kafka.Spec.HasUserOperator() || kafka.HandedOver()
 	switch field := aclSwitches[kind]; {
 	case kind == "opa":

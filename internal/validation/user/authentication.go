@@ -17,7 +17,8 @@ var authentication = rule.Rule[input]{
 	Check: checkAuthentication,
 }
 
-// maxCommonName is the limit of X.509 (ub-common-name in RFC 5280).
+// maxCommonName is the maximum length of the common name in an X.509 certificate (ub-common-name in RFC 5280). A TLS user's
+// name becomes the common name of its certificate.
 const maxCommonName = 64
 
 var withoutPassword = untyped.Variants{
@@ -29,7 +30,8 @@ var withPassword = untyped.Variants{
 	"scram-sha-512": {NeedsText: []string{"password.valueFrom.secretKeyRef.name", "password.valueFrom.secretKeyRef.key"}},
 }
 
-// checkAuthentication has the checks of KafkaUserModel in Strimzi's user operator.
+// checkAuthentication checks that a password fits the authentication type and has a complete Secret reference, and that a TLS
+// user's name fits into a certificate. It follows KafkaUserModel in Strimzi's user operator.
 func checkAuthentication(in input) []rule.Finding {
 	auth := in.spec.Get("authentication")
 	found := withoutPassword.Check(auth)

@@ -6,7 +6,7 @@ import (
 )
 
 var clusterLabelUnknown = rule.Rule[input]{
-	Name:  rule.ClusterLabelUnknown, // described in package nodepool
+	Name:  rule.ClusterLabelUnknown, // the rule's summary and properties are in package nodepool
 	Check: func(in input) []rule.Finding { return rule.CheckClusterLabel(in.user, in.related) },
 }
 

@@ -24,8 +24,9 @@ var quotas = []struct {
 	{"controllerMutationRate", math.MaxFloat64},
 }
 
-// checkQuotas leaves negative values to the CRD. Kafka's ClientQuotaControlManager rejects 0, but a cluster
-// with ZooKeeper, which only older versions of the API can describe, accepts it.
+// checkQuotas reports quotas that are 0 or too large; the CRD's schema already refuses negative values. A KRaft cluster rejects
+// a quota of 0 (ClientQuotaControlManager in Kafka), but a cluster with ZooKeeper accepts it. Only API versions before v1 can
+// describe such a cluster, so 0 is only a warning with those versions.
 func checkQuotas(in input) []rule.Finding {
 	if !in.spec.Has("quotas") {
 		return nil

@@ -9,7 +9,8 @@ type place struct {
 	index int
 	// source is the volume source that contains the value, such as secret. It is empty for other fields.
 	source string
-	// inItem reports that the value is in the source's items, at the index item.
+	// inItem reports that the value is in the list "items" of a Secret or ConfigMap source. item is then its index in that
+	// list. field is the name of the value's own field, such as secretName or path.
 	inItem bool
 	item   int
 	field  string
@@ -26,7 +27,7 @@ func (p place) path() *field.Path {
 	return path.Child(p.field)
 }
 
-// child returns the path of a field of the element.
+// child returns the path of the named field in the same volume, mount or item.
 func (p place) child(name string) *field.Path {
 	p.field = name
 	return p.path()

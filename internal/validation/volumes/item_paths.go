@@ -42,7 +42,8 @@ func checkTemplatedVolumeItemsCollide(p pods) []rule.Finding {
 	return found
 }
 
-// itemsCollide reports each item whose path equals that of an earlier item, once, for the first node on which this happens.
+// itemsCollide refuses each item of a Secret or ConfigMap volume whose path equals that of an earlier item after placeholders
+// such as {nodeId} are replaced. An item is reported only once, for the first node on which the paths collide.
 func itemsCollide(base *field.Path, volume string, items []corev1.KeyToPath, nodes []templating.Node) []rule.Finding {
 	var found []rule.Finding
 	reported := map[int]bool{}

@@ -11,7 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// kafkaJoin is a Kafka with its known pools, in order of name.
+// kafkaJoin is the input of the rules that check a Kafka's volumes together with its node pools. all has one entry for each
+// known pool that is not being deleted, sorted by the pool's name. Most of these rules are about templated volumes, whose
+// placeholders, such as {nodeId}, are replaced for each node.
 type kafkaJoin struct {
 	ofKafka
 	all     []combination
@@ -69,7 +71,8 @@ func templatedOf(t *apiv1.KafkaTemplate) []apiv1.TemplatedVolume {
 	return t.Pod.TemplatedVolumes
 }
 
-// poolJoin is a pool with its Kafka. The field kafka is nil if the Kafka is unknown.
+// poolJoin is the input of the rules that check a pool's volumes together with its Kafka. It is the zero value if the Kafka is
+// unknown.
 type poolJoin struct {
 	ofKafka
 	combination
@@ -94,9 +97,11 @@ func joinOfPool(pool *apiv1.KafkaNodePool, related rule.Related) poolJoin {
 // combination has the volumes and mounts that one pool's pods get from the pool and its Kafka together.
 type combination struct {
 	pool *apiv1.KafkaNodePool
-	// kafkaList reports that the Kafka's templated volumes apply, and kafkaPod reports that the Kafka's pod template applies.
+	// kafkaList reports that the pool's pods get the Kafka's templated volumes, and not a list of the pool. kafkaPod reports
+	// that the pool has no pod template of its own, so the Kafka's applies.
 	kafkaList, kafkaPod bool
-	// podWithoutList reports that a pod template applies, but there are no templated volumes.
+	// podWithoutList reports that the pods have a pod template, from the pool or the Kafka, but no templated volumes. names has
+	// the names of all their volumes, and mounts has the mounts of all their containers.
 	podWithoutList bool
 	names          map[string]bool
 	mounts         []placedMount
@@ -107,9 +112,9 @@ type combination struct {
 
 // placedMount is a mount with its position in the Kafka or the pool.
 type placedMount struct {
-	name   string // of the volume
+	name   string // the name of the mounted volume
 	ofPool bool
-	field  string // of the container
+	field  string // the container's field in the template, such as kafkaContainer
 	list   *field.Path
 	index  int
 }
@@ -119,8 +124,7 @@ func (m placedMount) path() *field.Path {
 	return m.list.Index(m.index).Child("name")
 }
 
-// ofKafka is a Kafka with its list of templated volumes, which is read once for all
-// of its pools.
+// ofKafka is a Kafka with its templated volumes. The list is parsed once for all pools, and err is the error from parsing it.
 type ofKafka struct {
 	kafka *apiv1.Kafka
 	list  templating.Applied

@@ -20,8 +20,9 @@ var mountOfNoVolume = rule.Rule[pods]{
 	Check:        checkMountOfNoVolume,
 }
 
-// checkMountOfNoVolume applies only if no other object can add the volume. Otherwise, join-mount-of-no-volume checks the pool
-// together with its Kafka.
+// checkMountOfNoVolume refuses a mount whose volume does not exist. It applies only if no other object can add the volume
+// (p.final). A pool without its own pod template inherits the Kafka's volumes, so the rule join-mount-of-no-volume checks such
+// a pool together with its Kafka.
 func checkMountOfNoVolume(p pods) []rule.Finding {
 	if !p.final || p.listErr != nil {
 		return nil
@@ -45,8 +46,8 @@ func checkMountOfNoVolume(p pods) []rule.Finding {
 }
 
 // droppedFieldHint returns a hint for a user who did define the volume, but in a field that the API server dropped. Admission
-// never sees templatedVolumes if the CRD lacks that field, and only clients that ask for strict validation, such as kubectl, get
-// an error.
+// never sees templatedVolumes if the CRD lacks that field, and only clients that ask for strict validation, such as kubectl,
+// get an error. The hint is empty if needless is true.
 func droppedFieldHint(needless bool) string {
 	if needless {
 		return ""
@@ -151,13 +152,15 @@ func checkPoolMountOfNoVolume(j poolJoin) []rule.Finding {
 	return found
 }
 
-// droppedFieldHint omits the hint if no pod template applies, because the API server leaves an empty pod template when it drops
-// the field.
+// droppedFieldHint returns the hint about a dropped templatedVolumes field only if Strimzi runs the pods, and they have a pod
+// template without templated volumes. When the API server drops the field, it leaves the pod template behind, so nothing was
+// dropped if there is no pod template.
 func (c combination) droppedFieldHint() string {
 	return droppedFieldHint(!c.podWithoutList || c.bySluice)
 }
 
-// dangling returns the mounts that have no volume, except for the mounts that mount-of-no-volume checks on the pool alone.
+// dangling returns the mounts of the pool's pods whose volume does not exist. It skips the pool's own mounts if the pool also
+// has its own pod template, because the rule mount-of-no-volume checks those without the Kafka.
 func (c combination) dangling() []placedMount {
 	if c.unreadable {
 		return nil

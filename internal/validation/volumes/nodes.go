@@ -11,8 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// poolNodes returns the current nodes of a pool and, if all pools are known, the nodes that it will get. If there are none, it
-// returns one sample node.
+// poolNodes returns the nodes for which the placeholders in a pool's templated volumes, such as {nodeId}, are replaced and
+// checked. These are the pool's current nodes and, if all pools are known, the nodes that it will get. If there are none, it
+// returns a sample node with the ID 0.
 func poolNodes(pool *apiv1.KafkaNodePool, related rule.Related) []templating.Node {
 	return nodesWith(pool, addedNodes(related.PoolsWith(pool), related)[pool.Name])
 }
@@ -59,7 +60,7 @@ func nodesWith(pool *apiv1.KafkaNodePool, added []int32) []templating.Node {
 	return nodes
 }
 
-// maxNodes limits the number of workers for which placeholders are expanded.
+// maxNodes limits the number of Connect or MirrorMaker 2 workers for which placeholders are expanded.
 const maxNodes = 1000
 
 // workerNodes returns the workers 0 to replicas−1. Above maxNodes, it returns the first workers and the last one, whose name is
@@ -97,10 +98,11 @@ func nodesWithinLimit(nodes []templating.Node, texts []sourceText) []templating.
 	return append(nodes[:limit-1:limit-1], nodes[len(nodes)-1])
 }
 
-// representativeNodes groups the nodes for which any text expands to an equally valid result, and returns the first node of each
-// group. Names, keys and paths that allow one digit allow every digit, so only the length of the node ID matters. With podNames,
-// the length of the pod name matters too, and so does its prefix if the pod name is itself invalid. A thousand nodes of one pool
-// form only about four groups.
+// representativeNodes returns a few nodes that are enough to check whether the names, keys and paths in a volume are valid on
+// all nodes. Wherever one digit is allowed, every digit is, so nodes whose IDs have the same number of digits give the same
+// result, and only the first of them is returned. Set podNames for texts that contain {nodePodName}. Nodes are then also told
+// apart by the length of the pod name and, if that name is itself invalid, by its prefix. A thousand nodes of one pool are
+// reduced to about four.
 func representativeNodes(nodes []templating.Node, podNames bool) []templating.Node {
 	type kind struct {
 		digits, length int

@@ -18,12 +18,13 @@ import (
 type textRole int
 
 const (
-	roleName textRole = iota // of a Secret, ConfigMap or PVC
-	roleKey                  // in a Secret or ConfigMap
-	rolePath                 // of a file in the volume
+	roleName textRole = iota // the name of a Secret, ConfigMap or PVC
+	roleKey                  // a key in a Secret or ConfigMap
+	rolePath                 // the path of a file in the volume
 )
 
-// sourceText is a name, key or path in a volume's source.
+// sourceText is a string in a volume's source that may contain the placeholders {nodeId} and {nodePodName}: the name of a
+// Secret, ConfigMap or PVC, or the key or path of an item. place says where the string is in the resource.
 type sourceText struct {
 	place
 	volume string
@@ -59,7 +60,7 @@ func appendSource(texts []sourceText, at place, volume, source, nameField, name 
 	return texts
 }
 
-// textsOf returns the texts of templated volumes.
+// textsOf returns the names, keys and paths of all templated volumes in list.
 func textsOf(list []apiv1.TemplatedVolume, listPath *field.Path) []sourceText {
 	texts := make([]sourceText, 0, len(list))
 	for i := range list {
@@ -128,7 +129,7 @@ func checkVolumePlaceholderLiteral(p pods) []rule.Finding {
 		at := place{list: base, index: i}
 		texts := appendTexts(nil, at, v.Name, v.Secret, v.ConfigMap, v.PersistentVolumeClaim)
 		raw := func(name string, j *apiextensionsv1.JSON) {
-			// Braces are part of JSON; only what is certainly a placeholder counts.
+			// These sources are raw JSON, which is full of braces, so only the two exact placeholders are searched for.
 			if j == nil {
 				return
 			}
@@ -152,6 +153,8 @@ func checkVolumePlaceholderLiteral(p pods) []rule.Finding {
 	return found
 }
 
+// literalPlaceholder describes a placeholder or a stray brace in a text in which placeholders are not replaced. It returns an
+// empty string if there is none.
 func literalPlaceholder(s string) string {
 	if !strings.Contains(s, "{") {
 		return ""

@@ -8,7 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// Object is the Secret, ConfigMap or PVC that a templated volume refers to on one node.
+// Object is the Secret, ConfigMap or PVC that a templated volume refers to on one node, after placeholders such as {nodeId} are
+// replaced in its name.
 type Object struct {
 	// Kind is Secret, ConfigMap or PersistentVolumeClaim.
 	Kind string

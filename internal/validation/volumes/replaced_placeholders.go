@@ -28,7 +28,7 @@ func checkTemplatedVolumeExpansion(p pods) []rule.Finding {
 	byID, byPodName := nodesWithinLimit(representativeNodes(p.nodes, false), texts), nodesWithinLimit(representativeNodes(p.nodes, true), texts)
 	for _, t := range texts {
 		if t.role != rolePath && badPlaceholder(t.text) != "" {
-			continue // already reported
+			continue // the rule templated-volume-placeholder reports this text
 		}
 		nodes := byID
 		if strings.Contains(t.text, templating.PlaceholderNodePodName) {
@@ -116,8 +116,8 @@ var poolTemplatedVolumeExpansion = rule.Rule[poolJoin]{
 	Check: checkPoolTemplatedVolumeExpansion,
 }
 
-// checkPoolTemplatedVolumeExpansion checks the Kafka's list with the names of this pool's
-// nodes.
+// checkPoolTemplatedVolumeExpansion refuses a pool that inherits the Kafka's templated volumes if a name, key or path in them
+// becomes invalid when its placeholders are replaced with the IDs and pod names of this pool's nodes.
 func checkPoolTemplatedVolumeExpansion(j poolJoin) []rule.Finding {
 	if j.kafka == nil || !j.kafkaList || j.unreadable || j.err != nil || len(j.list.Volumes) == 0 {
 		return nil
@@ -126,7 +126,7 @@ func checkPoolTemplatedVolumeExpansion(j poolJoin) []rule.Finding {
 	var found []rule.Finding
 	for _, b := range bad {
 		if !templating.HasPlaceholder(b.Value) {
-			continue // the Kafka's own fault, whatever the pool
+			continue // the text is invalid for every pool, so it is reported for the Kafka
 		}
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, Joining: true, Path: field.NewPath("metadata", "name"), Element: b.Element, Value: j.pool.Name,

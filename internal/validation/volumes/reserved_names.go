@@ -51,13 +51,12 @@ type reserved struct {
 var (
 	reservedKafka = reserved{
 		always: regexp.MustCompile(`^(data(-[0-9]+)?|strimzi-tmp|kafka-metrics-and-logging|ready-files)$`),
-		// rack-volume: with rack awareness or node ports; kube-api-access: from
-		// Strimzi 1.2 on.
+		// Strimzi adds rack-volume if the cluster uses rack awareness or node ports, and kube-api-access from version 1.2 on.
 		sometimes: regexp.MustCompile(`^(rack-volume|kube-api-access)$`),
 	}
 	reservedConnect = reserved{
 		always: regexp.MustCompile(`^(strimzi-tmp|kafka-connect-configurations)$`),
-		// plugin-<name>-<hash>: for every plugin that is mounted as an image.
+		// Strimzi adds a volume plugin-<name>-<hash> for every plugin that is mounted as an image.
 		sometimes: regexp.MustCompile(`^(rack-volume|kube-api-access|plugin-.+-[0-9a-f]+)$`),
 	}
 	reservedMirrorMaker2 = reserved{
@@ -143,12 +142,12 @@ func addSecrets(names map[string]bool, prefix string, v any) {
 	}
 }
 
-// sometimes reports whether the operator adds a volume with this name only with some settings or in some versions. mayHave also
-// includes the volumes that the operator always adds.
+// sometimes reports whether the operator adds a volume with this name only with some settings or in some versions.
 func (p pods) sometimes(name string) bool {
 	return p.secrets[name] || reservedNames[p.kind].sometimes.MatchString(name)
 }
 
+// mayHave reports whether the operator may add a volume with this name to the pods, either always or only in some cases.
 func (p pods) mayHave(name string) bool {
 	return p.secrets[name] || reservedNames[p.kind].has(name) || p.bySluice && ofSluice(name)
 }

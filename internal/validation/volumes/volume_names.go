@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// eachName calls do for every volume, plain ones first.
+// eachName calls do for every volume: first for those in template.pod.volumes, and then for the templated volumes.
 func (p pods) eachName(do func(at place, name string, templated bool)) {
 	base := p.base.Child("pod", "volumes")
 	for i := range p.volumes() {
@@ -28,8 +28,9 @@ var volumeNameIllegal = rule.Rule[pods]{
 	Check:        checkVolumeNameIllegal,
 }
 
-// checkVolumeNameIllegal: Kubernetes wants a DNS label (ValidateVolumes in its
-// pkg/apis/core/validation). Strimzi's own pattern needs two characters.
+// checkVolumeNameIllegal refuses a volume name that is not a DNS label, which Kubernetes requires (ValidateVolumes in its
+// pkg/apis/core/validation). Unless Sluice runs the pods, it also warns about a name of one character, because Strimzi requires
+// at least two.
 func checkVolumeNameIllegal(p pods) []rule.Finding {
 	var found []rule.Finding
 	p.eachName(func(at place, name string, templated bool) {

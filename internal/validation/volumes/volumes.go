@@ -1,5 +1,6 @@
 // Package volumes has the rules for the volumes and mounts in the pod templates of Kafkas, KafkaNodePools, KafkaConnects and
-// KafkaMirrorMaker2s.
+// KafkaMirrorMaker2s. Most rules are about templated volumes, whose sources contain the placeholders {nodeId} or {nodePodName},
+// so that each node gets its own Secret, ConfigMap or PVC.
 package volumes
 
 import (
@@ -25,16 +26,19 @@ type pods struct {
 	// elsewhere has the names of the volumes that containers in related objects mount, such as a pool's containers for a Kafka.
 	elsewhere map[string]bool
 
+	// list has the templated volumes, and listPath is where they are written: in the field templatedVolumes or, if
+	// fromAnnotation is true, in the annotation sluice.dev/pod-templated-volumes. unusedAnnotation reports that both are set,
+	// so the annotation is ignored. listErr is the error from parsing the annotation.
 	list             []apiv1.TemplatedVolume
 	listPath         *field.Path
 	fromAnnotation   bool
 	unusedAnnotation bool
-	annotation       string       // as it is written
+	annotation       string       // the annotation's unparsed value
 	texts            []sourceText // the names, keys and paths in list
 	listErr          error
 
 	secrets   map[string]bool // volumes that the operator may create for the object's Secrets
-	misplaced []*field.Path   // other pod templates with templated volumes
+	misplaced []*field.Path   // templatedVolumes in pod templates that do not support them, such as Cruise Control's
 	final     bool            // no other object can add the volumes of these pods
 	bySluice  bool            // Sluice runs these pods
 	nodes     []templating.Node
@@ -49,8 +53,8 @@ type container struct {
 	mounts []corev1.VolumeMount
 }
 
-// templateRules validate the pod template of every kind. They first check that the list can be parsed, then each volume, and then
-// all volumes together.
+// templateRules validate the pod template of every kind. They first check that the list of templated volumes can be parsed,
+// then each volume, and then all volumes together.
 var templateRules = []rule.Rule[pods]{
 	templatedVolumesMisplaced,
 	templatedVolumesUnreadable,
@@ -96,7 +100,8 @@ func Rules() []rule.Description {
 	)
 }
 
-// withList reads the object's templated volumes from field or annotation.
+// withList returns p with the object's templated volumes, which it reads from the pod template's field templatedVolumes, or
+// else from the annotation sluice.dev/pod-templated-volumes.
 func (p pods) withList(annotations map[string]string) pods {
 	var given []apiv1.TemplatedVolume
 	if p.pod != nil {

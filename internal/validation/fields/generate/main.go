@@ -1,5 +1,6 @@
-// Command generate writes the fields of Strimzi's resources to a file, with what the API server requires of
-// their values. It reads the CRDs from a clone of Strimzi's repository. Package fields describes the format.
+// Command generate writes the table that package fields embeds. The table lists the fields of Strimzi's resources, and the
+// constraints that the CRDs put on their values. The command reads the CRDs from CLONE, a Git clone of Strimzi's repository,
+// and writes the table to FILE. Package fields describes the format.
 //
 // Usage: generate CLONE FILE
 package main
@@ -28,7 +29,7 @@ const (
 	last = "0.51.0"
 )
 
-// files of the CRDs in Strimzi's repository.
+// files are the names of the CRD files in Strimzi's repository.
 var files = []string{
 	"040-Crd-kafka.yaml", "041-Crd-kafkaconnect.yaml", "043-Crd-kafkatopic.yaml",
 	"044-Crd-kafkauser.yaml", "045-Crd-kafkanodepool.yaml", "046-Crd-kafkabridge.yaml",
@@ -90,14 +91,16 @@ func read(clone, strimzi, file, version string) (kind string, root schema, err e
 	return "", root, fmt.Errorf("%s of Strimzi %s has no version %s", file, strimzi, version)
 }
 
-// writer writes one line for each distinct shape of a value.
+// writer builds the table. It writes one named line for each distinct shape, which is a type with its constraints and fields.
+// Fields that have the same shape refer to the same line.
 type writer struct {
 	out   bytes.Buffer
-	names map[string]string // by the rest of the line
+	names map[string]string // the name of each written line, by the text that follows the name
 	taken map[string]bool
 }
 
-// shape returns the name of the line that describes the value of a field.
+// shape returns the name of the line that describes the value of a field, and writes that line if it is new. For a list without
+// constraints, it returns "[]" and the name of the items' line.
 func (w *writer) shape(field string, s schema) (string, error) {
 	text, err := w.describe(field, s)
 	if err != nil {
@@ -206,7 +209,7 @@ func expressible(s schema) error {
 		return errors.New("the table cannot express this oneOf")
 	}
 	if s.XIntOrString {
-		s.AnyOf = nil // it repeats the two types
+		s.AnyOf = nil // anyOf only repeats that the value is an integer or a string
 	}
 	if s.Type == "string" {
 		s.Enum = nil
@@ -215,14 +218,14 @@ func expressible(s schema) error {
 	s.Properties, s.Required, s.Items, s.AdditionalProperties = nil, nil, nil, nil
 	s.OneOf, s.Pattern, s.Minimum, s.Maximum, s.MinItems, s.XValidations = nil, "", nil, nil, nil, nil
 	if !reflect.DeepEqual(s, schema{}) {
-		rest, _ := json.Marshal(s) // it was read from JSON
+		rest, _ := json.Marshal(s) // cannot fail, because the schema was decoded from JSON
 		return fmt.Errorf("the table cannot express %s", rest)
 	}
 	return nil
 }
 
-// oneFieldEach reports whether each choice requires exactly one field. A single choice may also require no field, and so allow
-// everything.
+// oneFieldEach reports whether each alternative of a oneOf requires exactly one field, which is the only form that the table
+// can express. It also accepts a oneOf whose only alternative requires no field, because that allows everything.
 func oneFieldEach(choices []schema) bool {
 	return !slices.ContainsFunc(choices, func(c schema) bool {
 		return len(c.Required) > 1 || len(c.Required) == 0 && len(choices) > 1
