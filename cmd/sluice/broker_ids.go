@@ -23,7 +23,7 @@ var (
 	errNoBrokerID = errors.New("write the IDs of brokers, such as 3,4 or 3-5")
 )
 
-// Set implements pflag.Value. It also takes the brackets of Strimzi's annotations, as in "[3, 4]".
+// Set implements pflag.Value. It also accepts a list in brackets, such as "[3, 4]", which is how Strimzi's annotations list IDs.
 func (ids *brokerIDs) Set(text string) error {
 	text = strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(text), "["), "]")
 	// An empty entry is an error, because it may come from an unset variable in a script.

@@ -8,7 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// readCommandConfig reads the file of --command-config, and writes its warnings.
+// readCommandConfig reads the TLS and SASL settings from the properties file that --command-config names. Problems that are not
+// fatal, such as an unused key, are printed to warnings.
 func readCommandConfig(path string, warnings io.Writer) (security.Config, error) {
 	file, err := security.ParseFile(path)
 	if err != nil {

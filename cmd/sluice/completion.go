@@ -35,7 +35,8 @@ func completeOnlyPaths(cmd *cobra.Command) {
 	})
 }
 
-// describeForCompletion removes the backquotes that mark the placeholder of a flag, which shells would show.
+// describeForCompletion removes the backquotes from all flag descriptions if args is a request for shell completion. pflag uses
+// backquotes to mark the name of a flag's value, as in `FILE`, and shells would display them.
 func describeForCompletion(root *cobra.Command, args []string) {
 	if len(args) == 0 || args[0] != cobra.ShellCompRequestCmd {
 		return
@@ -51,7 +52,7 @@ func refuseUnknownShells(root *cobra.Command) {
 	root.InitDefaultCompletionCmd()
 	completion, _, err := root.Find([]string{"completion"})
 	if err != nil {
-		return // the kubectl plugin has no such command
+		return // there is no completion command when sluice runs as a kubectl plugin
 	}
 	completion.Args = cobra.ArbitraryArgs
 	completion.RunE = func(cmd *cobra.Command, args []string) error {

@@ -30,7 +30,7 @@ func newCRDsCommand() *cobra.Command {
 	}
 }
 
-// ensureCRDs installs the CRDs, or only checks that they are served.
+// ensureCRDs installs the CRDs if install is true. Otherwise it only checks that the API server serves them.
 func ensureCRDs(ctx context.Context, config *rest.Config, install bool) error {
 	scheme := runtime.NewScheme()
 	if err := apiextensionsv1.AddToScheme(scheme); err != nil {
@@ -46,14 +46,15 @@ func ensureCRDs(ctx context.Context, config *rest.Config, install bool) error {
 	return crds.Install(ctx, c)
 }
 
-// addStrimziCheck has the operator warn if Strimzi runs with Sluice's CRDs.
+// addStrimziCheck adds a background check to the manager, which warns if Strimzi's operator runs in a cluster that has Sluice's
+// CRDs instead of Strimzi's own.
 func addStrimziCheck(mgr ctrl.Manager, opts options.Operator) error {
 	documents, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("creating a client for the API server's schemas: %w", err)
 	}
 	check := &crds.StrimziCheck{Mapper: mgr.GetRESTMapper(), Documents: documents.OpenAPIV3WithContext(context.Background())}
-	if !opts.Namespaced() && len(opts.Controllers) > 0 { // only the controllers' role allows recording Events
+	if !opts.Namespaced() && len(opts.Controllers) > 0 { // otherwise the operator's RBAC rules do not allow these Events
 		check.Recorder = events.For(mgr, "sluice")
 	}
 	return mgr.Add(check)

@@ -56,7 +56,8 @@ func completeRule(_ *cobra.Command, args []string, typed string) ([]cobra.Comple
 	return names, cobra.ShellCompDirectiveNoFileComp
 }
 
-// suggestExplain prints the command that explains the first refusal of a report, if there is one.
+// suggestExplain finds the first error in a report of `sluice validate` that names a rule, and prints the `sluice explain`
+// command for that rule.
 func suggestExplain(cmd *cobra.Command, report *validate.Report) {
 	for _, m := range report.Messages {
 		if m.Severity == validate.Error && m.Rule != "" {

@@ -36,7 +36,7 @@ func TestExplainSuggestsRulesForAnUnknownName(t *testing.T) {
 	}
 }
 
-func TestOnlyARefusalInTextFormatSuggestsExplain(t *testing.T) {
+func TestValidateSuggestsTheExplainCommandOnlyForARefusalInTextOutput(t *testing.T) {
 	const twoMistakes = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: a}\nspec:\n  partitions: 0\n  replicas: 0\n"
 	for _, format := range validate.Formats {
 		want := 0

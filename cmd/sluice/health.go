@@ -20,8 +20,9 @@ const syncWait = 200 * time.Millisecond
 
 var errNotSynced = errors.New("the caches are not synced yet")
 
-// health holds the readiness and liveness checks. The checks depend neither on Kafka nor on leader election. The operator's
-// webhooks admit the Kafka pods, so the operator and Kafka would otherwise wait for each other forever.
+// health holds the operator's readiness and liveness checks. They depend neither on Kafka nor on leader election. Kafka pods can
+// be created only while the operator's webhooks are ready, so if readiness depended on Kafka, each would wait for the other
+// forever.
 type health struct {
 	alive, ready map[string]healthz.Checker
 }
@@ -57,8 +58,8 @@ type syncWaiter interface {
 	WaitForCacheSync(ctx context.Context) bool
 }
 
-// cachesSynced returns a check that fails until the caches have synced once, and always passes afterward. A replica starts more
-// informers when it becomes the leader, but it can still serve webhooks while they sync.
+// cachesSynced returns a check that fails until the caches have synced once, and always passes afterward. An operator pod starts
+// more informers when it becomes the leader, and must stay ready while they sync, because it can still serve webhooks.
 func cachesSynced(c syncWaiter) healthz.Checker {
 	var synced atomic.Bool
 	return func(req *http.Request) error {

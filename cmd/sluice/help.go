@@ -44,7 +44,7 @@ func groupFlags(cmd *cobra.Command, title string, names ...string) {
 	cmd.Annotations[flagGroups] += title + "\t" + strings.Join(names, " ") + "\n"
 }
 
-// printUsage prints the help after the description of a command.
+// printUsage prints the part of the help that follows a command's description: usage, subcommands, examples and flags.
 func printUsage(cmd *cobra.Command) error {
 	out := cmd.OutOrStderr()
 	usage := cmd.UseLine()
@@ -94,7 +94,8 @@ type flagGroup struct {
 	flags []*pflag.Flag
 }
 
-// visibleFlags returns the groups of groupFlags, followed by a group with the remaining flags.
+// visibleFlags returns a command's flags for the help: first the groups that groupFlags has defined, and then one group with all
+// other flags that are not hidden.
 func visibleFlags(cmd *cobra.Command) (groups []flagGroup) {
 	var listed []*pflag.Flag
 	others := flagGroup{title: "Flags"}

@@ -50,7 +50,8 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	} else {
 		printError(stderr, err)
 	}
-	// These commands exit with 2 if they cannot run. The other commands were released with exit code 1, and keep it.
+	// The commands listed here exit with 2 if they cannot run. The other commands exit with 1 in that case, as they did in
+	// earlier releases, so that existing scripts keep working.
 	if slices.Contains([]string{validateName, checkName, rebalanceName, exportName, statusName, explainName}, cmd.Name()) {
 		return 2
 	}
@@ -71,7 +72,7 @@ this at kubectl apply and when a cluster is scaled.`,
   sluice top --bootstrap-server kafka:9092
   sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3 --dry-run`,
 		Version: currentVersion(),
-		// execute prints errors and suggestions, without the usage.
+		// Turn off cobra's own error output, because the function execute prints errors and suggestions itself.
 		SilenceErrors:              true,
 		SilenceUsage:               true,
 		DisableSuggestions:         true,

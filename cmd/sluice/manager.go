@@ -46,6 +46,7 @@ func restConfig(opts options.Operator) (*rest.Config, error) {
 	config.UserAgent = "sluice/" + currentVersion()
 	config.QPS, config.Burst = opts.KubeAPIQPS, opts.KubeAPIBurst
 	if opts.KubeAPIQPS == 0 {
+		// A negative value turns off client-side rate limiting. Zero would select client-go's default limit.
 		config.QPS = -1
 	}
 	return config, nil
@@ -91,8 +92,8 @@ func newScheme() *runtime.Scheme {
 }
 
 // newInformer creates informers that use less memory than the default. KafkaTopics get no namespace index: nothing lists them by
-// namespace alone, and with very many topics the index would take a large part of each garbage collection. For ConfigMaps, the
-// informer keeps only stubs.
+// namespace alone, and with very many topics the index would take a large part of each garbage collection. ConfigMaps get an
+// informer that shrinks each ConfigMap as it is listed, instead of first holding the complete list in memory.
 func newInformer(source toolscache.ListerWatcher, of runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
 	switch of.(type) {
 	case *apiv1.KafkaTopic:
@@ -103,8 +104,8 @@ func newInformer(source toolscache.ListerWatcher, of runtime.Object, resync time
 	return toolscache.NewSharedIndexInformer(source, of, resync, indexers)
 }
 
-// shrinkCachedObjects removes data that Sluice does not need from cached objects. There can be tens of
-// thousands of topics.
+// shrinkCachedObjects returns the cache transform that removes data that Sluice does not need from objects. This saves much
+// memory, because there can be tens of thousands of KafkaTopics.
 func shrinkCachedObjects() toolscache.TransformFunc {
 	compactor := new(topicplan.Compactor)
 	return func(in any) (any, error) {

@@ -61,7 +61,7 @@ func (c *stagedCache) WaitForCacheSync(context.Context) bool {
 	return answer
 }
 
-func TestReadinessDoesNotChangeAfterFirstSync(t *testing.T) {
+func TestOperatorStaysReadyOnceItsCachesHaveSynced(t *testing.T) {
 	check := cachesSynced(&stagedCache{answers: []bool{false, true, false}})
 	req := httptest.NewRequest("GET", "/readyz", nil)
 	for i, want := range []error{errNotSynced, nil, nil} {

@@ -60,7 +60,7 @@ Lists are separated by commas.`,
 	return cmd
 }
 
-// startLog creates the logger of the process and of its libraries.
+// startLog creates the operator's logger, and makes controller-runtime and client-go (klog) use it too.
 func startLog(opts options.Log, out io.Writer) (logr.Logger, error) {
 	log, err := logging.New(opts, out)
 	if err != nil {
@@ -71,13 +71,15 @@ func startLog(opts options.Log, out io.Writer) (logr.Logger, error) {
 	return log, nil
 }
 
-// runOperator returns when ctx is done and everything has stopped, or after a fatal error.
+// runOperator runs the webhooks and the controllers. It returns when ctx is done and everything has stopped, or after a fatal
+// error.
 func runOperator(ctx context.Context, opts options.Operator, log logr.Logger) error {
 	config, err := restConfig(opts)
 	if err != nil {
 		return err
 	}
-	// The controllers watch these kinds. A missing CRD is not fatal, because the enabled controllers may not need it.
+	// The controllers need the CRDs of the kinds that they watch. A missing CRD is not fatal, because the enabled controllers may
+	// not need it.
 	if err := ensureCRDs(ctx, config, opts.InstallCRDs); err != nil {
 		log.Error(err, "Not all CRDs are installed")
 	}

@@ -88,8 +88,8 @@ func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 		return err
 	}
 	defer client.Close()
-	// Ctrl-C also ends the process that reads a piped output. The next write would then raise SIGPIPE, and kill this process
-	// before it has cleaned up.
+	// If the output is piped, as into tee, Ctrl-C also ends the process that reads it. The next write would then raise SIGPIPE,
+	// and kill this process before it has cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
 	stop, abandon := stopAndAbandonContexts(cmd.Context())
 	opts.Invocation = append(strings.Fields(cmd.CommandPath()), opts.connection.arguments()...)
@@ -105,11 +105,13 @@ func terminalWidth() int {
 	return proposal.Width // the terminal does not report its width
 }
 
-// stopAndAbandonContexts returns two contexts. The first is canceled by the first SIGINT or SIGTERM, when the terminal closes, or
-// when ctx is done. The second is canceled by the next SIGINT or SIGTERM.
+// stopAndAbandonContexts returns the two contexts that end a rebalance. first asks for a clean stop, and is canceled by the first
+// SIGINT or SIGTERM, when the terminal closes, or when ctx is done. second asks for an exit without cleanup, and is canceled by
+// the next SIGINT or SIGTERM.
 func stopAndAbandonContexts(ctx context.Context) (first, second context.Context) {
 	ending := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	// Remove the signal handler of main, which would exit at the second signal without reporting what is left behind.
+	// Remove controller-runtime's signal handler, which main has installed. It would exit at the second signal without telling
+	// the user which reassignments and throttles are left behind.
 	signal.Reset(ending...)
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, ending...)

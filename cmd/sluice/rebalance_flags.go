@@ -50,7 +50,8 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.factor, "replication-factor", "", "raise or lower the replication factor of --topics to `N`")
 	groupFlags(cmd, "Choose a goal (without one, the whole cluster is balanced)", goalFlags...)
 
-	// The lists of topics are split later, because a regular expression may have commas.
+	// The topic flags are string arrays, which pflag does not split at commas, because a regular expression may contain commas.
+	// rebalance.SetScope splits them later.
 	f.StringArrayVar(&o.scope.Topics, "topics", nil, "move only these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringArrayVar(&o.scope.ExcludedTopics, "exclude-topics", nil, "never move these `TOPICS`: names or regular expressions, separated by commas")
 	f.Var((*brokerIDs)(&o.scope.Brokers), "to-brokers", "move replicas only to the brokers with these `IDS`; with --topics and no other goal, move all replicas of those topics to these brokers")
@@ -85,7 +86,7 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	completeWith(cmd, "balance", "2%", "5%", "10%")
 }
 
-// complete sets the operation from the flags, or returns the first reason why they are invalid.
+// complete validates the flags, and converts them into o.Options. It returns the first mistake that it finds.
 func (o *rebalanceOptions) complete(cmd *cobra.Command) error {
 	flags := cmd.Flags()
 	if !flags.Changed("bootstrap-server") && !flags.Changed("from-snapshot") {
@@ -116,7 +117,8 @@ func refuseAlternatives(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// incompatibleFlags lists flags that have no effect in combination with certain other flags, and the reason to show to the user.
+// incompatibleFlags lists combinations of flags that are refused: each flag in flags would have no effect together with any flag
+// in beside. why describes the flag in beside, and completes the error message.
 var incompatibleFlags = []struct {
 	flags, beside []string
 	why           string

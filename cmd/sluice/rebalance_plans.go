@@ -27,8 +27,8 @@ func refusePlanningFlags(flags *pflag.FlagSet) (err error) {
 	return err
 }
 
-// endStream writes the final result line of -o jsonl after a usage error. It parses the arguments again to find the output
-// format, because the original parsing stopped at the first mistake.
+// endStream is called after a usage error. If the user asked for -o jsonl, it prints the result line with which that format must
+// always end. It parses the arguments again to find the output format, because the original parsing stopped at the first mistake.
 func endStream(args []string, stdout io.Writer, refusal error) {
 	flags := pflag.NewFlagSet(rebalanceName, pflag.ContinueOnError)
 	flags.SetOutput(io.Discard)

@@ -43,8 +43,8 @@ func missingValue(f *pflag.Flag) error {
 	return fmt.Errorf("--%[1]s needs a value: write --%[1]s %[2]s", f.Name, strings.ToUpper(placeholder))
 }
 
-// checkDashes returns an error if a long flag does not begin with two hyphens. The parser would read a flag with one hyphen as
-// several short flags, and word processors replace two hyphens with a long dash.
+// checkDashes returns an error if a long flag does not begin with exactly two hyphens. With one hyphen, the parser would read the
+// flag as several short flags. A long dash appears when a command is copied from a word processor.
 func checkDashes(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
 		written, _, _ := strings.Cut(arg, "=")
@@ -112,6 +112,8 @@ func nearestFlags(flags *pflag.FlagSet, written string) (nearest []string) {
 	return nearest
 }
 
+// flagDistance returns how far a mistyped name is from a flag's name, and whether it is near enough to suggest the flag. The
+// flag's shorthand and its names in other tools rank first, then names with up to two typos, and then partial matches.
 func flagDistance(f *pflag.Flag, written string) (distance int, near bool) {
 	const maxEdits = 2
 	if slices.Contains(namesInOtherTools[f.Name], written) || written != "" && strings.EqualFold(f.Shorthand, written) {
@@ -211,8 +213,8 @@ func lookup(flags *pflag.FlagSet, written string) *pflag.Flag {
 	return nil
 }
 
-// refuseEmpty refuses flags with an empty value, for example from an unset variable in a script.
-// An empty --relieve would otherwise balance the whole cluster.
+// refuseEmpty refuses flags with an empty value, which may come from an unset variable in a script. An empty value would count as
+// an absent flag, so an empty --relieve, for example, would select the default goal and balance the whole cluster.
 func refuseEmpty(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
 		if f.Value.String() == "" {

@@ -169,7 +169,7 @@ func TestUnknownFlagGivesTheDocumentedExitCodeOfEachCommand(t *testing.T) {
 	}
 }
 
-func TestTextAndTableAreTheSameFormat(t *testing.T) {
+func TestOutputFlagAcceptsTextAndTableAsSynonyms(t *testing.T) {
 	for _, want := range []string{"text", "table"} {
 		for _, format := range []string{"text", "Table"} {
 			if err := parseFormat(&format, []string{want, "json"}); err != nil || format != want {

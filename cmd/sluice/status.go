@@ -53,7 +53,7 @@ Exit codes: 0 if it printed a status, even a bad one, and 2 if it could not.`,
 	}
 	f := cmd.Flags()
 	f.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		if name == "kube-context" { // as in sluice validate
+		if name == "kube-context" { // also accept the name that this flag has in sluice validate
 			return "context"
 		}
 		return pflag.NormalizedName(name)

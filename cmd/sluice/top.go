@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// topWindow is the default sampling time of `sluice top`. It is shorter than the default for a rebalance, because a user is
-// waiting for the result, and no replicas are moved based on it.
+// topWindow is the default sampling time of `sluice top`. It is shorter than that of `sluice rebalance --traffic`, because a user
+// is waiting for the result, and no replicas are moved based on the result.
 const topWindow = 30 * time.Second
 
 // windows are the values that shell completion offers for --window.

@@ -30,7 +30,8 @@ func newTopicOnlyCommand() *cobra.Command {
 			"without effect are named in the log. A flag overrides its own variable, which is named in brackets,\n" +
 			"and this variable overrides those of Strimzi. Serves /healthy, /ready and /metrics at one address.\n" +
 			"Stops on SIGTERM or Ctrl-C.",
-		// Users never type this command. Strimzi's Deployment starts it by the path of Strimzi's script.
+		// Users never type this command. Its name is the path of the script that the Deployment of Strimzi's topic operator
+		// passes as the container's argument, so that Deployment runs this command once its image is replaced.
 		Hidden: true,
 		Args:   onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -48,7 +49,7 @@ func newTopicOnlyCommand() *cobra.Command {
 	return cmd
 }
 
-// runTopicOnly returns when ctx is done and everything has stopped, or after a fatal error.
+// runTopicOnly runs only the topic controller. It returns when ctx is done and everything has stopped, or after a fatal error.
 func runTopicOnly(ctx context.Context, opts options.TopicOnly, log logr.Logger) error {
 	for _, n := range opts.Notes {
 		log.Info("A variable has another effect than in Strimzi", "variable", n.Variable, "why", n.Text)
@@ -114,7 +115,8 @@ func (p probes) handlers(others map[string]http.Handler) map[string]http.Handler
 	return all
 }
 
-// probedManager wraps a manager so that its health and readiness checks are registered with probes instead.
+// probedManager wraps a manager so that health and readiness checks are added to the handlers in probes, instead of to the
+// manager's own probe server.
 type probedManager struct {
 	ctrl.Manager
 	probes probes

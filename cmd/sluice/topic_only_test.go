@@ -53,7 +53,7 @@ func TestTopicOnlyReportsAllInvalidVariables(t *testing.T) {
 }
 
 // Strimzi's Deployment runs the script with its path.
-func TestTopicOnlyStartsWithPathOfStrimziScript(t *testing.T) {
+func TestPathOfStrimzisTopicOperatorScriptSelectsTheTopicOnlyCommand(t *testing.T) {
 	cmd, rest, err := newRoot().Find([]string{"/opt/strimzi/bin/topic_operator_run.sh"})
 	if err != nil || len(rest) > 0 || cmd.Name() != options.TopicOnlyScript {
 		t.Fatalf("found %s with %v, %v", cmd.Name(), rest, err)

@@ -69,8 +69,8 @@ with 2 if it could not run.`,
 	return cmd
 }
 
-// validateGCPercent is the GOGC value of `sluice validate`. Nearly everything that a run retains stays live until the end, so
-// Go's default of 100 would double the memory usage.
+// validateGCPercent is the GOGC value of `sluice validate`. The command keeps nearly all parsed manifests in memory until it
+// exits, and Go's default of 100 would let the heap grow to twice their size.
 const validateGCPercent = 30
 
 func runValidate(cmd *cobra.Command, opts validateOptions) error {
@@ -121,7 +121,8 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 	return runErr
 }
 
-// request builds the validation request from the flags, and lists the new and the old files.
+// request builds the validation request from the flags. It lists the new files, which are the ones to check, and the old files,
+// which are their previous versions from --old.
 func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 	req := validate.Request{Namespace: o.namespace, Rules: o.rules, WarnOnly: o.warnOnly, ExternalClusters: o.external}
 	exclude, err := validate.ParseExclude(o.exclude)
@@ -134,6 +135,8 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 		if emptied := len(o.old) > 0 && errors.Is(err, validate.ErrNoFiles) && !hasManifests(path); err != nil && !emptied {
 			return req, err
 		}
+		// Templates cannot be validated. They are listed only with --old, so that a changed template can be reported as not
+		// compared.
 		if req.Files = append(req.Files, files...); len(o.old) > 0 {
 			req.Files = append(req.Files, listTemplates(path, o.recursive, exclude)...)
 		}
@@ -156,8 +159,8 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 	return req, nil
 }
 
-// withoutOld removes the old files from the list of new files. This is needed if the old folder is inside a new folder, as with
-// -f . --old .old.
+// withoutOld removes the files below the --old paths (olds) from the list of new files. This is needed if an old folder is inside
+// a folder to check, as with `-f . --old .old`. An old path is skipped if one of the paths to check (given) lies within it.
 func withoutOld(files []validate.File, given, olds []string) []validate.File {
 	for _, old := range olds {
 		if !slices.ContainsFunc(given, func(name string) bool { return validate.Within(name, old) }) {
@@ -167,7 +170,7 @@ func withoutOld(files []validate.File, given, olds []string) []validate.File {
 	return files
 }
 
-// run checks the files or, if there are none, the stored resources.
+// run validates the files or, if there are none, the resources that are stored in the Kubernetes cluster of --kube-context.
 func (o validateOptions) run(ctx context.Context, req validate.Request) (*validate.Report, error) {
 	if o.kubeContext == "" {
 		return validate.Run(ctx, req)
@@ -184,8 +187,8 @@ func (o validateOptions) run(ctx context.Context, req validate.Request) (*valida
 	return validate.Run(ctx, req)
 }
 
-// listFiles returns the manifest files at a path, which is a file, a folder or the standard input. Errors show prefix before the
-// path.
+// listFiles returns the manifest files at the path name, which is a file, a folder, or "-" for the standard input. prefix is the
+// flag that the path came from, such as "--old=", and is put before the path in error messages.
 func listFiles(prefix, name string, recursive bool, exclude validate.Exclude, stdin io.Reader) ([]validate.File, error) {
 	if name == validate.Stdin {
 		if stdin == nil {
@@ -211,7 +214,8 @@ func listFolder(name string, recursive bool, exclude validate.Exclude) ([]valida
 	return files, err
 }
 
-// listTemplates returns the template files in a folder, or nothing if the path is not a folder.
+// listTemplates returns the files in a folder from which a tool such as Helm, Jinja or Jsonnet may render manifests, for example
+// *.tpl and *.j2. It returns nothing if the path is not a folder.
 func listTemplates(name string, recursive bool, exclude validate.Exclude) []validate.File {
 	if name == validate.Stdin {
 		return nil
@@ -219,10 +223,12 @@ func listTemplates(name string, recursive bool, exclude validate.Exclude) []vali
 	return validate.Templates(os.DirFS(name), recursive, shownBelow(name), exclude)
 }
 
+// shownBelow returns a function that converts a path relative to folder into the path to show in messages, by prepending folder.
 func shownBelow(folder string) func(string) string {
 	return func(below string) string { return filepath.Join(folder, filepath.FromSlash(below)) }
 }
 
+// hasManifests reports whether a folder or any of its subfolders contains a manifest file.
 func hasManifests(name string) bool {
 	files, _ := listFolder(name, true, nil)
 	return len(files) > 0

@@ -35,7 +35,7 @@ type validateOptions struct {
 func (o *validateOptions) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		if name == "context" { // as in kubectl
+		if name == "context" { // also accept the name that this flag has in kubectl
 			return "kube-context"
 		}
 		return pflag.NormalizedName(name)
@@ -118,7 +118,8 @@ func parseKafkaVersion(version *string) error {
 	return nil
 }
 
-// checkSource returns an error unless the flags select either files or stored resources.
+// checkSource returns an error unless the flags select something to check: files, only the policy file, or the resources that are
+// stored in a Kubernetes cluster.
 func (o *validateOptions) checkSource() error {
 	switch {
 	case o.allNamespaces && (len(o.files) > 0 || o.namespace != ""):

@@ -23,7 +23,7 @@ func violations(t *testing.T, stdin, args string) string {
 	return strings.Join(rules, " ")
 }
 
-func TestPublishedTopicConventionsCanBeWrittenAsPolicies(t *testing.T) {
+func TestPoliciesForRealWorldTopicConventionsAcceptGoodTopicsAndRefuseBadOnes(t *testing.T) {
 	published, err := cases.PublishedRules()
 	policies, policiesErr := published.Policies()
 	if err := errors.Join(err, policiesErr); err != nil {
@@ -106,7 +106,7 @@ func TestPolicyViolationInWarnOnlyModeDoesNotHideTheRetentionWarning(t *testing.
 	}
 }
 
-func TestTheStarterPoliciesAreValid(t *testing.T) {
+func TestExamplePoliciesFilePassesValidation(t *testing.T) {
 	t.Parallel()
 	if _, errOut, code := run(t, "", "validate", "--policies", "../../examples/values/policies.yaml"); code != 0 {
 		t.Error(errOut)

@@ -26,16 +26,18 @@ const (
 // Formats are the values of --output.
 var Formats = []string{FormatTable, FormatJSON}
 
-// These errors select the exit code. The output has the details.
+// Run returns these errors after it has printed the details, so they only select the exit code.
 var (
-	ErrFailed  = errors.New("the check found a problem")
+	// ErrFailed makes the process exit with 1.
+	ErrFailed = errors.New("the check found a problem")
+	// ErrUnknown makes the process exit with 3.
 	ErrUnknown = errors.New("the check could not see everything")
 )
 
 // Options are the flags of the command.
 type Options struct {
-	// WithoutBrokers and WithoutRack turn the check into a gate: it then only decides whether all of these brokers can be stopped
-	// at the same time.
+	// WithoutBrokers and WithoutRack select nodes that the user wants to stop. If either is set, the check is a "gate": it only
+	// decides whether all of these nodes can be stopped at the same time.
 	WithoutBrokers []int32
 	WithoutRack    string
 	// ExcludedTopics are names or regular expressions, as in a placement.Scope.
@@ -63,16 +65,17 @@ const (
 
 // Result is the output of -o json.
 type Result struct {
-	ClusterID      string          `json:"clusterID"`
-	Verdict        Verdict         `json:"verdict"`
-	BrokerCount    int             `json:"brokerCount"`
-	PartitionCount int             `json:"partitionCount"`
-	Broken         []Problem       `json:"broken"`
-	Without        []health.Outage `json:"without"`
-	Risks          []Problem       `json:"risks"`
-	Unknown        []Problem       `json:"unknown"`
-	Notices        []Problem       `json:"notices"`
-	Quorum         Quorum          `json:"quorum"`
+	ClusterID      string    `json:"clusterID"`
+	Verdict        Verdict   `json:"verdict"`
+	BrokerCount    int       `json:"brokerCount"`
+	PartitionCount int       `json:"partitionCount"`
+	Broken         []Problem `json:"broken"`
+	// Without has one entry for each simulated outage of brokers or of a rack, with the partitions that it would break.
+	Without []health.Outage `json:"without"`
+	Risks   []Problem       `json:"risks"`
+	Unknown []Problem       `json:"unknown"`
+	Notices []Problem       `json:"notices"`
+	Quorum  Quorum          `json:"quorum"`
 	// ExcludedTopics are the topics that matched --exclude-topics.
 	ExcludedTopics []string `json:"excludedTopics"`
 }
@@ -177,6 +180,7 @@ func (o Options) checkNames(cluster *health.Cluster) error {
 	}
 }
 
+// judge evaluates the observed cluster, and returns the findings and the verdict. whole includes the excluded topics.
 func judge(whole *health.Cluster, isExcluded func(topic string) bool, opts Options) Result {
 	r := Result{ClusterID: whole.Registration.ClusterID, BrokerCount: len(whole.Registration.Brokers), Quorum: quorumOf(whole), ExcludedTopics: []string{}}
 	for i := range whole.Partitions {

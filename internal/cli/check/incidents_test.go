@@ -137,7 +137,7 @@ func delayAll(c *simulated.Cluster) {
 	}
 }
 
-func TestABrokerThatIsCutOffMayBeStopped(t *testing.T) {
+func TestCheckAllowsStoppingABrokerThatIsCutOffFromTheCluster(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	c.CutOff(3)
 	for _, wait := range []time.Duration{3 * time.Second, time.Minute} {
@@ -200,7 +200,7 @@ func TestReportNamesTheThrottleThatKeepsAFollowerBehind(t *testing.T) {
 	}
 }
 
-func TestAnOfflinePartitionNamesTheBrokerThatMustReturn(t *testing.T) {
+func TestReportOfAnOfflinePartitionNamesTheBrokerThatMustReturn(t *testing.T) {
 	for _, withoutELR := range []bool{false, true} {
 		c := newFourBrokers(simulated.Options{WithoutELR: withoutELR})
 		c.Create("events", [][]int32{{3, 0}}, 1e6)
@@ -260,7 +260,7 @@ func TestADemotionIsShownAndDoesNotFailTheCheck(t *testing.T) {
 	}
 }
 
-func TestAFullDiskNamesItsLargestTopics(t *testing.T) {
+func TestReportOfAFullDiskNamesItsLargestTopics(t *testing.T) {
 	c := newCluster(4, "")
 	for topic, bytes := range map[string]int64{"a": 1e9, "b": 40e9, "c": 20e9, "d": 30e9} {
 		c.Create(topic, [][]int32{{1}}, bytes)

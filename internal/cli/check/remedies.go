@@ -26,10 +26,12 @@ type Problem struct {
 }
 
 // maxCommands limits the number of commands that are suggested for one problem. maxTopics limits the topics in one command, so
-// that the list fits into a single argument on Linux. The next check prints the remaining commands.
+// that the list fits into a single argument on Linux. Once the user has run these commands, the next `sluice check` prints the
+// rest.
 const maxCommands, maxTopics = 5, 400
 
-// offer appends leadIn and a colon to the remedy, and returns up to maxCommands commands, one per line.
+// offer appends leadIn, a phrase that introduces the commands, and a colon to p.Remedy. It returns the first maxCommands
+// commands, one per line, for the caller to store in p.Command or p.LastResort.
 func (p *Problem) offer(leadIn string, commands ...string) string {
 	p.Remedy = strings.TrimSuffix(strings.TrimSpace(p.Remedy+" "+leadIn), ".") + ":"
 	return strings.Join(commands[:min(len(commands), maxCommands)], "\n")
@@ -39,7 +41,8 @@ func (p *Problem) offer(leadIn string, commands ...string) string {
 // needs the whole cluster, including the excluded topics.
 type advisor struct {
 	*health.Cluster
-	opts    Options
+	opts Options
+	// running are the IDs of the brokers that are not fenced.
 	running []int32
 }
 
@@ -126,6 +129,8 @@ func (a advisor) hasDiskBelow(share float64) bool {
 	})
 }
 
+// offerRemoval suggests moving all replicas off the brokers in removed, or adding brokers if too few would be left. condition
+// begins the sentence, as in "If that takes long".
 func (a advisor) offerRemoval(p *Problem, condition string, removed []int32) {
 	left := len(brokerids.Without(a.running, removed))
 	var movable, tooFew bool
@@ -142,6 +147,7 @@ func (a advisor) offerRemoval(p *Problem, condition string, removed []int32) {
 	}
 }
 
+// factor returns the replication factor that a partition will have when its reassignment, if any, has finished.
 func factor(p *observed.Partition) int { return len(p.Replicas) - len(p.Removing) }
 
 // offerRelief suggests `sluice rebalance --relieve 80%`, provided that some disk is below that limit and can take replicas.

@@ -12,10 +12,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxRows limits the table of outages to the worst ones, and also limits lists of names.
+// maxRows limits the rows in the table of simulated outages, which then shows only the worst outages. It also limits how many
+// brokers, racks or topics a sentence names.
 const maxRows = 20
 
-// maxCommandLength is the length of the longest command that is printed, which is about twelve lines on a screen.
+// maxCommandLength is the length, about twelve lines on a screen, above which a suggested command is replaced by a hint to use -o
+// json.
 const maxCommandLength = 1000
 
 type page struct{ words.Page }
@@ -82,7 +84,8 @@ func (r *Result) summary(isGate bool) string {
 	return "nothing is broken, and no partition depends on one broker"
 }
 
-// includesRacks reports whether any of the outages is a rack failure. None is if the cluster has fewer than two racks.
+// includesRacks reports whether any of the simulated outages is the failure of a rack. Rack failures are simulated only if the
+// cluster has at least two racks.
 func includesRacks(outages []health.Outage) bool {
 	return slices.ContainsFunc(outages, func(o health.Outage) bool { return o.Rack != "" })
 }

@@ -41,7 +41,8 @@ type Options struct {
 	Scope placement.Scope
 	// Folder is the directory in which one file per topic is written. If it is empty, the manifests are printed.
 	Folder string
-	// Policies determine which inherited config values are written into the manifests.
+	// Policies are the organization's rules for topics, from --policies. If a policy limits a config that a topic inherits from
+	// the brokers, the inherited value is written into the manifest.
 	Policies policy.Set
 }
 
@@ -56,7 +57,8 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 		return err
 	}
 	names := slices.Sorted(maps.Keys(topics))
-	// Request only the inherited configs that are needed. Otherwise the response would contain all of them for every topic.
+	// Of the configs that topics inherit from the brokers, request only those that the policies need. Otherwise the response
+	// would contain every default for every topic.
 	inherited := append(opts.Policies.BoundedConfigs(), effective.CleanupPolicy)
 	configs, err := admin.TopicConfigs(ctx, names, inherited...)
 	if err != nil {
@@ -76,7 +78,7 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 			if manifests = append(manifests, m); m.Spec.Replicas == 0 {
 				uneven = append(uneven, name)
 			}
-		case exists: // a manifest without its configs would reset them
+		case exists: // the configs are unknown, and applying a manifest without them would reset them
 			unread = append(unread, name)
 		}
 	}

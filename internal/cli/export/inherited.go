@@ -13,9 +13,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// stateInherited writes inherited config values into a manifest if the policies require them, because admission does not know the
-// defaults of an external cluster. It adds no other inherited values, since a value in the manifest no longer follows the
-// cluster's default.
+// stateInherited copies config values that a topic inherits from the brokers into its manifest, if the topic policies would
+// otherwise refuse the manifest. This is needed for an external cluster, which has no Kafka resource: the admission webhook does
+// not know its broker defaults, and so requires the manifest to state every config that a policy limits. No other inherited
+// values are added, because a value in the manifest no longer follows the cluster's default.
 func (e *exporter) stateInherited(m *manifest, configs observed.TopicConfigs) {
 	state := func(name string) bool {
 		config, shown := configs[name]
@@ -26,7 +27,8 @@ func (e *exporter) stateInherited(m *manifest, configs observed.TopicConfigs) {
 		return true
 	}
 	refused := e.refusedConfigs(m)
-	// The cleanup policy decides which other bounds apply: a compacted topic needs no retention.
+	// cleanup.policy decides which other limits apply: for example, a compacted topic needs no retention. So try stating it
+	// first, and keep it only if fewer configs are refused then.
 	if len(refused) > 0 && state(effective.CleanupPolicy) {
 		if fewer := e.refusedConfigs(m); len(fewer) < len(refused) {
 			refused = fewer
@@ -60,8 +62,9 @@ func (e *exporter) refusedConfigs(m *manifest) (names []string) {
 	return names
 }
 
-// findUnevenDefaults finds the configs for which the brokers have different defaults. A topic's configs show the default of
-// the one broker that answered, and stating that value would change it on the others.
+// findUnevenDefaults records in e.unevenDefaults the configs for which the brokers have different defaults. These are never
+// copied into a manifest: Kafka reports the default of the one broker that answered, and setting that value on the topic would
+// change the effective value on the other brokers.
 func (e *exporter) findUnevenDefaults(ctx context.Context, configs []string) {
 	cluster, err := e.admin.DescribeCluster(ctx)
 	first := map[string]string{}

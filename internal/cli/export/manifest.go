@@ -60,8 +60,12 @@ func (e *exporter) manifestOf(topic string, partitions []observed.Partition, con
 	return m
 }
 
-// replicationFactor returns the replication factor of a topic, or 0 if applying that factor could move replicas. During a
-// reassignment, Kafka lists both the old and the new replicas, and the new replicas are not in the ISR yet.
+// replicationFactor returns the replication factor to write into a topic's manifest. It returns 0, which omits the field, if
+// applying the manifest could move replicas. That is so in two cases:
+//
+//   - The partitions have different replication factors.
+//   - Reassignments could not be listed, and a replica is outside the ISR. That replica may belong to a reassignment, during
+//     which Kafka lists both the old and the new replicas, so their number may be too high.
 func (e *exporter) replicationFactor(partitions []observed.Partition) int {
 	factor := len(partitions[0].Replicas) - len(partitions[0].Removing)
 	for _, p := range partitions {

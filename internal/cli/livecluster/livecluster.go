@@ -101,7 +101,7 @@ func withoutPassword(server string) string {
 	return server
 }
 
-// newList returns an empty list for a kind; nil if it has no Go type.
+// newList returns an empty typed list for one of Strimzi's kinds, or nil if Sluice has no Go list type for that kind.
 func newList(kind string) client.ObjectList {
 	switch kind {
 	case apiv1.KindKafka:
@@ -142,7 +142,8 @@ func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1
 	return objects, err
 }
 
-// untypedObjects returns the objects of a kind that has no Go type.
+// untypedObjects lists the objects of a kind for which newList has no list type. It reads them as unstructured objects, and
+// converts each to the type that the validation rules expect.
 func (c *Cluster) untypedObjects(ctx context.Context, kind, namespace string) ([]metav1.Object, error) {
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(apiv1.GroupVersion.WithKind(kind + "List"))
@@ -159,7 +160,8 @@ func (c *Cluster) untypedObjects(ctx context.Context, kind, namespace string) ([
 	return objects, err
 }
 
-// Facts implements validate.Cluster.
+// Facts implements validate.Cluster. The "facts" are the observed state of a Kafka cluster, which the operator publishes in a
+// labeled ConfigMap. The result is keyed by the name of the cluster.
 func (c *Cluster) Facts(ctx context.Context, namespace string) (map[string]facts.Cluster, error) {
 	if err := checkNames(namespace); err != nil {
 		return nil, err
@@ -228,8 +230,8 @@ func (c *Cluster) HasCertManager() (bool, error) {
 	return installed, c.explainFailure("the kinds of cert-manager", err)
 }
 
-// checkNames returns validate.ErrNotKnown for a name that no object can have. The client's own error for such a name would look
-// like a failure of the cluster.
+// checkNames returns validate.ErrNotKnown for a name that no Kubernetes object can have, such as an empty name or one with a
+// slash. Validation then continues, whereas the client's own error for such a name would look like a failure of the cluster.
 func checkNames(names ...string) error {
 	for _, name := range names {
 		if name == "" {

@@ -22,7 +22,7 @@ func (c *Cluster) Get(ctx context.Context, q status.Query, into status.Object) e
 	return c.explainQueryFailure(q, c.reader.Get(ctx, types.NamespacedName{Namespace: q.Namespace, Name: q.Name}, into))
 }
 
-// List implements status.Kubernetes. It asks for a single page, which the API server answers from its cache.
+// List implements status.Kubernetes. It does not paginate, so that the API server can answer from its cache.
 func (c *Cluster) List(ctx context.Context, q status.Query, into status.ObjectList) error {
 	return c.explainQueryFailure(q, c.reader.List(ctx, into, client.InNamespace(q.Namespace), client.MatchingLabels(q.Labels)))
 }
@@ -42,8 +42,9 @@ func (c *Cluster) explainQueryFailure(q status.Query, err error) error {
 // Now implements status.Kubernetes.
 func (c *Cluster) Now() time.Time { return time.Now().Add(time.Duration(c.clock.offset.Load())) }
 
-// serverClock tracks the API server's time from the Date header of its responses. The local clock is not good enough to tell
-// whether a Lease has expired: a Lease lasts only seconds, and a laptop's clock can be off by more.
+// serverClock holds the offset of the API server's clock from the local clock, in nanoseconds, based on the Date header of the
+// responses. The local clock is not good enough to tell whether the operator's leader Lease has expired: a Lease lasts only
+// seconds, and a laptop's clock can be off by more.
 type serverClock struct{ offset atomic.Int64 }
 
 func (c *serverClock) readDates(next http.RoundTripper) http.RoundTripper { return dateReader{c, next} }

@@ -15,8 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// Each implements validate.Store. Objects are read without their Go types, which would drop unknown fields, and
-// fail for the whole list if one object has a value of the wrong type.
+// Each implements validate.Store. It calls do with the JSON of each stored object of a kind. The objects are read as
+// unstructured, because decoding into Go types would drop unknown fields, and would fail for the whole list if one object had a
+// value of the wrong type.
 func (c *Cluster) Each(ctx context.Context, kind, namespace string, do func(raw []byte)) error {
 	version, labels := apiv1.GroupVersion, client.MatchingLabels(nil)
 	if kind == validate.KindFacts {
@@ -26,7 +27,7 @@ func (c *Cluster) Each(ctx context.Context, kind, namespace string, do func(raw 
 	list.SetGroupVersionKind(version.WithKind(kind + "List"))
 	err := c.forEachItem(ctx, kind, list, namespace, labels, func(o runtime.Object) error {
 		if u, ok := o.(*unstructured.Unstructured); ok {
-			u.SetManagedFields(nil) // large, and no rule reads them
+			u.SetManagedFields(nil) // managedFields are large, and no validation rule reads them
 		}
 		raw, err := json.Marshal(o)
 		if err == nil {

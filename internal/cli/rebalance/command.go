@@ -16,32 +16,34 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Command is one call of `sluice rebalance`.
+// Command is one invocation of `sluice rebalance`.
 type Command struct {
 	Kafka   Kafka
 	Options Options
 	Console Console
-	// Abandon ends the command at once, with copies still in flight, while the end of Run's context
-	// stops the rebalance cleanly.
+	// Abandon is canceled at the second Ctrl-C. The command then exits at once, and may leave reassignments in flight. In
+	// contrast, canceling the context that is passed to Run stops the rebalance cleanly.
 	Abandon context.Context
-	// Clock is the system's if nil.
+	// Clock defaults to the system clock.
 	Clock clock.Clock
 
-	// run limits how often the command plans again.
+	// run tracks the rebalance across all of its plans, and limits how often the command makes a new plan.
 	run *moves.Run
-	// given is the plan of Options.Execute; nil if the command plans by itself.
+	// given is the plan that the user has passed with --execute. It is nil if the command makes its own plan.
 	given *proposal.Given
-	// latest is the last observation; nil for a plan that is only continued.
+	// latest is the most recent snapshot of the cluster. It is nil while the command only continues a saved plan, which needs no
+	// snapshot.
 	latest   *proposal.Snapshot
 	rollback rollbackFile
-	// measured is nil until traffic has been measured.
+	// measured holds the partition throughput for --traffic. It is nil until the traffic has been measured.
 	measured *traffic.Measurement
-	// unmarked is why Kafka does not show the mark of a demotion, or its removal.
+	// unmarked is the error, if any, from recording a demotion or a promotion of brokers in Kafka's cluster-wide config.
 	unmarked error
 }
 
-// Run plans, asks for confirmation and moves replicas. It only succeeds if Kafka shows the goal; ErrIncomplete
-// means that it does not.
+// Run makes a plan, asks for confirmation and moves the replicas. If an earlier invocation was interrupted, Run continues its
+// saved plan instead. A rebalance succeeds only if Kafka confirms afterward that the goal is met, for example that the removed
+// brokers are empty. If the goal is not met, Run returns ErrIncomplete.
 func (c *Command) Run(ctx context.Context) error {
 	if c.Clock == nil {
 		c.Clock = clock.RealClock{}
@@ -70,12 +72,13 @@ func (c *Command) Run(ctx context.Context) error {
 	}
 }
 
-// open reads the files of the command, and returns the plan of an interrupted rebalance if there is one.
+// open reads the file of --execute, and finds the plan file, in which a rebalance is saved while it runs. If the plan file
+// contains the plan of an interrupted rebalance, open returns that plan as saved.
 func (c *Command) open(ctx context.Context) (file planFile, saved *proposal.Proposal, err error) {
 	if sameFile(c.Options.Execute, c.Options.Snapshot) {
 		return file, nil, fmt.Errorf("--snapshot=%s would overwrite the file of --execute; name another file", c.Options.Snapshot)
 	}
-	// A rebalance can be ended whatever has become of the file that it came from.
+	// With --stop, the file of --execute is not read, so that a rebalance can be ended even if that file is lost or damaged.
 	if !c.Options.Stop {
 		if c.given, err = readGiven(c.Options, c.Console); err != nil {
 			return file, nil, err
@@ -89,7 +92,8 @@ func (c *Command) open(ctx context.Context) (file planFile, saved *proposal.Prop
 	c.rollback = rollbackFile{folder: filepath.Dir(file.path), clusterID: registration.ClusterID}
 	saved, err = file.read(registration.ClusterID)
 	if saved != nil && c.onlyChangesLeaders() && !c.continues(saved) {
-		// The file belongs to another run. A change of leaders leaves nothing in flight, so it can do without one.
+		// The plan file belongs to another rebalance. This command only changes leaders, which leaves no reassignments to resume
+		// or to clean up, so it runs without a plan file.
 		return planFile{}, nil, nil
 	}
 	return file, saved, err
@@ -115,7 +119,7 @@ func (c *Command) begin(ctx context.Context, file planFile) error {
 		return errors.Join(c.nameObstacles(ctx, p), c.nameOfflineSteps(s, p), complete(p))
 	}
 	if len(p.Steps)+len(p.Replaces) > 0 || changesMarks(s, p.Operation) {
-		_ = errors.Join(c.nameObstacles(ctx, p), c.nameOfflineSteps(s, p)) // what can be moved is moved all the same
+		_ = errors.Join(c.nameObstacles(ctx, p), c.nameOfflineSteps(s, p)) // only warn, and move the rest
 		if err := c.confirm(ctx, s, p); err != nil {
 			return err
 		}
@@ -128,11 +132,11 @@ func (c *Command) begin(ctx context.Context, file planFile) error {
 	return c.carryOut(ctx, file, p, true)
 }
 
-// carryOut executes a proposal, and asks Kafka for the goal. Brokers or log directories that are being emptied
-// may have got new replicas meanwhile: these are moved, too, unless the plan was given. A fresh proposal has not
-// been begun before.
+// carryOut executes a proposal, and then checks with Kafka whether the goal is met. Kafka may meanwhile have created new replicas
+// on the brokers or log directories that are being emptied. carryOut then moves those replicas with a further plan, unless the
+// plan came from --execute. fresh is false if p is the saved plan of an interrupted rebalance.
 func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Proposal, fresh bool) error {
-	c.unmarked = c.mark(ctx, p.Operation) // leaders are handed over even where Kafka refuses the mark
+	c.unmarked = c.mark(ctx, p.Operation) // change the leaders even if the demotion cannot be recorded
 	for {
 		if len(p.Steps) > 0 || !fresh {
 			switch err := c.executeSaved(ctx, file, p, fresh); {
@@ -147,12 +151,13 @@ func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Propo
 			return err
 		}
 		c.say("Replicas are still there, or have been created there meanwhile: %s to change.", words.Count(len(next.Steps), "partition"))
-		_ = c.Console.Stream.plan(next, false) // a reader that is gone does not stop the rebalance
+		_ = c.Console.Stream.plan(next, false) // a closed output pipe must not stop the rebalance
 		p, fresh = next, true
 	}
 }
 
-// executeSaved keeps the plan in its file for as long as the same command can continue it.
+// executeSaved saves a plan in the plan file, and executes it. Afterward it deletes the file, unless the rebalance is unfinished
+// and can be continued by running the same command again.
 func (c *Command) executeSaved(ctx context.Context, file planFile, p *proposal.Proposal, fresh bool) error {
 	if err := c.save(&file, p); err != nil {
 		return err
@@ -164,7 +169,8 @@ func (c *Command) executeSaved(ctx context.Context, file planFile, p *proposal.P
 	return errors.Join(err, file.release(!resumable))
 }
 
-// complete returns ErrIncomplete if a plan that is only shown says that it cannot do everything.
+// complete returns ErrIncomplete if the planner could not plan everything that was asked for: the plan leaves partitions out, or
+// leaves a disk above the limit.
 func complete(p *proposal.Proposal) error {
 	if len(p.LeftOut)+len(p.Unmet) > 0 {
 		return ErrIncomplete
@@ -176,19 +182,21 @@ func complete(p *proposal.Proposal) error {
 var ErrIncomplete = errors.New("the rebalance is not complete")
 
 var (
-	errStopped   = fmt.Errorf("%w: it was stopped", ErrIncomplete)
+	// errStopped means that the user has stopped the command, as with Ctrl-C.
+	errStopped = fmt.Errorf("%w: it was stopped", ErrIncomplete)
+	// errOutOfDate means that the cluster has changed since the plan was made. Run then makes a new plan.
 	errOutOfDate = errors.New("the plan is out of date")
 )
 
-// Kafka has the calls that a rebalance makes.
+// Kafka is the part of the Kafka client that a rebalance needs.
 type Kafka interface {
 	proposal.Kafka
 	executor.Kafka
 	goal.Kafka
 	traffic.Kafka
-	// MarkDemoted sets or removes the marks of brokers.
+	// MarkDemoted sets or removes the cluster-wide configs which record that these brokers are demoted, and so get no leaders.
 	MarkDemoted(ctx context.Context, brokers []int32, demoted bool) error
-	// MinInSyncReplicas reads the min.insync.replicas in effect of topics.
+	// MinInSyncReplicas returns the effective min.insync.replicas of each topic.
 	MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error)
 }
 
@@ -196,7 +204,7 @@ func (c *Command) say(format string, args ...any) {
 	c.Console.say(format, args...)
 }
 
-// sayResult says how the command ends.
+// sayResult prints the final message of the command, and also records it for the result line of -o jsonl.
 func (c *Command) sayResult(format string, args ...any) {
 	c.Console.Stream.noteMessage(fmt.Sprintf(format, args...))
 	c.say(format, args...)

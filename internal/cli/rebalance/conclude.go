@@ -12,15 +12,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// conclude asks Kafka for the goal of a proposal that has no step left, and says the result. For a removal
-// that another plan can bring on, it returns that plan instead.
+// conclude is called when a proposal has no steps left to execute. It checks with Kafka whether the goal is met, such as "broker
+// 3 is empty", and has three possible results:
+//
+//   - If the cluster has changed so much that the plan had to be stopped early, it returns errOutOfDate.
+//   - If replicas remain on the brokers or disks that are being emptied, and a further plan can move them, it returns that plan.
+//   - Otherwise it prints the outcome, and returns no plan. The error is nil only if the goal is met.
 func (c *Command) conclude(ctx context.Context, p *proposal.Proposal) (*proposal.Proposal, error) {
 	result := c.verify(ctx, p)
 	if result.State == moves.Replanning && result.Progress.OutOfDate {
 		if result.Progress.State != executor.Done {
 			return nil, errOutOfDate
 		}
-		// Nothing had to be stopped, so the goal may be met without another plan.
+		// The plan became outdated, but it still ran to its end. The goal may therefore be met without a new plan, so check it
+		// now.
 		result.Verdict = c.verify(ctx, p).Verdict
 	}
 	v := result.Verdict
@@ -42,7 +47,8 @@ func (c *Command) conclude(ctx context.Context, p *proposal.Proposal) (*proposal
 			c.warn(p.Warnings())
 			return p, nil
 		}
-		// The first answer may have come from a broker that was behind.
+		// The new plan finds nothing to move, so check the goal again: the first check may have asked a broker with stale
+		// metadata.
 		if v = c.verify(ctx, p).Verdict; v.Answer != goal.Met && complete(p) != nil {
 			return nil, errors.Join(p.Write(c.Console.Err, rate(c.Options)), c.report(v, p))
 		}
@@ -50,19 +56,24 @@ func (c *Command) conclude(ctx context.Context, p *proposal.Proposal) (*proposal
 	return nil, c.report(v, p)
 }
 
-// plansAgain reports whether another plan may follow. None follows a given one: nobody has reviewed it.
+// plansAgain reports whether the command may follow p with a further plan for the remaining replicas. It never does after a plan
+// from --execute, because nobody would have reviewed the further plan.
 func (c *Command) plansAgain(p *proposal.Proposal) bool {
 	return c.given == nil && empties(p.Operation) && len(p.Steps) > 0
 }
 
+// empties reports whether an operation must leave no replicas in certain places: on the removed brokers, on the removed disks or,
+// for the topics that it moves, on any broker other than the chosen ones.
 func empties(op placement.Operation) bool {
 	return op.Mode == placement.RemoveBrokers || op.Mode == placement.RemoveDisks || op.Mode == placement.MoveTopics
 }
 
-// verify ends a plan. It waits for a verdict that is final, or until the user stops the command.
+// verify checks the goal of a plan repeatedly, until the result is final or the user stops the command. It then tells c.run that
+// the plan has ended.
 func (c *Command) verify(ctx context.Context, p *proposal.Proposal) moves.Result {
 	defer c.run.EndPlan()
-	// The user confirms each new plan, so its goal replaces that of the plan before it.
+	// After an outdated plan, c.run would still demand the unfinished steps of that plan. But the user has confirmed the new
+	// plan, so check ignores the goal that c.run passes to it, and uses the goal of p.
 	g := c.goalOf(p)
 	check := func(ctx context.Context, _ goal.Goal) goal.Verdict { return goal.Check(ctx, c.Kafka, g) }
 	for {
@@ -73,10 +84,11 @@ func (c *Command) verify(ctx context.Context, p *proposal.Proposal) moves.Result
 	}
 }
 
-// report is the only source of a success.
+// report prints the outcome of the goal check. It returns nil if the goal is met, and ErrIncomplete otherwise. No other function
+// declares a rebalance successful.
 func (c *Command) report(v goal.Verdict, p *proposal.Proposal) error {
 	c.warn(v.Warnings)
-	if len(p.Steps) > 0 { // otherwise the warnings of the plan are still in view
+	if len(p.Steps) > 0 { // without steps, the same warning was printed just before, with the plan
 		c.warnOfMetadataLogs(c.Abandon, p.Operation)
 	}
 	if c.unmarked != nil {
@@ -119,8 +131,8 @@ func (c *Command) saySuccess(p *proposal.Proposal) {
 	}
 }
 
-// nameObstacles says beforehand what keeps a removal or a demotion from its goal whatever is moved, and returns
-// ErrIncomplete if there is something.
+// nameObstacles warns, before anything moves, of problems that will keep a removal or a demotion from reaching its goal no matter
+// which replicas are moved. It returns ErrIncomplete if there are any.
 func (c *Command) nameObstacles(ctx context.Context, p *proposal.Proposal) error {
 	if !empties(p.Operation) && p.Operation.Mode != placement.DemoteBrokers {
 		return nil

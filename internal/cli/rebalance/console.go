@@ -19,14 +19,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Console is the terminal, or other input and output, of the command.
+// Console holds the input and output streams of the command, which may or may not be a terminal.
 type Console struct {
 	In       io.Reader
 	Out, Err io.Writer
-	// Answers reports whether questions can be answered.
+	// Answers is true if In is a terminal, so that the user can be asked for confirmation.
 	Answers bool
-	// Columns returns the width of Err if it is a terminal, which can show a progress bar; nil if
-	// it is not.
+	// Columns returns the width of the terminal behind Err. It is nil if Err is not a terminal, and no progress bar is shown
+	// then.
 	Columns func() int
 	// Stream writes to Out if the format is FormatJSONL, and is nil otherwise.
 	Stream *Stream
@@ -40,10 +40,13 @@ func (c Console) say(format string, args ...any) {
 	fmt.Fprint(c.Err, proposal.Wrap(fmt.Sprintf(format, args...), width))
 }
 
-// confirm asks, and then reads the cluster again: the answer may have taken hours. Without a question
-// it still checks for other movers: once both have begun, both may give way.
+// confirm asks the user to confirm plan p. before is the snapshot that p was made from. The answer may take hours, so confirm
+// then reads the cluster again, and returns errOutOfDate if someone else has moved replicas meanwhile.
+//
+// With --yes it asks nothing, but still checks that no other tool is moving replicas. This is the last chance to refuse cleanly:
+// once two rebalances have both started, each may notice the other and stop.
 func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
-	// The command restores all rates, also those of added brokers.
+	// Remember the current throttles of all brokers, including newly added ones, so that they are all restored afterward.
 	if p.Throttles = before.Throttles; c.Options.Yes {
 		return c.refuseOtherMoves(ctx, nil)
 	}
@@ -88,7 +91,7 @@ func (c *Command) ask(ctx context.Context, p *proposal.Proposal) error {
 	fmt.Fprintf(c.Console.Err, "\n%s now? [y/N] ", what)
 	answer := make(chan string, 1)
 	go func() {
-		// No answer means no.
+		// A read error, such as the end of the input, counts as the answer "no".
 		line, _ := bufio.NewReader(c.Console.In).ReadString('\n')
 		answer <- line
 	}()
@@ -107,13 +110,13 @@ func (c *Command) ask(ctx context.Context, p *proposal.Proposal) error {
 }
 
 const (
-	// lineEvery is how often a line is written without a terminal.
+	// lineEvery is how often a line of progress is printed if there is no terminal for a progress bar.
 	lineEvery = 30 * time.Second
-	// repeatEvery is how often a reason to wait is repeated.
+	// repeatEvery is how often the same "Waiting: ..." message is printed again.
 	repeatEvery = 10 * time.Minute
 )
 
-// progressView shows the progress of a run: as a bar on a terminal, else as occasional lines.
+// progressView shows the progress of the moves: as a bar on a terminal, and otherwise as occasional lines.
 type progressView struct {
 	console Console
 	clock   clock.PassiveClock
@@ -142,7 +145,7 @@ func (v *progressView) show(p executor.Progress) {
 		}
 	}
 	if v.bar != nil {
-		// If nothing is copied, the partitions are counted.
+		// If the plan copies no data, the bar counts partitions instead of bytes.
 		total, done := p.Bytes, p.Copied
 		if total == 0 {
 			total, done = int64(max(1, p.Partitions)), int64(p.Finished+p.Skipped)
@@ -161,10 +164,12 @@ func (v *progressView) show(p executor.Progress) {
 	}
 }
 
-// leastBar is the space for the bar itself: if it does not fit, every update adds a line.
+// leastBar is the number of columns that are reserved for the progress bar, next to its text. If the two did not fit into one
+// line, every update would wrap and add a line.
 const leastBar = 16
 
-// summary returns what fits into a width, the remaining time with priority.
+// summary returns the text for the progress: finished partitions, copy rate and remaining time. If the text is wider than width,
+// parts are dropped from the front, so that the remaining time is kept.
 func summary(p executor.Progress, width int) string {
 	parts := []string{fmt.Sprintf("%d/%d partitions", p.Finished+p.Skipped, p.Partitions)}
 	if p.Rate > 0 {
@@ -179,7 +184,7 @@ func summary(p executor.Progress, width int) string {
 	return strings.Join(parts, ", ")
 }
 
-// say writes a line of its own.
+// say prints a message on a line of its own, after clearing the progress bar.
 func (v *progressView) say(format string, args ...any) {
 	if v.bar != nil {
 		_ = v.bar.Clear()
@@ -194,7 +199,8 @@ func (v *progressView) finish() {
 	}
 }
 
-// end reports how a run ended. That all steps are done is no success yet: see conclude.
+// end prints how the execution of a plan has ended, and sets r.resumable if the same command can continue the plan. A nil error
+// does not mean success yet: Command.conclude still has to check the goal with Kafka.
 func (r *execution) end(result moves.Result) error {
 	p := result.Progress
 	r.view.finish()
@@ -225,13 +231,14 @@ func (r *execution) end(result moves.Result) error {
 		r.say("The moves have ended: %s", done)
 		return nil
 	case r.gaveUpOffline:
-		// The plan is not kept: it would be in the way of the commands that the incident needs next.
+		// Only offline partitions are left. The plan file is not kept, because it would block the other rebalance commands
+		// that the user may need to repair the outage.
 		r.say("Stopped: %s", done)
 		return errOnlyOffline
 	case result.State == moves.Moved && r.given != nil:
 		r.sayResult("Stopped, because too much of %s no longer applies: %s", r.Options.Execute, done)
 		return ErrIncomplete
-	case result.State == moves.Moved: // it was out of date
+	case result.State == moves.Moved: // the plan became outdated, and the caller makes a new one
 		r.say("Stopped: %s", done)
 		return nil
 	case r.file == "":
@@ -250,7 +257,8 @@ func summaryOfEnd(p executor.Progress) string {
 		text += ", and the throttles are as they were before"
 	}
 	if p.Copied > 0 {
-		// file.delete.delay.ms: an earlier plan would count the space as used.
+		// Kafka deletes old replicas only after file.delete.delay.ms. A new plan made before then would count their space as
+		// used.
 		text += ". Kafka frees the space of old copies after a minute"
 	}
 	return text + "."
@@ -263,7 +271,7 @@ func (c *Command) warn(warnings []string) {
 	}
 }
 
-// leftBehind reports what remains after an immediate exit.
+// leftBehind tells the user what may remain in Kafka when the command exits without cleaning up, as after a second Ctrl-C.
 func (r *execution) leftBehind() error {
 	r.view.finish()
 	if r.file == "" {

@@ -14,7 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// marked are the brokers whose marks an operation sets or removes.
+// marked returns the brokers whose demotion mark an operation changes, and whether it sets the mark or removes it. A demotion
+// mark is a cluster-wide Kafka config which tells later plans to give a broker no leaders. --demote-brokers sets the mark, and
+// --promote-brokers removes it.
 func marked(op placement.Operation) (brokers []int32, demoted bool) {
 	if !op.Mode.OnlyReorders() {
 		return nil, false
@@ -22,12 +24,14 @@ func marked(op placement.Operation) (brokers []int32, demoted bool) {
 	return brokerids.Union(op.Brokers), op.Mode == placement.DemoteBrokers
 }
 
-// changesMarks reports whether an operation writes to Kafka even without steps.
+// changesMarks reports whether an operation would set or remove a demotion mark. It then changes Kafka, and needs confirmation,
+// even if its plan has no steps.
 func changesMarks(s *proposal.Snapshot, op placement.Operation) bool {
 	brokers, demoted := marked(op)
 	return slices.ContainsFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return slices.Contains(brokers, b.ID) && b.Demoted != demoted })
 }
 
+// checkDemotion refuses a demotion that would leave no running broker that may lead partitions.
 func checkDemotion(s *proposal.Snapshot, op placement.Operation) error {
 	mayLead := func(b proposal.BrokerSnapshot) bool {
 		return !b.Fenced && !b.Demoted && !slices.Contains(op.Brokers, b.ID) && !op.Scope.ExcludesBroker(b.ID)
@@ -38,8 +42,9 @@ func checkDemotion(s *proposal.Snapshot, op placement.Operation) error {
 	return nil
 }
 
-// mark records a demotion or its end in Kafka. That comes before the steps, so that no other plan takes them
-// back. It returns when all brokers that answer show it: the next plan asks them.
+// mark sets or removes the demotion marks of an operation in Kafka. It runs before any leader is changed, so that no other plan
+// undoes the changes. It waits until all responding brokers report the new marks, because the next plan reads the marks from
+// them.
 func (c *Command) mark(ctx context.Context, op placement.Operation) error {
 	brokers, demoted := marked(op)
 	if len(brokers) == 0 || c.Options.Stop || c.marksShow(ctx, brokers, demoted) {
@@ -61,10 +66,12 @@ func (c *Command) mark(ctx context.Context, op placement.Operation) error {
 	return nil
 }
 
+// marksShow reports whether the demotion marks of the given brokers have the desired state on all responding brokers. It returns
+// false if no broker responds.
 func (c *Command) marksShow(ctx context.Context, brokers []int32, demoted bool) bool {
-	registration, _ := c.Kafka.DescribeCluster(ctx) // without it no broker answers
+	registration, _ := c.Kafka.DescribeCluster(ctx) // after an error, no broker is asked, and the result is false
 	asked := slices.DeleteFunc(slices.Clone(registration.Brokers), func(b observed.Broker) bool {
-		return b.Fenced || demoted && slices.Contains(brokers, b.ID) // it may be demoted for being slow
+		return b.Fenced || demoted && slices.Contains(brokers, b.ID) // skip a demoted broker, which may be slow
 	})
 	answered := false
 	for _, answer := range observed.AskEach(asked, func(b observed.Broker) observed.Value[observed.Config] {
@@ -79,7 +86,8 @@ func (c *Command) marksShow(ctx context.Context, brokers []int32, demoted bool) 
 	return answered
 }
 
-// onlyChangesLeaders reports whether the command copies nothing. It then runs beside other moves, and ignores throttles.
+// onlyChangesLeaders reports whether the command only changes leaders, and copies no data. Such a command may run while other
+// reassignments are in flight, and ignores throttles.
 func (c *Command) onlyChangesLeaders() bool {
 	if c.given != nil {
 		return c.given.Reviewed != nil && c.given.Reviewed.OnlyChangesLeaders()

@@ -36,7 +36,7 @@ func (w *world) prints(texts ...string) {
 	}
 }
 
-func TestADemotionLastsUntilThePromotion(t *testing.T) {
+func TestBrokerStaysDemotedUntilItIsPromoted(t *testing.T) {
 	w := newWorld(t)
 	w.ends(inMode(placement.DemoteBrokers, 1), nil, "lead no partition")
 	writes := w.kafka.Writes()
@@ -97,7 +97,7 @@ func (w *world) refuse(call string) {
 	})
 }
 
-func TestABrokerThatIsDownIsDemotedButNotPromoted(t *testing.T) {
+func TestBrokerThatIsDownCanBeDemotedButNotPromoted(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Kill(1)
 	w.kafka.Step(time.Minute)
@@ -106,7 +106,7 @@ func TestABrokerThatIsDownIsDemotedButNotPromoted(t *testing.T) {
 	w.leads(1, 0)
 }
 
-func TestPreferredLeadersAreElectedIfTheGoalRequiresIt(t *testing.T) {
+func TestLeaderBalancingPromotionAndDemotionElectThePreferredLeader(t *testing.T) {
 	for _, opts := range []rebalance.Options{inMode(placement.Leaders), inMode(placement.PromoteBrokers, 1), inMode(placement.DemoteBrokers, 2)} {
 		w := newWorld(t)
 		w.kafka.Kill(1)
@@ -155,7 +155,7 @@ func TestBrokerThatIsDemotedAfterPlanningGetsNoLeaders(t *testing.T) {
 	w.leads(3, 0)
 }
 
-func TestAReviewedPlanDoesNotStartAfterItsLeaderWasDemoted(t *testing.T) {
+func TestReviewedPlanIsRefusedIfABrokerThatItGivesLeadersWasDemotedSince(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(inMode(placement.AddBrokers, 3), rebalance.FormatJSON)
 	w.ends(inMode(placement.DemoteBrokers, 3), nil)

@@ -1,3 +1,3 @@
-// Package rebalance implements `sluice rebalance`: it shows a plan, asks for confirmation, moves replicas and shows
-// the progress. The state that has to outlast the process is in the plan's file.
+// Package rebalance implements `sluice rebalance`: it shows a plan, asks for confirmation, moves replicas and shows the progress.
+// While it runs, it keeps the plan in a local file, from which an interrupted rebalance can be continued.
 package rebalance

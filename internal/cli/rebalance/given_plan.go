@@ -13,7 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// readGiven reads the file of --execute; nil without one. It is only ever read.
+// readGiven reads the "given" plan, which is the plan in the file that the user passes with --execute. It returns nil if that
+// flag is not set. The command never writes to this file.
 func readGiven(opts Options, console Console) (*proposal.Given, error) {
 	if opts.Execute == "" {
 		return nil, nil
@@ -26,13 +27,14 @@ func readGiven(opts Options, console Console) (*proposal.Given, error) {
 	return given, nil
 }
 
-// readFile opens a file for one of the readers of the package proposal, which check it and bound its size.
+// readFile opens a file and parses it with read, which is one of the Read functions of the package proposal. Those functions
+// validate the content and limit its size.
 func readFile[T any](path string, read func(io.Reader) (T, error)) (content T, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return content, err
 	}
-	defer func() { _ = file.Close() }() // opened for reading
+	defer func() { _ = file.Close() }() // the file was only read, so a failed Close loses nothing
 	return read(file)
 }
 
@@ -42,7 +44,9 @@ func sameFile(a, b string) bool {
 	return errA == nil && errB == nil && os.SameFile(first, second)
 }
 
-// propose returns what is left of the given plan, or else makes one.
+// propose returns the proposal to execute. With a given plan, that consists of the plan's steps that are not done yet. Otherwise
+// propose makes a new plan for the operation in opts. In both cases, it plans as if the reassignments that the command replaces
+// were already canceled.
 func propose(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSync map[string]int) (p *proposal.Proposal, err error) {
 	if given == nil {
 		if err := checkBrokers(s, opts.Operation); err != nil {
@@ -68,7 +72,7 @@ func propose(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSyn
 	return p, nil
 }
 
-// operation is what the command pursues.
+// operation returns what the command is to achieve: the operation of the given plan, or else the one that the flags select.
 func (c *Command) operation() placement.Operation {
 	if c.given != nil {
 		return c.given.Operation()
@@ -76,8 +80,9 @@ func (c *Command) operation() placement.Operation {
 	return c.Options.Operation
 }
 
+// propose reads the min.insync.replicas that planning needs from Kafka, and then makes the proposal and checks it.
 func (c *Command) propose(ctx context.Context, s *proposal.Snapshot) (*proposal.Proposal, error) {
-	// These topics may lose replicas.
+	// Collect the topics that may lose replicas, either through the given plan or through a canceled reassignment.
 	var topics []string
 	if c.given != nil {
 		topics = c.given.Shrinks(s)
@@ -99,15 +104,16 @@ func (c *Command) propose(ctx context.Context, s *proposal.Snapshot) (*proposal.
 	return p, err
 }
 
-// commandGoal is the goal of a proposal. People also empty a broker to repair the replicas of its failed log directory,
-// so that directory must not keep the command from succeeding.
+// commandGoal returns the goal to check after a proposal has run. It lets a removed broker count as empty even if one of its log
+// directories is offline, because users also empty a broker in order to repair the replicas of a failed log directory.
 func commandGoal(p *proposal.Proposal) goal.Goal {
 	g := goal.Of(p)
 	g.AllowsOfflineDirs = true
 	return g
 }
 
-// goalOf a given plan is all of its file, also what was done before this proposal.
+// goalOf returns the goal of a proposal. For a given plan, the goal covers all steps in its file, including those that were
+// already done when the proposal was made.
 func (c *Command) goalOf(p *proposal.Proposal) goal.Goal {
 	g := commandGoal(p)
 	if c.given != nil {

@@ -223,7 +223,7 @@ func TestReviewedPlanDoesNotMovePartitionsThatWereCreatedLater(t *testing.T) {
 	w.writesNothing(func() { w.ends(given, rebalance.ErrIncomplete, "new-0") })
 }
 
-func TestReviewedReliefPlanIsIncompleteIfADiskHasFilledSince(t *testing.T) {
+func TestReviewedPlanToRelieveDisksIsIncompleteIfADiskHasFilledSince(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(rebalance.Options{Operation: placement.Operation{Mode: placement.Relieve}}, rebalance.FormatJSON)
 	w.kafka.Fill(0, w.onlyDir(0), 900*gb)

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestStoppedBrokerOfKafka3IsRemoved(t *testing.T) {
+func TestRemovalMovesAllReplicasOffAStoppedBrokerOnKafka3(t *testing.T) {
 	for name, release := range simulated.Kafka3 {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

@@ -12,8 +12,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// leftovers are the throttles of a rebalance that died. A rate for moves between log directories comes without
-// entries that would tell it from a standing one: it only counts for the brokers of --remove-disks.
+// leftovers returns the throttles that an earlier rebalance has left behind, for example because it was killed.
+//
+// A leftover replication throttle can be recognized by the throttled replicas in the topic configs. The throttle for moves
+// between log directories has no such list, and so looks like a throttle that an administrator has set on purpose. It therefore
+// counts as a leftover only on the brokers that --remove-disks names.
 func (c *Command) leftovers(s *proposal.Snapshot) executor.Leftovers {
 	left := executor.FindLeftovers(s)
 	for id := range c.Options.Operation.Disks {
@@ -26,13 +29,15 @@ func (c *Command) leftovers(s *proposal.Snapshot) executor.Leftovers {
 	return left
 }
 
+// nameLeftovers warns of leftover throttles, without removing them.
 func (c *Command) nameLeftovers(s *proposal.Snapshot) {
 	if left := c.leftovers(s); !left.None() {
 		c.warn([]string{fmt.Sprintf("an earlier rebalance seems to have left throttles behind: %s. They stay, unless you run this command with --stop in place of --yes or --dry-run", &left)})
 	}
 }
 
-// removeLeftovers is --stop without a plan. It succeeds once Kafka shows that they are gone.
+// removeLeftovers implements --stop if there is no saved plan to stop. It removes the leftover throttles, and succeeds once Kafka
+// no longer reports them.
 func (c *Command) removeLeftovers(ctx context.Context, file planFile) error {
 	s, err := c.observeAlone(ctx)
 	if err != nil {
@@ -66,7 +71,8 @@ func (c *Command) removeLeftovers(ctx context.Context, file planFile) error {
 	}
 }
 
-// describeRates names the options, so that a desired one can be set again.
+// describeRates formats a broker's throttle rates as name=value pairs, so that the user can restore a rate that was set on
+// purpose.
 func describeRates(r observed.ThrottleRates) (text string) {
 	for _, option := range []struct {
 		name string

@@ -4,5 +4,5 @@ package rebalance
 
 import "os"
 
-// lock does nothing where there is no flock.
+// lock does nothing on systems without flock, such as Windows. On Unix, it keeps two processes from executing the same plan file.
 func lock(*os.File) error { return nil }

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// warnOfMetadataLogs names the emptied log directories that keep KRaft's metadata log. No reassignment moves it, and
-// DescribeLogDirs does not list it, so such a directory seems to be empty.
+// warnOfMetadataLogs warns if a log directory that --remove-disks empties also holds the KRaft metadata log. No reassignment
+// moves that log, and DescribeLogDirs does not list it, so the directory seems to be empty although it is still in use.
 func (c *Command) warnOfMetadataLogs(ctx context.Context, op placement.Operation) {
 	for _, id := range slices.Sorted(maps.Keys(op.Disks)) {
 		config, err := c.Kafka.BrokerConfig(ctx, id)
@@ -26,10 +26,11 @@ func (c *Command) warnOfMetadataLogs(ctx context.Context, op placement.Operation
 	}
 }
 
-// metadataLogWarning is empty if the metadata log is elsewhere, or if there is none, as with ZooKeeper.
+// metadataLogWarning returns a warning if a broker's metadata log is in one of the emptied log directories. It returns an empty
+// string if the log is elsewhere, or if the broker has no metadata log because the cluster uses ZooKeeper.
 func metadataLogWarning(broker int32, config observed.Config, emptied []string) string {
 	roles := config["process.roles"].Value
-	// Kafka's default is the first log directory (KafkaConfig.metadataLogDir).
+	// If metadata.log.dir is not set, Kafka uses the first log directory (KafkaConfig.metadataLogDir).
 	first, _, _ := strings.Cut(cmp.Or(config["log.dirs"].Value, config["log.dir"].Value), ",")
 	dir := path.Clean(cmp.Or(config["metadata.log.dir"].Value, strings.TrimSpace(first)))
 	if roles == "" || !slices.Contains(emptied, dir) {

@@ -9,13 +9,14 @@ import (
 )
 
 const (
-	// firstRetry and lastRetry are the waits after errors.
+	// firstRetry is the pause after a first error. The pause doubles with each further error, up to lastRetry.
 	firstRetry = time.Second
 	lastRetry  = 30 * time.Second
 )
 
-// execute runs the executor until everything is done or, after stop is closed, until nothing is in flight.
-// errStopped means that steps are left. It reports whether the plan is still needed.
+// execute runs the executor until the plan has ended. When stop is closed, it cancels the reassignments in flight, and returns
+// errStopped if steps are left. file is the path of the saved plan, and fresh is false if the plan is being resumed. resumable
+// reports whether the saved plan must be kept, so that the same command can continue it.
 func (c *Command) execute(stop <-chan struct{}, file string, p *proposal.Proposal, fresh bool) (resumable bool, err error) {
 	r := &execution{
 		Command: c, file: file, engine: moves.Engine{Turn: executor.New(c.Kafka, p, c.Clock).Turn},
@@ -48,33 +49,35 @@ func (c *Command) execute(stop <-chan struct{}, file string, p *proposal.Proposa
 	}
 }
 
-// execution is that of one plan.
+// execution holds the state of one plan while it is being executed.
 type execution struct {
 	*Command
 	file     string
 	engine   moves.Engine
 	settings executor.Settings
 	view     *progressView
-	// saidOutOfDate reports that the user knows why the plan is being stopped.
+	// saidOutOfDate is true once the user was told that the plan is being stopped because it is outdated.
 	saidOutOfDate bool
-	// yieldsUntil is how long another mover makes it stop: the two began at the same time, and neither found
-	// the other. yielded reports that this has happened.
+	// yieldsUntil is the end of a short period after the start, in which this execution stops if it sees reassignments of another
+	// tool. That covers two rebalances that start at the same time, so that neither saw the other beforehand. yielded is true if
+	// the execution has stopped for this reason.
 	yieldsUntil time.Time
 	yielded     bool
-	// knownMoves counts the reassignments to removed brokers that could not be canceled. They are no sign of another
-	// mover.
+	// knownMoves counts the reassignments that were already in flight at the start, add replicas to the brokers being removed,
+	// and could not be canceled. They are expected, and do not mean that another tool has just started.
 	knownMoves int
-	// onlyOfflineSince is zero unless all steps that are left wait for a leader. gaveUpOffline reports that the plan
-	// is being ended for that reason.
+	// onlyOfflineSince is the time since which all remaining steps have been waiting for offline partitions to get a leader, or
+	// zero if that is not the case. gaveUpOffline is true if the plan is being stopped because that wait took too long.
 	onlyOfflineSince time.Time
 	gaveUpOffline    bool
-	// resumable reports that it has ended with steps or throttles left for the same command.
+	// resumable is true if the execution has ended with steps or throttles left, which running the same command again handles.
 	resumable bool
-	// retry is the next wait after an error.
+	// retry is the pause to make after the next error.
 	retry time.Duration
 }
 
-// turn returns how long to wait for the next one, or how the execution ended.
+// turn runs one iteration of the executor, which observes Kafka and makes the next changes, and shows the progress. It returns
+// how long to wait before the next iteration or, if the execution has ended, its result.
 func (r *execution) turn() (wait time.Duration, ended bool, err error) {
 	result := r.run.Move(r.Abandon, r.engine, r.settings)
 	switch {

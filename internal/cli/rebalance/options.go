@@ -12,17 +12,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Options of a rebalance.
+// Options are the flags of `sluice rebalance`.
 type Options struct {
 	Operation placement.Operation
-	// ReplicationFactor is what the mode ChangeReplicas gives to the topics of the Operation's scope.
+	// ReplicationFactor is the value of --replication-factor: the new replication factor for the topics that Operation selects.
 	ReplicationFactor int16
-	// Execute is the file of a plan that runs as it is; of the Operation only the DiskLimit counts then.
+	// Execute is the path of a plan to run unchanged. If it is set, all fields of Operation except DiskLimit are ignored.
 	Execute string
-	// Traffic is measured before the plan, for the Window; traffic.DefaultWindow if that is zero.
+	// Traffic makes the command measure partition throughput before it plans. Window is how long it measures, and zero selects
+	// traffic.DefaultWindow.
 	Traffic bool
 	Window  time.Duration
-	// Throttle in bytes a second for each broker; zero adapts it.
+	// Throttle is the replication throttle for each broker, in bytes per second. If it is zero, the executor adapts the throttle
+	// to what the cluster can spare.
 	Throttle int64
 	// DryRun shows the plan, and moves nothing.
 	DryRun bool
@@ -37,11 +39,12 @@ type Options struct {
 	PlanFile string
 	// Snapshot is the file to write the observed state of the cluster to; none if empty.
 	Snapshot string
-	// Invocation is the command with the flags that connect to the cluster. Printed commands begin with it.
+	// Invocation is the command line up to and including the connection flags, such as "sluice rebalance --bootstrap-server
+	// kafka:9092". The commands that are suggested to the user begin with it.
 	Invocation []string
 }
 
-// ParseRate reads the value of --throttle; zero if it is empty.
+// ParseRate parses the value of --throttle into bytes per second. It returns zero for an empty value.
 func ParseRate(text string) (int64, error) {
 	if text == "" {
 		return 0, nil
@@ -53,27 +56,28 @@ func ParseRate(text string) (int64, error) {
 	return rate, nil
 }
 
-// rate is how fast a broker is expected to copy.
+// rate returns the bytes per second at which a broker is expected to copy. It is used to estimate the duration of a plan.
 func rate(opts Options) int64 { return cmp.Or(opts.Throttle, executor.MaxRate) }
 
 // Formats of a plan.
 const (
 	FormatTable = "table"
 	FormatJSON  = "json"
-	// FormatJSONL is a line for each plan, for the progress and for the result.
+	// FormatJSONL prints one JSON object per line: one for each plan, one for each progress update, and one for the result.
 	FormatJSONL = "jsonl"
-	// FormatKafka is that of kafka-reassign-partitions.
+	// FormatKafka is the JSON format that kafka-reassign-partitions.sh reads.
 	FormatKafka = "kafka"
 )
 
-// Formats are all of them.
+// Formats are the values of --output.
 var Formats = []string{FormatTable, FormatJSON, FormatJSONL, FormatKafka}
 
-// show prints a plan. Beside a stream or Kafka's format, people get the table on the standard error.
+// show prints a plan in the chosen format. With FormatJSONL and FormatKafka, the standard output is meant for a program, so show
+// also prints the table for the user on the standard error.
 func show(p *proposal.Proposal, opts Options, console Console) error {
 	switch opts.Output {
 	case FormatJSONL:
-		_ = p.Write(console.Err, rate(opts)) // like every message
+		_ = p.Write(console.Err, rate(opts)) // write errors on the standard error are ignored
 		return console.Stream.plan(p, false)
 	case FormatKafka:
 		_ = p.Write(console.Err, rate(opts))
@@ -84,6 +88,7 @@ func show(p *proposal.Proposal, opts Options, console Console) error {
 	return p.Write(console.Out, rate(opts))
 }
 
+// export prints a plan in FormatKafka, and tells the user which parts of the plan that format cannot express.
 func export(p *proposal.Proposal, console Console) error {
 	if slices.ContainsFunc(p.Steps, func(s proposal.Step) bool { return s.Elects() }) {
 		console.say("Kafka's format has no elections: if another tool runs this plan, elect the preferred leaders afterwards.")

@@ -15,12 +15,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// betweenMoves is how long a run that is alive can have nothing in flight: it checks at least every ten
-// seconds for copies that have ended.
+// betweenMoves is the longest time for which a running rebalance can have no reassignment in flight. Its executor checks for
+// finished reassignments at least every ten seconds, and only then starts the next ones.
 const betweenMoves = 12 * time.Second
 
-// observeAlone observes the cluster for a plan that is executed next, and refuses if somebody else is moving
-// replicas. Throttles of copies that have ended are of a mover that has died, or is between two moves.
+// observeAlone takes a snapshot of the cluster for a plan that is about to be executed, and returns an error if another tool is
+// moving replicas. Dry runs and pure leader changes skip that check.
+//
+// Throttles for reassignments that have already finished are ambiguous: the rebalance that set them may have been killed, or may
+// be about to start its next reassignments. If there are such throttles, observeAlone waits for betweenMoves, and looks again.
 func (c *Command) observeAlone(ctx context.Context) (*proposal.Snapshot, error) {
 	s, err := c.observe(ctx)
 	if err != nil || c.Options.DryRun || c.onlyChangesLeaders() {
@@ -46,11 +49,13 @@ func (c *Command) observeAlone(ctx context.Context) (*proposal.Snapshot, error) 
 	return s, c.refuseOtherMoves(ctx, nil)
 }
 
-// copies reports whether a reassignment is in flight that can get on. One without a leader cannot, and must
-// not keep the other partitions from being repaired.
+// copies reports whether a partition has a reassignment in flight that can make progress. A partition without a leader cannot
+// make progress, and must not keep the command from repairing other partitions.
 func copies(p *proposal.PartitionSnapshot) bool { return p.Reassigning() && p.Leader >= 0 }
 
-// refuseOtherMoves returns an error if anything but these steps is in flight, between brokers or within one.
+// refuseOtherMoves returns an error if replicas are being moved, between brokers or between log directories, by anything other
+// than the steps in ours. It ignores reassignments of offline partitions, and those that add a replica to a broker that this
+// command removes.
 func (c *Command) refuseOtherMoves(ctx context.Context, ours []proposal.Step) error {
 	if c.onlyChangesLeaders() {
 		return nil
@@ -87,8 +92,9 @@ func (c *Command) refuseOtherMoves(ctx context.Context, ours []proposal.Step) er
 	return c.refuseFutureLogs(ctx, registration, steps)
 }
 
-// reassignmentsRefusal says what to do about the reassignments of others. Waiting does not help with those that add
-// a replica to a broker that is down.
+// reassignmentsRefusal returns the error that tells the user what to do about the reassignments of other tools. The usual advice
+// is to wait. A reassignment that adds a replica to a broker that is down cannot finish, so the error then suggests removing that
+// broker. resumes is true if this command is continuing an interrupted rebalance.
 func (c *Command) reassignmentsRefusal(others []*observed.Partition, registration observed.Registration, resumes bool) error {
 	var stuck []string
 	var down []int32
@@ -108,7 +114,8 @@ func (c *Command) reassignmentsRefusal(others []*observed.Partition, registratio
 	}
 	removed := down
 	if op := c.operation(); op.Mode == placement.RemoveBrokers {
-		// Reassignments to its brokers would be in the way of a command without them.
+		// The suggested command also removes the brokers that this command was to remove. Otherwise, reassignments to those
+		// brokers would block the suggested command.
 		removed = brokerids.Union(down, op.Brokers)
 	}
 	first := ""
@@ -123,12 +130,14 @@ func (c *Command) reassignmentsRefusal(others []*observed.Partition, registratio
 		words.Command(slices.Concat(c.Options.Invocation, []string{"--remove-brokers", words.Join(removed, ",")})...))
 }
 
+// refuseFutureLogs returns an error if a replica is being moved between two log directories of a broker, unless one of the steps
+// in ours asks for that move. Kafka calls the new copy a future log.
 func (c *Command) refuseFutureLogs(ctx context.Context, registration observed.Registration, ours map[observed.TopicPartition]*proposal.Step) error {
 	for _, b := range registration.Brokers {
 		if b.Fenced {
 			continue
 		}
-		dirs, _ := c.Kafka.Replicas(ctx, b.ID) // one that does not answer gets no replicas
+		dirs, _ := c.Kafka.Replicas(ctx, b.ID) // errors are ignored: plans put no replicas on an unresponsive broker
 		for i := range dirs {
 			for _, log := range dirs[i].Held {
 				if s := ours[log.TopicPartition]; log.Future && (s == nil || s.LogDirs[b.ID] != dirs[i].Path) {
@@ -145,7 +154,7 @@ func othersMove(evidence string) error {
 		"wait until that is done; if a `sluice rebalance` was interrupted elsewhere, give the file of its plan with --plan", evidence)
 }
 
-// moved reports whether a partition has other replicas than before.
+// moved reports whether the replica list of any partition differs between two snapshots.
 func moved(before, now *proposal.Snapshot) bool {
 	type partition struct {
 		topicID string
@@ -161,7 +170,7 @@ func moved(before, now *proposal.Snapshot) bool {
 	})
 }
 
-// pause reports whether the time has passed before the user stopped the command.
+// pause waits for d. It returns false if ctx is canceled first, which means that the user has stopped the command.
 func (c *Command) pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-c.Clock.After(d):

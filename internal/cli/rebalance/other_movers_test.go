@@ -62,7 +62,7 @@ func TestRunPlansAgainIfAnotherToolMovesReplicasDuringConfirmation(t *testing.T)
 	w.atRest()
 }
 
-func TestNextRoundIsRefusedIfAnotherToolHasStartedAReassignment(t *testing.T) {
+func TestFollowUpPlanIsRefusedIfAnotherToolHasStartedAReassignment(t *testing.T) {
 	w := withOtherTopic(t)
 	began := w.Now()
 	w.duringEveryWait = func() {

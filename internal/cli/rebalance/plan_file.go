@@ -15,19 +15,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// planFile stores a plan during the rebalance: it is written before the first change in Kafka, and deleted
-// after the last. The zero value stores nothing.
+// planFile is the local file that stores a plan while the rebalance runs, so that an interrupted rebalance can be continued. It
+// is written before the first change in Kafka, and deleted after the last change. The zero value stores nothing.
 type planFile struct {
 	path string
+	// held is the open, locked file. It is nil until hold is called.
 	held *os.File
 }
 
-// newPlanFile returns the file at a path, or by default one in the current directory.
+// newPlanFile returns the plan file at path. If path is empty, the file is in the current directory, and is named after the
+// cluster.
 func newPlanFile(path, clusterID string) planFile {
 	return planFile{path: cmp.Or(path, "sluice-rebalance-"+fileNamePart(clusterID)+".plan")}
 }
 
-// fileNamePart keeps the ID of a cluster, which a broker reports, from leading into another folder.
+// fileNamePart makes a cluster ID safe for use in a file name. The ID comes from a broker, and a slash in it would otherwise put
+// the file into another folder.
 func fileNamePart(clusterID string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '/' || r == '\\' || !unicode.IsPrint(r) {
@@ -37,7 +40,7 @@ func fileNamePart(clusterID string) string {
 	}, clusterID)
 }
 
-// read returns nil if there is no plan.
+// read returns the stored plan, or nil if the file is missing or empty. A plan for another cluster is an error.
 func (f *planFile) read(clusterID string) (*proposal.Proposal, error) {
 	data, err := readFile(f.path, proposal.ReadEncoded)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 {
@@ -79,7 +82,7 @@ func (f *planFile) hold(p *proposal.Proposal) error {
 	if err := lock(f.held); err != nil {
 		return errors.Join(fmt.Errorf("another `sluice rebalance` is using %s: %w", words.Printable(f.path), err), f.held.Close())
 	}
-	if _, err = f.held.WriteAt(data, 0); err == nil { // else a full disk leaves an empty file
+	if _, err = f.held.WriteAt(data, 0); err == nil { // truncating first would lose the old plan if the disk is full
 		err = errors.Join(f.held.Truncate(int64(len(data))), f.held.Sync())
 	}
 	if err != nil {
@@ -94,7 +97,7 @@ func (f *planFile) notSaved(err error) error {
 	return fmt.Errorf("%w; %s", words.FileError("cannot write the plan to ", f.path, err), chooseFolder)
 }
 
-// release unlocks the plan, and removes it if it has ended.
+// release unlocks the plan file. If ended is true, the rebalance is over, and release also deletes the file.
 func (f *planFile) release(ended bool) error {
 	if f.held == nil {
 		return nil
@@ -106,16 +109,19 @@ func (f *planFile) release(ended bool) error {
 	return errors.Join(err, f.held.Close())
 }
 
-// continues reports whether the command asks for the same as a saved plan.
+// continues reports whether the flags of this command ask for the same rebalance as a saved plan, so that the command may
+// continue that plan.
 func (c *Command) continues(saved *proposal.Proposal) bool {
 	if c.given != nil {
 		return c.given.Covers(saved)
 	}
-	// A balance by sizes is no answer to --traffic. The rest of a removal may have been planned without it.
+	// The --traffic flag must match too, because a plan that balances only sizes does not balance traffic. Operations that empty
+	// brokers or disks are exempt, because their follow-up plans may have been made without traffic data.
 	return c.Options.asksFor(saved.Operation) && (c.Options.Traffic == (saved.Traffic != nil) || empties(saved.Operation))
 }
 
-// resume continues a saved plan, if it is for the same operation or from the same file.
+// resume continues the saved plan of an interrupted rebalance or, with --stop, ends it. Without --stop, it returns an error
+// unless the command has the same operation, or the same --execute file, as the saved plan.
 func (c *Command) resume(ctx context.Context, file planFile, saved *proposal.Proposal) error {
 	if !c.Options.Stop && !c.continues(saved) {
 		title := proposal.Title(saved.Operation)
@@ -137,7 +143,7 @@ func (c *Command) resume(ctx context.Context, file planFile, saved *proposal.Pro
 		return fmt.Errorf("%w; --stop ends the interrupted rebalance", err)
 	}
 	c.say("%s the rebalance that was planned at %s: %s.", verb, saved.MadeAt.Format(time.RFC3339), proposal.Title(saved.Operation))
-	_ = c.Console.Stream.plan(saved, true) // a reader that is gone does not stop the rebalance
+	_ = c.Console.Stream.plan(saved, true) // a closed output pipe must not stop the rebalance
 	c.rollback.began = saved.MadeAt
 	return c.carryOut(ctx, file, saved, false)
 }

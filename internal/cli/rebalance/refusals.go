@@ -12,15 +12,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// checkBrokers refuses an operation on a broker that does not exist: otherwise a mistyped ID would seem to
-// succeed.
+// checkBrokers refuses an operation that names a broker that does not exist. Otherwise, removing a mistyped broker ID would seem
+// to succeed, because that broker has no replicas. It then also checks the selected topics and brokers, and a demotion.
 func checkBrokers(s *proposal.Snapshot, op placement.Operation) error {
 	var known []int32
 	for i := range s.Brokers {
 		known = append(known, s.Brokers[i].ID)
 	}
 	for _, id := range brokerids.Union(op.Brokers, slices.Collect(maps.Keys(op.Disks)), op.Scope.Brokers, op.Scope.ExcludedBrokers) {
-		// An unregistered broker may still have replicas.
+		// A broker that is not registered still counts as existing if a partition lists it as a replica.
 		holds := func(p proposal.PartitionSnapshot) bool { return slices.Contains(p.Replicas, id) }
 		if !slices.Contains(known, id) && !slices.ContainsFunc(s.Partitions, holds) {
 			if s.OnlyRunning {

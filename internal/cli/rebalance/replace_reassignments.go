@@ -12,8 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// replaced returns the reassignments in flight that the command replaces. A given plan only replaces those that it
-// lists.
+// replaced returns the reassignments in flight that the command will cancel and replace with its own steps. These are
+// reassignments that add a replica to a broker that is being removed. A plan from --execute (given) replaces only the
+// reassignments that its file lists, because the user has reviewed only those.
 func replaced(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSync map[string]int) []proposal.Step {
 	if given == nil {
 		return s.Replaceable(opts.Operation, minInSync)
@@ -21,12 +22,14 @@ func replaced(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSy
 	return slices.DeleteFunc(s.Replaceable(given.Operation(), minInSync), func(s proposal.Step) bool { return !given.Lists(s) })
 }
 
-// takesOver reports whether a reassignment adds a replica to a broker that the command removes. It then does not
-// keep the command from running, even if it cannot be canceled.
+// takesOver reports whether a reassignment, which adds replicas of topic to the brokers in adding, targets a broker that the
+// command removes. Unlike other reassignments in flight, such a reassignment does not keep the command from running, even if it
+// cannot be canceled.
 func (c *Command) takesOver(topic string, adding []int32) bool {
 	return !c.Options.Stop && proposal.AddsToRemovedBroker(c.operation(), topic, adding)
 }
 
+// countTakenOver counts the reassignments in a snapshot that are copying data, and for which takesOver is true.
 func (c *Command) countTakenOver(s *proposal.Snapshot) (n int) {
 	for i := range s.Partitions {
 		if p := &s.Partitions[i]; copies(p) && c.takesOver(p.Topic, p.Adding) {
@@ -36,9 +39,9 @@ func (c *Command) countTakenOver(s *proposal.Snapshot) (n int) {
 	return n
 }
 
-// cancelReplaced cancels the reassignments that a proposal replaces, and removes their throttles. The executor does
-// that as it stops a run of its own, so it deletes no replica that is needed. It returns errOutOfDate if the
-// cluster then is not as the proposal expects.
+// cancelReplaced cancels the reassignments that a proposal replaces, and removes their throttles. To do so, it hands them to an
+// executor as if they were its own steps, and tells the executor to stop. That reuses the executor's safety checks, so no replica
+// that is still needed is deleted. It returns errOutOfDate if the replicas afterward differ from what the proposal expects.
 func (c *Command) cancelReplaced(ctx context.Context, planned *proposal.Snapshot, p *proposal.Proposal) error {
 	engine := moves.Engine{Turn: executor.New(c.Kafka, executor.Adopt(c.latest, p), c.Clock).Turn}
 	run := moves.NewRun(moves.Command, c.Clock)
@@ -52,7 +55,7 @@ func (c *Command) cancelReplaced(ctx context.Context, planned *proposal.Snapshot
 			c.warn(result.Progress.Warnings)
 			break
 		}
-		// Like any stop, it goes on after the first Ctrl-C.
+		// Canceling is cleanup, so it continues after the first Ctrl-C. Only the second Ctrl-C, which cancels c.Abandon, ends it.
 		if !c.pause(c.Abandon, max(result.Again, firstRetry)) {
 			c.sayResult("Stopped at once: reassignments may still be in flight, and throttles may be set. Run the same command again.")
 			return errStopped
@@ -70,8 +73,8 @@ func (c *Command) cancelReplaced(ctx context.Context, planned *proposal.Snapshot
 	return nil
 }
 
-// awaitCancellations observes the cluster until it shows none of the reassignments, because the metadata of a broker
-// may be behind.
+// awaitCancellations waits until Kafka no longer reports any of the canceled reassignments, and returns the snapshot that shows
+// this. The wait is needed because the broker that answers may have stale metadata.
 func (c *Command) awaitCancellations(ctx context.Context, canceled []proposal.Step) (*proposal.Snapshot, error) {
 	for began := c.Clock.Now(); ctx.Err() == nil; c.pause(ctx, goal.RecheckInterval) {
 		now, err := c.observe(c.Abandon)

@@ -90,7 +90,7 @@ func TestRemovalReplacesReassignmentsThatTargetTheRemovedBrokers(t *testing.T) {
 	}
 }
 
-func TestRemovalReplacesAReassignmentWhoseAddedReplicaLeads(t *testing.T) {
+func TestBrokerRemovalCancelsAReassignmentEvenIfItsAddedReplicaIsTheLeader(t *testing.T) {
 	w := newWorld(t)
 	w.crawl([]int32{0, 1}, []int32{3, 2}, "0:2")
 	if refused, err := w.kafka.ElectLeaders(t.Context(), []observed.TopicPartition{{Topic: "big"}}); err != nil || refused[observed.TopicPartition{Topic: "big"}] != nil {

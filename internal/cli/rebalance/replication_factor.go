@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// proposeFactor plans to give the topics of the scope a replication factor.
+// proposeFactor makes a plan that changes the replication factor of the topics that op selects.
 func proposeFactor(s *proposal.Snapshot, op placement.Operation, factor int16) (*proposal.Proposal, error) {
 	includes, err := op.Scope.TopicFilter()
 	if err != nil {
@@ -51,7 +51,8 @@ func checkEnoughBrokers(s *proposal.Snapshot, scope placement.Scope, factor int1
 	}
 }
 
-// checkMinInSync refuses replication factors below min.insync.replicas. It returns that config by topic.
+// checkMinInSync returns an error if one of the new replication factors, which are keyed by topic, is below the topic's
+// min.insync.replicas. Otherwise it returns the min.insync.replicas of each topic.
 func (c *Command) checkMinInSync(ctx context.Context, factors map[string]int16) (map[string]int, error) {
 	topics := slices.Sorted(maps.Keys(factors))
 	minInSync, err := c.Kafka.MinInSyncReplicas(ctx, topics)
@@ -92,21 +93,22 @@ func (c *Command) checkFactors(ctx context.Context, s *proposal.Snapshot, p *pro
 		}
 	}
 	if len(belowMinimum) > 0 {
-		// Kafka requires min.insync.replicas, or all replicas if there are fewer. Those that are being added count
-		// (Partition.effectiveMinIsr).
+		// For a write with acks=all, Kafka requires the ISR to have min.insync.replicas members, or all replicas if the partition
+		// has fewer (Partition.effectiveMinIsr). Replicas that are being added count as replicas, so they raise the requirement
+		// before they are in sync.
 		c.warn([]string{fmt.Sprintf("min.insync.replicas is above the current replication factor of %s, so writes with acks=all fail on each partition until its new replicas are in sync, "+
 			"and a rollback is refused. To avoid both, lower that topic config first", words.Named("topic", slices.Compact(belowMinimum), words.Few))})
 	}
 	return nil
 }
 
-// asksFor reports whether the options are those from which an operation was made.
+// asksFor reports whether the options request the same operation as op, which comes from a saved plan.
 func (o *Options) asksFor(op placement.Operation) bool {
 	for _, factor := range op.Factors {
 		if factor != o.ReplicationFactor {
 			return false
 		}
 	}
-	op.Factors = nil // they follow from the scope
+	op.Factors = nil // o.Operation has no Factors, because proposeFactor fills them in
 	return reflect.DeepEqual(op, o.Operation)
 }

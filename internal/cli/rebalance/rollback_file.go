@@ -14,14 +14,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// rollbackFile has the replicas from before a run, in Kafka's format. It is beside the plan's file, and named
-// after the time at which the run began. Every plan that the run stores has this time, so that another process
-// finds the file.
+// rollbackFile is the file with the replica assignment from before a rebalance, in the JSON format of
+// kafka-reassign-partitions.sh. Passing it to --execute undoes the rebalance.
+//
+// It is in the same folder as the plan file, which stores the running plan, and its name contains the time at which the rebalance
+// began. Every saved plan of the rebalance records that time, so a process that resumes the rebalance finds the same rollback
+// file.
 type rollbackFile struct {
 	folder, clusterID string
-	// began is zero until the run has stored a plan.
+	// began is the time in the file's name. It is zero until the first plan of the rebalance is saved or resumed.
 	began time.Time
-	// named reports that the user knows of the file.
+	// named is true once the user was told how to roll back with this file.
 	named bool
 }
 
@@ -29,7 +32,8 @@ func (f *rollbackFile) path() string {
 	return filepath.Join(f.folder, "sluice-rollback-"+fileNamePart(f.clusterID)+"-"+f.began.UTC().Format("20060102T150405.000Z")+".json")
 }
 
-// add writes what takes a proposal back, and reports whether this created the file.
+// add writes the assignments that undo a proposal, merged with those for earlier plans of the same rebalance. It reports whether
+// it has created the file for a new rebalance.
 func (f *rollbackFile) add(p *proposal.Proposal, s *proposal.Snapshot) (created bool, err error) {
 	first := f.began.IsZero()
 	var earlier []proposal.Target
@@ -54,7 +58,7 @@ func (f *rollbackFile) add(p *proposal.Proposal, s *proposal.Snapshot) (created 
 	return first, nil
 }
 
-// read returns the targets that the file has so far.
+// read returns the assignments that the file already contains, or nil if the file does not exist.
 func (f *rollbackFile) read() ([]proposal.Target, error) {
 	given, err := readFile(f.path(), proposal.ReadGiven)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -66,7 +70,8 @@ func (f *rollbackFile) read() ([]proposal.Target, error) {
 	return given.Targets, nil
 }
 
-// create takes a later time if another run has a file with this one.
+// create writes a new rollback file. If another rebalance already has a file of that name, create advances f.began by a
+// millisecond at a time until the name is free.
 func (f *rollbackFile) create(data []byte) error {
 	for {
 		file, err := os.OpenFile(f.path(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -80,7 +85,7 @@ func (f *rollbackFile) create(data []byte) error {
 	}
 }
 
-// replace keeps the old content if the process dies or the disk is full.
+// replace overwrites the rollback file atomically, so that the old content survives if the process dies or the disk is full.
 func (f *rollbackFile) replace(data []byte) error {
 	file, err := os.CreateTemp(f.folder, ".sluice-rollback-")
 	if err != nil {
@@ -101,7 +106,8 @@ func fill(file *os.File, data []byte) error {
 	return nil
 }
 
-// save stores what rolls a proposal back, and then the proposal. A run that is being ended moves nothing more.
+// save first writes the rollback file for a proposal, and then stores the proposal in the plan file. With --stop, it leaves the
+// rollback file unchanged, because no further replicas will be moved.
 func (c *Command) save(file *planFile, p *proposal.Proposal) (err error) {
 	created := false
 	if !c.Options.Stop {
@@ -121,7 +127,7 @@ func (c *Command) save(file *planFile, p *proposal.Proposal) (err error) {
 		c.rollback.named = true
 		c.Console.Stream.noteRollback(c.rollback.path())
 		c.say("To roll back afterwards, run:")
-		// Not wrapped, so that it can be copied.
+		// Print the suggested command without line wrapping, so that the user can copy it.
 		fmt.Fprintf(c.Console.Err, "  %s\n", words.Command(slices.Concat(c.Options.Invocation, []string{"--execute", c.rollback.path()})...))
 	}
 	return nil

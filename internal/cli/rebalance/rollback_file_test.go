@@ -42,7 +42,7 @@ func TestRollbackFileIsWrittenBeforeTheFirstChangeToKafka(t *testing.T) {
 	}
 }
 
-func TestRollbackFileCoversAllRoundsOfAResumedRun(t *testing.T) {
+func TestRollbackFileCoversAllPlansOfAResumedRebalance(t *testing.T) {
 	w := newWorld(t)
 	before := w.layout()
 	w.stopWhen(removal(1), func() bool { return w.on(1) < 15 })

@@ -15,8 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// SetScope gives an operation the values of --topics, --exclude-topics, --to-brokers and --exclude-brokers, or
-// returns why they cannot hold. The same choice in another order is the same operation.
+// SetScope sets op.Scope from the values of --topics, --exclude-topics, --to-brokers and --exclude-brokers. It returns an error
+// if they are invalid or contradict each other. It sorts the values, so that the same selection in another order is still
+// recognized as the same operation when a rebalance is resumed.
 func SetScope(op *placement.Operation, flags placement.Scope) error {
 	topics, topicsErr := ParseTopics("--topics", flags.Topics)
 	excluded, excludedErr := ParseTopics("--exclude-topics", flags.ExcludedTopics)
@@ -32,10 +33,12 @@ func SetScope(op *placement.Operation, flags placement.Scope) error {
 	return refuseContradictions(op)
 }
 
-// shellPattern is one such as orders*, which as a regular expression would match other topics than were meant.
+// shellPattern matches a shell glob such as orders*. Globs are refused, because as regular expressions they would match other
+// topics than the user means.
 var shellPattern = regexp.MustCompile(`^([\w.*-]*[\w-])?\*[\w.*-]*$`)
 
-// ParseTopics reads the values of a flag that takes names of topics and regular expressions.
+// ParseTopics parses the values of a flag that takes lists of topic names and regular expressions. It returns the entries sorted
+// and without duplicates.
 func ParseTopics(flag string, values []string) ([]string, error) {
 	var entries []string
 	for _, value := range values {
@@ -101,8 +104,8 @@ func refuseContradictions(op *placement.Operation) error {
 	return nil
 }
 
-// checkScope refuses a choice that does not fit the cluster. That includes an exclusion of something that does
-// not exist: if it is mistyped, the plan changes what it should protect.
+// checkScope refuses a selection of topics and brokers that does not fit the cluster. It also refuses to exclude a topic that
+// does not exist: the name is probably mistyped, and the plan would move the topic that the user wanted to protect.
 func checkScope(s *proposal.Snapshot, op placement.Operation) error {
 	if op.Scope.IsZero() {
 		return nil
@@ -129,7 +132,8 @@ func checkScope(s *proposal.Snapshot, op placement.Operation) error {
 	return nil
 }
 
-// matchAll returns an error for the first entry that stands for none of the topics, which are sorted.
+// matchAll returns an error for the first entry, a topic name or a regular expression, that matches none of the topics. topics
+// must be sorted.
 func matchAll(flag string, entries, topics []string) error {
 	for _, entry := range entries {
 		if !placement.IsTopicName(entry) {

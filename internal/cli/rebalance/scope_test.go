@@ -82,7 +82,7 @@ func TestInvalidTopicOrBrokerSelectionIsRefused(t *testing.T) {
 	}
 }
 
-func TestNoRoundPutsReplicasOnAnExcludedBroker(t *testing.T) {
+func TestNeitherTheFirstNorAFollowUpPlanPutsReplicasOnAnExcludedBroker(t *testing.T) {
 	w := newWorld(t)
 	w.duringEveryWait = func() {
 		w.duringEveryWait = nil
@@ -95,7 +95,7 @@ func TestNoRoundPutsReplicasOnAnExcludedBroker(t *testing.T) {
 	}
 }
 
-func TestABrokerWithAnExcludedTopicIsNotEmpty(t *testing.T) {
+func TestRemovedBrokerThatStillHoldsAnExcludedTopicIsNotReportedAsEmpty(t *testing.T) {
 	w := newWorld(t)
 	w.create("audit-1", 3)
 	w.duringEveryWait = func() {

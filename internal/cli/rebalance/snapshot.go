@@ -12,7 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// PlanOffline shows the plan for the snapshot in a file.
+// PlanOffline implements --from-snapshot. It reads a snapshot of a cluster from the file at path, and shows the plan for it
+// without connecting to Kafka.
 func PlanOffline(path string, opts Options, console Console) error {
 	s, err := readFile(path, proposal.ReadSnapshot)
 	if err != nil {
@@ -45,6 +46,8 @@ func PlanOffline(path string, opts Options, console Console) error {
 	return errors.Join(show(p, opts, console), complete(p))
 }
 
+// observe takes a snapshot of the live cluster, adds any measured traffic, and keeps it in c.latest. With --snapshot, it also
+// writes the snapshot to that file.
 func (c *Command) observe(ctx context.Context) (*proposal.Snapshot, error) {
 	s, err := proposal.Observe(ctx, c.Kafka, proposal.ObserveOptions{Clock: c.Clock, WithoutThrottles: c.onlyChangesLeaders() && c.Options.Snapshot == ""})
 	if err == nil {

@@ -12,10 +12,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Stream writes the lines of -o jsonl. A nil Stream writes nothing.
+// Stream writes the output of `sluice rebalance -o jsonl`, which is one JSON object per line: plans, progress updates, and a
+// final result line. A nil Stream writes nothing.
 type Stream struct {
 	out io.Writer
-	// result is collected until End.
+	// result is the final line. The note methods fill it in while the command runs, and End writes it.
 	result resultLine
 }
 
@@ -24,7 +25,8 @@ func NewStream(out io.Writer) *Stream { return &Stream{out: out} }
 
 type planLine struct {
 	Type string `json:"type"`
-	// Resumed plans were stored by an earlier process, and include the steps that it has done.
+	// Resumed is true if the plan was saved by an interrupted rebalance. Plan then still includes the steps that are already
+	// done.
 	Resumed  bool               `json:"resumed"`
 	Warnings []string           `json:"warnings,omitempty"`
 	Plan     *proposal.Proposal `json:"plan"`
@@ -89,7 +91,7 @@ func (s *Stream) progress(p executor.Progress) {
 	for _, w := range p.Waits {
 		line.Waits = append(line.Waits, waitItem{Reason: w.Reason, Message: w.Message, Partitions: w.Partitions})
 	}
-	_ = s.write(line) // a reader that is gone does not stop the rebalance
+	_ = s.write(line) // a closed output pipe must not stop the rebalance
 	if p.State != executor.Running {
 		s.result.Skipped = append(s.result.Skipped, p.SkippedSteps...)
 	}
@@ -104,10 +106,11 @@ func (s *Stream) note(change func(*resultLine)) {
 
 func (s *Stream) noteRollback(path string) { s.note(func(r *resultLine) { r.RollbackFile = path }) }
 
-// notePlanFile names the file from which the same command continues.
+// notePlanFile records the path of the saved plan, from which running the same command again continues the rebalance.
 func (s *Stream) notePlanFile(path string) { s.note(func(r *resultLine) { r.PlanFile = path }) }
 
-// noteSuccess is the outcome if there is no error, for a command that does not pursue a goal.
+// noteSuccess sets the outcome that End reports if the command returns no error. Dry runs and --stop call it, because the default
+// outcome, "complete", would claim that a rebalance has reached its goal.
 func (s *Stream) noteSuccess(outcome string) { s.note(func(r *resultLine) { r.Outcome = outcome }) }
 
 func (s *Stream) noteMessage(text string) { s.note(func(r *resultLine) { r.Message = text }) }
@@ -120,7 +123,7 @@ func (s *Stream) noteWarning(text string) {
 	})
 }
 
-// End writes the last line for what the command has returned.
+// End writes the result line. err is the error that the command has returned, and determines the outcome and the exit code.
 func (s *Stream) End(err error) {
 	if s == nil {
 		return
@@ -140,5 +143,5 @@ func (s *Stream) End(err error) {
 	default:
 		r.Outcome, r.ExitCode, r.Message = outcomeFailed, 2, err.Error()
 	}
-	_ = s.write(r) // the exit code says it, too
+	_ = s.write(r) // if this write fails, the exit code still tells the outcome
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// observeForPlan measures traffic if that is asked for, once for all plans of the command. What would be refused
-// after the wait is refused before it.
+// observeForPlan returns the snapshot of the cluster to plan from. With --traffic, it first measures the traffic, but only once
+// per command: later plans reuse the measurement. Measuring takes a while, so mistakes such as an unknown broker ID are refused
+// before it starts.
 func (c *Command) observeForPlan(ctx context.Context) (*proposal.Snapshot, error) {
 	s, err := c.observeAlone(ctx)
 	if err != nil || !c.Options.Traffic || c.measured != nil {
@@ -39,7 +40,8 @@ func (c *Command) measure(ctx context.Context) (*traffic.Measurement, error) {
 	case err != nil:
 		return nil, err
 	case c.Options.Yes && m.Incomplete() != nil:
-		// A broker that was too busy to answer would look idle, and get more.
+		// A broker that was too busy to answer would look idle, and the plan would give it even more traffic. With --yes, nobody
+		// reviews the plan, so refuse it.
 		return nil, fmt.Errorf("the measurement is incomplete, so nothing was moved. %s Try again, leave out --traffic, or review the plan without --yes", m.Incomplete().Message)
 	}
 	return m, nil

@@ -13,7 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
-// addScaling adds the scaling or the requested rebalance of a cluster that Strimzi runs.
+// addScaling adds to the report what Sluice is doing for a cluster that Strimzi runs: emptying or filling brokers after a node
+// pool was scaled, or running a rebalance that a user has requested with an annotation on the Kafka. The operator keeps the state
+// of that work in a ConfigMap, whose parsed content is called the record.
 func (c *cluster) addScaling(r *Cluster) {
 	name := strimziscaling.ConfigMapName(c.name)
 	record, err := strimziscaling.ParseRecord(c.data(name))
@@ -54,8 +56,12 @@ func (c *cluster) addScaling(r *Cluster) {
 	}
 }
 
-// isAheadOf reports whether the node pools were scaled after the operator last recorded that it had nothing to do. Once the
-// operator has seen a scale-down, it removes the leaving brokers from record.Known, unless emptying brokers is turned off.
+// isAheadOf reports whether the node pools were scaled after the operator last wrote its record, so that work is pending although
+// the record says idle or ready.
+//
+// record.Known lists the brokers that the operator has already filled with replicas. A broker outside that list is a scale-up
+// that the operator has not handled yet. A leaving broker that is still in the list is a scale-down that it has not seen yet,
+// because it removes such brokers from the list at once, unless emptying brokers is turned off.
 func (c *cluster) isAheadOf(record strimziscaling.Record) bool {
 	pools := c.StrimziScaling(record.Known)
 	isAtRest := record.State == strimziscaling.Idle || record.State == string(apiv1.RebalanceReady)
@@ -75,6 +81,7 @@ func (c *cluster) describePending(record strimziscaling.Record) string {
 	return ""
 }
 
+// nextForScaling returns the steps that the user can take when a scaling or a requested rebalance is not progressing.
 func (c *cluster) nextForScaling(record strimziscaling.Record) []Step {
 	switch {
 	case record.State == strimziscaling.CannotConnect:
@@ -117,15 +124,15 @@ func (c *cluster) repairConnection() Step {
 	return c.step("Create a KafkaUser named sluice as in examples/beside-strimzi.yaml, unless one of these is meant for Sluice:", "get", "kafkausers", "", "-l", ofCluster)
 }
 
-// requestUnlessBusy returns a step that requests a rebalance. It returns no step while another request is open, because the new
-// request would stop that one.
+// requestUnlessBusy returns a suggested kubectl command that requests a rebalance in the given mode, by annotating the Kafka. It
+// returns nothing while an earlier request is still open, because a new request would stop the earlier one.
 func (c *cluster) requestUnlessBusy(advice, mode string) []Step {
 	record, _ := strimziscaling.ParseRecord(c.data(strimziscaling.ConfigMapName(c.name)))
 	if record.Request.HasPlan() || record.Request.State == apiv1.RebalancePendingProposal {
 		return nil
 	}
 	if c.Kafka.Annotations[apiv1.AnnotationRebalanceRequest] == mode {
-		mode += "@again" // only a change of the annotation is a new request
+		mode += "@again" // the operator sees a new request only if the annotation's value changes
 	}
 	return []Step{c.annotate(advice, apiv1.AnnotationRebalanceRequest+"="+mode, "--overwrite")}
 }

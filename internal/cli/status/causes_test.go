@@ -77,7 +77,7 @@ func expectText(t *testing.T, r *Report, phrases ...string) {
 	}
 }
 
-func TestPodsThatAreDownHaveOneRowForEachCause(t *testing.T) {
+func TestPodsThatAreDownAreGroupedByCauseInTheReport(t *testing.T) {
 	var (
 		lost       = onWorker1("pod", `{status: `+podLostItsMachine+`}`)
 		pending    = onWorker1("pod", refused(volumeIsElsewhere))
@@ -162,7 +162,7 @@ func TestLostMachineDoesNotHideAnotherPodThatIsDown(t *testing.T) {
 	expectText(t, r, "Node/worker-1", "these pods are not ready", "kubectl describe pod shop-brokers-2")
 }
 
-func TestLostMachineIsNamedBesideTheScaleDownThatWaitsForIt(t *testing.T) {
+func TestStatusShowsBothAFailedNodeAndTheScaleDownThatItBlocks(t *testing.T) {
 	r := scene(t, changes{"pod0": `{status: ` + podLostItsMachine + `}`, "node": nodeIsSilent,
 		"kafka": `{status: {conditions: [{type: Ready, status: "True"}, {type: Warning, status: "True", reason: ScaleDownPreventionCheck, message: broker 2 has replicas},
 			{type: EvictionsWait, status: "True", message: pods cannot be evicted}]}}`,

@@ -45,7 +45,8 @@ func (c *cluster) isReady() bool {
 	return conditions.Ready(c.Kafka.Status.Conditions) && c.Kafka.Status.ObservedGeneration >= c.Kafka.Generation
 }
 
-// isStale reports whether Sluice should run the Kafka, but is known not to update its status.
+// isStale reports whether the status of the Kafka may be outdated: Sluice is responsible for running the Kafka, but the operator
+// is down, or its cluster controller is disabled for this namespace.
 func (c *cluster) isStale() bool {
 	return c.runBy() == runBySluice && (c.isOperatorDown() || c.lacksController(clusterController))
 }
@@ -54,6 +55,7 @@ func (c *cluster) isOperatorDown() bool {
 	return c.noOperator || c.operator != nil && c.operator.state() == Down
 }
 
+// runBy returns which operator runs the Kafka's pods: Strimzi, Sluice or nobody.
 func (c *cluster) runBy() string {
 	switch {
 	case len(c.PodSets) > 0:
@@ -126,7 +128,8 @@ const (
 	reasonUnsupportedVersion   = "UnsupportedVersion"
 )
 
-// addConditions adds the items that follow from the Kafka's status conditions, which Strimzi or Sluice has written.
+// addConditions adds the waiting items and warnings that follow from the Kafka's status conditions, which Strimzi or Sluice has
+// written. An item that repeats another one is marked as redundant, which hides it in the text output.
 func (c *cluster) addConditions(r *Cluster) {
 	if apiv1.Paused(c.Kafka) {
 		item := Item{Reason: apiv1.ConditionReconciliationPaused, Message: "The Kafka is paused, so no change is applied and no replica is moved"}
@@ -145,7 +148,7 @@ func (c *cluster) addConditions(r *Cluster) {
 			item.isRedundant = c.lacksPods() || r.podsAreExplained
 			r.Warnings = append(r.Warnings, item)
 		case apiv1.ConditionRebalancing:
-			if len(r.Moving) == 0 { // otherwise the KafkaRebalance already shows this
+			if len(r.Moving) == 0 { // otherwise the report already lists the running KafkaRebalance
 				r.Waiting = append(r.Waiting, item)
 			}
 		case apiv1.ConditionWarning:
@@ -158,14 +161,15 @@ func (c *cluster) hasWarning(reason string) bool {
 	return slices.ContainsFunc(c.Kafka.Status.Conditions, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionWarning && c.Reason == reason })
 }
 
-// lacksPods reports whether the Kafka is not ready because of its pods. Evictions then always wait.
+// lacksPods reports whether the Kafka's Ready condition says that pods are not ready. Sluice always holds back evictions of Kafka
+// pods in that state, so an EvictionsWait warning adds nothing.
 func (c *cluster) lacksPods() bool {
 	condition, _ := unreadyCondition(c.Kafka.Status.Conditions)
 	return condition.Reason == reasonPodsNotReady
 }
 
-// cannotAnswer reports whether so many pods are down that Kafka does not answer even if the network works: all brokers,
-// or half of the controllers.
+// cannotAnswer reports whether so many pods are down that Kafka cannot answer requests even if the network works. That is so if
+// all brokers are down, or at least half of the controllers.
 func (c *cluster) cannotAnswer() bool {
 	var brokersUp, controllersUp, controllers int
 	for _, pool := range c.Pools {
@@ -192,7 +196,8 @@ func findCondition(all []apiv1.Condition, kind string) (found apiv1.Condition) {
 	return found
 }
 
-// unreadyCondition returns the Ready condition if its status is not True, and otherwise Strimzi's NotReady condition.
+// unreadyCondition returns the condition that says why a resource is not ready: the Ready condition if its status is not True, or
+// else the NotReady condition that Strimzi uses.
 func unreadyCondition(all []apiv1.Condition) (_ apiv1.Condition, found bool) {
 	c := findCondition(all, apiv1.ConditionReady)
 	if c.Type == "" || c.Status == string(metav1.ConditionTrue) {
@@ -239,7 +244,8 @@ func (c *cluster) nextForNotReady(item Item) []Step {
 	return []Step{c.step("If this lasts, check the pods and their machines:", "get", "pods", "", "-l", ofCluster, "-o", "wide")}
 }
 
-// nextForCondition returns the next steps for the reasons that can appear both in a warning and in the Ready condition.
+// nextForCondition returns the steps to suggest to the user for those condition reasons that can appear both in a Warning
+// condition and in the Ready condition.
 func (c *cluster) nextForCondition(item Item) []Step {
 	switch item.Reason {
 	case reasonLoadBalancerHeld, "ServiceTemplateConflict", "ListenerEntryUnused":
@@ -262,7 +268,7 @@ func (c *cluster) addWarning(r *Cluster, item Item) {
 	switch item.Reason {
 	case apiv1.ReasonScaleDownPreventionCheck:
 		if len(r.Moving) > 0 || c.Owner() == moves.SluiceBesideStrimzi && len(r.Waiting) > 0 {
-			return // the existing items give more detail
+			return // the report already describes the scale-down, in more detail
 		}
 		if c.Owner() == moves.Strimzi && !c.UsesCruiseControl() && !c.lacksController(rebalanceController) {
 			c.suggest(&item, c.annotate("To have Sluice empty the brokers:", apiv1.AnnotationSluiceRebalance+"=true", "--overwrite"))

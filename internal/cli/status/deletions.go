@@ -20,7 +20,8 @@ var finalizers = map[string]string{
 	"foregroundDeletion":         "Kubernetes removes it once the objects that this resource owns are deleted.",
 }
 
-// addDeletions adds the objects whose deletion is waiting for finalizers. KafkaTopics are handled by addTopics.
+// addDeletions adds to the report the cluster's objects that are being deleted, and are waiting for their finalizers. KafkaTopics
+// are handled by addTopics.
 func (c *cluster) addDeletions(r *Cluster) {
 	add := func(kind string, o metav1.Object) {
 		if o.GetDeletionTimestamp() != nil {
@@ -41,8 +42,8 @@ func (c *cluster) addDeletions(r *Cluster) {
 	}
 }
 
-// deletionItem returns the item for an object that is being deleted. It never suggests removing a finalizer, because that would
-// skip the cleanup that the finalizer guarantees.
+// deletionItem returns the report entry for an object that is being deleted. It never suggests removing a finalizer, because that
+// would skip the cleanup that the finalizer guarantees.
 func (c *cluster) deletionItem(kind string, o metav1.Object) Item {
 	item := Item{Reason: "Deleting", Object: kind + "/" + o.GetName(), Message: "it is being deleted", Since: o.GetDeletionTimestamp().UTC()}
 	all := o.GetFinalizers()

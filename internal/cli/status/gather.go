@@ -34,6 +34,8 @@ type input struct {
 	clusters  []*cluster
 	unread    []Unread
 
+	// foundAllOperators is true if the search for operators covered all namespaces, so that no other operator can exist.
+	// kafkasWereRead is false if the user may not list Kafkas.
 	foundAllOperators, kafkasWereRead bool
 	// forbiddenNamespace is the namespace in which the operator is expected. It is set only if the user may not list Deployments
 	// there.
@@ -43,10 +45,12 @@ type input struct {
 // cluster holds a Kafka and the objects that refer to it with the label strimzi.io/cluster.
 type cluster struct {
 	kubectl
-	// Policy.Kafka is nil if the Kafka does not exist or could not be read.
+	// Policy holds the Kafka, its node pools and its StrimziPodSets, and decides from them who may move replicas. Policy.Kafka is
+	// nil if the Kafka does not exist or could not be read.
 	moves.Policy
 	name string
-	// operator is nil if no operator was found for the namespace. noOperator is true if it is certain that none exists.
+	// operator is the Sluice installation that watches the namespace, or nil if none was found. noOperator is true if it is
+	// certain that no such installation exists.
 	operator   *operator
 	noOperator bool
 
@@ -56,7 +60,8 @@ type cluster struct {
 	// users are the names of the cluster's KafkaUsers. They are read only if Sluice cannot connect to Kafka.
 	users           []string
 	namespaceObject *corev1.Namespace
-	// otherKafkas are the names of the Kafkas in the same namespace. They are set only if this cluster has no Kafka.
+	// otherKafkas are the names of the Kafkas in the same namespace. They are set only if the label names a Kafka that does not
+	// exist, and are used to suggest the correct label.
 	otherKafkas []string
 
 	readAt time.Time
@@ -212,7 +217,7 @@ func (c *cluster) data(configMap string) map[string]string {
 	return cm.Data
 }
 
-// defaultOperatorNamespace is the namespace into which the manual installs the chart.
+// defaultOperatorNamespace is the namespace into which Sluice's installation guide installs the Helm chart.
 const defaultOperatorNamespace = "sluice"
 
 // readOperators finds the operator's Deployments. If the user may not search all namespaces, it tries the likely namespaces.
@@ -260,6 +265,7 @@ func (o *operator) read(ctx context.Context, r *reader) {
 			o.endpoints = observed.Known(list.Items)
 		}
 	}
+	// While the operator works, its pods are only a detail, so a failure to list them is not reported.
 	if o.state() != Down && o.webhooks().State != Down {
 		r = r.optional()
 	}

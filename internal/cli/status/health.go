@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// health returns the health from the cluster's ConfigMap. The state is Unknown unless an operator is known to keep that ConfigMap
-// up to date.
+// health returns the health of the Kafka cluster, as the operator has published it in a ConfigMap. The state is Unknown unless an
+// operator is known to keep that ConfigMap up to date.
 func (c *cluster) health() Health {
 	name := health.ConfigMapName(c.name)
 	record, err := health.ParseRecord(c.data(name))
@@ -36,9 +36,9 @@ func (c *cluster) health() Health {
 	return unknown
 }
 
-// mergeWarning merges a warning condition of the Kafka into the health, and reports whether it did. It merges only warnings about
-// health problems, and only if the health report is current. The warning is preferred because it also names the pods or PVCs, and
-// can be a few seconds newer than the ConfigMap.
+// mergeWarning merges a Warning condition of the Kafka resource into h, which was read from the operator's health ConfigMap, and
+// reports whether it did. It merges only warnings about health problems, and only if that ConfigMap is current. If both describe
+// the same problem, the warning's message wins, because it also names the pods or PVCs, and can be a few seconds newer.
 func (h *Health) mergeWarning(warning Item) bool {
 	state := health.Kind(warning.Reason).State()
 	if h.Message != "" || !state.IsWorseThan(health.Unknown) {
@@ -56,6 +56,8 @@ func (h *Health) mergeWarning(warning Item) bool {
 	return true
 }
 
+// whyNotMonitored returns the reason why the health ConfigMap may not be current, or an empty string if the operator keeps it up
+// to date.
 func (c *cluster) whyNotMonitored() string {
 	switch {
 	case !c.kafkaWasRead:
@@ -81,7 +83,7 @@ func (c *cluster) whyNotMonitored() string {
 // remedy returns the general remedy for a kind of problem, followed by the kubectl commands that help with it.
 func (c *cluster) remedy(p health.Problem) []Step {
 	if p.Kind.Remedy() == "" {
-		return nil // the operator is newer than this command
+		return nil // an unknown kind of problem: the operator is newer than this sluice CLI
 	}
 	steps := c.commands(p)
 	if len(steps) == 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// hasNoKafka reports whether it is certain that no Kafka has the name in the resources' cluster label. KafkaTopics with such a
-// label can still belong to an external cluster.
+// hasNoKafka reports whether it is certain that no Kafka has the name that these resources give in their strimzi.io/cluster
+// label. For KafkaTopics, that need not be a mistake: the label can name an external cluster, which has no Kafka resource.
 func (c *cluster) hasNoKafka() bool { return c.Kafka == nil && c.kafkaWasRead }
 
 // addPoolsWithoutKafka adds the node pools whose cluster label matches no Kafka, so that no operator reconciles them.
@@ -23,8 +23,9 @@ func (c *cluster) addPoolsWithoutKafka(r *Cluster) {
 	}
 }
 
-// intendedKafka guesses which Kafka a mislabeled resource was meant for. It returns the Kafka that admission would suggest or,
-// for a resource without the label, the only Kafka in the namespace.
+// intendedKafka guesses which Kafka a mislabeled resource was meant for. It returns a Kafka whose name is so similar to the label
+// that the admission webhook would suggest it or, for a resource without the label, the only Kafka in the namespace. It returns
+// an empty string if there is no good guess.
 func (c *cluster) intendedKafka(o metav1.Object) string {
 	for _, name := range c.otherKafkas {
 		if c.name == "" && len(c.otherKafkas) == 1 || len(rule.CheckClusterLabel(o, rule.Related{Clusters: []string{name}})) > 0 {
@@ -34,8 +35,9 @@ func (c *cluster) intendedKafka(o metav1.Object) string {
 	return ""
 }
 
-// mislabeled returns the item for a resource whose cluster label matches no Kafka. It suggests another label only for a new
-// resource, because a resource that once belonged to a cluster may have data there.
+// mislabeled returns the report entry for a resource whose cluster label matches no Kafka. It suggests changing the label only if
+// isNew is true, which means that the resource has never belonged to a cluster. Otherwise the resource may still have data in its
+// former cluster.
 func (c *cluster) mislabeled(kind string, o metav1.Object, isNew bool) Item {
 	item := Item{Reason: apiv1.ReasonKafkaNotFound, Object: kind + "/" + o.GetName()}
 	item.Message = "its label " + apiv1.LabelCluster + " is " + words.Quote(c.name) + ", but this namespace has no such Kafka"

@@ -14,7 +14,7 @@ import (
 // empty if no such Node is known.
 type machine struct {
 	name string
-	// node is known and nil if the Node was deleted.
+	// node is the result of reading the Node. A known result with a nil value means that the Node no longer exists.
 	node observed.Value[*corev1.Node]
 	// pvc is the PVC whose local volume ties an unscheduled pod to this machine.
 	pvc *corev1.PersistentVolumeClaim
@@ -32,8 +32,8 @@ func readMachine(ctx context.Context, r *reader, pod *corev1.Pod, pvcs []*corev1
 	return machine{}
 }
 
-// readMachineOfVolume returns the machine to which a PVC's volume is pinned. It returns no machine for a zonal volume, even if
-// the zone has only one Node.
+// readMachineOfVolume returns the machine to which a PVC's local volume is pinned. It returns an empty machine for a volume that
+// can be attached anywhere in a zone, even if the zone has only one Node.
 func readMachineOfVolume(ctx context.Context, r *reader, pvc *corev1.PersistentVolumeClaim) machine {
 	if pvc.Spec.VolumeName == "" {
 		return machine{}
@@ -49,7 +49,7 @@ func readMachineOfVolume(ctx context.Context, r *reader, pvc *corev1.PersistentV
 			switch wasRead := r.list(ctx, Query{Resource: "nodes", Labels: map[string]string{key: value}}, &nodes); {
 			case len(nodes.Items) > 0:
 				m.name, m.node = nodes.Items[0].Name, observed.Known(&nodes.Items[0])
-			case wasRead: // a driver that is not running may not have labeled the Node yet
+			case wasRead: // no Node has the label, perhaps because the CSI driver has not set it yet, so try the name
 				m.node = get[corev1.Node](ctx, r, Query{Resource: "nodes", Name: value})
 			}
 			break
@@ -81,8 +81,8 @@ func readyCondition(node *corev1.Node) (found corev1.NodeCondition) {
 	return found
 }
 
-// machineCause returns a cause if the pod's machine is gone, down or cordoned, and an empty cause otherwise. guidesApply adds
-// links to the recovery guides, which apply only to the pods of a Kafka that Sluice runs.
+// machineCause explains why a pod is down if its machine is gone, down or cordoned, and returns an empty cause otherwise. If
+// guidesApply is true, the advice also links to the recovery guides, which cover only the pods of a Kafka that Sluice runs.
 func (k kubectl) machineCause(pod downPod, now time.Time, guidesApply bool) cause {
 	m := pod.machine
 	node, known := m.node.Get()

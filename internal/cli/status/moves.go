@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// addRebalances adds the KafkaRebalances that have not succeeded, whichever operator executes them.
+// addRebalances adds to the report the KafkaRebalances that have not succeeded yet, whether Sluice or Strimzi executes them.
 func (c *cluster) addRebalances(r *Cluster) {
 	for _, one := range c.rebalances {
 		object := apiv1.KindKafkaRebalance + "/" + one.Name
@@ -76,8 +76,9 @@ func (c *cluster) nextForRebalance(r *apiv1.KafkaRebalance) []Step {
 	return nil
 }
 
-// withProgress adds the percentage and the remaining time from a progress ConfigMap to an item. Strimzi writes the same keys but
-// no message, so the figures are also appended to an item that has only its reason as the message.
+// withProgress adds the percentage and the remaining time to an item. data is the content of the ConfigMap in which the operator
+// publishes the progress of a rebalance. Sluice also puts these figures into the condition's message, but Strimzi writes no
+// message. So if the item's message is just its reason, the figures are appended to the message too.
 func withProgress(item Item, data map[string]string) Item {
 	var figures string
 	if percent, err := strconv.Atoi(data[kafkarebalance.KeyPercent]); err == nil {
@@ -94,7 +95,8 @@ func withProgress(item Item, data map[string]string) Item {
 	return item
 }
 
-// addLeaders adds the state of broker demotions and of automatic leader balancing.
+// addLeaders adds to the report the state of broker demotions, which move all leaders off a broker, and of automatic leader
+// balancing. The operator records both in a ConfigMap.
 func (c *cluster) addLeaders(r *Cluster) {
 	name := leadership.ConfigMapName(c.name)
 	record, err := leadership.ParseRecord(c.data(name))
@@ -126,6 +128,7 @@ func unreadable(configMap string, err error) Item {
 		Next: []Step{{Advice: "Use the version of Sluice that wrote it, or correct the value."}}}
 }
 
+// resumeMoves returns the step that removes the pause annotation from the Kafka, if that annotation is what blocks the moves.
 func (c *cluster) resumeMoves(b moves.Blocker) []Step {
 	if b.Cause != moves.MovesPaused {
 		return nil
@@ -133,7 +136,8 @@ func (c *cluster) resumeMoves(b moves.Blocker) []Step {
 	return []Step{c.annotate("To continue:", apiv1.AnnotationPauseRebalance+"-")}
 }
 
-// cancelScaleDown returns the steps that scale each shrinking node pool back to its current number of nodes.
+// cancelScaleDown returns suggested kubectl commands that undo a pending scale-down, by setting the replicas of each shrinking
+// node pool back to its current number of nodes.
 func (c *cluster) cancelScaleDown() (steps []Step) {
 	for _, p := range c.Pools {
 		if size := int64(len(p.Status.NodeIDs)); ptr.Deref(p.Spec.Replicas, size) < size {

@@ -39,7 +39,8 @@ type operator struct {
 	downPods   []downPod
 }
 
-// newOperator returns nil for a Deployment that does not run `sluice operator`.
+// newOperator returns the installation that a Deployment belongs to, with the flags of its container parsed. It returns nil if
+// the Deployment does not run `sluice operator`.
 func newOperator(d *appsv1.Deployment, kubectlFlags []string) *operator {
 	containers := d.Spec.Template.Spec.Containers
 	i := slices.IndexFunc(containers, func(c corev1.Container) bool { return len(c.Args) > 0 && c.Args[0] == "operator" })
@@ -166,6 +167,7 @@ func (o *operator) report() Operator {
 		if lease, _ := o.lease.Get(); r.State == Down && lease != nil && lease.Spec.RenewTime != nil {
 			item.Since = lease.Spec.RenewTime.UTC().Truncate(time.Second)
 		}
+		// stranded is the index of a pod that is down, and that Kubernetes has not begun to delete yet.
 		stranded := slices.IndexFunc(o.downPods, func(pod downPod) bool { return pod.DeletionTimestamp == nil })
 		if stranded >= 0 && len(elsewhere) == 0 && len(o.downPods) == len(o.pods.Items) {
 			item.Message = "Its pods are on machines that are down. Kubernetes starts new pods elsewhere, by default after five minutes"
@@ -222,8 +224,8 @@ func (o *operator) whyDown() (string, Step) {
 	return message, o.step("Read the Events of the Deployment:", "describe", "deployment", d.Name)
 }
 
-// describeLastLeader names the pod and the Node of the last leader. This points to a failed machine even during the minute that
-// Kubernetes takes to notice the failure.
+// describeLastLeader returns a sentence that names the pod that last held the leader Lease, and its Node. If that Node has just
+// failed, this points the user to it even during the minute that Kubernetes takes to notice the failure.
 func (o *operator) describeLastLeader() string {
 	lease, _ := o.lease.Get()
 	for i := range o.pods.Items {
@@ -235,8 +237,9 @@ func (o *operator) describeLastLeader() string {
 	return ""
 }
 
-// webhookTest returns a step with a server-side dry run, which tests that the API server can reach the webhooks. It returns nil
-// if there is no Kafka to run it on, or if the dry run would succeed even when the webhooks do not answer.
+// webhookTest returns a kubectl command to suggest to the user: a server-side dry run on a Kafka, which tests that the API server
+// can reach the webhooks. It returns nil if there is no Kafka to run it on, if the webhooks are not known to be up, or if the dry
+// run would succeed even when the webhooks do not answer.
 func (o *operator) webhookTest(w Webhooks, clusters []*cluster) *Step {
 	i := slices.IndexFunc(clusters, func(c *cluster) bool {
 		return c.operator == o && c.Kafka != nil && c.Kafka.DeletionTimestamp == nil && o.admits(c.namespaceObject)

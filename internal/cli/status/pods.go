@@ -34,7 +34,8 @@ type kafkaPods struct {
 
 func isDown(pod *corev1.Pod) bool { return pod.DeletionTimestamp != nil || !conditions.PodReady(pod) }
 
-// ownObjects selects the pods, PVCs or Services of the Kafka nodes, which Strimzi and Sluice label alike.
+// ownObjects returns the query for the pods, PVCs or Services of this cluster's brokers and controllers. Strimzi and Sluice give
+// them the same labels.
 func (c *cluster) ownObjects(resource string) Query {
 	return Query{Resource: resource, Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name, apiv1.LabelName: c.name + "-kafka"}}
 }
@@ -42,6 +43,7 @@ func (c *cluster) ownObjects(resource string) Query {
 // readPods finds the pods that are down or missing. It does so even if the Kafka's status says Ready, because the operator may be
 // down or minutes behind.
 func (c *cluster) readPods(ctx context.Context, r *reader) {
+	// For a Kafka that is known to be ready, a failure to read the pods is not worth reporting.
 	if c.isReady() && !c.isStale() {
 		r = r.optional()
 	}
@@ -128,14 +130,15 @@ func (c *cluster) causeOf(pod downPod) cause {
 	return c.volumeCause(pod)
 }
 
-// removalTime is the time after the end of the grace period within which a working kubelet removes a pod.
+// removalTime is how long a working kubelet may take to remove a terminating pod after its grace period has ended.
 const removalTime = time.Minute
 
 func isOverdue(pod *corev1.Pod, now time.Time) bool {
 	return pod.DeletionTimestamp != nil && now.Sub(pod.DeletionTimestamp.Time) > removalTime
 }
 
-// unreportedPods returns an item that replaces the PodsNotReady condition, which the operator cannot write while it is down.
+// unreportedPods returns a report entry that lists the pods that are missing or down without a known cause. Normally the Kafka's
+// PodsNotReady condition says this, but the operator cannot write that condition while it is down itself.
 func (c *cluster) unreportedPods(missing []string) Item {
 	item := Item{Reason: reasonPodsNotReady, Next: c.checkPod()}
 	var states []string
@@ -151,7 +154,7 @@ func (c *cluster) unreportedPods(missing []string) Item {
 	return item
 }
 
-// checkPod returns a step that inspects the first pod that is down without a known cause.
+// checkPod returns a suggested kubectl command that inspects the first pod that is down without a known cause.
 func (c *cluster) checkPod() []Step {
 	if len(c.unexplained) == 0 {
 		return nil

@@ -54,7 +54,8 @@ type reader struct {
 	unread []Unread
 }
 
-// optional returns a reader whose failures are not reported. It is for details without which the status still counts as complete.
+// optional returns a reader whose failed requests are not reported to the user. It is for extra details, whose absence should not
+// make the output say "This status is incomplete".
 func (r *reader) optional() *reader { return &reader{from: r.from} }
 
 // recordResult records a failed request, and reports whether the request gave a definite answer. "Not found" is a definite answer.
@@ -76,7 +77,8 @@ func (r *reader) list(ctx context.Context, q Query, into ObjectList) (wasRead bo
 	return r.recordResult("list", q, r.from.List(ctx, q, into))
 }
 
-// get reads one object. If the object does not exist, the result is known and nil.
+// get reads one object. If the object does not exist, the result is a known value that is nil. If the request fails, the result
+// is unknown.
 func get[T any, P interface {
 	*T
 	Object

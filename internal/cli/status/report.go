@@ -53,9 +53,11 @@ type Webhooks struct {
 	State          State `json:"state"`
 	ReadyEndpoints int   `json:"readyEndpoints"`
 	WarnOnly       bool  `json:"warnOnly"`
-	// FailsOpen reports that the API server accepts creations and updates while no pod answers.
+	// FailsOpen is true if the webhooks have the failure policy Ignore, so that the API server accepts changes unchecked while no
+	// operator pod answers.
 	FailsOpen bool `json:"failsOpen,omitempty"`
-	// Test is a command that shows whether the API server can reach the webhooks. State does not show that.
+	// Test is a suggested command that shows whether the API server can reach the webhooks. State is derived only from their
+	// configuration and endpoints, and so cannot show that.
 	Test *Step `json:"test,omitempty"`
 }
 
@@ -66,7 +68,8 @@ type Cluster struct {
 	// RunBy is Strimzi, Sluice or Nobody; empty without a Kafka resource.
 	RunBy string `json:"runBy,omitempty"`
 	Ready bool   `json:"ready"`
-	// Stale reports that no operator keeps Ready and the conditions of the Kafka up to date.
+	// Stale is true if Sluice should run the Kafka, but its operator is down or its cluster controller is disabled. Ready and the
+	// Kafka's conditions may then be outdated.
 	Stale bool `json:"stale,omitempty"`
 	// Features are the features of Sluice that are active for the cluster.
 	Features []string `json:"features,omitempty"`
@@ -95,7 +98,7 @@ const (
 type Health struct {
 	State health.State `json:"state"`
 	Since time.Time    `json:"since,omitzero"`
-	// Message says why there is no current report.
+	// Message says why the operator's health report is missing or may be outdated. It is empty if the report is current.
 	Message  string `json:"message,omitempty"`
 	Problems []Item `json:"problems,omitempty"`
 }
@@ -119,11 +122,12 @@ type Item struct {
 	Since       time.Time `json:"since,omitzero"`
 	Percent     *int      `json:"percent,omitempty"`
 	MinutesLeft *int      `json:"minutesLeft,omitempty"`
-	// Pods are the pods that are down because of this item. It is set only for causes.
+	// Pods are the names of the pods that are down for this reason. It is set only for items about pods that are down, such as
+	// those in Cluster.Causes.
 	Pods []string `json:"pods,omitempty"`
 	Next []Step   `json:"next,omitempty"`
 
-	// isRedundant is true if another item says the same. Such an item appears only in the JSON output.
+	// isRedundant is true if another item already describes the same problem. A redundant item appears only in the JSON output.
 	isRedundant bool
 }
 
@@ -135,7 +139,7 @@ type Step struct {
 	args    []string
 }
 
-// Unread is a request that has failed.
+// Unread describes a request to the API server that was forbidden or has failed, so that its data is missing from the report.
 type Unread struct {
 	Verb     string `json:"verb"`
 	Resource string `json:"resource"`
@@ -182,14 +186,15 @@ func describeScope(namespace string) string {
 	return "namespace " + namespace
 }
 
-// kubectl builds the commands for one namespace.
+// kubectl builds the kubectl commands that the report suggests for one namespace. flags are appended to each command, and select
+// the kubeconfig and the context.
 type kubectl struct {
 	namespace string
 	flags     []string
 }
 
-// step returns a step with a kubectl command in the namespace. name may be empty. It must come from a stored object, so that it
-// cannot begin with a dash and be read as a flag.
+// step returns a Step with the command `kubectl VERB KIND NAME -n NAMESPACE MORE...`. name may be empty. Callers must take it
+// from an object that Kubernetes has stored, because such a name cannot begin with a dash and be read as a flag.
 func (k kubectl) step(advice, verb, kind, name string, more ...string) Step {
 	args := slices.DeleteFunc([]string{verb, kind, name, "-n", k.namespace}, func(arg string) bool { return arg == "" })
 	return k.clusterStep(advice, append(args, more...)...)
@@ -206,7 +211,8 @@ func itemOf(c apiv1.Condition) Item {
 	return Item{Reason: cmp.Or(c.Reason, c.Type), Message: cmp.Or(c.Message, c.Reason, c.Type), Since: since}
 }
 
-// suggest adds steps to an item. If the item's message ends with a clause that contains the same command, that clause is removed.
+// suggest adds steps to an item. The message of a condition may already end with a clause such as "; run kubectl ...". If that is
+// the command of one of the steps, the clause is removed, so that the command is not shown twice.
 func (k kubectl) suggest(item *Item, steps ...Step) {
 	item.Next = append(item.Next, steps...)
 	for _, s := range steps {

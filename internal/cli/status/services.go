@@ -20,9 +20,11 @@ func (c *cluster) readServicesAndQuotas(ctx context.Context, r *reader) {
 	r.optional().list(ctx, Query{Resource: "resourcequotas", Namespace: c.namespace}, &c.quotas)
 }
 
-// pendingService returns the name of a LoadBalancer Service that has no address yet. If pod is set, only that pod's Service
-// counts. For a Kafka that Sluice runs, the result is empty unless a warning says that an address is pending, because a broker
-// with an advertisedHost does not need one.
+// pendingService returns the name of a LoadBalancer Service that has no address yet, or an empty string. If pod is not empty,
+// only that pod's Service counts.
+//
+// A broker with an advertisedHost does not need the load balancer's address. So for a Kafka that Sluice runs, a Service counts as
+// pending only if the operator has set an AddressPending warning on the Kafka.
 func (c *cluster) pendingService(pod string) string {
 	if c.runBy() == runBySluice && !c.hasWarning(reasonAddressPending) {
 		return ""
@@ -36,7 +38,8 @@ func (c *cluster) pendingService(pod string) string {
 	return ""
 }
 
-// awaitsLoadBalancer reports whether a pod is missing because of a load balancer that the Kafka already warns about.
+// awaitsLoadBalancer reports whether a pod has not been created because it waits for a load balancer, and a Warning condition of
+// the Kafka already says so.
 func (c *cluster) awaitsLoadBalancer(pod string) bool {
 	hasService := slices.ContainsFunc(c.services.Items, func(s corev1.Service) bool { return s.Spec.Selector[apiv1.LabelPodName] == pod })
 	isController := slices.Contains(nodepool.ControllerPods(c.name, c.Pools), pod)
@@ -56,8 +59,8 @@ func (c *cluster) listServices(advice string) Step {
 	return c.step(advice, "get", "services", "", "-l", apiv1.LabelCluster+"="+c.name)
 }
 
-// checkQuota returns a step that describes the ResourceQuota that caused a request to be refused. It searches the message for the
-// quota's name, because a condition contains only the text of the error.
+// checkQuota returns a suggested `kubectl describe` command if message, which comes from a condition, says that a ResourceQuota
+// has refused a request. It has to search the text for the quota's name, because a condition holds no structured error.
 func (c *cluster) checkQuota(message string) []Step {
 	for i := range c.quotas.Items {
 		name := c.quotas.Items[i].Name

@@ -1,7 +1,8 @@
 // Package status implements `sluice status`. It reads the operator and the Kafka clusters from Kubernetes, and prints what is
 // moving, what is waiting and what to do next. The function gather does all the reading, and the later steps are pure functions.
 //
-// Suggested commands are built from names and fields. They are never taken from a message, because a tenant may have written it.
+// The kubectl commands that the status suggests are built from the names and fields of objects. They are never copied from the
+// message of a condition, because an untrusted tenant may have written that text, and an administrator would run the command.
 package status
 
 import (
@@ -27,12 +28,13 @@ var Formats = []string{FormatTable, FormatJSON}
 
 // Options are the arguments of the command.
 type Options struct {
-	// Namespace and Name select the clusters; empty for all.
+	// Namespace and Name select the Kafkas to show. An empty value selects all namespaces, or all names.
 	Namespace, Name string
-	// OperatorNamespace is empty to search for the operator.
+	// OperatorNamespace is the namespace of Sluice's operator. If it is empty, the command searches for the operator.
 	OperatorNamespace string
 	Output            string
-	// KubectlFlags make the suggested commands use the same Kubernetes cluster.
+	// KubectlFlags are the user's --kubeconfig and --context flags. They are added to the suggested kubectl commands, so that
+	// these address the same Kubernetes cluster.
 	KubectlFlags []string
 }
 
@@ -65,15 +67,16 @@ func (r *Report) write(out io.Writer, format string, now time.Time) error {
 type Watch struct {
 	Options
 	Out, Err io.Writer
-	// Redraw replaces the last report on a terminal. Otherwise a report is appended whenever it has changed.
+	// Redraw clears the terminal before each report. If it is false, a report is printed only when it differs from the previous
+	// one.
 	Redraw bool
 	Clock  clock.Clock
 }
 
 const (
 	watchInterval = 2 * time.Second
-	// pausePerReadTime makes the pause after a read this many times as long as the read, so that watching very many topics does
-	// not keep the API server busy.
+	// pausePerReadTime scales the pause between two reports: if reading the status took one second, the pause is five seconds.
+	// This keeps a watch of very many KafkaTopics from overloading the API server.
 	pausePerReadTime = 5
 	clearScreen      = "\x1b[H\x1b[2J"
 )

@@ -15,7 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Limits that keep a cluster on one screen. The JSON output has everything.
+// These limits keep the text for one Kafka on one screen: the number of KafkaTopics that are listed as not ready, the number of
+// entries in each other section, and the length of a message. The JSON output has no limits.
 const (
 	maxTopics  = 3
 	maxItems   = 5
@@ -128,7 +129,7 @@ func (p *page) health(h Health, podsAreExplained, connectionIsExplained bool) {
 			problem.Message = "Sluice cannot read the cluster, for the reason below"
 		}
 		if kind := health.Kind(problem.Reason); podsAreExplained && (kind.IsPartOfARestart() || kind == health.NotObserved) {
-			problem.Next = nil // this follows from the pods that are down, whose cause already has a next step
+			problem.Next = nil // the pods that are down cause this problem, and advice for them was already printed
 		}
 		label := "Problem"
 		if health.Kind(problem.Reason).State() == health.Healthy {

@@ -16,8 +16,9 @@ func (c *cluster) addTopics(r *Cluster) {
 	}
 	r.Topics = &Topics{Total: len(c.topics)}
 	var pending []Item
-	// If no KafkaTopic has a status, no operator manages them. The KafkaTopics of an external cluster have no Kafka either, but
-	// they do get a status.
+	// A KafkaTopic whose Kafka does not exist is either mislabeled, or belongs to an external cluster, which has no Kafka
+	// resource. The topics of an external cluster get a status from the operator. So if none has a status, they are taken as
+	// mislabeled.
 	noneReconciled := !slices.ContainsFunc(c.topics, topicplan.HasReport)
 	for _, t := range c.topics {
 		condition, hasFailed := unreadyCondition(t.Status.Conditions)
@@ -77,7 +78,8 @@ func addReplicasChange(r *Cluster, object string, change *apiv1.ReplicasChange) 
 func (c *cluster) nextForTopic(t *apiv1.KafkaTopic, reason string) []Step {
 	switch reason {
 	case apiv1.ReasonResourceConflict:
-		// A plain deletion would delete the topic if the other resource has gone since this status was written.
+		// Two KafkaTopics name the same topic. Do not suggest simply deleting this one: if the other has been removed since this
+		// status was written, this one now manages the topic, and deleting it would delete the topic in Kafka.
 		return []Step{c.step("To leave the topic to the other resource, so that this one can be deleted safely:",
 			"annotate", "kafkatopic", t.Name, apiv1.AnnotationManaged+"=false", "--overwrite")}
 	case apiv1.ReasonKafkaError:
@@ -95,7 +97,7 @@ func (c *cluster) nextForPendingTopics() []Step {
 	case c.topicOperator() == effective.Sluice:
 		return []Step{c.step("If this lasts, read the Events of the Kafka:", "get", "events", "", "--field-selector", "involvedObject.name="+c.name)}
 	case slices.ContainsFunc(c.topics, topicplan.HasReport):
-		return nil // a standalone topic operator is at work
+		return nil // some topics have a status, so a standalone topic operator must be managing them
 	}
 	return []Step{c.annotate("The Kafka has no topic operator. To have Sluice manage its topics:", apiv1.AnnotationSluiceTopics+"=true", "--overwrite")}
 }

@@ -18,7 +18,8 @@ import (
 
 func (c *cluster) readPVCs(ctx context.Context, r *reader) {
 	var pvcs corev1.PersistentVolumeClaimList
-	// List all PVCs in the namespace, because the PVC of a templated volume has none of the cluster's labels.
+	// List all PVCs in the namespace, because a pod can also mount PVCs that the user has created (through templatedVolumes), and
+	// those lack the cluster's labels.
 	r.list(ctx, Query{Resource: "persistentvolumeclaims", Namespace: c.namespace}, &pvcs)
 	c.pods.pvcs = map[string]*corev1.PersistentVolumeClaim{}
 	for i := range pvcs.Items {
@@ -78,7 +79,7 @@ func (c *cluster) unboundPVC(pvc *corev1.PersistentVolumeClaim) cause {
 	item := Item{Reason: "UnboundPVC", Object: "PersistentVolumeClaim/" + pvc.Name, Since: pvc.CreationTimestamp.UTC()}
 	item.Next = []Step{c.step("If this lasts, read the Events of the PVC:", "describe", "pvc", pvc.Name)}
 	advice := "Create the StorageClass, or recreate the PVC with another class."
-	if c.runBy() == runBySluice && pvc.Labels[apiv1.LabelCluster] == c.name { // Strimzi ignores a change of the class
+	if c.runBy() == runBySluice && pvc.Labels[apiv1.LabelCluster] == c.name { // only Sluice applies a changed class; Strimzi ignores it
 		advice = "Correct the class in spec.storage of the node pool. Then delete the unbound PVCs and their pods, because a PVC keeps its class."
 	}
 	chooseClass := []Step{c.clusterStep(advice+" To list the classes:", "get", "storageclasses")}

@@ -135,7 +135,7 @@ func TestClusterWithoutTopicsReportsZeroTraffic(t *testing.T) {
 	}
 }
 
-func TestCtrlCPrintsNoFigures(t *testing.T) {
+func TestCtrlCDuringTheMeasurementPrintsNoTrafficReport(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	w := newWorld()
 	w.onWait = cancel

@@ -15,7 +15,8 @@ type Client interface {
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 }
 
-// Impatient wraps a client so that an unresponsive broker delays only one sample instead of every sample.
+// Impatient wraps a Kafka client for `sluice top`, which polls all brokers for one traffic sample after another. The wrapper
+// skips a broker that has stopped responding, so that its timeout delays only one sample instead of every sample.
 func Impatient(c Client) Kafka { return &impatient{Client: c} }
 
 type impatient struct {
@@ -66,8 +67,9 @@ func firstAnswer[T any](ctx context.Context, retryDelay time.Duration, ask func(
 	return observed.FirstAnswer(ctx, retryDelay, 3, func(ctx context.Context, _ int) (T, error) { return ask(ctx) })
 }
 
-// EndOffsets implements traffic.Kafka. It fails immediately for an unresponsive broker. That is enough to skip the broker,
-// because this is the first request to it in each sample, and no other request follows a failure.
+// EndOffsets implements traffic.Kafka. It fails immediately for a broker that is marked as unresponsive. The other methods need
+// no such check: EndOffsets is the first request to a broker in each sample, and if it fails, the sampler sends that broker no
+// further requests.
 func (c *impatient) EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
 	if err, unresponsive := c.unresponsive.Load(broker); unresponsive {
 		return nil, err.(error)
@@ -84,8 +86,9 @@ func (c *impatient) Replicas(ctx context.Context, broker int32) ([]observed.LogD
 	return dirs, c.trackResponsiveness(ctx, broker, began, err)
 }
 
-// trackResponsiveness marks a broker as unresponsive if a request to it failed after a second or more, and probes it in the
-// background. The mark is removed when a request succeeds or fails quickly. It returns err.
+// trackResponsiveness records the result of a request to a broker, and returns err unchanged. If the request failed after a
+// second or more, it marks the broker as unresponsive, and probes it in the background. If the request succeeded or failed
+// quickly, it removes the mark.
 func (c *impatient) trackResponsiveness(ctx context.Context, broker int32, began time.Time, err error) error {
 	if err == nil || time.Since(began) < time.Second {
 		c.unresponsive.Delete(broker)

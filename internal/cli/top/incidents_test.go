@@ -25,7 +25,7 @@ func (w *world) report(t *testing.T, opts top.Options) (r top.Report) {
 }
 
 // In each scene, broker 0 leads a partition that has 1 GB and gets 1 MB/s, and broker 1 follows it.
-func TestIncidentsShowUpInTheBrokerTrafficAndMarks(t *testing.T) {
+func TestIncidentsSuchAsAConsumerReplayShowInBrokerTrafficAndUncertaintyMarks(t *testing.T) {
 	const mb = 1_000_000
 	reading := func(g simulated.Group) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {
@@ -97,7 +97,7 @@ func TestIncidentsShowUpInTheBrokerTrafficAndMarks(t *testing.T) {
 	}
 }
 
-func TestFiltersSelectAPartOfTheTraffic(t *testing.T) {
+func TestBrokerAndTopicFiltersLimitTheReportedTraffic(t *testing.T) {
 	w := newWorld()
 	r := w.report(t, top.Options{Broker: new(int32(2))})
 	if len(r.Brokers) != 1 || r.Total.BytesIn != r.Brokers[0].In || r.Total.BytesOut != r.Brokers[0].Out || r.Groups[0].BytesOut != 1_000_000 {

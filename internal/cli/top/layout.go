@@ -13,15 +13,18 @@ import (
 // longestName is the maximum length of a name within a sentence. shortestName is the width below which a table never cuts names.
 const longestName, shortestName = 40, 12
 
-// layout holds the column widths that several lists share. A line consists of a name, the figures, and the remaining width for a
-// graph and a mark.
+// layout holds the column widths that the lists of brokers, topics, partitions and groups share, so that they line up. A line
+// consists of a name, up to five figures, a graph, and an optional mark such as "? gaps", which says that the figures are
+// uncertain.
 type layout struct {
+	// name is the width of the name column. rest is the width that is left for the graph and the mark together, and marks is the
+	// width of the longest mark, including the space before it.
 	name, rest, marks int
 	figures           [5]int
 }
 
-// newLayout computes the column widths. It narrows the name column only as far as needed to fit the marks, or a graph that is
-// minGraph wide.
+// newLayout computes the column widths for lines that are width wide. It narrows the name column only as far as needed to fit the
+// longest mark, or a graph that is minGraph wide.
 func newLayout(width, minGraph int, lists []list) layout {
 	// These minimum widths fit most values, so that the columns of the live view do not shift between samples.
 	l, columns := layout{figures: [5]int{0, 11, 11, 7, 7}}, 0
@@ -50,7 +53,7 @@ func (l layout) heading(of list) string {
 	return l.line(of.title, of, func(i int) string { return of.columns[i].heading }, "", "")
 }
 
-// lines returns a line for each row.
+// lines formats each row of a list as one line. graph draws the bar or the trend for a row.
 func (l layout) lines(of list, graph func(row) string) []string {
 	lines := shorten(of.rows, l.name)
 	for i, r := range of.rows {

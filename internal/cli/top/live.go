@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// Live shows the traffic on a terminal until the user quits, and then prints the last table.
+// Live shows a continuously updated view of the traffic on a terminal until the user quits. It then prints the latest figures as
+// a table, so that they stay on the screen.
 func (c Command) Live(ctx context.Context, keys io.Reader) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -30,7 +31,7 @@ func (c Command) Live(ctx context.Context, keys io.Reader) error {
 		if err != nil {
 			return err
 		}
-	default: // a request that hangs does not keep the user waiting
+	default: // do not wait for the sampling goroutine, which may hang in a request
 	}
 	if v.report == nil {
 		return nil

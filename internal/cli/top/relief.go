@@ -10,13 +10,14 @@ import (
 )
 
 const (
-	// minPeakReduction is the fraction by which a full rebalance must lower the peak traffic to be suggested even though a broker
-	// stays hot.
+	// minPeakReduction is the fraction by which a full rebalance must lower the traffic of the busiest broker to be worth
+	// suggesting, even if a broker would remain hot, that is, well above the mean.
 	minPeakReduction = 0.1
-	// ampleCapacity is the capacity that the trial plans assume for each broker. The suggested dry run uses the real disk sizes.
+	// ampleCapacity is the disk size that findRelief assumes for each broker, so that disk space never limits its trial plans.
+	// The `sluice rebalance --dry-run` that is suggested to the user then plans with the real sizes.
 	ampleCapacity = 1 << 50
-	// planPause makes the live view wait this many times as long as planning took before it plans again. With 100,000 partitions,
-	// planning takes seconds.
+	// planPause limits how often the live view calls findRelief: a result is reused for this many times as long as it took to
+	// compute. With 100,000 partitions, that computation takes seconds.
 	planPause = 10
 )
 
@@ -28,6 +29,8 @@ type plannedRelief struct {
 	until   time.Time
 }
 
+// relief returns the result of findRelief. It reuses the cached result unless that has expired, or the busiest broker or the
+// demoted brokers have changed.
 func (o *observer) relief(a *traffic.Activity, whole *Report, mean float64) placement.Operation {
 	var demoted []int32
 	for _, b := range a.Registration.Brokers {
@@ -43,8 +46,9 @@ func (o *observer) relief(a *traffic.Activity, whole *Report, mean float64) plac
 	return o.planned.op
 }
 
-// findRelief asks the planner of `sluice rebalance` for the cheapest operation that relieves the busiest broker. If no operation
-// helps, it returns the zero Operation.
+// findRelief runs the planner of `sluice rebalance` on trial, to find the cheapest operation that lowers the traffic of the
+// busiest broker enough. whole is the unfiltered report, and mean is the mean traffic per broker. If no operation helps,
+// findRelief returns the zero Operation.
 func findRelief(a *traffic.Activity, whole *Report, demoted []int32, mean float64) placement.Operation {
 	var brokers []placement.Broker
 	for _, b := range a.Registration.Brokers {
@@ -57,8 +61,8 @@ func findRelief(a *traffic.Activity, whole *Report, demoted []int32, mean float6
 			Topic: p.Topic, ID: p.Partition, Replicas: p.Replicas, Leader: p.Leader, InSync: p.InSync, Bytes: p.Size, BytesIn: p.Bytes, BytesOut: p.SteadyOut,
 		}
 	}
-	// Try the cheapest operation first. Promotion comes before a full rebalance, because a demotion is temporary, and no replicas
-	// should be copied to make up for it.
+	// Try the cheapest operation first. Promoting demoted brokers, so that they lead partitions again, comes before a full
+	// rebalance: a demotion is temporary, and no replicas should be copied to make up for it.
 	for _, op := range []placement.Operation{{Mode: placement.Leaders}, {Mode: placement.PromoteBrokers, Brokers: demoted}, {Mode: placement.Full}} {
 		if op.Mode == placement.PromoteBrokers && len(demoted) == 0 {
 			continue

@@ -49,7 +49,8 @@ type Total struct {
 	Rate
 }
 
-// Marks are the reasons why the figures in a row are uncertain. Each is the Reason of a traffic.BlindSpot.
+// Marks are the reasons why the figures in a row are uncertain, for example that a broker did not answer. Each is the Reason of a
+// traffic.BlindSpot, which describes traffic that the measurement has missed or may have wrong.
 type Marks []string
 
 func (m *Marks) add(reasons ...string) {
@@ -64,7 +65,7 @@ func (m *Marks) add(reasons ...string) {
 type Broker struct {
 	ID   int32 `json:"id"`
 	Down bool  `json:"down,omitempty"`
-	// Demoted reports that `sluice rebalance` has demoted the broker, and has not promoted it since.
+	// Demoted is true if `sluice rebalance --demote-brokers` has moved all leaders off the broker, and that has not been undone.
 	Demoted bool `json:"demoted,omitempty"`
 	placement.Traffic
 	RecordsIn float64 `json:"recordsIn"`

@@ -26,13 +26,14 @@ type column struct {
 }
 
 type row struct {
-	// opens is the scope that the live view shows when the user opens this row.
+	// opens selects the broker, topic, partition or group to which the live view narrows when the user presses Enter on this row.
 	opens   scope
 	name    string
 	figures [5]float64
 	// traffic is the sum of the bytes in and the bytes out per second.
 	traffic float64
-	marks   Marks
+	// marks are the reasons why the figures in this row are uncertain.
+	marks Marks
 }
 
 var (
@@ -108,7 +109,8 @@ func (l list) withoutIdle() list {
 	return l
 }
 
-// markLabels are the short forms of the reasons that can mark a row, the most serious first.
+// markLabels maps each reason why a row's figures can be uncertain to the short label that is shown next to the row. The most
+// serious reason comes first.
 var markLabels = []struct{ reason, label string }{
 	{traffic.UnmeasuredBrokers, "no answer"}, {traffic.UnmeasuredPartitions, "gaps"}, {traffic.StalledGroups, "stalled"},
 	{traffic.PartialCopies, "copying"}, {traffic.RareCommits, "commits"}, {traffic.GroupsWithoutCommits, "commits"},
@@ -132,7 +134,7 @@ func perSecond(bytes float64) string {
 	return strings.Replace(words.Size(int64(bytes)), "bytes", "B", 1) + "/s"
 }
 
-// exactly formats a number in full. A negative number stands for a missing value, here and in roughly.
+// exactly formats a number without rounding it to a unit. A negative number stands for a missing value.
 func exactly(n float64) string {
 	if n < 0 {
 		return "none"
@@ -140,6 +142,8 @@ func exactly(n float64) string {
 	return strconv.FormatFloat(n, 'f', 0, 64)
 }
 
+// roughly formats a number in short form, with a suffix for thousands, millions and so on. A negative number stands for a missing
+// value.
 func roughly(n float64) string {
 	switch {
 	case n < 0:
@@ -150,4 +154,5 @@ func roughly(n float64) string {
 	return countUnits.Replace(words.Size(int64(math.Round(n))))
 }
 
+// countUnits turns a formatted size in bytes into a plain count, by removing the space and the "B" or "bytes".
 var countUnits = strings.NewReplacer(" bytes", "", " ", "", "B", "")

@@ -14,14 +14,15 @@ import (
 // sample is the result of one round of requests to Kafka. If activity is nil, the view keeps its previous figures.
 type sample struct {
 	activity *traffic.Activity
-	// marks are the configs that show which brokers are demoted.
+	// marks is Kafka's cluster-wide broker config, in which `sluice rebalance --demote-brokers` marks the brokers that should
+	// lead no partitions.
 	marks observed.Config
-	// whole is the report without filters, with its verdict.
+	// whole is the report for the whole cluster, without filters. It includes the verdict, which is the main finding.
 	whole *Report
 	err   error
 }
 
-// report returns the report for a scope. Its verdict is always about the whole cluster.
+// report returns the report for the given scope, such as one broker or topic. Its verdict is always about the whole cluster.
 func (s sample) report(in scope) *Report {
 	if in == s.whole.scope {
 		return s.whole
@@ -31,11 +32,12 @@ func (s sample) report(in scope) *Report {
 	return r
 }
 
-// The live view reads which brokers are demoted every marksInterval. If that request is denied, it waits for deniedMarksInterval
-// instead, because Kafka logs every denied request.
+// marksInterval is how often the live view reads which brokers are demoted. If Kafka denies that request, the next one is sent
+// only after deniedMarksInterval, because Kafka logs every denied request.
 const marksInterval, deniedMarksInterval = 5 * time.Second, 15 * time.Minute
 
-// observer turns the state of a Sampler into a sample. It keeps the demotions and the last plan between samples.
+// observer turns the measurements of a traffic.Sampler into samples. Between samples, it caches which brokers are demoted, and
+// which kind of rebalance would relieve the busiest broker.
 type observer struct {
 	Command
 	marks      observed.Config
@@ -62,8 +64,8 @@ func (o *observer) observe(ctx context.Context, s *traffic.Sampler) sample {
 	return sample{activity: a, marks: o.marks, whole: whole}
 }
 
-// refreshMarks reads which brokers are demoted, if a refresh is due. After an error it keeps the previous marks, because reading
-// them needs DESCRIBE_CONFIGS, which the command does not require.
+// refreshMarks reads which brokers are demoted, if a refresh is due. An error is not fatal, and leaves the previous marks in
+// place: reading them needs the DESCRIBE_CONFIGS permission, and `sluice top` must also work without it.
 func (o *observer) refreshMarks(ctx context.Context, now time.Time) {
 	if now.Before(o.marksDueAt) {
 		return

@@ -26,9 +26,10 @@ var (
 	graphs   = ansi.Style{}.ForegroundColor(ansi.Cyan)
 )
 
+// shortestGraph is the minimum width of a row's traffic graph, in columns.
 const shortestGraph = 6
 
-// staleAfter is the age from which the view says how old its figures are.
+// staleAfter is the age of the figures from which the header shows a warning such as "(12s ago)".
 const staleAfter = 5 * time.Second
 
 // View implements tea.Model.
@@ -66,7 +67,8 @@ func (v *view) header() []string {
 	return []string{status, bold.Styled(summary), strings.TrimSpace(names.String()), ""}
 }
 
-// footer returns the verdict and the key help. The verdict is below the lists, so that they do not jump when its length changes.
+// footer returns the bottom lines of the screen: the verdict, which is the main finding, and the help for the keys. The verdict
+// is below the lists, so that the lists do not jump when it takes more or fewer lines.
 func (v *view) footer() (lines []string) {
 	switch {
 	case v.latest.err != nil:
@@ -96,7 +98,7 @@ func (v *view) body() (lines []string) {
 	case v.rowCount() == 0:
 		return []string{"  Nothing to list here."}
 	}
-	// Only the page with the cursor is laid out, however many rows there are.
+	// Format only the page of rows that contains the cursor, so that drawing stays fast with very many rows.
 	lists, at := slices.Clone(v.lists), 0
 	if page := v.bodyHeight() - 1; v.tab != overview {
 		at = v.cursor / page * page
@@ -132,4 +134,5 @@ func styleRow(line string, selected bool) string {
 	return "  " + text + rest
 }
 
+// graphRun matches the block characters that make up a graph.
 var graphRun = regexp.MustCompile(`[▁-█]+`)

@@ -9,13 +9,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// sharedColumns is the number of columns that each list has when several lists are shown together. It omits the consumer lag of
-// topics and partitions, to leave more room for names.
+// sharedColumns is the number of figure columns that each list keeps when the lists of brokers, topics, partitions and groups are
+// shown together. That drops the fifth column of topics and partitions, the consumer lag, to leave more room for names.
 const sharedColumns = 4
 
+// shortestBar is the minimum number of columns that are reserved for the bars that visualize each row's traffic.
 const shortestBar = 3
 
-// table formats the report as text. It lists group members only if a filter is set.
+// table formats the report as text, with at most limit rows in each list except that of the brokers. A limit of 0 lists all rows.
+// Members of consumer groups are listed only if the report is narrowed, for example to one broker or topic.
 func (r *Report) table(limit int) string {
 	var page words.Page
 	page.Paragraph("", fmt.Sprintf("Cluster %s: mean of %s, up to %s", r.ClusterID, r.Window.Length().Round(time.Second), r.Window.To.Format("2006-01-02 15:04:05 MST")))

@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// scope selects a part of the traffic. The zero value selects all of it.
+// scope narrows a report to one broker, topic, partition or consumer group, or to a combination of them. The zero value selects
+// all traffic.
 type scope struct {
 	// broker and partition are stored as strings, so that an empty string can mean "all".
 	broker, topic, partition, group string
@@ -47,14 +48,16 @@ type totals struct {
 	// groups and members hold the index of each group in Report.Groups, and of each member in Group.Members.
 	groups  map[string]int
 	members map[[3]string]int
-	// unmeasured maps each topic that has an unmeasured partition to the reason.
+	// unmeasured maps each topic with a partition that could not be measured to the reason why it could not.
 	unmeasured map[string]string
 }
 
-// negligibleError is the fraction of a broker's outgoing traffic that may be uncertain before its row is marked.
+// negligibleError is the fraction of a broker's outgoing traffic that may be uncertain before its row is marked with a question
+// mark.
 const negligibleError = 0.05
 
-// newReport builds the report for a scope, without a verdict. marks holds the configs that show which brokers are demoted.
+// newReport builds the report for a scope, and leaves its Verdict empty. marks is Kafka's cluster-wide broker config, which
+// records the brokers that `sluice rebalance` has demoted.
 func newReport(a *traffic.Activity, marks observed.Config, in scope) *Report {
 	r := &Report{
 		ClusterID: a.Registration.ClusterID, Window: a.Window, BlindSpots: a.BlindSpots, scope: in,
@@ -123,7 +126,9 @@ func (t totals) addPartition(p *traffic.PartitionActivity) {
 	t.Total.add(row.Rate)
 }
 
-// addWrites adds what producers write and followers fetch, and reports whether a replica is in the scope.
+// addWrites adds the bytes that producers write to a partition, and that its followers fetch, to the brokers and to the
+// partition's row. It reports whether the partition has a replica on the broker that the scope selects, which is always true if
+// the scope selects no broker.
 func (t totals) addWrites(p *traffic.PartitionActivity, row *Partition) bool {
 	written, leader, leads := math.Round(p.Bytes), t.broker(p.Leader), t.scope.hasBroker(p.Leader)
 	leader.In, leader.LeaderIn, leader.RecordsIn = leader.In+written, leader.LeaderIn+written, leader.RecordsIn+p.Records

@@ -6,18 +6,20 @@ import (
 	"time"
 )
 
-// A graph gets a new point every trendStep, and keeps trendPoints points. Only the trendRows busiest topics, partitions and
-// groups have graphs.
+// The live view draws a small graph of recent traffic next to each row. A graph gets a new point every trendStep, and keeps
+// trendPoints points. Only the trendRows busiest topics, partitions and groups have graphs.
 const (
 	trendStep   = 3 * time.Second
 	trendPoints = 40
 	trendRows   = 1000
 )
 
-// trends holds the recent traffic of each broker, topic, partition, group and member, regardless of the current scope.
+// trends holds the recent traffic of each broker, topic, partition, group and member. It always covers the whole cluster, even
+// while the view is narrowed to one broker or topic.
 type trends struct {
 	rows map[trendKey]trend
-	// peaks has the traffic of the busiest row of each list, at each point.
+	// peaks holds, for the title of each list, the traffic of that list's busiest row at each point in time. It sets the scale of
+	// the graphs.
 	peaks  map[string][]float64
 	lastAt time.Time
 }
@@ -51,8 +53,9 @@ func (t *trends) add(whole *Report) {
 
 func newest(points []float64, n int) []float64 { return points[max(len(points)-n, 0):] }
 
-// graph draws the latest width points of a row. All rows of a list share one scale, so that the busiest row stands out. The scale
-// runs from zero to the list's peak within the latest widest points.
+// graph draws the most recent points of a row, one character per point, and at most width of them. All rows of a list share one
+// scale, so that the busiest row stands out. The scale runs from zero to the list's peak during the time that its longest graph
+// covers. The parameter widest is the width of that graph.
 func (t *trends) graph(r row, width, widest int) string {
 	levels, of := []rune("▁▂▃▄▅▆▇"), t.rows[trendKey{r.opens, r.name}]
 	points := newest(of.points, width)

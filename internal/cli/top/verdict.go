@@ -49,9 +49,11 @@ const (
 
 // causes breaks down the traffic of one broker by its possible causes.
 type causes struct {
-	// backlogs is the rate at which each group reads in excess of the write rate, and copies is the same excess for followers
-	// that are catching up. asFollower is the rate at which consumers fetch from this broker's follower replicas.
-	backlogs           map[string]float64
+	// backlogs holds, for each consumer group, how many bytes per second it reads above the rate at which producers write. A
+	// group can only read faster than that while it is working off a backlog.
+	backlogs map[string]float64
+	// copies is how many bytes per second followers fetch above the write rate, because they are catching up. asFollower is the
+	// rate at which consumers fetch from this broker's follower replicas.
 	copies, asFollower float64
 	// hottest is the busiest partition that the broker leads.
 	hottest      observed.TopicPartition
@@ -110,7 +112,8 @@ func (o *observer) judge(a *traffic.Activity, whole *Report) Verdict {
 		shortName(stalled.Group), partitionName(p), shortMemberName(stalled.Member))
 }
 
-// worstStall returns the stalled read with the highest consumer lag. Reads that an open transaction blocks take precedence.
+// worstStall returns the partition and the group with the highest consumer lag among the stalled ones, in which a group is behind
+// but commits no offsets. A group that is blocked by an open transaction takes precedence, whatever its lag.
 func worstStall(a *traffic.Activity) (of observed.TopicPartition, worst traffic.Read) {
 	for i := range a.Partitions {
 		for _, read := range a.Partitions[i].Reads {
@@ -141,13 +144,15 @@ func (o *observer) judgeLoad(a *traffic.Activity, whole *Report) Verdict {
 		backlog, group = c.backlogs[groups[0]], groups[0]
 	}
 	isHot, least := hot.totalBytes() >= hotRatio*mean, causeShare*hot.totalBytes()
-	// A rebalance cannot move the traffic that comes from backlogs or from fetching from followers.
+	// unplanned is the largest part of the broker's traffic that a rebalance cannot move: a consumer backlog, replicas that are
+	// catching up, or consumers that fetch from followers.
 	unplanned := max(backlog, c.copies, c.asFollower)
 	if isHot && unplanned < least {
 		if v, helps := o.suggestRebalance(a, whole, mean, lead); helps {
 			return v
 		}
-		// No rebalance helps. Accept a smaller share as the cause if it explains much of the broker's traffic above the mean.
+		// No rebalance helps, so look for another explanation. Lower the threshold, least, so that the unplanned traffic is named
+		// as the cause if it accounts for at least causeShare of the broker's traffic above the mean.
 		if c.hottestBytes < hotRatio*mean && unplanned >= causeShare*(hot.totalBytes()-mean) {
 			least = unplanned
 		}

@@ -15,6 +15,7 @@ import (
 // tab identifies a tab of the live view.
 type tab int
 
+// The tabs, in the order in which they are shown. The last constant, tabs, is their number.
 const (
 	overview tab = iota
 	brokers
@@ -26,7 +27,8 @@ const (
 	tabs
 )
 
-// place is the user's position in the live view. Opening a row leads to a new place.
+// place is the user's position in the live view: what it is narrowed to, the tab, the filter, the sort order and the cursor.
+// Pressing Enter on a row narrows the view to that broker, topic, partition or group, which is a new place.
 type place struct {
 	scope  scope
 	tab    tab
@@ -38,7 +40,8 @@ type place struct {
 	pinned *row
 }
 
-// view is the state of the live view. It never waits for Kafka.
+// view is the Bubble Tea model of the live view. It never calls Kafka itself: samples arrive as messages, so keys respond at
+// once.
 type view struct {
 	place
 	// above is the stack of places that Esc returns to.
@@ -188,7 +191,8 @@ func (v *view) selected() *row {
 	return nil
 }
 
-// selectRows updates v.report and v.lists, and moves the cursor to the pinned row.
+// selectRows recomputes v.report and v.lists from the latest sample, for the current scope, tab, filter and sort order. It then
+// moves the cursor to the new position of the pinned row.
 func (v *view) selectRows() {
 	if v.latest.whole == nil {
 		return
@@ -245,7 +249,8 @@ func (l list) matching(filter string) list {
 	return l
 }
 
-// sortedBy sorts the rows by a place.order, and marks the sort key in the heading. The rows must already be sorted by traffic.
+// sortedBy sorts the rows by the key that order selects (see place.order), and marks that key in the heading. For order 0 it
+// changes nothing, because the rows are already sorted by traffic.
 func (l list) sortedBy(order int) list {
 	byName := func(a, b row) int { return strings.Compare(a.name, b.name) }
 	switch i := order%(len(l.columns)+2) - 1; {

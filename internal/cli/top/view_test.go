@@ -57,7 +57,7 @@ func (v *view) after(keys string) string {
 	return v.View().Content
 }
 
-func TestKeysNavigateToTheExpectedRowInTheLiveView(t *testing.T) {
+func TestKeysForOpeningSortingAndFilteringMoveTheCursorInTheLiveView(t *testing.T) {
 	for keys, want := range map[string]string{
 		"": "1", "enter": "backfill", "enter j": "app-28", "enter enter": "backfill-1@127.0.0.1", "enter esc": "1",
 		"3": "archive", "3 s s": "topic-29", "3 G": "topic-0", "4 / C - 7 enter": "topic-7-0", "5 / q esc": "backfill",
@@ -92,7 +92,7 @@ func TestLiveViewAlwaysFitsTheTerminalAndEscapesNames(t *testing.T) {
 	}
 }
 
-func TestGraphsShowWhichRowIsHot(t *testing.T) {
+func TestGraphsInTheLiveViewShowWhichRowIsBusiest(t *testing.T) {
 	v, _ := watching(t, 30, "backfill")
 	for _, keys := range []string{"2", "3", "4", "5", "6"} {
 		screen := v.after(keys)

@@ -7,10 +7,11 @@ import (
 )
 
 var (
-	// assertFile matches 01-assert.yaml, topic-assert.yaml and asserts/topic.yaml.
+	// assertFile matches the names of assertion files of the Kubernetes test tools kuttl and Chainsaw, such as 01-assert.yaml,
+	// topic-assert.yaml and asserts/topic.yaml.
 	assertFile = regexp.MustCompile(`(^|[/_.-])asserts?([_.-][^/]*|/[^/]*)$`)
-	// stepFile matches the other files of a test: those that list objects that must not exist, and the steps, which kuttl applies
-	// as patches.
+	// stepFile matches the names of the other files in such a test: errors files, which list objects that must not exist, and
+	// patches and numbered steps such as 01-update.yaml, which kuttl applies as patches.
 	stepFile = regexp.MustCompile(`^\d+-|(^|[_.-])(errors?|patch)[_.-]`)
 )
 
@@ -19,7 +20,8 @@ func (h *header) isTestStep() bool {
 	return strings.HasPrefix(h.APIVersion, "kuttl.dev/") && h.Kind != "TestSuite" || strings.HasPrefix(h.APIVersion, "chainsaw.kyverno.io/")
 }
 
-// markAssertions marks the manifests that kuttl and Chainsaw tests use as assertions or patches. These are not complete objects.
+// markAssertions marks the manifests that kuttl and Chainsaw tests use as assertions or patches. These are not complete objects,
+// so validation must not report their missing fields. contents[i] is the parsed content of files[i].
 func markAssertions(files []File, contents []content) {
 	tests := map[string]bool{}
 	for i, c := range contents {

@@ -38,7 +38,8 @@ func exemptFromPruning(o metav1.Object) bool {
 	return hasSyncOption(o, "Prune=false") || fluxSetting(o, fluxPrune) == "disabled"
 }
 
-// oneTimeAnnotations are the annotations that request a one-time action. The operator removes them afterward.
+// oneTimeAnnotations are the annotations that request a one-time action, such as a restart. The operator removes them after it
+// has acted, so a GitOps tool that restores them would trigger the action again and again.
 var oneTimeAnnotations = []string{
 	apiv1.AnnotationRebalance, "strimzi.io/restart", "strimzi.io/restart-task",
 	"strimzi.io/restart-connector", "strimzi.io/restart-connector-task", "strimzi.io/connector-offsets",

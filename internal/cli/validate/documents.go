@@ -33,18 +33,22 @@ type content struct {
 	messages []Message
 	// skipped counts the documents that are not validated, by API version and kind, or by the reason for skipping them.
 	skipped map[string]int
-	// facts holds the cluster facts that the operator has published, by the key of their Kafka.
+	// facts holds the observed state of Kafka clusters, by the key of their Kafka. The operator publishes these "facts" in a
+	// ConfigMap, and this file may contain an export of it.
 	facts map[key]facts.Cluster
-	// unread has one entry, the file's name, for each template that could not be checked at all.
-	unread        []string
+	// unread has one entry for each document that is a template, such as a Helm template, of which nothing could be checked. Each
+	// entry is the name of the file.
+	unread []string
+	// kustomization is nil unless the file is a kustomization.yaml.
 	kustomization *kustomization
-	source        source
+	// source is what is needed to detect changes to this file that --old cannot evaluate, such as changed Helm values.
+	source source
 	// failed reports that the file could not be opened or read.
 	failed bool
 	// testStep reports that the file belongs to a test of kuttl or Chainsaw.
 	testStep bool
-	// objectCount counts the objects in the file, and is shared by all batches of the file. The items of a list that cutList did
-	// not split are counted when the list is parsed.
+	// objectCount counts the objects in the file, to enforce maxDocuments. The goroutines that parse the file's batches share it.
+	// A list that is still one document counts as one object at first, and its items are added when it is parsed.
 	objectCount *atomic.Int64
 }
 
@@ -69,8 +73,8 @@ var digestSeed = maphash.MakeSeed()
 // batch is the number of documents or manifests of a file that one goroutine processes at a time.
 const batch = 1000
 
-// read parses a file into manifests. An invalid document does not keep the other documents from being read. If stubTopics is true,
-// KafkaTopics are reduced to stubs to save memory.
+// read parses a file into manifests. An invalid document does not keep the other documents from being read. If stubTopics is
+// true, each KafkaTopic is reduced to a stub with only a few fields to save memory, and is decoded again when it is validated.
 func read(ctx context.Context, file File, namespace string, stubTopics bool) (content, error) {
 	c := newContent()
 	if file.Skipped != nil {
@@ -121,8 +125,8 @@ func read(ctx context.Context, file File, namespace string, stubTopics bool) (co
 	return c, nil
 }
 
-// documents splits the text of a file into documents. It returns nil if the file exceeds a limit, or is large and not for
-// Strimzi.
+// documents splits the text of a file into YAML or JSON documents. whole is false if text is only the beginning of a file that
+// exceeds the size limit. documents returns nil if the file exceeds a limit, or if it is large and has no Strimzi resources.
 func (c *content) documents(file File, text []byte, whole bool) []*document {
 	endsWithCR := replaceCR(text)
 	if !whole {
@@ -149,7 +153,7 @@ func (c *content) documents(file File, text []byte, whole bool) []*document {
 	return docs
 }
 
-// document adds the objects of one document.
+// document parses one document, and adds its objects, or the messages about its mistakes, to c.
 func (c *content) document(file File, doc *document, namespace string) {
 	if len(doc.text) > maxForeign && !looksLikeStrimzi(doc.text) {
 		c.skipped[largeText]++
@@ -186,8 +190,9 @@ func (c *content) unreadable(file File, doc *document, err error) {
 	}
 }
 
-// parsed adds the objects of a document that is valid YAML. It also reports mistakes that silently change the meaning of the
-// YAML, such as invisible characters, a missing --- and duplicate keys.
+// parsed adds the objects of a document that is valid YAML. raw is the document in JSON, and doubled is true if it has a
+// duplicate key. parsed also reports mistakes that silently change the meaning of the YAML, such as invisible characters, a
+// missing --- and duplicate keys.
 func (c *content) parsed(file File, doc *document, raw []byte, doubled bool, namespace string) {
 	if spaceBeforeKey(raw) && looksLikeStrimzi(doc.text) {
 		if line, name := doc.invisibleCharacter(false); line > 0 {
@@ -219,7 +224,8 @@ func spaceBeforeKey(raw []byte) bool {
 // maxLists limits the nesting of lists, because a nested list is parsed again for each list that encloses it.
 const maxLists = 5
 
-// objects adds the object in a document or, if the document is a list, all of its items.
+// objects adds the object in raw or, if raw is a list, all of its items. prefix is the path of raw within its document, such as
+// "items[3]", and is empty at the top level.
 func (c *content) objects(file File, doc *document, raw []byte, prefix, namespace string) {
 	var value any
 	_ = utiljson.Unmarshal(raw, &value) // raw is known to be valid JSON
@@ -273,7 +279,7 @@ func (c *content) list(file File, doc *document, h header, raw []byte, prefix, n
 	for i, item := range items {
 		c.objects(file, doc, item, join(prefix, fmt.Sprintf("%s[%d]", name, i)), namespace)
 	}
-	if bytes.Contains(fields["labels"], []byte(apiv1.LabelCluster)) { // a Template adds its labels to all its objects
+	if bytes.Contains(fields["labels"], []byte(apiv1.LabelCluster)) { // an OpenShift Template adds its labels to all its objects
 		for _, m := range c.manifests[before:] {
 			m.supply([]addition{{paths: []string{clusterLabel}}})
 		}
@@ -292,8 +298,9 @@ func (c *content) addOtherKind(file File, h header, raw []byte) {
 	c.source.keep(file, h, raw)
 }
 
-// publishedFacts decodes a ConfigMap in which the operator has published the facts of a cluster. Users may save such a ConfigMap
-// next to their manifests. The last result is false for any other document.
+// publishedFacts decodes a ConfigMap in which the operator has published the observed state of a Kafka cluster, such as its
+// brokers. Users may save such a ConfigMap next to their manifests, so that the rules can use that state. The last result is
+// false for any other document.
 func publishedFacts(h header, raw []byte, namespace string) (key, facts.Cluster, bool) {
 	if h.APIVersion != "v1" || h.Kind != "ConfigMap" {
 		return key{}, facts.Cluster{}, false
@@ -353,16 +360,22 @@ type manifest struct {
 
 	// object is nil if the manifest has values of the wrong type. The object is then known to exist, but its content is unknown.
 	object metav1.Object
-	stub   stub
-	gaps   gaps
+	// stub is what is needed to decode a KafkaTopic again, if object was reduced to save memory.
+	stub stub
+	// gaps describes what the manifest lacks compared with the applied object, for example because it has placeholders or is a
+	// patch.
+	gaps gaps
 	// faults are the findings about how the manifest is written, such as mistakes that the API server itself would refuse.
 	faults []rule.Finding
 
-	// unknown is empty if the manifest conforms to the schema.
+	// unknown holds the data for reporting unknown fields and other violations of the CRD's schema. It is empty if the manifest
+	// conforms to the schema.
 	unknown unknownFields
 
 	// old is the object that this manifest updates, or nil if the object is new.
-	old                           metav1.Object
+	old metav1.Object
+	// oldIsAmbiguous is true if several old manifests could be the previous version of this one. oldUnreadable is true if the
+	// previous version of a KafkaTopic could not be decoded.
 	oldIsAmbiguous, oldUnreadable bool
 }
 
@@ -377,7 +390,7 @@ func newManifest(h header, namespace string) *manifest {
 	return m
 }
 
-// read decodes the object of the manifest, and records its gaps and faults. content is the parsed form of raw.
+// read decodes raw into m.object, and fills in m.gaps and m.faults. content is the parsed form of raw.
 func (m *manifest) read(raw []byte, content map[string]any) {
 	object := validation.NewObject(m.kind)
 	s := scan{text: m.doc.text}

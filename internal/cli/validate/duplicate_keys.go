@@ -30,7 +30,8 @@ func duplicateKeys(m *manifest) []rule.Finding {
 	return found
 }
 
-// walk calls doubled for every key that a mapping repeats.
+// walk searches the YAML tree below n, whose path is at, and calls doubled with the path of every key that a mapping repeats. It
+// descends at most depth levels.
 func walk(at *field.Path, n *yaml.Node, depth int, doubled func(at *field.Path)) {
 	if depth == 0 {
 		return
@@ -50,6 +51,6 @@ func walk(at *field.Path, n *yaml.Node, depth int, doubled func(at *field.Path))
 			seen[k] = true
 			walk(fields.Child(at, k), n.Content[i+1], depth-1, doubled)
 		}
-	default: // scalars have no keys, and an alias was checked at its anchor
+	default: // scalars have no keys, and the target of a YAML alias is checked where its anchor defines it
 	}
 }

@@ -14,7 +14,8 @@ import (
 
 const ruleObjectTwice = "manifest-object-twice"
 
-// definedTwice warns if one file defines the same object twice. Patches may repeat a name, and so may objects with generateName.
+// definedTwice returns a warning if m and earlier, which have the same kind, namespace and name, are in the same file. It does
+// not warn about incomplete manifests such as patches, which may repeat a name, or about objects that use generateName.
 func definedTwice(earlier, m *manifest) []rule.Finding {
 	if earlier.file != m.file || earlier.object == nil || m.object == nil || m.object.GetName() == "" {
 		return nil
@@ -25,7 +26,8 @@ func definedTwice(earlier, m *manifest) []rule.Finding {
 	}}
 }
 
-// ambiguities maps each related object that has several possible definitions to the manifests whose checks needed it.
+// ambiguities records the objects that are defined in several files, where it was unclear which definition applies. It maps each
+// such object, for example a Kafka, to the manifests whose checks needed it, for example that Kafka's KafkaTopics.
 type ambiguities map[key][]*manifest
 
 func (u ambiguities) add(l *lookup) {

@@ -6,8 +6,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// allowEmptyConfigs turns the refusal of a topic config without a value into a warning. Since version 1.31, kubectl apply drops
-// such keys, so the webhook, which would refuse them, may never see them.
+// allowEmptyConfigs turns the refusal of a topic config without a value, such as "retention.ms:", into a warning. The admission
+// webhook would refuse such a key. But since version 1.31, kubectl apply drops the key before sending the object, so the manifest
+// may well be accepted.
 func allowEmptyConfigs(r rule.Result) rule.Result {
 	r.Refusals = slices.DeleteFunc(r.Refusals, func(f rule.Finding) bool {
 		empty := f.Value == "null" && f.Rule == "topic-config-shape"

@@ -7,7 +7,7 @@ import (
 	"unicode/utf16"
 )
 
-func TestEncodingsAndLineEndsGiveTheSameResult(t *testing.T) {
+func TestManifestGivesTheSameMessagesInEveryEncodingAndLineEnding(t *testing.T) {
 	t.Parallel()
 	const clean = "apiVersion: v1 # é 🙂\nkind: ConfigMap\n---\n" + zeroPartitions
 	encode := func(text string, units any, order binary.ByteOrder) string {

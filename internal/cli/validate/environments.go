@@ -22,7 +22,8 @@ var (
 	sharedFolders = []string{"base", "common", "shared"}
 )
 
-// place is a file or a folder in the tree of places.
+// place is a file or a folder in the directory tree of the manifests. The tree is used to guess which files belong to the same
+// environment, such as dev or prod, and so are applied together.
 type place struct {
 	name   string
 	parent *place
@@ -30,11 +31,11 @@ type place struct {
 	folder bool
 	// stages are the canonical environment names that occur in the name of this file or folder.
 	stages []string
-	// repeated are the objects in this file or folder that more than one file defines.
+	// repeated holds the objects that are defined in this file, or below this folder, and also in at least one other file.
 	repeated map[key]bool
 }
 
-// places is the tree of all files and folders, by path. It is used to guess which files are applied together.
+// places indexes the tree of all files and folders by path.
 type places map[string]*place
 
 // newPlaces builds the tree for the manifests. pathOf returns the path of each manifest.
@@ -73,6 +74,7 @@ func (ps places) file(path string) *place {
 	return p
 }
 
+// repeats records in p, and in the folders above it, that the object k is defined in more than one file.
 func (p *place) repeats(k key) {
 	for ; p.parent != nil && !p.repeated[k]; p = p.parent {
 		if p.repeated == nil {
@@ -113,8 +115,14 @@ func (p *place) nearness(other *place) int {
 // nearnessOfFolder returns the lowest nearness that a file can have if it is in the same folder as p, or in a subfolder.
 func (p *place) nearnessOfFolder() int { return 2 * p.depth }
 
-// inOtherEnvironment reports whether two files belong to different environments. All other files, such as those in the folders of
-// two teams, are assumed to be applied together.
+// inOtherEnvironment reports whether two files belong to different environments. It looks at the point where their paths diverge,
+// and returns true in three cases:
+//
+//   - Both branches are environment folders, such as overlays/a and overlays/b.
+//   - The branches mention different stages, such as dev and prod.
+//   - Both branches define the same object.
+//
+// All other files, such as those in the folders of two teams, are assumed to be applied together.
 func (p *place) inOtherEnvironment(other *place) bool {
 	mine, theirs := divergence(p, other)
 	if mine == theirs {
@@ -129,7 +137,7 @@ func (p *place) isEnvironment() bool {
 	return p.folder && slices.Contains(environmentFolders, p.parent.name) && !slices.Contains(sharedFolders, p.name)
 }
 
-// stagesUpTo returns the stages that the path from top to p mentions.
+// stagesUpTo returns the stages, such as dev or prod, that occur in the names of p and of its ancestors up to and including top.
 func (p *place) stagesUpTo(top *place) []string {
 	var all []string
 	for ; p != top.parent; p = p.parent {

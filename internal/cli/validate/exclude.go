@@ -29,8 +29,8 @@ func ParseExclude(patterns []string) (Exclude, error) {
 		if !strings.Contains(e.glob, "/") {
 			e.glob = "**/" + e.glob
 		}
-		// In doublestar, a/** also matches the folder a. In Git it matches only the folder's content, so that a pattern with !
-		// can include a file again.
+		// In the doublestar library, a/** also matches the folder a itself. In Git it matches only the folder's content, so the
+		// folder is still entered, and a later pattern with ! can include one of its files again. Follow Git.
 		if strings.HasSuffix(e.glob, "/**") {
 			e.glob += "/*"
 		}
@@ -40,8 +40,8 @@ func ParseExclude(patterns []string) (Exclude, error) {
 	return all, nil
 }
 
-// has reports whether a file or folder is excluded. The patterns are tried on each of the given paths for it, and the last
-// matching pattern decides.
+// has reports whether a file or folder is excluded. paths are different spellings of its path, such as relative to the listed
+// folder and as the user wrote it. As in .gitignore, the last pattern that matches any of them decides.
 func (x Exclude) has(folder bool, paths ...string) bool {
 	excluded := false
 	for _, e := range x {

@@ -9,7 +9,8 @@ import (
 
 var errNameNotUTF8 = errors.New("its name is not UTF-8")
 
-// Unreadable returns the error for a file or folder that cannot be opened or read. It names the file and the cause once.
+// Unreadable returns the error for a file or folder that cannot be opened or read. The message gives the name, the cause and a
+// fix. It does not repeat the path that Go's own error already contains.
 func Unreadable(name string, err error) error {
 	cause, fix := causeOf(err), ""
 	switch {
@@ -23,8 +24,8 @@ func Unreadable(name string, err error) error {
 	return fmt.Errorf("reading %s: %w%s", plainText(name), cause, fix)
 }
 
-// causeOf strips the system call and the path from a file system error. For a file in a folder, that path is only relative to the
-// folder.
+// causeOf strips the system call and the path from a file system error, and returns only the cause. The stripped path would be
+// misleading: for a file that was found in a folder, it is relative to that folder.
 func causeOf(err error) error {
 	pathErr, ok := errors.AsType[*fs.PathError](err)
 	switch {

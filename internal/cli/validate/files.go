@@ -27,11 +27,12 @@ type File struct {
 	// Skipped explains why an entry of a folder is not read. It is nil for a file that is read.
 	Skipped *Message
 
-	// Template marks a file that is neither YAML nor JSON, but from which a tool may render manifests. It is only checked for
-	// changes.
+	// Template marks a file that is neither YAML nor JSON, but from which a tool may render manifests, such as a Jinja template.
+	// It is not validated. The command only notes whether it differs from its version in --old.
 	Template bool
 
-	// Successor is the path that an old file would have among the new files; empty if that is unknown.
+	// Successor is set only for an old file, which is a previous version from --old. It is the path that this file has, or would
+	// have, among the new files, and is empty if that is unknown.
 	Successor string
 	// OutOfScope is true for an old file whose new version, if one exists, is not among the files to check.
 	OutOfScope bool
@@ -83,7 +84,8 @@ func (l *listing) visit(name string, entry fs.DirEntry, err error) error {
 		return Unreadable(l.shown(name), err)
 	case name == ".":
 	case err != nil:
-		// An unreadable subfolder is only a warning. It cannot come from Git, and usually holds the data of a container.
+		// An unreadable subfolder is only a warning. Git does not create such folders, so it is unlikely to contain manifests.
+		// Usually it is a data directory that a container has written as another user.
 		l.skip(name, Warning, fmt.Errorf("the folder cannot be listed (%w)", causeOf(err)), "make it readable, or skip it with --exclude")
 	case !entry.IsDir():
 		l.add(name, entry)

@@ -5,7 +5,7 @@ import (
 	"regexp"
 )
 
-// The categories under which skipped documents without a kind are counted.
+// The summary counts skipped documents by their kind. These are the categories for documents whose kind is unknown.
 const (
 	noObject  = "no Kubernetes object"
 	notYAML   = "not valid YAML"
@@ -13,13 +13,14 @@ const (
 )
 
 var (
-	// apiVersionKey and kindKey match the text on a line before the words "strimzi" and "Kafka", respectively.
+	// apiVersionKey matches the beginning of a line such as "apiVersion: kafka.strimzi.io/v1", up to the word "strimzi". kindKey
+	// matches the beginning of a line such as "kind: KafkaTopic", up to the word "Kafka".
 	apiVersionKey = regexp.MustCompile(`(?i)(^|[{,])[\s\pZ\p{Cf}-]*(apiVersion|"apiVersion"|'apiVersion')[\s\pZ]*[:=：]?[\s\pZ]*["'“‘]?[\w.]*$`)
 	kindKey       = regexp.MustCompile(`(^kind|"kind")[\s\pZ]*:[\s\pZ]*["']?$`)
 
 	topKind = regexp.MustCompile(`(?m)^kind:[ \t]*["']?(\w+)`)
-	// holdsObjects matches the top-level kinds under which an indented apiVersion belongs to a manifest rather than to an object
-	// reference.
+	// holdsObjects matches the top-level kinds in which an indented Strimzi apiVersion indicates a Strimzi manifest, as in a
+	// List. In other kinds, such as a Deployment, it is just part of a reference to another object.
 	holdsObjects = regexp.MustCompile(`^(Kafka.*|List|Template)$`)
 )
 
@@ -33,7 +34,8 @@ func looksLikeStrimzi(text []byte) bool {
 		kind := topKind.FindSubmatch(text[:min(len(text), sample)])
 		return kind == nil || holdsObjects.Match(kind[1])
 	}
-	// Other operators have kinds of the same names.
+	// No apiVersion of Strimzi was found, so look for a kind that begins with "Kafka". Other operators have kinds of the same
+	// names, so that counts only if the text mentions Strimzi, or has no apiVersion at all.
 	ours := bytes.Contains(text, []byte("strimzi")) || !bytes.Contains(text, []byte("apiVersion"))
 	return ours && eachBefore(text, "Kafka", func(before []byte) bool { return bytes.Contains(before, []byte("kind")) && kindKey.Match(before) })
 }

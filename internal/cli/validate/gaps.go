@@ -13,12 +13,13 @@ import (
 )
 
 // gaps describes how a manifest falls short of the object that will be applied, for example because it has placeholders or is a
-// patch. All paths are in the form that dotted returns.
+// patch. Findings that may be caused by these gaps are not reported. All paths use only dots, as in spec.listeners.0.name.
 type gaps struct {
-	// patch and assertion mark a manifest that is only a fragment of an object. keys is true if some field names are
-	// placeholders.
+	// patch and assertion mark a manifest that is only a fragment of an object: a kustomize patch, or an assertion in a kuttl or
+	// Chainsaw test. keys is true if some field names are placeholders.
 	patch, assertion, keys bool
-	// vague is true if a value is unknown that determines the meaning of other fields, such as the roles of a node pool.
+	// vague is true if the manifest leaves a value open that determines the meaning of other fields, such as the roles of a node
+	// pool.
 	vague bool
 	// clusterUnknown is true if it is unknown which cluster the manifest belongs to.
 	clusterUnknown bool
@@ -27,9 +28,12 @@ type gaps struct {
 	supplied []string
 }
 
+// placeholder is a value that a tool replaces before the manifest is applied. at is the path of its field, and text is the
+// placeholder as written, such as ${REPLICAS}.
 type placeholder struct {
 	at, text string
-	// affects is the path of the section in which rules may compare other values with the placeholder's value.
+	// affects is the path of the enclosing section. Findings in that section may depend on the placeholder's real value, because
+	// rules compare the fields of a section with each other.
 	affects string
 }
 
@@ -37,7 +41,8 @@ const clusterLabel = "metadata.labels." + apiv1.LabelCluster
 
 var brackets = strings.NewReplacer("[", ".", "]", "")
 
-// dotted converts a path such as a[0].b to a.0.b, because the rules differ in where they use brackets.
+// dotted converts a path such as a[0].b to a.0.b. This makes paths comparable, because the validation rules differ in where they
+// use brackets.
 func dotted(path string) string { return brackets.Replace(path) }
 
 // within reports whether path equals outer or is nested below it.
@@ -46,7 +51,8 @@ func within(path, outer string) bool {
 	return ok && (rest == "" || rest[0] == '.')
 }
 
-// affected returns the path of the section whose values a rule may compare with the field at path.
+// affected returns the path of the section in which findings may depend on the value of the field at path. For most fields below
+// spec, that is the parent of the field.
 func affected(path []string) string {
 	switch at := strings.Join(path, "."); {
 	case at == "metadata.name" || at == clusterLabel:
@@ -97,6 +103,8 @@ func (m *manifest) filledLater(f rule.Finding, at string) bool {
 	return f.Value == "" && !f.Forbidden || f.Value == "null" || f.Rule != ruleMetadata && !m.written(f.Path.String())
 }
 
+// explains reports whether finding f, whose path is at, may be caused by the placeholder. alone is true if the finding's rule
+// reads only that one value, so that placeholders in neighboring fields do not matter.
 func (p placeholder) explains(f rule.Finding, at string, alone bool) bool {
 	quotes := func(s string) bool { return p.text != "" && strings.Contains(s, p.text) }
 	return within(at, p.at) || f.Rule != ruleType && quotes(f.Value) || !alone && (within(at, p.affects) || quotes(f.Message))
@@ -116,9 +124,10 @@ func (g *gaps) hasPlaceholderAt(path string) bool {
 	return slices.ContainsFunc(g.placeholders, func(p placeholder) bool { return p.at == path })
 }
 
-// asRelatedObjects returns the manifests in the form in which the checks of other objects may see them. A manifest with
-// significant gaps is replaced by a copy without an object, so that only its existence is known. Test assertions are omitted,
-// because they would compete with the complete objects that they describe.
+// asRelatedObjects returns the manifests in the form in which the checks of other objects may see them, as when a node pool is
+// checked against its Kafka. A manifest with significant gaps is replaced by a copy whose object is nil, so that only its
+// existence is known. Test assertions are omitted, because they would look like second definitions of the objects that they
+// describe.
 func asRelatedObjects(manifests []*manifest) []*manifest {
 	others := make([]*manifest, 0, len(manifests))
 	for _, m := range manifests {
@@ -139,8 +148,9 @@ func asRelatedObjects(manifests []*manifest) []*manifest {
 	return others
 }
 
-// pairWithOldVersions gives each manifest its old version, pairing complete objects with complete objects, and fragments with
-// fragments. If the old manifest has significant gaps, the new manifest is marked as vague.
+// pairWithOldVersions gives each manifest its previous version, from the --old files or the live cluster. It pairs complete
+// objects only with complete objects, and patches and assertions only with other such fragments. If the old manifest has
+// significant gaps, the new manifest is marked as vague, so that no false changes are reported.
 func pairWithOldVersions(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
 	var old []*manifest
 	for _, c := range olds {

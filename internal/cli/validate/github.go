@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// gitHubLevels are the workflow commands that annotate a file.
+// gitHubLevels maps each severity to the GitHub Actions workflow command that shows a message of that severity on a file.
 var gitHubLevels = map[Severity]string{Error: "error", Warning: "warning", Note: "notice"}
 
 var (
@@ -14,12 +14,12 @@ var (
 	gitHubProperty = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
 )
 
-// writeGitHub prints the workflow commands of GitHub Actions
-// (docs.github.com, "Workflow commands for GitHub Actions").
+// writeGitHub prints each message as a workflow command, such as "::error file=a.yaml,line=3::text", which GitHub Actions shows
+// as an annotation in the pull request (docs.github.com, "Workflow commands for GitHub Actions").
 func (r *Report) writeGitHub(w io.Writer) error {
 	for _, m := range r.Messages {
 		var properties []string
-		if m.removedFrom != "" { // the old file is not part of the pull request
+		if m.removedFrom != "" { // m.File is a copy from --old, so use the path that the file has in the pull request
 			m.File, m.Line = m.removedFrom, 0
 		}
 		if m.File != "" && m.File != Stdin {

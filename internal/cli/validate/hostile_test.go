@@ -21,7 +21,7 @@ func allocated(do func()) uint64 {
 
 // Manifests come from pull requests that anyone may open, so memory usage must be proportional to the size of a file, apart from
 // the limited amount that aliases may add.
-func TestHostileFilesUseMemoryInProportionToTheirSize(t *testing.T) {
+func TestValidatingMaliciousFilesUsesMemoryInProportionToTheirSize(t *testing.T) {
 	const size = 100 << 10
 	topic := func(text string) string {
 		return "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata:\n  name: a\n" + text
@@ -76,8 +76,8 @@ func TestHostileFilesUseMemoryInProportionToTheirSize(t *testing.T) {
 	}
 }
 
-// TestManifestsCannotForgeMessages uses keys and kinds that clear the screen and begin a new line.
-func TestManifestsCannotForgeMessages(t *testing.T) {
+// TestTextInAManifestCannotForgeLinesOfTheReport uses keys and kinds that clear the screen and begin a new line.
+func TestTextInAManifestCannotForgeLinesOfTheReport(t *testing.T) {
 	const forged = "a\u001b[2J\nf.yaml:1: error: forged"
 	text := `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaTopic","metadata":{"name":"t"},"spec":{"` + forged + `":1,"config":{"` + forged + `":1}}}` +
 		"\n---\n" + `{"apiVersion":"v1","kind":"` + forged + `"}`

@@ -81,7 +81,8 @@ type junitBuilder struct {
 	root   *junitSuites
 	suites map[string]*junitSuite
 	cases  map[object]*junitCase
-	// suiteName is the suite for messages without a file, and caseName is the case for messages without an object.
+	// suiteName is the name of the test suite that collects the messages without a file. caseName is the name of the test case
+	// that collects the messages that are not about an object.
 	suiteName, caseName string
 }
 

@@ -19,8 +19,8 @@ import (
 
 const ruleKind = "manifest-kind"
 
-// oldVersions are the API versions that Strimzi 0.51 was the last release to serve. It served v1beta1 and v1alpha1 only for
-// KafkaTopics and KafkaUsers.
+// oldVersions are Strimzi's former API versions. Strimzi 0.51 was the last release to serve them, and it served v1beta1 and
+// v1alpha1 only for KafkaTopics and KafkaUsers.
 var oldVersions = []string{"v1beta2", "v1beta1", "v1alpha1"}
 
 // strimziKinds are all current and former kinds in Strimzi's API group, whether or not Sluice has rules for them.
@@ -35,14 +35,15 @@ func (h *header) groupVersion() schema.GroupVersion {
 	return gv
 }
 
-// validated reports whether there are rules for the document.
+// validated reports whether Sluice has validation rules for the document's kind and API version.
 func (h *header) validated() bool {
 	gv := h.groupVersion()
 	return gv.Group == apiv1.Group && validation.NewObject(h.Kind) != nil &&
 		(gv == apiv1.GroupVersion || gv.Version == oldVersions[0] || (h.Kind == apiv1.KindKafkaTopic || h.Kind == apiv1.KindKafkaUser) && slices.Contains(oldVersions, gv.Version))
 }
 
-// templated reports whether a placeholder hides what kind of object a document is.
+// templated reports whether the document's apiVersion or kind contains a placeholder, such as {{ .Values.kind }}, so that its
+// type is unknown.
 func (h *header) templated() bool {
 	return placeholderIn(h.APIVersion, false) != "" || placeholderIn(h.Kind, false) != ""
 }
@@ -64,7 +65,7 @@ func (h *header) wrongKind(content map[string]any) []rule.Finding {
 		return nil
 	case newerVersion.MatchString(gv.Version):
 		f.Severity, f.Message = rule.Warn, fmt.Sprintf("not checked, because this version of Sluice does not know %s", h.APIVersion)
-	case slices.Contains(oldVersions, gv.Version) && h.Kind != apiv1.KindKafkaNodePool: // pools are newer than these versions
+	case slices.Contains(oldVersions, gv.Version) && h.Kind != apiv1.KindKafkaNodePool: // KafkaNodePools never had these versions
 		f.Message = "Strimzi has removed this version, and has changed fields since: convert the fields too, and write " + apiv1.GroupVersion.String()
 	default:
 		f.Message = "write " + apiv1.GroupVersion.String()

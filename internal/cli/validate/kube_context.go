@@ -16,18 +16,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// ErrNotKnown means that the cluster cannot answer a request, because the kind is not installed or the user may not read it.
-// Validation continues after this error. Any other error from the cluster ends the run.
+// ErrNotKnown means that the Kubernetes cluster cannot answer a request, because the kind is not installed or the user may not
+// read it. Validation continues without that data. Any other error from the cluster aborts the validation.
 var ErrNotKnown = errors.New("not available from the cluster")
 
 // Cluster is the live Kubernetes cluster.
 type Cluster interface {
-	// Objects returns all objects of one of Sluice's kinds in a namespace.
+	// Objects returns all objects of a kind that Sluice validates, such as KafkaTopic, in a namespace.
 	Objects(ctx context.Context, kind, namespace string) ([]metav1.Object, error)
-	// Facts returns the facts that the operator has published in a namespace, by cluster name. Facts that cannot be decoded are
-	// omitted.
+	// Facts returns the "facts" in a namespace, by cluster name. These are the observed state of a Kafka cluster, such as its
+	// brokers, which the operator publishes in a ConfigMap. Facts that cannot be decoded are omitted.
 	Facts(ctx context.Context, namespace string) (map[string]facts.Cluster, error)
-	// Object returns an object of one of Sluice's kinds with all its fields.
+	// Object returns one stored object of a kind that Sluice validates, including the fields that Sluice's Go types lack.
 	Object(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error)
 	// Schema returns the schema that the API server has for a kind.
 	Schema(ctx context.Context, kind string) (fields.Schema, error)

@@ -64,15 +64,15 @@ func isKustomization(file File) bool {
 	return slices.Contains([]string{"kustomization.yaml", "kustomization.yml", "Kustomization"}, filepath.Base(file.Name))
 }
 
-// addition lists the fields that a kustomization sets in the objects that match kind and name. An empty kind or a nil name
-// matches all objects.
+// addition lists the paths of the fields that a kustomization sets, through a patch or a label, in the objects that match kind
+// and name. An empty kind or a nil name matches all objects.
 type addition struct {
 	kind  string
 	name  *regexp.Regexp
 	paths []string
 }
 
-// tree indexes the files of a run by their cleaned, slash-separated paths.
+// tree indexes the input files by their cleaned, slash-separated paths, so that the paths in a kustomization can be resolved.
 type tree struct {
 	files     map[string]File
 	manifests map[string][]*manifest
@@ -98,6 +98,7 @@ func newTree(paths []string, files []File, contents []content) tree {
 }
 
 // applyKustomizations marks the manifests that are patches, and records in the other manifests which fields kustomize will set.
+// It does not apply the patches. Its purpose is that validation does not report fields as missing that will be there in the end.
 func applyKustomizations(files []File, contents []content) {
 	paths := make([]string, len(files))
 	for i, f := range files {
@@ -210,7 +211,8 @@ func (m *manifest) supply(additions []addition) {
 		}
 		m.gaps.supplied = append(m.gaps.supplied, a.paths...)
 	}
-	// If one of these fields is only set later, the pool must not be counted in the checks of its cluster.
+	// If kustomize supplies a node pool's replicas, roles or cluster label, their values are unknown here. Mark the pool
+	// accordingly, so that checks of the whole cluster, such as counting its brokers, do not rely on it.
 	later := func(at string) bool { return slices.Contains(m.gaps.supplied, at) && !m.written(at) }
 	if m.kind == apiv1.KindKafkaNodePool {
 		m.gaps.vague = m.gaps.vague || later("spec.replicas") || later("spec.roles")

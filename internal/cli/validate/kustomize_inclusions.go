@@ -15,8 +15,8 @@ type inclusions struct {
 	// resources that it includes.
 	of map[*manifest][]string
 	in map[string]map[key]bool
-	// reached maps each kustomization to the files and folders that it includes, and unread to those that are not among the input
-	// files.
+	// reached maps each kustomization to the files and folders that it includes, directly or indirectly. unread maps it to those
+	// of them that the command has not read, such as remote bases.
 	reached map[string]map[string]bool
 	unread  map[string][]string
 	// nested are the kustomizations that are included by another kustomization.
@@ -55,9 +55,12 @@ func (i inclusions) file(folder string) string {
 	return filepath.FromSlash(path.Join(folder, i.tree.kustomizations[folder].name))
 }
 
-// droppedFrom returns the folder of the innermost kustomization that no longer includes a resource, provided that a root
-// kustomization has lost the resource as well. It returns an empty string if that root has a new source that was not read,
-// because the resource may now come from there.
+// droppedFrom checks whether a change stops deploying the resource of manifest m by editing a kustomization. i describes the old
+// files, and after describes the new files. It returns the folder of the innermost kustomization that no longer includes the
+// resource.
+//
+// It returns an empty string unless a root kustomization has lost the resource. A root does not count if it now includes
+// something new that was not read, such as a remote base, because the resource may come from there.
 func (i inclusions) droppedFrom(m *manifest, after inclusions) (innermost string) {
 	lost := func(folder string) bool { return after.in[folder] != nil && !after.in[folder][m.kindAndName()] }
 	hasNewSource := func(root string) bool {

@@ -18,7 +18,8 @@ const (
 	// maxValues limits the number of values in one document, because the parser needs hundreds of bytes for a value that takes
 	// two bytes of text.
 	maxValues = 2_000_000
-	// maxForeign is the size up to which text that is not meant for Strimzi is still parsed, in order to count its kinds.
+	// maxForeign is the size up to which text without Strimzi resources is still parsed, so that the summary can count the
+	// skipped documents by kind. Larger text of that sort is skipped unparsed.
 	maxForeign = 4 << 20
 	// sample is the number of bytes that are read from a file larger than maxFile, to find out whether it is meant for Strimzi.
 	sample = 1 << 20
@@ -26,7 +27,7 @@ const (
 
 const ruleSize = "manifest-too-large"
 
-// load returns the content of a file or, if it is above the limit, only the beginning.
+// load returns the content of a file. If the file is larger than limit, load returns only its beginning, and whole is false.
 func (f File) load(limit int64) (data []byte, whole bool, err error) {
 	r, err := f.Open()
 	if err != nil {
@@ -59,8 +60,8 @@ func sizeOf(r io.Reader) int64 {
 	return 0
 }
 
-// readStream reads input of unknown size. It collects pieces and joins them at the end, so that input above the limit is never
-// copied.
+// readStream reads input of unknown size, such as a pipe. It collects pieces and joins them only at the end, so that no memory is
+// spent on copying input that turns out to exceed the limit. In that case it returns only the first piece.
 func readStream(r io.Reader, limit int64) (data []byte, whole bool, err error) {
 	var pieces [][]byte
 	for size := int64(0); size <= limit; {
@@ -99,8 +100,9 @@ func tooManyObjects(file File, text []byte) Message {
 	return tooLarge(file, 0, text, fmt.Sprintf("the file has more than the limit of %d objects", maxDocuments))
 }
 
-// noteOldTooLarge returns a note for each old file or document that exceeds a limit. Other problems in old files are not
-// reported, but this problem hides all changes to their objects.
+// noteOldTooLarge returns a note for each file or document from --old that exceeds a limit. Other problems in these previous
+// versions are not reported. This one is, because the objects in such a file look new, and so harmful changes to them go
+// unnoticed.
 func noteOldTooLarge(olds []content) []Message {
 	var notes []Message
 	for _, c := range olds {

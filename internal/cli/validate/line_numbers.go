@@ -7,7 +7,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// maxDepth bounds how deep aliases are followed.
+// maxDepth limits the recursion through a YAML tree, including through aliases, which could otherwise form a cycle.
 const maxDepth = 100
 
 // lineOf returns the line number, within the file, of the field at path, which has the format of field.Path. If that field is
@@ -128,8 +128,9 @@ func cutIndex(path string) (i int, rest string, ok bool) {
 	return i, rest, found && closed && err == nil && i >= 0
 }
 
-// insideText follows a path into a string that itself contains YAML, as some annotations do. Only in a literal block do the lines
-// of the string match the lines of the file, so for other strings it returns line.
+// insideText follows a path into a string that itself contains YAML, as some annotations do, and returns the line of the field
+// there. That works only for a literal block (|), whose lines match the lines of the file. For other strings it returns line
+// unchanged.
 func insideText(n *yaml.Node, path string, line, depth int) int {
 	if n.Style&yaml.LiteralStyle == 0 {
 		return line

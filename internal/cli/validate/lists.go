@@ -22,8 +22,8 @@ func (h *header) itemsField() string {
 	return ""
 }
 
-// longList is the size from which the items of a list are parsed one by one, because the parse tree of a whole export needs many
-// times the memory of its text.
+// longList is the size in bytes from which a list, such as the output of kubectl get -o yaml, is split so that its items are
+// parsed one by one. The parse tree of the whole list would need many times the memory of its text.
 const longList = 64 << 10
 
 // cutList splits a long list into one document per item. Any other document is returned unchanged.
@@ -78,7 +78,7 @@ func cutYAMLList(doc *document) []*document {
 	if !isListAround(doc.text[:begin], doc.text[end:]) {
 		return nil
 	}
-	starts = starts[:min(len(starts), maxDocuments+1)] // enough to refuse the file
+	starts = starts[:min(len(starts), maxDocuments+1)] // one item above the limit is enough for the caller to refuse the file
 	items := make([]*document, len(starts))
 	line, counted := doc.line, 0
 	for i, start := range starts {

@@ -29,10 +29,11 @@ type Kafka struct {
 	Clock clock.Clock
 }
 
-// liveKafka holds what was read from the running Kafka cluster. It is nil in a run without --bootstrap-server.
+// liveKafka holds what was read from the running Kafka cluster. Without --bootstrap-server, the *liveKafka is nil.
 type liveKafka struct {
 	Kafka
-	// cluster and state are nil if the Kafka could not be read.
+	// cluster is used to count the records that a change would delete. state has the topics' configs and partition counts for the
+	// validation rules. Both are nil if Kafka could not be read.
 	cluster *loss.Cluster
 	state   *rule.Live
 }
@@ -50,7 +51,7 @@ func (m *manifest) clusterName() string {
 	return ""
 }
 
-// covers reports whether the manifests of a cluster are compared with the Kafka.
+// covers reports whether the manifests that belong to the named cluster are compared with the running Kafka cluster.
 func (k *liveKafka) covers(cluster string) bool {
 	return k != nil && (k.Name == "" || k.Name == cluster)
 }
@@ -134,13 +135,15 @@ func (k *liveKafka) checkName(manifests []*manifest) error {
 	return nil
 }
 
-// isAboutClusterDefault reports whether a message is about a change to a cluster-wide default in a Kafka resource. Such a message
-// has no losses if the user cannot see any topic that inherits the default.
+// isAboutClusterDefault reports whether a message is about a change to a cluster-wide default, such as log.retention.ms, in a
+// Kafka resource. m.losses normally lists the topics that would lose records, but it is empty if the user cannot see any topic
+// that inherits the default. The rule's name is therefore checked too.
 func (m *Message) isAboutClusterDefault() bool {
 	return m.Kind == apiv1.KindKafka && (len(m.losses) > 0 || m.Rule == "kafka-default-deletes-records")
 }
 
-// addFigures counts the records that each reported change would delete, and adds the figures to its message.
+// addFigures counts the records that each reported change would delete, and appends the result to the change's message. For a
+// changed cluster-wide default, the count is marked as incomplete if some topics could not be checked.
 func (k *liveKafka) addFigures(ctx context.Context, messages []Message) {
 	unchecked := sync.OnceValue(func() string {
 		if k.cluster == nil {

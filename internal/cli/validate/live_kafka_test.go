@@ -114,7 +114,7 @@ func TestOnlyTheTopicsOfOneClusterAreComparedWithKafka(t *testing.T) {
 	}
 }
 
-func TestAProtectedManifestWithoutAnOldVersionIsComparedWithKafka(t *testing.T) {
+func TestProtectedTopicWithoutAnOldManifestIsRefusedIfItLowersTheRetentionInKafka(t *testing.T) {
 	t.Parallel()
 	_, live := fakeKafka(t, 10*time.Minute, "exists")
 	for _, test := range []struct {

@@ -20,7 +20,7 @@ const (
 	Error Severity = "error"
 	// Warning marks a problem that does not keep the manifest from being accepted.
 	Warning Severity = "warning"
-	// Note is about something that was not validated.
+	// Note marks a message that only informs, usually that something could not be validated.
 	Note Severity = "note"
 )
 
@@ -42,11 +42,11 @@ type Message struct {
 	Path string `json:"path,omitempty"`
 	// Text describes the problem and how to fix it.
 	Text string `json:"message"`
-	// Policy is the organization's policy that is violated, and Suggestion a value that it accepts.
+	// Policy is the name of the violated topic policy from --policies, if any. Suggestion is a value that this policy accepts.
 	Policy     string `json:"policy,omitempty"`
 	Suggestion string `json:"suggestion,omitempty"`
-	// Loss holds the figures that Text quotes. It is set only if the message is about deleted records and the run has a Kafka
-	// cluster to ask.
+	// Loss says how many records the change would delete, which Text also states in words. It is set only for messages about
+	// deleted records, and only with --bootstrap-server.
 	Loss *loss.Figures `json:"loss,omitempty"`
 
 	// objectLine is the line on which the object begins. It distinguishes two definitions of the same object in one file.
@@ -54,8 +54,8 @@ type Message struct {
 	// losses are the changes whose deleted records can be counted, and cluster is the name of the cluster that they affect.
 	losses  []loss.Change
 	cluster string
-	// removedFrom is set for a removed manifest. File then names the old file, and removedFrom is the corresponding path among
-	// the new files.
+	// removedFrom is set if the message is about a manifest that the change removes. File then names the previous version in the
+	// --old folder, and removedFrom is the corresponding path among the new files.
 	removedFrom string
 }
 
@@ -65,7 +65,7 @@ func (m *Message) addClause(clause string) {
 	m.Text = strings.TrimSuffix(m.Text, name) + "; " + clause + name
 }
 
-// longestPath limits the path of a field, whose name may be very long.
+// longestPath is the maximum length of a field's path in a message. A manifest can contain arbitrarily long keys.
 const longestPath = 300
 
 // body formats a message without its file, line and severity. The result is escaped, so that text from a manifest can neither

@@ -13,7 +13,7 @@ import (
 const ruleMissing = "templated-volume-object-missing"
 
 // missingReferences warns about Secrets, ConfigMaps and PVCs that templated volumes refer to, but that do not exist in the live
-// cluster.
+// Kubernetes cluster. A templated volume names a different object for each Kafka node, through variables such as {nodeId}.
 func missingReferences(ctx context.Context, cluster Cluster, manifests []*manifest, s *set) ([]Message, error) {
 	if cluster == nil {
 		return nil, nil
@@ -24,7 +24,7 @@ func missingReferences(ctx context.Context, cluster Cluster, manifests []*manife
 		if m.object == nil {
 			continue
 		}
-		related, _ := validation.FindRelated(ctx, l, m.object, m.old) // the lookup never fails
+		related, _ := validation.FindRelated(ctx, l, m.object, m.old) // lookup works in memory, and returns no errors
 		if err := r.check(ctx, m, volumes.Objects(m.object, related)); err != nil {
 			return r.messages, err
 		}
@@ -61,7 +61,7 @@ func (r *references) check(ctx context.Context, m *manifest, objects []volumes.O
 			r.seen[ref] = there
 		}
 		if at := o.Path.String(); !there && !missing[at] {
-			missing[at] = true // warn once per field, for the first affected node
+			missing[at] = true // warn once per field, for the first Kafka node whose object is missing
 			r.messages = append(r.messages, m.message(rule.Finding{
 				Rule: ruleMissing, Path: o.Path, Value: o.Name,
 				Message: fmt.Sprintf("for node %d it is %s %s, which namespace %s does not have: the pod waits until it is created",

@@ -14,8 +14,9 @@ import (
 
 const ruleMoved = "manifest-moved"
 
-// moveMessages warns about manifests that have moved to another folder. Resources that move between the same two folders share
-// one warning.
+// moveMessages warns about manifests that a change moves to another folder. If a different Argo CD Application or Flux
+// Kustomization deploys the new folder, the old one prunes, that is, deletes the resources. Resources that move between the same
+// two folders share one warning.
 func (r *removals) moveMessages(s *set, req Request) (messages []Message) {
 	type route struct{ from, to string }
 	var routes []route
@@ -47,7 +48,12 @@ func (r *removals) moveMessages(s *set, req Request) (messages []Message) {
 	return messages
 }
 
-// survivesPruning reports whether the records are safe because the resource is not pruned, or its deletion is refused or harmless.
+// survivesPruning reports whether the records of a moved resource are safe from pruning. They are safe in these cases:
+//
+//   - The resource is annotated so that Argo CD or Flux does not prune it.
+//   - It is a protected KafkaTopic or Kafka, whose deletion the admission webhook refuses.
+//   - It is a KafkaTopic whose deletion leaves the topic in Kafka.
+//   - It is a KafkaNodePool, whose deletion the webhook refuses for as long as its Kafka exists.
 func (r *removals) survivesPruning(moved removal, s *set, req Request) bool {
 	if exemptFromPruning(moved.object) {
 		return true
@@ -57,5 +63,5 @@ func (r *removals) survivesPruning(moved removal, s *set, req Request) bool {
 		return t.Protected() || !deletedWithResource(t, related.TopicOperator())
 	}
 	kafka, isKafka := moved.object.(*apiv1.Kafka)
-	return !isKafka || protection.Protected(kafka) // admission keeps a pool for as long as its Kafka exists
+	return !isKafka || protection.Protected(kafka)
 }

@@ -13,8 +13,11 @@ import (
 
 const ruleNotCompared = "change-not-compared"
 
-// source is the part of a file that is kept to decide whether a change to the file can affect rendered Kafka resources.
+// source is what is remembered of a file to decide whether a change to it can affect Kafka resources indirectly, through a tool
+// that renders manifests, such as Helm, kustomize or Flux. `sluice validate --old` does not run these tools, so it can only note
+// that it has not compared such a change.
 type source struct {
+	// digest is a hash of the file's text, which shows whether the file has changed.
 	digest uint64
 	// aboutKafka reports that a file without manifests mentions Kafka.
 	aboutKafka bool
@@ -31,7 +34,8 @@ var (
 	isValuesFile  = regexp.MustCompile(`(?i)values|helmfile`)
 )
 
-// keep stores a document of a kind that has no rules, if the document can influence what is rendered.
+// keep stores a document that is not a Strimzi resource, if it can influence what is rendered: an object of Argo CD or Flux, a
+// Chart.yaml, a ConfigMap or a Secret.
 func (s *source) keep(file File, h header, raw []byte) {
 	switch what := h.skipCategory(); {
 	case deployerKinds.MatchString(what), path.Base(slashed(file.Name)) == chartFile:
@@ -70,6 +74,8 @@ type change struct {
 
 // renderedChanges finds the changed files whose effect on Kafka resources can only be determined by rendering them.
 type renderedChanges struct {
+	// In versions and inclusions, index 0 is for the old files, and index 1 is for the new files. inclusions says which
+	// kustomizations include which manifests.
 	versions   [2]version
 	inclusions [2]inclusions
 	// reported are the old manifests that are already known to be removed or moved.
@@ -79,7 +85,8 @@ type renderedChanges struct {
 	// depth.
 	deployed, charts, folders map[string]bool
 	// referenced are the patches and other files that the deployed kustomizations name besides their resources.
-	referenced   map[string]bool
+	referenced map[string]bool
+	// placeholders are the placeholders in the manifests of Kafka resources, such as ${RETENTION}.
 	placeholders []string
 }
 
@@ -139,6 +146,7 @@ func (c content) hasKafkaResources() bool {
 	return len(c.unread) > 0 || slices.ContainsFunc(c.manifests, (*manifest).holdsRecords)
 }
 
+// survey records which folders, charts, kustomizations and placeholders of one version have to do with Kafka resources.
 func (r *renderedChanges) survey(v version, included inclusions) {
 	for i, c := range v.contents {
 		if !c.hasKafkaResources() {
@@ -180,8 +188,9 @@ func (r *renderedChanges) addKustomization(t tree, folder string, visited map[st
 	}
 }
 
-// renderingFields returns the fields of a kustomization that can change Kafka resources in ways that are not evaluated. It omits
-// the list of resources, which is evaluated, and the fields and patches that cannot affect Kafka resources.
+// renderingFields returns the fields of a kustomization that can change Kafka resources, and whose effect this command does not
+// compute, such as namePrefix or patches. It omits the list of resources, which the command does follow, and the fields and
+// patches that cannot affect Kafka resources.
 func (k *kustomization) renderingFields() map[string]any {
 	fields := map[string]any{}
 	if k == nil {
@@ -191,7 +200,7 @@ func (k *kustomization) renderingFields() map[string]any {
 	for _, name := range []string{"apiVersion", "kind", "metadata", "resources", "bases", "images", "replicas", "patches", "patchesJson6902", "patchesStrategicMerge"} {
 		delete(fields, name)
 	}
-	if fields["replacements"] == nil && fields["vars"] == nil { // these can copy generated values anywhere
+	if fields["replacements"] == nil && fields["vars"] == nil { // with these two, generated ConfigMaps and Secrets can affect any resource
 		maps.DeleteFunc(fields, func(name string, _ any) bool {
 			return strings.Contains(strings.ToLower(name), "generator") && name != "generators"
 		})
@@ -272,8 +281,9 @@ func changesTemplate(name string, c change) bool {
 		slices.ContainsFunc(slices.Concat(c.old.manifests, c.now.manifests), isTemplated))
 }
 
-// onlyOtherKinds reports whether all skipped documents in a file are ordinary Kubernetes objects, as opposed to kustomize's own
-// configuration or text that is not an object.
+// onlyOtherKinds reports whether all documents in a file that were not validated are ordinary Kubernetes objects of other kinds.
+// It returns false if one of them is kustomize's own configuration or is not an object, such as a JSON patch, because those can
+// change Kafka resources.
 func onlyOtherKinds(c content) bool {
 	for what := range c.skipped {
 		if what == noObject || what == notYAML || strings.HasPrefix(what, "builtin") || strings.Contains(what, "kustomize.config") {
@@ -287,13 +297,16 @@ func isTemplated(m *manifest) bool {
 	return m.holdsRecords() && (m.doc.template || m.gaps.keys || m.gaps.vague || m.gaps.patch || len(m.gaps.placeholders) > 0 && !m.definesObject())
 }
 
-// isPatchedLater reports whether a patch sets a field that decides which records are deleted.
+// isPatchedLater reports whether a kustomize patch sets a field of the manifest that decides which records are deleted, such as a
+// topic config or the storage.
 func isPatchedLater(m *manifest) bool {
 	return m.holdsRecords() && slices.ContainsFunc(m.gaps.supplied, func(at string) bool {
 		return within(at, "spec.config") || within(at, "spec.storage") || strings.HasPrefix(at, "spec.kafka.config.log.") || at == "spec.roles"
 	})
 }
 
+// kustomizationChanges reports whether a change to a kustomization file can affect Kafka resources in a way that is not compared:
+// through its renderingFields, or by including other files or remote bases that were not read.
 func (r *renderedChanges) kustomizationChanges(c change) bool {
 	folder := path.Dir(slashed(c.path))
 	switch {
@@ -319,8 +332,8 @@ func (r *renderedChanges) kustomizationChanges(c change) bool {
 	return !slices.Equal(unread[0], unread[1]) || changed && (r.deployed[folder] || len(unread[0]) > 0)
 }
 
-// transformsExisting reports whether a newly added kustomization can change resources that were already deployed. The
-// kustomization of a new environment cannot.
+// transformsExisting reports whether a newly added kustomization can change resources that were already deployed. It returns
+// false for the kustomization of a new environment, whose resources are all new.
 func (r *renderedChanges) transformsExisting(folder string) bool {
 	if !r.deployed[folder] || !r.inclusions[1].nested[folder] {
 		hadManifests := slices.ContainsFunc(r.versions[0].paths, func(old string) bool { return path.Dir(slashed(old)) == folder })
@@ -334,7 +347,8 @@ func (r *renderedChanges) transformsExisting(folder string) bool {
 	return false
 }
 
-// allReported reports whether all resources of an old kustomization are known to be removed or moved.
+// allReported reports whether all Kafka resources of an old kustomization are already reported as removed or moved, so that the
+// removal of the kustomization needs no further note.
 func (r *renderedChanges) allReported(folder string) bool {
 	all := len(r.inclusions[0].in[folder]) > 0
 	r.versions[0].tree.eachResource(folder, map[string]bool{}, func(m *manifest) { all = all && (r.reported[m] || !m.holdsRecords()) })
@@ -380,7 +394,7 @@ func (r *renderedChanges) redeploys(c change) bool {
 		}
 		raw, _ := json.Marshal(was) // cannot fail, because the value was decoded from JSON
 		candidates := pathField.FindAllSubmatch(raw, -1)
-		if strings.HasPrefix(name, "ApplicationSet") { // its paths are built from generator values
+		if strings.HasPrefix(name, "ApplicationSet") { // its paths are templates, so any value of its generators may be a path
 			candidates = anyValue.FindAllSubmatch(raw, -1)
 		}
 		if mentionsKafka.Match(raw) || slices.ContainsFunc(candidates, func(match [][]byte) bool { return r.hasFolder(string(match[1])) }) {
@@ -407,6 +421,8 @@ func (r *renderedChanges) hasFolder(name string) bool {
 	return false
 }
 
+// changesVariable reports whether the change modifies a value in a ConfigMap or Secret that Flux may substitute for a placeholder
+// in a Kafka resource.
 func (r *renderedChanges) changesVariable(c change) bool {
 	for name, value := range c.old.source.variables {
 		if value != c.now.source.variables[name] && slices.ContainsFunc(r.placeholders, func(p string) bool { return strings.HasPrefix(p, "${"+name) }) {

@@ -10,8 +10,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// pair sets the old object that each manifest updates. It takes that object from the old files or, if none were given, from the
-// live cluster.
+// pair sets m.old of each manifest to the previous version of its object, so that the manifest is checked as an update. If
+// haveOld is true, the user has passed --old, and the previous versions come from olds. Otherwise they come from the live
+// Kubernetes cluster.
 func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
 	byKey, topics := map[key][]*manifest{}, map[string][]*manifest{}
 	for _, c := range olds {
@@ -32,7 +33,7 @@ func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool)
 	}
 	for _, m := range manifests {
 		candidates := predecessors(m, byKey[m.key], ps)
-		if len(candidates) == 0 && m.kind == apiv1.KindKafkaTopic { // the change may only add or remove the namespace
+		if len(candidates) == 0 && m.kind == apiv1.KindKafkaTopic { // try again, in case the change adds or removes the namespace
 			candidates = predecessors(m, slices.DeleteFunc(slices.Clone(topics[m.name]), func(old *manifest) bool {
 				return old.relative != m.relative || !sameNamespace(old, m)
 			}), ps)
@@ -53,8 +54,9 @@ func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool)
 	}
 }
 
-// predecessors returns the old manifests that m may be an update of. It ignores those in other environments. Among the rest, it
-// prefers manifests with the same relative path, and then those whose full path shares the longest suffix with that of m.
+// predecessors returns the old manifests that m may be an update of. It ignores those in other environments, such as dev for a
+// manifest in prod. Among the rest, it prefers manifests with the same relative path as m, and among these, the ones whose full
+// path shares the longest suffix with that of m.
 func predecessors(m *manifest, olds []*manifest, ps places) []*manifest {
 	var found []*manifest
 	best := 0
@@ -106,9 +108,9 @@ func copyStatus(object, old metav1.Object) {
 	}
 }
 
-// clearKafkaStatus clears the status of a Kafka that would be created, as the API server does. Otherwise, in an export of a whole
-// cluster, the node pools would seem to be added to a running Kafka. The status of a KafkaTopic is kept, because it is what the
-// author knew about the topic.
+// clearKafkaStatus clears the status of a Kafka that would be created, as the API server does. The manifest may have a status if
+// it was exported from a running cluster. The rules would then take the Kafka for running, and its node pools for additions to
+// it. The status of a KafkaTopic is kept, because it still tells what the manifest's author knew about the topic in Kafka.
 func clearKafkaStatus(object metav1.Object) {
 	if k, ok := object.(*apiv1.Kafka); ok {
 		k.Status = apiv1.KafkaStatus{}

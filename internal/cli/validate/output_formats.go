@@ -21,7 +21,7 @@ const (
 // Formats are the formats that Write supports.
 var Formats = []string{FormatText, FormatJSON, FormatJUnit, FormatGitHub}
 
-// Write prints a report in a format.
+// Write prints the report in the given format, which must be one of Formats.
 func (r *Report) Write(w io.Writer, format string) error {
 	write := map[string]func(io.Writer) error{
 		FormatText: r.writeText, FormatJSON: r.writeJSON, FormatJUnit: r.writeJUnit, FormatGitHub: r.writeGitHub,

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// OwnRules describes the rules that only `sluice validate` checks, and the admission webhooks do not. These descriptions list no
-// kinds and no examples.
+// OwnRules describes the rules that only `sluice validate` checks, and the admission webhooks do not. Unlike the descriptions of
+// the admission rules, these leave the fields for the affected kinds and for examples empty.
 func OwnRules() []rule.Description {
 	return []rule.Description{
 		{Name: ruleDuplicateKey, Reads: rule.ReadsValue, Summary: "A key appears twice in a YAML mapping, and only the last value is used. " +
@@ -53,7 +53,7 @@ func OwnRules() []rule.Description {
 // ownRules caches the result of OwnRules, because ruleOf runs for every finding.
 var ownRules = OwnRules()
 
-// ruleOf returns the properties of the rule that made a finding, which may be one of OwnRules.
+// ruleOf returns the description of the rule that produced a finding. It searches OwnRules first, and then the admission rules.
 func ruleOf(f rule.Finding) rule.Description {
 	if i := slices.IndexFunc(ownRules, func(d rule.Description) bool { return d.Name == f.Rule }); i >= 0 {
 		return ownRules[i]

@@ -15,8 +15,8 @@ var placeholderForms = regexp.MustCompile(strings.Join([]string{
 	`\$?\{\{[^{}\n]*\}\}`, `\{%[^%\n]*%\}`, `<%[^%\n]*%>`, // Helm, OpenShift, Jinja, ERB
 	`\{#[a-z][^{}\n]*\}`,                   // Qute
 	`[$#]\{[^{}\n]+\}#?`, `\$\([^()\n]+\)`, // Flux, envsubst, Terraform, make, pipelines
-	`\$[A-Z_][A-Z0-9_]+\b`, `\B\$[a-z_]\w*`, // shells; Outer$Inner is a class of Java, $ConnectionString a user of Event Hubs
-	`\{[A-Za-z_][\w.-]*\}`, `<[A-Za-z][\w .:/#|-]*>`, // format strings, manuals, Argo CD's plugins
+	`\$[A-Z_][A-Z0-9_]+\b`, `\B\$[a-z_]\w*`, // shell variables, but not Java's Outer$Inner or Event Hubs' $ConnectionString
+	`\{[A-Za-z_][\w.-]*\}`, `<[A-Za-z][\w .:/#|-]*>`, // {name} as in format strings; <name> as in docs and Argo CD plugins
 	`__[A-Z][A-Z0-9_]*__`, `%%?[A-Z][A-Z0-9_]+%%?`, `@@?[A-Za-z][\w.]+@@?`, // sed, Maven
 	`^\(.*\)$`, `^ENC\[`, // Chainsaw, SOPS
 }, "|"))
@@ -25,8 +25,8 @@ var placeholderForms = regexp.MustCompile(strings.Join([]string{
 // ${name:-default}, in which an operator or a number follows the colon.
 var configProvider = regexp.MustCompile(`^\$\{[a-z][\w.-]*:[^-=?+\d}]`)
 
-// isPlaceholder reports whether a match of placeholderForms is really a placeholder, rather than a value that is applied as it
-// is.
+// isPlaceholder reports whether a match of placeholderForms is really replaced before the manifest is applied. That is not so for
+// references to Kafka's config providers, or for {nodeId} and {nodePodName}, which the operator replaces later.
 func isPlaceholder(match string) bool {
 	return !configProvider.MatchString(match) && !strings.Contains(match, "{nodeId}") && !strings.Contains(match, "{nodePodName}")
 }
@@ -40,8 +40,8 @@ func replacePlaceholders(text string, with func(string) string) string {
 	})
 }
 
-// placeholderIn returns the first placeholder in a value, or an empty string. If ownBraces is true, {name} does not count as a
-// placeholder.
+// placeholderIn returns the first placeholder in a value, or an empty string. If ownBraces is true, the value is in a field where
+// the operator itself replaces {name} variables, so that form does not count as a placeholder.
 func placeholderIn(value string, ownBraces bool) string {
 	if !strings.ContainsAny(value, "${<%@([") && !strings.Contains(value, "__") {
 		return ""
@@ -63,10 +63,12 @@ func hasOwnBraces(key string) bool {
 // patchDirective matches the directives of a strategic merge patch, such as $patch.
 var patchDirective = regexp.MustCompile(`^\$(patch$|retainKeys$|setElementOrder/|deleteFromPrimitiveList/)`)
 
-// maxPlaceholders limits the work for one object. An object with more placeholders is treated as partial.
+// maxPlaceholders limits how many placeholders are tracked for one object. An object with more of them is treated as incomplete,
+// and is checked only with the rules that look at single values.
 const maxPlaceholders = 500
 
-// scan walks the parsed content of an object. It records the gaps, and normalizes the content to what kubectl would send.
+// scan walks the parsed content of an object. It records the object's gaps, which are its placeholders and the signs that it is
+// only a patch or a test assertion. It also normalizes the content to what kubectl would send.
 type scan struct {
 	gaps
 	text []byte // the text of the document
@@ -90,7 +92,8 @@ func (s *scan) fields(object map[string]any) {
 	}
 }
 
-// dropsKey reports whether a key is a directive or a placeholder instead of a field name, and records the resulting gap.
+// dropsKey reports whether a key must be removed because it is not a field name, but a patch directive, a Chainsaw expression or
+// a placeholder. It records in s.gaps which of these it found.
 func (s *scan) dropsKey(key string) bool {
 	switch {
 	case strings.HasPrefix(key, "$") && patchDirective.MatchString(key):
@@ -105,8 +108,8 @@ func (s *scan) dropsKey(key string) bool {
 	return true
 }
 
-// value scans a value and returns its normalized form. The value is, or is an element of, the field of parent whose path is
-// s.path[:depth].
+// value scans a value and returns its normalized form. parent is the nearest enclosing mapping, and s.path[:depth] is the path of
+// its field that holds the value. If the value is an element of a list, s.path continues with the list indexes.
 func (s *scan) value(value any, parent map[string]any, depth int) any {
 	switch v := value.(type) {
 	case float64:
@@ -172,7 +175,9 @@ func (s *scan) note(value string, parent map[string]any, depth int) bool {
 // firstItem matches a path up to its first list index, such as spec.kafka.listeners.0.
 var firstItem = regexp.MustCompile(`^.*?\.\d+\b`)
 
-// removeAt is called for a value of the wrong type. If the value is a placeholder, removeAt deletes its field and returns true.
+// removeAt is called with the path of a value that has the wrong type, such as a string in spec.partitions. If that value is a
+// placeholder, it is no mistake: removeAt then deletes its field, so that the rest of the object can be decoded, and returns
+// true.
 func (s *scan) removeAt(path string) bool {
 	remove := s.remove[dotted(path)]
 	if remove == nil {

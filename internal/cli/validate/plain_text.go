@@ -7,14 +7,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// plainText escapes a string like words.Line, but keeps a leading "::", because the string is not printed at the start of a line.
-// Escaping is needed because files and their names may come from anyone's pull request, and reports go to terminals and CI logs.
+// plainText escapes control characters in a string that is printed in the middle of a line. Files and their names may come from
+// anyone's pull request, and reports go to terminals and CI logs.
+//
+// words.Line also escapes a leading "::", with which a line would be a GitHub Actions command. That is not needed in the middle
+// of a line, so plainText prevents it by prepending a dot, and removes the dot afterward.
 func plainText(s string) string {
 	return words.Line("." + s)[1:]
 }
 
-// plainPath is like plainText, but for a path that a program uses to locate the file. It keeps Unicode spaces such as U+3000,
-// which are harmless, and common in file names in some languages.
+// plainPath is like plainText, but for a path that a program, such as a CI system, uses to locate the file. It leaves Unicode
+// spaces such as U+3000 unescaped, because they are harmless, and common in file names in some languages.
 func plainPath(path string) string {
 	var b strings.Builder
 	start := 0
@@ -27,8 +30,8 @@ func plainPath(path string) string {
 	return b.String() + plainText(path[start:])
 }
 
-// pathAtLineStart is like plainText, but for a path that is printed at the start of a line. If GitHub Actions would read the path
-// as a command, it prepends "./", so that the path still names the same file.
+// pathAtLineStart is like plainText, but for a path that is printed at the start of a line. GitHub Actions reads a line that
+// begins with "::" as a command. Such a path gets the prefix "./", which prevents that and still names the same file.
 func pathAtLineStart(path string) string {
 	// A path that consists of one colon also forms "::", because the message puts another colon after the path.
 	if strings.HasPrefix(strings.TrimLeft(path, " ")+":", "::") {

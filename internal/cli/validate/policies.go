@@ -17,19 +17,22 @@ import (
 
 const rulePolicySkipped = "policy-not-checked"
 
-// policies holds the organization's policies, and the usage totals that are needed to check their partition budgets.
+// policies holds the organization's rules for topics, from --policies. A policy can have a partition budget, which limits the
+// total partitions of all its topics, so policies also keeps the totals that are needed to check these budgets.
 type policies struct {
 	all policy.Set
 
 	mu sync.Mutex
 	// charges caches how much each topic counts against the budget of each policy.
 	charges map[*manifest]map[*policy.Policy]policy.Charge
-	totals  map[budgetScope]map[*policy.Policy]*policy.Ledger
-	// refusedIfExternal are the topics that pass only because of the defaults that were read from Kafka.
+	// totals caches, for each group of topics that are applied together, how much of each policy's budget they use.
+	totals map[budgetScope]map[*policy.Policy]*policy.Ledger
+	// refusedIfExternal are the topics that checkAsExternal has recorded.
 	refusedIfExternal []*manifest
 }
 
-// budgetScope identifies a group of topics that are applied together with the same other topics, and so share their usage totals.
+// budgetScope is the key under which the budget totals are cached: a namespace, and a file or folder. All topics with the same
+// key are applied together with the same other topics, so the totals are computed only once for them.
 type budgetScope struct {
 	namespace string
 	place     *place
@@ -64,9 +67,10 @@ func (p *policies) warnSkipped(manifests []*manifest) []Message {
 		words.Named("KafkaTopic", names, words.Few)))}
 }
 
-// checkAsExternal records a topic that passes the policies only thanks to the defaults that were read from the running Kafka
-// cluster. If no Kafka resource exists for that cluster, it is external, and admission, which does not know its defaults, would
-// refuse the topic.
+// checkAsExternal records a topic that passes the policies here, but that the admission webhook might refuse. With
+// --bootstrap-server, the policies are checked with the broker defaults of the running cluster. If the files have no Kafka
+// resource for that cluster, it may be an external cluster, whose defaults the webhook does not know. So checkAsExternal
+// validates the topic again as external, and records it if a policy then refuses it.
 func (p *policies) checkAsExternal(m *manifest, object metav1.Object, related rule.Related, opts rule.Options, result rule.Result) {
 	if len(related.Policies) == 0 || related.Live == nil || related.Kafka != nil || related.External {
 		return
@@ -97,14 +101,15 @@ func (p *policies) noteRefusedIfExternal() []Message {
 			"and refuses the %s: in that case, add --external-cluster=%s", words.Named("KafkaTopic", slices.Compact(names), words.Few), words.Command(cmp.Or(cluster, "NAME"))))}
 }
 
-// budgetUsed implements rule.Related.BudgetUsed. It counts the other topics in their new versions.
+// budgetUsed implements rule.Related.BudgetUsed. It returns how much of a policy's partition budget all other KafkaTopics use, as
+// they will be once the manifests are applied.
 func (l *lookup) budgetUsed(of *policy.Policy, _, topic string) policy.Usage {
 	p := &l.set.policies
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	scope := budgetScope{l.from.namespace, l.set.places[l.from.file]}
 	if file := scope.place; file.parent != nil && len(file.stages)+len(file.repeated) == 0 {
-		scope.place = file.parent // the file is applied with the rest of its folder, so they share their totals
+		scope.place = file.parent // nothing ties the file to an environment of its own, so use its folder's totals
 	}
 	if p.totals == nil {
 		p.totals, p.charges = map[budgetScope]map[*policy.Policy]*policy.Ledger{}, map[*manifest]map[*policy.Policy]policy.Charge{}

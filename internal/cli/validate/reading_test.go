@@ -175,7 +175,7 @@ func TestALargeListIsCheckedAfterADocumentOfAnotherKind(t *testing.T) {
 	wantProblems(t, repository{"all.yaml": text}.check(t), "all.yaml:14 error topic-partitions-range")
 }
 
-func TestATopicWithoutSpecFailsOnlyInAClusterOfStrimzi(t *testing.T) {
+func TestTopicWithoutSpecIsAnErrorOnlyIfStrimziRunsItsCluster(t *testing.T) {
 	t.Parallel()
 	wantProblems(t, repository{"topic.yaml": topicHead}.check(t), "topic.yaml:1 warning field-required")
 	wantProblems(t, repository{"topic.yaml": topicHead, "kafka.yaml": wholeKafka + "---\n" + wholePool}.check(t), "topic.yaml:1 error field-required")

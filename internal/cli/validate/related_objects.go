@@ -26,7 +26,8 @@ func (l *lookup) Kafka(_ context.Context, _, name string) (*apiv1.Kafka, error) 
 	return nil, nil
 }
 
-// Clusters implements validation.Source.
+// Clusters implements validation.Source. If the object's strimzi.io/cluster label matches no known Kafka, it returns the names of
+// the Kafkas that the label could have meant.
 func (l *lookup) Clusters(_ context.Context, object metav1.Object) ([]string, error) {
 	if len(l.set.byKey[key{apiv1.KindKafka, l.from.namespace, object.GetLabels()[apiv1.LabelCluster]}]) > 0 {
 		return nil, nil
@@ -43,8 +44,8 @@ func (l *lookup) Clusters(_ context.Context, object metav1.Object) ([]string, er
 // Topics implements validation.Source.
 func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
 	cluster := t.Labels[apiv1.LabelCluster]
-	// It is unknown here whether an external cluster has a replicas engine, so assume that it does, and allow changes to
-	// spec.replicas.
+	// spec.replicas of a topic in an external cluster can change only if the operator's replicasEngine setting allows Sluice to
+	// move replicas in that cluster. That setting is unknown here, so assume that it does.
 	external := slices.Contains(l.external, cluster)
 	related := rule.Related{External: external, ReplicasEngine: external, Live: l.set.kafka.stateFor(l.from)}
 	related.Policies, related.BudgetUsed = l.set.policies.forTopic(l.from), l.budgetUsed
@@ -67,7 +68,7 @@ func (l *lookup) similarTopics(t *apiv1.KafkaTopic) (topics []apiv1.KafkaTopic) 
 		if m := l.find(similar.key); m != nil {
 			switch other, ok := m.object.(*apiv1.KafkaTopic); {
 			case !ok, m.key == l.from.key:
-			case other.ClaimedName() == name: // the protection rules need the complete configs
+			case other.ClaimedName() == name: // decode the whole topic, because the rules for protected topics read its configs
 				topics = append(topics, *m.wholeTopic())
 			case t.Status.TopicName == "": // only a new topic can collide; Kafka has accepted existing names
 				topics = append(topics, *other)
@@ -77,8 +78,9 @@ func (l *lookup) similarTopics(t *apiv1.KafkaTopic) (topics []apiv1.KafkaTopic) 
 	return topics
 }
 
-// AllTopics implements validation.Source. For a protected topic it returns the old version, because the Kafka may be applied
-// before the topic.
+// AllTopics implements validation.Source. It returns the KafkaTopics of the Kafka that is being validated. For a topic whose old
+// version is protected against losing records, it returns that old version: the Kafka may be applied before the topic, and the
+// old protection then still holds.
 func (l *lookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaTopic, error) {
 	var topics []apiv1.KafkaTopic
 	for k, alternatives := range l.set.byKey {
@@ -101,7 +103,8 @@ func (l *lookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaTopic, e
 	return topics, nil
 }
 
-// Template implements validation.Source. A template that is missing from the files is only known not to exist if the live cluster
+// Template implements validation.Source. It returns the named KafkaRebalance template, and whether the answer is certain. A
+// template that is not found may just be in a file that was not passed. It counts as certainly missing only if the live cluster
 // was read completely, or if the files have other templates in the same namespace.
 func (l *lookup) Template(_ context.Context, _, name string) (template *apiv1.KafkaRebalance, known bool, err error) {
 	at := key{apiv1.KindKafkaRebalance, l.from.namespace, name}
@@ -150,8 +153,9 @@ func (l *lookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafka) (rul
 	return n, nil
 }
 
-// cluster returns the node pools and the facts of a Kafka, for the rules that check the validated manifest. A folder with a Kafka
-// is assumed to contain all of its pools, unless it is ambiguous which pools those are.
+// cluster returns the node pools of a Kafka, and the observed state (facts) that the operator has published for it. validated is
+// the manifest that is being checked, such as the Kafka or one of its pools. A folder with a Kafka is assumed to contain all of
+// its pools, unless it is ambiguous which pools those are.
 func (l *lookup) cluster(kafka key, validated *manifest) rule.Related {
 	var related rule.Related
 	before := len(l.ambiguous)
@@ -184,7 +188,9 @@ func (l *lookup) pools(kafka key) (pools []*manifest, unclear bool) {
 			continue
 		}
 		if owner := (&lookup{set: l.set, from: m}).find(kafka); owner != nil && owner != l.from && l.from.key == kafka {
-			// The pool belongs to a nearer definition of the Kafka, which may be only a patch for this definition.
+			// The Kafka is defined more than once, and another definition is nearer to this pool, so the pool is left out. If the
+			// content of that definition is unknown, it may be only a patch for this Kafka, and the pool may belong here after
+			// all.
 			unclear = unclear || owner.object == nil
 			continue
 		}
@@ -193,9 +199,10 @@ func (l *lookup) pools(kafka key) (pools []*manifest, unclear bool) {
 	return pools, unclear
 }
 
-// mayMissPool reports whether a node pool whose content is unknown may belong to the same cluster as the given pools. It is
-// assumed not to if it is outside the manifest's folder and farther away than all of the given pools, unless those lack brokers
-// or controllers.
+// mayMissPool reports whether the given pools may not be all pools of their cluster, because there is also a node pool whose
+// content is unknown, for example a template. Such a pool is assumed to belong to another cluster if it is outside the folder of
+// l.from, and farther away in the directory tree than all given pools. That assumption is not made if the given pools lack
+// brokers or controllers, because a pool must be missing then.
 func (l *lookup) mayMissPool(pools []*manifest) bool {
 	farthest := l.set.places[l.from.file].nearnessOfFolder()
 	var brokers, controllers bool
@@ -214,7 +221,8 @@ func (l *lookup) mayMissPool(pools []*manifest) bool {
 
 // set holds all known objects: the manifests in the files, and the objects of the live cluster that no file replaces.
 type set struct {
-	// byKey holds the definitions of each object, with at most two from each file.
+	// byKey holds the definitions of each object. It keeps at most two from each file, which is enough to know that the
+	// definition is ambiguous.
 	byKey map[key][]*manifest
 	// places is the tree of the files, keyed by their paths as shown in messages.
 	places places
@@ -226,11 +234,11 @@ type set struct {
 	// topics indexes the KafkaTopics by namespace, cluster and the topic's name in Kafka's metrics. It has one definition of each
 	// KafkaTopic.
 	topics map[string][]*manifest
-	// facts holds the cluster facts that the operator has published, by the key of their Kafka.
+	// facts holds the observed state of Kafka clusters, which the operator publishes in ConfigMaps, by the key of their Kafka.
 	facts map[key]facts.Cluster
 	// complete is true if the live cluster was read, and none of the required kinds was unavailable.
 	complete bool
-	// stored reports that the validated objects are those of the live cluster.
+	// stored is true if the command validates the objects that are stored in the live cluster, instead of files.
 	stored bool
 	// unreadablePools are the node pools whose content is unknown, by namespace.
 	unreadablePools map[string][]*manifest
@@ -241,9 +249,9 @@ type set struct {
 	policies policies
 }
 
-// newSet builds the set in which the validated manifests look up related objects among the visible manifests and the live
-// objects. A lookup starts at the place of the validated manifest, so each of them gets a place, even if it is not visible
-// itself.
+// newSet builds the set in which related objects are looked up. validated are the manifests to check. visible are the manifests
+// that lookups may find, which exclude test assertions, for example. A lookup searches outward from the file of a validated
+// manifest, so the files of all validated manifests are added to the directory tree, even if they are not visible.
 func newSet(validated, visible []*manifest, live liveContent) *set {
 	s := &set{
 		byKey: map[key][]*manifest{}, places: newPlaces(visible, func(m *manifest) string { return m.file }), facts: live.facts, complete: live.complete,
@@ -269,7 +277,7 @@ func (s *set) add(m *manifest) {
 		s.unreadablePools[m.namespace] = append(s.unreadablePools[m.namespace], m)
 	}
 	if m.name == "" {
-		return // the missing name is already among the manifest's faults
+		return // nothing can refer to a manifest without a name, which is reported elsewhere
 	}
 	others := s.byKey[m.key]
 	if n := len(others); n > 0 {
@@ -331,7 +339,8 @@ func index(to map[string][]key, at string, k key) {
 	}
 }
 
-// lookup finds the objects that are related to one manifest.
+// lookup finds the objects that the validation rules need to check one manifest, such as the Kafka of a KafkaTopic. The field
+// from is the manifest that is being checked.
 type lookup struct {
 	set  *set
 	from *manifest

@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// version holds either the old or the new files, with their contents. For old files, paths has the corresponding paths among the
-// new files, so that the two versions can be compared by path.
+// version holds either the old files, from --old, or the new files, together with their parsed contents. paths[i] is the path
+// under which files[i] is compared. For an old file, that is the path that it has, or would have, among the new files.
 type version struct {
 	files    []File
 	contents []content
@@ -37,12 +37,13 @@ func versions(oldFiles []File, olds []content, files []File, contents []content)
 	return old, current
 }
 
-// removal is an old manifest whose resource the deployment tool may prune.
+// removal is an old manifest that the change removes or moves, so that Argo CD or Flux may prune, that is, delete its resource.
 type removal struct {
 	*manifest
 	// successor is the path that the manifest's file has, or would have, among the new files.
 	successor string
-	// droppedBy is the kustomization that no longer includes the manifest, if the manifest itself remains.
+	// droppedBy is set if the manifest still exists, but a kustomization no longer includes it. It is the path of that
+	// kustomization.
 	droppedBy string
 	// movedTo is the folder that now contains the resource, if it has moved.
 	movedTo string
@@ -58,6 +59,7 @@ func (r removal) describe() string {
 
 // removals compares the Kafkas, pools and topics in the old files with those in the new ones.
 type removals struct {
+	// places is the directory tree of the files. It tells which files belong to the same environment, such as dev or prod.
 	places places
 	// byName indexes the new manifests by kind and name, and byTopic indexes the new KafkaTopics by the topic's name in Kafka.
 	byName  map[key][]*manifest
@@ -69,8 +71,8 @@ type removals struct {
 	added []*manifest
 	// pools caches the result of newPools.
 	pools []*manifest
-	// unclear has a key for each new file that may contain objects that could not be read. The value is true if the file's old
-	// version did not have that problem.
+	// unclear has an entry for each new file that could not be read completely, and so may contain unknown objects. The value is
+	// true if that problem is new, and false if the file's old version had it too.
 	unclear map[string]bool
 	// found are the manifests that were removed, and moved are those that are now in another folder. unsure has, by kind, the
 	// names of the resources that are missing but may still be defined in a file that was not read.
@@ -121,6 +123,8 @@ func findRemovals(old, current version) *removals {
 	return r
 }
 
+// classify finds out what has become of an old manifest, and adds it to r.found, r.moved or r.unsure unless it is still deployed
+// as before. before and after say which kustomizations include which manifests in the old and the new files.
 func (r *removals) classify(old removal, file File, before, after inclusions) {
 	if old.object != nil {
 		r.olds = append(r.olds, old)
@@ -177,7 +181,8 @@ func (r *removals) addCurrent(current version) {
 	r.places = newPlaces(all, func(m *manifest) string { return m.file })
 }
 
-// hidesObjects reports whether a file may define objects whose names are unknown.
+// hidesObjects reports whether a file may define objects whose names are unknown, for example because it has a syntax error or a
+// placeholder in a name.
 func (c content) hidesObjects() bool {
 	return c.failed || len(c.unread) > 0 ||
 		slices.ContainsFunc(c.messages, func(m Message) bool { return m.Severity == Error }) ||
@@ -187,6 +192,7 @@ func (c content) hidesObjects() bool {
 }
 
 // definesObject reports whether applying a manifest is certain to create a resource with the name and the annotations as written.
+// That is not so for patches, templates, invalid names, and placeholders in these fields.
 func (m *manifest) definesObject() bool {
 	rejected := slices.ContainsFunc(m.faults, func(f rule.Finding) bool { return f.Rule == ruleMetadata && f.Path.String() == "metadata.name" })
 	return !rejected && !m.partial() && !m.doc.template && !slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool {
@@ -225,6 +231,7 @@ func (r *removals) existedBefore(m *manifest) bool {
 	return slices.Contains(r.oldPaths[m.kindAndName()], m.file)
 }
 
+// together reports whether the files at two paths belong to the same environment, and so are applied together.
 func (r *removals) together(a, b string) bool {
 	return !r.places.file(a).inOtherEnvironment(r.places.file(b))
 }

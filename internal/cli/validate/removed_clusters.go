@@ -30,7 +30,8 @@ func (m *manifest) kafkaName() string {
 	return m.object.GetLabels()[apiv1.LabelCluster]
 }
 
-// oldCluster returns the old Kafka, pools and topics that were applied together with a manifest at a path.
+// oldCluster returns the previous versions, from --old, of the Kafka, the node pools and the topics of the cluster that m belongs
+// to. It considers only files in the same environment as the file at path.
 func (r *removals) oldCluster(m *manifest, path string) (related rule.Related) {
 	for _, old := range r.olds {
 		if old.kafkaName() != m.kafkaName() || !sameNamespace(old.manifest, m) || !r.together(old.successor, path) {
@@ -50,8 +51,8 @@ func (r *removals) oldCluster(m *manifest, path string) (related rule.Related) {
 	return related
 }
 
-// describeRemovalOrRename is like describe, but if a new manifest of the same kind has replaced the removed manifest in its file,
-// it names the replacement.
+// describeRemovalOrRename returns the words that follow "the manifest" in a message, such as "is removed". If a new manifest of
+// the same kind has taken the removed manifest's place in its file, the words name that replacement.
 func (r *removals) describeRemovalOrRename(removed removal) string {
 	for _, m := range r.added {
 		if m.kind == removed.kind && m.name != removed.name && m.file == removed.successor && removed.droppedBy == "" {
@@ -119,9 +120,10 @@ func describeDiskDeletion(pools []apiv1.KafkaNodePool) string {
 	return fmt.Sprintf("the disks of %s are deleted with all their records (%s)", words.Named("KafkaNodePool", deleted, words.Few), cause)
 }
 
-// controllerMessages returns one warning for each cluster whose set of controllers changes. The admission rule for this needs the
-// Kafka's status to know that the cluster is running, but here the old files are evidence enough. The removal of a whole cluster
-// has its own warning.
+// controllerMessages returns one warning for each cluster whose node pools have other controllers than in the old files, because
+// the voters of a running quorum cannot change. The admission rule for this applies only if the Kafka's status shows that the
+// cluster is running. Manifests in Git have no status, so the presence of the cluster in the old files is taken as evidence
+// instead. The removal of a whole cluster has its own warning.
 func (r *removals) controllerMessages() (messages []Message) {
 	said := map[string]bool{}
 	for _, m := range r.newPools() {
@@ -149,7 +151,8 @@ func (r *removals) controllerMessages() (messages []Message) {
 	return messages
 }
 
-// newPools returns the pools of the new files whose roles and replicas are certain.
+// newPools returns the node pools in the new files whose roles and replicas are certain, and so depend on no placeholder or
+// patch.
 func (r *removals) newPools() []*manifest {
 	if r.pools == nil {
 		r.pools = []*manifest{}

@@ -16,6 +16,9 @@ import (
 
 const ruleRemoved = "topic-removed"
 
+// checkTopic returns the findings for a KafkaTopic whose manifest the change removes. Argo CD or Flux will then delete the
+// resource. The result is a refusal if the admission webhook would refuse that deletion, a warning if it would delete the topic
+// in Kafka, and empty if the topic is safe.
 func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req Request) []rule.Finding {
 	if !effective.MayBeManaged(t) {
 		return nil
@@ -29,11 +32,12 @@ func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req 
 		switch {
 		case other.name == t.Name, other.clusterName() != removed.clusterName() || !sameNamespace(removed.manifest, other) || !r.together(removed.successor, other.file):
 		case r.existedBefore(other) && related.TopicOperator() == effective.Sluice:
-			return nil // Sluice keeps the topic for the other resource
+			return nil // another KafkaTopic already names this topic, so Sluice does not delete the topic
 		case r.existedBefore(other):
 			advice = fmt.Sprintf(`, because Strimzi's Topic Operator does not keep it for KafkaTopic %s (to keep it, first apply %s: "false")`, other.name, apiv1.AnnotationManaged)
 		default:
-			// Admission refuses the new resource for as long as the old one manages the topic.
+			// A new KafkaTopic names the same topic, so the resource was renamed. The admission webhook refuses the new resource
+			// for as long as the old one manages the topic.
 			what, advice = "is renamed to "+other.name, fmt.Sprintf(` (to hand the topic over, first apply %s: "false")`, apiv1.AnnotationManaged)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// ruleEphemeral warns about ephemeral storage. Tests and examples use that on purpose, so this rule can cause most of a
-// repository's warnings.
+// ruleEphemeral is the rule that warns about a node pool with ephemeral storage. Tests and examples use such storage on purpose,
+// so this rule can cause most of a repository's warnings.
 const ruleEphemeral = "pool-storage-ephemeral"
 
 // withoutRepetitions merges all warnings of ruleEphemeral into the first one, to keep the text output short.

@@ -19,7 +19,7 @@ type Object struct {
 	Name      string `json:"name"`
 }
 
-// Report is the result of a run.
+// Report is the result of `sluice validate`.
 type Report struct {
 	// Files is the number of files that were read.
 	Files int
@@ -27,12 +27,12 @@ type Report struct {
 	Objects []Object
 	// Skipped counts the documents that were not validated, by API version and kind, or by the reason for skipping them.
 	Skipped map[string]int
-	// Incomplete counts the manifests that were only partly checked, by reason.
+	// Incomplete counts the manifests that could be only partly checked, by the reason, such as "template" or "patch".
 	Incomplete map[string]int
 	// Messages are sorted by file and line.
 	Messages []Message
 
-	// stored reports that the objects are from the cluster, and not from files.
+	// stored is true if the objects were read from a Kubernetes cluster, and not from files.
 	stored bool
 }
 

@@ -48,14 +48,16 @@ type Progress interface {
 	Step()
 }
 
-// Run reads and validates the files of a request. An error means that something could not be read. The report then covers the
-// rest, and is nil only if nothing could be validated.
+// Run reads and validates the files of a request. Mistakes in manifests are messages in the report, not errors. An error means
+// that a file or the cluster could not be read. The report then covers the remaining files, and is nil only if nothing could be
+// validated.
 func Run(ctx context.Context, req Request) (*Report, error) {
 	files, oldFiles := distinct(req.Files), distinct(req.Old)
 	if req.Progress != nil {
 		req.Progress.Start(2 * len(files))
 	}
-	// Topics are reduced to stubs only without a cluster, because the comparison with a cluster's schema needs complete objects.
+	// To save memory, KafkaTopics are reduced to stubs with few fields until they are validated. That is not done if a Kubernetes
+	// cluster is used, because the comparison with the schema of its CRDs needs the complete objects.
 	contents, unread := readAll(ctx, files, req, req.Cluster == nil)
 	olds, oldUnread := readAll(ctx, oldFiles, Request{Namespace: req.Namespace}, false)
 	if err := cmp.Or(interrupted(ctx), oldUnread); err != nil {
@@ -172,7 +174,8 @@ func validateAll(ctx context.Context, contents []content, s *set, req Request) [
 	return append(slices.Concat(said...), u.notes(s)...)
 }
 
-// validateFile returns the messages for a file, and the lookups that found a related object to be ambiguous.
+// validateFile validates the manifests of one file. It returns their messages, and the lookups that found several definitions of
+// a related object, such as a topic's Kafka, and could not choose between them.
 func validateFile(ctx context.Context, manifests []*manifest, s *set, req Request) ([]Message, []*lookup) {
 	batches := inBatches(manifests)
 	said, left := make([][]Message, len(batches)), make([][]*lookup, len(batches))
@@ -190,8 +193,8 @@ func validateFile(ctx context.Context, manifests []*manifest, s *set, req Reques
 	return slices.Concat(said...), slices.Concat(left...)
 }
 
-// inBatches splits manifests into batches. The manifests of one document stay in the same batch, because a document is not safe
-// for concurrent use.
+// inBatches splits manifests into batches that are validated in parallel. The manifests of one YAML document, such as the items
+// of a list, stay in the same batch, because a document is not safe for concurrent use.
 func inBatches(manifests []*manifest) (batches [][]*manifest) {
 	for len(manifests) > 0 {
 		n := min(batch, len(manifests))
@@ -240,7 +243,7 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 	if m.oldUnreadable {
 		messages = append(messages, m.note("the old manifest is invalid, so it is unknown whether this change deletes records: compare it with Kafka by --bootstrap-server"))
 	}
-	// The lookup never fails, and files that could not be read have been reported already.
+	// The error can be ignored, because lookup works in memory and never fails. Unreadable files have been reported already.
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
 	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(unknown)
 	if m.file != "" {

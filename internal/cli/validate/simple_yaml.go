@@ -29,15 +29,19 @@ func simpleJSON(text []byte) []byte {
 	return s.json
 }
 
+// simpleYAML is the state of simpleJSON's line-by-line conversion. json is the output so far.
 type simpleYAML struct {
 	json []byte
 	// open is the stack of mappings that enclose the next line, and keys are the keys seen so far in those mappings.
 	open []simpleMapping
 	keys [][]byte
-	// expectsValue reports that the last key has no value on its line.
+	// expectsValue is true if the last key had no value on its line, so that either a nested mapping follows, or the value is
+	// null.
 	expectsValue bool
 }
 
+// simpleMapping is a mapping that is still open. indent is the indentation of its keys, and firstKey is the index of its first
+// key in simpleYAML.keys.
 type simpleMapping struct{ indent, firstKey int }
 
 // field converts one "key: value" line, and reports whether the line is simple enough.
@@ -48,7 +52,7 @@ func (s *simpleYAML) field(indent int, content []byte) bool {
 	}
 	s.json = append(append(append(s.json, '"'), key...), '"', ':')
 	if comment := bytes.Index(value, []byte(" #")); comment >= 0 {
-		value = value[:comment] // inside a quoted string this leaves an unclosed quote, so the line is not simple
+		value = value[:comment] // if the # is inside quotes, this leaves an unclosed quote, which s.value refuses
 	}
 	return s.value(indent, bytes.Trim(value, " "))
 }
@@ -105,6 +109,7 @@ func (s *simpleYAML) beginKey(indent int, key []byte) bool {
 	return in.indent == indent && !twice
 }
 
+// closeAbove closes all open mappings that are indented deeper than indent.
 func (s *simpleYAML) closeAbove(indent int) {
 	if s.expectsValue {
 		s.json, s.expectsValue = append(s.json, "null"...), false
@@ -125,7 +130,8 @@ func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 // nonStringWords are the words that YAML 1.1 reads as booleans or null.
 var nonStringWords = bytes.Fields([]byte("y n yes no on off true false null"))
 
-// isWord reports whether text is a string in YAML, without a character that YAML or JSON treats specially.
+// isWord reports whether YAML reads the unquoted text as a string, and the text has no character that needs escaping or quoting
+// in YAML or JSON.
 func isWord(text []byte) bool {
 	special := func(c byte) bool {
 		return !isLetter(c) && !isDigit(c) && c != '.' && c != '-' && c != '_' && c != '/' && c != ','

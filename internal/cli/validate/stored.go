@@ -14,19 +14,21 @@ import (
 // ErrNotInstalled means that the API server does not serve a kind in the version that Sluice reads.
 var ErrNotInstalled = errors.New("the kind is not installed")
 
-// KindFacts is the kind of the objects in which the operator publishes the state of Kafka clusters.
+// KindFacts is the kind of the objects in which the operator publishes the "facts": the observed state of a Kafka cluster, such
+// as its brokers and their replicas.
 const KindFacts = "ConfigMap"
 
 // Store lists the objects of the live cluster.
 type Store interface {
-	// Each calls do with the JSON of each object of one of Sluice's kinds, or of KindFacts. An empty namespace
-	// means all. The error is ErrNotKnown if the user may not list them, or ErrNotInstalled.
+	// Each calls do with the JSON of each stored object of a kind, which is a kind that Sluice validates, or KindFacts. An empty
+	// namespace selects all namespaces. It returns ErrNotKnown if the user may not list the objects, and ErrNotInstalled if the
+	// cluster lacks the kind.
 	Each(ctx context.Context, kind, namespace string, do func(raw []byte)) error
 }
 
-// RunStored validates the objects that are stored in req.Namespace, or in all namespaces if that is empty, as if they
-// were new. It lists each kind once and reads no single objects. If the user may not list some kinds, it
-// returns both a report of the others and an error.
+// RunStored validates the objects that are stored in req.Namespace of a Kubernetes cluster, or in all namespaces if that is
+// empty, as if they were being created. It sends one list request per kind, and gets no objects by name. If the user may not list
+// some kinds, it returns both a report for the remaining kinds and an error.
 func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 	c, denied, err := readStored(ctx, store, req.Namespace)
 	if err != nil {
@@ -56,7 +58,7 @@ func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 	return report, nil
 }
 
-// readStored returns the objects by namespace, and the kinds that the user may not list.
+// readStored returns the stored objects, sorted by namespace, and the kinds that the user may not list.
 func readStored(ctx context.Context, store Store, namespace string) (c content, denied []string, err error) {
 	c = newContent()
 	// Stored objects have no file and no lines.
@@ -97,8 +99,9 @@ func readStored(ctx context.Context, store Store, namespace string) (c content, 
 	return c, denied, err
 }
 
-// withoutDuplicates removes from others the KafkaTopics that name the same topic as t, except the one that manages the topic.
-// Otherwise the report would also advise deleting the KafkaTopic that manages it.
+// withoutDuplicates filters the KafkaTopics that t is checked against. Of those that name the same topic in Kafka as t, it keeps
+// only the one that manages the topic. As a result, the duplicates are reported as conflicting with the managing KafkaTopic, but
+// not the other way around. Otherwise the report would advise deleting the managing KafkaTopic too.
 func withoutDuplicates(t *apiv1.KafkaTopic, others []apiv1.KafkaTopic) []apiv1.KafkaTopic {
 	var claims []topicplan.Claim
 	for _, o := range append(slices.Clone(others), *t) {

@@ -13,7 +13,7 @@ import (
 // Scope describes what the user has asked to check. It is needed to distinguish a file that was removed from a file that still
 // exists but is not being checked.
 type Scope struct {
-	// Paths and OldPaths are the files and folders as they were given.
+	// Paths are the files and folders to check, and OldPaths are their previous versions from --old, both as the user wrote them.
 	Paths, OldPaths []string
 	Recursive       bool
 	Exclude         Exclude
@@ -21,10 +21,13 @@ type Scope struct {
 	Files []File
 }
 
-// templateEndings are the suffixes that turn the name of a manifest into the name of a template, which is not validated.
+// templateEndings are the suffixes that turn the name of a manifest into the name of a template, as in topic.yaml.j2. Templates
+// are not validated. The empty suffix stands for the manifest itself.
 var templateEndings = []string{"", ".j2", ".jinja", ".tpl", ".tmpl", ".gotmpl", ".template"}
 
-// FindSuccessors sets Successor and OutOfScope of the files that were found at one of OldPaths.
+// FindSuccessors matches the old files that were found at oldPath, which is one of OldPaths, with the new files. For each old
+// file, it sets Successor to the path that the file has, or would have, in the new version. It sets OutOfScope if the command
+// does not read that path, so that the file must not be reported as removed.
 func (s Scope) FindSuccessors(oldPath string, olds []File) {
 	single := !isFolder(oldPath)
 	if single {
@@ -79,8 +82,9 @@ func (s Scope) counterpart(oldFolder string, olds []File) (best string) {
 	return best
 }
 
-// candidates returns the folders that may be the new version of oldFolder: the folders in Paths, their ancestors, and the
-// subfolders of those whose relative path is a suffix of oldFolder.
+// candidates returns the folders that may be the new version of oldFolder. These are the folders in Paths, their ancestors, and
+// any folder below one of those that repeats the end of oldFolder's path. For the old folder .old/topics, for example, ./topics
+// is a candidate.
 func (s Scope) candidates(oldFolder string) []string {
 	names := strings.Split(absolute(oldFolder), string(filepath.Separator))
 	var found []string

@@ -21,9 +21,10 @@ type document struct {
 	line int // the line of the file on which text begins, counted from 1
 	text []byte
 
-	// template is true if text is the result of withoutTemplate, and partial is true if fields were dropped from it.
+	// template is true if the document was a template, such as a Helm template, and text is what remains after withoutTemplate
+	// has removed the template syntax. partial is true if that has dropped fields, such as conditional ones.
 	template, partial bool
-	// simple is true if simpleJSON can convert the text.
+	// simple is true if the text is plain enough for simpleJSON, the fast path for converting YAML to JSON.
 	simple bool
 
 	// tree is the YAML tree, which is parsed on demand, and only to find line numbers.
@@ -136,8 +137,8 @@ func (d *document) node() *yaml.Node {
 	return d.tree.root
 }
 
-// syntaxError returns the line of a syntax error and its explanation. It prefers the error of the parser behind node, which
-// reports positions more precisely than the parser that returned err.
+// syntaxError returns the line of a syntax error and its explanation. err is the error from toJSON. That uses kubectl's parser,
+// which reports positions imprecisely, so syntaxError parses the text again with d.node, and prefers that parser's error.
 func (d *document) syntaxError(err error) (line int, why string) {
 	if errors.Is(err, errAliases) {
 		return d.firstLine(), err.Error()

@@ -7,14 +7,18 @@ import (
 )
 
 var (
-	// sectionTag matches the tags of Qute, such as {#if a} and {/if}, and those of Handlebars and Mustache, which have two
-	// braces. It also matches the comments and parameter declarations of Qute, and some text that only looks like a tag.
+	// sectionTag matches the tags that open and close a section, such as a condition or a loop, in three template languages: Qute
+	// (of Quarkus), as in {#if a} and {/if}, and Handlebars and Mustache, which use two braces. It also matches Qute's comments
+	// and parameter declarations, and some text that only looks like a tag.
 	sectionTag = regexp.MustCompile(`\$?\{\{?[#^][A-Za-z][^{}]*\}\}?|\$?\{\{?/[\w.]*\}\}?|\{![^{}]*!\}|\{@[a-z][^{}\n]*\}`)
-	// quteExpression matches Qute expressions with a default, a method or a namespace, which YAML would parse as mappings.
+	// quteExpression matches Qute expressions with a default, a method or a namespace, such as {name ?: 'a'}, which YAML would
+	// otherwise parse as mappings.
 	quteExpression = regexp.MustCompile(`[${]?\{[A-Za-z_][\w.]*(\(| \?: | or |:\w)[^{}\n]*\}`)
 )
 
-// markSections replaces each section tag with a mark. It keeps the line breaks within a tag, so that line numbers do not change.
+// markSections replaces each section tag in a template with a mark. A mark is a control character, such as markOpen or markEnd,
+// by which withoutTemplate later finds the conditional lines. markSections keeps the line breaks within a tag, so that line
+// numbers do not change.
 func markSections(text string) string {
 	marked := sectionTag.ReplaceAllStringFunc(text, func(tag string) string {
 		// These are not section tags: ${#list} is the length of a shell variable, and {#note#} is a Jinja comment.

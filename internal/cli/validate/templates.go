@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// Marks are control characters that replace the template actions that do not produce a single value: the start, the else branch
-// and the end of a block, and an action that inserts several fields.
+// A template action is a piece of template syntax, such as {{ if .Values.a }}. Actions that do not produce a single value are
+// replaced by these control characters, called marks. They stand for the start, the else branch and the end of a block, and for
+// an action that inserts several fields.
 const (
 	markOpen   = "\x01"
 	markElse   = "\x02"
@@ -50,8 +51,8 @@ func (d *document) withoutTemplate() *document {
 		return nil
 	}
 	lines := strings.Split(text, "\n")
-	// The result is also partial if a Helm comment may have begun in an earlier document, or if the template uses ytt, whose
-	// conditions need no end marker.
+	// The result is also partial if the text has the end of a Helm comment, which may have begun in an earlier document, or if
+	// the template uses ytt, whose conditions need no end marker. In both cases it is unclear which lines will be rendered.
 	partial := strings.Contains(text, "*/") || bytes.Contains(d.text, []byte("#@"))
 	branches, ofObject := branchesOf(lines)
 	dropped := math.MaxInt // the indentation of the block that is being dropped
@@ -117,8 +118,10 @@ func asPlaceholder(text string) string {
 	return "$(" + longest + ")"
 }
 
-// branchesOf removes the marks of conditions and loops from lines. It returns the number of the branch that each line is in, and
-// the set of branches that enclose the whole object.
+// branchesOf removes the marks of conditions and loops from lines, in place. A branch is the body of one if, else or loop, and
+// branches are numbered in order. branches[i] is the branch that line i is in, or -1 if that is unclear. ofObject is the set of
+// branches that enclose the whole object, like an if around the entire manifest. Lines in those branches are not optional parts
+// of the object.
 func branchesOf(lines []string) (branches []int, ofObject map[int]bool) {
 	const control, unclear = markOpen + markElse + markEnd, -1
 	var open branchStack

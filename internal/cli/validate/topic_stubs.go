@@ -12,19 +12,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-// stub holds what is needed to restore a KafkaTopic that keepStub has reduced.
+// stub holds what is needed to restore a complete KafkaTopic after keepStub has reduced it to a few fields to save memory.
 type stub struct {
-	// raw is the complete object in JSON. It is nil for a simple document, which simpleJSON can quickly convert again.
+	// raw is the complete object in JSON. It is nil if the document's YAML is so plain that simpleJSON can quickly convert it
+	// again.
 	raw []byte
-	// kept is true if the manifest's object is only a stub. faulty is true if the complete object may not conform to the schema.
+	// kept is true if the manifest's object is only a stub. faulty is true if the complete object may violate the CRD's schema.
 	kept, faulty bool
 }
 
 // sharedLabels holds one label map per cluster, which all stubs of that cluster share.
 type sharedLabels map[string]map[string]string
 
-// keepStub reduces a KafkaTopic to the fields that the checks of other objects read, if stubTopics is true. This saves memory,
-// because the text is much smaller than the decoded maps. Other kinds are kept whole, since only KafkaTopics come in thousands.
+// keepStub replaces a manifest's KafkaTopic with a stub, if stubTopics is true. The stub has only the fields that the checks of
+// other objects read. The complete topic is decoded again from its text when it is needed, which saves memory, because the text
+// is much smaller than the decoded maps. Other kinds are kept whole, since only KafkaTopics come in thousands.
 func (m *manifest) keepStub(stubTopics bool, labels sharedLabels) {
 	t, ok := m.object.(*apiv1.KafkaTopic)
 	if !ok || !stubTopics {
@@ -54,8 +56,8 @@ func (m *manifest) keepStub(stubTopics bool, labels sharedLabels) {
 	m.stub.kept, m.stub.faulty, m.unknown.object = true, m.unknown.object != nil, nil
 }
 
-// whole returns the complete object, and restores it if only a stub was kept. It also restores the content that the schema checks
-// need, until release is called.
+// whole returns the complete object, and decodes it again if only a stub was kept. If the object may violate the schema, whole
+// also restores m.unknown.object, which the schema checks need. That stays in memory until release is called.
 func (m *manifest) whole() metav1.Object {
 	if !m.stub.kept {
 		return m.object

@@ -18,8 +18,10 @@ import (
 
 // unknownFields holds the data for checking a manifest against the schema of its CRD.
 type unknownFields struct {
+	// object is the parsed manifest with all its fields, and old is its previous version, if any. object is nil if the manifest
+	// is known to conform to the schema.
 	object, old *unstructured.Unstructured
-	// served is the schema of the live cluster. It is nil unless it was read from a cluster.
+	// served is the schema of the CRD that is installed in the live cluster. It is nil if no cluster was asked.
 	served *fields.Schema
 	// onlyWarn is true if the served schema could not be read.
 	onlyWarn bool
@@ -49,7 +51,8 @@ func (u unknownFields) findings(usesSluiceCRDs bool) []rule.Finding {
 	return found
 }
 
-// usesSluiceCRDs reports whether a manifest is checked against Sluice's CRDs rather than Strimzi's.
+// usesSluiceCRDs reports whether a manifest is checked against Sluice's CRDs rather than Strimzi's. That depends on which
+// operator manages the resource.
 func (m *manifest) usesSluiceCRDs(l *lookup) bool {
 	cluster := m.unknown.object.GetLabels()[apiv1.LabelCluster]
 	switch m.kind {
@@ -58,12 +61,13 @@ func (m *manifest) usesSluiceCRDs(l *lookup) bool {
 		kafka.Annotations = m.unknown.object.GetAnnotations()
 		return kafka.HandedOver()
 	case apiv1.KindKafkaTopic, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance:
-		// Use a separate lookup, so that an ambiguous Kafka causes no note. The lookup never fails.
+		// Use a separate lookup, because l records each Kafka with several possible definitions, and that would cause a note in
+		// the report. The lookup never fails.
 		kafka, _ := (&lookup{set: l.set, from: m}).Kafka(context.Background(), m.namespace, cluster)
 		if m.kind == apiv1.KindKafkaTopic {
-			// A KafkaTopic whose Kafka is not found is also checked against Sluice's CRD: topics are often stored apart from
-			// their Kafka, and an external cluster has no Kafka. If the topic can be decoded, the topic rules still refuse
-			// whatever would not work with Sluice either.
+			// A KafkaTopic whose Kafka is not found is also checked against Sluice's CRD, because topics are often stored apart
+			// from their Kafka, and an external cluster has no Kafka resource. This requires that the topic could be decoded: the
+			// rules for topics then run, and refuse anything that would not work with Sluice.
 			return kafka == nil && m.object != nil || effective.AssumedOperator(kafka) == effective.Sluice || slices.Contains(l.external, cluster)
 		}
 		return kafka.HandedOver()
@@ -71,7 +75,8 @@ func (m *manifest) usesSluiceCRDs(l *lookup) bool {
 	return false
 }
 
-// insideWrongType reports whether a finding is about a value that has the wrong type, or about a part of it.
+// insideWrongType reports whether a schema finding is about a value that was already reported as having the wrong type, or about
+// a part of such a value. The finding would only repeat that report.
 func (m *manifest) insideWrongType(f rule.Finding) bool {
 	return slices.ContainsFunc(m.faults, func(whole rule.Finding) bool {
 		rest, inside := strings.CutPrefix(f.Path.String(), whole.Path.String())
@@ -79,9 +84,14 @@ func (m *manifest) insideWrongType(f rule.Finding) bool {
 	})
 }
 
-// readSchemasAndOldObjects reads the served schema and the stored object for each manifest that seems to violate the schema. The
-// cluster's CRDs may be from a newer version of Strimzi, and the stored object may already have the same violations. As in the
-// webhook, violations are only warnings if the CRDs cannot be read.
+// readSchemasAndOldObjects reads two things from the live cluster for each manifest that seems to violate the schema, because
+// either can show that the manifest is acceptable:
+//
+//   - The schema of the installed CRD, which may be from a newer version of Strimzi, and have more fields.
+//   - The stored object, which may already have the same violations. It is not read if haveOld is true, which means that the
+//     previous versions come from elsewhere.
+//
+// As in the admission webhook, violations are only warnings if the CRDs cannot be read.
 func readSchemasAndOldObjects(ctx context.Context, cluster Cluster, manifests []*manifest, haveOld bool) (notes []Message, err error) {
 	if cluster == nil {
 		return nil, nil

@@ -31,6 +31,7 @@ const (
 // unmarshaler is the interface of the types that decode their own JSON, and so may accept several forms.
 var unmarshaler = reflect.TypeFor[json.Unmarshaler]()
 
+// ownTypes is the import path of the package with Sluice's API types.
 var ownTypes = reflect.TypeFor[apiv1.Kafka]().PkgPath()
 
 // wrongTypes returns a finding for each value in content that does not match the type of its field in object. It ignores unknown
@@ -80,7 +81,8 @@ func (c *typeCheck) value(at *field.Path, v any, want reflect.Type) {
 	}
 }
 
-// special checks a value whose type decodes its own JSON. Among these types, only timestamps can be invalid.
+// special checks a value whose Go type has its own UnmarshalJSON method. Of the types that occur in the API, only metav1.Time can
+// refuse a value, so all others are accepted.
 func (c *typeCheck) special(at *field.Path, v any, want reflect.Type) {
 	if want != reflect.TypeFor[metav1.Time]() {
 		return
@@ -190,8 +192,8 @@ func unreadable(err error) rule.Finding {
 	return f
 }
 
-// badMetadata applies Kubernetes' own rules for names, labels, annotations and
-// the like.
+// badMetadata returns a finding for each part of an object's metadata that the API server would refuse, such as an invalid name,
+// label or annotation.
 func badMetadata(object metav1.Object) []rule.Finding {
 	_, topic := object.(*apiv1.KafkaTopic)
 	namespace := object.GetNamespace()
@@ -200,7 +202,7 @@ func badMetadata(object metav1.Object) []rule.Finding {
 		defer object.SetNamespace("")
 	}
 	if prefix := object.GetGenerateName(); prefix != "" && object.GetName() == "" {
-		// The API server completes the name before it validates it.
+		// The API server appends a random suffix to generateName before it validates the name, so imitate that.
 		object.SetName(prefix + "x")
 		defer object.SetName("")
 	}

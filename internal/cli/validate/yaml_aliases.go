@@ -7,15 +7,16 @@ import (
 	"go.yaml.in/yaml/v2"
 )
 
-// maxAliased is how many bytes aliases may add to a document: the maximum size of a request to the API server
-// (maxRequestBodyBytes in k8s.io/apiserver pkg/server/config.go).
+// maxAliased is how many bytes the expansion of YAML aliases (*name) may add to a document. It is the maximum size of a request
+// to the API server (maxRequestBodyBytes in k8s.io/apiserver pkg/server/config.go).
 const maxAliased = 3 << 20
 
 var errAliases = errors.New("its aliases (*name) expand to more than 3 MiB, which no API server accepts: use fewer of them")
 
-// checkAliases refuses a document in which a few KiB of aliases would expand to gigabytes. Parsing it for this check is safe,
-// because the parser shares the strings of aliases, and itself refuses documents with excessive aliasing. The check uses the same
-// parser as the conversion to JSON, because another parser might see different aliases.
+// checkAliases refuses a document in which a few KiB of aliases would expand to gigabytes of JSON. Parsing the document for this
+// check does not itself use that much memory: the parser does not copy the strings that aliases refer to, and it refuses
+// documents with excessive aliasing. The check uses the same parser as the conversion to JSON, because another parser might see
+// different aliases.
 func checkAliases(text []byte) error {
 	var value any
 	if bytes.IndexByte(text, '*') >= 0 && yaml.Unmarshal(text, &value) == nil && bytesLeftAfter(value, len(text)+maxAliased) < 0 {
@@ -24,8 +25,8 @@ func checkAliases(text []byte) error {
 	return nil // invalid YAML is reported later, by the conversion to JSON
 }
 
-// bytesLeftAfter returns how many of the given bytes remain after a value is written out in full. It stops as soon as the result
-// is negative.
+// bytesLeftAfter subtracts the approximate size of a value, with all aliases expanded, from the allowance in bytes, and returns
+// the rest. It stops early once the result is negative.
 func bytesLeftAfter(value any, bytes int) int {
 	bytes--
 	switch v := value.(type) {
