@@ -84,15 +84,16 @@ func parseBundle(raw []byte) (cas []*x509.Certificate, clean bool) {
 	return cas, clean
 }
 
-// retiring records, for each published CA, since when neither the served certificate nor the new certificate has needed it.
+// retiring records, for each CA that is in a caBundle but no longer needed, the time at which this replica stopped needing it.
 type retiring map[fingerprint]time.Time
 
-// planBundle decides which CAs the webhook configurations need. The CAs of the served and of
-// the new certificate are always included. Other CAs stay for the retirement delay, because
-// another replica may still serve a certificate that they issued. Expired CAs are removed.
+// planBundle decides which CAs belong in the caBundle of the webhook configurations. needed has the CAs of the served and of
+// the new certificate, which are always included. published has the CAs that are in a caBundle now. A published CA that is not
+// needed is "retiring": it stays for retireAfter, because another replica may still serve a certificate that it issued, unless
+// it has expired.
 //
-// It also returns the CAs that are retiring, and the time until the first of them can be removed, which is zero if no CA is
-// retiring.
+// left has the CAs that are still retiring, and is passed as observed to the next call. next is the time until the first of
+// them can be removed, or zero if no CA is retiring.
 func planBundle(
 	now time.Time, retireAfter time.Duration, needed, published bundle, observed retiring,
 ) (want bundle, left retiring, next time.Duration) {

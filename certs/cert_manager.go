@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// readCertManagerPair returns the certificate, key and CAs that cert-manager wrote to the Secret. It returns nil if the Secret
+// does not exist yet, and an error if API servers would refuse the certificate.
 func (r *reconciler) readCertManagerPair(ctx context.Context, secret *corev1.Secret) (*pair, error) {
 	if secret == nil {
 		r.logger(ctx).Info("Waiting for cert-manager to issue the serving certificate; `kubectl describe certificate` in this namespace shows the reason",
@@ -44,9 +46,9 @@ func topOfChain(p *pair, now time.Time) *x509.Certificate {
 	return p.leaf()
 }
 
-// checkUsable returns an error if API servers would reject a certificate from cert-manager, whose issuers do not always follow
-// the request. The certificate needs to be valid for only one of the hosts, because it is not known which host the API
-// servers use.
+// checkUsable returns an error if API servers would reject a certificate from cert-manager, whose issuers do not always issue
+// what the Certificate resource asks for. The certificate needs to be valid for only one of the hosts, because it is not known
+// which host the API servers use.
 func checkUsable(p *pair, hosts []string, now time.Time) error {
 	if err := p.verify(now); err != nil {
 		return fmt.Errorf("it was not issued by the CA in %s: %w; check which CA its issuer returns", keyCA, err)

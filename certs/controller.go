@@ -29,7 +29,7 @@ func Add(mgr ctrl.Manager, s *Source, opts Options) error {
 	c, err := controller.New(controllerName, mgr, controller.Options{
 		Reconciler:         k,
 		NeedLeaderElection: ptr.To(false),
-		// All requests are the same, so their names are not logged.
+		// Every reconcile request has the same key, so the key is not logged.
 		LogConstructor: func(*reconcile.Request) logr.Logger {
 			return mgr.GetLogger().WithValues("controller", controllerName)
 		},

@@ -29,11 +29,12 @@ type reconciler struct {
 	writer client.Writer
 	source *Source
 
-	// target is the certificate that was last read from the Secret. publishedSince is the time since which its CAs have been
-	// in all webhook configurations.
+	// target is the certificate that was last read from the Secret. publishedSince is the time since which the CAs of target
+	// have been in all webhook configurations.
 	target         *pair
 	publishedSince time.Time
-	// othersTrusted is the value for servingInput.othersTrusted, recorded when target was first seen.
+	// othersTrusted reports that, when target was first read, a caBundle held an unexpired CA other than the CAs of target. API
+	// servers may then not trust target yet.
 	othersTrusted bool
 	// retiring are the published CAs that this replica does not need.
 	retiring retiring
@@ -54,9 +55,11 @@ func (r *reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	return reconcile.Result{RequeueAfter: next}, nil
 }
 
-// reconcile returns after how long to reconcile again.
+// reconcile makes sure that the Secret has a certificate, publishes its CAs in the caBundle of the webhook configurations, and
+// serves the certificate once API servers trust it. It returns the time until the next reconciliation.
 func (r *reconciler) reconcile(ctx context.Context) (time.Duration, error) {
-	// Read the configurations before the Secret: see publish.
+	// Read the webhook configurations before the Secret. If another replica publishes a newer certificate in between, the patch
+	// of the configurations fails with a conflict instead of undoing that replica's change.
 	configurations, err := r.readConfigurations(ctx)
 	if err != nil {
 		return 0, err
@@ -99,6 +102,8 @@ func (r *reconciler) observe(target *pair, configurations []configuration) {
 	}
 }
 
+// publishCAs writes the CAs of the served and of the target certificate to the webhook configurations, and removes CAs that
+// have been unneeded for RetireAfter. It returns the time until the next unneeded CA can be removed, or zero.
 func (r *reconciler) publishCAs(ctx context.Context, configurations []configuration) (next time.Duration, err error) {
 	needed := bundle{}
 	for _, p := range []*pair{r.source.served(), r.target} {
@@ -115,12 +120,14 @@ func (r *reconciler) publishCAs(ctx context.Context, configurations []configurat
 		}
 	}
 	if r.publishedSince.IsZero() {
-		// The delay starts after the write.
+		// The propagation delay, which API servers get to receive the CAs, starts only now that the CAs are written.
 		r.publishedSince = r.Clock.Now()
 	}
 	return next, nil
 }
 
+// serveWhenTrusted starts to serve the target certificate if API servers have had time to receive its CAs. It returns the time
+// until the next check, or zero if none is needed.
 func (r *reconciler) serveWhenTrusted(ctx context.Context) (wait time.Duration) {
 	if r.target == nil {
 		return 0

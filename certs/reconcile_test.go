@@ -175,7 +175,7 @@ func TestRenewalServesOldCertificateUntilNewOneIsTrusted(t *testing.T) {
 
 // API servers always trust the certificate, even if replicas reconcile in any order, pause,
 // restart and lose the Secret, and if API servers receive changed configurations late.
-func TestCertificateIsAlwaysTrusted(t *testing.T) {
+func TestServedCertificateStaysTrustedThroughRandomRotationsAndRestarts(t *testing.T) {
 	for seed := range int64(4) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w := newTestCluster(t, configurations()...)

@@ -21,7 +21,8 @@ type renewal struct {
 
 func (r renewal) due() bool { return r.reason != "" }
 
-// candidate is the certificate that the checks examine.
+// candidate is the input of renewalChecks: the Secret, the hosts that its certificate must cover, and the current time. The
+// check pairUnreadable fills in pair, the parsed certificate and key, for the later checks.
 type candidate struct {
 	secret *corev1.Secret
 	pair   *pair
@@ -97,7 +98,8 @@ func hostsNotCovered(c *candidate) renewal {
 	return renewal{reason: "the serving certificate is not valid for " + strings.Join(missing, ", "), keepHosts: true}
 }
 
-// renewalTime returns the time at which two thirds of a certificate's validity have passed, not counting the backdating.
+// renewalTime returns the time at which two thirds of a certificate's validity have passed, counted from when it was issued.
+// Its NotBefore is earlier than that by backdating, a margin for clocks that are behind.
 func renewalTime(p *pair) time.Time {
 	life := p.leaf().NotAfter.Sub(p.leaf().NotBefore.Add(backdating))
 	return p.leaf().NotAfter.Add(-life / 3)

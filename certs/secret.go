@@ -18,10 +18,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/tlskeys"
 )
 
-// This annotation names the issuer of a self-signed certificate, in the way that cert-manager records issuers. No Kubernetes
-// object can have the name in issuerSelf. So if cert-manager takes over the Secret, it sees a different issuer and issues a
-// new certificate immediately, instead of keeping the old certificate until its renewal (SecretIssuerAnnotationsMismatch in
-// cert-manager's internal/controller/certificates/policies/checks.go).
+// cert-manager records the issuer of a certificate in annotationIssuer on the Secret. Sluice sets that annotation to
+// issuerSelf, which is not a valid Kubernetes name and so matches no real issuer. Therefore, if cert-manager takes over the
+// Secret, it sees a different issuer and issues a new certificate immediately, instead of keeping the old certificate until its
+// renewal (SecretIssuerAnnotationsMismatch in cert-manager's internal/controller/certificates/policies/checks.go).
 const (
 	annotationIssuer = "cert-manager.io/issuer-name"
 	issuerSelf       = "Sluice (self-signed)"

@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// backdating makes new certificates valid for clients whose clocks are behind.
+// backdating is how far in the past the validity of a new certificate begins, so that clients whose clocks are behind accept
+// it.
 const backdating = time.Hour
 
 // issued is a new certificate in PEM format.

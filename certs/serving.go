@@ -34,7 +34,7 @@ func (s *Source) Configure(c *tls.Config) {
 	c.GetCertificate = s.GetCertificate
 }
 
-// GetCertificate is for tls.Config.
+// GetCertificate returns the current certificate. It is meant for the field GetCertificate of tls.Config.
 func (s *Source) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	p := s.current.Load()
 	if p == nil {
@@ -78,7 +78,8 @@ func (s *Source) serve(p *pair) { s.current.Store(p) }
 // servingInput is the input of planServing.
 type servingInput struct {
 	now time.Time
-	// served is nil if no certificate has been served yet.
+	// served is the certificate that is being served, or nil if there is none yet. target is the certificate in the Secret,
+	// which is to replace it.
 	served, target *pair
 	// publishedSince is since when the CAs of target have been in all webhook
 	// configurations, as observed by this replica.

@@ -97,8 +97,9 @@ func publishedIn(configurations []configuration) (anywhere, everywhere bundle) {
 // publish sets the CAs of all webhooks in the configurations. It writes only configurations
 // that differ, and continues if one write fails.
 //
-// The patch carries the resource version that was read, and the Secret was read after the configurations. Therefore a
-// replica with an older certificate cannot undo what another replica has published in the meantime.
+// A replica that has read an older certificate cannot undo what another replica has published since. The caller reads the
+// configurations before the Secret with the certificate, and the patch carries the resource version that was read, so the patch
+// then fails with a conflict.
 func (r *reconciler) publish(ctx context.Context, configurations []configuration, want bundle) error {
 	var failures []error
 	for _, c := range configurations {

@@ -51,7 +51,7 @@ func Add(mgr ctrl.Manager, opts options.Operator) error {
 	locks := &moves.Locks{}
 	names := opts.Controllers
 	if slices.Contains(names, options.ControllerCluster) && !slices.Contains(names, options.ControllerRebalance) {
-		names = append(slices.Clone(names), options.ControllerRebalance) // only to report the health of these clusters
+		names = append(slices.Clone(names), options.ControllerRebalance) // it then moves no replicas, and only reports the clusters' health
 	}
 	for _, name := range names {
 		register, ok := registrations[name]
@@ -116,7 +116,7 @@ func addTopic(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error
 func warnOfLeftovers(mgr ctrl.Manager, name types.NamespacedName) func(context.Context, string) {
 	return func(ctx context.Context, message string) {
 		resource := &apiv1.Kafka{}
-		if mgr.GetAPIReader().Get(ctx, name, resource) == nil { // the log has the message in any case
+		if mgr.GetAPIReader().Get(ctx, name, resource) == nil { // if the read fails, the message is still in the log
 			events.For(mgr, "sluice-topic").Eventf(resource, nil, corev1.EventTypeWarning, "CleanupIncomplete", "Rebalance", "Changing replication factors: %s", message)
 		}
 	}
@@ -151,13 +151,15 @@ func topicOptions(opts options.Topics) (topic.Options, error) {
 	}, nil
 }
 
-// dialTopics returns a function that creates the Kafka clients of the topic controller. An empty clientID selects the
-// default. engine returns the options for changing replication factors, for clusters that support such changes.
+// dialTopics returns a function that creates the Kafka clients of the topic controller. An empty clientID selects the default.
+// engine returns the options of the component that changes a cluster's replication factors. It is not called for a cluster
+// whose NoEngine field says why that is not possible.
 func dialTopics(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string, engine func(connection.Cluster) replicationfactor.Options) func(connection.Cluster) (connection.Clients, error) {
 	return func(c connection.Cluster) (connection.Clients, error) {
 		config := kafka.Config{
 			BootstrapServers: c.BootstrapServers, Security: c.Security, ClientID: clientID, Observe: topicMetrics.AdminObserver(c.ID()),
-			// Neither Sluice nor a Strimzi that serves its API runs Kafka 3.
+			// Only a cluster without a Kafka resource can run Kafka 3. Sluice does not run it, and neither do the Strimzi
+			// versions that serve the v1 API.
 			AllowKafka3: c.Kafka == nil,
 		}
 		if c.Kafka != nil {
@@ -177,8 +179,8 @@ func dialTopics(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string, 
 	}
 }
 
-// brokerTimeout bounds a call to a broker. An observation waits for the slowest broker, so a broker that hangs must not
-// delay it for long.
+// brokerTimeout bounds a call to a broker. It is short because reading a cluster's state waits for every broker, including a
+// broker that hangs.
 const brokerTimeout = 10 * time.Second
 
 func addCluster(mgr ctrl.Manager, opts options.Operator, _ *moves.Locks) error {
@@ -246,8 +248,8 @@ func addVolumes(mgr ctrl.Manager, _ options.Operator, _ *moves.Locks) error {
 	return volumes.Add(mgr)
 }
 
-// AddTopicOnly registers the topic controller for the one cluster of a topic-only
-// Sluice.
+// AddTopicOnly registers the topic controller for topic-only mode, in which Sluice replaces Strimzi's standalone topic operator
+// and manages the topics of a single Kafka cluster.
 func AddTopicOnly(mgr ctrl.Manager, opts options.TopicOnly) error {
 	login, err := standalone.Login(opts.Login, mgr.GetAPIReader())
 	if err != nil {
@@ -274,7 +276,8 @@ func AddTopicOnly(mgr ctrl.Manager, opts options.TopicOnly) error {
 	}
 	client.Observe = topics.Metrics.CruiseControlObserver(opts.ClusterName)
 	limits := replicationfactor.Limits{CruiseControl: cruisecontrol.Location{URL: client.URL}, RackAware: opts.CruiseControl.RackAware}
-	// No Store is set, because Strimzi's Role does not permit writing one.
+	// These options have no Store, in which ongoing replica moves would be recorded for a cleanup after a crash. This mode runs
+	// with the RBAC Role of Strimzi's topic operator, which does not permit writing that record.
 	engine := func(c connection.Cluster) replicationfactor.Options {
 		return replicationfactor.Options{
 			Name:          "Kafka cluster " + c.ID(),

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-// externalClusters returns the clusters of the chart's value externalClusters. Their Secrets are in
-// the operator's own namespace.
+// externalClusters returns the Kafka clusters that have no Kafka resource, and are instead listed in the Helm value
+// externalClusters. Their Secrets are in the operator's own namespace.
 func externalClusters(opts options.Operator) ([]connection.Cluster, error) {
 	clusters := make([]connection.Cluster, 0, len(opts.Topics.ExternalClusters))
 	for _, c := range opts.Topics.ExternalClusters {

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-func TestAnExternalClusterHasItsOwnSettings(t *testing.T) {
+func TestTopicSettingsOfAnExternalClusterApplyOnlyToThatCluster(t *testing.T) {
 	opts := options.Default()
 	opts.Topics.ExternalClusters = []options.ExternalCluster{
 		{Name: "plain"},

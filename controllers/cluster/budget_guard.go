@@ -17,8 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 )
 
-// The guard checks each open PDB every guardInterval, and closes the PDB unless Kafka confirms within guardTimeout that
-// evictions are still safe. The sum of both is less than the 15 s that the manual promises.
+// A PodDisruptionBudget (PDB) is "open" while it allows evictions, and "closed" while it allows none. budgetGuard checks each
+// open PDB every guardInterval, and closes the PDB unless Kafka confirms within guardTimeout that evictions are still safe. The
+// sum of both is less than the 15 s within which the documentation promises that the PDB closes.
 const (
 	guardInterval = 8 * time.Second
 	guardTimeout  = 6 * time.Second
@@ -26,8 +27,8 @@ const (
 
 // budgetGuard closes a cluster's PodDisruptionBudget (PDB), so that it allows no eviction, when a broker is fenced or falls
 // behind. Neither causes an event in Kubernetes. The guard runs separately from reconciliations, because a reconciliation
-// queries every broker, waits for brokers that hang, and shares its workers with other clusters. The guard never opens a
-// PDB: closing the PDB triggers a reconciliation, which takes over. The zero value is ready to use.
+// queries every broker, waits for brokers that hang, and shares its workers with other clusters. The guard never opens a PDB:
+// closing the PDB triggers a reconciliation, which opens it again when that is safe. The zero value is ready to use.
 type budgetGuard struct {
 	mu   sync.Mutex
 	open map[key]*openBudget
@@ -35,8 +36,9 @@ type budgetGuard struct {
 
 // openBudget is a PDB that a reconciliation left open, together with the Kubernetes state that the reconciliation saw.
 type openBudget struct {
-	exempt    string // the only healthy pod that may be evicted; empty if any pod may be evicted
-	budget    *policyv1.PodDisruptionBudget
+	exempt string // the only healthy pod that may be evicted; empty if any pod may be evicted
+	budget *policyv1.PodDisruptionBudget
+	// pods is the number of the cluster's pods, all of which a closed PDB requires to be available.
 	pods      int
 	nodes     []rolling.Node
 	clusterID string
@@ -90,6 +92,7 @@ func (g *budgetGuard) checkAll(ctx context.Context) {
 	checks.Wait()
 }
 
+// check reads the cluster's metadata from Kafka, and closes the PDB unless the evictions that it allows are still safe.
 func (g *budgetGuard) check(ctx context.Context, k key, b *openBudget) error {
 	asking, cancel := context.WithTimeout(ctx, guardTimeout)
 	defer cancel()

@@ -15,7 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// configure changes the dynamic broker configs, except for the cordon (see cordon.go).
+// configure changes the dynamic broker configs (called options in this file). It leaves out cordoned.log.dirs, which the cordon
+// step sets in requests of its own.
 func (r *reconciliation) configure(ctx context.Context) error {
 	if ignored := r.plan.IgnoredOptions(); ignored != "" {
 		r.warn(plan.ReasonIgnoredConfig, "spec.kafka.config: these options are ignored: %s", ignored)
@@ -61,11 +62,13 @@ func (r *reconciliation) configure(ctx context.Context) error {
 
 // optionCall is a request that changes the configs of one broker, or the cluster-wide defaults.
 type optionCall struct {
+	// of names the target of the request in messages: "broker 3" or "all brokers".
 	of       string
 	resource int32 // the broker, or connection.AllBrokers
-	related  runtime.Object
-	ops      []kafka.ConfigOp
-	alter    func(context.Context, []kafka.ConfigOp) error
+	// related is the broker's pod, which Events refer to; nil for the cluster-wide defaults.
+	related runtime.Object
+	ops     []kafka.ConfigOp
+	alter   func(context.Context, []kafka.ConfigOp) error
 }
 
 // outcome is the result of an optionCall.
@@ -76,10 +79,11 @@ type outcome struct {
 	options []string
 	// accepted reports that Kafka made a change.
 	accepted bool
-	// failed is the error of the request.
+	// failed is a retriable error of the request. Configs that Kafka refused are in refused instead.
 	failed error
-	// requeueSoon asks for another reconciliation soon, because the change is not in effect yet, a thread count has to
-	// change in several steps, or the broker is down.
+	// requeueSoon asks for another reconciliation soon, because the broker is down, or because Kafka accepted a change. An
+	// accepted change takes a moment to show, and may be only one of several steps, as when a thread count changes by a large
+	// factor.
 	requeueSoon bool
 }
 
@@ -121,6 +125,7 @@ func (r *reconciliation) alterOptions(ctx context.Context, c optionCall) outcome
 	return o
 }
 
+// refusal returns the message for a config change that Kafka refused.
 func refusal(of string, op kafka.ConfigOp, err error) string {
 	if op.Delete {
 		return fmt.Sprintf("Kafka refuses to unset %s of %s: %v", op.Name, of, err)

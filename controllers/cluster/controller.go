@@ -29,8 +29,8 @@ import (
 )
 
 const (
-	// reconciliationTimeout bounds one reconciliation of one cluster: each call to Kafka has a
-	// timeout of its own, but there may be several in a row.
+	// reconciliationTimeout bounds one reconciliation of one cluster: each call to Kafka has its own timeout, but a
+	// reconciliation may make many calls in a row.
 	reconciliationTimeout = 5 * time.Minute
 	// firstRetry and lastRetry are the shortest and the longest pause after failures.
 	firstRetry = time.Second
@@ -49,7 +49,7 @@ func Add(mgr ctrl.Manager, opts Options, dial connection.Dial) error {
 	return mgr.Add(&Controller{manager: mgr, opts: opts.complete(), dial: dial})
 }
 
-// NeedLeaderElection implements manager.LeaderElectionRunnable: two controllers
+// NeedLeaderElection implements manager.LeaderElectionRunnable. Only the leader may run this controller, because two replicas
 // could stop two brokers at once.
 func (c *Controller) NeedLeaderElection() bool { return true }
 
@@ -57,7 +57,7 @@ func (c *Controller) NeedLeaderElection() bool { return true }
 // all of its work has ended.
 func (c *Controller) Start(ctx context.Context) error {
 	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.opts.Clock, c.served) {
-		return nil // stopped before it began
+		return nil // ctx ended while the CRDs were still missing
 	}
 	owned, err := objects.NewCache(c.manager, c.opts.namespacesOfObjects(), c.opts.Certificates)
 	if err != nil {
@@ -104,13 +104,14 @@ func (c *Controller) Start(ctx context.Context) error {
 	return err
 }
 
-// served returns an error unless the API server serves all kinds that clusters need.
+// served returns an error unless the API server serves all kinds that clusters need. It also detects OpenShift, and sets
+// opts.assignsUsers accordingly.
 func (c *Controller) served() error {
 	if err := served.Find(c.manager.GetRESTMapper(), apiv1.Group,
 		apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance, apiv1.KindKafkaTopic); err != nil {
 		return err
 	}
-	// OpenShift uses this kind to assign the user ID of a pod.
+	// Only OpenShift serves SecurityContextConstraints, with which it assigns the user IDs of pods.
 	constraints := schema.GroupKind{Group: "security.openshift.io", Kind: "SecurityContextConstraints"}
 	_, err := c.manager.GetRESTMapper().RESTMapping(constraints)
 	if err != nil && !meta.IsNoMatchError(err) {
@@ -146,7 +147,8 @@ type Options struct {
 	EmptyFor time.Duration
 	// EmptyForUncordoned replaces EmptyFor for a broker that cannot be cordoned.
 	EmptyForUncordoned time.Duration
-	// SettleTime is how long a pod must have had its address before another pod is stopped; zero for no wait.
+	// SettleTime is how long a new pod must have had its IP address before another pod is stopped, because clients may still
+	// have the old address cached. Zero means no wait.
 	SettleTime time.Duration
 	// Workers is how many clusters are reconciled at a time.
 	Workers int
@@ -154,13 +156,14 @@ type Options struct {
 	NobodyMoves bool
 	// Metrics receives the controller's metrics. If it is nil, no metrics are recorded.
 	Metrics *metrics.Cluster
-	// Clock; defaults to the real clock.
+	// Clock is the source of the time. It defaults to the real clock.
 	Clock clock.Clock
 
 	// assignsUsers is set if the platform assigns the user IDs of pods.
 	assignsUsers bool
 }
 
+// complete returns the options with defaults in place of zero values.
 func (o Options) complete() Options {
 	defaults := options.Default().Clusters
 	setDefault(&o.ResyncInterval, defaults.ResyncInterval)

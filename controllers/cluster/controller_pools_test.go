@@ -163,7 +163,7 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 }
 
 // A broker whose pool also gets the role of a controller can still be removed.
-func TestBrokersThatWouldBecomeControllersCanBeRemoved(t *testing.T) {
+func TestBrokerPoolCanBeDeletedAfterItsChangeToControllersWasRefused(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.addPool(newPool("others", 2, apiv1.RoleBroker))
@@ -223,7 +223,7 @@ func TestPoolsOfANewClusterMayArriveOneAfterAnother(t *testing.T) {
 }
 
 // Strimzi has recorded the node IDs in the statuses, and no object belongs to Sluice yet.
-func TestControllersStayWhenAClusterIsTakenOver(t *testing.T) {
+func TestTakeoverFromStrimziKeepsTheExistingControllersAlthoughThePoolAsksForMore(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Status.ClusterID = "AAAAAAAAAAAAAAAAAAAAAA"

@@ -42,6 +42,8 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 		if kafka.IsRetriable(errs[i]) {
 			// Kafka may have made the change although its answer was lost.
 			r.history.unconfirmedCordons[c.ID] = c.DesiredCordon
+			// Replica moves wait for the first unanswered request. They do not wait for a broker that fails to answer twice in
+			// a row.
 			r.cordonUnanswered = r.cordonUnanswered || !again
 		} else {
 			refusals = append(refusals, errs[i].Error())
@@ -67,8 +69,8 @@ func (r *reconciliation) reportLateCordons() {
 	}
 }
 
-// warnOfUncordoned warns about brokers that should be cordoned but cannot be. A log directory that cannot be cordoned is
-// reported by the KafkaRebalance that empties it.
+// warnOfUncordoned warns about brokers that should be cordoned but cannot be. It covers only whole brokers. If a single log
+// directory cannot be cordoned, the KafkaRebalance that empties the directory reports that.
 func (r *reconciliation) warnOfUncordoned() {
 	in := map[brokerconfig.CordonState][]int32{}
 	for _, c := range r.brokerChanges {
@@ -126,6 +128,7 @@ func cordonVerb(c plan.BrokerChange) string {
 	return "uncordoned"
 }
 
+// reportCordon records an Event and a metric for a cordon that was set or lifted.
 func (r *reconciliation) reportCordon(c plan.BrokerChange, reason string) {
 	why, measure := reasonUncordoned, metrics.CordonRemoved
 	if c.DesiredCordon != "" {

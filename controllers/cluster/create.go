@@ -19,7 +19,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/conditions"
 )
 
-// poolArrivalTime is how long users may take to apply the pools of a new cluster one after another.
+// poolArrivalTime is how long a new cluster waits after the creation of its latest controller pool, because users may apply
+// several pools one after another.
 const poolArrivalTime = 5 * time.Second
 
 // poolDelay returns how much longer a new cluster waits for more node pools. Controllers whose pool is applied after the
@@ -41,7 +42,7 @@ func poolDelay(p *plan.Plan, s *plan.State, now time.Time) time.Duration {
 	return poolArrivalTime - age
 }
 
-// reportPoolDelay writes a condition that says why a new cluster waits, because Flux considers a resource without conditions
+// reportPoolDelay writes a condition that says why a new cluster waits. Without any condition, Flux would consider the Kafka
 // healthy.
 func (r *reconciliation) reportPoolDelay(ctx context.Context) error {
 	return r.writeCondition(ctx, conditions.Unready(plan.ReasonClusterNotStarted,
@@ -60,8 +61,8 @@ func (r *reconciliation) createServices(ctx context.Context) error {
 	return errors.Join(failed...)
 }
 
-// changeExternalService applies a change to an external Service. If the API server refuses the change, the Service still
-// gets its new source ranges and selector.
+// changeExternalService applies a change to an external Service. If the API server refuses the change, a second change with
+// only the new source ranges and selector is tried, so that an invalid field does not delay a restriction of access.
 func (r *reconciliation) changeExternalService(ctx context.Context, change plan.Change) error {
 	err := r.objects.Change(ctx, change)
 	live, exists := change.Live.(*corev1.Service)
@@ -107,8 +108,9 @@ func (r *reconciliation) createNodes(ctx context.Context) error {
 }
 
 // createNode creates the missing objects of a node. It does not wait for existing PVCs to be resized: the pod runs with its
-// disks as they are. If the pod is missing, and the API server refuses the pod or an object that it needs, createNode tries
-// the node's alternative pods. complete reports that all changes were made.
+// disks as they are. If the pod is missing, and the API server refuses the pod or an object that it needs, createNode falls
+// back to the node's earlier configurations, and then to its desired configuration, so that the node does not stay down.
+// complete reports that all planned changes were made, without a fallback.
 func (r *reconciliation) createNode(ctx context.Context, m *plan.Node, changes []plan.Change) (complete bool, err error) {
 	refusal := r.objects.ChangeAll(ctx, withoutResizes(changes))
 	if !objects.IsRefused(refusal) || r.state.Pods[m.Pod] != nil {
@@ -124,7 +126,8 @@ func (r *reconciliation) createNode(ctx context.Context, m *plan.Node, changes [
 	return false, refusal
 }
 
-// refusedPods has the revision of each pod that the API server refused, by pod name.
+// refusedPods remembers the pods that the API server refused to create. It maps each pod's name to its revision, which
+// identifies the pod's configuration.
 type refusedPods struct {
 	mu        sync.Mutex // nodes are created concurrently
 	revisions map[string]string

@@ -15,7 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// recordNewBrokers writes to the Kafka's status which brokers are new.
+// recordNewBrokers lists newly added brokers in status.autoRebalance of the Kafka, where they stay until an automatic rebalance
+// has moved replicas to them.
 func (r *reconciliation) recordNewBrokers(ctx context.Context) error {
 	queue := r.plan.Rebalance.Status.BrokersOf(apiv1.ModeAddBrokers)
 	known := r.state.Kafka.Status.AutoRebalance.BrokersOf(apiv1.ModeAddBrokers)
@@ -37,6 +38,7 @@ func (r *reconciliation) rebalance(ctx context.Context) error {
 	if action.Verb == "" {
 		return nil
 	}
+	// A request to cordon a broker got no answer. Wait, or replicas might be moved to a broker that is about to be cordoned.
 	if r.cordonUnanswered && action.Verb != autorebalance.Delete {
 		r.outcome.RebalanceUnchanged = true
 		return nil
@@ -55,7 +57,7 @@ func (r *reconciliation) rebalance(ctx context.Context) error {
 	r.outcome.RebalanceUnchanged = err != nil
 	switch {
 	case apierrors.IsAlreadyExists(err):
-		r.requeueSoon = true // the cache does not show it yet
+		r.requeueSoon = true // an earlier reconciliation created the KafkaRebalance, and the cache does not show it yet
 		return nil
 	case apierrors.IsInvalid(err), apierrors.IsForbidden(err):
 		r.warn(autorebalance.ReasonFailed, "the replicas of this cluster cannot be moved: the KafkaRebalance was refused: %v", err)

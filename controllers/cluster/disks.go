@@ -18,11 +18,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// The pod of a controller that has no metadata log waits (see brokerpod.AwaitsMetadata) until an annotation permits it to
-// format an empty disk. In a new cluster, pods are created with this annotation. The annotation is removed once the pod is
-// ready, because the disk may be lost later.
+// The pod of a KRaft controller that finds no metadata log on its disk waits (see brokerpod.AwaitsMetadata) until the
+// annotation sluice.dev/start permits it to format the disk. Otherwise, controllers that lost their disks could form a quorum
+// without the cluster's topics. In a new cluster, pods are created with this annotation. The annotation is removed once the pod
+// is ready, so that the pod waits again if its disk is lost later.
 
-// metadataCheckTime is how long a pod may take to find its metadata log, and its kubelet to report that.
+// metadataCheckTime is how long a starting controller may take to find its metadata log, and the kubelet to report that. A pod
+// that has waited for less time is not yet assumed to have an empty disk.
 const metadataCheckTime = 10 * time.Second
 
 // permitFormatting lets controllers with empty disks start if no data can be lost. Otherwise, a warning tells the user what
@@ -91,6 +93,7 @@ func (r *reconciliation) resizeClaims(ctx context.Context, changes []plan.Change
 	return refused, failed
 }
 
+// withoutResizes drops the patches from a node's changes. These are the patches of existing PVCs, which resizeClaims makes.
 func withoutResizes(changes []plan.Change) []plan.Change {
 	return slices.DeleteFunc(slices.Clone(changes), func(c plan.Change) bool { return c.Verb == plan.Patch })
 }

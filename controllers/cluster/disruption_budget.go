@@ -13,7 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 )
 
-// closeDisruptionBudget makes the PDB refuse all evictions before a missing pod is recreated.
+// closeDisruptionBudget makes the PodDisruptionBudget (PDB) refuse all evictions before a missing pod is recreated, because the
+// new pod becomes ready before its replicas are in sync. Such a PDB is called closed.
 func (r *reconciliation) closeDisruptionBudget(ctx context.Context) error {
 	for _, c := range r.plan.BudgetBeforePods(r.state) {
 		if err := r.objects.Change(ctx, c); err != nil {
@@ -26,9 +27,10 @@ func (r *reconciliation) closeDisruptionBudget(ctx context.Context) error {
 	return nil
 }
 
-// applyDisruptionBudget updates the PDB so that it allows only evictions that pass the same safety check as a restart.
-// Before it writes a PDB that allows any eviction, it reads Kubernetes and Kafka again, because the guard may have closed
-// the PDB for something that happened after the observation.
+// applyDisruptionBudget updates the PDB so that it allows only evictions that pass the same safety check as a restart. Before
+// it writes a PDB that allows any eviction, it reads Kubernetes and Kafka again, because the state from the start of the
+// reconciliation may be outdated. For example, budgetGuard, which checks open PDBs in the background, may have closed the PDB
+// since then for a failed broker.
 func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 	s, in := r.state, r.observedInput()
 	var pods int
@@ -46,7 +48,7 @@ func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Kafka sends no event when a broker is back in sync.
+	// Poll while the PDB is closed, because nothing triggers a reconciliation when a broker is back in sync.
 	r.requeueSoon = r.requeueSoon || !r.evictions.Open && in.Registration.Known()
 	if err := r.objects.ChangeAll(ctx, changes); err != nil {
 		return objects.IgnoreNameTaken(err)

@@ -122,7 +122,7 @@ func TestLeavingBrokerIsCordonedAsAWhole(t *testing.T) {
 	}
 }
 
-func TestDirectoriesOfOlderClustersAreNotCordoned(t *testing.T) {
+func TestLogDirectoriesAreNotCordonedBelowKafkaOrMetadataVersion43(t *testing.T) {
 	t.Parallel()
 	for version, metadata := range map[string]string{"4.2.1": "", "4.3.1": "4.2-IV1"} {
 		e := emptying(t, version, metadata, volumesOf(1, 1))

@@ -93,8 +93,8 @@ func (r *reconciliation) podOrReference(name string) runtime.Object {
 	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: name}}
 }
 
-// eventOnce records an Event about a lasting state, and does not repeat the Event until its note changes. An empty note
-// means that the state has ended.
+// eventOnce records an Event about a state that lasts for many reconciliations, such as an invalid resource, and does not
+// repeat the Event until its note changes. An empty note means that the state has ended.
 func (r *reconciliation) eventOnce(why reason, note string) {
 	if r.history.reported.IsNew(why, note) {
 		r.event(nil, why, "%s", note)

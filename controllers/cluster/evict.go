@@ -24,8 +24,9 @@ func (r *reconciliation) reportEviction(m *plan.Node, err error) error {
 	return fmt.Errorf("restarting node %d: stopping pod %s/%s: %w", m.ID, r.key.Namespace, m.Pod, err)
 }
 
-// drainCleanerDenial begins the API server's message when Strimzi's Drain Cleaner denies a request. Nothing
-// else names the webhook (ToStatusErr in pkg/admission/plugin/webhook/errors of k8s.io/apiserver).
+// drainCleanerDenial begins the API server's message when Strimzi's Drain Cleaner denies a request. The error has to be
+// recognized by its text, because no other field of it names the webhook (ToStatusErr in pkg/admission/plugin/webhook/errors of
+// k8s.io/apiserver).
 const drainCleanerDenial = `admission webhook "strimzi-drain-cleaner.strimzi.io" denied the request`
 
 // isDeniedByDrainCleaner reports whether Drain Cleaner denied an eviction. It denies all evictions of Kafka pods,
@@ -35,9 +36,12 @@ func isDeniedByDrainCleaner(err error) bool {
 	return ok && strings.HasPrefix(refusal.ErrStatus.Message, drainCleanerDenial)
 }
 
-// isRefusedByOwnPDB reports whether an eviction was refused because the cluster's own PDB is closed. The PDB closes for all nodes
-// if any one node must keep running, so such a refusal does not block a node that has passed the safety check itself. A
-// refusal by an open PDB does block the restart, because it means that another pod has just gone.
+// isRefusedByOwnPDB reports whether an eviction was refused only because the PodDisruptionBudget (PDB) that Sluice maintains
+// for the cluster is closed. Sluice closes that PDB for all pods as soon as any one node must keep running. The node m has
+// passed its own safety check, so the caller may delete its pod instead.
+//
+// The result is false if Sluice left the PDB open for this pod. A refusal then means that another pod has just gone down, and
+// the restart has to wait.
 func (r *reconciliation) isRefusedByOwnPDB(m *plan.Node, err error) bool {
 	return r.budgetClosed && r.evictions.Exempt != m.Pod && apierrors.HasStatusCause(err, policyv1.DisruptionBudgetCause)
 }

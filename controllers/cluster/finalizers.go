@@ -30,6 +30,7 @@ func (r *reconciliation) addFinalizers(ctx context.Context) error {
 	return nil
 }
 
+// removeFinalizers removes the finalizer from deleted node pools whose nodes are gone.
 func (r *reconciliation) removeFinalizers(ctx context.Context) error {
 	var failed []error
 	for _, p := range r.plan.PoolsToRelease(r.state) {
@@ -49,9 +50,9 @@ func patchFinalizers(ctx context.Context, w *objects.Writer, changed, base *apiv
 	return nil
 }
 
-// release cleans up after a cluster that this operator does not run, because the Kafka is gone, is being
-// deleted or is not managed. It removes the finalizers from the pools and deletes the KafkaRebalances
-// that scaling caused.
+// release cleans up after a cluster that this operator does not run, because the Kafka is gone, is being deleted or is not
+// managed. It removes the finalizers from the pools and deletes the KafkaRebalances that Sluice created when the cluster was
+// scaled.
 func (r *reconciler) release(ctx context.Context, k key) error {
 	r.guard.forget(k)
 	r.admins.Close(k)
@@ -68,8 +69,8 @@ func (r *reconciler) release(ctx context.Context, k key) error {
 	if err != nil || len(pools)+len(rebalances) == 0 {
 		return err
 	}
-	// Read the Kafka from the API server. If it is new and only missing from the cache, removing the finalizers would let
-	// its brokers be removed without a check.
+	// Read the Kafka from the API server. If it is new and only missing from the cache, removing the finalizers would let a
+	// pool be deleted without the check that its brokers are empty.
 	kafka, err := r.live.Kafka(ctx, k)
 	if err != nil {
 		return err

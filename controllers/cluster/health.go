@@ -11,13 +11,15 @@ import (
 func (r *reconciliation) warnOfHealth(ctx context.Context) {
 	var minISR map[string]int
 	if topics := plan.TopicsLackingReplicas(r.observed); len(topics) > 0 {
-		// After an error, some topics are missing from minISR. The health ConfigMap reports those topics as unknown.
+		// The error is ignored. The topics that could not be read are missing from minISR, and get no warning here. The
+		// ConfigMap in which the rebalance controller publishes the cluster's health lists them as unknown.
 		minISR, _ = r.admin.MinInSyncReplicas(ctx, topics)
 	}
 	r.warnings = append(r.warnings, r.plan.HealthWarnings(r.state, r.observed, minISR)...)
 }
 
-// reportEmptyDisks records an Event if the objects that were just created have replaced a broker's disk with an empty disk.
+// reportEmptyDisks records an Event if a broker has just lost the data on a disk, because one of its PVCs, or its pod with
+// ephemeral storage, had to be created again.
 func (r *reconciliation) reportEmptyDisks(m *plan.Node, changes []plan.Change) {
 	created := slices.DeleteFunc(slices.Clone(changes), func(c plan.Change) bool { return !r.objects.HasCreated(c.Object) })
 	if message := m.DescribeEmptyDisks(r.state, r.observed, created); message != "" {

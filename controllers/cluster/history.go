@@ -9,17 +9,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 )
 
-// history remembers what earlier reconciliations of a cluster observed, sent and reported. It is kept only in memory. If it
-// is lost, the evidence is gathered again, and Events about lasting states are recorded again.
+// history remembers what earlier reconciliations of a cluster observed, sent and reported. It is kept only in memory. After a
+// restart of the operator, waiting periods start over, and Events about ongoing problems are recorded once more.
 type history struct {
-	// evidence is what the next plan builds on.
+	// evidence is what each plan passes on to the next plan, such as since when a leaving broker has been empty.
 	evidence plan.Evidence
-	// reported are the lasting states that Events have reported.
+	// reported remembers the ongoing states, such as an invalid resource, for which an Event was recorded, so that the Event is
+	// not repeated.
 	reported events.Once[reason]
-	// unconfirmedCordons has the requested cordon (see brokerconfig.File) of each broker for which a request to set or lift
-	// the cordon got no response.
+	// unconfirmedCordons has an entry for each broker whose last request to set or lift its cordon got no response. The value
+	// is the requested value of cordoned.log.dirs, which is empty for lifting the cordon.
 	unconfirmedCordons map[int32]string
-	// sent are changes that brokers may not show yet.
+	// sent has the config changes and unregistrations that Kafka accepted, but that brokers may not report yet.
 	sent connection.RecentChanges
 	// optionsChangingSince is the start of the current series of reconciliations that all changed dynamic configs. It is
 	// zero if the last reconciliation changed none.

@@ -29,7 +29,7 @@ func TestUpgradeRaisesTheMetadataVersionAfterTheLastRestart(t *testing.T) {
 	e.settled()
 }
 
-func TestRefusedVersionRestartsNothing(t *testing.T) {
+func TestRefusedKafkaVersionRestartsNoNode(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Version = "4.2.1" })

@@ -212,7 +212,7 @@ func TestANodePortDoesNotBecomeALoadBalancerWithoutTheAnnotationsOfTheOthers(t *
 	}
 }
 
-func TestALeavingBrokerKeepsTheAnnotationsOfItsRemovedEntry(t *testing.T) {
+func TestLoadBalancerOfALeavingBrokerKeepsItsAnnotationsWhenItsListenerEntryIsRemoved(t *testing.T) {
 	t.Parallel()
 	e := withPrivateEntries(t, newKafka())
 	e.kafka.Place("orders", 0, 1)
@@ -310,7 +310,7 @@ func TestServiceTemplateOverridesANewListenerInAClusterOfAnEarlierRelease(t *tes
 }
 
 // With an advertised host, the brokers open the listener while Strimzi's Services still have the names.
-func TestTheServicesThatReplaceThoseOfStrimziGetTheValueOfTheTemplate(t *testing.T) {
+func TestServiceTemplateOverridesTheListenerAfterATakeoverFromStrimzi(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Template = &apiv1.KafkaTemplate{PerPodService: rawJSON(`{"metadata": {"annotations": {"` + schemeKey + `": "internal"}}}`)}
@@ -329,7 +329,7 @@ func TestTheServicesThatReplaceThoseOfStrimziGetTheValueOfTheTemplate(t *testing
 	e.wantAnnotation(schemeKey, "internal", strimzis.Name)
 }
 
-func TestALoadBalancerKeepsItsClassAndGetsTheRestOfAChange(t *testing.T) {
+func TestChangedLoadBalancerClassIsReportedWhileOtherServiceChangesAreApplied(t *testing.T) {
 	t.Parallel()
 	e := withLoadBalancers(t, newKafka(), `{"class": "example.com/old"}`)
 	e.configureListener(`{"class": "example.com/new", "loadBalancerSourceRanges": ["10.0.0.0/8"]}`)
@@ -340,7 +340,7 @@ func TestALoadBalancerKeepsItsClassAndGetsTheRestOfAChange(t *testing.T) {
 	}
 }
 
-func TestAClassThatAWebhookSetIsLeftAlone(t *testing.T) {
+func TestLoadBalancerClassThatAWebhookSetIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	e := withLoadBalancers(t, newKafka(), `{}`)
 	edit(e, "c-brokers-out-0", func(s *corev1.Service) { s.Spec.LoadBalancerClass = new("service.k8s.aws/nlb") })
@@ -350,7 +350,7 @@ func TestAClassThatAWebhookSetIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestNewSourceRangesDoNotWaitForARefusedField(t *testing.T) {
+func TestNewSourceRangesAreAppliedAlthoughAnotherServiceFieldIsRefused(t *testing.T) {
 	t.Parallel()
 	e := withLoadBalancers(t, newKafka(), `{}`)
 	e.configureListener(`{"loadBalancerSourceRanges": ["10.0.0.0/8"], "bootstrap": {"nodePort": 80}}`)

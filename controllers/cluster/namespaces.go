@@ -28,16 +28,17 @@ func (o Options) namespacesOfObjects() map[string]cache.Config {
 	return namespaces
 }
 
-// sources returns the controller's event sources. If clusters are limited to some namespaces, the sources do not wait for
-// their caches to sync. One of the namespaces may have been deleted together with the operator's Role in it. The wait would
-// then fail and end the process, which also serves the admission webhooks. A read from the cache still waits until its own
-// namespace is synced.
+// sources returns the controller's event sources. If clusters are limited to some namespaces, the sources do not wait for their
+// caches to sync. One of the namespaces may have been deleted together with the operator's Role in it. That namespace's cache
+// would never sync, and the failed wait would end the process, which also serves the admission webhooks. A read from the cache
+// still waits until its own namespace is synced.
 func (c *Controller) sources(resources, owned cache.Cache) []source.TypedSource[key] {
 	if len(c.opts.Namespaces) == 0 {
 		return sources(resources, owned, c.opts.Certificates)
 	}
 	all := sources(resources, nonBlockingCache{owned}, c.opts.Certificates)
 	for i, s := range all {
+		// Keep only the Start method, so that the controller finds no WaitForSync method to call.
 		all[i] = source.TypedFunc[key](s.Start)
 	}
 	return all
@@ -51,8 +52,8 @@ func (c nonBlockingCache) GetInformer(ctx context.Context, of client.Object, _ .
 	return c.Cache.GetInformer(ctx, of, cache.BlockUntilSynced(false))
 }
 
-// reportForbiddenNamespace records one Event if a Kafka asks for Sluice in a namespace in which Sluice may not run clusters. Sluice
-// writes nothing else in that namespace.
+// reportForbiddenNamespace records one Event if a Kafka is annotated to be managed by Sluice, but is in a namespace in which
+// Sluice may not run clusters. Sluice writes nothing else in that namespace.
 func (r *reconciler) reportForbiddenNamespace(k key, kafka *apiv1.Kafka) {
 	switch {
 	case !isOurs(kafka):

@@ -26,7 +26,7 @@ func (e *env) facts() facts.Cluster {
 	return f
 }
 
-func TestFactsConfigMapDescribesTheObservedBrokers(t *testing.T) {
+func TestObservedBrokersArePublishedInAConfigMap(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)
 	f := e.facts()
@@ -41,7 +41,7 @@ func TestFactsConfigMapDescribesTheObservedBrokers(t *testing.T) {
 	}
 }
 
-func TestFactsAreWrittenWhenTheyChange(t *testing.T) {
+func TestConfigMapWithTheObservedKafkaStateIsNotRewrittenWithoutARelevantChange(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.spread(3)
@@ -69,7 +69,7 @@ func TestFactsAreWrittenWhenTheyChange(t *testing.T) {
 	}
 }
 
-func TestUnreachableKafkaBlocksTheScaleDownAndKeepsTheLastFacts(t *testing.T) {
+func TestUnreachableKafkaBlocksTheScaleDownAndKeepsTheLastPublishedBrokerState(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)
 	e.kafka.Drain(3, 4)

@@ -49,8 +49,8 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 		ctrl.LoggerFrom(ctx).V(1).Info("Retrying because an object changed since it was read", "kafka", k.String(), "error", err.Error())
 		result, err = ctrl.Result{RequeueAfter: conflictRetry}, nil
 	}
-	// A pool's label can trigger a reconciliation for any Kafka name, and nothing would delete the metrics of a Kafka that
-	// does not exist.
+	// Record metrics only for a Kafka that Sluice manages. A pool's cluster label may name a Kafka that does not exist, and
+	// nothing would ever delete the metrics with that name.
 	if isOurs(kafka) {
 		r.opts.Metrics.Reconciled(k.Namespace, k.Name, r.opts.Clock.Since(start), err)
 	}
@@ -111,6 +111,7 @@ func (r *reconciler) reconcileCluster(ctx context.Context, k key, s *plan.State)
 			return r.leaveToStrimzi(ctx, c.state)
 		}
 	}
+	// Both Sluice and Strimzi try to run this cluster. Only keep its nodes running.
 	if c.state.IsContested() {
 		return c.keepNodes(ctx)
 	}
@@ -131,7 +132,8 @@ func (r *reconciliation) readLive(ctx context.Context) (*plan.State, error) {
 	return r.live.Cluster(ctx, kafka)
 }
 
-// planFromLive decides again, from the state that the API server has.
+// planFromLive replaces the cached state with a fresh read from the API server, and computes the plan and its changes again. If
+// the Kafka's status has no cluster ID yet, it records one first, because nodes format their disks with that ID.
 func (r *reconciliation) planFromLive(ctx context.Context) error {
 	s, err := r.readLive(ctx)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// keepClaims marks the PVCs that must outlive their removed nodes. A PVC that cannot be marked is kept anyway, and its node
-// ID stays in use until the PVC is marked.
+// keepClaims patches the PVCs that must outlive their removed nodes or volumes, for example by removing the Kafka as their
+// owner. If a patch fails, the PVC is still not deleted, but its node ID cannot be reused until a later patch succeeds.
 func (r *reconciliation) keepClaims(ctx context.Context) error {
 	return inParallel(ctx, len(r.changes.Kept), func(i int) error { return r.objects.Change(ctx, r.changes.Kept[i]) })
 }
@@ -52,7 +52,7 @@ func (r *reconciliation) removeNodes(ctx context.Context) error {
 	return errors.Join(failed...)
 }
 
-// reportDrained records that brokers whose removal was held are empty now.
+// reportDrained records an Event when brokers are removed whose removal had to wait until their replicas were moved away.
 func (r *reconciliation) reportDrained() {
 	var ids []int32
 	for _, n := range r.plan.Removed {
@@ -66,8 +66,8 @@ func (r *reconciliation) reportDrained() {
 	}
 }
 
-// reportRestored records an Event for each broker that stays after all, because it got replicas after its removal had been
-// recorded.
+// reportRestored records an Event for each broker whose removal is undone, because it got replicas after it had been taken out
+// of its pool's status.
 func (r *reconciliation) reportRestored() {
 	for _, v := range r.plan.Departure.Restore {
 		if pool := r.plan.Restored[v.ID]; pool != "" {

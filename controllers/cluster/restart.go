@@ -32,10 +32,12 @@ func (r *reconciliation) restart(ctx context.Context) error {
 	}
 	r.requeueSoon = true
 	if r.podsDeleted {
-		return nil // the observed state still has the deleted pods as running
+		return nil // an earlier step deleted pods, which r.state still shows as running
 	}
+	// Dynamic configs are being changed. They are written to the nodes' configuration files only after the brokers have
+	// accepted them, so wait for that.
 	if since := r.history.optionsChangingSince; !since.IsZero() && r.opts.Clock.Since(since) < connection.PropagationTime {
-		return nil // a controller that restarts now would have to restart again for these configs
+		return nil // a KRaft controller that restarted now would need a second restart for its new file
 	}
 	in := r.observedInput()
 	in.MinInSync = minInSync(ctx, r.admin, rolling.Topics(in))
@@ -47,6 +49,7 @@ func (r *reconciliation) restart(ctx context.Context) error {
 	if m == nil {
 		return nil
 	}
+	// Confirm the choice with fresh state just before the pod is stopped.
 	s, err := r.refresh(ctx, &in)
 	if err != nil || s.Differs(r.state) {
 		return err
@@ -95,8 +98,9 @@ func (r *reconciliation) nodeToRestart(d rolling.Decision) *plan.Node {
 	return nil
 }
 
-// isNextPodRefused reports whether the API server would refuse a node's next pod. The other nodes of the pool have the same
-// pod template, so they are not restarted in this reconciliation either.
+// isNextPodRefused reports whether the API server would refuse the pod that is to replace a node's current pod, and adds a
+// warning if so. The other nodes of the pool have the same pod template, so they are not restarted in this reconciliation
+// either.
 func (r *reconciliation) isNextPodRefused(ctx context.Context, m *plan.Node) bool {
 	err := r.dryRun(ctx, m.Next)
 	if err == nil {
@@ -112,8 +116,8 @@ func (r *reconciliation) isNextPodRefused(ctx context.Context, m *plan.Node) boo
 }
 
 // refresh reads the state that a restart depends on again: minutes may have passed since it was observed, if brokers or
-// webhooks were slow to answer. The topics' min.insync.replicas is not read again, so a topic that was created in the
-// meantime delays the restart.
+// webhooks were slow to answer. The topics' min.insync.replicas is not read again, so it is unknown for a topic that was
+// created in the meantime, which can delay the restart until the next reconciliation.
 func (r *reconciliation) refresh(ctx context.Context, in *rolling.Input) (*plan.State, error) {
 	s, err := r.readLive(ctx)
 	if err != nil {
@@ -125,11 +129,13 @@ func (r *reconciliation) refresh(ctx context.Context, in *rolling.Input) (*plan.
 	return s, nil
 }
 
-// restartNode stores a node's next configuration and then deletes its pod, which is recreated from that configuration. Other
-// pods that go missing keep their current configuration.
+// restartNode stores a node's new configuration in a ControllerRevision, and then evicts or deletes its pod. The pod is
+// recreated from the stored configuration, so only this node gets the change: a pod of another node that goes missing comes
+// back unchanged.
 func (r *reconciliation) restartNode(ctx context.Context, m *plan.Node, pod *corev1.Pod, decision rolling.Restart) error {
-	// A node that serves nothing is deleted rather than evicted: a PDB may forbid its eviction, but the restart may repair
-	// it.
+	// A working node is evicted, so that PodDisruptionBudgets (PDBs) apply. A node that is already down is deleted instead,
+	// because a PDB could forbid the restart that repairs it. The pod is also deleted if a dry run shows that the eviction is
+	// refused by Strimzi's Drain Cleaner, or by Sluice's own PDB on behalf of another node.
 	evict := decision.Disrupts
 	if evict {
 		err := r.objects.Evict(ctx, pod, client.DryRunAll)
@@ -160,9 +166,9 @@ func (r *reconciliation) restartNode(ctx context.Context, m *plan.Node, pod *cor
 }
 
 // dryRun asks the API server whether it would accept a node's next ConfigMap and pod: if they were refused after the old pod
-// was deleted, the node would be down. AlreadyExists means that the pod is accepted. A quota may have no room for a second
-// pod, but will have room once the old pod is gone. An exceeded quota therefore counts as a refusal only if the same pod was
-// refused before.
+// was deleted, the node would be down. The old pod still has the name, so AlreadyExists means that the new pod passed
+// admission. A quota may have no room for a second pod, but will have room once the old pod is gone. An exceeded quota
+// therefore counts as a refusal only if the same pod was refused before.
 func (r *reconciliation) dryRun(ctx context.Context, next brokerpod.Parts) error {
 	if err := r.objects.Apply(ctx, next.ConfigMap, client.DryRunAll); err != nil {
 		return fmt.Errorf("its next ConfigMap is refused: %w", err)

@@ -362,7 +362,7 @@ func TestPolicyThatForbidsTheNewPodStopsNoNode(t *testing.T) {
 }
 
 // The pods in a zone that is cut off are reported as not ready, although their processes keep running.
-func TestClusterThatIsCutOffLosesOnePodAtMost(t *testing.T) {
+func TestAtMostOnePodIsRestartedWhileAllPodsAreUnreachable(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	for _, name := range e.podNames() {
@@ -399,7 +399,7 @@ func TestClusterThatIsCutOffLosesOnePodAtMost(t *testing.T) {
 }
 
 // A policy removes annotations that it does not know from all pods.
-func TestPodsWithoutTheirRevisionAreRestartedOnlyForChanges(t *testing.T) {
+func TestPodsThatLostTheirRevisionAnnotationAreRestartedOnlyForRealChanges(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		forget  func(*env)

@@ -214,7 +214,7 @@ func TestUnschedulablePodKeepsItsOldImageDuringAStalledRollout(t *testing.T) {
 }
 
 // The operator restarts nothing while Kafka does not answer, but the change may be what repairs Kafka.
-func TestPodThatIsDeletedByHandGetsTheChange(t *testing.T) {
+func TestPodThatIsAnnotatedAndDeletedByHandComesBackWithTheNewImage(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Unreachable = errors.New("no broker answers")

@@ -202,7 +202,7 @@ func (e *env) quiet() {
 	}
 }
 
-func TestRollbackUncordonsLeavingBrokers(t *testing.T) {
+func TestRevertedScaleDownUncordonsTheBrokers(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)
 	e.kafka.TakeCalls()

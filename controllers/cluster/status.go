@@ -44,7 +44,8 @@ func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error 
 	return errors.Join(errs...)
 }
 
-// report records Events about lasting states, and updates the cluster's metrics.
+// report records Events about ongoing states, such as a scale-down that has to wait, and updates the cluster's metrics. Each
+// Event is recorded once. Passing an empty note to eventOnce marks a state as ended.
 func (r *reconciliation) report() {
 	var ids []int32
 	for _, h := range r.plan.ScaleDown.Held {
@@ -92,11 +93,14 @@ func (r *reconciliation) writeCondition(ctx context.Context, why ...apiv1.Condit
 	return nil
 }
 
+// warn adds a Warning condition to the status that this reconciliation writes.
 func (r *reconciliation) warn(reason, format string, args ...any) {
 	r.warnings = append(r.warnings, plan.Warning{Reason: reason, Message: fmt.Sprintf(format, args...)})
 }
 
-// publishFacts writes the ConfigMap that admission and the other controllers read.
+// publishFacts writes the "facts": a ConfigMap with the observed state of the Kafka cluster, which the admission webhooks and
+// the other controllers read instead of asking Kafka. It skips the write if the ConfigMap belongs to somebody else, or is up to
+// date.
 func (r *reconciliation) publishFacts(ctx context.Context) error {
 	desired, err := r.plan.PublishedFacts(r.state, r.observed)
 	if err != nil || desired == nil {

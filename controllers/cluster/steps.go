@@ -42,17 +42,19 @@ type reconciliation struct {
 	warnings []plan.Warning
 	// poolErrors has the error of each pool that could not be written, by pool name.
 	poolErrors map[string]error
-	// evictions says which evictions are safe, and budgetClosed reports that the PDB refuses all other evictions.
+	// evictions says which pods can safely be evicted. budgetClosed reports that the cluster's PodDisruptionBudget (PDB)
+	// refuses all other evictions.
 	evictions    rolling.Evictions
 	budgetClosed bool
-	// guard watches the PDB while the PDB allows evictions.
+	// guard checks in the background that the evictions that the PDB allows stay safe.
 	guard *budgetGuard
 	// podsDeleted reports that pods were deleted in this reconciliation.
 	podsDeleted bool
-	// requeueSoon reports that the cluster waits for Kafka, which sends no events.
+	// requeueSoon asks for another reconciliation after watchInterval. Steps set it while they wait for a change in Kafka,
+	// which triggers no reconciliation.
 	requeueSoon bool
-	// cordonUnanswered reports that a request to change a cordon got no answer. A broker that
-	// does not answer the second request either counts as unreachable.
+	// cordonUnanswered reports that a request to cordon or uncordon a broker got no answer, so that replica moves have to wait.
+	// It is not set again if the repeated request gets no answer either, so that a dead broker does not block the moves.
 	cordonUnanswered bool
 }
 
@@ -63,37 +65,36 @@ func (r *reconciliation) achieved() *plan.Plan { return r.plan.After(r.state, r.
 type step struct {
 	name string
 	do   func(*reconciliation, context.Context) error
-	// required reports that the later steps must not run if it fails.
+	// required reports that the later steps must not run if this step fails.
 	required bool
-	// evenIfInvalid reports that it also runs while the resources are invalid.
+	// evenIfInvalid reports that the step also runs while the Kafka or one of its node pools is invalid.
 	evenIfInvalid bool
 }
 
 // steps in the order in which they run:
 //
-//  1. The cluster's ID is recorded before the first step (see recordClusterID), and the pools'
-//     finalizers are added before anything is created: a disk that was formatted with an ID that
-//     was not recorded is lost, and so are the replicas of a pool that is deleted before it has
-//     the finalizer.
-//  2. The node IDs are recorded before the nodes are created, so that a node never gets another
-//     ID; and before nodes are removed, so that a removal continues after a crash. New brokers are
-//     recorded before that: afterwards nothing distinguishes them from the others, and they would
-//     never get their share of the replicas.
+//  1. The cluster's ID is recorded before the first step (see recordClusterID), because a disk is unusable if it was formatted
+//     with an ID that is then forgotten. The pools' finalizers are added before anything is created, because a pool that is
+//     deleted without its finalizer loses its replicas.
+//  2. The node IDs are recorded in the pools' statuses before the nodes are created, so that a node never gets another ID; and
+//     before nodes are removed, so that a removal continues after a crash. Which brokers are new is recorded even earlier, in
+//     the Kafka's status. Once their IDs are recorded, nothing distinguishes them from the old brokers, and they would never
+//     get their share of the replicas.
 //  3. The services, the network policy, the certificates, the PVCs and the ConfigMaps are created before the pods
 //     that need them. Pods of controllers wait for permission to format their disks.
 //  4. Brokers are cordoned before other configs change, in requests of their own: one config that
 //     Kafka refuses fails the whole request, and a broker that is being drained must not take new
 //     replicas.
-//  5. Replicas are moved after every request to cordon was answered, even by a refusal. Otherwise
-//     some would be moved to brokers that are cordoned next.
+//  5. Replicas are moved after every request to cordon was answered, even by a refusal. Otherwise some replicas would be moved
+//     to brokers that are cordoned next.
 //  6. Disks that outlive their nodes are marked before the nodes are removed. Removals come before
 //     restarts, so that no node is restarted just before its removal. Brokers are unregistered
 //     after their pods are gone.
-//  7. The PDB closes before a missing pod is created, which may be ready at once. It opens,
-//     and counts the pods, after they are created and removed. The restart is the last step that changes
-//     pods, because it counts which of them are down.
+//  7. The PDB is made to refuse all evictions before a missing pod is created, because that pod may be ready before its
+//     replicas are in sync. The PDB allows evictions again, and gets the new number of pods, only after pods were created and
+//     removed. The restart is the last step that changes pods, because it counts which of them are down.
 //  8. The metadata version rises after the restarts, when all nodes run the new version.
-//  9. The facts and the statuses report the outcome.
+//  9. Finally, the observed state of Kafka is published in a ConfigMap (the "facts"), and the statuses are written.
 var steps = []step{
 	{name: "add finalizers", do: (*reconciliation).addFinalizers, required: true},
 	{name: "record new brokers", do: (*reconciliation).recordNewBrokers, required: true},

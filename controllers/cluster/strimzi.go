@@ -52,9 +52,9 @@ func (r *reconciliation) reportOnly(ctx context.Context, w plan.Warning) error {
 // strimziDelay is how long a new cluster waits in case Strimzi creates it.
 const strimziDelay = time.Minute
 
-// awaitStrimzi returns how much longer a new cluster waits. Strimzi ignores the annotation that has Sluice manage a Kafka,
-// and may create the same cluster if it is installed. Its StrimziPodSets show when it has begun to do so. The time counts
-// from when the cluster can be created, as it does for Strimzi.
+// awaitStrimzi returns how much longer a new cluster waits. Strimzi ignores the annotation that has Sluice manage a Kafka, and
+// may create the same cluster if it is installed. In that case its StrimziPodSets appear during the wait. The wait starts only
+// when the Kafka and its pools are complete and valid, because Strimzi cannot create the cluster any earlier either.
 func (r *reconciliation) awaitStrimzi() (time.Duration, error) {
 	if r.state.Kafka.Status.ClusterID != "" || len(r.state.Pods) > 0 || len(r.plan.Problems) > 0 {
 		r.history.awaitsStrimziSince = time.Time{}
@@ -70,6 +70,7 @@ func (r *reconciliation) awaitStrimzi() (time.Duration, error) {
 	return strimziDelay - r.opts.Clock.Since(r.history.awaitsStrimziSince), nil
 }
 
+// reportStrimzi writes the condition that says that a new cluster waits in case Strimzi creates it.
 func (r *reconciliation) reportStrimzi(ctx context.Context, wait time.Duration) error {
 	if wait <= 0 {
 		return nil

@@ -15,8 +15,8 @@ import (
 // adviceDelay is how long a new Kafka may be without an operator before an Event says what to do.
 const adviceDelay = 2 * time.Minute
 
-// adviseUnmanaged records one Event if no operator manages a Kafka. An operator that does, such as
-// Strimzi, writes its status.
+// adviseUnmanaged records one Event if no operator manages a Kafka. Another operator, such as Strimzi, is assumed to manage the
+// Kafka if the Kafka has a status or StrimziPodSets.
 func (r *reconciler) adviseUnmanaged(ctx context.Context, k key, kafka *apiv1.Kafka) (ctrl.Result, error) {
 	if kafka == nil {
 		r.unmanaged.End(k)

@@ -73,7 +73,7 @@ func TestUnreadableRevisionIsNotMistakenForAPendingRestart(t *testing.T) {
 	}
 }
 
-func TestPauseNamesAnUnreadableRevision(t *testing.T) {
+func TestPausedConditionNamesAnUnreadableControllerRevision(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")

@@ -48,8 +48,8 @@ func watch[T client.Object](from cache.Cache, obj T, clusters func(context.Conte
 	return source.TypedKind(from, obj, handler.TypedEnqueueRequestsFromMapFunc(clusters), only...)
 }
 
-// topicDelay is the delay between a change to a KafkaTopic and the reconciliation that publishes the cluster's new facts. It
-// batches changes, because many topics often change at once.
+// topicDelay is the delay between a change to a KafkaTopic and the reconciliation that updates the ConfigMap with the cluster's
+// observed state, such as the replicas on each broker. It batches changes, because many topics often change at once.
 const topicDelay = 5 * time.Second
 
 // topicChanges causes a reconciliation when a KafkaTopic shows that the replicas on brokers changed. Topics that exist when
@@ -90,8 +90,8 @@ func byLabel[T client.Object](_ context.Context, o T) []key {
 	return []key{{Namespace: o.GetNamespace(), Name: name}}
 }
 
-// specChanges selects the changes that users make to a resource. This controller itself writes the
-// status.
+// specChanges selects the changes that users make to a resource. It ignores changes of the status, which this controller writes
+// itself.
 func specChanges[T client.Object]() predicate.TypedPredicate[T] {
 	return predicate.TypedFuncs[T]{UpdateFunc: func(e event.TypedUpdateEvent[T]) bool {
 		was, is := e.ObjectOld, e.ObjectNew

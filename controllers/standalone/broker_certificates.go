@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// brokerCAs is where Strimzi's Deployments up to 0.51 mount the CAs of the brokers, in files that
-// end in caSuffix (topic-operator/scripts/tls_prepare_certificates.sh).
+// brokerCAs is where the topic operator Deployments of Strimzi 0.51 and earlier mount the CAs of the brokers, in files that end
+// in caSuffix (topic-operator/scripts/tls_prepare_certificates.sh).
 const (
 	brokerCAs = "/etc/cluster-ca-certs"
 	caSuffix  = ".crt"
@@ -66,8 +66,8 @@ func (l *login) mountedCAs(data map[string][]byte) error {
 	return nil
 }
 
-// allCAs concatenates all CAs in the order of their names. It skips empty entries, which may be filled in later. If all
-// entries are empty, callers must fail rather than fall back to the system's CAs.
+// allCAs concatenates the entries of data whose names end in caSuffix, sorted by name. It skips empty entries, which may be
+// filled in later. If all entries are empty, callers must fail rather than fall back to the system's CAs.
 func allCAs(data map[string][]byte) []byte {
 	var names []string
 	for name, ca := range data {

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// ownCertificates is where Strimzi's Deployments up to 0.51 mount the operator's own certificate.
+// ownCertificates is where the topic operator Deployments of Strimzi 0.51 and earlier mount the client certificate and its key.
 const (
 	ownCertificates = "/etc/eto-certs"
 	ownCertificate  = "entity-operator.crt"

@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-// CruiseControl returns a client that reads its files for each request. It fails if one cannot be read now.
+// CruiseControl returns a Cruise Control client that reads its CA, username and password from their files for each request, so
+// that it picks up rotated credentials. It returns an error if one of the files cannot be read now.
 func CruiseControl(settings options.CruiseControl) (*cruisecontrol.Client, error) {
 	_, err := credentials(settings)
 	return &cruisecontrol.Client{

@@ -17,8 +17,9 @@ const (
 	stopInterval = time.Second
 )
 
-// awaitStop waits until the operator's pods have stopped. It fails at once if the operator is still installed, because tools
-// that do not know Helm's hooks apply the uninstall Job together with the Deployment.
+// awaitStop waits until the operator's pods have stopped. It fails at once if the operator's Deployment exists and is not being
+// deleted. That happens with tools that ignore Helm's hook annotations, and so run the uninstall Job when they install the
+// chart.
 func (r remover) awaitStop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
@@ -51,7 +52,8 @@ func (r remover) runningPod(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("the operator is still installed (Deployment %s/%s) and needs its finalizers: uninstall it first", r.Namespace, deployments.Items[i].Name)
 	}
 	for _, pod := range pods.Items {
-		// The deletion timestamp is the end of the grace period. A pod on an unreachable node still exists after that time.
+		// The deletion timestamp is the end of the grace period. After that time the pod counts as stopped, because on an
+		// unreachable node it would never go away.
 		if pod.DeletionTimestamp == nil || pod.DeletionTimestamp.After(r.Clock.Now()) {
 			return pod.Name, nil
 		}

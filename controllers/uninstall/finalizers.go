@@ -29,6 +29,7 @@ func hasFinalizer(o metav1.Object, finalizer string) bool {
 	return slices.Contains(o.GetFinalizers(), finalizer)
 }
 
+// decidePool returns the finalizers to remove from a KafkaNodePool.
 func decidePool(pool metav1.Object) (r release) {
 	if hasFinalizer(pool, apiv1.FinalizerNodePool) {
 		r.finalizers = []string{apiv1.FinalizerNodePool}
@@ -39,12 +40,14 @@ func decidePool(pool metav1.Object) (r release) {
 	return r
 }
 
+// decideRebalance returns the finalizers to remove from a KafkaRebalance.
 func decideRebalance(rebalance metav1.Object) (r release) {
 	if hasFinalizer(rebalance, apiv1.FinalizerRebalance) {
 		r.finalizers = []string{apiv1.FinalizerRebalance}
 		r.warning = "was moving replicas: Kafka completes the moves that have begun, and their throttles stay until Sluice or `sluice rebalance` moves replicas again"
 	}
-	// Strimzi's automatic KafkaRebalances have the same finalizer, but no owner.
+	// Strimzi's automatic KafkaRebalances have the same finalizer, but no owner. Sluice's are owned by their Kafka, and only
+	// those lose the finalizer.
 	if owner := metav1.GetControllerOf(rebalance); owner != nil && owner.Kind == apiv1.KindKafka && hasFinalizer(rebalance, apiv1.FinalizerAutoRebalance) {
 		r.finalizers = append(r.finalizers, apiv1.FinalizerAutoRebalance)
 	}
@@ -82,6 +85,8 @@ func (t topics) decide(topic metav1.Object) (r release) {
 	return r
 }
 
+// wasManaged reports whether Sluice managed a KafkaTopic. The KafkaTopic must match Sluice's label selector, and Sluice must
+// manage the topics of its cluster. If no operator manages them, the KafkaTopic's managedFields show who added the finalizer.
 func (t topics) wasManaged(topic metav1.Object) bool {
 	if !t.selector.Matches(labels.Set(topic.GetLabels())) {
 		return false

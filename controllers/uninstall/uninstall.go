@@ -29,7 +29,8 @@ import (
 )
 
 const (
-	pageSize       = 500
+	pageSize = 500
+	// writers is the number of resources that are patched concurrently.
 	writers        = 16
 	requestTimeout = time.Minute
 	// progressEvery is the number of resources between two progress messages.
@@ -59,9 +60,9 @@ type remover struct {
 	client client.Client
 }
 
-// RemoveFinalizers removes the operator's finalizers from all resources. It first waits until the operator has stopped,
-// because a running operator would add them again. If one resource cannot be changed, the other resources are still
-// released.
+// RemoveFinalizers removes the operator's finalizers from all resources. It first waits until the operator has stopped, because
+// a running operator would add them again. If one resource cannot be changed, the finalizers of the other resources are still
+// removed.
 func RemoveFinalizers(ctx context.Context, c client.Client, opts Options) error {
 	r := remover{Options: opts, client: c}
 	if err := r.awaitStop(ctx); err != nil {
@@ -95,6 +96,7 @@ func (r remover) releaseTopics(ctx context.Context) error {
 	return r.releaseAll(ctx, apiv1.KindKafkaTopic, t.decide)
 }
 
+// releaseAll removes the finalizers that decide selects from all resources of a kind, and prints warnings and a summary.
 func (r remover) releaseAll(ctx context.Context, kind string, decide func(metav1.Object) release) error {
 	var (
 		group                     errgroup.Group
@@ -138,8 +140,8 @@ func (r remover) releaseAll(ctx context.Context, kind string, decide func(metav1
 	return errors.Join(listErr, err)
 }
 
-// release removes the finalizers that decide selects from one resource, and returns that decision. The API server does not
-// call the webhooks for a change to finalizers alone.
+// release removes the finalizers that decide selects from one resource, and returns that decision. This works although Sluice's
+// webhooks are down, because the API server does not call them for a change to finalizers alone.
 func (r remover) release(ctx context.Context, o *unstructured.Unstructured, decide func(metav1.Object) release) (done release, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

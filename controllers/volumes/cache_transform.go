@@ -11,7 +11,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// stripMetadata removes managedFields and annotations.
+// stripMetadata is a cache transform that removes an object's managedFields and annotations, to save memory. An input without
+// metadata is a tombstone (DeletedFinalStateUnknown), whose object was already transformed, and is returned as it is.
 func stripMetadata(in any) (any, error) {
 	object, err := meta.Accessor(in)
 	if err != nil {
@@ -26,7 +27,7 @@ func stripMetadata(in any) (any, error) {
 func stripPodSet(in any) (any, error) {
 	set, ok := in.(*unstructured.Unstructured)
 	if !ok {
-		return in, nil // a tombstone, whose object was transformed before
+		return in, nil // a tombstone (DeletedFinalStateUnknown), whose object was already transformed
 	}
 	set.SetManagedFields(nil)
 	set.SetAnnotations(nil)
@@ -67,7 +68,7 @@ func stripEntry(pod map[string]any) map[string]any {
 	return out
 }
 
-// readEntry decodes a pod set's entry; the name is returned even if the rest is invalid.
+// readEntry decodes one pod from spec.pods of a StrimziPodSet. It returns the pod's name even if the rest is invalid.
 func readEntry(entry any) (name string, pod *corev1.Pod, err error) {
 	content, ok := entry.(map[string]any)
 	if !ok {

@@ -1,6 +1,7 @@
-// Package volumes updates the templated volumes of pods that Strimzi created. Volumes are added when a pod is
-// created, so an existing pod must be restarted to get new ones. The controller gathers the state of a cluster, a
-// pure function decides which pod to restart next, and Strimzi is asked to do so.
+// Package volumes updates the templated volumes of pods that Strimzi created. Templated volumes are volumes whose sources
+// differ for each pod, through placeholders such as {nodeId}. Sluice's webhook adds them when a pod is created, so an existing
+// pod must be restarted to get new ones. The controller gathers the state of a cluster, a pure function decides which pod to
+// restart next, and Strimzi is asked to do so.
 package volumes
 
 import (
@@ -62,15 +63,16 @@ func Add(mgr ctrl.Manager) error {
 	})
 }
 
-// NeedLeaderElection implements manager.LeaderElectionRunnable: two controllers could restart two pods at once.
+// NeedLeaderElection implements manager.LeaderElectionRunnable. Only the leader may run this controller, because two replicas
+// could restart two pods at once.
 func (c *Controller) NeedLeaderElection() bool { return true }
 
-// Start implements manager.Runnable. Nothing is watched or cached until this replica is the leader and
-// StrimziPodSets are served: without them Strimzi has no pods. It returns after all of its work has ended.
+// Start implements manager.Runnable. Nothing is watched or cached until this replica is the leader and the StrimziPodSet CRD is
+// installed, without which no pod of Strimzi can exist. It returns after all of its work has ended.
 func (c *Controller) Start(ctx context.Context) error {
 	podSets, ok := c.waitServed(ctx)
 	if !ok {
-		return nil // stopped before it began
+		return nil // ctx ended while the CRDs were still missing
 	}
 	pods, err := c.newPodCache(podSets)
 	if err != nil {

@@ -11,15 +11,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
-// subject identifies a note, so that its Event is not repeated.
+// subject identifies a note, which is a warning about the templated volumes of a resource (the owner). It is the key under
+// which the reconciler remembers that the note's Event was recorded.
 type subject struct {
 	cluster         key
 	owner           types.UID
 	reason, subject string
 }
 
-// recordEvents records an Event for each new note of a cluster, and forgets the notes that no longer apply. It returns the
-// time until the next delayed note is due, or zero if there is none.
+// recordEvents records an Event for each new note of a cluster, and forgets the notes that no longer apply. A note with a delay
+// (After) is recorded only once it has applied for that long. recordEvents returns the time until the next such note is due, or
+// zero if there is none.
 func (r *reconciler) recordEvents(k key, observed *volumerestarts.Cluster, notes []volumerestarts.Note) (next time.Duration) {
 	lasting := map[subject]bool{}
 	for _, n := range notes {

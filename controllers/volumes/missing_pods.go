@@ -16,8 +16,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
-// The API server refuses a pod that needs Sluice's webhook while Sluice is down. Strimzi then tries again only
-// when the pod set or one of its pods changes, or after five minutes (its StrimziPodSetController).
+// While Sluice is down, the API server refuses to create a pod that gets its templated volumes from Sluice's webhook. Strimzi
+// then tries again only when the StrimziPodSet or one of its pods changes, or after five minutes (see its
+// StrimziPodSetController). To shorten the outage, this controller "reminds" Strimzi by changing an annotation of the
+// StrimziPodSet.
 
 // reminderTimes are the times after a pod went missing at which Strimzi is asked to try again. There are several, because
 // the webhook may start to answer later than this controller starts. After the last reminder, Strimzi soon retries by

@@ -19,13 +19,15 @@ import (
 
 // gatherer reads clusters, from caches or from the API server.
 type gatherer struct {
-	// sets reads pod sets and namespaces.
+	// owners reads the Kafka, KafkaNodePool, KafkaConnect and KafkaMirrorMaker2 resources. sets reads StrimziPodSets and
+	// namespaces, and pods reads pods.
 	owners, sets, pods client.Reader
-	podSets            schema.GroupVersionKind
+	// podSets is the served version of the StrimziPodSet kind.
+	podSets schema.GroupVersionKind
 }
 
-// gather reads everything about one cluster. It returns every error except NotFound, because only NotFound proves that an
-// object does not exist.
+// gather reads a cluster's resources, StrimziPodSets and pods. A resource that is not found is left nil. Any other error is
+// returned, so that a failed read is never mistaken for a deleted resource.
 func (g gatherer) gather(ctx context.Context, k key) (*volumerestarts.Cluster, error) {
 	observed := &volumerestarts.Cluster{Component: k.component}
 	if err := g.gatherOwners(ctx, k, observed); err != nil {

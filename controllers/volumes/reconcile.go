@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
-// staleRetry is the pause after a conflict.
+// staleRetry is the pause before another attempt if a write failed because its object had been changed or deleted.
 const staleRetry = time.Second
 
 // reconciler reconciles one cluster at a time.
@@ -22,9 +22,11 @@ type reconciler struct {
 	recorder     events.Recorder
 	reported     events.Once[subject]
 	clock        clock.PassiveClock
-	// notedSince has the time at which each note first applied.
+	// notedSince has, for each warning (volumerestarts.Note), the time at which it first applied. Some warnings become Events
+	// only after a delay.
 	notedSince map[subject]time.Time
-	absences   map[missingPodKey]*reminders
+	// absences has, for each missing pod, since when it has been missing and how often Strimzi was asked to create it.
+	absences map[missingPodKey]*reminders
 }
 
 func newReconciler(cached, live gatherer, writer client.Client, recorder events.Recorder, c clock.PassiveClock) *reconciler {

@@ -84,7 +84,7 @@ func TestStaleCacheDoesNotCauseASecondRestart(t *testing.T) {
 	}
 }
 
-func TestLastingStatesAreReportedOnce(t *testing.T) {
+func TestPodThatKeepsWaitingForARestartCausesOnlyOneEvent(t *testing.T) {
 	e := newEnv(t, cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "creds-1"))...)
 	kafka := &apiv1.Kafka{}
 	if err := e.store.Get(t.Context(), client.ObjectKey{Namespace: "kafka", Name: "c"}, kafka); err != nil {
@@ -156,7 +156,7 @@ func TestInvalidPodSetEntryDoesNotHideOtherPods(t *testing.T) {
 	}
 }
 
-func TestWorkersOfConnectAndMirrorMaker2AreGathered(t *testing.T) {
+func TestConnectAndMirrorMaker2WorkerPodsAreReadLikeKafkaPods(t *testing.T) {
 	annotations := map[string]string{apiv1.AnnotationPodTemplatedVolumes: `[{name: creds, secret: {secretName: "creds-{nodeId}"}}]`}
 	tests := map[string]struct {
 		component, kind, pod string

@@ -20,8 +20,8 @@ import (
 // isStale reports whether a write was refused because its object was changed or deleted meanwhile.
 func isStale(err error) bool { return apierrors.IsConflict(err) || apierrors.IsNotFound(err) }
 
-// apply carries out a decision. It writes the restart records first, because a restart that is not recorded could be
-// repeated forever.
+// apply carries out a decision. Before it restarts a pod, it records the restart in an annotation of the resource that lists
+// the pod's templated volumes. Without that record, a restart that does not fix the pod would be repeated forever.
 func (r *reconciler) apply(ctx context.Context, k key, observed *volumerestarts.Cluster, d volumerestarts.Decision) error {
 	log := ctrl.LoggerFrom(ctx)
 	for _, rec := range d.Records {
@@ -64,7 +64,8 @@ func (r *reconciler) apply(ctx context.Context, k key, observed *volumerestarts.
 	return nil
 }
 
-// annotate sets one annotation of an object, unless it has changed since it was read.
+// annotate sets one annotation of an object, or removes it if value is nil. It fails with a conflict if the object has changed
+// since it was read.
 func (r *reconciler) annotate(ctx context.Context, object client.Object, name string, value any) error {
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{
 		"uid":             object.GetUID(),

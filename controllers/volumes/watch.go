@@ -44,7 +44,7 @@ func kindOf(component string) string {
 }
 
 // newPodCache creates the cache of pods, pod sets and namespaces. The cache exists only while this controller runs. It holds
-// only the fields that the controller reads, and only stubs of pods.
+// only the fields that the controller reads, and of pods only their identity and a few labels.
 func (c *Controller) newPodCache(podSets schema.GroupVersionKind) (cache.Cache, error) {
 	ours, err := labels.NewRequirement(apiv1.LabelComponentType, selection.In,
 		[]string{apiv1.ComponentKafka, apiv1.ComponentKafkaConnect, apiv1.ComponentMirrorMaker2})
@@ -120,8 +120,8 @@ func keysFor(kind string, beside client.Object, name string) []key {
 	return []key{{component: component, namespace: beside.GetNamespace(), name: name}}
 }
 
-// inNamespace returns the clusters in a namespace. They are reconciled when the namespace changes, because its label may
-// disable admission.
+// inNamespace returns the clusters in a namespace. They are reconciled when the namespace changes, because a label on the
+// namespace can turn off Sluice's webhooks, without which restarted pods would not get their volumes.
 func (c *Controller) inNamespace(ctx context.Context, ns *metav1.PartialObjectMetadata) []key {
 	var keys []key
 	for _, list := range []client.ObjectList{&apiv1.KafkaList{}, &apiv1.KafkaConnectList{}, &apiv1.KafkaMirrorMaker2List{}} {

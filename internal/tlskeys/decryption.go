@@ -31,8 +31,9 @@ type method struct {
 
 const oidPBES2 = "1.2.840.113549.1.5.13"
 
-// Most of these algorithms are weak, and are supported only for decryption. They are needed because older versions of Java
-// can decrypt no other algorithms in PEM form, and older versions of keytool and OpenSSL write them.
+// Most of these algorithms are weak, and are supported only for decryption. Users still have such files: older versions of
+// keytool and OpenSSL write them, and older versions of Java can read an encrypted PEM key only with these algorithms. The maps
+// are keyed by the algorithm's OID.
 var (
 	pbes2Methods = map[string]method{
 		"2.16.840.1.101.3.4.1.2":  {16, cbc(aes.NewCipher)},
@@ -47,7 +48,7 @@ var (
 		"1.2.840.113549.1.12.1.5": {16, cbc(newRC2)},
 		"1.2.840.113549.1.12.1.6": {5, cbc(newRC2)},
 	}
-	// pbes1Digests are used with DES.
+	// pbes1Digests are the hash functions of the PBES1 schemes, which encrypt with DES.
 	pbes1Digests = map[string]func() hash.Hash{"1.2.840.113549.1.5.3": md5.New, "1.2.840.113549.1.5.10": sha1.New}
 )
 

@@ -15,8 +15,8 @@ import (
 	utf16 "golang.org/x/text/encoding/unicode"
 )
 
-// jksMagic is the first bytes of a JKS file. jksSalt is the text that the file's digest hashes between the password and the
-// contents (JavaKeyStore).
+// jksMagic is the first bytes of a JKS file. The file ends with a SHA-1 digest of the password, the fixed text jksSalt and the
+// contents (see JavaKeyStore in the JDK).
 var (
 	jksMagic = []byte{0xfe, 0xed, 0xfe, 0xed}
 	jksSalt  = []byte("Mighty Aphrodite")
@@ -141,7 +141,8 @@ func (r *jksReader) skipCertificate() bool {
 	return (r.version == 1 || r.skipName()) && r.ReadUint32(&size) && r.Skip(int(size))
 }
 
-// skipKey also checks that the key has room for its salt and its digest.
+// skipKey skips an encrypted private key. It returns false if the key is too short to hold the salt and the digest that JKS
+// stores with it.
 func (r *jksReader) skipKey() bool {
 	var size uint32
 	var der []byte

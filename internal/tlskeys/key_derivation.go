@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// maxIterations is the limit for deriving one key from a password, the same as Java's (PKCS12KeyStore).
+	// maxIterations is the most hash iterations that deriving one key from a password may take. Java has the same limit
+	// (PKCS12KeyStore).
 	maxIterations = 5_000_000
-	// maxIterationsPerFile is enough for the MAC, the certificates and one key.
+	// maxIterationsPerFile limits the sum for one file. It allows three derivations: for the MAC, the certificates and one key.
 	maxIterationsPerFile = 3 * maxIterations
 )
 
@@ -26,6 +27,7 @@ var errIterations = errors.New("needs too many iterations to check its password:
 // derivations derives keys from passwords, and limits that work for one file.
 type derivations struct{ iterations int }
 
+// spend adds iterations to the file's total, or returns an error if that would exceed a limit.
 func (d *derivations) spend(iterations int) error {
 	if iterations < 1 {
 		return ErrFormat
@@ -37,7 +39,7 @@ func (d *derivations) spend(iterations int) error {
 	return nil
 }
 
-// password has the two encodings that algorithms use.
+// password is a password in both encodings that the algorithms use: as it was given, and in UTF-16.
 type password struct {
 	text string
 	// wide is UTF-16 with a zero at the end (RFC 7292, B.1).
@@ -137,7 +139,7 @@ func (d *derivations) derivePBKDF2(algorithm pkix.AlgorithmIdentifier, p passwor
 		return nil, unsupported(parameters.HMAC)
 	}
 	if size == 0 {
-		// A short key could be guessed, and a long one multiplies the work.
+		// The file chooses the size here, so limit it: a short key could be guessed, and a long key multiplies the work.
 		if size = parameters.Size; size < sha1.Size || size > sha512.Size {
 			return nil, ErrFormat
 		}

@@ -19,7 +19,7 @@ var errTraditionalKey = errors.New("has a key in OpenSSL's traditional encrypted
 // openPEM reads a store in PEM form. All of its certificates count as trusted, and they also form the chain of its first
 // private key.
 func openPEM(raw []byte) (Store, error) {
-	// Removing the zero bytes converts ASCII text in UTF-16 to plain ASCII.
+	// The file may be encoded in UTF-16. PEM has only ASCII characters, so removing the zero bytes converts it.
 	blocks := pemBlock.FindAllSubmatch(bytes.ReplaceAll(raw, []byte{0}, nil), -1)
 	if len(blocks) == 0 {
 		return Store{}, ErrFormat
@@ -48,8 +48,8 @@ func openPEM(raw []byte) (Store, error) {
 	return store, nil
 }
 
-// pemContents returns the first value in the body of a block. It skips headers, and what OpenSSL appends to a
-// TRUSTED CERTIFICATE.
+// pemContents decodes the Base64 body of a PEM block, and returns its first ASN.1 value. It skips header lines, and the trust
+// settings that OpenSSL appends to a TRUSTED CERTIFICATE.
 func pemContents(body string) ([]byte, error) {
 	var encoded strings.Builder
 	for line := range strings.FieldsFuncSeq(body, func(r rune) bool { return r == '\n' || r == '\r' }) {

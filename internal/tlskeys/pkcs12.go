@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// This file parses the structure of RFC 7292 itself. The library go-pkcs12 reads only stores with a single key or with
-// nothing but trusted certificates, does not say which certificates are trusted, and does not limit its work.
+// This file parses PKCS #12 (RFC 7292) without a library, because go-pkcs12 reads only stores with a single key or with nothing
+// but trusted certificates, does not say which certificates are trusted, and does not limit the iterations of key derivations.
 
 // pkcs12File is the top-level structure of a PKCS #12 file (PFX).
 type pkcs12File struct {
@@ -91,7 +91,7 @@ type pkcs12Certificate struct {
 	der          []byte
 	keyID, alias string
 	trusted      bool
-	// parsed is empty if Go cannot read the certificate.
+	// parsed is an empty certificate, not nil, if Go cannot read the certificate.
 	parsed *x509.Certificate
 }
 
@@ -210,7 +210,8 @@ func (r *pkcs12Reader) findCertificate(conditions ...func(pkcs12Certificate) boo
 	return nil
 }
 
-// certificateOf returns the certificate of a key; nil if it has none.
+// certificateOf returns the certificate of a key, or nil. It prefers a match of both key ID and alias, then of the key ID, then
+// of the alias. If the file has only one key, it falls back to the first certificate that is not marked as trusted.
 func (r *pkcs12Reader) certificateOf(key pkcs12Bag) *pkcs12Certificate {
 	id, alias := key.attribute(oidKeyID), key.attribute(oidAlias)
 	return r.findCertificate(
@@ -221,7 +222,8 @@ func (r *pkcs12Reader) certificateOf(key pkcs12Bag) *pkcs12Certificate {
 	)
 }
 
-// issuer returns nil if the certificate is a root, or the file does not have its issuer.
+// issuer returns the certificate that issued another certificate. It returns nil for a root, or if the file does not have the
+// issuer.
 func (r *pkcs12Reader) issuer(of *x509.Certificate) *pkcs12Certificate {
 	if bytes.Equal(of.RawIssuer, of.RawSubject) {
 		return nil

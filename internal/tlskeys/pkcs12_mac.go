@@ -30,7 +30,8 @@ var digests = map[string]func() hash.Hash{
 	"2.16.840.1.101.3.4.2.3": sha512.New,
 }
 
-// verify checks the MAC of a file, if there is one and the password is known.
+// verify checks the MAC of a file, if it has one. With an empty password a mismatch is no error, because Java skips the check
+// in that case.
 func (r *pkcs12Reader) verify(mac pkcs12MAC, signed []byte) error {
 	if len(mac.Digest.Algorithm.Algorithm) == 0 {
 		return nil
@@ -42,8 +43,8 @@ func (r *pkcs12Reader) verify(mac pkcs12MAC, signed []byte) error {
 	case r.password.text != "":
 		return ErrPassword
 	}
-	// The MAC does not match the empty password. Some programs encode that password without the terminating zero, so use
-	// that encoding from here on.
+	// The MAC does not match the empty password. Some programs encode that password without the terminating zero, so decrypt
+	// the file's contents with that encoding.
 	r.password = password{}
 	return nil
 }

@@ -1,6 +1,6 @@
-// Package tlskeys parses certificates and private keys that users provide. Go validates an RSA key of any size and computes
-// any missing values, which can take hours and cannot be interrupted. This package therefore rejects such keys before Go
-// parses them. It also opens key stores and encrypted keys, with limits on the work that they can cause.
+// Package tlskeys parses certificates and private keys that users provide. Go validates an RSA key of any size and computes any
+// missing CRT values, which can take hours for a crafted key and cannot be interrupted. This package therefore rejects such
+// keys before Go parses them. It also opens key stores and encrypted keys, with limits on the work that they can cause.
 package tlskeys
 
 import (

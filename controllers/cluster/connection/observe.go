@@ -54,7 +54,8 @@ func Observe(ctx context.Context, admin Admin, clusterID string, now time.Time, 
 	return observation
 }
 
-// Metadata reads only the registered brokers, the partitions and the quorum. Stale partitions count as not observed.
+// Metadata reads only the registered brokers, the partitions and the quorum. If the broker that answered has stale metadata,
+// the partitions in the result are unknown.
 func Metadata(ctx context.Context, admin Admin, clusterID string, read func(context.Context, metadata.Kafka) (*metadata.View, error)) observed.Cluster {
 	if admin == nil {
 		return notObserved(errNoNodes)

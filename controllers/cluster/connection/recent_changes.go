@@ -116,10 +116,11 @@ func (r *RecentChanges) applyToRegistration(observation *observed.Cluster) (late
 	return len(r.unregistered) > 0
 }
 
+// showsIn reports whether the config that a broker reported already reflects the change.
 func (op recentOption) showsIn(config observed.Config, source observed.ConfigSource) bool {
 	entry := config[op.Name]
 	value, set := entry.Synonym(op.Name, source)
-	// Kafka never returns a sensitive value.
+	// Kafka never returns a sensitive value, so for a sensitive config it is enough that it is set.
 	return set != op.Delete && (op.Delete || value == op.Value || entry.Sensitive)
 }
 
@@ -129,7 +130,8 @@ func (op recentOption) applyTo(e observed.ConfigEntry, source observed.ConfigSou
 		return s.Source == source && s.Name == op.Name
 	})
 	if !op.Delete {
-		// Sources are ordered by precedence.
+		// Kafka lists a config's synonyms by the precedence of their sources, so insert the new value at the position of its
+		// source.
 		at := slices.IndexFunc(synonyms, func(s observed.ConfigSynonym) bool { return s.Source >= source })
 		if at < 0 {
 			at = len(synonyms)

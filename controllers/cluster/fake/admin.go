@@ -59,7 +59,8 @@ func (k *Kafka) TakeWrites() []string {
 	return writes
 }
 
-// begin records a call and takes the lock.
+// begin records a call, and returns the error that the test has configured for it, if any. It always returns with k.mu locked,
+// and the caller must unlock it.
 func (k *Kafka) begin(ctx context.Context, c Call) error {
 	if c.Requests == 0 {
 		c.Requests = 1
@@ -103,8 +104,7 @@ func refusal(code int16, name, message string) error {
 	return &kafka.Error{Code: code, Name: name, Message: message}
 }
 
-// Codes of Kafka's protocol
-// (org.apache.kafka.common.protocol.Errors).
+// These functions return errors with the codes of Kafka's protocol (org.apache.kafka.common.protocol.Errors).
 func invalidConfig(message string) error  { return refusal(40, "INVALID_CONFIG", message) }
 func invalidRequest(message string) error { return refusal(42, "INVALID_REQUEST", message) }
 func notRegistered(id int32) error {
@@ -227,7 +227,7 @@ func (k *Kafka) UnregisterBroker(ctx context.Context, id int32) error {
 	}
 	b := k.brokers[id]
 	if b == nil || !b.registered {
-		return nil // like the real client
+		return nil // the real client also treats an unknown broker as success
 	}
 	if n := k.replicasOn(id); n > 0 {
 		k.recordWrong("broker %d was unregistered with %d replicas on it", id, n)

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestContract runs on the fake what test/integration runs on real brokers.
-func TestContract(t *testing.T) {
+// TestFakeKafkaMeetsTheSameContractAsRealBrokers runs on the fake what test/integration runs on real brokers.
+func TestFakeKafkaMeetsTheSameContractAsRealBrokers(t *testing.T) {
 	k := fake.New()
 	k.Format("AAAAAAAAAAAAAAAAAAAAAA", kafkatest.ClusterContractMetadata)
 	k.SetELR(true)

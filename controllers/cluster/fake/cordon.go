@@ -14,7 +14,8 @@ const cordonLevel = 30
 // cordoned is the broker config that KIP-1066 introduced.
 const cordoned = "cordoned.log.dirs"
 
-// level is the feature level of the finalized metadata version.
+// level returns the feature level of the finalized metadata version. The fake distinguishes only the versions that support
+// cordons from those that do not.
 func (k *Kafka) level() int16 {
 	if configdef.CompareMetadataVersions(k.metadata, "4.3-IV0") >= 0 {
 		return cordonLevel

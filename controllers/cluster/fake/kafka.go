@@ -27,7 +27,7 @@ type Kafka struct {
 	calls      []Call
 	wrong      []string
 
-	// Now returns the time of the controllers' clock.
+	// Now returns the current time, which Quorum reports as the time of each voter's last fetch.
 	Now func() time.Time
 	// Unreachable is returned by every call while it is not nil.
 	Unreachable error
@@ -45,8 +45,10 @@ type Kafka struct {
 	// ApplyLate delays dynamic configs until ApplyNow is called: Kafka answers when the controller has written a change, and
 	// a broker may apply it later.
 	ApplyLate bool
-	applied   map[int32]map[string]string
-	bytes     int64
+	// applied has the dynamic configs that each broker has applied and reports. With ApplyLate, it lags behind dynamic.
+	applied map[int32]map[string]string
+	// bytes is the size of each replica.
+	bytes int64
 }
 
 // GrowTo sets the size of each replica, in bytes.
@@ -237,8 +239,8 @@ func (k *Kafka) ApplyNow() {
 
 func (k *Kafka) apply(id int32) { k.applied[id] = maps.Clone(k.dynamic[id]) }
 
-// Wrong describes the requests that the operator must never make, such as unregistering a broker that still runs, holds
-// replicas or has dynamic configs.
+// Wrong describes each request that the fake received although the operator must never make it, such as unregistering a broker
+// that still runs, holds replicas or has dynamic configs.
 func (k *Kafka) Wrong() []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -76,7 +76,8 @@ func (k *Kafka) Reassign(topic string, partition int32, to ...int32) {
 	}
 }
 
-// Drain moves all replicas immediately to other brokers that do not hold them yet.
+// Drain immediately moves every replica on the given brokers to another running broker that has no replica of that partition
+// yet. A replica stays if there is no such broker.
 func (k *Kafka) Drain(ids ...int32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
-// isWrittenByStrimzi reports whether Strimzi wrote an object for this cluster. Strimzi makes the Kafka the owner, or the
-// node pool if the object belongs to a node.
+// isWrittenByStrimzi reports whether Strimzi wrote an object for this cluster: the object has Strimzi's labels, and no owner
+// other than the Kafka or the object's node pool, which are the owners that Strimzi sets.
 func isWrittenByStrimzi(o client.Object, kafka *apiv1.Kafka) bool {
 	labels := o.GetLabels()
 	return labels[apiv1.LabelManagedBy] == podsets.Strimzi && labels[apiv1.LabelCluster] == kafka.Name &&
@@ -28,9 +28,9 @@ func isWrittenByStrimzi(o client.Object, kafka *apiv1.Kafka) bool {
 
 func isPool(r metav1.OwnerReference) bool { return isKind(r, apiv1.KindKafkaNodePool) }
 
-// mayAdopt reports whether a PVC that Strimzi wrote is a disk of this cluster. A PVC that is older than the Kafka may hold
-// the data of an earlier cluster, so it is adopted only if the node has run with it, or if a user has annotated it with the
-// cluster ID.
+// mayAdopt reports whether a PVC that Strimzi wrote is a disk of this cluster. A PVC that is older than the Kafka may hold the
+// data of an earlier cluster, so it is adopted only if a pod of this cluster has already mounted it, or if a user has annotated
+// it with the cluster ID.
 func mayAdopt(claim client.Object, kafka *apiv1.Kafka, c plan.Change) bool {
 	created, id := claim.GetCreationTimestamp(), claim.GetAnnotations()[apiv1.AnnotationClusterID]
 	return isWrittenByStrimzi(claim, kafka) && (!created.Before(&kafka.CreationTimestamp) || c.WasMounted || id != "" && id == kafka.Status.ClusterID)
@@ -58,8 +58,8 @@ func (w *Writer) HasCreated(o client.Object) bool {
 }
 
 // adoptClaim takes over a PVC from Strimzi. It removes the node pool from the PVC's owners, because deleting the pool would
-// otherwise delete the PVC without the scale-down checks. A later reconciliation resizes the PVC, like any other PVC of the
-// cluster.
+// otherwise delete the PVC without the check that its broker holds no replicas. A later reconciliation resizes the PVC, like
+// any other PVC of the cluster.
 func (w *Writer) adoptClaim(ctx context.Context, desired *corev1.PersistentVolumeClaim, c plan.Change) error {
 	var list corev1.PersistentVolumeClaimList
 	err := w.live.List(ctx, &list, client.InNamespace(desired.Namespace), client.MatchingFields{metav1.ObjectNameField: desired.Name})

@@ -15,8 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/labelled"
 )
 
-// NewCache returns a cache with stubs of the objects that the operator creates for clusters. Use a labelled.Reader to read
-// the full objects. Secrets are cached only if certificates is true. If namespaces is nil, all namespaces are cached.
+// NewCache returns a cache of the objects that the operator creates for clusters. To save memory, it holds only stubs, which
+// have an object's name, UID, resource version and a few labels. Use a labelled.Reader to read the full objects. Secrets are
+// cached only if certificates is true. If namespaces is nil, all namespaces are cached.
 func NewCache(mgr ctrl.Manager, namespaces map[string]cache.Config, certificates bool) (cache.Cache, error) {
 	ours, err := labels.NewRequirement(apiv1.LabelManagedBy, selection.Equals, []string{apiv1.FieldManager})
 	if err != nil {

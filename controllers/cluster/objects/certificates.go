@@ -47,7 +47,7 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 	}
 	var certificates certmanagerv1.CertificateList
 	err = r.Live.List(ctx, &certificates, ofCluster(k)...)
-	if apierrors.IsNotFound(err) { // the mapper still has the kind after cert-manager was removed
+	if apierrors.IsNotFound(err) { // cert-manager was removed, but the REST mapper still remembers its kinds
 		s.NoCertManager = true
 		return nil
 	}
@@ -91,11 +91,13 @@ func (r Reader) readOtherSecrets(ctx context.Context, k types.NamespacedName, s 
 	return err
 }
 
-// isStrimzisCA reports whether a Secret with the name of one of Strimzi's CAs has the labels by which Strimzi finds it. A
-// user who brings their own CA sets only these labels, before creating the Kafka
-// (https://strimzi.io/docs/operators/latest/deploying#installing-your-own-ca-certificates-str), and a backup may be restored
-// in this order, too. The Secrets of a CA that the Kafka declares as the user's are never written, so they may be owned by a
-// tool that copies them from a vault.
+// isStrimzisCA reports whether a Secret with the name of one of Strimzi's CAs has the labels by which Strimzi finds it. A user
+// who brings their own CA sets only these labels, before creating the Kafka
+// (https://strimzi.io/docs/operators/latest/deploying#installing-your-own-ca-certificates-str), and a restore from a backup may
+// also create the Secret before the Kafka.
+//
+// The Secret must have no owner other than the Kafka. The exception is a CA that the Kafka's spec declares as provided by the
+// user. Sluice never writes such a Secret, so its owner may be a tool that copies it from a vault.
 func isStrimzisCA(secret *corev1.Secret, kafka *apiv1.Kafka) bool {
 	if secret.Labels[apiv1.LabelKind] != apiv1.KindKafka || secret.Labels[apiv1.LabelCluster] != kafka.Name {
 		return false

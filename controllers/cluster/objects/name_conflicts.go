@@ -26,10 +26,10 @@ var errNameTaken = errors.New("an object of this name exists and does not belong
 // ownerConflict describes who owns an object that does not belong to the cluster. It returns "" if the object does belong to
 // the cluster. An owner with the Kafka's name but another UID is the same Kafka before it was deleted and recreated.
 //
-// PVCs that outlive their cluster have no owner. They are recognized by their labels alone, because they may have been
-// restored from a backup. Any other object without an owner belongs to the cluster only if Sluice wrote it, in which case it
-// was left by a Kafka that was deleted with --cascade=orphan. Cached objects have no managedFields, so only their labels are
-// checked.
+// PVCs that outlive their cluster have no owner. They are recognized by their labels alone, because they may have been restored
+// from a backup. Any other object without an owner belongs to the cluster only if Sluice wrote it, in which case it was left by
+// a Kafka that was deleted with --cascade=orphan. Whether Sluice wrote an object is decided by its labels and managedFields, or
+// by its labels alone for a cached object, which has no managedFields.
 func ownerConflict(o client.Object, cluster string) string {
 	owners, labelled := o.GetOwnerReferences(), o.GetLabels()[apiv1.LabelCluster]
 	switch {
@@ -84,7 +84,7 @@ func (w *Writer) createIfFree(ctx context.Context, change plan.Change, create fu
 		return err
 	}
 	if c, ok := desired.(*certmanagerv1.Certificate); ok {
-		// cert-manager overwrites any Secret of that name.
+		// Check the name of the Certificate's Secret too, because cert-manager would overwrite an existing Secret.
 		if err := w.checkName(ctx, c.Namespace, c.Spec.SecretName, corev1.SchemeGroupVersion.WithKind("Secret"), change); err != nil {
 			return err
 		}
@@ -95,7 +95,8 @@ func (w *Writer) createIfFree(ctx context.Context, change plan.Change, create fu
 // checkName returns errNameTaken unless the cluster may use a name. If the name belongs to a ConfigMap that Strimzi wrote
 // for the cluster, it deletes that ConfigMap.
 func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk schema.GroupVersionKind, c plan.Change) error {
-	// Unlike a get, a list by name needs only the permission that the caches already have.
+	// List by name instead of using Get, so that the operator needs no RBAC permission beyond the list permission of its
+	// caches.
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(gvk.GroupVersion().WithKind(gvk.Kind + "List"))
 	err := w.live.List(ctx, list, client.InNamespace(namespace), client.MatchingFields{metav1.ObjectNameField: name})
@@ -106,7 +107,7 @@ func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk sche
 		existing := &list.Items[i]
 		existing.SetGroupVersionKind(gvk)
 		if gvk.Kind == "ConfigMap" && isWrittenByStrimzi(existing, w.kafka) {
-			// An apply would keep the ConfigMap's other keys and its owner.
+			// Delete the ConfigMap, because a server-side apply would keep Strimzi's keys and owner reference in it.
 			return w.Delete(ctx, existing)
 		}
 		if whose := w.otherOwner(existing, c); whose != "" {
@@ -193,5 +194,6 @@ func (w *Writer) IsOwn(kind string, o client.Object) bool {
 	return owner == ""
 }
 
-// TakenNames says which names are taken; empty if none is.
+// TakenNames returns a message that lists the objects that have a name that the cluster needs, but belong to somebody else. It
+// is empty if this Writer has found no such object.
 func (w *Writer) TakenNames() string { return w.conflicts.message(w.kafka) }

@@ -109,7 +109,7 @@ func (r Reader) readStrimzi(ctx context.Context, k types.NamespacedName, s *plan
 		return err
 	}
 	s.StrimziPods, s.HasEntityOperator = pods.Nodes, len(pods.EntityOperator) > 0
-	if s.IsContested() && len(s.Pods) == 0 { // read only when needed, because full StrimziPodSets are large
+	if s.IsContested() && len(s.Pods) == 0 { // read only when needed, because it fetches whole StrimziPodSets, which are large
 		s.PodSetsHadPods, err = podsets.HadPods(ctx, r.Mapper, r.Live, k)
 	}
 	return err
@@ -156,8 +156,8 @@ func (r Reader) readObjects(ctx context.Context, k types.NamespacedName, s *plan
 	s.Trust = byName(configMaps.Items, k.Name, false)[brokerpod.TrustConfigMapName(k.Name)]
 	s.SetRevisions(revisions.Items)
 	s.RestoreRevisions()
-	// The facts ConfigMap is read by name. It lacks the labels of the other objects, because admission selects it by another
-	// label.
+	// The "facts" ConfigMap, in which the operator publishes Kafka's observed state for the admission webhooks, is read by
+	// name. The lists above do not find it, because it has a label of its own instead of the cluster's labels.
 	published := &corev1.ConfigMap{}
 	err := r.Live.Get(ctx, types.NamespacedName{Namespace: k.Namespace, Name: facts.Name(k.Name)}, published)
 	if err == nil {
@@ -187,8 +187,9 @@ func byName[T any, P interface {
 	return objects
 }
 
-// readRacks reads the rack of the Kubernetes nodes that run pods whose ConfigMap has no rack yet. A node without the label
-// gets an empty rack, because otherwise the container would wait forever.
+// readRacks reads the rack label of each Kubernetes node that runs a pod whose ConfigMap has no rack yet. A Kubernetes node
+// without that label yields an empty rack, because the pod's container does not start until some rack is written to its
+// ConfigMap.
 func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 	rackKey := brokerpod.RackKey(brokerpod.Input{Kafka: s.Kafka})
 	if rackKey == "" || s.RacksUnreadable {
@@ -206,7 +207,7 @@ func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 		o.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Node"))
 		err := r.Live.Get(ctx, client.ObjectKey{Name: node}, o)
 		if apierrors.IsNotFound(err) {
-			continue // its pods are deleted soon
+			continue // the Node was deleted, and Kubernetes deletes its pods soon
 		}
 		if err != nil {
 			return fmt.Errorf("reading the rack of node %s for pod %s/%s: %w", node, pod.Namespace, pod.Name, err)

@@ -19,6 +19,7 @@ import (
 // The objects that this file reads do not belong to the operator and are not watched. A change to one of them takes effect
 // at the next resync.
 
+// readNodeAddresses reads the addresses of the Kubernetes nodes whose brokers advertise them on a node port listener.
 func (r Reader) readNodeAddresses(ctx context.Context, s *plan.State) error {
 	s.NodeAddresses = map[string][]corev1.NodeAddress{}
 	for _, pod := range s.Pods {
@@ -64,6 +65,7 @@ func isBlockedByCordon(pod *corev1.Pod) bool {
 	})
 }
 
+// readMetricsRules reads the user's ConfigMap with the rules of the metrics exporter, if the Kafka names one and it exists.
 func (r Reader) readMetricsRules(ctx context.Context, s *plan.State) error {
 	name := brokerpod.MetricsOf(s.Kafka).ValueFrom.Rules.Name
 	if !isObjectName(name) {
@@ -77,6 +79,7 @@ func (r Reader) readMetricsRules(ctx context.Context, s *plan.State) error {
 	return nil
 }
 
+// readListenerSecrets reads the Secrets with the certificates that the user provides for listeners.
 func (r Reader) readListenerSecrets(ctx context.Context, s *plan.State) (err error) {
 	s.ListenerSecrets = map[string]*corev1.Secret{}
 	for _, l := range brokerconfig.Listeners(s.Kafka) {

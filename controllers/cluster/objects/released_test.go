@@ -112,7 +112,7 @@ func TestClustersOfEarlierReleasesKeepRunningUnchanged(t *testing.T) {
 }
 
 // Release 0.2.0 stores a hash of what it applied. If the hash were computed differently, every object would be written again.
-func TestUpgradeOfAClusterWithAppliedHashesWritesOnlyItsOptIns(t *testing.T) {
+func TestOperatorUpgradeRestartsNoNodeAndOnlyAnnotatesTheHeadlessService(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.Third, "cluster.jsonl")
 	p, changes := decideReleased(t, s)

@@ -147,8 +147,8 @@ func unstructuredOf(scheme *runtime.Scheme, o client.Object) (map[string]any, er
 	return fields, nil
 }
 
-// IgnoreNameTaken returns the error of a change, or nil if a name was taken: a retry would not help,
-// and a condition reports it.
+// IgnoreNameTaken returns the error of a change, or nil if the change failed because an object of that name belongs to somebody
+// else. A retry would not help, and a condition of the Kafka reports the conflict.
 func IgnoreNameTaken(err error) error {
 	if errors.Is(err, errNameTaken) {
 		return nil

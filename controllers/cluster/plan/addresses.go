@@ -18,8 +18,9 @@ import (
 )
 
 // A broker's advertised addresses are in its configuration file, so the broker is neither created nor restarted until its
-// Services have addresses and its certificate covers them. The exception is the address of its Kubernetes node, which is
-// filled in after the pod is scheduled, while the container waits.
+// Services have addresses and its certificate covers them. The exception is the address of the broker's Kubernetes node, which
+// is known only after the pod is scheduled. The file has a placeholder for it. The operator writes the resolved listeners to
+// the key brokerpod.KeyAdvertised of the broker's ConfigMap, and the container does not start until that key exists.
 
 // advertisedAddresses returns a node's known advertised addresses by listener port. missing describes an address that is not
 // known yet.
@@ -62,7 +63,7 @@ func keptIngress(service *corev1.Service, current, first string) string {
 	return first
 }
 
-// hostOn returns the host of the listener with a port; empty if there is none.
+// hostOn returns the host of the endpoint that belongs to the listener with the given port; empty if there is none.
 func hostOn(endpoints []brokerconfig.Endpoint, port int64) string {
 	for _, e := range endpoints {
 		if e.ListenerPort() == port {
@@ -76,7 +77,8 @@ func (s *State) podHost(pod string) string {
 	return brokerconfig.PodHost(s.Kafka.Name, s.Kafka.Namespace, pod)
 }
 
-// pendingAddresses says which brokers and listeners wait for an address, and how to end a wait that may be a deadlock.
+// pendingAddresses returns a warning that says which brokers and listeners wait for an address. It adds advice for a possible
+// deadlock: some load balancers get an address only once they have a pod, and the pod waits for that address.
 func (p *Plan) pendingAddresses(s *State) string {
 	message := words.List(p.addressWaits, words.Few)
 	for _, l := range brokerconfig.Listeners(p.kafka) {
@@ -140,11 +142,13 @@ func (s *State) resolveHost(n nodepool.Node, port int64, host string) string {
 	return s.nodeAddress(n, port, host).Address
 }
 
+// nodeAddress picks the address of a broker's Kubernetes node that replaces a placeholder on the listener with the given port.
 func (s *State) nodeAddress(n nodepool.Node, port int64, placeholder string) corev1.NodeAddress {
 	return brokerconfig.ResolveHost(placeholder, s.nodeAddressesOf(n.Pod), s.ipFamilies(n, port), hostOn(s.writtenEndpoints(n.Pod), port))
 }
 
-// nodeAddressesOf are the addresses of the Kubernetes node that a pod runs on.
+// nodeAddressesOf are the addresses of the Kubernetes node that a pod runs on. If the operator may not read Nodes
+// (RacksUnreadable), they are the host IPs in the pod's status.
 func (s *State) nodeAddressesOf(name string) []corev1.NodeAddress {
 	pod := s.Pods[name]
 	switch {
@@ -160,8 +164,8 @@ func (s *State) nodeAddressesOf(name string) []corev1.NodeAddress {
 	return addresses
 }
 
-// ipFamilies returns the IP families in which a broker's node port is served. It prefers the Service, on which the API
-// server fills them in if the listener sets none.
+// ipFamilies returns the IP families in which a broker's node port is served. It reads them from the Service if that exists,
+// because the API server fills in defaults there, and otherwise from the listener.
 func (s *State) ipFamilies(n nodepool.Node, port int64) []corev1.IPFamily {
 	for _, l := range s.Kafka.Spec.Kafka.Listeners {
 		if l.Port != port {
@@ -247,7 +251,8 @@ func scheduledAt(pod *corev1.Pod) time.Time {
 	return pod.CreationTimestamp.Time
 }
 
-// skipForbiddenCertificates starts a pod at once if the certificate that it would wait for will never be issued.
+// skipForbiddenCertificates lets a pod start without waiting for a certificate if the CA may not sign one of the pod's hosts,
+// so that the certificate will never be issued.
 func (p *Plan) skipForbiddenCertificates(s *State) {
 	for i := range p.Nodes {
 		m := &p.Nodes[i]
@@ -260,9 +265,12 @@ func (n *Node) needsNodeAddress() bool {
 	return n.configMap != nil && brokerconfig.HasNodePlaceholder(n.configMap.Data[brokerpod.KeyServerConfig])
 }
 
-// withNodeAddress returns the node's ConfigMap, with the key brokerpod.KeyAdvertised added if the pod needs the key and may
-// start. missing says what the pod still lacks. The key never changes while the pod exists, so it always shows what the
-// broker advertises, even after the kubelet has restarted the container.
+// withNodeAddress returns the ConfigMap of a node. If the node advertises the address of its Kubernetes node, it adds the key
+// brokerpod.KeyAdvertised, which lets the container start, once that address is known and the certificate covers it or the wait
+// for the certificate is over. missing names the address or certificate that the pod still lacks.
+//
+// The key never changes while the pod exists, so it always shows what the broker advertises, even after the kubelet has
+// restarted the container.
 func (n *Node) withNodeAddress(s *State) (_ *corev1.ConfigMap, missing string) {
 	if !n.needsNodeAddress() {
 		return n.configMap, ""

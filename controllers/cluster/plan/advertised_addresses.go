@@ -22,9 +22,11 @@ import (
 // The address of a Kubernetes node or a load balancer can change while a broker runs, and Kafka reads its advertised
 // listeners only at its start. The broker is restarted for a new address, except in these cases:
 //
-//   - The difference is older than the upgrade of Sluice. Then the broker's ConfigMap lacks
-//     apiv1.AnnotationAddressTypes, which it gets with a new pod, or when the broker confirms that its addresses are right.
-//   - The address is missing. That includes a node that has lost its ExternalIP, say, and has only an InternalIP left.
+//   - The address changed under an earlier release of Sluice, and upgrading Sluice must not restart brokers. Such a broker's
+//     ConfigMap lacks apiv1.AnnotationAddressTypes. The ConfigMap gets that annotation with a new pod, or once the broker
+//     reports that it advertises the right addresses.
+//   - There is no new address of the same type. That includes a Kubernetes node that has lost its ExternalIP, say, and has only
+//     an InternalIP left.
 //   - The new address has not lasted for addressStableTime.
 //   - The broker's certificate does not have the new address yet.
 //   - The pod is not ready. Its machine may be down, and then the pod would not terminate.
@@ -43,7 +45,7 @@ const addressStableTime = 2 * time.Minute
 // addressChange is a difference between the addresses that a running broker advertises and the addresses at which it can now
 // be reached.
 type addressChange struct {
-	// difference names both addresses; empty if there is none.
+	// difference is a text such as "advertises a:9094 instead of b:9094". It is empty if the addresses are the same.
 	difference string
 	pod        types.UID
 	// restarts reports that the broker is going to be restarted to pick up the new address.
@@ -58,8 +60,8 @@ func (c addressChange) isDueFor(pod *corev1.Pod) bool {
 	return c.isDue && podIsReady(pod) && pod.UID == c.pod
 }
 
-// compareAddresses sets the addressChange and the addressTypes of a broker. file is the configuration file of the broker's
-// next pod.
+// compareAddresses compares the addresses that a running broker advertises with the addresses that it should advertise, and
+// sets m.addressChange and m.addressTypes. file is the configuration file that the broker would get with a restart.
 func (p *Plan) compareAddresses(s *State, m *Node, file brokerconfig.File, observation observed.Cluster) {
 	if !m.Broker || m.configMap == nil {
 		return
@@ -77,7 +79,7 @@ func (p *Plan) compareAddresses(s *State, m *Node, file brokerconfig.File, obser
 		running = written
 	}
 	if hosts := p.changedLoadBalancers(m, pod, file); hosts != nil {
-		m.desired = brokerpod.Revision(pod) // the cases above decide on the restart, not the revision
+		m.desired = brokerpod.Revision(pod) // count the pod as up to date, so that the rules at the top of this file decide
 		desired = withHosts(desired, hosts)
 	}
 	if difference := addressDifference(running, desired); difference != "" {
@@ -85,7 +87,8 @@ func (p *Plan) compareAddresses(s *State, m *Node, file brokerconfig.File, obser
 		m.addressChange = addressChange{difference: difference, pod: pod.UID, restarts: restarts}
 		return
 	}
-	// Release 0.3.0 wrote a node's new address to the ConfigMap of a running broker, so only the broker knows what it advertises.
+	// Release 0.3.0 wrote a node's new address to the ConfigMap of a running broker, so the ConfigMap may be wrong about what
+	// the broker advertises. Compare with the config that the broker itself reports, too.
 	config, _ := observation.Configs[m.ID].Get()
 	reported := config[brokerconfig.AdvertisedListeners].Value
 	if reported == "" || brokerconfig.HasNodePlaceholder(reported) || !podIsReady(pod) {
@@ -179,6 +182,7 @@ func (s *State) lostAddressType(m *Node) bool {
 	})
 }
 
+// withAddressTypes returns the ConfigMap with the annotation that records the types of the broker's advertised addresses.
 func (n *Node) withAddressTypes(cm *corev1.ConfigMap) *corev1.ConfigMap {
 	if n.addressTypes != "" {
 		cm = cm.DeepCopy()

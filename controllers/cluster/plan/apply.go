@@ -38,8 +38,11 @@ func appendApply(changes *[]Change, desired, live client.Object) error {
 	return nil
 }
 
-// withHash returns a copy of an object with its own hash in an annotation. A field that the operator no longer sets looks
-// like a field that somebody else added, and only an apply removes it. A changed hash shows that such an apply is needed.
+// withHash returns a copy of an object with a hash of its labels, annotations and spec in an annotation. The hash reveals that
+// a field was removed from the desired object. Comparing fields cannot reveal that, because the leftover field in the live
+// object looks like a field that somebody else added. When the hash differs, the object is applied again, which removes the
+// field.
+//
 // ConfigMaps and Secrets get no hash, because their data is the only field from which a user's change can remove anything.
 func withHash(desired client.Object) (client.Object, error) {
 	switch desired.(type) {
@@ -51,7 +54,7 @@ func withHash(desired client.Object) (client.Object, error) {
 		return nil, err
 	}
 	if _, ok := desired.(*policyv1.PodDisruptionBudget); ok {
-		delete(fields, "spec") // the spec is also written on its own, and is compared exactly
+		delete(fields, "spec") // opening and closing the PDB changes its spec without a new hash; budgetWith compares the spec
 	}
 	annotations := map[string]string{}
 	maps.Copy(annotations, desired.GetAnnotations())
@@ -67,9 +70,9 @@ func withHash(desired client.Object) (client.Object, error) {
 	return hashed, nil
 }
 
-// difference names the first field whose live value is not the desired value; empty if there is none. Fields that others
-// added or the API server defaulted do not count, except in the data of a ConfigMap and in the rules of a NetworkPolicy,
-// where one more field can admit everybody.
+// difference names the first field whose live value is not the desired value; empty if there is none. Fields that others added
+// or the API server defaulted do not count, except in the data of a ConfigMap and in the rules of a NetworkPolicy, where an
+// extra field could open the ports to every client.
 func difference(desired, live client.Object) (string, error) {
 	w, err := fieldsOf(desired)
 	if err != nil {
@@ -93,7 +96,8 @@ func difference(desired, live client.Object) (string, error) {
 	return missingField(w, l, ""), nil
 }
 
-// hasSameRules compares the fields that an apply replaces as a whole.
+// hasSameRules reports whether two NetworkPolicies have exactly the same pod selector and ingress rules. A server-side apply
+// replaces each of these fields as a whole.
 func hasSameRules(a, b networkingv1.NetworkPolicySpec) bool {
 	return equality.Semantic.DeepEqual(a.PodSelector, b.PodSelector) && equality.Semantic.DeepEqual(a.Ingress, b.Ingress)
 }

@@ -10,12 +10,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// demotionTime is how long a cordon waits for the demotion of its broker.
+// demotionTime is the longest time for which cordoning a broker is postponed until the broker is demoted. A broker is demoted
+// by moving it to the end of its partitions' replica lists, so that it is no longer their preferred leader.
 const demotionTime = 2 * time.Minute
 
 // awaitDemotion postpones the cordon of brokers that are being demoted, because Kafka 4.3.2 and later refuses to reorder an
-// assignment that includes a cordoned broker. It never lifts an existing cordon, and never delays the cordon of a broker
-// that is being removed.
+// assignment that includes a cordoned broker. It never lifts an existing cordon, and never delays the cordon of a broker that
+// is being removed. since is when the wait began according to the previous plan, or zero.
 func (p *Plan) awaitDemotion(kafka *apiv1.Kafka, observation observed.Cluster, since time.Time) {
 	demoted, _ := moves.PolicyOf(kafka).Demoted() // the rebalance controller reports an invalid list
 	var waiting []int32

@@ -51,9 +51,9 @@ func (w issuerWait) String() string {
 	}[w]
 }
 
-// holdNewNodes delays the pods of new nodes until clients can verify the certificates from the user's own issuer, because a
-// pod would serve these certificates as soon as they exist. All new nodes wait, so that the nodes of a new cluster still
-// start together.
+// holdNewNodes delays the pods of new nodes until clients can verify the certificates from the user's own issuer, because a pod
+// would serve these certificates as soon as they exist. All new nodes wait, so that the nodes of a new cluster still start
+// together.
 func (p *Plan) holdNewNodes(s *State) {
 	mounted := s.mountedSecrets()
 	alreadyServed := slices.ContainsFunc(p.Certificates.Unverified, func(name string) bool { return mounted[name] })
@@ -75,6 +75,8 @@ func (p *Plan) holdNewNodes(s *State) {
 	}
 }
 
+// issuerWait returns why a new node has to wait for its listener certificate. unverified names the Secrets whose certificates
+// clients cannot verify. If a running broker already serves such a certificate (alreadyServed), that is no reason to wait.
 func (n *Node) issuerWait(unverified []string, alreadyServed bool) issuerWait {
 	switch secret := brokerpod.ListenerCertificate(n.Pod); {
 	case !slices.Contains(brokerpod.CertificateSecrets(n.DesiredPod), secret):
@@ -87,8 +89,9 @@ func (n *Node) issuerWait(unverified []string, alreadyServed bool) issuerWait {
 	return noWait
 }
 
-// beginsToMount reports whether a node's next pod mounts one of the Secrets that its current pod does not mount. A broker
-// that already serves such a certificate is restarted as usual, because its clients must have the CA from another source.
+// beginsToMount reports whether a node's next pod mounts one of the given Secrets, and its current pod does not mount that
+// Secret yet. The caller passes the Secrets whose certificates clients cannot verify, to hold back such a restart. A broker
+// that already serves such a certificate is not held back, because its clients evidently get the CA from another source.
 func beginsToMount(pod, next *corev1.Pod, secrets []string) bool {
 	return pod != nil && next != nil && slices.ContainsFunc(brokerpod.CertificateSecrets(next), func(name string) bool {
 		return slices.Contains(secrets, name) && !slices.Contains(brokerpod.CertificateSecrets(pod), name)
@@ -126,8 +129,8 @@ func (p *Plan) certifiedNodes(s *State) []nodepool.Node {
 	return nodes
 }
 
-// lacksCertificate reports whether a node could not start with its next pod, or the operator could not connect
-// to it, because a certificate or the trusted CAs are missing.
+// lacksCertificate reports whether a node could not start after a restart, or the operator could not connect to it, because a
+// certificate or the trusted CAs are missing.
 func (s *State) lacksCertificate(m *Node, now time.Time) bool {
 	if m.Next.Pod == nil {
 		return false

@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Reasons not to start a cluster whose ID is not in its Kafka's status.
+// These errors say why a cluster is not started. They occur only while the Kafka's status has no cluster ID.
 var (
 	// ErrLeftovers means that the cluster must wait for the garbage collector.
 	ErrLeftovers = errors.New("objects of an earlier Kafka of this name are still being deleted")
@@ -29,10 +29,9 @@ var (
 	ErrKeptDisks = errors.New("disks of an earlier cluster exist, and no node is started that could harm their data")
 )
 
-// clusterIDFor is the ID of the cluster that is created for a Kafka. It is derived from the UID, so it
-// distinguishes a new cluster from a restored one. It has the form of Kafka's
-// org.apache.kafka.common.Uuid: 16 bytes in Base64, which must not begin with a dash, because that
-// would start an option on a command line.
+// clusterIDFor is the ID of the cluster that is created for a Kafka. It is derived from the Kafka's UID, so a cluster with any
+// other ID is known to have been restored or taken over. It has the form of Kafka's org.apache.kafka.common.Uuid: 16 bytes in
+// Base64, which must not begin with a dash, because that would start an option on a command line.
 func clusterIDFor(kafka types.UID) string {
 	sum := sha256.Sum256([]byte(kafka))
 	for {
@@ -136,9 +135,10 @@ func (s *State) deleteClaims() string {
 	return words.Kubectl("delete", "pvc", nil, s.Kafka.Namespace, "-l", apiv1.LabelCluster+"="+s.Kafka.Name)
 }
 
-// checkMetadata checks that the controllers have the cluster's metadata: brokers set aside the replicas on their disks that
-// the metadata does not name (LogManager.isStrayKraftReplica in Kafka). Committed metadata is on a majority of the earlier
-// controllers, so a majority of their disks is needed, and every controller disk that exists has to be used.
+// checkMetadata returns an error unless a cluster that starts from existing disks will have its metadata. Without it, brokers
+// would treat the replicas on their disks as stray and stop serving them (LogManager.isStrayKraftReplica in Kafka). Committed
+// metadata is on a majority of the earlier controllers, so a majority of their disks is needed, and every controller disk that
+// exists has to be used.
 func (p *Plan) checkMetadata(s *State) error {
 	controllers := map[string]bool{}
 	var missing []string

@@ -10,9 +10,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// The voters of a cluster are in the configuration of each node (controller.quorum.voters), and never change. If they did,
-// new controllers could elect a leader without the metadata, and brokers would set aside the partitions that this leader
-// does not know. Admission refuses the change, and keepControllers prevents it if admission was off.
+// The voters of a cluster, which are its KRaft controllers, are in the configuration of each node (controller.quorum.voters),
+// and never change. If they did, new controllers could elect a leader without the metadata, and brokers would stop serving the
+// partitions that this leader does not know. Admission refuses the change, and keepControllers prevents it if admission was
+// off.
 
 // controllersWithoutPool returns a fault for each deleted pool whose controllers were never removed, because a user removed
 // the pool's finalizer. The controllers' ConfigMaps still exist in that case. Continuing without these controllers would
@@ -56,9 +57,13 @@ func (l *layout) keepControllers(s *State) {
 	}
 }
 
-// mayChooseVoters reports whether the pools may still decide which nodes are the voters. They may in a new cluster, and in a
-// cluster that is being restored from its disks. Pools that are applied again while the cluster ID is known must meet the
-// same conditions as in checkMetadata. The voters are fixed as soon as a node's configuration lists them.
+// mayChooseVoters reports whether the controllers that the pools ask for may become the voters:
+//
+//   - If a node's configuration already lists voters, the pools must ask for exactly those, and no existing node may gain or
+//     lose the controller role.
+//   - A new cluster may have any controllers.
+//   - Otherwise the cluster is being restored from its disks, or its pools were applied again. No pool's status may list
+//     controllers yet, all existing controller disks must be used, and if there are any, they must be a majority of the voters.
 func (l *layout) mayChooseVoters(s *State) bool {
 	if voters := s.voters(); len(voters) > 0 {
 		return slices.Equal(voters, l.controllerIDs()) && !slices.ContainsFunc(l.pools, func(n poolNodes) bool {

@@ -87,9 +87,9 @@ func (p *Plan) keptClasses(s *State) string {
 	return strings.Join(messages, ". ")
 }
 
-// returnedClaims returns the PVCs of removed volumes that a node's next pod would mount again. The broker may have created
-// replicas elsewhere since then that are also on these disks, and Kafka does not start with two copies of a partition
-// (LogManager.loadLog; observed with 4.3.2).
+// returnedClaims returns the old PVCs that a node would mount again after a restart, because their volumes were removed from
+// its pool and later added back. In between, the broker may have recreated the partitions of these disks on its other disks,
+// and Kafka does not start with two copies of a partition (LogManager.loadLog; observed with 4.3.2).
 func (s *State) returnedClaims(m *Node) []string {
 	var names []string
 	for _, c := range m.claims {
@@ -115,7 +115,8 @@ func claimNames(pod *corev1.Pod) []string {
 	return names
 }
 
-// returnedDisks says which nodes are not restarted because they would mount an earlier disk again.
+// returnedDisks returns a warning about the nodes that are not restarted because they would mount the old PVC of a volume that
+// was removed and added back.
 func (p *Plan) returnedDisks() string {
 	var claims, pods []string
 	for _, m := range p.Nodes {
@@ -186,8 +187,8 @@ func (p *Plan) otherClustersDisks(s *State) string {
 // Admission does not let a pool drop a volume that holds replicas. If the volume was dropped while admission was off, the
 // brokers keep the volume until it is empty.
 
-// volumesInUse says which volumes a broker would lose with its next pod although they hold replicas or may hold them. Kafka
-// would replace these replicas with empty ones, even if there is no other copy.
+// volumesInUse lists the volumes that were removed from a broker's pool, so that a restart would unmount them, although they
+// hold or may hold replicas. Kafka would replace these replicas with empty ones, even if there is no other copy.
 func (s *State) volumesInUse(m *Node, observation observed.Cluster) []string {
 	pod := s.Pods[m.Pod]
 	if !IsLive(pod) || pod.Labels[apiv1.LabelBrokerRole] != "true" || s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true" {
@@ -268,8 +269,8 @@ func (p *Plan) volumesInUse(s *State, observation observed.Cluster) string {
 		words.List(kept, words.Few), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
 }
 
-// removedVolumes returns the changes that annotate each mounted PVC with whether the next restart removes its volume from
-// the pod.
+// removedVolumes returns the changes that annotate each mounted PVC with whether the next restart removes its volume from the
+// pod. returnedClaims reads that annotation if the volume is added back later.
 func (p *Plan) removedVolumes(s *State) []Change {
 	var changes []Change
 	for _, m := range p.Nodes {

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 )
 
-// ReasonEvictionUnsafe is the reason of the condition that says why the PDB is closed, which means that it refuses
-// evictions.
+// ReasonEvictionUnsafe is the reason of the condition that says why the PodDisruptionBudget (PDB) is closed. A closed PDB
+// refuses evictions, because its minAvailable is the number of all pods.
 const ReasonEvictionUnsafe = "EvictionUnsafe"
 
 // Budget returns the cluster's PodDisruptionBudget (PDB); nil if it has none.
@@ -62,8 +62,8 @@ func (p *Plan) budgetWith(s *State, spec policyv1.PodDisruptionBudgetSpec) (chan
 }
 
 // BudgetBeforePods returns the change that closes the PDB if pods are missing. While a pod is missing, Kubernetes refuses
-// evictions anyway. But the new pod becomes ready before its replicas are in sync, and the operator may have stopped by
-// then.
+// evictions anyway. But the new pod becomes ready before its replicas are in sync, and an open PDB would then allow an
+// eviction. Closing the PDB first is safe even if the operator crashes right after it creates the pod.
 func (p *Plan) BudgetBeforePods(s *State) []Change {
 	pods, missing := 0, false
 	for _, m := range p.Nodes {
@@ -98,7 +98,7 @@ func minAvailable(b *policyv1.PodDisruptionBudget) int {
 	return b.Spec.MinAvailable.IntValue()
 }
 
-// NodesToEvict returns the nodes that the PDB counts, and the number of pods that it covers.
+// NodesToEvict returns the given nodes without the new nodes that cannot get a pod, and the number of pods that the PDB covers.
 func (p *Plan) NodesToEvict(s *State, nodes []rolling.Node) (counted []rolling.Node, pods int) {
 	without := map[int32]bool{}
 	for _, m := range p.Nodes {
@@ -107,8 +107,8 @@ func (p *Plan) NodesToEvict(s *State, nodes []rolling.Node) (counted []rolling.N
 	return slices.DeleteFunc(slices.Clone(nodes), func(n rolling.Node) bool { return without[n.ID] }), p.existingPods(s)
 }
 
-// getsNoPod reports whether a node is new and cannot be created. If the PDB counted such a node, no other pod could be
-// evicted.
+// getsNoPod reports whether a node is new and cannot be created. If the PDB counted such a node, one pod would always be
+// missing, and no pod could ever be evicted.
 func (s *State) getsNoPod(m Node) bool {
 	return s.Pods[m.Pod] == nil && (m.Incomplete || m.DesiredPod == nil) && !s.hadPod(m.Pod)
 }

@@ -11,7 +11,8 @@ import (
 	kafkarules "github.com/sluice-kafka/sluice/internal/validation/kafka"
 )
 
-// encryption says how the connections between nodes are encrypted.
+// encryption says how the connections between nodes are encrypted. A running cluster gets from plaintext to TLS, or back,
+// through a series of stages (see brokerconfig.Encryption). Each stage takes one rolling restart.
 type encryption struct {
 	// stage is the stage that nodes get with their next restart, and lowest is the stage that all nodes have reached.
 	stage, lowest brokerconfig.Encryption
@@ -32,7 +33,8 @@ func (p *Plan) decideEncryption(s *State) encryption {
 	slices.Sort(stages)
 	lowest, highest := stages[0], stages[len(stages)-1]
 	if highest-lowest > 1 {
-		// Somebody created pods by hand. Use the median stage, which most nodes have.
+		// Somebody created pods by hand. The stages are too far apart for all nodes to connect, so move all nodes to the median
+		// stage.
 		e := stages[len(stages)/2]
 		return encryption{stage: e, lowest: lowest, target: e}
 	}
@@ -41,19 +43,19 @@ func (p *Plan) decideEncryption(s *State) encryption {
 		target = brokerconfig.Encrypted
 	}
 	if s.NoCertManager {
-		target = min(target, highest) // there are no certificates for the next step
+		target = min(target, highest) // without cert-manager, there are no certificates for a higher stage
 	}
 	return encryption{stage: nextStage(lowest, highest, target), lowest: lowest, target: target}
 }
 
-// hasNeverRun reports whether the nodes of a new cluster can still change their stage all at once.
+// hasNeverRun reports whether a cluster is new and has no ready pod. Its nodes can then go straight to any stage.
 func (s *State) hasNeverRun() bool {
 	return s.isNew() && !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), podIsReady)
 }
 
-// firstEncryption returns the stage of a cluster that is not running. If its Kafka asks for encryption or ACLs, it never
-// starts without them: Kafka without an authorizer ignores the ACLs on kept disks. Admission may have been off, and
-// cert-manager may be installed after the Kafka was applied.
+// firstEncryption returns the stage of a cluster that is not running. If its Kafka asks for encryption or ACLs, it never starts
+// without them: Kafka without an authorizer ignores the ACLs on kept disks. Such a Kafka can exist without cert-manager if the
+// admission webhook was off, or if cert-manager is installed later. The result then has a refusal.
 func (s *State) firstEncryption() encryption {
 	needed, stage := kafkarules.NeedsCertificates(s.Kafka), brokerconfig.Encrypted
 	if s.Kafka.Annotations[apiv1.AnnotationEncryption] == "false" || s.NoCertManager && !needed {
@@ -67,6 +69,8 @@ func (s *State) firstEncryption() encryption {
 	return e
 }
 
+// nextStage returns the stage that nodes get with their next restart. While nodes are in two stages, it is the one of these
+// that is closer to the target. When all nodes are in the same stage, it is one stage further toward the target.
 func nextStage(lowest, highest, target brokerconfig.Encryption) brokerconfig.Encryption {
 	switch {
 	case lowest != highest && target >= highest:

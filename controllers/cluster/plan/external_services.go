@@ -52,7 +52,8 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 	return changes, nil
 }
 
-// serviceChange returns the change that applies an external Service, unless the Service is up to date or held back.
+// serviceChange returns the change that applies an external Service, unless the Service is up to date, or is held back because
+// it might expose a broker more than the user intended.
 func (p *Plan) serviceChange(s *State, desired *corev1.Service) (changes []Change, _ error) {
 	if slices.Contains(p.services.held, desired.Name) {
 		return nil, nil
@@ -65,8 +66,9 @@ func (p *Plan) serviceChange(s *State, desired *corev1.Service) (changes []Chang
 	if err != nil || len(changes) == 0 || !isLoadBalancer(existing) || desired.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		return changes, err
 	}
-	// Live values are copied only into an apply that is needed anyway, because others may have set them. For example, the
-	// AWS Load Balancer Controller gives new Services its class.
+	// The load balancer has to be applied. Keep its current class, which is immutable, and the annotations that a leaving
+	// broker must not lose. They are copied only now, so that they never cause an apply by themselves: somebody else may have
+	// set them, as the AWS Load Balancer Controller does with the class of new Services.
 	desired.Spec.LoadBalancerClass = existing.Spec.LoadBalancerClass
 	for _, key := range p.services.keptAnnotations[desired.Name] {
 		if value, has := existing.Annotations[key]; has {
@@ -99,7 +101,8 @@ func (p *Plan) warnOfClass(s *State, l apiv1.KafkaListener, services []string) {
 	}
 }
 
-// maxPublishedHosts bounds the certificates of a cluster whose machines are replaced often.
+// maxPublishedHosts limits how many earlier bootstrap hosts are kept in the certificates, which would otherwise grow forever in
+// a cluster whose Kubernetes nodes are replaced often.
 const maxPublishedHosts = 50
 
 // publishedHosts are the bootstrap hosts that clients of a node port may have copied from the status, the latest first. They
@@ -113,8 +116,9 @@ func (s *State) publishedHosts(l apiv1.KafkaListener) []string {
 	return hosts[:min(len(hosts), maxPublishedHosts)]
 }
 
-// recordPublishedHosts annotates a Service if it is the bootstrap Service of a node port. It adds a host only once the
-// certificates cover it, so that a host that the issuer refuses is not kept.
+// recordPublishedHosts adds the current bootstrap hosts to the annotation that publishedHosts reads, if service is the
+// bootstrap Service of a node port listener. It adds a host only once the certificates cover it, so that a host that the issuer
+// refuses is not kept.
 func (p *Plan) recordPublishedHosts(s *State, service *corev1.Service) {
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		if l.Type != apiv1.ListenerNodePort || service.Name != brokerpod.ExternalBootstrapName(p.kafka.Name, l) {

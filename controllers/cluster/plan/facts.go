@@ -9,9 +9,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// PublishedFacts is the ConfigMap with the facts that admission and the other controllers need; nil if there is nothing to
-// write. Parts that were not observed are left out. If Kafka did not answer, the last facts stay, and are marked with the
-// time from which they may be outdated.
+// PublishedFacts returns the ConfigMap with the cluster's "facts", or nil if there is nothing to write. The facts are the
+// observed state of Kafka, such as its brokers and their replicas, which the admission webhooks and the other controllers read
+// instead of asking Kafka. Values that could not be observed are left out. If Kafka did not answer at all, the previous facts
+// stay, and are marked with the time from which they may be outdated.
 func (p *Plan) PublishedFacts(s *State, observation observed.Cluster) (*corev1.ConfigMap, error) {
 	current := facts.Of(observation)
 	if current != nil {
@@ -28,7 +29,7 @@ func (p *Plan) PublishedFacts(s *State, observation observed.Cluster) (*corev1.C
 	return facts.Next(s.Kafka, s.Facts, current, observation.At)
 }
 
-// HasNewFacts reports whether facts have to be written.
+// HasNewFacts reports whether the desired ConfigMap differs enough from the stored ConfigMap to be written.
 func (s *State) HasNewFacts(desired *corev1.ConfigMap) bool {
 	return facts.WorthWriting(desired, s.Facts)
 }

@@ -25,7 +25,8 @@ const (
 	ReasonDisksNearlyFull    = "DisksNearlyFull"
 )
 
-// TopicsLackingReplicas returns the topics whose min.insync.replicas HealthWarnings needs.
+// TopicsLackingReplicas returns the topics that have an under-replicated partition with a leader. The caller reads their
+// min.insync.replicas, and passes it to HealthWarnings.
 func TopicsLackingReplicas(observation observed.Cluster) (topics []string) {
 	partitions, _ := observation.Partitions.Get()
 	for i := range partitions {
@@ -36,10 +37,11 @@ func TopicsLackingReplicas(observation observed.Cluster) (topics []string) {
 	return slices.Compact(topics)
 }
 
-// HealthWarnings name a missing controller, the partitions that clients cannot write to, and the disks that are nearly full.
+// HealthWarnings returns warnings about a missing active controller, partitions that are offline or below min.insync.replicas,
+// and disks that are nearly full.
 func (p *Plan) HealthWarnings(s *State, observation observed.Cluster, minISR map[string]int) (warnings []Warning) {
 	cluster := health.Cluster{MinISR: minISR, LogDirs: observation.LogDirs, Quorum: observation.Quorum}
-	cluster.Registration, _ = observation.Registration.Get() // the warning KafkaUnreachable says that nothing is known
+	cluster.Registration, _ = observation.Registration.Get() // if Kafka did not answer, another warning says so
 	cluster.Partitions, _ = observation.Partitions.Get()
 	cluster.DiskLimit, _ = moves.PolicyOf(s.Kafka).DiskLimit()
 	for _, f := range cluster.Judge().Findings() {
@@ -138,8 +140,9 @@ func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, create
 	return text + cmp.Or(strings.Join(losses, ". "), "No records are lost: it copies its replicas from the other brokers")
 }
 
-// replacesDisk reports whether a newly created object replaces a volume with an empty disk. That includes the PVC of a node
-// without stored parts, because the node may reuse the ID of a removed broker.
+// replacesDisk reports whether a newly created object replaces a volume with an empty disk. That is true of a pod with an
+// ephemeral volume, and of a PVC that the node has mounted before. It is also assumed for the PVC of a node that never had a
+// pod, because the node may reuse the ID of a removed broker that still has replicas.
 func (n *Node) replacesDisk(s *State, v brokerconfig.Volume, created Change) bool {
 	switch o := created.Object.(type) {
 	case *corev1.PersistentVolumeClaim:

@@ -23,15 +23,17 @@ const (
 type externalServices struct {
 	// held are the names of the Services that are held back: they are not created, or do not become load balancers.
 	held []string
-	// blockedBrokers are the new brokers that have a held Service.
+	// blockedBrokers are the new brokers that do not start because one of their Services is held back.
 	blockedBrokers []int32
-	// keptAnnotations are the keys that load balancers keep although the spec no longer has them, by the Service's name.
+	// keptAnnotations has, by Service name, the keys of the annotations that a leaving broker's load balancer keeps although
+	// the Kafka's spec no longer has them.
 	keptAnnotations map[string][]string
-	// listenerFirst names the listeners whose values override the Service templates. templateFirst has the Services of all
-	// other listeners.
+	// listenerFirst names the listeners whose own value wins if a Service template sets the same annotation or label.
+	// templateFirst is true for the names of the Services on which the template's value wins.
 	listenerFirst []string
 	templateFirst map[string]bool
-	// precedences are the entries for the headless Service's annotation apiv1.AnnotationPrecedence.
+	// precedences records the winner of each such conflict, in entries such as "outside=listener". They are stored in the
+	// annotation apiv1.AnnotationPrecedence of the headless Service.
 	precedences []string
 }
 
@@ -89,10 +91,13 @@ func (p *Plan) warnOfEntries(l apiv1.KafkaListener, review brokerpod.ListenerRev
 	}
 }
 
-// holdLoadBalancers handles the brokers whose load balancers lack annotations that other brokers' load balancers have:
+// holdLoadBalancers handles the brokers whose load balancers lack annotations that other brokers' load balancers have. A
+// missing annotation may be the one that keeps a load balancer private, so:
 //
-//   - A load balancer that does not exist yet, or was deleted, is not created. A node port does not become one.
-//   - A leaving broker's load balancer keeps its annotations, because users remove its entry in the same change.
+//   - A load balancer that does not exist yet, or was deleted, is not created. An existing node port Service is not changed
+//     into a load balancer.
+//   - A leaving broker's load balancer keeps its annotations, because users often remove the broker's entry from
+//     configuration.brokers together with the scale-down.
 //   - Any other load balancer is applied as the user wrote it. Admission has warned about it.
 func (p *Plan) holdLoadBalancers(s *State, l apiv1.KafkaListener, brokers []brokerpod.Broker, review brokerpod.ListenerReview) {
 	held := map[int32]bool{}
@@ -181,5 +186,6 @@ func advertisedOn(options map[string]string, listenerPort int64) (_ apiv1.Listen
 	return apiv1.ListenerAddress{}, false
 }
 
-// keepClosed gives a listener a type that brokers do not open. The listener stays because spec.kafka.config may refer to it.
+// keepClosed keeps brokers from opening a listener, by giving it the type ingress, which Sluice does not serve. The listener is
+// not removed from the list, because spec.kafka.config may refer to it.
 func keepClosed(l *apiv1.KafkaListener) { l.Type, l.Configuration = "ingress", nil }

@@ -10,9 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// validate applies the admission rules, because admission may have been off when the resources were written, and runs the
-// checks that need all resources together. While there are faults, no pod is changed. Only rules that declare StopsCluster
-// count, so that a new rule does not halt the reconciliation of an existing cluster.
+// validate checks the Kafka and its pools, and returns a message for each fault. It applies the admission rules again, because
+// admission may have been off when the resources were written, and runs the checks that need all resources together. While
+// there are faults, no pod is changed. Only rules that declare StopsCluster count, so that a new rule does not halt the
+// reconciliation of an existing cluster.
 //
 // The resources are validated as if they were new. The Kafka's status is left out: the rules that use it are
 // about changes, which are checked elsewhere in this package.
@@ -37,7 +38,8 @@ func validate(s *State, kafka *apiv1.Kafka) (faults, missing []string) {
 			faults = append(faults, of+": "+err.Error())
 		}
 	}
-	// Privileged pods are refused when they are rendered. They are no reason to stop managing a running cluster.
+	// Allow privileged pods here, so that they do not halt the whole cluster. If they are forbidden, rendering the affected
+	// pods fails later.
 	opts := rule.Options{AllowPrivilegedPods: true}
 	related := rule.Related{Kafka: kafka, Pools: pools, AllPools: true, SameSource: true}
 	add("Kafka "+s.Kafka.Name, validation.Validate(kafka, nil, related, opts))
@@ -47,7 +49,8 @@ func validate(s *State, kafka *apiv1.Kafka) (faults, missing []string) {
 			faults = append(faults, err.Error())
 		}
 	}
-	// Without this check, a broker would be stopped, and its next pod would wait for its rack forever.
+	// RacksUnreadable means that the operator may not read Kubernetes nodes. Without this check, a broker would be stopped, and
+	// its next pod would wait for its rack forever.
 	if s.RacksUnreadable && brokerpod.RackKey(brokerpod.Input{Kafka: kafka}) != "" {
 		faults = append(faults, "Kafka "+kafka.Name+": spec.kafka.rack: a namespaced installation of Sluice cannot read the labels of "+
 			"Kubernetes nodes: remove the field, or install Sluice without watchNamespaces")

@@ -15,8 +15,9 @@ import (
 // acceptedFiles returns the configuration files with which the nodes start. A dynamic config is written to the files only
 // after the brokers have accepted it, so that no node starts with a value that Kafka refuses.
 //
-// While no broker answers, the last accepted value stays. The exception is a node that keeps failing, because the config may
-// be the cause and the user may have corrected it. refused has the values that Kafka refused, by config name.
+// While no broker answers, the last accepted value stays. The exception is a node whose container keeps crashing. It gets the
+// new value unless Kafka has refused that value, because the old value may cause the crashes. refused has the values that Kafka
+// refused, by config name.
 func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation observed.Cluster, refused map[string]string) []brokerconfig.File {
 	pending := sync.OnceValues(func() (map[string]bool, bool) { return brokerconfig.Pending(files, liveConfig(observation)) })
 	before := make([]map[string]string, len(files))
@@ -46,8 +47,8 @@ func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation ob
 	return accepted
 }
 
-// optionsOf returns the configs in a node's configuration file; nil if the node has no file yet. For a node that was stopped
-// for a change, it returns the new configs.
+// optionsOf returns the configs in a node's configuration file; nil if the node has no file yet. If the operator has stopped
+// the node to apply a change, it returns the configs with which the node will start again.
 func (s *State) optionsOf(pod string) map[string]string {
 	cm := s.ConfigMaps[pod]
 	if stored := s.revisionsOf(pod); len(stored) > 1 && !IsLive(s.Pods[pod]) {
@@ -104,18 +105,19 @@ func liveConfig(observation observed.Cluster) brokerconfig.LiveConfig {
 	return brokerconfig.LiveConfig{Brokers: observation.Configs, Default: observation.Default, Features: observation.Features}
 }
 
-// BrokerChange are the changes that the configuration of a running broker needs.
+// BrokerChange holds the changes that the configuration of a running broker needs.
 type BrokerChange struct {
 	ID  int32
 	Pod string
-	// DesiredCordon is the value that the broker's cordon should have (see Cordon in brokerconfig.File).
+	// DesiredCordon is the value that the broker's cordoned.log.dirs should have: "*", a list of log directories, or empty for
+	// no cordon.
 	DesiredCordon string
-	// IsCordoned reports whether the whole broker takes no new replicas.
+	// IsCordoned reports whether the whole broker, rather than only some of its log directories, should be cordoned.
 	IsCordoned bool
 	brokerconfig.BrokerChange
 }
 
-// BrokerChanges are the changes of all brokers, in the order of their IDs.
+// BrokerChanges returns the dynamic config changes of all brokers, in the order of their IDs.
 func (p *Plan) BrokerChanges(observation observed.Cluster) []BrokerChange {
 	live := liveConfig(observation)
 	changes := []BrokerChange{}
@@ -129,7 +131,7 @@ func (p *Plan) BrokerChanges(observation observed.Cluster) []BrokerChange {
 	return changes
 }
 
-// DefaultChange are the changes that the default configuration of all brokers needs.
+// DefaultChange returns the changes that the default configuration of all brokers needs.
 func (p *Plan) DefaultChange(observation observed.Cluster) []brokerconfig.Op {
 	return brokerconfig.DiffDefault(p.files(), liveConfig(observation)).Options
 }

@@ -17,10 +17,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// A node's "parts" are its ConfigMap, its PVCs and its pod. They are stored in a ControllerRevision as soon as the pod
-// exists, and a pod that goes missing is recreated from that revision. Before a node is stopped for a change, its new parts
-// are stored in addition to the old parts. Two stored revisions therefore distinguish a node that is being restarted from a
-// node whose pod went missing.
+// A node's "parts" are its ConfigMap, its PVCs and its pod. They are stored in a ControllerRevision as soon as the pod exists,
+// and a pod that goes missing is recreated from that revision. Before a node is stopped for a change, its new parts are stored
+// in addition to the old parts. A node without a pod therefore has two revisions if it is being restarted, and one if its pod
+// merely went missing. Stored parts are also called "accepted".
 
 // revisionsOf returns the ControllerRevisions with a node's stored parts, the latest first.
 func (s *State) revisionsOf(pod string) []*appsv1.ControllerRevision {
@@ -54,11 +54,12 @@ func (s *State) Adoptions() []Change {
 	return changes
 }
 
-// unknownRevision is the revision of a pod whose parts are not known.
+// unknownRevision stands in for the revision annotation of a pod if the original value cannot be recovered.
 const unknownRevision = "unknown"
 
-// RestoreRevisions restores the annotations that a policy removed from pods, from the stored parts: a pod
-// without a revision would be restarted repeatedly.
+// RestoreRevisions repairs, in memory only, the pods whose revision annotation was removed, for example by a mutating webhook.
+// That annotation identifies a pod's configuration, and without it the pod would look outdated and be restarted again and
+// again. The annotations are copied from the stored parts.
 func (s *State) RestoreRevisions() {
 	for name, pod := range s.Pods {
 		if brokerpod.Revision(pod) != "" {
@@ -84,8 +85,9 @@ func (s *State) accepted(name string) brokerpod.Parts {
 	return s.lastParts(name).OwnedBy(s.Kafka)
 }
 
-// lastParts are the last parts of a node, which an earlier Kafka may own. Older versions of the operator did not store the
-// parts of a running pod.
+// lastParts returns the parts of a node's existing pod or, if the pod is missing, its latest stored parts. Their owner may
+// still be an earlier Kafka of the same name. If an existing pod has no stored parts, as with older versions of the operator,
+// they are derived from the pod itself.
 func (s *State) lastParts(name string) brokerpod.Parts {
 	pod, revisions := s.Pods[name], s.revisionsOf(name)
 	if pod != nil && s.owns(pod) {
@@ -132,9 +134,12 @@ func (s *State) removeUnowned(pod string) (owned []*appsv1.ControllerRevision, c
 	return owned, changes
 }
 
-// partsToStore are the parts of the node's running pod, or of the pod that is being created. For a terminating pod, the
-// stored parts already say what comes after it. If a user requested a restart that has to wait, they may delete the pod
-// themselves, so the next parts are stored, too.
+// partsToStore returns the parts that must be stored for a node:
+//
+//   - The parts of its running pod, or of the pod that is being created. A terminating pod is skipped if the node has stored
+//     parts, because those already describe its replacement.
+//   - The parts that the node gets with its next restart, if a user has annotated the pod for a restart. The restart may have
+//     to wait, and the user may then delete the pod by hand.
 func (n *Node) partsToStore(s *State) []brokerpod.Parts {
 	pod := s.Pods[n.Pod]
 	if pod != nil && !s.owns(pod) {

@@ -37,7 +37,8 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 		all := p.bootstrapAddresses(s, l)
 		known := slices.DeleteFunc(slices.Clone(all), func(a apiv1.ListenerAddress) bool { return a.Host == "" || a.Port == 0 })
 		name := brokerpod.ExternalBootstrapName(p.kafka.Name, l)
-		// A node port gets its hosts from the brokers, and a broker's missing address is reported above.
+		// The bootstrap hosts of a node port listener are the brokers' hosts, and the loop above has already reported those
+		// that are missing. So its Service is reported only if it has no node port yet.
 		hasNodePort := l.Type == apiv1.ListenerNodePort && serviceAddress(s.Services[name], l).Port != 0
 		if len(known) == 0 && brokerpod.HasBootstrapService(l) && !hasNodePort {
 			p.awaitAddress("listener "+l.Name, "the address of Service "+name)
@@ -56,6 +57,7 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 	}
 }
 
+// awaitAddress records that a broker or listener waits for an address or certificate, unless missing is empty.
 func (p *Plan) awaitAddress(who, missing string) {
 	if missing != "" {
 		p.addressWaits = append(p.addressWaits, who+" waits for "+missing)
@@ -139,7 +141,8 @@ func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertif
 	return all
 }
 
-// awaitBootstrapCertificates keeps the cluster from being ready while clients would refuse a bootstrap address.
+// awaitBootstrapCertificates keeps the cluster from being ready while a broker's certificate does not cover the bootstrap
+// hosts, because clients would fail to verify the broker.
 func (p *Plan) awaitBootstrapCertificates() {
 	for _, m := range p.Nodes {
 		if covers, known := p.Certificates.CoversExternalHosts[m.ID]; known && !covers && !m.awaitsHeldService && len(p.addressWaits) == 0 {

@@ -48,8 +48,8 @@ func (p *Plan) metadataVolumes() map[string][]int64 {
 	return all
 }
 
-// keptMetadataLogs says which nodes have their metadata log on another volume than kraftMetadata names;
-// empty if there are none.
+// keptMetadataLogs returns a warning about the nodes whose metadata log is not on the volume that has kraftMetadata: shared.
+// Sluice never moves an existing metadata log. The result is empty if there are no such nodes.
 func (p *Plan) keptMetadataLogs() string {
 	var messages []string
 	for _, m := range p.Nodes {
@@ -64,8 +64,9 @@ func (p *Plan) keptMetadataLogs() string {
 	return strings.Join(messages, "; ")
 }
 
-// findEphemeralMetadata finds the controllers whose metadata log is lost with their pod, because the
-// other controllers are no majority that could restore it.
+// findEphemeralMetadata sets losesMetadata on the controllers whose restart would lose the cluster's metadata. That is the case
+// if a controller's metadata log is on an ephemeral volume and the cluster has fewer than three controllers, so that the
+// remaining controllers are not a majority from which the log could be restored.
 func (p *Plan) findEphemeralMetadata() {
 	var ephemeral []*Node
 	controllers := 0
@@ -121,7 +122,9 @@ func (p *Plan) runsControllers(s *State) bool {
 	return runs
 }
 
-// newPod is the pod to create for a node.
+// newPod returns the pod to create for a node. In a new cluster, a controller's pod is permitted to format its empty disk.
+// Otherwise a controller without a metadata log waits for that permission, so that lost disks do not result in an empty
+// cluster.
 func (n *Node) newPod(s *State) *corev1.Pod {
 	if !n.Controller || !s.isNew() {
 		return n.DesiredPod
@@ -152,7 +155,8 @@ func (p *Plan) ControllerPods(s *State) (waiting, done []*corev1.Pod) {
 	return waiting, done
 }
 
-// awaitsFiles reports whether somebody may be copying files to a node's disk, or from it.
+// awaitsFiles reports whether a pod waits before it starts Kafka, either for a metadata log or because a user has annotated it
+// with sluice.dev/start=false. The user may be copying files to or from its disk.
 func awaitsFiles(pod *corev1.Pod) bool {
 	return IsLive(pod) && (brokerpod.AwaitsMetadata(pod) || pod.Annotations[apiv1.AnnotationStart] == "false")
 }

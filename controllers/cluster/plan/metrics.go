@@ -11,11 +11,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/component"
 )
 
-// maxMetricsRules leaves room in the ConfigMap and the ControllerRevision of a node, which get a copy.
+// maxMetricsRules is the maximum size of the metrics exporter's rules, in bytes. The rules are copied into each node's
+// ConfigMap and ControllerRevision, which must stay within the size limit of Kubernetes objects.
 const maxMetricsRules = 256 << 10
 
-// metricsRules returns a function that gives the exporter's rules for a pod; empty rules mean no metrics. While the user's
-// rules are missing or invalid, nodes keep their current rules, so that no node is restarted.
+// metricsRules returns a function that gives the exporter's rules for a pod; an empty string means that the pod runs no
+// exporter. While the user's rules are missing or invalid, nodes keep their current rules, so that no node is restarted.
 func (p *Plan) metricsRules(s *State, image string) func(pod string) string {
 	none := func(string) string { return "" }
 	switch {
@@ -41,6 +42,7 @@ func (p *Plan) metricsRules(s *State, image string) func(pod string) string {
 	}
 }
 
+// declaredRules returns the validated rules from the user's ConfigMap that spec.kafka.metricsConfig names.
 func (s *State) declaredRules() (string, error) {
 	source := brokerpod.MetricsOf(s.Kafka).ValueFrom.Rules
 	if source.Name == "" || source.Key == "" {
@@ -57,7 +59,7 @@ func (s *State) declaredRules() (string, error) {
 		return "", fmt.Errorf("%s in the ConfigMap %s is invalid: %w", source.Key, source.Name, err)
 	}
 	if strings.TrimSpace(rules) == "" {
-		return "{}", nil // empty rules export all metrics
+		return "{}", nil // a file without rules exports all metrics, but "" would turn the exporter off
 	}
 	return rules, nil
 }

@@ -8,11 +8,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 )
 
-// WithSettling marks the nodes whose pods have had their address for less than settleTime.
+// WithSettling sets Settling on the nodes whose pods have had their IP address for less than settleTime. Clients may still have
+// the previous address of such a pod cached, so no other pod is stopped yet.
 func (s *State) WithSettling(nodes []rolling.Node, now time.Time, settleTime time.Duration) []rolling.Node {
 	for i, n := range nodes {
 		if pod := s.Pods[n.Pod]; pod != nil {
-			// Use the absolute value, so that a kubelet whose clock is far ahead does not block restarts until that time.
+			// Use the absolute value, so that a kubelet whose clock is far ahead does not block restarts until the operator's
+			// clock has caught up.
 			nodes[i].Settling = now.Sub(addressSince(pod)).Abs() < settleTime
 		}
 	}

@@ -16,6 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// A pool's nodes and roles are "committed" once they are written to the pool's status (nodeIds and roles). Pods are created and
+// deleted only after that, so that an operator that crashes in between continues with the same decision.
+
 // poolNodes are the desired nodes and roles of a pool.
 type poolNodes struct {
 	pool *apiv1.KafkaNodePool
@@ -32,7 +35,8 @@ type poolNodes struct {
 	refusal string
 }
 
-// layout is the desired assignment of nodes, before the checks of a scale-down.
+// layout is the assignment of node IDs to pools that the specs ask for. It does not yet consider that a scale-down may have to
+// wait for brokers to be emptied.
 type layout struct {
 	pools []poolNodes
 	// leaving are the nodes whose removal is committed (recorded in the pool's status) but not complete, by ID.
@@ -41,9 +45,10 @@ type layout struct {
 	waiting []string
 }
 
-// currentIDs are the node IDs of each pool, by the pool's name. A pod that is not being deleted counts even if no status
-// names it. PVCs count only in a restored pool, until its nodes and the cluster's ID are committed: later there may be PVCs
-// that outlived their nodes.
+// currentIDs returns the IDs of each pool's existing nodes, by pool name. These are the IDs in the pool's status and the IDs of
+// its pods that are not being deleted. If the status has neither node IDs nor a cluster ID, the pool may have been applied
+// again to reuse its old disks, so the IDs of its PVCs count too. At other times PVCs do not count, because they may have
+// outlived their nodes.
 //
 // Another pool may have been given the node ID of a retained PVC. That pool keeps the ID, because two nodes with the same ID
 // would fence each other.
@@ -145,9 +150,9 @@ func (s *State) takenIDs(known observed.Registration) []int32 {
 	return taken
 }
 
-// hasRegistration reports whether the cluster has brokers that can be asked which broker IDs are registered. A registered
-// broker may no longer exist in Kubernetes but still hold replicas, and a new broker with its ID would replace it with an
-// empty disk.
+// hasRegistration reports whether the cluster has brokers that can be asked which broker IDs are registered. If so, new nodes
+// wait for the answer. A registered broker may no longer exist in Kubernetes but still hold replicas, and a new broker with its
+// ID would replace it with an empty disk.
 func (s *State) hasRegistration(currentIDs map[string][]int32) bool {
 	return s.Kafka.Status.KafkaMetadataVersion != "" && slices.ContainsFunc(s.Pools, func(p *apiv1.KafkaNodePool) bool {
 		return s.wasBroker(p) && len(currentIDs[p.Name]) > 0
@@ -171,7 +176,7 @@ func (l layout) stayingBrokers() (staying, gained []int32) {
 	return staying, gained
 }
 
-// PoolsToKeep are the pools that need the finalizer.
+// PoolsToKeep returns the pools that still lack the finalizer that keeps a deleted pool until its brokers are empty.
 func (p *Plan) PoolsToKeep(s *State) []*apiv1.KafkaNodePool {
 	var pools []*apiv1.KafkaNodePool
 	for _, pool := range s.Pools {

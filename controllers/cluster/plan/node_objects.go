@@ -14,8 +14,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// A change reaches a node only when the node is restarted. Until then, the node keeps its ConfigMap and its pod spec, even
-// if the pod goes missing and is recreated. A change that keeps pods from starting therefore affects only one node.
+// A change reaches a node only when the node is restarted. Until then, the node keeps its ConfigMap and its pod spec, even if
+// the pod goes missing and is recreated. A change that keeps pods from starting therefore affects only one node.
+//
+// A node's "parts" are its ConfigMap, PVCs and pod. Its next parts are rendered from the current Kafka and pool. Its stored, or
+// accepted, parts are those that it last ran with, and are kept in a ControllerRevision.
 
 // composeNodes renders the configuration and the objects of each node.
 func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[string]string, opts Options) {
@@ -90,16 +93,21 @@ func (s *State) changeEndangersDisks(m *Node, observation observed.Cluster) bool
 	return len(s.terminatingClaims(s.Pods[m.Pod])) > 0 || len(s.volumesInUse(m, observation)) > 0 || len(m.returnedClaims) > 0
 }
 
-// usesNext reports whether a node gets its next parts now. That is the case for a node that already runs with them, for a
-// new node, and for a node that was stopped for a change, which has both its old and its new parts stored. If the user has
-// corrected the change since then, the node gets the corrected parts. A node that the operator never restarts gets its next
-// parts when a user deletes its pod.
+// usesNext reports whether a node gets its next parts now, rather than keeping its stored parts. That is the case for:
+//
+//   - A node whose pod already runs with the next parts.
+//   - A new node, which has no stored parts.
+//   - A node that the operator stopped for a change, which has both its old and its new parts stored. If the user has corrected
+//     the change since then, the node gets the corrected parts.
+//   - A controller that the operator never restarts because the cluster's metadata would be lost, once a user has deleted its
+//     pod.
 func (s *State) usesNext(m *Node) bool {
 	if pod := s.Pods[m.Pod]; IsLive(pod) {
 		return brokerpod.Revision(pod) == brokerpod.Revision(m.Next.Pod)
 	}
 	stored, next := s.revisionsOf(m.Pod), brokerpod.AcceptedName(m.Next.Pod)
-	// If an unreadable revision has the name of the next parts, a restart cannot store them and would be repeated forever.
+	// The last condition covers an unreadable ControllerRevision that has the name under which the next parts would be stored.
+	// A restart cannot store them then, so the node would come back with its old parts and be restarted forever.
 	return m.losesMetadata || len(stored) != 1 || stored[0].Name == next || s.isUnreadable(next)
 }
 
@@ -185,8 +193,9 @@ func (s *State) acceptedRack(m *Node) *string {
 	return nil
 }
 
-// acceptedClaims returns the PVCs that a node has or had. They are still resized, because a full disk has to grow even if
-// something else is refused. New PVCs are created only for the next pod.
+// acceptedClaims returns the PVCs that a node has or had. They get the size that the pool asks for even while the node keeps
+// its stored parts, because a full disk must be able to grow while another change is refused. PVCs of new volumes are included
+// only if the node's next pod could be rendered.
 func (n *Node) acceptedClaims(s *State) []*corev1.PersistentVolumeClaim {
 	all := map[string]*corev1.PersistentVolumeClaim{}
 	for _, c := range n.parts.Claims {

@@ -48,7 +48,8 @@ type Changes struct {
 	External []Change
 	// Certificates has the changes to issuers, certificates and trusted CAs.
 	Certificates []Change
-	// Kept has the changes that mark the PVCs that outlive their removed nodes or volumes.
+	// Kept has the patches for PVCs that outlive their removed nodes or volumes. They protect these PVCs from deletion, and
+	// record which volumes were removed.
 	Kept []Change
 	// Nodes has the changes to each node's objects, in the order in which they must be made. The key is the index in
 	// Plan.Nodes.
@@ -63,7 +64,7 @@ func (c Changes) Any() bool {
 // Changes compares the observed with the desired objects.
 func (p *Plan) Changes(s *State) (Changes, error) {
 	out := Changes{Nodes: map[int][]Change{}}
-	// While the resources are invalid, these objects stay as they are.
+	// While the Kafka or a pool is invalid, the Services, the NetworkPolicy and the PVCs of removed nodes stay as they are.
 	if len(p.Problems) == 0 {
 		if err := p.clusterChanges(s, &out); err != nil {
 			return out, err
@@ -129,7 +130,8 @@ func (p *Plan) policyChanges(s *State, changes *[]Change) error {
 	return appendApply(changes, policy, existing)
 }
 
-// live is an object by name, or a nil interface: a nil pointer in an interface is not nil.
+// live returns the object with the given name, or nil. Indexing the map directly would yield a nil pointer, which is not equal
+// to nil once it is converted to client.Object.
 func live[T client.Object](objects map[string]T, name string) client.Object {
 	if o, ok := objects[name]; ok {
 		return o
@@ -174,8 +176,8 @@ func (n *Node) claimChanges(s *State) []Change {
 	return changes
 }
 
-// unusedClaims are the changes that keep Argo CD from pruning the disks that have outlived their nodes or volumes. A PVC
-// that already has a change in earlier is handled in the next reconciliation.
+// unusedClaims are the changes that keep Argo CD from pruning the disks that have outlived their nodes or volumes. A PVC that
+// one of the changes in the argument earlier already patches is handled in the next reconciliation.
 func (p *Plan) unusedClaims(s *State, earlier []Change) []Change {
 	unused := maps.Clone(s.Claims)
 	for _, n := range p.Nodes {

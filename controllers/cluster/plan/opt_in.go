@@ -15,11 +15,13 @@ import (
 // optIn is a group of settings that Sluice 0.2.0 accepted and ignored. An upgrade must neither open a port nor restart a
 // broker, so a cluster that already ran with such settings gets them only when its Kafka has an annotation.
 type optIn struct {
+	// annotation is the annotation with which a user opts in.
 	annotation string
 	// settings lists the settings of this group that a Kafka uses, and remove deletes them from the Kafka.
 	settings func(*apiv1.Kafka) []string
 	remove   func(*apiv1.Kafka)
-	usedBy   func(*corev1.Pod) bool
+	// usedBy reports whether a pod already runs with settings of this group.
+	usedBy func(*corev1.Pod) bool
 }
 
 var optIns = []optIn{
@@ -59,8 +61,9 @@ var optIns = []optIn{
 	},
 }
 
-// decideOptIns sets the Kafka from which objects are rendered. The headless Service records what is enabled, so that
-// settings which are added later need no annotation.
+// decideOptIns sets p.kafka, from which all objects are rendered, to the Kafka without the settings that still need an opt-in.
+// It lists the other groups in p.optedIn, including groups that the Kafka does not use at all. That list is recorded on the
+// headless Service, so that a user who adds such settings later needs no annotation.
 func (p *Plan) decideOptIns(s *State) {
 	p.kafka = s.Kafka
 	for _, o := range optIns {

@@ -33,8 +33,9 @@ func (p *Plan) NeedsRestart(s *State) bool {
 	})
 }
 
-// revisionAfter returns the revision that a node's pod will have after its next restart. That is the current revision if no
-// other pod can be created, or if the cluster's metadata would be lost with the current pod.
+// revisionAfter returns the revision, which identifies a pod's configuration, that a node's pod will have after its next
+// restart. That is the current revision if no other pod can be created, or if the cluster's metadata would be lost with the
+// current pod.
 func (n Node) revisionAfter(pod *corev1.Pod) string {
 	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.losesMetadata || n.desired == brokerpod.Revision(pod)) {
 		return brokerpod.Revision(pod)
@@ -45,10 +46,10 @@ func (n Node) revisionAfter(pod *corev1.Pod) string {
 	return brokerpod.Revision(n.Next.Pod)
 }
 
-// isRestartRequested reports whether a node is restarted whatever its revision: because its address has changed, or
-// because a user annotated its pod, as with Strimzi. The next pod must not have that annotation, for example from a
-// template, or it would be restarted forever. A pod with a terminating PVC is not restarted, because the PVC would be
-// deleted with it.
+// isRestartRequested reports whether a node must be restarted even if its configuration is unchanged: because its address has
+// changed, or because a user annotated its pod with strimzi.io/manual-rolling-update. The annotation is ignored if the
+// replacement pod would have it too, for example from a template, because the node would be restarted forever. A pod with a
+// terminating PVC is not restarted, because the PVC would be deleted with it.
 func (s *State) isRestartRequested(m Node) bool {
 	pod := s.Pods[m.Pod]
 	if !IsLive(pod) || m.Next.Pod == nil || m.Incomplete || m.lacksCertificate || len(s.terminatingClaims(pod)) > 0 {
@@ -58,8 +59,8 @@ func (s *State) isRestartRequested(m Node) bool {
 		pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" && m.Next.Pod.Annotations[apiv1.AnnotationManualRollingUpdate] != "true"
 }
 
-// restartReason says why a node is restarted, in terms of the user's resources. The result is empty if the pod's parts are
-// unknown, because older versions of the operator did not store them.
+// restartReason says why a node is restarted, in terms of the user's resources. The result is empty if the configuration with
+// which the pod was created is unknown, because older versions of the operator did not store it.
 func (s *State) restartReason(m Node) string {
 	pod, was := s.Pods[m.Pod], s.lastParts(m.Pod)
 	switch {
@@ -86,8 +87,7 @@ func (s *State) awaitsCreation(m Node) bool {
 // deletionTimestamp.
 const cleanupTime = 30 * time.Second
 
-// NodesToRoll are the plan's nodes, with the pods of a state, as package rolling needs them to order the
-// restarts.
+// NodesToRoll combines the plan's nodes with the pods in s, in the form that package rolling needs to order the restarts.
 func (p *Plan) NodesToRoll(s *State, now time.Time) []rolling.Node {
 	nodes := make([]rolling.Node, 0, len(p.Nodes))
 	for _, m := range p.Nodes {

@@ -21,16 +21,17 @@ import (
 
 // Plan describes the desired state of a cluster and the next actions toward that state.
 type Plan struct {
-	// kafka is the resource without the settings that still need an opt-in. optedIn lists the annotations of the opt-ins
-	// that are in effect.
+	// kafka is the Kafka from which objects are rendered. It lacks the settings that an earlier release ignored, until the user
+	// opts in to them with an annotation. optedIn lists the opt-in annotations that are in effect.
 	kafka   *apiv1.Kafka
 	optedIn []string
 	// bootstrap has the addresses of each listener by name, and addressWaits names the brokers and listeners that lack an
-	// address.
+	// address. addressOverdue reports that this wait has lasted so long that it counts as a fault.
 	bootstrap      map[string][]apiv1.ListenerAddress
 	addressWaits   []string
 	addressOverdue bool
-	// services says which external Services are held back, and whose annotations they get.
+	// services says which external Services are not created because they might be public by mistake, and whether the listener's
+	// or the template's annotations take precedence on the others.
 	services externalServices
 	// ignored are warnings about settings that are not in effect.
 	ignored    []Warning
@@ -39,18 +40,20 @@ type Plan struct {
 	encryption encryption
 	// Certificates says which certificates the nodes need, and which CAs they trust.
 	Certificates clustercerts.Decision
-	// ScaleDown says which brokers are cordoned, held and drained.
+	// ScaleDown says which of the brokers that are to be removed are cordoned, which are drained, and which are "held": kept
+	// because they are not known to be empty yet.
 	ScaleDown scaledown.Decision
 	// HeldMessage is why brokers are not removed yet; empty if none is held.
 	HeldMessage string
 	// Departure says what happens next to the brokers whose removal is recorded in their pool's status.
 	Departure scaledown.Removal
-	// Restored maps the IDs of leaving brokers that have to be restored to their pools.
+	// Restored has the brokers whose removal is undone because they got replicas in the meantime. It maps their IDs to their
+	// pools.
 	Restored map[int32]string
 	// Rebalance says how replicas are moved after the nodes changed.
 	Rebalance autorebalance.Decision
-	// Problems are why the resources are invalid, or cannot be applied. Meanwhile nodes keep the last
-	// accepted configuration, and only the steps that are evenIfInvalid run.
+	// Problems says why the Kafka or its pools are invalid, or cannot be applied. While there are problems, nodes keep the
+	// configuration that they last ran with, and the reconciliation runs only the steps that are safe for an invalid cluster.
 	Problems []string
 	// NotStarted says why a cluster without an ID must not start; nil if it may start.
 	NotStarted error
@@ -67,7 +70,7 @@ type Plan struct {
 	// AwaitDemotion are brokers whose cordon has been put off since demotingSince.
 	AwaitDemotion []int32
 	demotingSince time.Time
-	// commitments are the statuses that commit the nodes and their roles, by the pool's name.
+	// commitments has the node IDs and roles to record in each pool's status, by pool name.
 	commitments map[string]commitment
 	// operatorNamespace is the namespace whose operator pods may connect to all nodes.
 	operatorNamespace string
@@ -86,16 +89,19 @@ type Node struct {
 	// must not change, or if no pod can be rendered, in which case Err says why.
 	Next brokerpod.Parts
 	Err  error
-	// desired is the revision of the pod that the resources describe, even if the node has to wait for it.
+	// desired is the revision (the identifier of a pod's configuration) that the Kafka and the pool ask for, even if the node
+	// cannot be restarted with it yet.
 	desired string
 	// parts are the parts that the node uses until its next restart. configMap, claims and DesiredPod are derived from them.
 	parts      brokerpod.Parts
 	configMap  *corev1.ConfigMap
 	claims     []*corev1.PersistentVolumeClaim
 	DesiredPod *corev1.Pod
-	// returnedClaims are the PVCs of removed volumes that the next pod would mount again.
+	// returnedClaims are the old PVCs that the next pod would mount again, because their volumes were removed and then added
+	// back.
 	returnedClaims []string
-	// Incomplete reports that an object that the next pod needs could not be written.
+	// Incomplete reports that the next pod cannot be created yet, because it waits for an address or a certificate, or because
+	// an object that it needs could not be written.
 	Incomplete bool
 	// lacksCertificate reports that the next pod has no certificate yet, or one that clients would refuse.
 	lacksCertificate bool
@@ -107,11 +113,12 @@ type Node struct {
 	awaitsAddress string
 	// awaitsHeldService reports that the node is a new broker, which does not start because its load balancer is held back.
 	awaitsHeldService bool
-	// addressChange says how the addresses of the running broker differ from advertised. addressTypes is the value of
-	// apiv1.AnnotationAddressTypes.
+	// addressChange says how the addresses of the running broker differ from advertised. addressTypes lists the types of the
+	// addresses that the broker advertises, such as ExternalIP/IPv4, for an annotation of its ConfigMap.
 	addressChange addressChange
 	addressTypes  string
-	// mayAwaitCertificate reports that its pod was scheduled less than certificateTime ago.
+	// mayAwaitCertificate reports that the pod may still wait for a certificate with the address of its Kubernetes node,
+	// because it was scheduled less than certificateTime ago.
 	mayAwaitCertificate bool
 	// losesMetadata reports that the cluster's metadata is lost with the node's pod.
 	losesMetadata bool
@@ -138,14 +145,14 @@ type Options struct {
 	ExporterImage string
 }
 
-// Evidence is what earlier plans of a cluster have found out. It is kept only in memory, and is gathered again if it is
-// lost.
+// Evidence is what each plan of a cluster passes on to the next plan, such as since when something has been observed. It is
+// kept only in memory, and is gathered again if it is lost.
 type Evidence struct {
-	// guard has the evidence on brokers that leave.
+	// guard remembers since when the brokers that are being removed have been observed empty.
 	guard scaledown.Evidence
 	// rebalance remembers the automatic rebalances that have failed.
 	rebalance autorebalance.Attempts
-	// demotingSince bounds how long cordons wait for a demotion.
+	// demotingSince is when cordons began to wait for their brokers to be demoted from preferred leaders. That wait is limited.
 	demotingSince time.Time
 	// addressChanges records since when each broker has had a new address, by pod name.
 	addressChanges map[string]addressChange
@@ -154,7 +161,7 @@ type Evidence struct {
 	RefusedOptions map[string]string
 }
 
-// UpdateEvidence stores what the plan has found out.
+// UpdateEvidence stores in e what the next plan needs to know from this plan.
 func (p *Plan) UpdateEvidence(e *Evidence) {
 	e.guard, e.rebalance, e.demotingSince = p.ScaleDown.Memory, p.Rebalance.Memory, p.demotingSince
 	e.addressChanges = p.addressChanges()
@@ -214,7 +221,7 @@ type Outcome struct {
 	NotStarted error
 	// Incomplete are the IDs of the nodes whose next pods, or objects that these need, could not be written.
 	Incomplete []int32
-	// RebalanceUnchanged reports that the action on the KafkaRebalance was not done.
+	// RebalanceUnchanged reports that the automatic KafkaRebalance was not created, changed or deleted as planned.
 	RebalanceUnchanged bool
 }
 
@@ -268,13 +275,14 @@ func (p *Plan) decideNodes(s *State) {
 	p.Cordoned = p.desiredCordon(s.Kafka)
 }
 
-// desiredCordon is the union of the brokers that are being drained and those that the annotation names.
+// desiredCordon is the union of the brokers that are being drained and those that the Kafka's annotation sluice.dev/cordon
+// lists.
 func (p *Plan) desiredCordon(kafka *apiv1.Kafka) map[int32]bool {
 	cordoned := map[int32]bool{}
 	for _, id := range p.ScaleDown.Cordon {
 		cordoned[id] = true
 	}
-	// validate reports an invalid list.
+	// The error is ignored here, because the function validate reports an invalid annotation.
 	byHand, _ := nodepool.ParseCordon(kafka.Annotations[apiv1.AnnotationCordon])
 	for _, m := range p.Nodes {
 		if m.Broker && byHand.Contains(m.ID) {
@@ -284,7 +292,8 @@ func (p *Plan) desiredCordon(kafka *apiv1.Kafka) map[int32]bool {
 	return cordoned
 }
 
-// NeedsWrites reports whether the plan changes more than informational parts of statuses.
+// NeedsWrites reports whether carrying out the plan writes anything to Kubernetes, other than the parts of statuses that only
+// inform the user. If so, the caller plans again from uncached reads.
 func (p *Plan) NeedsWrites(s *State) bool {
 	waiting, done := p.ControllerPods(s)
 	changes, err := p.Changes(s)

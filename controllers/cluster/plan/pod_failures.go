@@ -85,7 +85,9 @@ func unschedulableReason(m Node, pod *corev1.Pod) string {
 	return ""
 }
 
-// sandboxWait names what a pod needs before its containers can be created. Only its Events say what is missing.
+// sandboxWait returns the reason for a pod that is stuck before its containers are created, or "" for any other pod. The pod's
+// status does not say what is missing, so the reason lists the user's Secrets and ConfigMaps that the pod needs, and refers to
+// its Events.
 func sandboxWait(pod *corev1.Pod) string {
 	if !slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodReadyToStartContainers && c.Status == corev1.ConditionFalse
@@ -109,7 +111,8 @@ func sandboxWait(pod *corev1.Pod) string {
 	return reason + ": if it stays so, see its Events"
 }
 
-// containersFailure says why the first container of a pod that has failed does not run.
+// containersFailure returns the failure of the first container that is not ready and has a known failure; empty if there is
+// none.
 func containersFailure(m Node, pod *corev1.Pod) string {
 	for _, c := range containersOf(pod) {
 		if reason := containerFailure(m, pod, c); !c.Ready && reason != "" {
@@ -144,8 +147,8 @@ func awaitsKey(c corev1.ContainerStatus, key string) bool {
 	return c.State.Waiting != nil && strings.HasPrefix(c.State.Waiting.Message, "couldn't find key "+key+" in ConfigMap")
 }
 
-// terminationReason says why a container ended. Its message is the end of its log, in which the message of
-// ENOSPC is the only sign of a full disk.
+// terminationReason says why a container ended. ended.Message holds the end of the container's log. A full disk can be
+// recognized only by the text of ENOSPC in that log.
 func terminationReason(m Node, pod *corev1.Pod, ended *corev1.ContainerStateTerminated) string {
 	if strings.Contains(ended.Message, "No space left on device") {
 		return "no space left on " + fullDisk(m, ended.Message) + ": raise its size in spec.storage of KafkaNodePool " + m.Pool

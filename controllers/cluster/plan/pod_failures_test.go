@@ -65,7 +65,7 @@ func TestNotReadyReasonNamesOnlyWhatKeepsThePodFromRunning(t *testing.T) {
 	}
 }
 
-func TestReadyNamesTheNodeOfAPodThatOutlivesItsGracePeriod(t *testing.T) {
+func TestReadyConditionNamesTheKubernetesNodeOfAPodThatIsStuckTerminating(t *testing.T) {
 	deadline := metav1.Now()
 	p := &Plan{Nodes: make([]Node, 1)}
 	p.Nodes[0].Pod = "c-brokers-0"

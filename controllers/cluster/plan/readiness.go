@@ -77,7 +77,7 @@ func (p *Plan) hasStuckNode(s *State, now time.Time) bool {
 	})
 }
 
-// awaitsUser reports whether a warning holds a node back until a user acts.
+// awaitsUser reports whether a warning describes a problem that blocks a node until a user acts.
 func awaitsUser(w Warning) bool {
 	return slices.Contains([]string{ReasonPodInvalid, ReasonDiskReturned, ReasonDiskTerminating, ReasonVolumesHoldReplicas, ReasonMetadataMissing}, w.Reason)
 }
@@ -118,8 +118,8 @@ func (p *Plan) outstanding(s *State, observation observed.Cluster) []string {
 	return all
 }
 
-// startTime is how long it may take to create the containers of a pod. If Kafka cannot run with its
-// configuration, it ends within the same time.
+// startTime is how long it may take to create the containers of a pod. It is also the time within which Kafka exits if it
+// cannot run with its configuration.
 const startTime = 5 * time.Minute
 
 // isStarting reports whether a pod that is not ready may become ready without a change.
@@ -141,8 +141,8 @@ func isStarting(pod *corev1.Pod, now time.Time) bool {
 	return running || now.Sub(pod.CreationTimestamp.Time) < startTime
 }
 
-// hasFailed reports whether a container of a pod repeatedly ended soon after its start. A single time is no
-// sign of a fault: without a quorum Kafka ends after a minute.
+// hasFailed reports whether a container of a pod has repeatedly exited soon after its start. A single exit is no sign of a
+// fault, because Kafka also exits after a minute if it finds no controller quorum.
 func hasFailed(pod *corev1.Pod) bool {
 	return podState(pod) == rolling.Unready && slices.ContainsFunc(containersOf(pod), func(c corev1.ContainerStatus) bool {
 		ended := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)

@@ -93,7 +93,8 @@ func (l layout) leavingBrokers() []int32 {
 	return slices.Sorted(slices.Values(ids))
 }
 
-// poolsToRestore maps the IDs of the nodes to restore to their pools. A node whose pool is not known is left out.
+// poolsToRestore returns the leaving brokers whose removal must be undone because they have replicas, as a map from ID to pool
+// name. A node whose pool is not known is left out.
 func (l layout) poolsToRestore(d scaledown.Removal) map[int32]string {
 	back := map[int32]string{}
 	for _, v := range d.Restore {
@@ -105,7 +106,7 @@ func (l layout) poolsToRestore(d scaledown.Removal) map[int32]string {
 }
 
 // brokersToRemove returns the brokers that are to be removed, and the brokers that are to lose the broker role. Neither change
-// is committed yet.
+// is recorded in the pools' statuses yet.
 func (l layout) brokersToRemove(s *State) (removing, losing []int32) {
 	for _, n := range l.pools {
 		for _, id := range n.Removed {
@@ -207,7 +208,8 @@ func (s *State) isDeletedWithNode(claim *corev1.PersistentVolumeClaim) bool {
 	return false
 }
 
-// outlivesNode reports whether a PVC's pool has deleteClaim: false. The PVC itself may not be updated yet.
+// outlivesNode reports whether a PVC's pool has deleteClaim: false. It reads the pool, because the PVC's owner reference may
+// not reflect that setting yet.
 func (s *State) outlivesNode(claim *corev1.PersistentVolumeClaim) bool {
 	pool := s.Pool(claim.Labels[apiv1.LabelPoolName])
 	if pool == nil {
@@ -249,7 +251,7 @@ func (p *Plan) removesNodes() bool {
 	return false
 }
 
-// heldMessageFor says why brokers are not removed yet; empty if none is held.
+// heldMessageFor says why brokers are not removed yet, and who has to move their replicas. It is empty if no removal waits.
 func heldMessageFor(kafka *apiv1.Kafka, guard scaledown.Decision, nobodyMoves bool) string {
 	switch {
 	case !autorebalance.Enabled(kafka, apiv1.ModeRemoveBrokers):
@@ -260,8 +262,9 @@ func heldMessageFor(kafka *apiv1.Kafka, guard scaledown.Decision, nobodyMoves bo
 	return guard.Message(scaledown.MovesSluice)
 }
 
-// chosenForRemoval names the nodes that the next scale-down removes first. The annotation that lists
-// them stays after its use, and applies again to a later node with the same ID.
+// chosenForRemoval returns a warning if the pool's annotation strimzi.io/remove-node-ids lists existing nodes although no
+// scale-down is in progress. The annotation may be left over from an earlier scale-down, and would then apply to newer nodes
+// with the same IDs.
 func (n poolNodes) chosenForRemoval() string {
 	listed, err := nodepool.ParseIDs(n.pool.Annotations[apiv1.AnnotationRemoveNodeIDs])
 	if err != nil || len(n.Removed) > 0 {

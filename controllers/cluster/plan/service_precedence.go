@@ -22,8 +22,9 @@ const (
 	ofListener = "listener"
 )
 
-// decidePrecedence decides whose values a listener's Services get, and reports the conflicts. While there is a conflict,
-// the headless Service records the decision, so that it outlasts a deletion of all these Services.
+// decidePrecedence decides whose values a listener's Services get, and reports the conflicts. While there is a conflict, the
+// decision is also recorded on the cluster's headless Service, so that it is still known if all Services of the listener are
+// deleted.
 func (p *Plan) decidePrecedence(s *State, l apiv1.KafkaListener, services, conflicts []string) {
 	precedence, known := s.precedenceOf(l, services)
 	if precedence == ofListener {
@@ -47,8 +48,8 @@ func (p *Plan) decidePrecedence(s *State, l apiv1.KafkaListener, services, confl
 	p.warn(reasonServiceTemplateConflict, "%s. The Services get the value of the %s. Remove the other value", conflict, precedence)
 }
 
-// precedenceOf returns whether the listener or the template takes precedence. known is false if brokers have opened the
-// listener, but neither its Services nor the annotation on the headless Service are left.
+// precedenceOf returns whether the listener or the template takes precedence. known is false if that can no longer be
+// determined: brokers have opened the listener, but its Services are gone, and the headless Service has no record for it.
 func (s *State) precedenceOf(l apiv1.KafkaListener, services []string) (_ string, known bool) {
 	var recorded []string
 	if headless := s.Services[brokerconfig.HeadlessService(s.Kafka.Name)]; headless != nil {

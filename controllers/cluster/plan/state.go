@@ -25,7 +25,7 @@ type State struct {
 	Kafka *apiv1.Kafka
 	// Pools with the cluster's label, sorted by name.
 	Pools []*apiv1.KafkaNodePool
-	// OtherPools also have the cluster's label, but their nodes belong to another Kafka cluster.
+	// OtherPools are the names of pools that also have the cluster's label, but their nodes belong to another Kafka cluster.
 	OtherPools []string
 	// Pods, ConfigMaps and Claims (PVCs) of the Kafka nodes, by name.
 	Pods       map[string]*corev1.Pod
@@ -38,7 +38,8 @@ type State struct {
 	Certificates map[string]*certmanagerv1.Certificate
 	Issuers      map[string]*certmanagerv1.Issuer
 	Secrets      map[string]*corev1.Secret
-	// UnreadSecrets have the name of one of the cluster's CAs, but lack its labels or belong to something else.
+	// UnreadSecrets names the Secrets that are left out of Secrets although they are named like one of the cluster's CAs,
+	// because they lack the cluster's labels or have another owner.
 	UnreadSecrets []string
 	// IssuerCA is the user's Secret with the CA of the user's own issuer; nil if there is none. It is only read.
 	IssuerCA *corev1.Secret
@@ -50,16 +51,19 @@ type State struct {
 	Revisions map[string][]*appsv1.ControllerRevision
 	// unreadable are the ControllerRevisions that cannot be decoded, by revision name.
 	unreadable map[string]unreadableRevision
-	// Unannotated are the names of the pods whose revision annotation was removed, sorted.
+	// Unannotated are the names of the pods that lack the revision annotation, which identifies a pod's configuration, sorted.
+	// A mutating webhook may have removed it.
 	Unannotated []string
-	// Facts is the ConfigMap of package facts; nil if there is none.
+	// Facts is the ConfigMap in which the operator publishes Kafka's observed state for the webhooks and the other controllers;
+	// nil if there is none.
 	Facts *corev1.ConfigMap
-	// Rebalances are all KafkaRebalances in the namespace, sorted by name, because templates need not have the cluster's
-	// label.
+	// Rebalances are all KafkaRebalances in the namespace, sorted by name. They are not filtered by cluster, because a
+	// KafkaRebalance that serves as a template for automatic rebalances need not have the cluster's label.
 	Rebalances []*apiv1.KafkaRebalance
 	// PodSets are the names of the StrimziPodSets that Strimzi has created for this cluster.
 	PodSets []string
-	// PodSetsHadPods reports that the status of a StrimziPodSet counts pods of Strimzi. It is read only if no pod exists.
+	// PodSetsHadPods reports that the status of a StrimziPodSet counts pods, which shows that Strimzi ran the cluster. It is
+	// read only if no pod exists.
 	PodSetsHadPods bool
 	// StrimziPods are the names of the nodes' pods that Strimzi created, sorted.
 	StrimziPods []string
@@ -69,7 +73,8 @@ type State struct {
 	Racks map[string]string
 	// NodeAddresses has the addresses of the Kubernetes nodes that brokers advertise, by node name.
 	NodeAddresses map[string][]corev1.NodeAddress
-	// CordonedMachines tells which Kubernetes nodes are cordoned. It is read only while a cordon keeps a pod from starting.
+	// CordonedMachines tells which Kubernetes nodes are cordoned. It is filled in only while a cordoned Kubernetes node keeps a
+	// pod from being scheduled.
 	CordonedMachines map[string]bool
 	// MetricsRules is the user's ConfigMap that metricsConfig names; nil if there is none.
 	MetricsRules *corev1.ConfigMap
@@ -135,8 +140,8 @@ func (s *State) runsAsBroker(pod string) (broker, running bool) {
 	return p.Labels[apiv1.LabelBrokerRole] == "true", true
 }
 
-// wasBroker reports whether a pool's nodes have been brokers until now: by its status, which commits a change
-// of roles, or by its pods if the status was lost.
+// wasBroker reports whether a pool's nodes have been brokers until now: according to the roles in the pool's status, which
+// change only when a change of roles is carried out, or according to its pods if the status was lost.
 func (s *State) wasBroker(pool *apiv1.KafkaNodePool) bool {
 	if len(pool.Status.Roles) > 0 {
 		return slices.Contains(pool.Status.Roles, apiv1.RoleBroker)
@@ -172,8 +177,8 @@ func hasController[T client.Object](objects map[string]T, pool string) bool {
 	return false
 }
 
-// idsInUse are the IDs of nodes that still have objects which are deleted with them. Until then the IDs are
-// not free.
+// idsInUse returns the IDs of a pool's nodes that still have a pod, a ConfigMap, or a PVC that is deleted with its node. A new
+// node cannot get such an ID until these objects are gone.
 func (s *State) idsInUse(pool *apiv1.KafkaNodePool) []int32 {
 	ids := idsOf(s.Pods, s.Kafka.Name, pool.Name, anyObject[*corev1.Pod])
 	ids = append(ids, idsOf(s.ConfigMaps, s.Kafka.Name, pool.Name, anyObject[*corev1.ConfigMap])...)

@@ -26,7 +26,8 @@ func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *apiv1.
 	}
 	status.KafkaNodePools = nil
 	for _, n := range p.layout.pools {
-		// Admission lets a listed pool be applied again, so a refused pool without nodes must not be listed.
+		// Leave out a pool without nodes that was refused because it would add controllers. The admission webhook treats a pool
+		// in this list as part of the cluster, and would accept it when it is applied again.
 		if n.refusal == "" || len(n.Current) > 0 {
 			status.KafkaNodePools = append(status.KafkaNodePools, apiv1.UsedNodePool{Name: n.pool.Name})
 		}
@@ -93,8 +94,9 @@ const (
 	ReasonMetricsConfigIgnored        = "MetricsConfigIgnored"
 )
 
-// Conditions returns the Kafka's conditions: Ready, one warning for each reason, and the conditions that mark a fault. found
-// has the warnings from the steps, which are added to the plan's own warnings.
+// Conditions returns the Kafka's conditions: Ready, one warning for each reason, and, if the cluster will not become ready by
+// itself, the conditions that mark a fault. failed is the error of the reconciliation. found has the warnings that arose while
+// the plan was carried out, which are added to the plan's own warnings.
 func (p *Plan) Conditions(s *State, observation observed.Cluster, failed error, found []Warning) []apiv1.Condition {
 	main, fault := p.mainCondition(s, observation, failed)
 	list := []apiv1.Condition{main}

@@ -10,12 +10,13 @@ import (
 )
 
 // Strimzi ignores the annotation that tells Sluice to run a Kafka, so both operators may try to run the same cluster. The
-// cluster belongs to the operator that created its pods. Strimzi cannot adopt a pod of Sluice, which has a controlling
-// owner. It stops at the first such pod in each pod set, and creates none of the missing pods after that pod (its
-// StrimziPodSetController). The two operators' nodes do not accept each other's certificates, so a cluster cannot run with a
-// mix of both.
+// cluster belongs to the operator that created its pods. Strimzi cannot adopt a pod of Sluice, which has a controlling owner.
+// Strimzi stops processing a StrimziPodSet at the first such pod, and creates none of the missing pods that are listed after it
+// (see its StrimziPodSetController). The two operators' nodes do not accept each other's certificates, so a cluster cannot run
+// with a mix of both.
 
-// IsStrimzis reports whether Strimzi runs the cluster, or its pods still do.
+// IsStrimzis reports whether the cluster belongs to Strimzi: it has no pod of Sluice, and Strimzi has created or is about to
+// create its pods.
 func (s *State) IsStrimzis() bool {
 	switch {
 	case len(s.Pods) > 0:
@@ -23,7 +24,8 @@ func (s *State) IsStrimzis() bool {
 	case len(s.StrimziPods) > 0 || s.PodSetsHadPods:
 		return true
 	}
-	// No pod exists. If Sluice has stored revisions, the missing pods were Sluice's.
+	// No pod exists. Sluice stores a ControllerRevision for each pod that it creates, so if there are any, the missing pods
+	// were Sluice's.
 	return len(s.PodSets) > 0 && len(s.Revisions) == 0
 }
 
@@ -34,8 +36,9 @@ func (s *State) IsContested() bool { return len(s.PodSets) > 0 && !s.IsStrimzis(
 // hasStrimzisPod reports whether Strimzi created the pod that a node has.
 func (s *State) hasStrimzisPod(pod string) bool { return slices.Contains(s.StrimziPods, pod) }
 
-// ObsoleteParts returns the changes that delete the stored parts of nodes that Strimzi now runs. Strimzi may change the
-// nodes' versions and disks, so after a takeover, a pod created from the old parts could harm them.
+// ObsoleteParts returns the changes that delete the ControllerRevisions of nodes that Strimzi now runs. Sluice recreates
+// missing pods from these revisions. Strimzi may change a node's Kafka version and disks, so if Sluice took the cluster over
+// again, a pod from an old revision could harm the node's data.
 func (s *State) ObsoleteParts() []Change {
 	var changes []Change
 	for _, pod := range s.StrimziPods {

@@ -11,8 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// unreadableRevision is a ControllerRevision whose parts cannot be read. A newer version of Sluice may have written it and
-// may need it again, so it is kept apart from the revisions that plans replace and delete.
+// unreadableRevision is a ControllerRevision that cannot be decoded. Each revision stores the ConfigMap, PVCs and pod of a
+// node, so that a missing pod can be recreated as it was. A newer version of Sluice may have written this one and may need it
+// again, so it is kept out of State.Revisions, whose entries get replaced and deleted.
 type unreadableRevision struct {
 	pod string
 	err error
@@ -38,7 +39,7 @@ func (s *State) isUnreadable(revision string) bool {
 	return found
 }
 
-// hadPod reports whether any parts of a node are stored, readable or not.
+// hadPod reports whether a node has had a pod before, which is the case if it has any ControllerRevision, readable or not.
 func (s *State) hadPod(pod string) bool {
 	return len(s.revisionsOf(pod)) > 0 ||
 		slices.ContainsFunc(slices.Collect(maps.Values(s.unreadable)), func(r unreadableRevision) bool { return r.pod == pod })

@@ -22,12 +22,13 @@ type versions struct {
 	metadata string
 	// refusal says why spec.kafka.version is not used; empty if it is used.
 	refusal string
-	// notLowered is why the metadata version stays above spec.kafka.metadataVersion.
+	// notLowered is the warning for a spec.kafka.metadataVersion that is below the finalized version; otherwise it is empty.
 	notLowered string
 }
 
-// decideVersions uses the versions in the spec if that is safe: a version of Kafka that does not know the
-// finalized metadata version would not start, because its controllers cannot read the log.
+// decideVersions returns the versions in the spec, unless spec.kafka.version is unsupported or too old for the finalized
+// metadata version, in which case its controllers could not read the metadata log. The cluster then keeps its current Kafka
+// version.
 func decideVersions(kafka *apiv1.Kafka, features observed.Value[observed.Features]) versions {
 	spec, status := kafka.Spec.Kafka, kafka.Status
 	v := versions{desired: cmp.Or(spec.Version, configdef.Latest())}
@@ -86,8 +87,8 @@ func (v *versions) decideMetadata(release configdef.Release, desired, finalized 
 	}
 }
 
-// fullMetadataVersion expands a metadata version: "4.3" stands for the newest metadata version of 4.3, and "" for the newest
-// of the release. validate reports a metadata version that the release does not know.
+// fullMetadataVersion expands a metadata version: "4.3" stands for the newest metadata version of 4.3, and "" for the newest of
+// the release. An unknown metadata version also yields the newest one. The validation of the Kafka reports it as a fault.
 func fullMetadataVersion(release configdef.Release, desired string) string {
 	full := release.LatestMetadataVersion()
 	if desired == "" {
@@ -150,7 +151,7 @@ func (p *Plan) NextMetadataVersion(s *State, observation observed.Cluster) (vers
 func (p *Plan) fillMetadataVersion(s *State, observation observed.Cluster, status *apiv1.KafkaStatus) {
 	f, answered := observation.Features.Get()
 	switch {
-	case status.ClusterID == "": // another cluster may have answered
+	case status.ClusterID == "": // without a cluster ID to compare, the answer may come from another cluster
 	case answered:
 		status.KafkaMetadataVersion = f.MetadataVersion
 	case status.KafkaMetadataVersion == "" && len(p.Problems) == 0 && p.runsControllers(s):

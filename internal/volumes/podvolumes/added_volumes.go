@@ -13,10 +13,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Decide plans which templated volumes to add to a pod. A pod gets volumes only if it has a dangling mount, which is a mount
-// whose volume does not exist. It then gets every volume in its owner's list that it does not have yet. Entries that would
-// make the pod invalid are skipped, and so are duplicate names. If a mount would still be dangling and is not an
-// OutdatedMount, the pod is not changed, and the API server refuses it.
+// Decide plans which templated volumes to add to a pod. The volumes are listed in the pod's owner, such as its Kafka or
+// KafkaNodePool. A pod gets volumes only if it has a dangling mount, which is a mount whose volume does not exist. It then gets
+// every volume in the owner's list that it does not have yet. Entries that would make the pod invalid are skipped, and so are
+// duplicate names.
+//
+// A mount may still be dangling after that. If the owner no longer has that mount either, the mount is outdated, and is removed
+// or replaced. Otherwise the pod is not changed at all, and the API server refuses it.
 func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 	if len(Dangling(pod)) == 0 {
 		return Plan{Reason: "every mount names a volume"}, nil
@@ -67,7 +70,8 @@ type Plan struct {
 	// Dangling are the mounts whose volume would still not exist; if there are any, nothing is
 	// added.
 	Dangling []Mount
-	// Warnings say what was skipped and why. Each path refers to the pod or, if the message names an owner, to that owner.
+	// Warnings say what was skipped and why. A warning's Path is a field of the pod, or the field of the owner that lists the
+	// volumes.
 	Warnings []Warning
 	// Reason explains the plan in a few words.
 	Reason string

@@ -12,7 +12,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestDecide(t *testing.T) {
+func TestPodGetsOnlyTheValidTemplatedVolumesThatItLacks(t *testing.T) {
 	creds := templatedSecret("creds", "creds-{nodeId}")
 	extra := templatedSecret("extra", "{nodePodName}")
 	claim := apiv1.TemplatedVolume{Name: "audit", PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "audit-{nodeId}"}}

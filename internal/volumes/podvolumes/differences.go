@@ -35,8 +35,9 @@ func Differences(pod *corev1.Pod, desired []corev1.Volume) []Difference {
 	return out
 }
 
-// Overridden lists the volumes of a pod that are used instead of a templated volume of the same name. Decide does not change
-// such volumes. Overridden returns the same errors as Owners.Applied.
+// Overridden lists the volumes of a pod that are used instead of a templated volume of the same name. A pod's own volume always
+// takes precedence. Overridden fails if a resource that may list the pod's templated volumes is missing, or if the list cannot
+// be parsed.
 func Overridden(pod *corev1.Pod, id Identity, owners Owners) ([]Difference, error) {
 	applied, err := owners.Applied(id)
 	if err != nil {

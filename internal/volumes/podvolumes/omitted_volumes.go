@@ -40,6 +40,7 @@ func fault(entry apiv1.TemplatedVolume, expanded corev1.Volume, ownClaims sets.S
 	}
 }
 
+// sourceFault says why a templated volume does not have exactly one source that can be templated, or returns "".
 func sourceFault(entry apiv1.TemplatedVolume) string {
 	var templated, others []string
 	for _, s := range []struct {

@@ -11,10 +11,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// Strimzi creates pods from a StrimziPodSet, which can be older than the owners. It restarts marked pods, and finishes a
-// rolling restart, before it updates the pod set (reconcile in its KafkaReconciler). If a volume and its mount were removed or
-// renamed meanwhile, the API server would refuse the new pod, and the node would stay down until Strimzi gives up waiting
-// for it. Such a pod gets the owners' current mount instead. Strimzi restarts the pod again when it has updated the pod set.
+// Strimzi creates pods from a StrimziPodSet, which can lag behind the pod's owners (the Kafka, KafkaNodePool, KafkaConnect or
+// KafkaMirrorMaker2). Strimzi restarts pods that are annotated for a manual restart, and finishes a rolling restart, before it
+// updates the pod set (reconcile in its KafkaReconciler). If a templated volume and its mount were removed or renamed
+// meanwhile, the new pod still has the old mount, but would get no volume for it. The API server would refuse that pod, and the
+// node would stay down until Strimzi gives up waiting for it. Such a pod gets the owners' current mount instead. Strimzi
+// restarts the pod again when it has updated the pod set.
 
 // OutdatedMount is a mount that was removed from the owners' templates together with its volume.
 type OutdatedMount struct {
@@ -26,8 +28,8 @@ type OutdatedMount struct {
 	Replacement *corev1.VolumeMount
 }
 
-// outdatedMounts returns the dangling mounts of a pod if all of them are outdated, and otherwise nil. volumes has the names
-// of the pod's volumes.
+// outdatedMounts returns the mounts of a pod that have no volume, provided that every one of them is explained by a change of
+// the owners that Strimzi has not reconciled yet. Otherwise it returns nil. volumes has the names of the pod's volumes.
 func outdatedMounts(pod *corev1.Pod, volumes sets.Set[string], id Identity, owners Owners) []OutdatedMount {
 	main, init, changed := owners.containers(id)
 	if !changed {
@@ -44,7 +46,8 @@ func outdatedMounts(pod *corev1.Pod, volumes sets.Set[string], id Identity, owne
 				if volumes.Has(m.Name) {
 					continue
 				}
-				// Strimzi takes only mounts below /mnt from a template.
+				// A mount that the owners still have is not outdated. Neither is a mount outside /mnt, which cannot come from a
+				// template, because Strimzi accepts only paths below /mnt there.
 				if !strings.HasPrefix(m.MountPath, "/mnt") || slices.ContainsFunc(group.current, func(c corev1.VolumeMount) bool { return c.Name == m.Name }) {
 					return nil
 				}

@@ -13,11 +13,12 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// ErrAnnotation means that the list of templated volumes in an annotation is invalid.
+// ErrAnnotation means that the annotation sluice.dev/pod-templated-volumes is invalid. That annotation lists templated volumes
+// for CRDs that lack the field template.pod.templatedVolumes.
 var ErrAnnotation = errors.New("annotation " + apiv1.AnnotationPodTemplatedVolumes + " is not a list of templated volumes")
 
-// maxAnnotation is the maximum length of the annotation in bytes: enough for hundreds of volumes. It is
-// parsed again for every pod.
+// maxAnnotation is the maximum length of the annotation in bytes: enough for hundreds of volumes. The limit is needed because
+// the annotation is parsed again for every pod.
 const maxAnnotation = 64 << 10
 
 // List returns the templated volumes of one object: those of the field template.pod.templatedVolumes if
@@ -43,8 +44,8 @@ func List(field []apiv1.TemplatedVolume, annotation string) (list []apiv1.Templa
 }
 
 // parse decodes the annotation, using time and memory in proportion to its length. It refuses YAML aliases before they are
-// expanded, because a few KiB of aliases can expand to gigabytes. It uses a single parser, because two parsers may disagree
-// about what is an alias.
+// expanded, because a few KiB of aliases can expand to gigabytes. The same parser both finds aliases and decodes the text,
+// because a second parser might expand something that the first did not see as an alias.
 func parse(annotation string) ([]apiv1.TemplatedVolume, error) {
 	if len(annotation) > maxAnnotation {
 		return nil, fmt.Errorf("it must have at most %d bytes, and has %d: use the field template.pod.templatedVolumes instead", maxAnnotation, len(annotation))

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// PathFault says why the API server would refuse the path of a Secret or ConfigMap item. In a message, the text follows the
-// path.
+// PathFault says why the API server would refuse the path of a Secret or ConfigMap item. It is worded to follow the path in a
+// message, as in: "/etc" is not relative.
 type PathFault string
 
 // Faults of a path.
@@ -17,7 +17,7 @@ const (
 	PathHasParent      PathFault = `has a segment ".."`
 )
 
-// CheckItemPath returns the fault of an expanded path; empty if it has none. It follows
+// CheckItemPath returns the fault of a path whose placeholders have been replaced, or "" if the path is valid. It follows
 // ValidateLocalNonReservedPath in Kubernetes' pkg/apis/core/validation.
 func CheckItemPath(p string) PathFault {
 	switch {

@@ -9,7 +9,8 @@ const (
 	pathAnnotation = "metadata.annotations[" + apiv1.AnnotationPodTemplatedVolumes + "]"
 )
 
-// Applied is the list of templated volumes that applies to a pod, and its owner.
+// Applied is the list of templated volumes that applies to a pod, together with its owner, which is the resource that has the
+// list.
 type Applied struct {
 	// Volumes in the owner's order.
 	Volumes []apiv1.TemplatedVolume
@@ -19,12 +20,13 @@ type Applied struct {
 	Path string
 }
 
-// InAnnotation reports whether the list is in the annotation, not in the field.
+// InAnnotation reports whether the list comes from the annotation sluice.dev/pod-templated-volumes rather than from the field
+// template.pod.templatedVolumes.
 func (a Applied) InAnnotation() bool { return a.Path == pathAnnotation }
 
-// ForKafkaNode returns the list that applies to the pods of a pool. The pool's list replaces the Kafka's as a whole if the
-// pool has a pod template (even an empty one) or the annotation. The only possible error is ErrAnnotation, in which case the
-// result still names the owner of the invalid list.
+// ForKafkaNode returns the list that applies to the pods of a pool. The pool's list replaces the Kafka's as a whole if the pool
+// has a pod template (even an empty one) or the annotation sluice.dev/pod-templated-volumes. The only possible error is
+// ErrAnnotation, in which case the result still names the owner of the invalid list.
 func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (Applied, error) {
 	if pool != nil {
 		pod := podTemplate(pool.Spec.Template)
@@ -72,9 +74,9 @@ func applied(kind, name, path string, pod *apiv1.PodTemplate, annotations map[st
 	return Applied{Volumes: list, Kind: kind, Name: name, Path: path}, fromAnnotation, err
 }
 
-// PodTemplate returns the pod template that applies to the pods of a pool, and
-// whether it is the pool's own: a pool's template.pod, even if it is {}, replaces the Kafka's as a whole.
-// The annotation with templated volumes does not matter here.
+// PodTemplate returns the pod template that applies to the pods of a pool, and whether it is the pool's own: a pool's
+// template.pod, even if it is {}, replaces the Kafka's as a whole. Unlike ForKafkaNode, it ignores the annotation
+// sluice.dev/pod-templated-volumes.
 func PodTemplate(kafka, pool *apiv1.KafkaTemplate) (t *apiv1.PodTemplate, ofPool bool) {
 	return choose(podTemplate(kafka), podTemplate(pool))
 }

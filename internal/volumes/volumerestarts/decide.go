@@ -11,15 +11,18 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Decide chooses the next pod to restart in one cluster. At most one pod is restarted at a time. A ready pod is restarted
-// only while nothing else is going on: Strimzi must have reconciled the latest resources and have no pod to replace, and all
-// other pods must be ready. A pod that never started goes first, because it may keep other pods from becoming ready, and
-// waits only while another pod is being replaced. Such a pod does not wait for Strimzi, which writes a Kafka's status only
-// after it has waited for all of its pods (podsReady in its KafkaReconciler).
+// Decide chooses the next pod to restart in one cluster. A pod needs a restart if it has "drifted", which means that a new pod
+// would get other templated volumes. At most one pod is restarted at a time:
 //
-// A restart is recorded before it begins. If the new pod still lacks the desired volumes, no other pod of that owner is
-// restarted until the desired volumes change or the record is removed. The exception is a pod that got an outdated list of
-// volumes, which is restarted once more.
+//   - A pod that never started goes first, because it may keep other pods from becoming ready. It waits only while another pod
+//     is being replaced. It does not wait for Strimzi to reconcile the resources, because Strimzi writes a Kafka's status only
+//     after it has waited for all of its pods (podsReady in its KafkaReconciler).
+//   - A ready pod is restarted only if Strimzi has reconciled the latest resources and has no pod to replace, and all other
+//     pods are ready.
+//
+// Each restart is first recorded in an annotation of the pod's owner, the resource that lists its templated volumes. If the new
+// pod still lacks the desired volumes, no other pod of that owner is restarted until the desired volumes change or the record
+// is removed. The exception is a pod to which the webhook gave an outdated list of volumes, which is restarted once more.
 func Decide(c *Cluster) Decision {
 	if why := skipReason(c); why != "" {
 		return Decision{Action: Wait, Undecided: true, Reason: why}
@@ -51,7 +54,8 @@ type Decision struct {
 	Notes []Note
 	// Missing are the pods that do not exist, and that get volumes from Sluice when they are created.
 	Missing []MissingPod
-	// Undecided reports whether the cluster was not checked this time.
+	// Undecided reports that the cluster was skipped, because its resource is gone or being deleted, or because Sluice's
+	// webhooks are turned off in its namespace.
 	Undecided bool
 	// Reason explains the decision.
 	Reason string
@@ -68,8 +72,8 @@ const (
 	Wait Action = "Wait"
 	// Mark asks Strimzi to restart a ready pod, by AnnotationManualRollingUpdate.
 	Mark Action = "Mark"
-	// Delete deletes a pod that never started: Strimzi's rollers refuse to restart one that
-	// is stuck (isPodStuck in its KafkaRoller), and nothing depends on it.
+	// Delete deletes a pod that never started: Strimzi refuses to restart a stuck pod (isPodStuck in its KafkaRoller), and
+	// deleting a pod that never ran disrupts nothing.
 	Delete Action = "Delete"
 )
 
@@ -83,7 +87,7 @@ type OwnerRecord struct {
 type MissingPod struct {
 	// Name of the pod, and of its pod set.
 	Name, Set string
-	// Owner of its list of volumes.
+	// Owner is the resource that lists the pod's templated volumes.
 	Owner Owner
 }
 

@@ -35,7 +35,7 @@ func rollPool(value string) func(*Cluster) {
 	return func(c *Cluster) { annotate(c.Pools["brokers"], apiv1.AnnotationRollVolumes, value) }
 }
 
-func TestDecide(t *testing.T) {
+func TestDriftedPodIsChosenForARestartOnlyWhenThatIsSafe(t *testing.T) {
 	tests := map[string]struct {
 		cluster *Cluster
 		want    Action

@@ -13,7 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// notes returns the Events to report for all owners of a cluster, in a fixed order.
+// notes returns the warnings to record as Events on a cluster's owners, which are the resources that can list templated
+// volumes. The order is fixed.
 func notes(c *Cluster, states []*podState, b *restartRecords) []Note {
 	var out []Note
 	for _, o := range b.owners {
@@ -88,6 +89,7 @@ func source(v corev1.Volume) string {
 // ReasonVolumesDiffer is the reason of Events for a volume that is used instead of a templated volume of the same name.
 const ReasonVolumesDiffer = "VolumesDiffer"
 
+// overridden returns a note for each templated volume that pods do not get because they have another volume of that name.
 func overridden(o Owner, own []*podState) []Note {
 	pods := map[string][]*podState{}
 	var order []podvolumes.Difference
@@ -111,6 +113,7 @@ func overridden(o Owner, own []*podState) []Note {
 // ReasonVolumesUnknown is the reason of Events for pods that cannot be checked.
 const ReasonVolumesUnknown = "VolumesUnknown"
 
+// undetermined returns a note for each reason why the volumes of existing pods cannot be checked.
 func undetermined(o Owner, own []*podState) []Note {
 	pods := map[string][]*podState{}
 	for _, v := range own {
@@ -129,18 +132,21 @@ func undetermined(o Owner, own []*podState) []Note {
 // ReasonVolumesWaitForRestart is the reason of Events for pods that need a restart which Sluice does not trigger.
 const ReasonVolumesWaitForRestart = "VolumesWaitForRestart"
 
-// podSetDelay is how long Strimzi may take to write a pod set after it wrote the status of its pool
-// (updateNodePoolStatuses comes before podSet in its KafkaReconciler).
+// podSetDelay is how long Strimzi may take to write a pod set after it has marked the node pool as reconciled in the pool's
+// status (updateNodePoolStatuses comes before podSet in its KafkaReconciler).
 const podSetDelay = time.Minute
 
+// waiting returns notes for the pods that lack their templated volumes and that Sluice does not restart, either because the
+// user has not permitted restarts, or because the pod is not ready.
 func waiting(c *Cluster, o Owner, own []*podState) []Note {
 	var asked, crashed []*podState
 	for _, v := range own {
 		switch {
 		case v.state != drifted:
 		case !v.consent && (c.ownersAreUnreconciled(v) || v.outdated()):
-			// No note is needed: Strimzi 1.2 applies the templatedVolumes field itself, and every Strimzi replaces an
-			// outdated pod.
+			// Strimzi may be about to restart the pod anyway, so no note is needed. Strimzi 1.2 applies the templatedVolumes
+			// field itself when it reconciles the resources, and every version replaces a pod that differs from its
+			// StrimziPodSet.
 		case !v.consent:
 			asked = append(asked, v)
 		case v.life == unready:

@@ -10,7 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestNotesExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
+func TestWarningsExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 	tests := map[string]struct {
 		cluster *Cluster
 		// want has the owner, the reason and parts of the text of each note.
@@ -96,7 +96,7 @@ func TestNotesExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 	}
 }
 
-func TestNotesFitIntoEvents(t *testing.T) {
+func TestWarningsAboutVolumesFitIntoTheSizeLimitOfEvents(t *testing.T) {
 	c := cluster()
 	for n := range 40 {
 		c.Pods = append(c.Pods, pod(n, strings.Repeat("é", 400)))

@@ -45,18 +45,19 @@ const (
 // podState is what is known of one pod.
 type podState struct {
 	Pod
-	id      podvolumes.Identity
-	state   comparison
-	life    life
+	id    podvolumes.Identity
+	state comparison
+	life  life
+	// applied is the list of templated volumes that applies to the pod. The resource that has the list is the pod's owner.
 	applied templating.Applied
 	// drift lists the volumes that would differ in a new pod. desired is a hash of all volumes that a new pod would get, and
-	// mark is the hash that admission would write to its annotation.
+	// mark is the hash that Sluice's webhook would write to the new pod's annotation sluice.dev/templated-volumes.
 	drift   []podvolumes.Difference
 	desired string
 	mark    string
 	// getsVolumes reports whether admission would add a volume to a new pod, or correct one of its mounts.
 	getsVolumes bool
-	// consent reports whether the pod may be restarted.
+	// consent reports whether the user permits Sluice to restart the pod (see apiv1.AnnotationRollVolumes).
 	consent bool
 	// fault says why the state is unknown.
 	fault string

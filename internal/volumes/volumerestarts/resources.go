@@ -14,13 +14,13 @@ import (
 // Cluster is the observed state of one Kafka, KafkaConnect or KafkaMirrorMaker2.
 // Its pods are restarted one at a time, across all of its node pools.
 type Cluster struct {
-	// Component is one of the Component constants of the API.
+	// Component says which of the three kinds the cluster is, as a value such as apiv1.ComponentKafka.
 	Component string
 	// Owners are the cluster's resources, except for the pools. A nil field means that the resource does not exist.
 	Owners podvolumes.Owners
 	// Pools of a Kafka, by name.
 	Pools map[string]*apiv1.KafkaNodePool
-	// Pods are the entries of the cluster's pod sets.
+	// Pods are the pods that the cluster's StrimziPodSets (pod sets) list.
 	Pods []Pod
 	// AdmissionDisabled reports whether the namespace has the label that turns off Sluice's admission webhooks in an
 	// emergency.
@@ -46,7 +46,7 @@ type Owner struct {
 	Kind, Name string
 }
 
-// main returns the cluster's resource, or nil.
+// main returns the cluster's Kafka, KafkaConnect or KafkaMirrorMaker2, or nil if that resource does not exist.
 func (c *Cluster) main() metav1.Object {
 	switch {
 	case c.Component == apiv1.ComponentKafkaConnect && c.Owners.Connect != nil:

@@ -10,9 +10,14 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// Each restart of a pod is recorded in an annotation of the pod's owner, which is the resource that lists the pod's templated
+// volumes. If the new pod still lacks the volumes, the record shows that the restart did not help, and no more pods of that
+// owner are restarted.
+
 // ReasonVolumesRestartStopped is the reason of Events for an owner whose last restart did not help.
 const ReasonVolumesRestartStopped = "VolumesRestartStopped"
 
+// stopped returns a warning if no pod of an owner is restarted, because its record is unreadable or a restart did not help.
 func stopped(o Owner, b *restartRecords) []Note {
 	if err := b.unreadable[o]; err != nil {
 		return []Note{note(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove it", err))}
@@ -73,14 +78,17 @@ func (a Attempt) failed(v *podState) bool {
 	return v.state == drifted && v.Live.UID != a.UID && (a.Again || !v.hasOlderList())
 }
 
-// hasOlderList reports whether the pod got the volumes of an older list, because the webhook
-// did not know the latest one yet. Changes by other webhooks leave no such trace.
+// hasOlderList reports whether Sluice's webhook gave the pod the volumes of an older list, because it had not seen the latest
+// list yet. The hash that the webhook wrote to the pod then differs from the hash for the latest list. If another webhook
+// changed the volumes instead, the hashes are equal.
 func (p *podState) hasOlderList() bool {
 	noted := p.Live.Annotations[apiv1.AnnotationTemplatedVolumesHash]
 	return noted != "" && noted != p.mark
 }
 
-// canForget reports whether a restart can be removed from its record. A restart is kept while the pod's state is unknown.
+// canForget reports whether a restart can be removed from its record. That is the case if the pod is no longer in the cluster,
+// has the desired volumes or has another owner, or if the pod was replaced and the desired volumes have changed since the
+// restart. A restart is kept while the pod's volumes cannot be checked.
 func canForget(a Attempt, v *podState, o Owner) bool {
 	switch {
 	case v == nil:

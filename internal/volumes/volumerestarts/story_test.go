@@ -119,7 +119,7 @@ func (s *creator) noteHashes(t *testing.T) {
 	}
 }
 
-func TestPodThatGotAnOlderListIsRestartedOnceMore(t *testing.T) {
+func TestPodThatGotAnOutdatedVolumeListIsRestartedOnceMore(t *testing.T) {
 	for name, tc := range map[string]struct {
 		late int
 		want map[string]int
