@@ -61,7 +61,7 @@ func TestReplacedPoolIsCopiedOnceAndKeepsItsZone(t *testing.T) {
 	}
 }
 
-func TestZoneIsKeptWhileItsNewBrokersDoNotStart(t *testing.T) {
+func TestOldBrokersOfAZoneAreNotEmptiedUntilOneOfItsNewBrokersStarts(t *testing.T) {
 	t.Parallel()
 	e := newScaledEnv(t)
 	e.spreadOver("a", "b", "c")
@@ -165,7 +165,7 @@ func TestBrokerThatDiesDuringARebalanceCanBeScaledAway(t *testing.T) {
 	}
 }
 
-func TestNewBrokerWithOneNewTopicIsNotFilled(t *testing.T) {
+func TestNewBrokerDoesNotCountAsFilledJustBecauseItGotANewTopic(t *testing.T) {
 	t.Parallel()
 	for name, hinder := range map[string]func(*scaledEnv){
 		"a broker of each partition is cordoned": func(e *scaledEnv) {
@@ -215,7 +215,7 @@ func TestBrokerIsRefilledAfterItsScaleDownIsCanceled(t *testing.T) {
 	}
 }
 
-func TestImbalanceWaitsAnHourAfterAUsersRebalance(t *testing.T) {
+func TestAutomaticRebalanceWaitsAnHourAfterAUsersRebalance(t *testing.T) {
 	t.Parallel()
 	e := newScaledEnv(t, newRemoval("drain", 0))
 	e.resource.Annotations[apiv1.AnnotationAutoRebalance] = "imbalance"

@@ -37,7 +37,8 @@ const (
 	firstRetry = time.Second
 )
 
-// Controller executes KafkaRebalances while this replica is the leader.
+// Controller executes KafkaRebalances while this operator pod holds the leader lease. It also runs the other reconcilers of
+// this package.
 type Controller struct {
 	env          driver.Env
 	cached       cache.Cache
@@ -90,7 +91,7 @@ type reconciler interface {
 	Close()
 }
 
-// work runs a reconciler with the given sources until ctx ends.
+// work runs a reconciler as a controller with its own queue and workers, fed by the given sources, until ctx ends.
 func (c *Controller) work(ctx context.Context, name string, r reconciler, sources []source.TypedSource[key]) error {
 	defer r.Close()
 	work, err := controller.NewTypedUnmanaged(name, controller.TypedOptions[key]{
@@ -111,8 +112,9 @@ func (c *Controller) work(ctx context.Context, name string, r reconciler, source
 	return work.Start(ctx)
 }
 
-// sources returns the changes by users; status changes come from this controller itself. The KafkaRebalances of
-// a Kafka are reconciled when it is created, deleted or handed over.
+// sources returns the watches of the reconciler of KafkaRebalances. They ignore status changes, because this controller
+// writes that status itself. All KafkaRebalances of a Kafka are also reconciled when a user creates, edits or deletes the
+// Kafka, or hands it over between Strimzi and Sluice.
 func (c *Controller) sources() []source.TypedSource[key] {
 	return []source.TypedSource[key]{
 		source.TypedKind(c.cached, &apiv1.KafkaRebalance{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, r *apiv1.KafkaRebalance) []key {
@@ -122,7 +124,8 @@ func (c *Controller) sources() []source.TypedSource[key] {
 	}
 }
 
-// scalingSources returns the changes of clusters that Strimzi scales.
+// scalingSources returns the watches of Kafkas and their KafkaNodePools, which show when brokers are added or removed. The
+// reconcilers in the packages strimzi and leaders use them.
 func (c *Controller) scalingSources() []source.TypedSource[key] {
 	return []source.TypedSource[key]{
 		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaItself), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),
@@ -130,7 +133,8 @@ func (c *Controller) scalingSources() []source.TypedSource[key] {
 	}
 }
 
-// healthSources include a change of the conditions, with which the health has probably changed.
+// healthSources returns the watches of the health monitor. Besides the changes by users, they include changes of a Kafka's
+// conditions, because the health of its cluster has then probably changed, too.
 func (c *Controller) healthSources() []source.TypedSource[key] {
 	conditionsChange := predicate.TypedFuncs[*apiv1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.Kafka]) bool {
 		return !slices.EqualFunc(e.ObjectOld.Status.Conditions, e.ObjectNew.Status.Conditions, func(a, b apiv1.Condition) bool {
@@ -146,15 +150,15 @@ func kafkaItself(_ context.Context, k *apiv1.Kafka) []key {
 	return []key{client.ObjectKeyFromObject(k)}
 }
 
-// clusterStarts lets the status pass with which Strimzi reports a new cluster.
+// clusterStarts passes an update that changes status.clusterId, which is how a Kafka shows that its new cluster has started.
 func clusterStarts() predicate.TypedPredicate[*apiv1.Kafka] {
 	return predicate.TypedFuncs[*apiv1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.Kafka]) bool {
 		return e.ObjectOld.Status.ClusterID != e.ObjectNew.Status.ClusterID
 	}}
 }
 
-// kafkaOfPool returns nothing for a pool without the label of a cluster: reading a Kafka
-// without a name would fail forever.
+// kafkaOfPool returns the Kafka that a pool names in its cluster label. It returns nothing for a pool without that label:
+// reading a Kafka without a name would fail forever.
 func kafkaOfPool(_ context.Context, p *apiv1.KafkaNodePool) []key {
 	if p.Labels[apiv1.LabelCluster] == "" {
 		return nil
@@ -162,8 +166,8 @@ func kafkaOfPool(_ context.Context, p *apiv1.KafkaNodePool) []key {
 	return []key{{Namespace: p.Namespace, Name: p.Labels[apiv1.LabelCluster]}}
 }
 
-// userChanges lets changes of a specification, of labels and of annotations pass. A deletion
-// counts as one of the specification.
+// userChanges passes updates of the spec, the labels or the annotations, but not those of the status alone. Setting the
+// deletion timestamp passes, too, because it increases the generation.
 func userChanges[T client.Object]() predicate.TypedPredicate[T] {
 	return predicate.Or[T](predicate.TypedGenerationChangedPredicate[T]{}, predicate.TypedAnnotationChangedPredicate[T]{}, predicate.TypedLabelChangedPredicate[T]{})
 }
@@ -181,7 +185,8 @@ func (c *Controller) rebalancesOf(ctx context.Context, kafka *apiv1.Kafka) []key
 	return keys
 }
 
-// samplingSources include the status of KafkaRebalances: one that has ended asks for no samples.
+// samplingSources returns the watches of the traffic sampler. Unlike the other watches, they include status changes of
+// KafkaRebalances, because the state of a KafkaRebalance decides whether it needs samples of its cluster's traffic.
 func (c *Controller) samplingSources() []source.TypedSource[key] {
 	return []source.TypedSource[key]{
 		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaItself), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),

@@ -209,7 +209,7 @@ func TestDeletionFinishesAlthoughCruiseControlCalculatesForever(t *testing.T) {
 	}
 }
 
-func TestCruiseControlRunIsDeletedDuringAnotherReassignment(t *testing.T) {
+func TestCruiseControlRebalanceCanBeDeletedWhileAnotherReassignmentIsStuck(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.until("it", apiv1.RebalanceRebalancing)
 	e.kafka.Kill(2)
@@ -259,7 +259,7 @@ func TestCruiseControlDoesNotBalanceACordonedBroker(t *testing.T) {
 	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResourceException, "broker 1 is cordoned")
 }
 
-func TestCruiseControlRunReactsToANewCordon(t *testing.T) {
+func TestBrokerCordonedDuringACruiseControlRebalanceEndsUpWithoutReplicas(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.kafka.Add(simulated.Broker{ID: 3})
 	e.untilInFlight("it")
@@ -292,7 +292,7 @@ func TestCruiseControlOfAnotherKafkaIsRefused(t *testing.T) {
 	e.wantCondition("it", apiv1.RebalancePendingProposal, "CruiseControlUnavailable", "not in neighbour")
 }
 
-func TestCruiseControlGetsTheGoals(t *testing.T) {
+func TestSpecGoalsArePassedToCruiseControl(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it"))
 	e.settle("it")
 	e.edit("it", func(r *apiv1.KafkaRebalance) { r.Spec.Goals = []string{"RackAwareGoal", "DiskCapacityGoal"} })
@@ -315,7 +315,7 @@ func TestUnreachableCruiseControlDoesNotBlockAStop(t *testing.T) {
 	}
 }
 
-func TestCruiseControlCompletesATaskThatLeftTheDiskAsItWas(t *testing.T) {
+func TestGoalIsNotMetIfCruiseControlFinishesWithoutEmptyingTheDisk(t *testing.T) {
 	r := newRebalance("disk", approved, "true")
 	r.Spec.Mode, r.Spec.MoveReplicasOffVolumes = apiv1.ModeRemoveDisks, []apiv1.BrokerVolumes{{BrokerID: new(int64), VolumeIDs: []int64{1}}}
 	e := newEnvWith(t, apiv1.EngineCruiseControl, r)
@@ -357,7 +357,7 @@ func TestGoalIsUnknownIfCruiseControlDoesNotListItsMoves(t *testing.T) {
 	e.wantUnreached("it", "GoalUnknown", "does not list the moves")
 }
 
-func TestCruiseControlIsNotAskedWhileACordonedBrokerStays(t *testing.T) {
+func TestCruiseControlScalingIsRefusedWhileAnotherBrokerIsCordoned(t *testing.T) {
 	for mode, broker := range map[string]int64{apiv1.ModeRemoveBrokers: 0, apiv1.ModeAddBrokers: 2} {
 		r := newRemoval("it", broker)
 		r.Spec.Mode = mode

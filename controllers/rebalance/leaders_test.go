@@ -216,7 +216,7 @@ func TestInvalidDemoteAnnotationPromotesNoBroker(t *testing.T) {
 	}
 }
 
-func TestNoBrokerIsDemotedIfTheRecordCannotBeWritten(t *testing.T) {
+func TestNoBrokerIsDemotedIfTheLeadersConfigMapCannotBeWritten(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.set(apiv1.AnnotationDemote, "1")
 	e.beforeWrite = func(string) error { return errors.New("exceeded quota") }

@@ -63,7 +63,7 @@ func TestMonitorPublishesTheReplicasAndDiskUsageOfStrimziBrokers(t *testing.T) {
 	}
 }
 
-func TestFactsOfAnIdleClusterNeverExpireAndCauseFewWrites(t *testing.T) {
+func TestFactsConfigMapOfAnIdleClusterIsRenewedBeforeItExpiresWithFewWrites(t *testing.T) {
 	m := monitoredBesideStrimzi(t)
 	for end := m.clock.Now().Add(2 * time.Hour); m.clock.Now().Before(end); {
 		if m.run(0); !m.facts().ExpiresAt.After(m.clock.Now().Add(time.Minute)) {
@@ -75,7 +75,7 @@ func TestFactsOfAnIdleClusterNeverExpireAndCauseFewWrites(t *testing.T) {
 	}
 }
 
-func TestFactsExpireWhileKafkaDoesNotAnswer(t *testing.T) {
+func TestFactsConfigMapExpiresWhileKafkaDoesNotAnswer(t *testing.T) {
 	m := monitoredBesideStrimzi(t)
 	m.want(health.Healthy)
 	m.undialled = errors.New("connection refused")
@@ -91,7 +91,7 @@ func TestFactsExpireWhileKafkaDoesNotAnswer(t *testing.T) {
 	}
 }
 
-func TestMonitorReplacesFactsOfTheClusterControllerButNoOtherConfigMap(t *testing.T) {
+func TestMonitorOverwritesAnExistingFactsConfigMapOnlyIfItHasSluicesLabel(t *testing.T) {
 	for isFacts, labels := range map[bool]map[string]string{true: facts.Labels("my-cluster"), false: nil} {
 		m := monitoredBesideStrimzi(t)
 		const left = `{"observedAt": "2026-01-01T00:00:00Z", "brokers": []}`

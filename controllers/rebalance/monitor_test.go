@@ -103,7 +103,7 @@ func TestBrokerRestartCausesNoWarningEvent(t *testing.T) {
 	}
 }
 
-func TestOfflinePartitionIsReportedOnceAndKeepsItsTime(t *testing.T) {
+func TestOfflinePartitionIsReportedOnceAndKeepsItsStartTimeAcrossOperatorRestarts(t *testing.T) {
 	m := newEnv(t).monitored()
 	m.kafka.Create("scratch", [][]int32{{2}}, 1000)
 	m.kafka.Wipe(2)
@@ -132,7 +132,7 @@ func TestWithoutAnActiveControllerTheClusterIsUnavailableAndTheControllersAreNam
 	}
 }
 
-func TestHealthIsUnknownOnlyIfAFailureLasts(t *testing.T) {
+func TestHealthBecomesUnknownOnlyIfObservingKafkaKeepsFailing(t *testing.T) {
 	m := newEnv(t).monitored()
 	m.want(health.Healthy)
 	m.undialled = errors.New("connection refused")
@@ -147,7 +147,7 @@ func TestHealthIsUnknownOnlyIfAFailureLasts(t *testing.T) {
 	}
 }
 
-func TestHealthIsUnknownWithHiddenTopicsOrOtherBrokers(t *testing.T) {
+func TestHealthIsUnknownIfTopicsAreHiddenOrTheClusterIDDiffers(t *testing.T) {
 	for _, change := range []func(*env){
 		func(e *env) { e.kafka.Hide("orders", true) },
 		func(e *env) { e.editKafka(func(k *apiv1.Kafka) { k.Status.ClusterID = "another" }) },
@@ -181,7 +181,7 @@ func TestHealthIsWithdrawnWhenSluiceIsNotInCharge(t *testing.T) {
 	}
 }
 
-func TestUnusableHealthRecordIsKeptAndAlertsStillWork(t *testing.T) {
+func TestUnusableHealthConfigMapIsKeptAndAlertsStillWork(t *testing.T) {
 	for _, owners := range [][]metav1.OwnerReference{nil, {records.OwnerReference(apiv1.KindKafka, newKafka())}} {
 		m := newEnv(t, &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: healthConfigMap, OwnerReferences: owners}, Data: map[string]string{"state": "Splendid"},

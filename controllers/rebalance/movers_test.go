@@ -130,7 +130,7 @@ var scenariosOfEveryMover = map[string]func(*world, mover){
 	},
 }
 
-func TestEveryKindOfReplicaMovePassesTheCommonScenarios(t *testing.T) {
+func TestEveryFeatureThatMovesReplicasOrLeadersPassesTheSharedScenarios(t *testing.T) {
 	for _, m := range allMovers() {
 		for name, scenario := range scenariosOfEveryMover {
 			t.Run(m.name+"/"+name, func(t *testing.T) {
@@ -170,7 +170,7 @@ func TestConcurrentReplicaMovesFollowThePriorityTable(t *testing.T) {
 	}
 }
 
-func TestCommandAndOperatorFollowThePrioritiesOfReplicaMoves(t *testing.T) {
+func TestCLIAndOperatorWaitForEachOthersReplicaMovesButNotForDemotions(t *testing.T) {
 	for name, c := range map[string]struct {
 		first, second mover
 		want          moves.Priority

@@ -27,15 +27,16 @@ type key = types.NamespacedName
 type Options struct {
 	// CruiseControl returns the client of a Kafka's Cruise Control.
 	CruiseControl func(kafka types.NamespacedName, at cruisecontrol.Location) ccexecutor.CruiseControl
-	// Locks are shared with everything else in this process that moves replicas; its own if nil.
+	// Locks are the per-cluster locks that everything in this process takes before it moves replicas. If Locks is nil, the
+	// controller creates locks of its own.
 	Locks *moves.Locks
-	// Metrics to record in; none if nil.
+	// Metrics receives the metrics of the controller. If it is nil, none are exported.
 	Metrics *metrics.Rebalance
 	// ImbalanceFor is how long traffic must be uneven before leaders change; half an hour if zero.
 	ImbalanceFor time.Duration
-	// Clock; the real one if nil.
+	// Clock is the source of time; the real clock if nil.
 	Clock clock.Clock
-	// OnlyHealth moves nothing, and only reports the health of the clusters that Sluice runs.
+	// OnlyHealth makes the controller move no replicas and only report the health of the clusters that Sluice runs.
 	OnlyHealth bool
 }
 
@@ -47,7 +48,7 @@ type Kafka = driver.Kafka
 // runs.
 type Dial = driver.Dial
 
-// SettingsError is an error of Dial that lasts until a user changes something. It says what.
+// SettingsError is an error of Dial that lasts until a user corrects the connection settings. Its text says what to correct.
 type SettingsError = driver.SettingsError
 
 func (o Options) complete() Options {

@@ -34,7 +34,7 @@ func TestForgedProposalIsRefused(t *testing.T) {
 	}
 }
 
-func TestGoalsAreIgnoredWithAWarning(t *testing.T) {
+func TestBuiltinEngineIgnoresSpecGoalsWithAWarning(t *testing.T) {
 	r := newRebalance("even")
 	r.Spec.Goals = []string{"RackAwareGoal"}
 	e := newEnv(t, r)

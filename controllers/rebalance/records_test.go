@@ -70,7 +70,7 @@ func TestUnreadableProposalOfAScalingIsKept(t *testing.T) {
 	}
 }
 
-func TestUnreadableRecordOfAScalingIsKept(t *testing.T) {
+func TestUnreadableStateConfigMapOfAStrimziScalingIsNotOverwritten(t *testing.T) {
 	for _, key := range []string{"state", "plan", "knownBrokers", "brokers", "requestState"} {
 		t.Run(key, func(t *testing.T) {
 			e := newEvenEnv(t)
@@ -92,7 +92,7 @@ func TestUnreadableRecordOfAScalingIsKept(t *testing.T) {
 	}
 }
 
-func TestRunWhoseRecordIsDeletedLeavesNoThrottle(t *testing.T) {
+func TestRebalanceWhoseStateConfigMapIsDeletedLeavesNoThrottle(t *testing.T) {
 	e, _ := newRunningRequest(t)
 	e.must(e.store.Delete(e.user(), e.configMap(ownConfigMap)))
 	e.until("ProposalReady: ")

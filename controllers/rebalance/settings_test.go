@@ -34,7 +34,7 @@ func strimziEnvOf(t *testing.T, c settings.Case) *strimziEnv {
 	return e
 }
 
-func TestAnnotationsChangeAScaleDownOfStrimzi(t *testing.T) {
+func TestEachAnnotationHasAnObservableEffectWhileStrimziScalesDown(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.StrimziScales, func(t *testing.T, c settings.Case) string {
 		e := strimziEnvOf(t, c)
@@ -79,7 +79,7 @@ func TestAnnotationsRequestAndApproveARebalance(t *testing.T) {
 	})
 }
 
-func TestAnnotationsChangeAKafkaRebalance(t *testing.T) {
+func TestEachAnnotationHasAnObservableEffectOnAKafkaRebalance(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.RebalanceRuns, func(t *testing.T, c settings.Case) string {
 		e := newEnv(t, newRebalance("even"))
@@ -109,7 +109,7 @@ func TestAnnotationsBalanceUnevenDisks(t *testing.T) {
 	})
 }
 
-func TestAnnotationsChangeLeaders(t *testing.T) {
+func TestEachLeaderAnnotationHasAnObservableEffectWhenTrafficIsUneven(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.TrafficIsUneven, func(t *testing.T, c settings.Case) string {
 		var e *keeperEnv

@@ -80,7 +80,7 @@ func TestEndedRebalanceStaysEnded(t *testing.T) {
 	}
 }
 
-func TestStopAlsoAppliesToAnEarlierEditOfTheSpec(t *testing.T) {
+func TestRebalanceStoppedAfterASpecEditStaysStopped(t *testing.T) {
 	e := newEnv(t, newRemoval("it", 2))
 	e.settle("it")
 	e.edit("it", func(r *apiv1.KafkaRebalance) { r.Spec.Brokers = []int64{0} })
@@ -208,7 +208,7 @@ func (e *strimziEnv) untilState(state string) {
 	e.t.Fatalf("want the state %s, got %s", state, e.message())
 }
 
-func TestAStopBesideStrimziIsGivenUpIfKafkaDoesNotAnswer(t *testing.T) {
+func TestStoppingAStrimziScaleDownTimesOutAndUnlocksIfKafkaDoesNotAnswer(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.untilState(strimziscaling.StateOf(apiv1.ModeRemoveBrokers))

@@ -131,7 +131,7 @@ func TestFillingBesideStrimziStopsWhenAddBrokersIsDisabled(t *testing.T) {
 	e.wantNoMoves("with the mode")
 }
 
-func TestMistypedModeBesideStrimziPausesAndForgetsNoBroker(t *testing.T) {
+func TestBrokerAddedWhileTheAutoRebalanceModeIsMistypedIsFilledAfterTheCorrection(t *testing.T) {
 	e := withModes(t, "add-brokers")
 	e.setModes("add-broker")
 	e.addBroker3()
@@ -144,7 +144,7 @@ func TestMistypedModeBesideStrimziPausesAndForgetsNoBroker(t *testing.T) {
 	e.until("it has its share")
 }
 
-func TestRebalanceCanBeRequestedWithoutAnyMode(t *testing.T) {
+func TestRebalanceCanBeRequestedWhileAllAutoRebalanceModesAreOff(t *testing.T) {
 	e := withModes(t, "none")
 	e.editKafka(func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationRebalanceRequest] = "full" })
 	e.until("ProposalReady")

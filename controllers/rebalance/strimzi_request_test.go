@@ -201,7 +201,7 @@ func TestScalingInterruptsARequestWhichThenNeedsAnotherApproval(t *testing.T) {
 }
 
 // Strimzi removes an empty broker at once, perhaps while Sluice is down.
-func TestProposalForOtherBrokersIsNotStarted(t *testing.T) {
+func TestApprovedProposalIsReplacedIfABrokerWasRemovedSinceItWasMade(t *testing.T) {
 	e := newStrimziEnv(t)
 	id := e.request("full")
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Annotations = nil })

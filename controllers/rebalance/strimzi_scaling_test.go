@@ -398,7 +398,7 @@ func TestForgedProposalRemovesNoReplica(t *testing.T) {
 	}
 }
 
-func TestRequestMetricsLastAsLongAsTheirKafka(t *testing.T) {
+func TestAdminCallMetricsAreKeptUntilTheirKafkaIsDeleted(t *testing.T) {
 	e := newStrimziEnv(t)
 	registry := prometheus.NewRegistry()
 	e.shared.Metrics = metrics.NewRebalance(registry)
@@ -448,7 +448,7 @@ func TestFailedScalingKeepsItsReasonAndTimeAcrossRetries(t *testing.T) {
 	}
 }
 
-func TestFirstFailureOfAScalingAlreadyHasItsCause(t *testing.T) {
+func TestFailedScaleDownReportsTheSameCauseOnTheFirstAttemptAsOnRetries(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.kafka.Create("wide", [][]int32{{0, 1, 2}}, 1000)
 	e.scale(2)

@@ -15,8 +15,8 @@ import (
 // Listeners holds the listeners of a Kafka, and the settings that affect which listener Sluice chooses.
 type Listeners struct {
 	all []Listener
-	// named is the listener, and secret is the Secret with credentials, that the Kafka's annotations name. Each is empty if
-	// its annotation is not set.
+	// named is the listener name that the user has chosen with AnnotationTopicsListener. secret is the name of the Secret
+	// with Sluice's credentials, from AnnotationTopicsCredentials. Each is empty if its annotation is not set.
 	named, secret   string
 	deniesAnonymous bool
 }
@@ -27,7 +27,8 @@ func Of(k *apiv1.Kafka) Listeners {
 		named: k.Annotations[apiv1.AnnotationTopicsListener], secret: k.Annotations[apiv1.AnnotationTopicsCredentials],
 		deniesAnonymous: brokerconfig.DeniesAnonymous(k),
 	}
-	// A listener with custom addresses or a custom certificate is meant for other clients, so it is tried last.
+	// In a cluster that Sluice runs, a listener that is external, or has custom addresses or a custom certificate, is meant
+	// for other clients, so it is tried last.
 	var last []Listener
 	for _, spec := range k.Spec.Kafka.Listeners {
 		if k.HandedOver() && brokerconfig.NeedsExternalAccess(spec) {
@@ -45,11 +46,11 @@ type Cause int
 
 // Causes of a Problem.
 const (
-	// NoListener: the Kafka has no listener that suits its annotations and its Secret.
+	// NoListener means that the Kafka has no listener that suits its annotations and its Secret.
 	NoListener Cause = iota
 	// NoCredentials means that the listeners require authentication, and the Kafka names no Secret with credentials.
 	NoCredentials
-	// NoAddress: the listener is not in the status yet.
+	// NoAddress means that the Kafka's status.listeners has no address for the listener yet.
 	NoAddress
 )
 

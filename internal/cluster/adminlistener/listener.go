@@ -15,7 +15,7 @@ type Login struct {
 	Mechanism string
 	// Certificate reports whether the credentials include a client certificate.
 	Certificate bool
-	// TLS reports that the Secret asks for encrypted connections.
+	// TLS is true if the Secret asks for encrypted connections.
 	TLS bool
 }
 
@@ -32,7 +32,7 @@ func (l Login) String() string {
 	return "no login"
 }
 
-// Listener is a listener of a Kafka, with its status.
+// Listener is a listener of a Kafka, with the address and the CA certificates from the Kafka's status.
 type Listener struct {
 	Name string
 	TLS  bool
@@ -63,7 +63,7 @@ func newListener(spec apiv1.KafkaListener, statuses []apiv1.ListenerStatus) List
 		l.sasl, l.mechanisms = true, []string{"SCRAM-SHA-512"}
 	case "custom":
 		l.readCustom(spec.Authentication.Raw)
-	default: // oauth, before Strimzi 1.0
+	default: // the type oauth, which existed before Strimzi 1.0
 		l.sasl = true
 	}
 	return l

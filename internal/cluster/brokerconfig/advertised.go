@@ -16,11 +16,12 @@ import (
 // AdvertisedListeners is the broker config with the addresses that a broker gives to its clients.
 const AdvertisedListeners = "advertised.listeners"
 
-// NodeAddressTypes are in the order of preference, as in Strimzi (NodeUtils).
+// NodeAddressTypes are the types of Kubernetes node addresses that a broker may advertise, most preferred first, as in
+// Strimzi (NodeUtils).
 var NodeAddressTypes = []corev1.NodeAddressType{corev1.NodeExternalDNS, corev1.NodeExternalIP, corev1.NodeInternalDNS, corev1.NodeInternalIP, corev1.NodeHostName}
 
-// placeholderSuffix makes a placeholder a valid host name. Kafka validates the config file before the real address overrides
-// the placeholder.
+// placeholderSuffix makes the result of NodePlaceholder a valid host name. That is needed because Kafka validates the config
+// file before the real address overrides the placeholder.
 const placeholderSuffix = ".kubernetes-node.invalid"
 
 // NodePlaceholder returns the host that stands in a broker's config file for the address of its Kubernetes node, which is
@@ -29,7 +30,7 @@ func NodePlaceholder(preferred corev1.NodeAddressType) string {
 	return string(cmp.Or(preferred, NodeAddressTypes[0])) + placeholderSuffix
 }
 
-// HasNodePlaceholder reports whether a host, or a list of listeners, depends on the Kubernetes node.
+// HasNodePlaceholder reports whether a host, or a list of listeners, contains a NodePlaceholder.
 func HasNodePlaceholder(text string) bool { return strings.Contains(text, placeholderSuffix) }
 
 // ResolveHost chooses the address of a Kubernetes node that replaces a NodePlaceholder. The result is empty if the node has
@@ -75,7 +76,8 @@ func FamilyOf(host string) corev1.IPFamily {
 	return corev1.IPv4Protocol
 }
 
-// IsServed reports whether a Service with these families may answer at a host. A DNS name can resolve to any family.
+// IsServed reports whether a Service with these IP families can be reached at a host, judging by the host's IP family. A DNS
+// name can resolve to any family.
 func IsServed(host string, families []corev1.IPFamily) bool {
 	family := FamilyOf(host)
 	return family == "" || len(families) == 0 || slices.Contains(families, family)

@@ -39,7 +39,8 @@ func canAuthenticate(l apiv1.KafkaListener) bool {
 	}
 }
 
-// userListener returns a listener from the Kafka's spec, together with its TLS and SASL configs.
+// userListener converts a listener from the Kafka's spec to its form in the config file, and returns its TLS and SASL
+// configs.
 func (in Input) userListener(l apiv1.KafkaListener) (listener, map[string]string) {
 	open := listener{in.listenerName(l), l.Port, "PLAINTEXT"}
 	options := map[string]string{}
@@ -81,7 +82,7 @@ func tlsOptions(name, certificate, trusted, clients string) map[string]string {
 	})
 }
 
-// prefixed adds the prefix of a listener to the name of each config.
+// prefixed adds the prefix of a listener, "listener.name.<name>.", to the name of each config.
 func prefixed(name string, options map[string]string) map[string]string {
 	prefix := listenerPrefix(name)
 	named := make(map[string]string, len(options))

@@ -41,8 +41,9 @@ func DeniesAnonymous(k *apiv1.Kafka) bool {
 	return a.Type == AuthorizationSimple && !slices.Contains(a.SuperUsers, Anonymous) && !strings.EqualFold(allowWithoutACL, "true")
 }
 
-// Authorizes reports whether the nodes of a Kafka enforce authorization. That requires the authorization type simple, and a
-// stage of encryption at which all nodes connect with TLS. At earlier stages the nodes would deny each other access.
+// Authorizes reports whether the nodes of a Kafka enforce authorization. That requires the authorization type simple. It also
+// requires that the switch to TLS between the nodes, whose stage is e, is so far along that all nodes connect with TLS.
+// Without certificates, the nodes would be anonymous and deny each other access.
 func Authorizes(k *apiv1.Kafka, e Encryption) bool {
 	return e >= PortsEncrypted && AuthorizationOf(k).Type == AuthorizationSimple
 }

@@ -26,7 +26,7 @@ type defaults struct {
 	brokers []observed.Config
 	// someUnknown reports whether some broker could not be observed.
 	someUnknown bool
-	// controllers reports that the cluster has controller-only nodes, whose configs are never observed.
+	// controllers is true if the cluster has controller-only nodes, whose configs are never observed.
 	controllers bool
 }
 
@@ -78,8 +78,8 @@ func DiffDefault(files []File, live LiveConfig) DefaultChange {
 	return c
 }
 
-// op returns the operation for one config, or nil if none is needed. held is true if the change must wait, because no new
-// thread pool size suits all brokers.
+// op returns the operation for one config, or nil if none is needed. held is true if a thread pool cannot be resized yet:
+// Kafka lets a change at most halve or double a pool, and no new size is within that range on all brokers.
 func (d defaults) op(name string) (_ *Op, held bool) {
 	h, option := d.file.handling(name)
 	entry, overridden := d.set[name]
@@ -101,8 +101,8 @@ func (d defaults) op(name string) (_ *Op, held bool) {
 	}
 }
 
-// dynamicOp returns the operation for a config, ignoring the limits on resizing thread pools, and the value that the config
-// should end up with.
+// dynamicOp returns the operation for a config, ignoring the limits on resizing thread pools. overridden says whether a
+// dynamic cluster-wide default is set, and override is its value. plain is the value that the config should end up with.
 func (d defaults) dynamicOp(name string, option configdef.Option, overridden bool, override string) (_ *Op, plain string) {
 	if desired, ok := d.file.Options[name]; ok {
 		return d.configuredOp(name, option, overridden, override, desired), desired
@@ -114,8 +114,9 @@ func (d defaults) dynamicOp(name string, option configdef.Option, overridden boo
 	return d.removedOp(name, option, overridden, override), plain
 }
 
-// configuredOp sets a config if some broker lacks the desired value. A per-broker override does not count, because it is
-// about to be removed.
+// configuredOp handles a config that is in the file. It sets the cluster-wide default if that has another value than desired,
+// or if there is no such default and some broker lacks the desired value. A value that is set dynamically on a single broker
+// does not count, because DiffBroker removes it.
 func (d defaults) configuredOp(name string, option configdef.Option, overridden bool, override, desired string) *Op {
 	lacking := !overridden && slices.ContainsFunc(d.brokers, func(config observed.Config) bool {
 		v, ok := withoutOverride(config[name], name)
@@ -127,14 +128,15 @@ func (d defaults) configuredOp(name string, option configdef.Option, overridden 
 	return nil
 }
 
-// removedOp is File.removedOp for all brokers.
+// removedOp resets the cluster-wide default of a config that is no longer in the file. It deletes the default, unless some
+// node has or may have an old value from its file, which would then apply again. In that case it sets Kafka's default value.
 func (d defaults) removedOp(name string, option configdef.Option, overridden bool, override string) *Op {
 	entries := make([]observed.ConfigEntry, 0, len(d.brokers)+1)
 	for _, config := range d.brokers {
 		entries = append(entries, config[name])
 	}
 	if overridden && (d.someUnknown || d.controllers && usedByController[name]) {
-		// An unobserved process may have read any value from its file.
+		// A node that was not observed may have read any value from its file. Add an entry that stands for such a node.
 		entries = append(entries, observed.ConfigEntry{Synonyms: []observed.ConfigSynonym{
 			{Name: name, Value: override, Source: observed.SourceStatic},
 		}})
@@ -142,8 +144,8 @@ func (d defaults) removedOp(name string, option configdef.Option, overridden boo
 	return d.file.removedOp(name, option, overridden, override, entries)
 }
 
-// minISROp sets min.insync.replicas to its default value in a cluster where it cannot be deleted. It does nothing while the
-// cluster's features are unknown.
+// minISROp sets min.insync.replicas to its default value in a cluster with eligible leader replicas, where Kafka refuses to
+// delete it. It does nothing while the cluster's features are unknown.
 func (d defaults) minISROp(option configdef.Option, override, plain string) *Op {
 	if !d.live.Features.Known() || option.Type.Same(override, plain) {
 		return nil

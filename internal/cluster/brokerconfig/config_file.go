@@ -18,7 +18,8 @@ type Input struct {
 	// Kafka and Pool that the node belongs to.
 	Kafka *apiv1.Kafka
 	Pool  *apiv1.KafkaNodePool
-	// Node has the node's desired roles. These are the roles of its pool, unless a role change is held back.
+	// Node has the node's desired roles. These are the roles of its pool, unless the node has to keep a role for now, as a
+	// broker that still has replicas does.
 	Node nodepool.Node
 	// Controllers lists the voters of the static quorum, in any order.
 	Controllers []nodepool.Node
@@ -27,15 +28,15 @@ type Input struct {
 	// Cordoned reports whether the node should get no new replicas. The cordon is written to the file only for a broker
 	// whose Kafka version supports it.
 	Cordoned bool
-	// ListenerNames has, by port, the Kafka listener names that the cluster's brokers already use. It is nil for a new
-	// cluster.
+	// ListenerNames maps each port to the listener name that the running brokers use for it, so that the name can be kept. It
+	// is nil for a new cluster.
 	ListenerNames map[int64]string
 	// Advertised are the addresses of the node by the port of their listener. The default is the DNS name of its pod.
 	Advertised map[int64]apiv1.ListenerAddress
 	// EmptiedDirs lists the node's log directories that must get no new replicas, because their replicas are being moved to
 	// the other directories.
 	EmptiedDirs []string
-	// Encryption of the connections between the nodes.
+	// Encryption is the stage that the node has reached in the switch to TLS between the nodes.
 	Encryption Encryption
 }
 
@@ -46,9 +47,9 @@ type File struct {
 	// Version is the version of Kafka that reads the file.
 	Version string
 	// Cordon is the desired value of cordoned.log.dirs, whether or not the Kafka version supports it: "*", a list of log
-	// directories, or empty for no cordon. A list of directories is only set dynamically, and is never in Options, for two
-	// reasons. Replicas may be placed as if the file had no cordon (see observed.Cluster.Cordoned), and a broker does not
-	// start if a cordoned path is no longer in log.dirs.
+	// directories, or empty for no cordon. Only "*" is also written to Options. A list of directories is only set
+	// dynamically, for two reasons. A cordon that is only in the file does not reliably keep new replicas away (see
+	// observed.Cluster.Cordoned). And a broker does not start if its file cordons a path that is no longer in log.dirs.
 	Cordon string
 	// Options has the configs by name, with their values in Kafka's format.
 	Options map[string]string

@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// cordonAll cordons every log directory; it must be the only value (KIP-1066).
+// cordonAll is the value of cordoned.log.dirs that cordons every log directory of a broker, so that Kafka places no new
+// replicas there. It cannot be combined with paths (KIP-1066).
 const cordonAll = "*"
 
 // CordonState says what to do about a broker's cordon.
@@ -33,7 +34,8 @@ const (
 	CordonUnobserved CordonState = "Unobserved"
 )
 
-// cordonChange fills in CordonState, CordonReason and Cordon.
+// cordonChange compares the cordon that the file f asks for with the broker's live config, and sets c.CordonState,
+// c.CordonReason and c.Cordon accordingly.
 func (c *BrokerChange) cordonChange(f File, config observed.Config, features observed.Value[observed.Features]) {
 	if !CanCordon(f.Version) {
 		c.CordonState = CordonConverged

@@ -22,7 +22,7 @@ const (
 	TemporaryOpened
 	// TemporaryUsed nodes connect to the temporary ports.
 	TemporaryUsed
-	// PortsEncrypted nodes use TLS on the usual ports, too.
+	// PortsEncrypted nodes listen with TLS on the usual ports, too, but still connect to the temporary ports.
 	PortsEncrypted
 	// PortsUsed nodes connect to the usual ports again, with TLS.
 	PortsUsed
@@ -57,7 +57,7 @@ func UsesCertificates(k *apiv1.Kafka, e Encryption) bool {
 	return e != Plain || slices.ContainsFunc(Listeners(k), func(l apiv1.KafkaListener) bool { return l.TLS })
 }
 
-// TLSDir is where a node's certificates are mounted. The files have the following names.
+// TLSDir is where a node's certificates are mounted. The constants below name the files in it.
 const TLSDir = "/opt/kafka/tls"
 
 const (
@@ -71,7 +71,7 @@ const (
 	FileClientsCA = "clients-ca.crt"
 	// FileClient has the client config with which Kafka's tools connect from inside the pod.
 	FileClient = "client.properties"
-	// EngineFactory is the class that reads these files again when they change.
+	// EngineFactory is the name of Sluice's Java class with which Kafka reloads these files when they change.
 	EngineFactory = "ReloadingSslEngineFactory"
 )
 

@@ -35,7 +35,8 @@ type listener struct {
 	protocol string
 }
 
-// controlPlane returns the listeners that controllers open at this stage. Nodes connect to the first of them.
+// controlPlane returns the listeners that controllers open at this stage of the switch to TLS. Nodes connect to the first of
+// them.
 func (e Encryption) controlPlane() []listener {
 	return e.internal("CONTROLPLANE", ControlPlanePort, TemporaryControlPlanePort)
 }
@@ -45,6 +46,8 @@ func (e Encryption) replication() []listener {
 	return e.internal("REPLICATION", ReplicationPort, TemporaryReplicationPort)
 }
 
+// internal returns the listeners between nodes that are open at this stage of encryption. While a running cluster is switched
+// to TLS, a temporary TLS listener is open beside the usual one. The listener that nodes connect to comes first.
 func (e Encryption) internal(name string, usualPort, temporaryPort int64) []listener {
 	usual := listener{fmt.Sprintf("%s-%d", name, usualPort), usualPort, "PLAINTEXT"}
 	temporary := listener{fmt.Sprintf("%s-%d", name, temporaryPort), temporaryPort, "SSL"}
@@ -64,8 +67,9 @@ func (e Encryption) internal(name string, usualPort, temporaryPort int64) []list
 // internalClients are the common names of the certificates that may connect to the listeners between nodes.
 var internalClients = []string{"node", "operator", "user-operator"}
 
-// internalPrincipal returns the Kafka principal of one of the internalClients. No other client can get this principal: the
-// subject of a certificate always contains "=", and SCRAM user names are limited to ASCII (ScramMessages in Kafka).
+// internalPrincipal returns the Kafka principal of one of the internalClients. No other client can get this principal, which
+// has a non-ASCII dot and no "=": the subject of a certificate always contains "=", and SCRAM user names are limited to ASCII
+// (ScramMessages in Kafka).
 func internalPrincipal(client string) string { return "sluice·" + client }
 
 // principalRule returns the ssl.principal.mapping.rules that match only this cluster's certificates. Kafka rejects any other

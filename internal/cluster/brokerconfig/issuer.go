@@ -136,7 +136,7 @@ func (i Issuer) checkCA(path *field.Path) error {
 	return nil
 }
 
-// invalid returns an error that shows at most the beginning of the value.
+// invalid returns a field.Invalid error, with a long value shortened.
 func invalid(path *field.Path, value, detail string) error {
 	const longest = 80
 	if len(value) > longest {

@@ -39,7 +39,7 @@ type ListenerConfiguration struct {
 	IPFamilies               []corev1.IPFamily                   `json:"ipFamilies"`
 	PublishNotReadyAddresses *bool                               `json:"publishNotReadyAddresses"`
 
-	// These are only for load balancers.
+	// The following fields apply only to listeners of type loadbalancer.
 	Class                  *string  `json:"class"`
 	SourceRanges           []string `json:"loadBalancerSourceRanges"`
 	Finalizers             []string `json:"finalizers"`
@@ -63,7 +63,8 @@ type BrokerConfiguration struct {
 	AdvertisedPort int64  `json:"advertisedPort"`
 }
 
-// CertificateSource names a Secret of the user, and its keys.
+// CertificateSource is a listener's brokerCertChainAndKey: the user's Secret, and its entries with the certificate and the
+// private key.
 type CertificateSource struct {
 	SecretName  string `json:"secretName"`
 	Certificate string `json:"certificate"`
@@ -113,12 +114,13 @@ func (c ListenerConfiguration) entryOf(id int32) BrokerConfiguration {
 	return BrokerConfiguration{}
 }
 
-// WrittenAnnotations returns a broker's annotations with placeholders such as {nodeId} unexpanded, so that the keys can be
-// compared between brokers.
+// WrittenAnnotations returns a broker's annotations with placeholders such as {nodeId} unexpanded, so that a key that
+// contains a placeholder is the same for all brokers.
 func (c ListenerConfiguration) WrittenAnnotations(id int32) map[string]string {
 	return orTemplate(c.entryOf(id).Annotations, c.AnnotationsTemplate, func(text string) string { return text })
 }
 
+// orTemplate returns a broker's own labels or annotations if it has any, and otherwise the expanded template.
 func orTemplate(own, template map[string]string, expand func(string) string) map[string]string {
 	if len(own) > 0 {
 		return own
@@ -163,7 +165,7 @@ func evaluatePort(formula string) (int64, error) {
 	return int64(port), nil
 }
 
-// evaluate returns NaN for anything but sums, differences and products of numbers.
+// evaluate computes an expression of sums, differences and products of numbers. It returns NaN for any other expression.
 func evaluate(e ast.Expr) float64 {
 	switch e := e.(type) {
 	case *ast.ParenExpr:

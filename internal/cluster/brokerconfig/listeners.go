@@ -48,15 +48,16 @@ func listenerName(l apiv1.KafkaListener) string {
 	return strings.ToUpper(l.Name) + "-" + strconv.FormatInt(l.Port, 10)
 }
 
-// listenerName returns the Kafka name for a listener in the spec. The existing name is kept if the user renames the
-// listener, because a broker tells its clients only about brokers that have a listener of the same name (KRaftMetadataCache
-// in Kafka). During the rolling update, clients would otherwise not find part of the cluster.
+// listenerName returns the Kafka name for a listener in the spec. If the user renames the listener, the name that the running
+// brokers use for its port is kept. The reason is that a broker tells its clients only about brokers that have a listener of
+// the same name (KRaftMetadataCache in Kafka). During the rolling update, clients would otherwise not find part of the
+// cluster.
 func (in Input) listenerName(l apiv1.KafkaListener) string {
 	return cmp.Or(in.ListenerNames[l.Port], listenerName(l))
 }
 
-// nameInKafka rewrites a per-listener config to use the name that its listener has in Kafka. Other configs are returned
-// unchanged.
+// nameInKafka rewrites the name of a per-listener config (listener.name.<listener>.<config>) to use the name that the
+// listener has in Kafka, which differs from the spec after a rename. Other configs are returned unchanged.
 func (in Input) nameInKafka(option string) string {
 	for _, l := range in.Kafka.Spec.Kafka.Listeners {
 		if rest, ok := strings.CutPrefix(option, listenerPrefix(listenerName(l))); ok {

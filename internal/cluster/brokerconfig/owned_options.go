@@ -57,8 +57,8 @@ var perListenerOptions = []string{"connections.max.reauth.ms", "max.connections"
 // Owned tells which configs are reserved for the operator, and so cannot be set in spec.kafka.config.
 type Owned struct {
 	exceptions map[string]bool
-	// userOwnsReporter reports that the user may configure Cruise Control's metrics reporter. Strimzi configures the reporter
-	// itself when it deploys Cruise Control, but Sluice does not deploy Cruise Control.
+	// userOwnsReporter is true if the user may configure Cruise Control's metrics reporter. That is so in a cluster that
+	// Sluice runs, because unlike Strimzi, Sluice does not deploy Cruise Control and so does not configure the reporter.
 	userOwnsReporter bool
 }
 

@@ -26,8 +26,10 @@ func Pending(files []File, live LiveConfig) (options map[string]bool, known bool
 	return options, known && forAll.Unobserved == nil
 }
 
-// Accepted returns a copy of the file in which pending dynamic configs keep their values from before, because a node would
-// not start with a value that Kafka rejects. Configs that need a restart keep their new values.
+// Accepted returns a copy of the file with only those changes of dynamic configs that the running cluster has accepted.
+// before has the configs of the previous file. A dynamic config for which pending is true keeps its value from before,
+// because Kafka may be rejecting the new value, and a node would not start with it. Configs that need a restart get their new
+// values.
 func (f File) Accepted(before map[string]string, pending func(option string) bool) File {
 	options := maps.Clone(f.Options)
 	for name := range f.Changes(File{Options: before}) {

@@ -23,13 +23,14 @@ type Op struct {
 
 // BrokerChange lists the changes to one broker's dynamic configs. Cordon and Options are sent in separate calls.
 type BrokerChange struct {
-	// CordonState says what to do about the cordon, and CordonReason why.
+	// CordonState says what to do about the broker's cordon (cordoned.log.dirs, which keeps new replicas away), and
+	// CordonReason why.
 	CordonState  CordonState
 	CordonReason string
-	// Cordon is the first call. It has at most one operation, on cordoned.log.dirs, and is separate because one rejected
-	// config fails a whole call.
+	// Cordon has at most one operation, on cordoned.log.dirs. It is sent first and on its own, because one rejected config
+	// fails a whole call.
 	Cordon []Op
-	// Options is the second call, sorted by name.
+	// Options has the operations on all other configs, sorted by name.
 	Options []Op
 	// Unobserved is the reason why the broker could not be observed, or nil.
 	Unobserved error
@@ -49,7 +50,7 @@ type LiveConfig struct {
 const minInsyncReplicas = "min.insync.replicas"
 
 // minISRSettable reports whether min.insync.replicas can be set and deleted per broker. While eligible leader replicas are
-// enabled (KIP-966), Kafka rejects the whole call. The result is also false if the cluster's features are unknown.
+// enabled (KIP-966), Kafka rejects any call that tries to. The result is also false if the cluster's features are unknown.
 func (l LiveConfig) minISRSettable() bool {
 	features, known := l.Features.Get()
 	return known && !features.EligibleLeaderReplicas
@@ -90,7 +91,8 @@ func (f File) fallback(name string) (string, bool) {
 // for a controller-only node.
 //
 // A running broker keeps the values that it read from its file at startup. So a config that has since been removed from the
-// file is set to Kafka's default. Deleting it would change nothing, and would be repeated forever.
+// file is dynamically set to Kafka's default. Deleting its dynamic value instead would leave the old value from the file in
+// effect, and would be repeated forever.
 func DiffBroker(f File, live LiveConfig) BrokerChange {
 	c := BrokerChange{CordonState: CordonConverged}
 	if !f.Node.Broker {
@@ -167,8 +169,8 @@ const (
 	reasonFile       = "it is read from the broker's file, but is also set dynamically"
 )
 
-// removeStrayOverrideOp removes the dynamic override of a config that is managed through restarts. It waits until the broker
-// has restarted with the current file.
+// removeStrayOverrideOp removes the dynamic override of a config that Sluice sets only in the file. It waits until the broker
+// has restarted with the current file, so that an outdated value from the old file does not take effect.
 func (f File) removeStrayOverrideOp(name string, option configdef.Option, entry observed.ConfigEntry) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
 	if !overridden {
@@ -178,10 +180,10 @@ func (f File) removeStrayOverrideOp(name string, option configdef.Option, entry 
 	desired, ok := f.Options[name]
 	switch {
 	case !ok && started:
-		return nil // a restart comes first
+		return nil // the broker still has the value from its old file
 	case !ok, configdef.HasPlaceholder(desired):
 	case option.Type.Same(override, desired), !started, !option.Type.Same(static, desired):
-		return nil // as desired, or a restart comes first
+		return nil // the override has the desired value, or the broker has not read the new file yet
 	}
 	return &Op{Name: name, Delete: true, Reason: reasonFile}
 }

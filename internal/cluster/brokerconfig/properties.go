@@ -10,8 +10,8 @@ import (
 )
 
 // Content returns the file in the format of java.util.Properties, sorted by config name. Kafka reads the file as ISO 8859-1
-// (Utils.loadProps), so everything beyond ASCII is escaped. No library is used, because the existing libraries lose
-// characters that need more than 16 bits.
+// (Utils.loadProps), so everything beyond ASCII is escaped. The escaping is done by hand, because the existing Go libraries
+// lose characters above U+FFFF.
 func (f File) Content() string {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(f.Options)) {

@@ -13,8 +13,9 @@ import (
 // broker's registration, and would apply to the next node with the same ID. If the broker's configs could not be observed,
 // Leftovers returns every config that the broker might have, since deleting a config that is not set is harmless.
 //
-// Kafka rejects the whole call if one config cannot be set. So min.insync.replicas is included only if Kafka is known to
-// accept it, and cordoned.log.dirs is left out if the metadata version is known to be too low.
+// Kafka rejects the whole call if one config cannot be set. So min.insync.replicas is included only if eligible leader
+// replicas, which forbid changing it per broker, are known to be disabled. And cordoned.log.dirs is left out if the metadata
+// version is known to be too low for cordons.
 func Leftovers(kafka *apiv1.Kafka, version string, broker int32, live LiveConfig) []string {
 	config, known := live.Brokers[broker].Get()
 	var names []string

@@ -10,17 +10,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// Hash returns a hash of all configs whose change needs a restart. On a broker, these are the configs that cannot be set
-// dynamically, that its Kafka version does not know, that contain placeholders, or that the operator owns. The hash never
-// depends on cordoned.log.dirs or on replication throttles.
+// Hash returns a hash of all configs whose change needs a restart of the node. Which configs these are depends on its roles:
 //
-// A controller-only node picks up cluster-wide configs from the metadata log (ControllerServer installs a
-// DynamicConfigPublisher too), so all of its other configs are hashed. A node with both roles is treated as a broker. Its
-// controller reads configs such as min.insync.replicas and unclean.leader.election.enable from the metadata log, where
-// dynamic values take precedence over the file (ConfigurationControlManager). It also adjusts its threads and connections as
-// a broker does (addReconfigurables in DynamicBrokerConfig). The exceptions are num.network.threads and
-// max.connection.creation.rate of the controller's own listener, which take effect at the next restart but do not cause a
-// restart.
+//   - On a broker, they are the configs that cannot be set dynamically, that its Kafka version does not know, that contain a
+//     config provider's placeholder, or that the operator owns. cordoned.log.dirs and replication throttles never count.
+//   - On a controller-only node, they are all configs except the cluster-wide dynamic ones, which the node picks up from the
+//     metadata log (ControllerServer installs a DynamicConfigPublisher too).
+//   - A node with both roles is treated as a broker, because its controller follows dynamic changes, too. It reads configs
+//     such as min.insync.replicas and unclean.leader.election.enable from the metadata log, where dynamic values take
+//     precedence over the file (ConfigurationControlManager). It also adjusts its threads and connections as a broker does
+//     (addReconfigurables in DynamicBrokerConfig). Only num.network.threads and max.connection.creation.rate of the
+//     controller's own listener do not follow. They take effect at the next restart, but do not cause one.
 func (f File) Hash() string {
 	counted := make(map[string]string, len(f.Options))
 	for name, value := range f.Options {

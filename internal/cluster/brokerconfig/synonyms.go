@@ -7,8 +7,8 @@ import (
 )
 
 // fromSynonym returns the value of a broker config that is not set and has no default of its own, such as log.retention.ms.
-// The value comes from the first synonym that is set in the file, such as log.retention.hours. The file is enough, because
-// none of these synonyms can be set dynamically.
+// The value comes from the first synonym that is set in the file, such as log.retention.hours. Looking at the file alone is
+// enough, because none of these synonyms can be set dynamically.
 func (f File) fromSynonym(name string) (string, bool) {
 	option, ok := configdef.TopicOfSynonym(name)
 	if !ok || option.Synonyms[0].Name != name || len(option.Synonyms) == 1 {

@@ -32,7 +32,7 @@ func ThreadPools() []string { return slices.Sorted(maps.Keys(threadPoolConfigs))
 func PoolSizesFrom(size int64) (low, high int64) { return max(size/2, 1), size * 2 }
 
 // nextStep returns the value closest to desired that all given brokers accept in a single change. That is desired itself,
-// unless the config sizes a thread pool. step returns false if no value suits all brokers.
+// unless the config sizes a thread pool. nextStep returns false if no value suits all brokers.
 func nextStep(name, desired string, brokers ...observed.Config) (string, bool) {
 	target, err := strconv.ParseInt(strings.TrimSpace(desired), 10, 32)
 	if !threadPoolConfigs[name] || err != nil {
@@ -56,10 +56,14 @@ func nextStep(name, desired string, brokers ...observed.Config) (string, bool) {
 	return strconv.FormatInt(min(max(target, low), high), 10), true
 }
 
-// inSteps returns op if the config can reach its final value, plain, in one change, and otherwise an operation for the next
-// step. It returns nil while the previous step is not in effect yet. held is true if no step suits all brokers. The change
-// must then wait, because a broker that cannot follow it logs an error and ignores all other changes too
-// (updateCurrentConfig in Kafka's DynamicBrokerConfig).
+// inSteps limits op to a change of a thread pool size that the brokers accept. plain is the value that the config should end
+// up with, and override is its current dynamic value. The result is:
+//
+//   - op itself, if plain can be reached in one change.
+//   - An operation that sets an intermediate size, if plain is too far away.
+//   - nil, if that intermediate size is already set but the brokers have not applied it yet.
+//   - nil with held set, if no size suits all brokers. The change must then wait, because a broker that cannot follow it logs
+//     an error and ignores all other changes too (updateCurrentConfig in Kafka's DynamicBrokerConfig).
 func inSteps(op *Op, plain, override string, brokers ...observed.Config) (_ *Op, held bool) {
 	if op == nil {
 		return nil, false

@@ -21,7 +21,7 @@ const (
 	// byOthers configs are never changed here. These are the replication throttles, which belong to the tool that runs a
 	// reassignment (KIP-73, KIP-455).
 	byOthers
-	// byCordon is the handling of CordonedLogDirs.
+	// byCordon is only for cordoned.log.dirs, which is set dynamically by logic of its own (see cordonChange).
 	byCordon
 )
 
@@ -29,8 +29,8 @@ const (
 // (ClusterLevelListenerConfigs in its DynamicBrokerConfig).
 var listenerLevel = map[string]bool{"max.connections": true, "max.connection.creation.rate": true, "num.network.threads": true}
 
-// throttles are the prefixes of replication throttles. Brokers report some of them as read-only
-// although they are not.
+// throttles are the name prefixes of the replication throttle configs. They are recognized by name, because brokers report
+// some of them as read-only although they are not.
 var throttles = []string{"leader.replication.throttled.", "follower.replication.throttled.", "replica.alter.log.dirs."}
 
 // handlingOf returns how a config change is applied in a version of Kafka, and the config's definition in that version. For

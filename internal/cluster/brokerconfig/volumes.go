@@ -14,8 +14,8 @@ import (
 // dataPath is where a node's disks are mounted, as in Strimzi's pods.
 const dataPath = "/var/lib/kafka/"
 
-// metadataShared is the value of kraftMetadata that puts the metadata log on a
-// volume of a broker, beside its data.
+// metadataShared is the value of kraftMetadata that marks the JBOD volume on which the metadata log is stored along with the
+// partitions.
 const metadataShared = "shared"
 
 const metadataLogDir = "metadata.log.dir"
@@ -43,7 +43,8 @@ type Volume struct {
 	DeleteClaim bool
 	// Metadata reports whether this volume holds the node's metadata log. Exactly one volume does.
 	Metadata bool
-	// Shared reports that the volume has kraftMetadata: shared.
+	// Shared is true if the volume has kraftMetadata: shared in the spec. On an existing node, Metadata may be true for
+	// another volume.
 	Shared bool
 }
 

@@ -5,8 +5,8 @@ import (
 )
 
 // requireNodeLabel adds to an affinity, which may be nil, the requirement that the Kubernetes node has the given rack label.
-// On a node without the label, the container would wait for its rack forever. The requirement is added to every term,
-// because a node needs to match only one term.
+// On a node without the label, the Kafka container would never start, because it waits until the operator has copied the
+// label's value as its broker.rack. The requirement is added to every term, because a node needs to match only one term.
 func requireNodeLabel(label string, a *corev1.Affinity) *corev1.Affinity {
 	if label == "" {
 		return a

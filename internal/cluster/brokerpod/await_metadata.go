@@ -25,9 +25,10 @@ const (
 	startFile = "start"
 )
 
-// readConfig is the start of both scripts. It reads the node's data directories from the config file, and fails if one of
-// them is not on a volume, because Kafka would then write to the container's own file system. This can happen because the
-// config file may be newer than the pod.
+// readConfig is the common beginning of awaitScript and of the Kafka container's start script. It defines the shell functions
+// annotated and mayStart, reads the node's data directories from the config file, and fails if one of them is not on a
+// volume, because Kafka would then write to the container's own file system. That happens if a volume was added to the config
+// file and the pod has not been recreated yet.
 const readConfig = `set -eu
 file=` + configDir + `/` + KeyServerConfig + `
 roles= dirs= metadata=
@@ -58,8 +59,9 @@ mayStart() {
 trap 'exit 1' TERM
 `
 
-// awaitScript exits at once if the metadata log exists. While it waits, a user may copy a metadata log to the disk, and
-// annotate the pod when the copy is complete.
+// awaitScript is the script of the init container. It exits at once if the metadata log exists, and otherwise waits until
+// AnnotationStart is true. While it waits, a user may copy a metadata log to the disk, and annotate the pod when the copy is
+// complete.
 const awaitScript = readConfig + `if mayStart; then exit 0; fi
 echo "$metadata has no metadata log. This node starts when most other controllers have the cluster's metadata, or when this pod is annotated ` + apiv1.AnnotationStart + `=true"
 until annotated true; do sleep 1 & wait $!; done

@@ -18,7 +18,8 @@ func NodeCertificate(pod string) string { return pod + "-tls" }
 // own issuer signs that certificate.
 func ListenerCertificate(pod string) string { return pod + "-listeners-tls" }
 
-// CopiedCertificate is the name of the Secret with a listener's brokerCertChainAndKey, in the form that Kafka reads.
+// CopiedCertificate is the name of the Secret into which Sluice copies a listener's brokerCertChainAndKey, with the key and
+// the certificate combined in one PEM file.
 func CopiedCertificate(cluster string, port int64) string {
 	return fmt.Sprintf("%s-listener-%d-copy", cluster, port)
 }

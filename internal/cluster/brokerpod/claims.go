@@ -17,8 +17,8 @@ import (
 )
 
 // Claims returns the PVCs of a node's persistent volumes, sorted by name. With deleteClaim, the Kafka owns the PVC, which is
-// then deleted with the Kafka. AnnotationDeleteClaim preserves that setting for when the pool is gone. Any error wraps
-// ErrInvalid.
+// then deleted with the Kafka. The PVC also records deleteClaim in AnnotationDeleteClaim, so that the setting is still known
+// after the pool has been deleted. Any error wraps ErrInvalid.
 func Claims(in Input) ([]*corev1.PersistentVolumeClaim, error) {
 	f := &faults{}
 	all := claims(in, f)
@@ -28,8 +28,8 @@ func Claims(in Input) ([]*corev1.PersistentVolumeClaim, error) {
 	return all, nil
 }
 
-// maxDisks is the maximum number of disks of a node. It bounds the size of the PVCs, each of which gets all labels and
-// annotations of the template. No cloud attaches more than 128 volumes to a machine.
+// maxDisks is the maximum number of disks of a node. It bounds the memory that rendering the PVCs takes, since each gets a
+// copy of all labels and annotations of the template. No cloud attaches more than 128 volumes to a machine.
 const maxDisks = 100
 
 func claims(in Input, f *faults) []*corev1.PersistentVolumeClaim {
@@ -88,7 +88,7 @@ func clusterID(in Input) map[string]string {
 	return map[string]string{apiv1.AnnotationClusterID: in.ClusterID}
 }
 
-// metadataLog returns the annotation for a disk with the metadata log.
+// metadataLog returns the annotation that marks the PVC with the node's metadata log, or nil for any other volume.
 func metadataLog(v brokerconfig.Volume) map[string]string {
 	if !v.Metadata {
 		return nil
@@ -168,7 +168,8 @@ func annotationsOf(live, desired *corev1.PersistentVolumeClaim) map[string]strin
 	if live.Annotations[apiv1.AnnotationClusterID] != "" {
 		delete(wanted, apiv1.AnnotationClusterID) // keep the cluster ID that the disk was formatted with
 	}
-	// Sluice's Argo CD options are appended to any existing options, and must not replace them.
+	// The desired annotations include the Argo CD options that keep the PVC from being pruned. Drop those here, so that they
+	// do not overwrite options that the live PVC already has. NotPruned below appends them instead.
 	for key, options := range NotPruned(nil) {
 		if wanted[key] == options {
 			delete(wanted, key)

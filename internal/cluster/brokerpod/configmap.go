@@ -16,11 +16,11 @@ const (
 	// KeyMetadataVersion holds the metadata version that new log directories are
 	// formatted at.
 	KeyMetadataVersion = "metadata.version"
-	// KeyRack holds a broker's rack, if the Kafka has spec.kafka.rack. The kubelet does not start the container until this
-	// key exists.
+	// KeyRack holds a broker's rack, if the Kafka has spec.kafka.rack. The operator adds the key after the pod is scheduled.
+	// An environment variable refers to it, so the kubelet does not start the container until then.
 	KeyRack = "rack"
-	// KeyAdvertised holds the advertised listeners of a broker that needs the address of its Kubernetes node. The kubelet
-	// waits for this key too.
+	// KeyAdvertised holds the advertised listeners of a broker that advertises the address of its Kubernetes node. Like
+	// KeyRack, it is added after scheduling, and the container does not start without it.
 	KeyAdvertised = "advertised.listeners"
 	// KeyMetricsRules holds a copy of the rules for the metrics exporter.
 	KeyMetricsRules = "metrics.yaml"

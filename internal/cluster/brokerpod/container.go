@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// Environment of the container.
+// Names of environment variables that Sluice sets in the Kafka container.
 const (
 	envClusterID  = "KAFKA_CLUSTER_ID"
 	envRack       = "KAFKA_RACK"
@@ -28,11 +28,11 @@ const configDir = "/opt/kafka/custom-config"
 // sources).
 const libs = "'/opt/kafka/libs/*'"
 
-// script formats any new log directories, and then starts Kafka with the JVM options that it gets as arguments. It needs
-// only a shell, Java and Kafka's jars in the image. The metadata version is read from a file, so that changing it does not
-// change the pod. The rack is passed as an override, because it is not known until the pod is scheduled. The shell is
-// process 1 and would ignore SIGTERM without a trap, so the trap stays set until exec. Any change to this script restarts
-// all nodes.
+// script formats any new log directories, and then starts Kafka with the JVM options that it gets as arguments. It needs only
+// a shell, Java and Kafka's jars in the image. The metadata version is read from a file, so that changing it does not change
+// the pod. The rack is passed as an override, because it is not known until the pod is scheduled. The shell is process 1 and
+// would ignore SIGTERM without a trap, so the trap that readConfig sets stays in place until exec. Any change to this script
+// restarts all nodes.
 const script = readConfig + `while annotated false; do sleep 1 & wait $!; done
 if ! mayStart; then
   echo "$metadata was emptied while this pod ran: delete the pod, and the new one waits for the cluster's metadata" >&2
@@ -43,8 +43,8 @@ java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ` + loggingOption + ` -cp ` + libs
 exec java "$@" -cp ` + libs + ` kafka.Kafka "$file" ${` + envRack + `:+--override "broker.rack=$` + envRack + `"}
 `
 
-// startScript returns script with the additions that this node needs. They are not part of script itself, so that nodes
-// which do not need them are not restarted.
+// startScript returns script with the additions that this node needs. They are not part of script itself, because that would
+// have changed, and so restarted, the pods that do not need them.
 func startScript(in Input) string {
 	own := script
 	if usesCertificates(in) { // the class brokerconfig.EngineFactory is loaded from TLSDir

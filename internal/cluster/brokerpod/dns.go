@@ -7,15 +7,16 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// LeastNdots is the lowest value of the resolver option ndots with which nodes can find each other on Alpine Linux, on which
-// Kafka's own image is based. The nodes' DNS names have three dots and rely on the search list, which musl skips for a name
-// with at least ndots dots (name_from_dns_search in its src/network/lookup_name.c).
+// LeastNdots is the lowest value of the resolver option ndots with which Kafka nodes can resolve each other's names. These
+// names (<pod>.<service>.<namespace>.svc) have three dots, and rely on the DNS search list to add the cluster domain. Kafka's
+// own image is based on Alpine Linux, whose C library musl skips the search list for a name with at least ndots dots
+// (name_from_dns_search in its src/network/lookup_name.c).
 const LeastNdots = 4
 
 // TooFewNdots returns the ndots option of a pod's DNS config, which may be nil, and reports whether it is below LeastNdots.
 func TooFewNdots(c *corev1.PodDNSConfig) (value string, tooFew bool) {
 	for _, o := range ptr.Deref(c, corev1.PodDNSConfig{}).Options {
-		if o.Name == "ndots" { // the kubelet takes the last
+		if o.Name == "ndots" { // if the option is repeated, the kubelet uses the last value
 			value = ptr.Deref(o.Value, "")
 		}
 	}

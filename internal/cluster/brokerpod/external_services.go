@@ -77,10 +77,11 @@ func HasListenerLabel(labels map[string]string) bool {
 	return false
 }
 
-// ExternalServices returns the Services of the external listeners for the given brokers. An error is ErrInvalid.
+// ExternalServices returns the Services of the external listeners for the given brokers. Any error wraps ErrInvalid.
 //
-// The annotations and labels of a template override those of a listener, as in Strimzi (ServiceUtils.createService).
-// listenerFirst names the listeners for which it is the other way around, as it was in Sluice 0.3.0.
+// A Service gets annotations and labels from both the listener's configuration and a Service template. If both set a key, the
+// template wins, as in Strimzi (ServiceUtils.createService). For the listeners named in listenerFirst, the listener's
+// configuration wins, as it did in Sluice 0.3.0.
 func ExternalServices(kafka *apiv1.Kafka, brokers []Input, listenerFirst ...string) ([]*corev1.Service, error) {
 	f := &faults{}
 	all := externalServices(kafka, brokers, f, listenerFirst...)

@@ -11,7 +11,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// loggingOption is the path of the Log4j configuration.
+// loggingOption is the JVM option that points Kafka to the Log4j configuration.
 const loggingOption = "-Dlog4j2.configurationFile=" + configDir + "/" + keyLogging
 
 // performanceOptions has the JVM options of Kafka's own start script (KAFKA_JVM_PERFORMANCE_OPTS in bin/kafka-run-class.sh),
@@ -28,7 +28,7 @@ var performanceOptions = []string{
 // unlockingOptions lists the -XX options that unlock other options, and therefore must come first.
 var unlockingOptions = []string{"UnlockDiagnosticVMOptions", "UnlockExperimentalVMOptions"}
 
-// heapOptions set the size of the heap, like -Xmx.
+// heapOptions are the -XX options that set the maximum size of the heap, as -Xmx does.
 var heapOptions = []string{"MaxHeapSize", "MaxRAM", "MaxRAMFraction", "MaxRAMPercentage"}
 
 // jvmOptions returns the options of a node's JVM. A pool's jvmOptions replace the Kafka's as a whole, as in Strimzi
@@ -100,7 +100,7 @@ func setsHeap(given *apiv1.JVMOptions, chosen map[string]string) bool {
 	return given.Xms != "" || given.Xmx != "" || slices.ContainsFunc(heapOptions, func(o string) bool { _, ok := chosen[o]; return ok })
 }
 
-// readXXOptions reads the -XX options.
+// readXXOptions returns the entries of jvmOptions["-XX"] by name, with each value as text.
 func readXXOptions(given *apiv1.JVMOptions, at fieldRef) map[string]string {
 	raw := decodeObject[map[string]apiextensionsv1.JSON](given.XX, at)
 	if raw == nil {

@@ -81,7 +81,7 @@ func owner(kafka *apiv1.Kafka) metav1.OwnerReference {
 	}
 }
 
-// merge returns all entries; the last map that has a key wins.
+// merge returns a new map with the entries of all given maps. If several have a key, the last of them wins.
 func merge(all ...map[string]string) map[string]string {
 	out := map[string]string{}
 	for _, m := range all {

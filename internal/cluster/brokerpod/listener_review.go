@@ -23,9 +23,9 @@ type Broker struct {
 	nodepool.Node
 	// Template is the template of the broker's pool, or nil.
 	Template *apiv1.KafkaTemplate
-	// IsNew reports that the broker has never run, and Leaves that it is being removed.
+	// IsNew is true if the broker has never run. Leaves is true if it is being removed, or is losing the broker role.
 	IsNew, Leaves bool
-	// HasLoadBalancer reports that its load balancer on the reviewed listener is known to exist.
+	// HasLoadBalancer is true if the broker's load balancer on the reviewed listener is known to exist.
 	HasLoadBalancer bool
 }
 
@@ -56,7 +56,8 @@ type ListenerReview struct {
 	Unknown, Repeated []int32
 }
 
-// ReviewListener compares the Services of a listener. All lists of the result are sorted.
+// ReviewListener looks for likely mistakes in the Services of a listener, mainly by comparing their annotations with each
+// other. All lists of the result are sorted.
 func ReviewListener(kafka *apiv1.Kafka, l apiv1.KafkaListener, brokers []Broker) ListenerReview {
 	c, templates := brokerconfig.ConfigurationOf(l), serviceTemplates{}
 	ofKafka := ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{})
@@ -104,7 +105,8 @@ func unusedEntries(entries []brokerconfig.BrokerConfiguration, brokers []Broker)
 	return slices.Sorted(maps.Keys(count)), repeated
 }
 
-// serviceTemplates decodes each template once. CheckKafka and ExternalServices report what cannot be decoded.
+// serviceTemplates caches decoded Service templates. Decoding errors are ignored here, because CheckKafka and
+// ExternalServices report them.
 type serviceTemplates map[*apiextensionsv1.JSON]brokerconfig.ServiceConfiguration
 
 func (all serviceTemplates) read(raw *apiextensionsv1.JSON) brokerconfig.ServiceConfiguration {
@@ -172,16 +174,17 @@ func (g group) missing(id int32, has keySet) (keys []string) {
 	return keys
 }
 
-// missingKeys compares each broker with the first of these groups that has another member:
+// missingKeys returns, by broker ID, the annotation keys that a broker's Service lacks although all its peers have them.
+// keys[i] has the keys of brokers[i]. A broker's peers are the first of these groups that contains some other broker:
 //
 //  1. the brokers that have a load balancer and stay
 //  2. the brokers that have a load balancer
 //  3. the brokers that have run
 //  4. all brokers
 //
-// This order keeps new brokers that all lack a key from being compared only with each other. Before any load balancer
-// exists, brokers are also compared with the entries in configuration.brokers, if several entries have annotations. Those
-// entries may have been written for fewer brokers, or for other IDs.
+// This order keeps new brokers that all lack a key from being compared only with each other. Before any load balancer exists,
+// brokers are also compared with the entries in configuration.brokers, if several entries have annotations. This catches a
+// list that the user wrote for fewer brokers, or for other IDs.
 func missingKeys(entries []brokerconfig.BrokerConfiguration, brokers []Broker, keys []keySet) map[int32][]string {
 	staying, balanced, running, all, listed := newGroup(), newGroup(), newGroup(), newGroup(), newGroup()
 	for i, b := range brokers {
@@ -196,7 +199,8 @@ func missingKeys(entries []brokerconfig.BrokerConfiguration, brokers []Broker, k
 		}
 		all.add(b.ID, keys[i])
 	}
-	// Sluice reads only the first entry of a broker, but Strimzi takes the annotations from any.
+	// Sluice reads only the first entry of a broker, but Strimzi takes the annotations from any of its entries. So keys that
+	// are only in a later entry count as missing.
 	written := map[int32]keySet{}
 	for _, e := range entries {
 		if e.Broker != nil && len(e.Annotations) > 0 && written[*e.Broker] == nil {

@@ -44,9 +44,9 @@ func MetricsOf(k *apiv1.Kafka) (m MetricsConfig) {
 	return m
 }
 
-// addExporter adds the JMX exporter agent to a pod, and makes its rules part of the pod's revision. The agent could reload
-// rules without a restart, but invalid rules stop the JVM at its next start, so new rules must be rolled out one node at a
-// time.
+// addExporter adds the JMX exporter agent to a pod, and puts a hash of its rules into an annotation, so that changing the
+// rules restarts the pod. The agent could reload rules without a restart, but invalid rules stop the JVM at its next start,
+// so new rules must be rolled out one node at a time.
 func addExporter(pod *corev1.Pod, rules string) {
 	sum := sha256.Sum256([]byte(rules))
 	pod.Annotations[apiv1.AnnotationMetricsRulesHash] = hex.EncodeToString(sum[:8])

@@ -13,10 +13,10 @@ import (
 
 // tunnelPort is the port on which Istio's ambient mode delivers the connections for all ports of a pod
 // (https://istio.io/latest/docs/ambient/usage/networkpolicy). Anyone who may connect to it can also reach the ports between
-// nodes.
+// nodes, so it is restricted like them.
 const tunnelPort = 15008
 
-// operatorLabels are the labels of the operator's pods in the chart.
+// operatorLabels are the labels of the operator's pods in Sluice's Helm chart.
 var operatorLabels = map[string]string{"app.kubernetes.io/name": apiv1.FieldManager}
 
 // userOperatorLabels returns the labels that a pod of Strimzi's user operator needs in order to connect to the brokers.
@@ -31,7 +31,8 @@ func NetworkPolicyName(cluster string) string { return cluster + "-network-polic
 // NetworkPolicy returns the NetworkPolicy of a cluster. The ports between nodes may have no authentication, so they admit
 // only the cluster's own pods and the operator, which runs in operatorNamespace. A listener with networkPolicyPeers admits
 // only those peers and the operator. The other listeners and the metrics port are open to everyone, and all remaining ports
-// are closed. temporaryPorts is true while the cluster is being encrypted. Any error wraps ErrInvalid.
+// are closed. temporaryPorts adds the extra ports that nodes use while a running cluster is switched to TLS. Any error wraps
+// ErrInvalid.
 func NetworkPolicy(kafka *apiv1.Kafka, operatorNamespace string, temporaryPorts bool) (*networkingv1.NetworkPolicy, error) {
 	f := &faults{}
 	policy := networkPolicy(kafka, operatorNamespace, brokerconfig.InternalPorts(temporaryPorts), f)
@@ -43,7 +44,7 @@ func NetworkPolicy(kafka *apiv1.Kafka, operatorNamespace string, temporaryPorts 
 
 func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, between []int32, f *faults) *networkingv1.NetworkPolicy {
 	operator := networkingv1.NetworkPolicyPeer{
-		// Set by the API server on every namespace.
+		// The API server sets this label on every namespace.
 		NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: operatorNamespace}},
 		PodSelector:       &metav1.LabelSelector{MatchLabels: operatorLabels},
 	}
@@ -71,7 +72,7 @@ func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, between []int32
 	if MetricsOf(kafka).Type == JMXExporter {
 		open = append(open, metricsPort)
 	}
-	if len(open) > 0 { // a rule without ports would open them all
+	if len(open) > 0 { // a rule with an empty list of ports would open every port
 		rules = append(rules, networkingv1.NetworkPolicyIngressRule{Ports: tcp(open...)})
 	}
 	return &networkingv1.NetworkPolicy{

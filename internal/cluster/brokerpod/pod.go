@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// Pod returns the pod of a node, with AnnotationRevision. An error is ErrInvalid and names every
-// invalid field.
+// Pod returns the pod of a node. Its AnnotationRevision is a hash of the pod, and a running pod is restarted when that hash
+// changes. Any error wraps ErrInvalid and names every invalid field.
 func Pod(in Input) (*corev1.Pod, error) {
 	f := &faults{}
 	checkIdentity(in, f)
@@ -81,7 +81,7 @@ func assemble(in Input, f *faults) *corev1.Pod {
 		},
 	}
 	labels, annotations := applyTemplate(in, &pod.Spec, f)
-	delete(annotations, apiv1.AnnotationStart) // the permission to start is given to a single pod, never by a template
+	delete(annotations, apiv1.AnnotationStart) // it permits starting with an empty disk, which no template may do for all pods
 	pod.Labels = merge(labels, nodeLabels(in), roleLabels(in), listenerLabels(in))
 	pod.Annotations = merge(annotations, map[string]string{
 		apiv1.AnnotationConfigurationHash: in.ConfigurationHash,
@@ -136,11 +136,12 @@ type Input struct {
 	// AssignsUsers is true if the platform assigns a range of user IDs to each namespace and rejects pods with other IDs, as
 	// OpenShift does.
 	AssignsUsers bool
-	// AllowPrivileged lifts the restricted Pod Security Standard.
+	// AllowPrivileged is true if the pod does not have to meet the restricted Pod Security Standard.
 	AllowPrivileged bool
-	// Encryption of the connections between the nodes.
+	// Encryption is the stage that the node has reached in the switch to TLS between the nodes.
 	Encryption brokerconfig.Encryption
-	// NeedsNodeAddress reports that the node's file has a brokerconfig.NodePlaceholder.
+	// NeedsNodeAddress is true if the broker advertises the address of its Kubernetes node, which is known only after
+	// scheduling. Its config file then has a brokerconfig.NodePlaceholder.
 	NeedsNodeAddress bool
 	// MetricsRules are the rules for the JMX exporter, or empty for a node without metrics. ExporterImage is the image that
 	// contains the exporter.

@@ -12,7 +12,7 @@ import (
 
 // DisruptionBudget returns the PodDisruptionBudget of a cluster with the given number of existing pods, which allows one
 // eviction at a time. minAvailable is an absolute number. A percentage would refer to the desired replicas, which are fewer
-// than the pods while a scale-down is held back. Any error wraps ErrInvalid.
+// than the pods while a scale-down waits for brokers to be emptied. Any error wraps ErrInvalid.
 func DisruptionBudget(kafka *apiv1.Kafka, existingPods int) (*policyv1.PodDisruptionBudget, error) {
 	f := &faults{}
 	budget := disruptionBudget(kafka, existingPods, f)
@@ -36,9 +36,13 @@ func disruptionBudget(kafka *apiv1.Kafka, existingPods int, f *faults) *policyv1
 // BudgetName is the name of a cluster's PodDisruptionBudget, as in Strimzi.
 func BudgetName(cluster string) string { return componentName(cluster) }
 
-// BudgetSpec returns the spec of a PDB that allows the given evictions. Unless e.Open is true, minAvailable is the number of
-// all pods, so that evictions stay blocked even when every pod becomes ready. Such a PDB lets no ready pod be evicted, so an
-// exempt pod is excluded from the selector.
+// BudgetSpec returns the spec of a PDB that allows the evictions in e:
+//
+//   - With e.Open, one pod may be evicted at a time. Otherwise minAvailable is the number of all pods, so that evictions stay
+//     blocked even when every pod is ready.
+//   - e.Exempt names a pod that may be evicted regardless. It is excluded from the selector, because a blocking PDB lets no
+//     ready pod that it selects be evicted.
+//   - With e.Unready, pods that are not ready may always be evicted.
 func BudgetSpec(cluster string, existingPods int, e rolling.Evictions) policyv1.PodDisruptionBudgetSpec {
 	needed := existingPods
 	if e.Open {

@@ -93,7 +93,7 @@ type violation struct {
 
 func violations(pod *corev1.Pod) []violation {
 	spec := pod.Spec
-	spec.HostUsers = nil // a node without user namespaces may ignore it
+	spec.HostUsers = nil // hostUsers: false relaxes the checks, but a machine without user namespaces may ignore it
 	var found []violation
 	for _, c := range standard {
 		result := c.Versions[0].CheckPod(&pod.ObjectMeta, &spec)

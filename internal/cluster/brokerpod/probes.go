@@ -7,10 +7,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// probes returns probes that check whether the node's replication or control plane port is open. A broker opens its port
-// once it has recovered its logs and caught up with the controllers (BrokerServer.startup in Kafka's sources). After a
-// crash, recovery may take hours, so the startup probe waits a whole day and leaves any earlier interruption to an
-// administrator. Likewise, the liveness probe fails only after the port has been closed for minutes.
+// probes returns probes that check whether the node's replication or control plane port is open. A broker opens its port once
+// it has recovered its logs and caught up with the controllers (BrokerServer.startup in Kafka's sources). After a crash,
+// recovery may take hours, so the startup probe allows a whole day. If a node is really stuck, an administrator can restart
+// it sooner. Likewise, the liveness probe fails only after the port has been closed for minutes.
 //
 // Probes close the connection without a TLS handshake. Kafka neither logs that nor counts it as a failed
 // authentication (an IOException in org.apache.kafka.common.network.Selector).

@@ -9,8 +9,8 @@ import (
 
 // NotPruned returns the annotations plus the Argo CD options that keep an object from being pruned, deleted with its
 // Application, or shown as out of sync. An object without an owner needs these options: with label tracking, Argo CD assigns
-// it to the Application named in its label app.kubernetes.io/instance, which holds the Kafka's name. Options that are
-// already present keep their values.
+// it to the Application named in its label app.kubernetes.io/instance, which holds the Kafka's name. If an Application has
+// that name, it would prune the object, because the object is not in Git. Options that are already present keep their values.
 func NotPruned(annotations map[string]string) map[string]string {
 	return merge(annotations, map[string]string{
 		apiv1.AnnotationArgoSyncOptions:    withOptions(annotations[apiv1.AnnotationArgoSyncOptions], "Prune=false", "Delete=false"),

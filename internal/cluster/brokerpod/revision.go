@@ -26,8 +26,8 @@ func Revision(pod *corev1.Pod) string {
 // configs that need a restart.
 func revisionOf(pod *corev1.Pod) (string, error) {
 	spec := pod.Spec.DeepCopy()
-	// The script of earlier releases had this extra line. Hash the script as if it still did, so that running pods are not
-	// restarted just to remove it.
+	// The start script of earlier releases had the extra line "trap - TERM". Hash the script as if it still did, so that
+	// running pods are not restarted just to remove it.
 	command := spec.Containers[0].Command
 	command[2] = strings.Replace(command[2], "if ! mayStart;", "trap - TERM\nif ! mayStart;", 1)
 	raw, err := json.Marshal(struct {
@@ -42,8 +42,8 @@ func revisionOf(pod *corev1.Pod) (string, error) {
 }
 
 // Change describes the first difference between a node's old pod (was) and its new pod (is), in terms of the Kafka or
-// KafkaNodePool field that causes it. option describes the difference between the config files. Fields that the API server
-// adds to a pod are ignored.
+// KafkaNodePool field that causes it. option is the caller's description of the difference between the two config files, and
+// is returned if that is the cause. Fields that the API server adds to a pod are ignored.
 func Change(was, is *corev1.Pod, option string) string {
 	if len(was.Spec.Containers) == 0 || len(is.Spec.Containers) == 0 {
 		return ""

@@ -154,7 +154,7 @@ func TestControllerWithoutMetadataLogWaitsForPermission(t *testing.T) {
 	}
 }
 
-func TestWaitingControllerStopsWhenAsked(t *testing.T) {
+func TestControllerWaitingForItsMetadataLogExitsOnSIGTERM(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, "controller")
 	wait, out := m.command(m.pod.Spec.InitContainers[0])
@@ -215,7 +215,7 @@ func TestNodeStartsOnlyIfItsLogDirectoriesHaveVolumes(t *testing.T) {
 	})
 }
 
-func TestKafkaDoesNotStartWhileItsFilesAreCopied(t *testing.T) {
+func TestKafkaDoesNotStartWhileTheStartAnnotationIsFalse(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, "full")
 	m.write("/opt/kafka/pod/start", "false")

@@ -14,8 +14,8 @@ import (
 // by name, but the kubelet can verify only a numeric user as non-root (verifyRunAsNonRoot in pkg/kubelet/kuberuntime).
 const appuser = 1000
 
-// containerSecurity and podSecurity meet the restricted Pod Security Standard
-// (https://kubernetes.io/docs/concepts/security/pod-security-standards).
+// containerSecurity returns the default container security context. Together with podSecurity, it meets the restricted Pod
+// Security Standard (https://kubernetes.io/docs/concepts/security/pod-security-standards).
 func containerSecurity() *corev1.SecurityContext {
 	return &corev1.SecurityContext{
 		AllowPrivilegeEscalation: ptr.To(false),
@@ -36,8 +36,9 @@ func podSecurity() *corev1.PodSecurityContext {
 	}
 }
 
-// applySecurityDefaults adapts a pod to platforms that assign user IDs, and adds the restrictions that a template's security
-// contexts leave unset.
+// applySecurityDefaults removes the default user and group IDs on a platform that assigns them, such as OpenShift. Unless
+// privileged pods are allowed, it also fills in the settings of the restricted Pod Security Standard that a template's
+// security contexts leave unset.
 func applySecurityDefaults(in Input, pod *corev1.Pod) {
 	p, c := pod.Spec.SecurityContext, pod.Spec.Containers[0].SecurityContext
 	if in.AssignsUsers && !choosesUser(in) {

@@ -17,7 +17,7 @@ const (
 	portReplication  = "tcp-replication"
 )
 
-// portName is the name of a listener's port. Three common ones have special names, as in Strimzi
+// portName is the name of a listener's port. The ports of three common listeners have special names, as in Strimzi
 // (backwardsCompatiblePortName in its cluster operator).
 func portName(l apiv1.KafkaListener) string {
 	switch {
@@ -31,10 +31,10 @@ func portName(l apiv1.KafkaListener) string {
 	return "tcp-" + l.Name
 }
 
-// Services returns a cluster's headless Service and its bootstrap Service, in this order. The headless Service publishes
-// pods before they are ready, because nodes must resolve the controllers' names in order to become ready. With
-// temporaryPorts, it also lists the ports that are open while a cluster is being encrypted, because Istio's sidecars use
-// their own TLS only on ports that a headless Service lists. Any error wraps ErrInvalid.
+// Services returns a cluster's headless Service and its bootstrap Service, in this order. The headless Service publishes pods
+// before they are ready, because nodes must resolve the controllers' names in order to become ready. With temporaryPorts, it
+// also lists the extra ports that nodes use while a running cluster is switched to TLS. Istio needs that: its sidecars apply
+// their mutual TLS only to ports that a headless Service lists. Any error wraps ErrInvalid.
 func Services(kafka *apiv1.Kafka, temporaryPorts bool) ([]*corev1.Service, error) {
 	f := &faults{}
 	all := services(kafka, f)

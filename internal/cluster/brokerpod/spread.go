@@ -20,9 +20,9 @@ const (
 // The scheduler's default is not enough: it counts only the pods that match all Services of a pod (DefaultSelector in
 // pkg/scheduler/framework/plugins/helper), and with an external listener each broker has a Service of its own.
 //
-// Topology spread constraints would not work either. The scheduler gives no score to a machine that lacks the label
-// of any one constraint (requireAllTopologies in the plugin podtopologyspread), so without zone labels nothing would
-// be spread. It scores each term of an anti-affinity by itself.
+// Topology spread constraints would not work either. The scheduler gives no score to a machine that lacks the label of any
+// one constraint (requireAllTopologies in the plugin podtopologyspread), so without zone labels nothing would be spread. The
+// terms of an anti-affinity, in contrast, are scored independently.
 func spread(in Input, spec *corev1.PodSpec) {
 	if len(spec.TopologySpreadConstraints) > 0 || spec.Affinity != nil && spec.Affinity.PodAntiAffinity != nil {
 		return

@@ -46,11 +46,11 @@ func (p Parts) OwnedBy(kafka *apiv1.Kafka) Parts {
 // AcceptedName is the name of the ControllerRevision that stores the parts of a pod.
 func AcceptedName(pod *corev1.Pod) string { return pod.Name + "-" + Revision(pod) }
 
-// StoreAccepted returns a ControllerRevision that stores a node's last valid objects. The node is recreated from it while
-// the Kafka or the pool is invalid. Anyone who could write this copy could have the operator create any pod in the
-// namespace. A ControllerRevision is safe from that, because Kubernetes' edit and admin roles can only read it
-// (plugin/pkg/auth/authorizer/rbac/bootstrappolicy in Kubernetes' sources). As in any pod, Secrets are only referenced. The
-// latest revision of a node has the highest number.
+// StoreAccepted returns a ControllerRevision that stores a node's last valid objects. The node is recreated from it while the
+// Kafka or the pool is invalid. The copy is kept in a ControllerRevision because anyone who could write it could have the
+// operator create any pod in the namespace, and Kubernetes' edit and admin roles can only read ControllerRevisions
+// (plugin/pkg/auth/authorizer/rbac/bootstrappolicy in Kubernetes' sources). The copy refers to Secrets by name, and has none
+// of their contents. number orders the copies of a node: the latest has the highest number.
 func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.ControllerRevision, error) {
 	if parts.ConfigMap != nil {
 		parts.ConfigMap = WithRack(parts.ConfigMap, nil) // the rack depends on where the pod is scheduled
@@ -74,8 +74,8 @@ func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.Contr
 	}, nil
 }
 
-// ReadAccepted returns the parts that a ControllerRevision stores. They are always put into the ControllerRevision's own
-// namespace.
+// ReadAccepted returns the parts that a ControllerRevision stores. Their namespace is set to that of the ControllerRevision,
+// whatever the stored data says.
 func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
 	var parts Parts
 	if err := json.Unmarshal(r.Data.Raw, &parts); err != nil {
@@ -96,9 +96,9 @@ func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
 	return parts, nil
 }
 
-// Recreated returns a copy of a running pod that can be created again. Fields that admission webhooks added are kept, so
-// that the webhooks recognize them. The annotations that requested a restart or permitted formatting the disk are removed,
-// because they applied only to the running pod.
+// Recreated returns a copy of a running pod that can be created again. Fields that admission webhooks added are kept, so that
+// the webhooks see that they have already changed the pod. The annotations that requested a restart or permitted formatting
+// the disk are removed, because they applied only to the running pod.
 func Recreated(running *corev1.Pod) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: withoutServerFields(running.ObjectMeta), Spec: *running.Spec.DeepCopy()}
 	delete(pod.Annotations, apiv1.AnnotationManualRollingUpdate)

@@ -92,7 +92,7 @@ func TestStoredNodeObjectsAreRestoredIntoTheControllerRevisionsNamespace(t *test
 	}
 }
 
-func TestRunningPodCanBeCreatedAgain(t *testing.T) {
+func TestRecreatedPodDropsTheFieldsThatKubernetesAdded(t *testing.T) {
 	t.Parallel()
 	_, parts := partsOf(t)
 	running := parts.Pod.DeepCopy()

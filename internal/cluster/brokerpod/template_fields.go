@@ -120,7 +120,7 @@ func stringMap(j *apiextensionsv1.JSON, at fieldRef) map[string]string {
 	return out
 }
 
-// scalar returns a string, a number or a boolean as it was written.
+// scalar returns the text of a JSON string, number or boolean. It returns false for an object, an array or an empty value.
 func scalar(j apiextensionsv1.JSON) (string, bool) {
 	raw := bytes.TrimSpace(j.Raw)
 	if len(raw) == 0 || raw[0] == '{' || raw[0] == '[' {
@@ -201,8 +201,8 @@ func (p fieldRef) fault(format string, args ...any) {
 	p.faults.all = append(p.faults.all, Fault{Kind: p.kind, Name: p.name, Path: p.path, Message: fmt.Sprintf(format, args...)})
 }
 
-// of is like in for a field that a pool can override. The field is in the pool's spec if ofPool is true, and in the Kafka's
-// spec.kafka otherwise.
+// of returns a handle for reporting faults in a field that both a Kafka and a pool can have. The field is in the pool's spec
+// if ofPool is true, and in the Kafka's spec.kafka otherwise.
 func (f *faults) of(in Input, ofPool bool, path ...string) fieldRef {
 	if ofPool {
 		return f.in(apiv1.KindKafkaNodePool, in.Pool.Name, field.NewPath("spec", path...))

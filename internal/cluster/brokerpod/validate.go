@@ -27,13 +27,14 @@ func CheckKafka(kafka *apiv1.Kafka) []Fault {
 	return f.only(apiv1.KindKafka)
 }
 
-// CheckPool is CheckKafka for a pool.
+// CheckPool returns the same kinds of faults as CheckKafka, but for a KafkaNodePool.
 func CheckPool(pool *apiv1.KafkaNodePool) []Fault {
 	f := &faults{}
 	checkNode(sampleInput(&apiv1.Kafka{}, pool), f)
 	return f.only(apiv1.KindKafkaNodePool)
 }
 
+// sampleInput returns the input for a made-up broker 0 of a pool. Rendering that broker reveals the faults in the resources.
 func sampleInput(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) Input {
 	return Input{
 		Kafka: kafka, Pool: pool,
@@ -41,7 +42,7 @@ func sampleInput(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) Input {
 	}
 }
 
-// checkNode renders the parts of a node that depend on user input.
+// checkNode renders the parts of a node that depend on user input, only to collect their faults in f.
 func checkNode(in Input, f *faults) {
 	container(in, f)
 	plainVolumes(in, f)

@@ -36,7 +36,8 @@ func checkListeners(in Input, f *faults) {
 	}
 }
 
-// checkRestrictions keeps a port from being exposed without a protection that the user expects.
+// checkRestrictions rejects settings that look like a protection but would have no effect, such as source ranges on a node
+// port.
 func checkRestrictions(l apiv1.KafkaListener, c brokerconfig.ListenerConfiguration, at fieldRef) {
 	if l.Type == apiv1.ListenerNodePort && len(c.SourceRanges) > 0 {
 		at.child("loadBalancerSourceRanges").fault("does not restrict a node port: use type loadbalancer, or remove this option and use a firewall")

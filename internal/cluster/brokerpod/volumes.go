@@ -35,7 +35,7 @@ func mounts(in Input) []corev1.VolumeMount {
 }
 
 // volumes returns the node's own volumes, then the volumes of the pod template in their order, and then the templated
-// volumes, which differ for each node.
+// volumes, whose sources have placeholders for the node's ID or pod name.
 func volumes(in Input, f *faults) []corev1.Volume {
 	return append(plainVolumes(in, f), templatedVolumes(in, f)...)
 }

@@ -17,9 +17,9 @@ import (
 )
 
 // A "brought" CA is a CA that the user provides in place of the CA that cert-manager would generate. It is stored in the two
-// Secrets that Strimzi reads: one Secret has the key, and the published Secret has the certificate with its chain. The user
-// renews and replaces the CA in these Secrets, and the operator only reads them. A cert-manager Issuer needs the key and the
-// certificate in a single Secret, so the operator makes a copy for signing.
+// Secrets that Strimzi reads: the Secret <name> has the key, and the "published" Secret <name>-cert has the certificate with
+// its chain. The user renews and replaces the CA in these Secrets, and the operator only reads them. A cert-manager Issuer
+// needs the key and the certificate in a single Secret, so the operator makes a copy for signing.
 
 // signingCopy returns the name of the Secret that holds the operator's copy of a user-provided CA.
 func signingCopy(ca string) string { return ca + "-signing" }
@@ -35,14 +35,16 @@ func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 	return spec != nil && json.Unmarshal(spec.Raw, &ca) == nil && ca.GenerateCertificateAuthority != nil && !*ca.GenerateCertificateAuthority
 }
 
-// isBrought reports whether the user provides a CA, in which case the operator must not write its Secrets. That is so in
-// any of these cases:
+// isBrought reports whether the user provides a CA, in which case the operator must not write its Secrets. name is the name
+// of the CA, and file is its entry in the ConfigMap of trusted CAs. A Kafka "declares" a CA as the user's by setting
+// generateCertificateAuthority to false. A CA is the user's in any of these cases:
 //
-//   - A signing copy shows that the CA was user-provided before. This lasts while its Secrets are missing or being edited.
-//   - The Kafka declares the CA as the user's, and one of its Secrets is not the operator's, whatever it contains.
-//   - The Kafka declares the CA as the user's, and the cluster has no generated CA. The operator waits for missing Secrets.
-//   - The CA is an intermediate CA, or the Kafka declares it and cert-manager did not create it. This also applies to
-//     Secrets that an older operator has written.
+//   - The operator has made a signing copy of it before. So it stays the user's while its Secrets are missing or being
+//     edited.
+//   - The Kafka declares it, and somebody other than the operator wrote one of its Secrets, whatever that contains.
+//   - The Kafka declares it, and the cluster has no generated CA. The operator then waits for any missing Secrets.
+//   - Its Secrets have an intermediate CA, or a declared CA that cert-manager did not generate. This case also covers Secrets
+//     that an older version of the operator has written.
 func (c *cluster) isBrought(name, file string) bool {
 	declared, published := DeclaresCA(c.Kafka, name), publishedCA(name)
 	if c.Secrets[signingCopy(name)] != nil || declared && (c.isWrittenByOthers(name) || c.isWrittenByOthers(published) || !c.hasGeneratedCA(name, file)) {
@@ -101,7 +103,8 @@ func (c *cluster) broughtPair(name string) *keyPair {
 	return nil
 }
 
-// observeBrought reads the key pairs of a user-provided CA into a.
+// observeBrought reads a user-provided CA into a: the user's key pair (a.users), that same pair if it is fit to sign
+// (a.issued), and the pair that currently signs (a.signing).
 func (c *cluster) observeBrought(a *authority) {
 	if a.users = c.broughtPair(a.name); a.users != nil {
 		a.usersChain = a.users.chain()
@@ -119,7 +122,8 @@ func (c *cluster) observeBrought(a *authority) {
 }
 
 // released returns the Secrets of user-provided CAs that the operator once wrote, with the owner reference to the Kafka
-// removed. The Secrets keep the operator's labels, so they are also protected from pruning by Argo CD.
+// removed. The Secrets keep the operator's labels, by which Argo CD could claim and prune them, so they also get annotations
+// that prevent that.
 func (c *cluster) released(authorities ...*authority) []*corev1.Secret {
 	var released []*corev1.Secret
 	for _, a := range authorities {

@@ -63,8 +63,8 @@ func (c *cluster) unreadable(a *authority) string {
 	return message
 }
 
-// hasKey reports whether the user has provided a private key. Strimzi requires a placeholder if the user has no key, and
-// such a placeholder does not count.
+// hasKey reports whether the user has provided a private key. Strimzi requires the entry ca.key even from users who keep
+// their key elsewhere, so the entry may hold dummy text, which does not count.
 func (c *cluster) hasKey(a *authority) bool {
 	return bytes.Contains(c.data(a.name, keyCAKey), []byte("PRIVATE KEY-----"))
 }

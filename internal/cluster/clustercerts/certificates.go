@@ -42,11 +42,13 @@ type certificate struct {
 	node nodepool.Node
 	// chain lists the user's CAs through which a client verifies the certificate in the Secret.
 	chain []*x509.Certificate
-	// violatesConstraints is true if the certificate has or needs a host that the name constraints of its CAs forbid.
+	// violatesConstraints is true if the certificate has or needs a host name that the X.509 name constraints of its CAs
+	// forbid.
 	violatesConstraints bool
 }
 
-// ofIssuer reports whether the user's own issuer signs a certificate.
+// ofIssuer reports whether a certificate is signed by the cert-manager issuer that the user has named in the Kafka, instead
+// of by the cluster CA.
 func (cert *certificate) ofIssuer() bool { return cert.ofNode && !cert.ofClusterCA }
 
 // issuers returns the desired Issuers: a self-signed Issuer that signs the CAs, and one Issuer for each CA. A clients CA
@@ -76,7 +78,7 @@ func (c *cluster) desiredCertificates() []*certificate {
 		c.observed(c.client(name+"-cluster-operator", "operator", brokerpod.OperatorCertificate(name), ofCluster), false),
 	}, func(cert *certificate) bool { return c.brought[cert.desired.Name] })
 	if c.Kafka.Spec.HasUserOperator() {
-		// The user operator reads its certificate only when it starts.
+		// Strimzi's user operator reads its certificate only when it starts, so the certificate is long-lived by default.
 		all = append(all, c.observed(c.client(userOperatorCertificate(name), "user-operator", userOperatorSecrets(name)[0], ofCluster.orTenYears()), false))
 	}
 	for _, n := range c.Nodes {
@@ -102,7 +104,8 @@ func (c *cluster) desiredCertificates() []*certificate {
 	return all
 }
 
-// request returns a Certificate that the cluster CA signs. Users can set the fields that it leaves empty.
+// request returns a Certificate that the cluster CA signs. Users may set the fields that are left empty here on the live
+// Certificate.
 func (c *cluster) request(meta metav1.ObjectMeta, secret string, l lifetime) *certmanagerv1.Certificate {
 	// The annotation changes with the lifetime. The Certificate is then applied again, which removes fields that are no
 	// longer set.
@@ -122,7 +125,8 @@ func (c *cluster) request(meta metav1.ObjectMeta, secret string, l lifetime) *ce
 	}}
 }
 
-// identify sets the subject by which the nodes recognize the holder of a certificate.
+// identify sets the subject of a certificate: the common name is the holder's role, such as "node" or "operator", and the
+// other fields name the Kafka. The nodes recognize the holder by this subject.
 func (c *cluster) identify(to *certmanagerv1.Certificate, as string) {
 	to.Spec.CommonName = as
 	to.Spec.Subject = &certmanagerv1.X509Subject{OrganizationalUnits: []string{c.Kafka.Name}, Organizations: []string{c.Kafka.Namespace}}

@@ -15,7 +15,8 @@ func signerOf(c *x509.Certificate) signer {
 	return signer{sha256.Sum256(c.RawIssuer), sha256.Sum256(c.AuthorityKeyId)}
 }
 
-// is reports whether a CA is the signer. Key identifiers are optional.
+// is reports whether a CA is the signer. The subjects must match. The key identifiers are compared only if both certificates
+// have one.
 func (s signer) is(ca *x509.Certificate) bool {
 	return s.subject == sha256.Sum256(ca.RawSubject) &&
 		(len(ca.SubjectKeyId) == 0 || s.key == sha256.Sum256(ca.SubjectKeyId) || s.key == sha256.Sum256(nil))

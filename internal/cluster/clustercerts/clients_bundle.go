@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// readClientsBundle reads the CAs that sign users' certificates from the published Secret of the clients CA, beginning with
-// ca.crt. If the Secret is damaged, the CAs that the nodes currently trust are kept as well.
+// readClientsBundle reads the CAs that sign users' certificates from the Secret <cluster>-clients-ca-cert into a.known. It
+// reads ca.crt first, and then every other *.crt entry. If an entry has no readable CA, the CAs that the nodes currently
+// trust are kept as well.
 func (c *cluster) readClientsBundle(a *authority) {
 	s := c.Secrets[publishedCA(a.name)]
 	if s == nil {
@@ -34,9 +35,10 @@ func (c *cluster) readClientsBundle(a *authority) {
 	}
 }
 
-// lowestCAs returns the CAs in a Secret entry that have not signed another CA in that entry or in main, which is ca.crt. A
-// parent CA must not be trusted, because it also signs for parties other than this cluster's users. If the entry has an
-// incomplete chain, its roots are returned as ignored, because any of them may be the top of that chain.
+// lowestCAs returns the CAs in a Secret entry that are at the bottom of their chain: they have not signed another CA in that
+// entry or in main, which has the CAs in ca.crt. A parent CA must not be trusted, because it also signs for parties other
+// than this cluster's users. If the issuer of some CA in the entry is missing, the entry's roots are returned as ignored
+// instead, because any of them may be the top of that incomplete chain.
 func lowestCAs(entry, main []*x509.Certificate) (lowest, ignored []*x509.Certificate) {
 	all := slices.Concat(entry, main)
 	incomplete := slices.ContainsFunc(entry, func(ca *x509.Certificate) bool { return !slices.ContainsFunc(all, signerOf(ca).is) })
@@ -65,7 +67,7 @@ func (c *cluster) observeWithoutKey(a *authority) {
 	}
 	a.usersChain = slices.Concat(lowest[:1], chainAbove(lowest[0], bundle))
 	if a.signing != nil && c.isKeyOmitted(a) && !contains(slices.Concat(a.known, bundle), a.signing.ca) {
-		a.signing = nil // the user has removed the CA, so its copy must stop signing
+		a.signing = nil // the user has removed the CA, so the operator's copy of its key must stop signing
 	}
 }
 

@@ -1,6 +1,5 @@
-// Package clustercerts decides on the certificates of a Kafka cluster that Sluice runs: which
-// certificates cert-manager issues, which CAs the nodes trust, and how a CA is replaced while the
-// cluster serves.
+// Package clustercerts decides on the certificates of a Kafka cluster that Sluice runs: which certificates cert-manager
+// issues, which CAs the nodes trust, and how a CA is replaced without downtime.
 package clustercerts
 
 import (
@@ -34,17 +33,18 @@ type Input struct {
 	// UnreadSecrets lists the Secrets from NamesOfCAs that exist but were not read, because they lack the cluster's labels
 	// or have another owner.
 	UnreadSecrets []string
-	// IssuerCA is the user's Secret with the CA of the user's own issuer; nil if there is none.
+	// IssuerCA is the Secret in which the user provides the CA of their own cert-manager issuer; nil if there is none.
 	IssuerCA *corev1.Secret
 	// Trust is the ConfigMap with the trusted CAs; nil if there is none.
 	Trust *corev1.ConfigMap
-	// NoCertManager reports that cert-manager is not installed.
+	// NoCertManager is true if cert-manager is not installed.
 	NoCertManager bool
 	// ListenerCertificates lists the listeners for which the user provides a certificate.
 	ListenerCertificates []ListenerCertificate
-	// CanStartPlain reports that the cluster has never run, and that its Kafka asks for nothing that needs certificates.
+	// CanStartPlain is true if the cluster could start without TLS: it has never run, and its Kafka asks for nothing that
+	// needs certificates.
 	CanStartPlain bool
-	// NodesReady reports that all pods are ready, which implies that the kubelets keep the pods' volumes up to date.
+	// NodesReady is true if all pods are ready, which implies that the kubelets keep the pods' volumes up to date.
 	NodesReady bool
 	// Mounted is the set of the Secrets that pods mount, by name.
 	Mounted map[string]bool
@@ -59,8 +59,8 @@ type Object interface {
 
 // Decision lists the changes that a cluster's certificates need, and describes their state.
 type Decision struct {
-	// Objects in their desired state, in the order in which they are needed: issuers,
-	// certificates, Secrets and the ConfigMap with the trusted CAs. The Kafka owns them.
+	// Objects are the objects to create or update, in the order in which they are needed: issuers, certificates, Secrets and
+	// the ConfigMap with the trusted CAs. The Kafka owns them.
 	Objects []Object
 	// Owned lists Secrets that cert-manager wrote, updated to have the Kafka as their owner. Without an owner they would be
 	// left behind, because cert-manager never deletes them.

@@ -26,7 +26,7 @@ type affected struct {
 	issuer string
 	// reported is cert-manager's error message for one of the certificates.
 	reported string
-	// quoted is the minimum number of characters of reported that a warning keeps.
+	// quoted is how many characters of cert-manager's message a warning keeps at least when it has to be shortened.
 	quoted int
 }
 
@@ -64,7 +64,7 @@ func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
 	return first
 }
 
-// stateOf returns the state of a certificate.
+// stateOf classifies a certificate, and schedules another decision for when the result will change.
 func (c *cluster) stateOf(cert *certificate) state {
 	if cert.found == nil {
 		// cert-manager needs a few seconds to issue a certificate, so a recently requested one does not count as missing.

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// externalHosts returns a node's external hosts sorted and in canonical spelling, because cert-manager issues a Certificate
-// again after any change to its spec.
+// externalHosts returns the DNS names and IP addresses by which clients outside Kubernetes reach a node. They are sorted and
+// in canonical spelling, because cert-manager issues a Certificate again after any change to its spec.
 func (c *cluster) externalHosts(n nodepool.Node) []string {
 	var hosts []string
 	for _, host := range c.ExternalHosts[n.ID] {

@@ -10,12 +10,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// The CA behind the user's issuer may be in a vault or in another namespace, so the only way to learn that it was renewed is
-// to request a new certificate. While that CA is due for renewal, the operator requests one broker's certificate again from
-// time to time. Once a certificate arrives with a longer-lived chain, the certificates of the other brokers are requested
-// again too.
+// The user can name their own cert-manager issuer for the certificates that brokers present to clients. The CA behind that
+// issuer may be in a vault or in another namespace, so the only way to learn that it was renewed is to request a new
+// certificate. While that CA is due for renewal, the operator requests one broker's certificate again from time to time. Once
+// a certificate arrives with a longer-lived chain, the certificates of the other brokers are requested again too.
 
-// Limits of the time between two such requests.
+// Limits of the time between two such requests. longestRetryExpired applies once the CA has expired.
 const (
 	shortestRetry       = time.Minute
 	longestRetry        = day
@@ -72,8 +72,9 @@ func (c *cluster) renewalAdvice(first *certificate, ca *x509.Certificate, retry 
 		words.Command("cmctl", "renew", first.desired.Name, "-n", c.Kafka.Namespace) + words.CutEnd(reportedBy(first.live), longest)
 }
 
-// nextRetry returns when to request the certificate again, given the time of the last request. Requests are most frequent
-// just after the CA becomes due, which is when cert-manager renews a CA by default, and around the CA's expiry.
+// nextRetry returns when to request the certificate again, given the time of the last request. Requests are most frequent at
+// the two times when a renewal is most likely: just after the CA becomes due for renewal, which is when cert-manager renews a
+// CA by default, and around the CA's expiry.
 func nextRetry(ca *x509.Certificate, last time.Time) time.Time {
 	if last.Before(dueAt(ca)) {
 		return dueAt(ca)

@@ -28,15 +28,15 @@ const (
 // certificate.
 type issued struct {
 	notBefore, notAfter time.Time
-	// signer is the identityOf the CA that signed the certificate.
+	// signer identifies the CA that signed the certificate. It equals the result of identityOf for that CA.
 	signer [sha256.Size]byte
 	// chainEnd is the earliest expiry among the intermediate CAs that are sent with the certificate, or zero if none are
 	// sent.
 	chainEnd time.Time
-	// signers identifies the issuers of the certificate and of those intermediate CAs. A client must trust one of these
-	// issuers.
+	// signers identifies the issuer of the certificate, followed by the issuers of the intermediate CAs that are sent with
+	// it. A client must trust one of these issuers.
 	signers []signer
-	// hosts are the hashes of its DNS names and IP addresses.
+	// hosts are the hashes of the certificate's DNS names and IP addresses.
 	hosts []uint64
 }
 
@@ -136,8 +136,9 @@ func canSign(c *x509.Certificate) bool {
 }
 
 // identityOf returns a hash of the subject and the key identifier by which certificates refer to the CA that signed them.
-// Java and OpenSSL reject a CA certificate in which these differ, even if it has the same key. That can happen because key
-// identifiers are not always computed in the same way (Go 1.25 changed the method).
+// Java and OpenSSL verify a certificate only against a CA with exactly this subject and key identifier; the same key is not
+// enough. A renewed CA can have the same key and another identifier, because key identifiers are not always computed in the
+// same way (Go 1.25 changed the method).
 func identityOf(ca *x509.Certificate) [sha256.Size]byte {
 	return sha256.Sum256(slices.Concat(ca.RawSubject, ca.SubjectKeyId))
 }

@@ -14,8 +14,8 @@ import (
 
 const day = 24 * time.Hour
 
-// lifetime is how long certificates are valid, and how long before their expiry they are renewed. With
-// nil, cert-manager decides: 90 days and 30 days.
+// lifetime is how long certificates are valid, and how long before their expiry they are renewed. If both fields are nil,
+// cert-manager's defaults apply: valid for 90 days, and renewed 30 days before expiry.
 type lifetime struct{ duration, renewBefore *metav1.Duration }
 
 // String returns the durations that are set. It is empty if cert-manager's defaults apply.
@@ -29,8 +29,8 @@ func (l lifetime) String() string {
 	return strings.TrimSpace(s)
 }
 
-// lifetimeOf returns the lifetime in spec.clusterCa or spec.clientsCa, which is that of the CA and of the
-// certificates that it signs. If one of the two fields is set, the other has Strimzi's default.
+// lifetimeOf returns the lifetime in spec.clusterCa or spec.clientsCa, which is that of the CA and of the certificates that
+// it signs. If only one of validityDays and renewalDays is set, the other gets Strimzi's default.
 func lifetimeOf(ca *apiextensionsv1.JSON) lifetime {
 	var days struct{ ValidityDays, RenewalDays int64 }
 	// The CRD's schema already rejects values that cannot be decoded.
@@ -52,9 +52,9 @@ func inDays(days int64) *metav1.Duration {
 	return &metav1.Duration{Duration: time.Duration(days) * day}
 }
 
-// orTenYears returns l if the user has set it, and otherwise a long default for certificates that their readers rarely reload:
-// valid for ten years, and renewed after five. Clients can thus keep using a CA certificate for at least five years after
-// they have read it.
+// orTenYears returns l if the user has set it, and otherwise a long default for certificates that are rarely reloaded, such
+// as those of CAs: valid for ten years, and renewed after five. Clients can thus keep using a CA certificate for at least
+// five years after they have read it.
 func (l lifetime) orTenYears() lifetime {
 	if l.duration != nil {
 		return l

@@ -29,8 +29,10 @@ type ListenerCertificate struct {
 
 const reasonInvalidListenerCertificate = "InvalidListenerCertificate"
 
-// copyListenerCertificates gives brokers a copy of each of the user's certificates. Kafka reads only keys in PKCS #8, and
-// the last good copy keeps brokers able to start if the user's Secret is damaged or deleted.
+// copyListenerCertificates adds to d a Secret with a copy of each certificate that the user provides for a listener. Brokers
+// mount the copy instead of the original for two reasons: Kafka reads only keys in PKCS #8, so the key has to be converted,
+// and the last good copy lets brokers start if the user's Secret is damaged or deleted. Copies that are no longer needed are
+// added to d.Unused.
 func (c *cluster) copyListenerCertificates(d *Decision) {
 	d.ListenerChains = map[string]string{}
 	unused := maps.Clone(c.Secrets)
@@ -61,7 +63,7 @@ func (c *cluster) copyListenerCertificates(d *Decision) {
 	}
 }
 
-// combined returns the key and the chain as one file.
+// combined returns the key and the chain as one PEM file.
 func (l ListenerCertificate) combined(now time.Time) ([]byte, error) {
 	source := brokerconfig.ConfigurationOf(l.Listener).Certificate
 	if l.Secret == nil {

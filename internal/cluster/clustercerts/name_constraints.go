@@ -42,8 +42,9 @@ func (c *cluster) applyNameConstraints(nodes *authority) []Warning {
 	return []Warning{c.constrain(ofClusterCA, nodes.chains(), "your own CA"), c.constrain(ofIssuer, issuerChains, "your issuer's CA")}
 }
 
-// keepRequestedHosts limits the certificates of running brokers to the hosts that are already requested. The name
-// constraints are learned from the issued Secrets, so while those Secrets are lost, any additional host might be forbidden.
+// keepRequestedHosts limits the certificates of running brokers to the hosts that are already requested. It is called while
+// no Secret has a certificate from the user's own cert-manager issuer. That issuer's name constraints are only known from
+// such Secrets, so any additional host might be forbidden.
 func (c *cluster) keepRequestedHosts(group []*certificate) {
 	for _, cert := range group {
 		if cert.live != nil && c.Mounted[cert.desired.Spec.SecretName] {
@@ -54,7 +55,7 @@ func (c *cluster) keepRequestedHosts(group []*certificate) {
 }
 
 // constrain removes the hosts that the name constraints of a chain forbid from a group of certificates that the chain signs.
-// whose names the CA in the warning.
+// The parameter whose is the name of the CA for the warning, such as "your own CA".
 func (c *cluster) constrain(group []*certificate, chain []*x509.Certificate, whose string) Warning {
 	subject := "the name constraints of " + whose + " forbid "
 	if cert := c.servedDespiteConstraints(group); cert != nil {
@@ -94,9 +95,9 @@ func (d Decision) Forbids(host string) bool {
 	return slices.Contains(d.ForbiddenHosts, canonicalHost(host))
 }
 
-// servedDespiteConstraints returns the first certificate of the group if all running nodes already serve forbidden names,
-// and nil otherwise. Such names stay until the user removes them, because clients may depend on them: a client does not
-// check the constraints of CAs above the CA that it trusts.
+// servedDespiteConstraints detects a cluster whose running nodes all already serve certificates with forbidden names. It then
+// returns the first of these certificates, and otherwise nil. Such names are kept until the user removes them, because they
+// may work for some clients: a client does not check the constraints of CAs above the CA that it trusts.
 func (c *cluster) servedDespiteConstraints(group []*certificate) *certificate {
 	var first *certificate
 	for _, cert := range group {

@@ -34,9 +34,9 @@ func (c *cluster) ownedSecrets() []*corev1.Secret {
 	return owned
 }
 
-// unused returns the objects to delete: the Certificates and Secrets of a removed node, of a removed issuer of the user, or
-// of a removed user operator. It also returns the Issuer of a clients CA that has no key, because that Issuer would sign
-// with a CA that the brokers no longer trust.
+// unused returns the objects to delete: the Certificates and Secrets of a removed node or of a removed Strimzi user operator,
+// and those for a custom issuer that the Kafka no longer names. It also returns the Issuer of a clients CA that has no key,
+// because that Issuer would sign with a CA that the brokers no longer trust.
 func (c *cluster) unused(clients *authority) []Object {
 	var unused []Object
 	if issuer := c.Issuers[clients.name]; issuer != nil && c.isOwn(issuer) && clients.cannotSign() {
@@ -51,7 +51,7 @@ func (c *cluster) unused(clients *authority) []Object {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Secrets)) {
-		// cert-manager would create the Secret of an existing Certificate again.
+		// A Secret is deleted only after its Certificate is gone, because cert-manager would otherwise create it again.
 		if c.canBeUnused(c.Secrets[name]) && !needed[name] && !written[name] {
 			unused = append(unused, c.Secrets[name])
 		}

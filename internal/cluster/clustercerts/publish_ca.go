@@ -22,13 +22,14 @@ const (
 	keyCAKey      = "ca.key"
 	keyTrustStore = "ca.p12"
 	keyPassword   = "ca.password"
-	// keyTrusted has the CAs that the nodes trust.
+	// keyTrusted is the entry that lists the CAs that the nodes trust.
 	keyTrusted = "trusted.crt"
 )
 
 const (
 	annotationPrefix = "sluice.dev/"
-	// annotationChecksum covers the certificates and the trust store that was made from them.
+	// annotationChecksum holds a checksum of a Secret's CA certificates and of the PKCS #12 trust store that was made from
+	// them.
 	annotationChecksum = annotationPrefix + "checksum"
 	// Strimzi's user operator expects these numbers, which increase with each new CA.
 	annotationCertificateGeneration = "strimzi.io/ca-cert-generation"
@@ -74,8 +75,9 @@ func (c *cluster) clientsTrust(a *authority) []*x509.Certificate {
 	return all
 }
 
-// publishedClusterCA returns the published Secret of the cluster CA, whose ca.crt has all CAs that clients must trust. It
-// returns nil, which leaves the Secret unchanged, if these CAs are not known yet or the user provides the CA.
+// publishedClusterCA returns the Secret that publishes the cluster CA to clients, without its key. Its ca.crt has all CAs
+// that clients must trust. It returns nil, which leaves the Secret unchanged, if these CAs are not known yet or the user
+// provides the CA.
 func (c *cluster) publishedClusterCA(a *authority, all []*x509.Certificate) *corev1.Secret {
 	if len(all) == 0 || a.brought {
 		return nil
@@ -83,10 +85,10 @@ func (c *cluster) publishedClusterCA(a *authority, all []*x509.Certificate) *cor
 	return c.publish(a, all, writeCertificates(all...))
 }
 
-// publishedClientsCA returns the published Secret of the clients CA. Its ca.crt has only the CA that signs, and each other
-// trusted CA gets an entry of its own. The reason is that the user operator issues all certificates again when ca.crt
-// changes, and accepts a second certificate there only if it signed the first (KafkaUserModel and CertificateUtils in
-// Strimzi).
+// publishedClientsCA returns the Secret that publishes the clients CA, without its key. Its ca.crt has only the CA that
+// signs, and each other trusted CA gets an entry of its own. The reason is that Strimzi's user operator issues all users'
+// certificates again when ca.crt changes, and accepts a second certificate there only if it signed the first (KafkaUserModel
+// and CertificateUtils in Strimzi).
 func (c *cluster) publishedClientsCA(a *authority) *corev1.Secret {
 	if a.next == nil || a.brought {
 		return nil
@@ -174,8 +176,8 @@ func (c *cluster) givenCAs() []*x509.Certificate {
 	return readCertificates(c.IssuerCA.Data[c.issuer.CAKey])
 }
 
-// hasIssued reports whether the user's own issuer has issued any certificate. Some issuers add no CA to the Secret, so
-// issuerCAs may be empty even then.
+// hasIssued reports whether the user's own cert-manager issuer has issued any certificate. Some issuers add no CA to the
+// Secret, so issuerCAs may be empty even then.
 func (c *cluster) hasIssued() bool {
 	return slices.ContainsFunc(c.certificates, func(cert *certificate) bool { return cert.ofIssuer() && cert.found != nil })
 }

@@ -11,8 +11,8 @@ import (
 )
 
 // clusterCA returns the observed state of the CA that signs the nodes' certificates. An old CA stays trusted until none of
-// its certificates is left. The list of trusted CAs comes from the signing Secret. The ConfigMap is used only if that Secret
-// is lost, because more people can write ConfigMaps than Secrets.
+// its certificates is left. The list of trusted CAs is read from the Secret with the CA's signing key. The copy in the
+// ConfigMap that the nodes mount is used only if that Secret is lost, because more people can write ConfigMaps than Secrets.
 func (c *cluster) clusterCA() *authority {
 	a := c.observedAuthority(clusterCAName(c.Kafka.Name), brokerconfig.FileClusterCA)
 	a.known = readCertificates(c.data(c.signingName(a.name), keyTrusted))
@@ -79,7 +79,8 @@ func (c *cluster) observedAuthority(name, file string) *authority {
 	if a.brought {
 		c.observeBrought(a)
 	} else if a.issued, a.signing = c.pairIn(issuedCA(name)), c.pairIn(name); a.signing == nil {
-		// Strimzi has the key in the same Secret, and the certificate in the published one.
+		// A CA that Strimzi created has its key in the entry ca.key of this Secret, and its certificate in the Secret
+		// <name>-cert.
 		a.signing = readCA(c.data(publishedCA(name), keyCA), c.data(name, keyCAKey), c.Now)
 	}
 	// The operator lets a CA sign only after the nodes trust it. Someone else must have written an untrusted CA into the
@@ -90,7 +91,7 @@ func (c *cluster) observedAuthority(name, file string) *authority {
 	return a
 }
 
-// liveCAs are the CAs that the nodes trust.
+// liveCAs returns the CAs that the nodes currently trust, from the given entry of the ConfigMap that they mount.
 func (c *cluster) liveCAs(file string) []*x509.Certificate {
 	if c.Trust == nil {
 		return nil

@@ -9,10 +9,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// isOutdated reports whether a certificate of the cluster CA must be issued again. That is so if another CA than the current
-// one signed it. It is also so if the certificate is unreadable, because a node keeps using the last certificate that it
-// could read. Finally, it is so if the certificate comes with an intermediate CA that has since been renewed, because it
-// would fail when the old intermediate certificate expires.
+// isOutdated reports whether a certificate of the cluster CA must be issued again. That is so in three cases:
+//
+//   - It was signed by a CA other than the current one.
+//   - It is unreadable. A node keeps using the last certificate that it could read, which may be from an old CA.
+//   - It comes with an intermediate CA that has since been renewed, and would fail when the old intermediate expires.
 func (a *authority) isOutdated(cert *certificate) bool {
 	if !cert.ofClusterCA || cert.found == nil {
 		return cert.ofClusterCA
@@ -38,8 +39,9 @@ func (c *cluster) reissued(a *authority) []*certmanagerv1.Certificate {
 	return reissue
 }
 
-// isUpdating reports whether a node may not trust the signing CA yet, because its Secret is missing or was written only
-// recently. While a node's Secret is missing, the kubelet does not update the trusted CAs in the same volume either.
+// isUpdating reports whether a node may not trust the signing CA yet, because the Secret with the node's certificate is
+// missing or was written only recently. While a node's Secret is missing, the kubelet does not update the trusted CAs in the
+// same volume either.
 func (c *cluster) isUpdating(a *authority) bool {
 	for _, cert := range c.certificates {
 		if !cert.ofNode || cert.found != nil && a.isOutdated(cert) {
@@ -74,7 +76,7 @@ const conditionRequested certmanagerv1.CertificateConditionType = "ReissueReques
 func WithReissueRequest(live *certmanagerv1.Certificate, now time.Time) *certmanagerv1.Certificate {
 	changed := live.DeepCopy()
 	for _, kind := range []certmanagerv1.CertificateConditionType{certmanagerv1.CertificateConditionIssuing, conditionRequested} {
-		// Issuing stays, with the status False, when cert-manager fails to issue a certificate.
+		// Remove an existing condition first: after a failure, cert-manager leaves Issuing in place with the status False.
 		changed.Status.Conditions = slices.DeleteFunc(changed.Status.Conditions, func(o certmanagerv1.CertificateCondition) bool { return o.Type == kind })
 		changed.Status.Conditions = append(changed.Status.Conditions, certmanagerv1.CertificateCondition{
 			Type: kind, Status: cmmeta.ConditionTrue, LastTransitionTime: &metav1.Time{Time: now}, ObservedGeneration: live.Generation,
@@ -84,7 +86,8 @@ func WithReissueRequest(live *certmanagerv1.Certificate, now time.Time) *certman
 	return changed
 }
 
-// lastRequest is when an issued certificate was last requested, by anybody.
+// lastRequest estimates when a certificate was last requested: the later of its notBefore time and the operator's last
+// request to issue it again.
 func (c *cluster) lastRequest(cert *certificate) time.Time {
 	var last time.Time
 	if !cert.found.notBefore.After(c.Now) {

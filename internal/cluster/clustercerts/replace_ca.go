@@ -17,8 +17,8 @@ import (
 //
 // A CA that is renewed with the same key needs no phases, because the old and the new CA certificate are interchangeable.
 
-// updateTime is how long a change needs to reach the nodes. Kubelets update volumes within about two
-// minutes: once a minute, with caches of up to a minute
+// updateTime is how long a change needs to reach the nodes. Kubelets update volumes within about two minutes, because they
+// sync once a minute and cache objects for up to a minute
 // (https://kubernetes.io/docs/concepts/configuration/configmap/#mounted-configmaps-are-updated-automatically).
 const updateTime = 5 * time.Minute
 
@@ -39,10 +39,10 @@ type authority struct {
 	// ignored lists the roots in the user's bundle that are not trusted, because they may only be the top of an incomplete
 	// chain.
 	ignored []*x509.Certificate
-	// file is the key in the trust ConfigMap that holds the trusted certificates of this CA.
+	// file is the key, in the trust ConfigMap that all nodes mount, that holds the trusted certificates of this CA.
 	file string
-	// issued is the key pair that cert-manager or the user last wrote, and signing is the key pair that currently signs.
-	// Each is nil if it is missing or unusable.
+	// issued is the newest key pair, from cert-manager or the user, and signing is the key pair that currently signs. They
+	// differ while a replacement is pending. Each is nil if it is missing or unusable.
 	issued, signing *keyPair
 	// live lists the CAs that the nodes currently trust, and known lists the CAs that they may still need.
 	live, known []*x509.Certificate
@@ -51,8 +51,8 @@ type authority struct {
 
 	// next is the key pair that signs from now on; nil if none can yet.
 	next *keyPair
-	// waits is true if the issued key pair is waiting for all nodes to trust it. From the time latest on, it no longer waits
-	// for nodes that are not ready.
+	// waits is true if the issued key pair is waiting for all nodes to trust it. latest is the deadline after which it no
+	// longer waits for nodes that are not ready.
 	waits  bool
 	latest time.Time
 	// keepsOld is true if an old CA that no longer signs is still trusted.
@@ -129,9 +129,9 @@ func (c *cluster) isAboutToExpire(ca *x509.Certificate) bool {
 }
 
 // keepsSigning reports whether the current CA keeps signing although cert-manager has issued a CA with another key. This
-// happens if Strimzi created the current CA, or if the Secret CA-issued was lost and cert-manager generated a new key. The
-// next CA is already published, and clients have time to read it until the current CA is due for renewal. To switch to a new
-// key at once, an administrator also deletes the Secret with the old key.
+// happens if Strimzi created the current CA, or if the Secret <CA name>-issued, which cert-manager writes, was lost and
+// cert-manager generated a new key. The next CA is already published, and clients have time to read it until the current CA
+// is due for renewal. To switch to a new key at once, an administrator also deletes the Secret with the old key.
 func (c *cluster) keepsSigning(a *authority) bool {
 	// Switch when a twelfth of the validity is left, which matches Strimzi's default of 30 days for a one-year CA.
 	signing := a.signing.ca

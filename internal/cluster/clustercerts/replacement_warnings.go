@@ -38,7 +38,8 @@ func (c *cluster) replacement(a *authority) string {
 }
 
 // retirement returns a message that says until when the nodes trust a replaced cluster CA, which matters if its key was
-// leaked. The message is empty if they trust no such CA. An old clients CA is trusted on purpose, and is not reported.
+// leaked. The message is empty if they trust no such CA. An old clients CA is not reported, because it deliberately stays
+// trusted until it expires.
 func (a *authority) retirement() string {
 	if !a.keepsOld || a.waits || a.next == nil || a.file != brokerconfig.FileClusterCA {
 		return ""

@@ -11,8 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// observeChains sets the chain of each certificate that the user's issuer or the user's CA signed. A generated CA needs no
-// chain: it has no name constraints, and its expiry is tracked through its own Certificate.
+// observeChains sets the chain of each certificate that was signed by the user's own cert-manager issuer, or by a cluster CA
+// that the user provides. A CA that Sluice has generated needs no chain: it has no name constraints, and its expiry is
+// tracked through its own Certificate.
 func (c *cluster) observeChains(nodes *authority) {
 	ofIssuer := c.issuerCAs()
 	parsed := map[string][]*x509.Certificate{}
@@ -38,8 +39,9 @@ func (c *cluster) observeChains(nodes *authority) {
 	}
 }
 
-// clientsChain returns the chain that a client would build, up to the first trusted root. Below the root, the CAs that the
-// server sends take precedence over renewed CAs that are published, because many clients have only the root.
+// clientsChain returns the chain that a client would build, up to the first trusted root. For intermediate CAs, it prefers
+// the certificates that the server sends (sent) to renewed ones in trusted, because many clients trust only the root and so
+// depend on what is sent.
 func clientsChain(from signer, sent, trusted []*x509.Certificate) []*x509.Certificate {
 	roots := slices.DeleteFunc(latestFirst(trusted), func(ca *x509.Certificate) bool { return !isRoot(ca) })
 	return chainFrom(from, slices.Concat(roots, latestFirst(sent), latestFirst(trusted)))
@@ -56,7 +58,8 @@ func (c *cluster) isLimitedByExpiringCA(cert *certificate) bool {
 	return ca != nil && !cert.found.notAfter.Before(ca.NotAfter) && c.isDue(ca)
 }
 
-// dueAt is when the user should have renewed a CA.
+// dueAt returns when a CA is due for renewal: 30 days before it expires, or after two thirds of its lifetime if that is
+// later.
 func dueAt(ca *x509.Certificate) time.Time {
 	return ca.NotAfter.Add(-min(30*day, ca.NotAfter.Sub(ca.NotBefore)/3))
 }
@@ -87,12 +90,13 @@ func (c *cluster) staleChainWarning(nodes *authority) Warning {
 	return Warning{}
 }
 
-// unverified are the Secrets with certificates of the user's own issuer that none of the trusted CAs verifies.
+// unverified returns the names of the Secrets with certificates of the user's own issuer that none of the trusted CAs
+// verifies.
 func (c *cluster) unverified(trusted []*x509.Certificate) []string {
 	return c.issuedSecrets(func(cert *certificate) bool { return !cert.isVerifiedBy(trusted) })
 }
 
-// refused are the Secrets with certificates of the user's own issuer that clients refuse for any reason.
+// refused returns the names of the Secrets with certificates of the user's own issuer that clients refuse for any reason.
 func (c *cluster) refused(trusted []*x509.Certificate) []string {
 	return c.issuedSecrets(func(cert *certificate) bool {
 		expiredCA := len(cert.chain) > 0 && !c.Now.Before(endOf(cert.chain))
@@ -106,7 +110,7 @@ func (cert *certificate) isVerifiedBy(trusted []*x509.Certificate) bool {
 	return len(trusted) == 0 || slices.ContainsFunc(cert.found.signers, func(s signer) bool { return slices.ContainsFunc(trusted, s.is) })
 }
 
-// issuedSecrets are the Secrets in which a certificate of the user's own issuer meets a condition.
+// issuedSecrets returns the names of the Secrets in which a certificate of the user's own issuer meets a condition.
 func (c *cluster) issuedSecrets(condition func(*certificate) bool) []string {
 	var secrets []string
 	for _, cert := range c.certificates {

@@ -14,9 +14,9 @@ import (
 const defaultDomain = "cluster.local"
 
 // serverNames returns the DNS names by which clients connect to a node: the names of its pod and, for a broker, of the
-// Services. Strimzi's certificates have the same names (KafkaCluster.generateCertificatesSecret). public is the subset that
-// the user's own issuer signs. It leaves out the short names, because in another namespace they refer to another cluster,
-// whose clients may trust the same issuer.
+// Services. Strimzi's certificates have the same names (KafkaCluster.generateCertificatesSecret). public is the subset to
+// request if the user has named their own cert-manager issuer. It has only the names that include ".svc". A shorter name
+// could also refer to a cluster in another namespace, whose clients may trust the same issuer.
 func (c *cluster) serverNames(n nodepool.Node) (all, public []string) {
 	add := func(host string, short ...string) {
 		full := slices.Compact([]string{host, host + "." + defaultDomain, host + "." + cmp.Or(c.Domain, defaultDomain)})

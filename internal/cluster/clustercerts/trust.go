@@ -16,7 +16,8 @@ ssl.keystore.type=PEM
 ssl.keystore.location=` + brokerconfig.TLSDir + "/" + brokerconfig.FileNode + `
 `
 
-// Prefixes of the annotations that record when each phase of a CA replacement began. The name of the CA's file is appended.
+// Prefixes of the annotations that record when each phase of a CA replacement began. The CA's key in the ConfigMap, such as
+// cluster-ca.crt, is appended.
 const (
 	annotationNewTrusted = annotationPrefix + "new-ca-trusted-since."
 	annotationOldUnused  = annotationPrefix + "old-ca-unused-since."

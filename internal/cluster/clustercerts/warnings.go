@@ -19,7 +19,7 @@ var secretsUnreadable = Warning{"CertificatesUnknown",
 func (c *cluster) warnings(unverified []string, nodes, clients *authority) []Warning {
 	found := c.byState()
 	if nodes.cannotSign() && nodes.issued == nil {
-		found[missing] = &affected{} // the warning about the CA has the cause
+		found[missing] = &affected{} // no certificate can be issued, and the warning about the CA says why
 	}
 	all := []Warning{
 		{"CertManagerMissing", c.certManagerMissing(found)},
@@ -85,7 +85,7 @@ func (c *cluster) certificateMissing(a *affected) string {
 	if c.CanStartPlain {
 		message += ". To start without encryption, annotate this Kafka with " + apiv1.AnnotationEncryption + "=false"
 	}
-	a.quoted = longest // the cause, such as the denial of an approver, follows a long introduction
+	a.quoted = longest // cert-manager gives the cause, such as a denied request, only at the end of a long message
 	return a.message(message)
 }
 

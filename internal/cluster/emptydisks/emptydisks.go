@@ -13,7 +13,7 @@ import (
 type State int
 
 const (
-	// Down is every state that is not one of the others.
+	// Down is a pod that is neither Ready nor Waiting, or a missing pod.
 	Down State = iota
 	// Ready is a pod whose Kafka answers.
 	Ready
@@ -23,18 +23,18 @@ const (
 
 // Input is what the decision is made from.
 type Input struct {
-	// Controllers are the desired voters, by node ID.
+	// Controllers has the state of the pod of each desired voter, by node ID.
 	Controllers map[int32]State
 	// Quorum as the active controller describes it.
 	Quorum observed.Value[observed.Quorum]
-	// New reports that the cluster has never had an active controller.
+	// New is true if the cluster has never had an active controller.
 	New bool
-	// Ephemeral reports that no disk of the cluster outlives its pod.
+	// Ephemeral is true if no disk of the cluster outlives its pod.
 	Ephemeral bool
 }
 
-// Decide reports whether the waiting controllers may format their disks, and why. They may all do so at once, because the
-// controllers that have the log form a majority without them.
+// Decide reports whether the waiting controllers may format their disks, and why. In an existing cluster, that is permitted
+// only if the controllers that have the log form a majority on their own. So all waiting controllers may then start at once.
 func Decide(in Input) (permitted bool, why string) {
 	states := map[State]int{}
 	for _, s := range in.Controllers {

@@ -5,10 +5,11 @@ import (
 	"slices"
 )
 
-// Drain is the removal of brokers from a cluster.
+// Drain describes a planned scale-down, in which all replicas move off the brokers in Leaving.
 type Drain struct {
 	Leaving map[int32]bool
-	// NewDisks has the capacity of each broker that is desired and not yet registered; zero if it is not known.
+	// NewDisks has, by broker ID, the disk capacity in bytes of each broker that is being added and is not yet registered;
+	// zero if it is not known.
 	NewDisks map[int32]int64
 	// DiskLimit is the share of a disk up to which it may be filled.
 	DiskLimit float64
@@ -28,8 +29,8 @@ type Destination struct {
 	Unmeasured []int32
 
 	capacity, used int64
-	// mostRoom is an upper bound for the bytes that still fit below the disk limit. It allows for facts that are slightly
-	// out of date.
+	// mostRoom is an upper bound for the bytes that still fit below the disk limit. It includes a margin, because the
+	// published disk sizes may be slightly out of date.
 	mostRoom float64
 	// hasNewBrokers means that capacity includes the requested size of new PVCs, whose volumes may turn out to be larger.
 	hasNewBrokers bool
@@ -56,7 +57,7 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 		case drain.Leaving[b.ID]:
 			cluster.Incoming += bytes
 			rack.addRackBound(b, bytes)
-		case b.Cordoned != nil && *b.Cordoned && !b.Draining: // the cordon of a cancelled drain is about to be lifted
+		case b.Cordoned != nil && *b.Cordoned && !b.Draining: // gets no replicas, unless only a drain has cordoned it
 		default:
 			cluster.addBroker(b, drain.DiskLimit)
 			rack.addBroker(b, drain.DiskLimit)
@@ -82,6 +83,9 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 	return all
 }
 
+// addRackBound adds the data of a leaving broker that has to stay in its rack, because its partitions would otherwise lose
+// that rack. If that is so for only some of the broker's replicas, their bytes are estimated from their share of all its
+// replicas.
 func (d *Destination) addRackBound(leaving Broker, bytes int64) {
 	if replicas, _ := leaving.ReplicaCount(); replicas > leaving.RackBoundReplicas {
 		d.Estimated = true
@@ -109,7 +113,8 @@ func (d Destination) Usage() float64 {
 	return (float64(d.used) + float64(d.Incoming)) / float64(max(1, d.capacity))
 }
 
-// Overflows reports that the data cannot fit below the disk limit, even if the facts are off by as much as they can be.
+// Overflows reports whether the data certainly cannot fit below the disk limit. It allows for the published sizes being as
+// outdated as they can be, and is false if any size is unknown or estimated.
 func (d Destination) Overflows() bool {
 	leastIncoming := float64(d.Incoming) - max(minBytesChange, bytesTolerance*float64(d.Incoming))
 	return !d.Estimated && !d.hasNewBrokers && len(d.Unmeasured) == 0 && leastIncoming > d.mostRoom

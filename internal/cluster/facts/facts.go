@@ -1,5 +1,5 @@
-// Package facts publishes the observed state of a Kafka cluster in a ConfigMap beside the
-// Kafka resource. Webhooks and other controllers read it there, and do not ask Kafka.
+// Package facts publishes the "facts" of a Kafka cluster, a summary of its brokers and of what they store, in a ConfigMap
+// beside the Kafka resource. Webhooks and other controllers read it there, and do not ask Kafka.
 //
 // An unknown value is left out of the facts, and is never reported as zero.
 package facts
@@ -33,7 +33,8 @@ type Cluster struct {
 	// UnobservedSince is when Kafka stopped answering, or nil while it answers. If it is set, all other fields date from
 	// before that time, and may be outdated.
 	UnobservedSince *time.Time `json:"unobservedSince,omitempty"`
-	// ExpiresAt is set for clusters that Strimzi runs. The monitor keeps extending it for as long as it can observe Kafka.
+	// ExpiresAt is when the facts stop being valid. It is set only for clusters that Strimzi runs, and the operator's health
+	// monitor keeps extending it for as long as it can observe Kafka.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 	// Brokers that are registered, fenced ones included.
 	Brokers []Broker `json:"brokers"`
@@ -60,26 +61,26 @@ type Broker struct {
 	Volumes []Volume `json:"volumes,omitempty"`
 	// Cordoned reports whether the broker accepts no new replicas (KIP-1066). It is nil if the broker was not asked.
 	Cordoned *bool `json:"cordoned,omitempty"`
-	// Draining reports whether its replicas are being moved away.
+	// Draining reports whether the broker's replicas are being moved away.
 	Draining bool `json:"draining,omitempty"`
 }
 
 // Volume is the observed state of one volume of a broker.
 type Volume struct {
-	// ID of a JBOD volume, 0 for a single one.
+	// ID is the ID of a JBOD volume, or 0 if the broker has a single volume.
 	ID int64 `json:"id"`
 	// Replicas is the number of replicas on the volume.
 	Replicas int64 `json:"replicas"`
-	// Bytes of these replicas. All sizes are rounded to three significant digits.
+	// Bytes is the total size of these replicas. All sizes are rounded to three significant digits.
 	Bytes int64 `json:"bytes"`
-	// Capacity and Used are the bytes of the file system. Capacity is zero if they are not known.
+	// Capacity and Used are the total and the used bytes of the volume's file system. Capacity is zero if they are not known.
 	Capacity int64 `json:"capacity,omitempty"`
 	Used     int64 `json:"used,omitempty"`
 }
 
 // TopicFactor is a topic with its replication factor.
 type TopicFactor struct {
-	// Topic in Kafka.
+	// Topic is the name of the topic in Kafka.
 	Topic string `json:"topic"`
 	// Factor is the largest number of replicas of any of its partitions.
 	Factor int64 `json:"replicationFactor"`
@@ -110,8 +111,7 @@ func Encode(namespace, cluster string, f Cluster) (*corev1.ConfigMap, error) {
 	}, nil
 }
 
-// Decode reads a ConfigMap that Encode made, of this or another version of the
-// operator. An error is ErrUnreadable.
+// Decode reads a ConfigMap that Encode made, of this or another version of the operator. Any error wraps ErrUnreadable.
 func Decode(cm *corev1.ConfigMap) (Cluster, error) {
 	text, ok := cm.Data[Key]
 	if !ok {

@@ -80,7 +80,7 @@ func TestEqualFactsGiveEqualText(t *testing.T) {
 	}
 }
 
-func TestBytesAreRounded(t *testing.T) {
+func TestVolumeSizesAreRoundedToThreeSignificantDigits(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[int64]int64{
 		0: 0, 9: 9, 999: 999, 1000: 1000, 1004: 1000, 1005: 1010, 9999: 10_000, 123_499: 123_000, 123_500: 124_000,

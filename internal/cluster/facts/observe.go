@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Of converts an observation of Kafka to facts, whether Sluice or Strimzi runs the cluster. It returns nil if Kafka did not
-// list its brokers. Parts that were not observed are left out.
+// Of converts an observation of Kafka to the summary that is published in the facts ConfigMap, whether Sluice or Strimzi runs
+// the cluster. It returns nil if Kafka did not list its brokers. Parts that were not observed are left out.
 func Of(observation observed.Cluster) *Cluster {
 	registration, answered := observation.Registration.Get()
 	if !answered {
@@ -83,7 +83,7 @@ func volumesOf(broker int32, dirs []observed.LogDir) (volumes []Volume) {
 			continue
 		}
 		v := Volume{ID: id, Replicas: d.Replicas, Bytes: d.Bytes}
-		// Some file systems without a fixed size, such as Amazon EFS, report 8 EiB.
+		// Some file systems without a fixed size, such as Amazon EFS, report 8 EiB. Their capacity is left unknown.
 		if d.Total > 0 && d.Usable >= 0 && isValidAmount(d.Total) {
 			v.Capacity, v.Used = d.Total, max(0, d.Total-d.Usable)
 		}

@@ -61,7 +61,9 @@ func markedUnobserved(stored *corev1.ConfigMap, since time.Time) *Cluster {
 	return &last
 }
 
-// WorthWriting reports whether the next ConfigMap differs enough from the stored one.
+// WorthWriting reports whether the next ConfigMap should replace the stored one. That is so at once if anything but sizes and
+// times has changed, or if a size has changed much. Small size changes and a later ExpiresAt are written only after
+// refreshInterval.
 func WorthWriting(next, stored *corev1.ConfigMap) bool {
 	was, err := Decode(stored)
 	if err != nil {

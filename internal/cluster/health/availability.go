@@ -16,14 +16,14 @@ const (
 	Writable Availability = iota
 	// BelowMinISR partitions have a leader, which refuses writes with acks=all.
 	BelowMinISR
-	// Offline partitions have no in-sync replica that could lead. Kafka may still elect an eligible leader replica
-	// (KIP-966), which stays below the minimum, or an unclean leader, which loses records.
+	// Offline partitions have no in-sync replica that could lead. Kafka may still elect an eligible leader replica (KIP-966),
+	// but the partition then stays below min.insync.replicas. Or it may elect an unclean leader, which loses records.
 	Offline
 )
 
 // AvailabilityWithout returns the availability of a partition once some brokers have left its ISR.
 //
-// Kafka caps min.insync.replicas at the number of replicas, and counts those that a reassignment is still adding
+// Kafka caps min.insync.replicas at the number of replicas, including the replicas that a reassignment is still adding
 // (Partition.effectiveMinIsr).
 func AvailabilityWithout(p *observed.Partition, minISR int, stopped ...int32) Availability {
 	inSync := 0

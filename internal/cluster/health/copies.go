@@ -24,7 +24,7 @@ func (t Throttle) String() string {
 	return fmt.Sprintf("%s=%d on broker %d", t.Config, t.BytesPerSecond, t.Broker)
 }
 
-// throttledPartitions collects partitions with the throttles of some of their replicas.
+// throttledPartitions collects partitions, and the throttles that slow down their replicas.
 type throttledPartitions struct {
 	partitions Partitions
 	throttles  map[Throttle]bool
@@ -96,6 +96,7 @@ func (c *Cluster) reassignments() (stuck, inFlight findings) {
 	return stuck, inFlight
 }
 
+// notices returns the findings that are not problems: reassignments in flight, and demoted brokers.
 func (c *Cluster) notices() findings {
 	_, found := c.reassignments()
 	var demoted []int32

@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// NearlyFullPercent is the usage from which a disk is a risk. It is above the 80% to which rebalances fill disks.
+// NearlyFullPercent is the usage from which a disk is reported as nearly full. It is above the 80% up to which rebalances
+// fill disks by default.
 const NearlyFullPercent = 85
 
 type diskProblems struct{ offline, nearlyFull, unknownUsage []Disk }
@@ -26,7 +27,8 @@ func (c *Cluster) disks() (found diskProblems) {
 			case !hasSize(d):
 				found.unknownUsage = append(found.unknownUsage, disk)
 			default:
-				// Elastic file systems report sizes that would overflow an integer here.
+				// Compute with floats: elastic file systems report sizes so large that multiplying them by 100 would overflow
+				// an int64.
 				disk.UsedPercent = int(100 * float64(d.Total-d.Usable) / float64(d.Total))
 				if disk.UsedPercent >= max(NearlyFullPercent, int(math.Round(100*c.DiskLimit))) {
 					found.nearlyFull = append(found.nearlyFull, disk)

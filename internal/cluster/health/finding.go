@@ -85,7 +85,7 @@ func withCause(message string, cause error) string {
 type Disk struct {
 	Broker int32  `json:"broker"`
 	Path   string `json:"path"`
-	// UsedPercent of its file system is only set for a disk that is nearly full.
+	// UsedPercent is how full the disk's file system is. It is set only for a disk that is nearly full.
 	UsedPercent int `json:"usedPercent,omitempty"`
 }
 
@@ -98,7 +98,7 @@ func (d Disk) String() string {
 	return name
 }
 
-// Partitions are sorted by topic and ID.
+// Partitions is a list of partitions, grouped by topic, and sorted by topic and partition ID.
 type Partitions []TopicPartitions
 
 // TopicPartitions are partitions of one topic.

@@ -25,12 +25,12 @@ func (c *Cluster) Judge() Report {
 	return Report{Broken: c.broken(), Risks: c.risks(), Unknown: c.unknown(), Notices: c.notices()}
 }
 
-// availability is AvailabilityWithout for a partition of the cluster. If the topic's min.insync.replicas is not known, it
-// detects only offline partitions, and the method unknown reports the topic instead. stopped must include the brokers that
-// are down, because the ISR may be older than the list of brokers.
+// availability returns what clients could do with a partition without the brokers in stopped. stopped must include the
+// brokers that are already down, because the ISR may be older than the list of brokers. If the topic's min.insync.replicas is
+// not known, the result is never BelowMinISR; Report.Unknown then lists the topic.
 func (c *Cluster) availability(p *observed.Partition, stopped []int32) Availability {
 	if p.Leader < 0 {
-		return Offline // without eligible leader replicas, the last member stays in the ISR while it is down
+		return Offline // whatever the ISR says: without eligible leader replicas, Kafka keeps its last member even if it is down
 	}
 	return AvailabilityWithout(p, c.MinISR[p.Topic], stopped...)
 }
@@ -152,7 +152,8 @@ func (c *Cluster) risks() findings {
 	found.addTopics(NoSpareReplica, "Every replica is needed for min.insync.replicas: %s", noSpare.topics(), nil)
 	found.addPartitions(TooFewRacks, "In fewer racks than possible: %s", tooFewRacks)
 	found.addPartitions(DependsOnOneRack, "In all racks, but below min.insync.replicas if one of them fails: %s", dependsOnOneRack)
-	// A running rebalance also throttles the partitions that it will move next.
+	// Throttles count as leftovers only if no partition at all is being reassigned, because a running rebalance also
+	// throttles the partitions that it will move next.
 	if throttled, _ := c.ThrottledTopics.Get(); !reassigning {
 		found.addTopics(LeftoverThrottles, "Replication is throttled although no reassignment is in flight: %s", throttled, nil)
 	}

@@ -26,7 +26,8 @@ const (
 	DependsOnOneRack  Kind = "DependsOnOneRack"
 	DisksNearlyFull   Kind = "DisksNearlyFull"
 	LeftoverThrottles Kind = "LeftoverThrottles"
-	// DependsOnOneMachine appears only in a Record, because Kafka does not know which Kubernetes nodes it runs on.
+	// DependsOnOneMachine is reported only by the operator, not by `sluice check`, because Kafka does not know which
+	// Kubernetes nodes it runs on.
 	DependsOnOneMachine Kind = "DependsOnOneMachine"
 )
 
@@ -42,9 +43,9 @@ const (
 	UnknownRacks        Kind = "UnknownRacks"
 	UnknownDiskUsage    Kind = "UnknownDiskUsage"
 	UnknownThrottles    Kind = "UnknownThrottles"
-	// NotObserved is only in a Record: the operator could not list the brokers or the partitions.
+	// NotObserved means that the operator could not list the brokers or the partitions. Only the operator reports it.
 	NotObserved Kind = "NotObserved"
-	// UnknownMachines is only in a Record: the operator could not list the pods.
+	// UnknownMachines means that the operator could not list the pods. Only the operator reports it.
 	UnknownMachines Kind = "UnknownMachines"
 )
 

@@ -14,7 +14,7 @@ import (
 // so only the operator can assess the placement.
 type Machines map[int32]string
 
-// machineLoss is what would happen without one machine.
+// machineLoss is what would happen if one machine (Kubernetes node) failed, with the Kafka nodes that run on it.
 type machineLoss struct {
 	machine              string
 	nodes                []int32
@@ -78,8 +78,8 @@ func (m Machines) nodesOn(machine string) []int32 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(m)), func(id int32) bool { return m[id] != machine })
 }
 
-// describeLosses returns a single finding that details the worst loss and names the other machines, because a Record holds
-// only one problem of each kind.
+// describeLosses returns a single finding that details the worst loss and names the other machines, because the published
+// health (Record) holds only one problem of each kind.
 func describeLosses(losses []*machineLoss) []Finding {
 	losses = slices.DeleteFunc(losses, func(l *machineLoss) bool { return len(l.effects()) == 0 })
 	if len(losses) == 0 {

@@ -30,13 +30,14 @@ type Cluster struct {
 	Registration observed.Registration
 	// Partitions are sorted by topic and ID.
 	Partitions []observed.Partition
-	// Quorum and Stale are copied from the metadata.View.
+	// Quorum is the state of the controller quorum. Stale is set if the brokers' metadata may be outdated, and says why.
 	Quorum observed.Value[observed.Quorum]
 	Stale  error
 	// MinISR has min.insync.replicas by topic. MinISRErr says why topics are missing from it.
 	MinISR    map[string]int
 	MinISRErr error
-	// LogDirs has an entry for each running broker. It has only the largest topics in Held, each with its total size.
+	// LogDirs has an entry for each running broker. To save memory, the field Held of a directory does not list each replica,
+	// but only the largest topics with their total sizes.
 	LogDirs map[int32]observed.Value[[]observed.LogDir]
 	// ThrottledTopics lists the topics that have the replication throttles of a reassignment.
 	ThrottledTopics observed.Value[[]string]
@@ -46,8 +47,9 @@ type Cluster struct {
 	// not a risk.
 	DiskLimit float64
 
-	// The remaining fields only add detail to findings, and are empty if they could not be read. Reading the throttle rates
-	// and the demotion marks requires DESCRIBE_CONFIGS on the cluster.
+	// The remaining fields only add detail to findings, and are empty if they could not be read. demotionMarks are the
+	// cluster-wide dynamic configs, in which Sluice marks the brokers that it has demoted. Reading these and the throttle
+	// rates requires DESCRIBE_CONFIGS on the cluster.
 	eligibleLeaders   map[observed.TopicPartition][]int32
 	throttledReplicas map[string]observed.Value[observed.ThrottledReplicas]
 	throttleRates     map[int32]observed.ThrottleRates
@@ -95,8 +97,8 @@ func (c *Cluster) readTopics(ctx context.Context, kafka Kafka, logs metadata.Log
 	if offline := c.topics(func(p *observed.Partition) bool { return p.Leader < 0 && len(p.InSync) == 0 }); len(offline) > 0 {
 		c.eligibleLeaders, _ = kafka.EligibleLeaders(ctx, offline)
 	}
-	// Hidden topics are found through the brokers' logs. If some logs could not be listed, only the ACLs can reveal more
-	// hidden topics.
+	// Topics that ACLs hide from this user are missing from the metadata, but show up in the brokers' log directories. If
+	// some logs could not be listed, only the ACLs can reveal more hidden topics.
 	c.HiddenTopics = logs.Hidden
 	if hidden, known := logs.Hidden.Get(); known && len(hidden) == 0 && !c.sawEveryLog() {
 		pattern, err := kafka.HiddenPattern(ctx)
@@ -145,7 +147,7 @@ func (c *Cluster) sawEveryLog() bool {
 func (c *Cluster) Excluding(isExcluded func(topic string) bool) (*Cluster, []string) {
 	rest, names := *c, []string{}
 	drop := func(topic string) bool {
-		// A pattern of an ACL stands for topics whose names are not known.
+		// An ACL pattern in HiddenTopics is never excluded, because it stands for topics whose names are not known.
 		if strings.HasSuffix(topic, "*") || !isExcluded(topic) {
 			return false
 		}

@@ -17,7 +17,7 @@ type Outage struct {
 	Offline Partitions `json:"offline"`
 	// BelowMinISR partitions would have a leader, and refuse writes with acks=all.
 	BelowMinISR Partitions `json:"belowMinISR"`
-	// LosesQuorum reports that no majority of the controllers would be running and caught up.
+	// LosesQuorum is true if no majority of the controllers would be running and caught up.
 	LosesQuorum bool `json:"losesQuorum"`
 }
 
@@ -87,8 +87,8 @@ func (c *Cluster) predict(outages []Outage) []Outage {
 	return outages
 }
 
-// LostWith returns the partitions that would be lost with a broker: onlyCopy has their only replica on that broker, and for
-// othersBehind all other replicas are out of sync.
+// LostWith returns the partitions whose data would be lost with a broker. onlyCopy lists those whose only replica is on that
+// broker. othersBehind lists those that have other replicas, none of which is in sync.
 func LostWith(broker int32, partitions []observed.Partition) (onlyCopy, othersBehind Partitions) {
 	for i := range partitions {
 		switch p := &partitions[i]; {

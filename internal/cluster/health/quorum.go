@@ -59,7 +59,8 @@ func (c *Cluster) unknownMetadata(stopped []int32) (found findings) {
 	if err := c.Quorum.Err(); !known && !c.LacksController() && !errors.Is(err, observed.ErrQuorumHidden) && !errors.Is(err, observed.ErrNotAsked) {
 		found.addError(UnknownQuorum, "The controller quorum could not be read", err)
 	}
-	// A broker that has lost the controllers stays in every ISR until its session expires.
+	// A broker that has lost its connection to the controllers stays in every ISR until it is fenced after
+	// broker.session.timeout.ms. Until then, it only shows by lagging behind the metadata log.
 	var cutOff []int32
 	for _, b := range c.Registration.Brokers {
 		if known && !b.Fenced && quorum.IsBehind(b.ID) && c.LogDirs[b.ID].Known() && !slices.Contains(stopped, b.ID) {

@@ -2,7 +2,8 @@ package health
 
 import "slices"
 
-// Racks returns the sorted brokers of each rack. Stopped brokers without replicas do not count.
+// Racks returns the sorted broker IDs of each rack. Stopped brokers without replicas are left out, because they have probably
+// been removed.
 func (c *Cluster) Racks() map[string][]int32 {
 	down := c.BrokersDown()
 	racks := map[string][]int32{}

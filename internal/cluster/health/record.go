@@ -25,7 +25,7 @@ const (
 
 var states = []State{Unavailable, Degraded, Unknown, Healthy}
 
-// IsWorseThan compares two states.
+// IsWorseThan reports whether s is a worse state than other.
 func (s State) IsWorseThan(other State) bool {
 	return slices.Index(states, s) < slices.Index(states, other)
 }
@@ -87,7 +87,7 @@ func (r Record) Next(found []Finding, now time.Time) Record {
 func (r Record) Data(before map[string]string) map[string]string {
 	problems, err := json.MarshalIndent(r.Problems, "", "  ")
 	if err != nil {
-		panic(err) // only for a year after 9999
+		panic(err) // marshaling fails only for a time after the year 9999
 	}
 	data := map[string]string{}
 	maps.Copy(data, before)
@@ -112,7 +112,7 @@ func ParseRecord(data map[string]string) (r Record, err error) {
 		return invalid(keyProblems)
 	}
 	for i := range r.Problems {
-		if _, err := r.Problems[i].Since.MarshalJSON(); err != nil { // Go reads time zones that it cannot write
+		if _, err := r.Problems[i].Since.MarshalJSON(); err != nil { // Go parses time zone offsets that it cannot marshal; Data would panic
 			return invalid(keyProblems)
 		}
 	}

@@ -44,7 +44,8 @@ func (c *Cluster) unknownAvailability(stopped []int32) findings {
 	found.addTopics(UncappedMinISR, "Some releases of Kafka 3 refuse every write with acks=all if min.insync.replicas is above the "+
 		"replication factor, as it is for %s", aboveFactor.topics(), nil)
 
-	// A broker that has died stays in every ISR until its session expires.
+	// A broker that has died stays in every ISR until it is fenced after broker.session.timeout.ms. So a broker that counts
+	// as running but does not answer makes the ISRs doubtful.
 	var silent []int32
 	var cause error
 	for _, b := range c.Registration.Brokers {

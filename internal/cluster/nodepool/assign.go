@@ -40,9 +40,9 @@ type Pool struct {
 	Replicas int64
 	// Current are the IDs of the existing nodes.
 	Current []int32
-	// Next are the IDs that new nodes get first.
+	// Next lists the IDs to prefer for new nodes, from the annotation strimzi.io/next-node-ids.
 	Next IDs
-	// Remove are the IDs of the nodes that are removed first.
+	// Remove lists the nodes to remove first, from the annotation strimzi.io/remove-node-ids.
 	Remove IDs
 	// Broker reports whether the nodes should be brokers, WasBroker whether the existing
 	// ones are.
@@ -55,9 +55,9 @@ type Assignment struct {
 	Current []int32
 	// Desired are the node IDs that there should be.
 	Desired []int32
-	// Added are desired and not current.
+	// Added are the nodes to create: those in Desired but not in Current.
 	Added []int32
-	// Removed are current and not desired.
+	// Removed are the nodes to remove: those in Current but not in Desired.
 	Removed []int32
 	// UsedToBeBroker are nodes that stay and lose the broker role.
 	UsedToBeBroker []int32
@@ -111,8 +111,8 @@ func (a *allocator) take(first IDs, count int64) []int32 {
 	return slices.Sorted(slices.Values(ids))
 }
 
-// pickRemoved picks count nodes to remove from current, which must be sorted: the IDs in first, and then the highest IDs. It
-// iterates over current rather than over the ranges of first, which can be very long.
+// pickRemoved picks count nodes to remove from current, which must be sorted: those listed in the parameter first, in its
+// order, and then the highest IDs. It iterates over current rather than over the listed ranges, which can be very long.
 func pickRemoved(current []int32, first IDs, count int) []int32 {
 	gone := map[int32]bool{}
 	for _, s := range first.spans {

@@ -22,7 +22,7 @@ type IDs struct {
 	spans []span
 }
 
-// span runs from first to last, upwards or downwards, both included.
+// span is a range of IDs from first to last, both included. It runs downwards if first is greater than last.
 type span struct {
 	first, last int32
 }
@@ -34,10 +34,8 @@ func (s span) bounds() (low, high int32) {
 // idOrRange matches a single ID or a range, as NodeIdRange in Strimzi's cluster operator does.
 var idOrRange = regexp.MustCompile(`^([0-9]+)(?:\s*-\s*([0-9]+))?$`)
 
-// ParseIDs reads a list in the form of Strimzi's annotations
-// strimzi.io/next-node-ids and strimzi.io/remove-node-ids: [0, 1, 10-20]. A range
-// may run downwards ([60-50]), and nothing or [] is the empty list. An error is
-// ErrIDs.
+// ParseIDs reads a list in the form of Strimzi's annotations strimzi.io/next-node-ids and strimzi.io/remove-node-ids: [0, 1,
+// 10-20]. A range may run downwards ([60-50]), and an empty string or [] is the empty list. Any error wraps ErrIDs.
 func ParseIDs(text string) (IDs, error) {
 	inner := strings.TrimSpace(text)
 	if inner == "" {
@@ -54,8 +52,8 @@ func ParseIDs(text string) (IDs, error) {
 	return parseSpans(inner)
 }
 
-// ParseCordon reads the list of the annotation sluice.dev/cordon: plain IDs with
-// commas (3,4) or the form of ParseIDs. An error is ErrIDs.
+// ParseCordon reads the list of the annotation sluice.dev/cordon: plain IDs with commas (3,4) or the form of ParseIDs. Any
+// error wraps ErrIDs.
 func ParseCordon(text string) (IDs, error) {
 	trimmed := strings.TrimSpace(text)
 	if trimmed == "" || strings.HasPrefix(trimmed, "[") {
@@ -64,7 +62,7 @@ func ParseCordon(text string) (IDs, error) {
 	return parseSpans(trimmed)
 }
 
-// maxSpans bounds the work that a list can cause.
+// maxSpans is the maximum number of items in a list. It bounds the work that a user's annotation can cause.
 const maxSpans = 1000
 
 func parseSpans(text string) (IDs, error) {
@@ -99,7 +97,7 @@ func parseSpans(text string) (IDs, error) {
 	return ids, nil
 }
 
-// ranges are sorted and do not overlap.
+// ranges is a set of IDs, stored as ascending spans that are sorted and do not overlap.
 type ranges []span
 
 // add inserts a range, and returns the parts of it that were not yet covered.

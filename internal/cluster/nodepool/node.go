@@ -40,7 +40,7 @@ func IsController(pool *apiv1.KafkaNodePool) bool {
 // MaxControllersNamed is how many controllers a message names. It is above the size of any usual quorum.
 const MaxControllersNamed = 9
 
-// ControllerPods returns the names of the pods of the controllers that the statuses of a cluster's pools list.
+// ControllerPods returns the pod names of a cluster's controllers, based on status.nodeIds of its controller pools.
 func ControllerPods(cluster string, pools []*apiv1.KafkaNodePool) (pods []string) {
 	for _, p := range pools {
 		for _, id := range ValidIDs(p.Status.NodeIDs) {

@@ -11,8 +11,9 @@ func HasControllers(pool *apiv1.KafkaNodePool) bool {
 	return IsController(pool) || slices.Contains(pool.Status.Roles, apiv1.RoleController)
 }
 
-// AdviceForOtherDisks says how the data of a pool gets onto disks of another class, type or size. A pool with controllers
-// cannot be replaced, because the voters of a static quorum cannot change.
+// AdviceForOtherDisks returns the part of a message that tells the user how to move a pool's data to disks of another class,
+// type or size. The usual way is to replace the pool with a new one. That is not possible for a pool with controllers,
+// because the voters of a static quorum cannot change.
 func AdviceForOtherDisks(pool *apiv1.KafkaNodePool) string {
 	const guide = " (docs/guides/other-disks.md)"
 	switch {

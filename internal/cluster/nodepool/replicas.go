@@ -22,8 +22,7 @@ func Desired(pool *apiv1.KafkaNodePool, current []int32, wasBroker bool) Pool {
 	}
 }
 
-// MaxNodes limits the nodes of one pool: a typing error must not create a million
-// pods.
+// MaxNodes is the maximum number of nodes in one pool, so that a typo in spec.replicas cannot create a million pods.
 const MaxNodes = 1000
 
 // DesiredReplicas returns how many nodes a pool asks for, and false if it does not

@@ -8,8 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// checkController returns a Wait unless a majority of the voters would stay caught up without n. A quorum of one or two
-// voters cannot keep a majority during any restart, so there it is enough that all other voters are caught up.
+// checkController returns nil if controller n may be restarted, and otherwise why it has to wait. A majority of the voters
+// must stay caught up without n. A quorum of one or two voters cannot keep a majority during any restart, so there it is
+// enough that all other voters are caught up.
 func (c *cluster) checkController(n Node) *Wait {
 	if !c.quorum.known {
 		if c.controllers == 1 {

@@ -25,7 +25,7 @@ func (c *cluster) isDown(n Node) bool {
 
 // asBroker reports whether a node serves as a broker. Kafka's view takes precedence over the pod's readiness, because a pod
 // may be unready while its broker works, or ready while its broker is fenced. If Kafka cannot be observed, an unready broker
-// counts as down only if no broker is ready or the quorum is lost.
+// counts as down only if no broker is ready or the quorum is lost; otherwise its state is unclear.
 func (c *cluster) asBroker(n Node) serving {
 	switch {
 	case !n.Broker, n.State == Unschedulable:

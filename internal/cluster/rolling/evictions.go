@@ -13,13 +13,13 @@ import (
 // Evictions says which pods may be evicted, in terms that a single PodDisruptionBudget can express. The zero value allows no
 // eviction.
 type Evictions struct {
-	// Open reports that any one pod may be evicted.
+	// Open is true if any pod may be evicted, one at a time.
 	Open bool
-	// Unready reports that pods may be evicted while they are not ready.
+	// Unready is true if pods may be evicted while they are not ready.
 	Unready bool
 	// Exempt is a pod that may be evicted although the others may not; empty if there is none.
 	Exempt string
-	// ExemptIsHealthy reports that the exempt pod has no problem, and is exempt so that the drain of its Kubernetes node can
+	// ExemptIsHealthy is true if the exempt pod has no problem, and is exempt so that the drain of its Kubernetes node can
 	// finish.
 	ExemptIsHealthy bool
 	// Message says why pods may not be evicted; empty if Open.
@@ -51,6 +51,8 @@ func Evictable(in Input) Evictions {
 
 const evictionsWait = "pods cannot be evicted, so a drain of their Kubernetes nodes waits: "
 
+// evictableOfUnfinished decides on evictions while some nodes are "unfinished": not ready, or not in sync. Pods that are not
+// ready may all be evicted only if every one of them is known to be down. Beyond that, at most one pod is exempt.
 func (c *cluster) evictableOfUnfinished() Evictions {
 	var (
 		e       Evictions
@@ -76,9 +78,10 @@ func (c *cluster) evictableOfUnfinished() Evictions {
 	return e
 }
 
-// nextToDrain returns a healthy node on a cordoned Kubernetes node that may be evicted although other pods are
-// unschedulable. A pod whose volume is bound to the drained Kubernetes node can return only after the drain, so waiting for
-// that pod would never end. Even so, no partition loses a second replica, and the quorum loses no second controller.
+// nextToDrain returns a healthy node on a cordoned Kubernetes node that may be evicted although other pods are unschedulable.
+// An evicted pod whose volume is bound to the drained Kubernetes node can return only after the drain, so the drain would
+// never end if it waited for that pod. The returned node shares no partition with an unschedulable node, and they are not
+// both controllers. So no partition loses a second replica, and the quorum no second voter.
 func (c *cluster) nextToDrain() (Node, bool) {
 	unschedulable := func(n Node) bool { return n.State == Unschedulable }
 	in := c.in
@@ -117,7 +120,8 @@ func (e Evictions) exceptions() string {
 	return ". Only " + strings.Join(pods, " and ") + " may be evicted"
 }
 
-// forEvictions returns the input without pending restarts, because an evicted pod is recreated with its current revision.
+// forEvictions returns a copy of the input in which no node is due for a restart. Pending updates do not matter for
+// evictions, because an evicted pod is recreated as it was.
 func (in Input) forEvictions() Input {
 	in.evicting, in.Nodes = true, slices.Clone(in.Nodes)
 	for i := range in.Nodes {
@@ -145,6 +149,6 @@ func EvictionTopics(in Input) []string {
 	return slices.Sorted(maps.Keys(topics))
 }
 
-// isFullyInSync reports whether all replicas of a partition are in sync. Such a partition never delays a restart, whatever its
-// min.insync.replicas. See countWithout.
+// isFullyInSync reports whether all replicas of a partition are in sync. Such a partition never delays a restart, whatever
+// its min.insync.replicas, because waiting could not add another in-sync replica.
 func isFullyInSync(p observed.Partition) bool { return len(p.InSync) >= len(p.Replicas) }

@@ -39,11 +39,13 @@ func (c *cluster) minimumWait(n Node, unknown sample) *Wait {
 	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in sync for %s whose min.insync.replicas could not be read (%s)", n.ID, unknown.text(), reason)}
 }
 
-// Topics returns the sorted topics whose min.insync.replicas Next needs. These are the topics with an in-sync replica on a
-// broker that is due for a restart and waits for nothing else.
+// Topics returns the sorted topics whose min.insync.replicas the caller has to read before it calls Next. These are the
+// topics with an in-sync replica on a broker that is due for a restart and waits for nothing else.
 func Topics(in Input) []string {
 	c := newCluster(in)
 	nodes := map[int32]bool{}
+	// As in Next, turn is the first healthy node in the restart order. Nodes of a later rank than turn are not considered
+	// yet.
 	var turn *Node
 	for _, n := range c.candidates() {
 		if turn != nil && c.rank(*turn) != c.rank(n) {
@@ -129,9 +131,9 @@ func (in Input) impacts() map[int32]*impact {
 	return of
 }
 
-// countWithout classifies a partition by what happens to it when broker leaves its ISR. If min.insync.replicas requires all
-// replicas, any restart blocks writes, no matter how long it waits. In that case the restart waits only until all replicas
-// are in sync, so that the other replicas keep serving reads.
+// countWithout adds a partition to i.unknown, i.needed, i.unavoidable or none of them, depending on what happens when broker
+// leaves its ISR. If min.insync.replicas requires all replicas, any restart blocks writes, no matter how long it waits. In
+// that case the restart waits only until all replicas are in sync, so that the other replicas keep serving reads.
 func (i *impact) countWithout(broker int32, p observed.Partition, minimum int, known bool) {
 	switch {
 	case !known:

@@ -33,13 +33,15 @@ const (
 	// disruptive.
 	rankUnready rank = iota
 	// rankBehind is for nodes that are out of sync, and may never catch up without a restart, for example after a disk
-	// failure. All nodes of this rank and of rankUnready are tried, because the other nodes wait for them.
+	// failure. If a node of this rank or of rankUnready cannot be restarted, the nodes of the next rank are still considered.
+	// A node of a higher rank that has to wait holds up all later ranks.
 	rankBehind
 	// rankController is for standby controllers. They come before the brokers, so that upgraded brokers talk to upgraded
 	// controllers.
 	rankController
 	// rankActive is for the active controller. Restarting it causes an election, so it comes after all other controllers.
 	rankActive
+	// rankBroker is for healthy nodes that are only brokers.
 	rankBroker
 )
 

@@ -75,7 +75,8 @@ func (c *cluster) checkOrder(n Node) *Wait {
 		// Without the partitions, it is unknown whether the brokers are back in sync.
 		return c.unobservedWait(n, "the partitions", c.in.Partitions.Err())
 	}
-	// The restart would move leadership to a node whose new address clients may not know yet.
+	// Wait while another node has only just come back with a new IP address. Restarting n would move leadership to that node,
+	// and clients may still have its old address cached.
 	if i := slices.IndexFunc(c.nodes, func(o Node) bool { return o.ID != n.ID && c.isSettling(o) }); i >= 0 {
 		return c.nodeWait(n, c.nodes[i])
 	}
@@ -85,10 +86,13 @@ func (c *cluster) checkOrder(n Node) *Wait {
 // isSettling reports whether a node's restart is complete, except that clients may not find it yet.
 func (c *cluster) isSettling(n Node) bool { return n.Settling && c.complete(n) }
 
-// failingRolloutNode returns a node that has the desired revision and is not ready, if n must wait for it. That revision may be
-// broken. So if n is down but could still recover with its old revision, n is not restarted, because the new revision could
-// keep it down for good. Without a known quorum, only nodes that are still starting are spared. The rule does not apply to
-// evictions, which do not change a pod's revision.
+// failingRolloutNode protects a node n that is not ready from a new pod revision that may be broken. If another node already
+// has the desired revision and is not ready, that node is returned, and n has to wait for it: n might still recover with its
+// old revision, whereas the new one could keep it down for good. n does not wait in these cases:
+//
+//   - n is ready, or its container keeps crashing.
+//   - The quorum is not known, and n is not just starting.
+//   - The decision is about an eviction, which does not change a pod's revision.
 func (c *cluster) failingRolloutNode(n Node) (Node, bool) {
 	if c.in.evicting || n.State == Ready || n.Failed || !n.Starting && !c.quorum.known {
 		return Node{}, false
@@ -109,8 +113,9 @@ func (c *cluster) waitsFor(n Node) (Node, bool) {
 	}
 	for _, list := range lists {
 		for _, other := range list {
-			// No broker can start without a quorum, so a controller does not wait for brokers then. It waits for the quorum
-			// instead, and someone has to restart it by hand.
+			// Exception: while the quorum is not known, a controller does not wait for brokers, because no broker can start
+			// without a quorum. A later check still holds that controller back, with a message that says how to restart it by
+			// hand.
 			if other.ID != n.ID && (c.quorum.known || c.controllers == 1 || !n.Controller || other.Controller) {
 				return other, true
 			}

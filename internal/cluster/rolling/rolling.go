@@ -18,6 +18,8 @@ import (
 func Next(in Input) Decision {
 	c := newCluster(in)
 	var d Decision
+	// turn is the first healthy node in the restart order. If it has to wait, only other nodes of the same rank (standby
+	// controllers, the active controller, or brokers) may go before it.
 	var turn *Node
 	for _, n := range c.candidates() {
 		d.Need = append(d.Need, n.ID)
@@ -72,7 +74,7 @@ type Decision struct {
 // Restart is the node that must be restarted now.
 type Restart struct {
 	Node int32
-	// Disrupts reports that the node is ready and serving, so that the restart affects the cluster.
+	// Disrupts is true if the node is ready and serving, so that the restart affects the cluster.
 	Disrupts bool
 	// Reason says why it is restarted, and what the restart disrupts.
 	Reason string
@@ -89,15 +91,15 @@ type Wait struct {
 // Cause is what a node waits for.
 type Cause string
 
-// Causes.
+// The causes for which a restart waits.
 const (
 	// CauseTurn means that other nodes come first in the restart order.
 	CauseTurn Cause = "Turn"
-	// CauseNode: the restart of another node is not complete.
+	// CauseNode means that the restart of another node is not complete.
 	CauseNode Cause = "Node"
-	// CausePartitions: partitions would fall below min.insync.replicas.
+	// CausePartitions means that partitions would fall below min.insync.replicas.
 	CausePartitions Cause = "Partitions"
-	// CauseQuorum: no majority of the controllers would be caught up.
+	// CauseQuorum means that no majority of the controllers would be caught up.
 	CauseQuorum Cause = "Quorum"
 	// CauseUnobserved means that the state needed for the safety check could not be observed.
 	CauseUnobserved Cause = "Unobserved"
@@ -112,22 +114,21 @@ type Node struct {
 	Broker, Controller bool
 	// State of its pod.
 	State PodState
-	// Starting reports that its pod is not ready yet, but may become ready. Failed reports
-	// that its container keeps crashing.
+	// Starting is true if the pod is not ready yet, but may become ready. Failed is true if its container keeps crashing.
 	Starting, Failed bool
-	// Settling reports that the pod's IP address is so new that clients may still have the previous address cached.
+	// Settling is true if the pod's IP address is so new that clients may still have the previous address cached.
 	Settling bool
-	// Overdue reports that the pod is still terminating after its grace period.
+	// Overdue is true if the pod is still terminating after its grace period.
 	Overdue bool
-	// Draining reports that its pod runs on a cordoned Kubernetes node.
+	// Draining is true if the pod runs on a cordoned Kubernetes node.
 	Draining bool
-	// Revision is the revision of its pod.
+	// Revision is the hash of the spec and configs with which the current pod was created.
 	Revision string
-	// DesiredRevision is the revision that it should have. Where it differs, the node needs a restart.
+	// DesiredRevision is the revision that the pod should have. If it differs from Revision, the node needs a restart.
 	DesiredRevision string
-	// Requested reports that it needs a restart whatever its revision, for example because a user asked for one.
+	// Requested is true if the node needs a restart whatever its revision, for example because a user asked for one.
 	Requested bool
-	// Reason says why it needs a restart; if empty, the revisions are named.
+	// Reason says why the node needs a restart. If it is empty, messages give the two revisions instead.
 	Reason string
 }
 

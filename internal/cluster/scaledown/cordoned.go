@@ -2,8 +2,8 @@ package scaledown
 
 import "github.com/sluice-kafka/sluice/internal/kafka/observed"
 
-// mode is the state of a broker that decides whether finding it empty counts as evidence. The two observations that prove a
-// broker empty, and all observations between them, must have the same mode.
+// mode is a broker's state with regard to getting new replicas. A broker is removed only after two observations have found it
+// empty, and its mode decides how far apart they must be. Both observations, and all between them, must show the same mode.
 type mode int
 
 const (

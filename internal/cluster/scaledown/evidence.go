@@ -13,7 +13,8 @@ const (
 	DefaultUncordonedInterval = 30 * time.Second
 )
 
-// interval is the time that must pass between two observations of a mode.
+// interval returns the time that must pass between the two observations that prove a broker empty. It depends on the broker's
+// mode, that is, on whether the broker is cordoned, cannot be cordoned, or is fenced.
 func (in Input) interval(m mode) time.Duration {
 	switch {
 	case m == cordoned && in.Interval > 0:
@@ -28,16 +29,17 @@ func (in Input) interval(m mode) time.Duration {
 
 // record summarizes the earlier observations of one broker.
 type record struct {
-	at      time.Time // of the last observation
-	mode    mode      // of the last observation
+	at      time.Time // when the broker was last observed
+	mode    mode      // the broker's mode at that time
 	since   time.Time // when the broker was first observed in its current mode
-	empty   time.Time // when the broker was first found empty in a way that counts, or zero
+	empty   time.Time // when the broker was first found empty with countsAsEvidence true, or zero
 	holding bool      // the broker had replicas when the partitions were last observed
 }
 
-// next returns the record after a new observation, before that observation is counted as evidence. unbroken is false, and
-// the evidence starts over, if the mode has changed or is inconclusive. It also starts over if the observation is older than
-// the previous one, because the clock has then jumped and no interval can be trusted.
+// next returns the record after a new observation, with the field empty left for the caller to set. unbroken reports whether
+// the earlier observations still count toward proving the broker empty. They do not if the mode has changed or is
+// inconclusive. Nor do they if the observation is older than the previous one, because the clock has then jumped and no
+// interval can be trusted.
 func (r record) next(at time.Time, m mode) (n record, unbroken bool) {
 	unbroken = r.mode == m && m != inconclusive && !at.Before(r.at)
 	n = record{at: at, mode: m, since: at, holding: r.holding}

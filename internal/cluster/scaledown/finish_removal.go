@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Removal says what to do with the brokers whose removal is committed. Each broker is in exactly one list, and the lists are
-// sorted by broker ID.
+// Removal says what to do with the brokers whose removal is committed: they were found empty, and the pool's status no longer
+// lists them as brokers. Each broker is in exactly one list, and the lists are sorted by broker ID.
 type Removal struct {
 	// Restore lists the brokers that received a replica after all. Their node ID and pod, or their broker role, must be
 	// restored.
@@ -34,7 +34,7 @@ type BrokerReason struct {
 // it to be restored, whether or not it is fenced, because restoring is always safe. A broker is unregistered only if an
 // earlier observation already showed it as fenced, which ensures that the current partitions were read after the fencing.
 //
-// With in.Skip a broker is removed with its replicas.
+// If the user has turned the check off (in.Skip), a broker is removed even if it has replicas.
 func FinishRemoval(in Input) Removal {
 	var d Removal
 	leaving := brokerids.Union(in.Leaving)

@@ -15,7 +15,7 @@ const named = 10
 // Moves is the sentence of a condition message that says who moves the replicas off the brokers that are being removed.
 type Moves string
 
-// Who moves replicas.
+// The sentences for each party that may move the replicas: Sluice, the user, or nobody.
 const (
 	MovesSluice Moves = "Sluice moves the replicas to the remaining brokers."
 	MovesUser   Moves = "Move the replicas to the remaining brokers, with a KafkaRebalance in mode remove-brokers or a reassignment."

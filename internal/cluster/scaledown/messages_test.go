@@ -57,7 +57,7 @@ func TestMessageSaysWhyABrokerCannotBeRemoved(t *testing.T) {
 	}
 }
 
-func TestMessageSaysWhatToDo(t *testing.T) {
+func TestMessageGivesOnlyTheAdviceThatFitsWhyARemovalWaits(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in       scaledown.Input

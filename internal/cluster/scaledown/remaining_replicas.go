@@ -32,11 +32,11 @@ func holdings(partitions iter.Seq[observed.Partition], ids []int32) map[int32]ho
 	return of
 }
 
-// holding counts the replicas of a broker.
+// holding counts the replicas that a broker has, and those that it is about to get.
 type holding struct {
-	replicas int    // replicas on the broker, not counting targets
+	replicas int    // replicas on the broker, not counting those that are still being added
 	targets  int    // replicas that reassignments in flight are adding to the broker
-	example  string // the name of the first of these partitions
+	example  string // the first partition that was counted, such as orders-0
 }
 
 func (h holding) empty() bool { return h.replicas == 0 && h.targets == 0 }

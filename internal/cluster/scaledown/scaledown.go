@@ -73,7 +73,8 @@ func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 
 // Input is the state on which Decide and FinishRemoval decide.
 type Input struct {
-	// Removing lists the brokers whose removal is requested but not committed, so their IDs are still in status.nodeIds.
+	// Removing lists the brokers whose removal is requested but not committed. A removal is committed, once the brokers are
+	// known to be empty, by taking their IDs out of the pool's status.nodeIds.
 	Removing []int32
 	// LosingRole lists the nodes that stay in the cluster but are to lose the broker role, until that change is committed.
 	LosingRole []int32
@@ -88,7 +89,8 @@ type Input struct {
 	VersionCordons bool
 	// Skip turns the check off (annotation strimzi.io/skip-broker-scaledown-check).
 	Skip bool
-	// Interval and UncordonedInterval replace the defaults where they are above zero.
+	// Interval and UncordonedInterval are the minimum times between the two observations that prove a broker empty, with and
+	// without a cordon. If they are zero, DefaultInterval and DefaultUncordonedInterval apply.
 	Interval, UncordonedInterval time.Duration
 	// Memory is Decision.Memory of the previous decision, or the zero value after the operator has started.
 	Memory Evidence
@@ -108,7 +110,7 @@ type Decision struct {
 	Observed bool
 	// Memory must be passed to the next decision as Input.Memory.
 	Memory Evidence
-	// RequeueAfter is when to check again; zero when nothing is awaited here.
+	// RequeueAfter is when to check again; zero if no broker is being removed, or the check is turned off.
 	RequeueAfter time.Duration
 }
 
@@ -116,7 +118,7 @@ type Decision struct {
 type Held struct {
 	// ID of the broker.
 	ID int32
-	// LosesRole reports that the node stays in the cluster, and only the removal of its broker role is held back.
+	// LosesRole is true if the node stays in the cluster, and only the removal of its broker role is held back.
 	LosesRole bool
 	// Awaits is what the removal is waiting for.
 	Awaits Awaits
@@ -138,7 +140,7 @@ type Awaits string
 
 // Reasons for which the removal of a broker waits.
 const (
-	// AwaitsPartitions: the partitions could not be observed.
+	// AwaitsPartitions means that the partitions could not be observed.
 	AwaitsPartitions Awaits = "Partitions"
 	// AwaitsDrain means that the broker holds replicas, or that a reassignment is adding replicas to it.
 	AwaitsDrain Awaits = "Drain"
@@ -165,8 +167,8 @@ type Evidence struct {
 type Pod struct {
 	// Ready reports whether the pod's Ready condition is true.
 	Ready bool
-	// Broker reports whether it runs with the role of a broker (label
-	// strimzi.io/broker-role of the running pod, not what is desired).
+	// Broker reports whether the pod currently runs as a broker, according to its label strimzi.io/broker-role. The desired
+	// roles may differ.
 	Broker bool
 }
 

@@ -25,9 +25,9 @@ func condition(pod *corev1.Pod, kind corev1.PodConditionType) (found corev1.PodC
 	return found
 }
 
-// LostItsMachine reports whether Kubernetes has marked a pod as not ready because its Node is not ready. The node
-// controller changes only the condition Ready (MarkPodsNotReady in its sources), whereas a kubelet also changes
-// ContainersReady, unless a readiness gate is the reason.
+// LostItsMachine reports whether Kubernetes has marked a pod as not ready because its Node is not ready. Such a pod has Ready
+// false but ContainersReady true, because the node controller changes only Ready (MarkPodsNotReady in its sources), whereas a
+// kubelet changes both. An unmet readiness gate gives the same combination, so it is ruled out.
 func LostItsMachine(pod *corev1.Pod) bool {
 	return condition(pod, corev1.PodReady).Status == corev1.ConditionFalse && condition(pod, corev1.ContainersReady).Status == corev1.ConditionTrue &&
 		!slices.ContainsFunc(pod.Spec.ReadinessGates, func(g corev1.PodReadinessGate) bool {
@@ -66,8 +66,9 @@ func PVCs(pod *corev1.Pod, byName map[string]*corev1.PersistentVolumeClaim) (all
 	return all
 }
 
-// AwaitedPVC returns the first unbound PVC that keeps a pod from being scheduled; nil if there is none. With the binding
-// mode WaitForFirstConsumer, a PVC also stays unbound while its pod fits nowhere for another reason, such as too little CPU.
+// AwaitedPVC returns the first unbound PVC that keeps a pod from being scheduled; nil if there is none. It also returns nil
+// if the scheduler refuses the pod for another reason, such as too little CPU. With the binding mode WaitForFirstConsumer,
+// the unbound PVC is then only a symptom.
 func AwaitedPVC(pod *corev1.Pod, byName map[string]*corev1.PersistentVolumeClaim) *corev1.PersistentVolumeClaim {
 	hasOtherReason := Refusal(pod) != "" && !refusalHas(pod, "unbound immediate PersistentVolumeClaims", "persistent volumes to bind", "enough free storage")
 	if pod.Spec.NodeName != "" || hasOtherReason {

@@ -31,7 +31,7 @@ type Kafka interface {
 // Dial makes the client of a Kafka's cluster.
 type Dial func(ctx context.Context, kafka Key, brokers, controllers []string) (Kafka, error)
 
-// SettingsError is an error of Dial that lasts until a user changes something. It says what.
+// SettingsError is an error of Dial that lasts until a user corrects the connection settings. Its text says what to correct.
 type SettingsError struct{ Err error }
 
 // Error implements error.
@@ -45,7 +45,7 @@ type Cluster struct {
 	Name Key
 	// ID is Kafka's own ID of the cluster.
 	ID string
-	// RunByStrimzi selects how to connect.
+	// RunByStrimzi is true if Strimzi, not Sluice, runs the brokers. Connect then uses DialStrimzi instead of Dial.
 	RunByStrimzi bool
 }
 
@@ -54,7 +54,7 @@ func ClusterOf(kafka *apiv1.Kafka) Cluster {
 	return Cluster{Name: client.ObjectKeyFromObject(kafka), ID: kafka.Status.ClusterID, RunByStrimzi: moves.PolicyOf(kafka).Owner() != moves.SluiceAlone}
 }
 
-// CheckID returns an error if the brokers that report an ID belong to another cluster.
+// CheckID returns an error if id, the cluster ID that the brokers report, differs from the ID in the Kafka's status.
 func (c Cluster) CheckID(id string) error {
 	if id != c.ID {
 		return fmt.Errorf("the brokers belong to cluster %s, and Kafka %s has %s", id, c.Name, c.ID)
@@ -62,7 +62,8 @@ func (c Cluster) CheckID(id string) error {
 	return nil
 }
 
-// ConnectionSettings change with everything in a Kafka that the connection depends on.
+// ConnectionSettings are the parts of a Kafka resource that a connection depends on. Callers compare two values to find out
+// whether they have to connect again.
 type ConnectionSettings struct {
 	generation            int64
 	listener, credentials string
@@ -106,14 +107,15 @@ func (e *Env) servers(ctx context.Context, kafka Key) (brokers, controllers []st
 	return brokers, controllers, nil
 }
 
-// Observe takes the snapshot for a plan in some mode, with the brokers that the policy closes and demotes.
+// Observe connects to a cluster and takes the snapshot that a plan in the given mode needs. The snapshot marks the brokers
+// that, according to the policy, are closed (must get no new replicas) or demoted (must lead no partitions).
 func (e *Env) Observe(ctx context.Context, policy moves.Policy, mode placement.Mode) (*proposal.Snapshot, error) {
 	closed, err := policy.Closed()
 	if err != nil {
 		return nil, err
 	}
 	demoted, err := policy.Demoted()
-	if err != nil && !policy.UsesCruiseControl() { // which ignores demotions
+	if err != nil && !policy.UsesCruiseControl() { // Cruise Control ignores demotions
 		return nil, err
 	}
 	cluster := ClusterOf(policy.Kafka)
@@ -131,8 +133,9 @@ func (e *Env) Observe(ctx context.Context, policy moves.Policy, mode placement.M
 	return snapshot, cluster.CheckID(snapshot.ClusterID)
 }
 
-// Checker returns the check of goals in a cluster, with the brokers that the policy closes and demotes now. It only reads,
-// and needs no lock.
+// Checker returns a function that asks Kafka whether a goal of a rebalance, such as an empty broker, is met. The check
+// considers which brokers the policy currently closes to new replicas or demotes. It only reads, so it needs no lock on the
+// cluster.
 func (e *Env) Checker(policy moves.Policy) moves.Checker {
 	unknown := func(err error) goal.Verdict {
 		return goal.Verdict{Answer: goal.Unknown, Why: "Kafka could not be asked: " + err.Error(), Settling: true}

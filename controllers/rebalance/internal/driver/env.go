@@ -1,5 +1,6 @@
-// Package driver has what the reconcilers of the rebalance controller need to drive a moves.Run: the policy of a
-// cluster, connections to its brokers, the lock, and Events.
+// Package driver has what the reconcilers of the rebalance controller need to drive a moves.Run, which takes one rebalance
+// from planning through moving replicas to checking the result: the policy that says what may be moved in a cluster,
+// connections to its brokers, the lock on the cluster, and Events.
 package driver
 
 import (
@@ -40,12 +41,12 @@ const (
 	Immediately = time.Millisecond
 	// ShortPause lets a write reach the caches, as after a conflict.
 	ShortPause = time.Second
-	// VerifyInterval is the pause between two checks of a goal. Each time the engine makes a turn, too, and Cruise
-	// Control accepts few requests.
+	// VerifyInterval is the pause between two checks of whether a rebalance has reached its goal. It is this long because
+	// each check also polls the engine that moved the replicas. That may be Cruise Control, which accepts few requests.
 	VerifyInterval = 5 * time.Second
-	// BusyRetry is how often to try again while waiting for another mover or for a broker.
+	// BusyRetry is how often to try again while waiting for a broker, or for another rebalance that has locked the cluster.
 	BusyRetry = 10 * time.Second
-	// ProgressInterval bounds how often the progress of a run is written.
+	// ProgressInterval bounds how often the progress of a rebalance is written.
 	ProgressInterval = 10 * time.Second
 	// MaxBackoff is the longest pause after a failure.
 	MaxBackoff = time.Minute
@@ -86,7 +87,8 @@ func Get[T any, P interface {
 	return o, nil
 }
 
-// ReadPolicy reads everything that the policy of a Kafka depends on.
+// ReadPolicy reads the objects that decide whether and where Sluice may move the replicas of a Kafka: its StrimziPodSets, its
+// KafkaNodePools and, if Sluice runs the cluster, the facts ConfigMap that the cluster controller publishes.
 func (e *Env) ReadPolicy(ctx context.Context, kafka *apiv1.Kafka) (policy moves.Policy, err error) {
 	policy = moves.Policy{Kafka: kafka, ObservedAt: e.Clock.Now()}
 	if policy.PodSets, err = podsets.Of(ctx, e.Mapper, e.Live, client.ObjectKeyFromObject(kafka)); err != nil {
@@ -94,7 +96,8 @@ func (e *Env) ReadPolicy(ctx context.Context, kafka *apiv1.Kafka) (policy moves.
 	}
 	poolReader := e.Live
 	if policy.Owner() == moves.SluiceAlone {
-		poolReader = e.Cached // here the facts say which brokers are closed
+		// Cached pools suffice here: the facts ConfigMap, which is read live, says which brokers must get no new replicas.
+		poolReader = e.Cached
 		if policy.Facts, err = Get[corev1.ConfigMap](ctx, e.Live, Key{Namespace: kafka.Namespace, Name: facts.Name(kafka.Name)}); err != nil {
 			return policy, err
 		}

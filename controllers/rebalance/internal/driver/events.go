@@ -26,17 +26,18 @@ const (
 	ReasonCruiseControlFailed EventReason = "CruiseControlFailed"
 	ReasonRebalanceIncomplete EventReason = "RebalanceIncomplete"
 	ReasonRebalanceIgnored    EventReason = "RebalanceIgnored"
-	// These three are on a Kafka with sluice.dev/demote or sluice.dev/keep-balanced.
+	// The next three are recorded on a Kafka with the annotation sluice.dev/demote or sluice.dev/keep-balanced.
 	ReasonLeadersChanged    EventReason = "LeadersChanged"
 	ReasonLeadersNotChanged EventReason = "LeadersNotChanged"
 	ReasonTrafficUneven     EventReason = "TrafficUneven"
-	// ReasonHealthChanged is on any Kafka. Its type depends on the problems.
+	// ReasonHealthChanged is recorded on any Kafka. The health monitor chooses between Normal and Warning, depending on the
+	// cluster's problems.
 	ReasonHealthChanged EventReason = "HealthChanged"
-	// These three are only on a Kafka that Strimzi runs.
+	// The next three are only recorded on a Kafka that Strimzi runs.
 	ReasonScaleDownHeld   EventReason = strimziscaling.ReasonHeld
 	ReasonRebalanceFailed EventReason = autorebalance.ReasonFailed
 	ReasonCannotConnect   EventReason = "CannotConnect"
-	// These are reasons of conditions, too.
+	// The next four are also used as reasons of a KafkaRebalance's conditions.
 	ReasonRecordUnreadable   EventReason = kafkarebalance.ReasonRecordUnreadable
 	ReasonCleanupIncomplete  EventReason = "CleanupIncomplete"
 	ReasonNotCordoned        EventReason = "NotCordoned"
@@ -52,7 +53,7 @@ func (why EventReason) Type() string {
 	return corev1.EventTypeWarning
 }
 
-// ReasonOfEntering is the reason of the Event about a state that was entered.
+// ReasonOfEntering returns the reason of the Event that is recorded when a rebalance enters the given state.
 func ReasonOfEntering(state apiv1.RebalanceState) EventReason {
 	switch state {
 	case apiv1.RebalanceProposalReady:

@@ -16,7 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// Executions has the locks, clients and engines of the plans that one reconciler is executing, by the name of their holder.
+// Executions keeps the cluster locks, Kafka clients and engines of the plans that one reconciler is executing. An engine is
+// what moves the replicas: Sluice's builtin executor, or Cruise Control. Everything is stored under the name of the holder,
+// which is the KafkaRebalance or automatic operation that holds the lock on the cluster.
 type Executions struct {
 	env *Env
 
@@ -32,7 +34,7 @@ type Execution struct {
 	Plan   *proposal.Proposal
 	// CruiseControl follows the task, if Cruise Control is the engine.
 	CruiseControl *ccexecutor.Execution
-	// LastCallFailed has the addresses of the nodes read again before the next turn.
+	// LastCallFailed is true if the last call to Kafka failed. Open then looks up the addresses of the nodes again.
 	LastCallFailed bool
 
 	cluster  Cluster
@@ -43,7 +45,7 @@ type Execution struct {
 type Job struct {
 	Cluster Cluster
 	Holder  moves.Holder
-	// Load returns the stored plan. It is called until this process has begun to execute it.
+	// Load returns the stored plan. Open calls it only as long as there is no Execution for the job.
 	Load func(context.Context) (*proposal.Proposal, error)
 }
 
@@ -69,19 +71,20 @@ func (x *Executions) Lock(c Cluster, holder moves.Holder) error {
 	return nil
 }
 
-// PlanRequest is what a driver wants from the builtin engine.
+// PlanRequest is the input for making a plan with the builtin engine.
 type PlanRequest struct {
 	Policy moves.Policy
 	Holder moves.Holder
 	Mode   placement.Mode
-	// Operation returns the operation in that mode. Without a disk limit it gets the one of the policy.
+	// Operation returns what to plan, given a snapshot of the cluster. If the result has no DiskLimit, the policy's limit
+	// applies.
 	Operation func(*proposal.Snapshot) (placement.Operation, error)
-	// Traffic is nil for a plan by sizes and counts.
+	// Traffic is the measured traffic to balance. If it is nil, the plan goes by the sizes and counts of replicas only.
 	Traffic *traffic.Measurement
 }
 
-// Plan observes the cluster, and makes the next plan of a run. It holds the lock meanwhile: the throttles of another
-// mover would be taken for the user's own, and be restored at the end.
+// Plan observes the cluster, and makes the next plan of a rebalance. It locks the cluster meanwhile. Otherwise the plan could
+// mistake the replication throttles of another running rebalance for the user's own, and restore them when it ends.
 func (x *Executions) Plan(ctx context.Context, run *moves.Run, request PlanRequest) (*proposal.Proposal, error) {
 	if err := x.Lock(ClusterOf(request.Policy.Kafka), request.Holder.InMode(request.Mode)); err != nil {
 		return nil, err
@@ -102,7 +105,8 @@ func (x *Executions) Plan(ctx context.Context, run *moves.Run, request PlanReque
 	return run.Plan(snapshot, op)
 }
 
-// Builtin returns the builtin engine for a job. The cluster stays locked from its first turn until End is called.
+// Builtin returns the builtin engine for a job. Each call of the engine's Turn observes the cluster once and advances the
+// plan. The cluster stays locked from the first such call until End is called.
 func (x *Executions) Builtin(job Job, policy moves.Policy) moves.Engine {
 	return moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (none executor.Progress, err error) {
 		e, err := x.Open(ctx, job)
@@ -132,8 +136,8 @@ func (x *Executions) Open(ctx context.Context, job Job) (*Execution, error) {
 	if previous != nil && previous.cluster == job.Cluster {
 		return previous, x.refreshServers(ctx, previous)
 	}
-	// The plan decides the priority, because the request may have been edited since. A plan that cannot be loaded locks
-	// the cluster, too: its copies may be in flight.
+	// The priority of the lock depends on the mode, which is taken from the stored plan, because the request may have been
+	// edited since. The cluster is locked even if the plan cannot be loaded, because its reassignments may be in flight.
 	plan, loadErr := job.Load(ctx)
 	if loadErr == nil {
 		job.Holder = job.Holder.InMode(plan.Operation.Mode)
@@ -165,6 +169,7 @@ func (x *Executions) Of(holder string) *Execution {
 	return x.open[holder]
 }
 
+// refreshServers gives the client the current addresses of the pods after a failed call, if Sluice runs the cluster.
 func (x *Executions) refreshServers(ctx context.Context, e *Execution) error {
 	if !e.LastCallFailed || e.cluster.RunByStrimzi {
 		return nil
@@ -190,7 +195,7 @@ func (x *Executions) End(holder string) {
 	}
 }
 
-// EndAll is for a process that stops. The next leader continues the stored plans.
+// EndAll calls End for every holder when the process stops. The operator pod that leads next continues the stored plans.
 func (x *Executions) EndAll() {
 	x.mu.Lock()
 	holders := slices.Collect(maps.Keys(x.locked))

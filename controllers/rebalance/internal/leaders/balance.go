@@ -20,10 +20,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// AdviceLifetime is how long advice and its offer outlast their imbalance. One that returns every day is reported once.
+// AdviceLifetime is how long advice about uneven traffic is kept after the imbalance was last seen. The same goes for the
+// offer, a full rebalance that Sluice proposes for the user to approve. It is over a day, so that a daily imbalance is
+// reported once.
 const AdviceLifetime = 25 * time.Hour
 
-// balance watches the traffic, and acts on an imbalance that has lasted.
+// balance watches the traffic of the brokers, and acts on an imbalance that has lasted long enough. It begins to change
+// leaders if that helps. Otherwise it tells the user what would help.
 func (l *reconciliation) balance(ctx context.Context, s *proposal.Snapshot) error {
 	if why := cmp.Or(l.whyBalanceWaits(), l.record.Pause(l.env.Clock.Now(), l.imbalanceFor)); why != "" || !l.kafka.KeepsBalanced() {
 		l.postponeBalance(why)
@@ -57,7 +60,7 @@ func (l *reconciliation) balance(ctx context.Context, s *proposal.Snapshot) erro
 	case err != nil:
 		return err
 	}
-	if err := l.withdrawOffer(ctx); err != nil { // other leaders outdate the offer
+	if err := l.withdrawOffer(ctx); err != nil { // new leaders would make the offered proposal out of date
 		return err
 	}
 	l.record.ChangedAt = l.env.Clock.Now()
@@ -66,13 +69,15 @@ func (l *reconciliation) balance(ctx context.Context, s *proposal.Snapshot) erro
 	return nil
 }
 
-// postponeBalance has an imbalance timed from the start when the wait is over.
+// postponeBalance records why balancing waits. It forgets the imbalance seen so far, which has to last its full time again
+// afterwards.
 func (l *reconciliation) postponeBalance(why string) {
 	l.attempts.imbalances.Reset()
 	l.record.Balance = leadership.Status{State: leadership.Waiting, Message: why}
 }
 
-// advise says once what would help where other leaders would not.
+// advise handles an imbalance that changing leaders cannot relieve. It puts the advice into the status, offers a full
+// rebalance if replicas have to be copied, and records an Event unless the user has already been told.
 func (l *reconciliation) advise(ctx context.Context, r leadership.Remedy) {
 	a := l.attempts
 	offered := false
@@ -97,6 +102,7 @@ func (l *reconciliation) advise(ctx context.Context, r leadership.Remedy) {
 
 func offerName(kafka *apiv1.Kafka) string { return kafka.Name + "-uneven-traffic" }
 
+// whereOffered returns the part of the advice that tells the user where to find the offered proposal, or how to get one.
 func (l *reconciliation) whereOffered() string {
 	switch own := l.policy.Owner() == moves.SluiceAlone; {
 	case own && l.offer == nil: // the user has deleted it
@@ -109,8 +115,9 @@ func (l *reconciliation) whereOffered() string {
 	return "read the proposal in ConfigMap " + records.OfScaling(l.kafka).Name + ", and approve it or request a new one"
 }
 
-// createOffer creates a KafkaRebalance that waits for approval. Beside Strimzi it only records the offer, which the
-// package strimzi then takes for a request.
+// createOffer offers a full rebalance by creating a KafkaRebalance that waits for approval. For a cluster that Strimzi runs,
+// it only notes the time of the offer in the leaders ConfigMap. The package strimzi treats that note like a user's request
+// for a proposal.
 func (l *reconciliation) createOffer(ctx context.Context) error {
 	if l.policy.Owner() != moves.SluiceAlone || l.offer != nil || !l.record.OfferedAt.IsZero() {
 		l.record.OfferedAt = cmp.Or(l.record.OfferedAt, l.env.Clock.Now())
@@ -128,6 +135,8 @@ func (l *reconciliation) createOffer(ctx context.Context) error {
 	return nil
 }
 
+// expireAdvice withdraws the offer once the advice is too old, or sluice.dev/keep-balanced is turned off. It leaves an offer
+// alone that may be running.
 func (l *reconciliation) expireAdvice(ctx context.Context) error {
 	a := l.attempts
 	a.advisedAt = cmp.Or(a.advisedAt, l.env.Clock.Now())
@@ -137,7 +146,8 @@ func (l *reconciliation) expireAdvice(ctx context.Context) error {
 	return l.withdrawOffer(ctx)
 }
 
-// withdrawOffer takes the offer back. It fails with a conflict if its KafkaRebalance has just been approved.
+// withdrawOffer deletes the offered KafkaRebalance and forgets the offer. It fails with a conflict if the KafkaRebalance has
+// just been approved.
 func (l *reconciliation) withdrawOffer(ctx context.Context) error {
 	if r := l.offer; r != nil && r.DeletionTimestamp == nil {
 		if err := l.env.Writer.Delete(ctx, r, client.Preconditions{ResourceVersion: &r.ResourceVersion}); client.IgnoreNotFound(err) != nil {

@@ -15,16 +15,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// change is a plan that is being executed.
+// change is a plan of leader changes that is being executed: for a demotion, for its reversal, or to balance traffic.
 type change struct {
 	mover moves.Mover
 	plan  *proposal.Proposal
 	run   *moves.Run
-	// title begins its messages, and caveat ends the message of its success.
+	// title is the prefix of all messages about the change. caveat is appended to the message that reports its success.
 	title, caveat string
-	// demoted are the brokers that the annotation had when the plan was made.
+	// demoted are the brokers that the annotation sluice.dev/demote listed when the plan was made.
 	demoted map[int32]bool
-	// waitsForReassignments reports that partitions in flight may keep the plan from its goal.
+	// waitsForReassignments is true if the plan leaves out only partitions that are being, or will soon be, reassigned.
+	// Missing the goal is then a reason to wait, not a failure.
 	waitsForReassignments bool
 }
 
@@ -32,7 +33,8 @@ func (l *reconciliation) holder(m moves.Mover) moves.Holder {
 	return moves.Holder{Mover: m, Name: holderName(l.cluster().Name)}
 }
 
-// begin writes nothing to Kafka: the first turn comes after the record is written.
+// begin makes c the current change. It sends nothing to Kafka: the next reconciliation does, after the status has been
+// written to the leaders ConfigMap.
 func (l *reconciliation) begin(c *change) {
 	c.run = moves.NewRun(c.mover, l.env.Clock)
 	c.demoted = l.demoted
@@ -49,7 +51,8 @@ func (l *reconciliation) setStatus(c *change, state leadership.State, message st
 	}
 }
 
-// turn continues the current change. Nothing is in flight between two turns, so a stop simply drops it.
+// turn advances the current change by one round of requests to Kafka, and returns when to continue. Leader changes copy no
+// data, so nothing is in flight between two rounds, and a change that has to stop is simply dropped.
 func (l *reconciliation) turn(ctx context.Context) (time.Duration, error) {
 	c := l.attempts.change
 	job := driver.Job{Cluster: l.cluster(), Holder: l.holder(c.mover), Load: func(context.Context) (*proposal.Proposal, error) { return c.plan, nil }}
@@ -87,7 +90,7 @@ func (l *reconciliation) reportResult(c *change, result moves.Result) time.Durat
 	}
 	leftOut := slices.Concat(c.plan.LeftOut, result.Progress.SkippedSteps)
 	if result.State != moves.Failed && c.mover == moves.Demotion && (c.waitsForReassignments || result.Progress.Skipped > 0) {
-		l.setStatus(c, leadership.Waiting, c.title+": "+describeWait(leftOut, result.Verdict)) // the next plan has these partitions
+		l.setStatus(c, leadership.Waiting, c.title+": "+describeWait(leftOut, result.Verdict)) // the next plan retries the partitions
 		return interval
 	}
 	message := c.title + ": " + cmp.Or(result.Progress.Note, result.Verdict.Why) + describeLeftOut(leftOut)

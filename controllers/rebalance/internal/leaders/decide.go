@@ -22,19 +22,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// situation is what Kubernetes says about the leaders of a Kafka. Everything in this file is pure.
+// situation is what Kubernetes says about the leaders of a Kafka. The functions in this file only compute: they call neither
+// Kubernetes nor Kafka.
 type situation struct {
 	kafka  *apiv1.Kafka
 	policy moves.Policy
-	// record is the state in the ConfigMap.
+	// record is the state that this reconciler has stored in the ConfigMap <kafka>-sluice-leaders.
 	record leadership.Record
-	// demoted are the brokers in the annotation.
+	// demoted are the brokers in the Kafka's annotation sluice.dev/demote.
 	demoted map[int32]bool
 
-	// rebalances are those of a cluster that Sluice runs. offer is the one that this reconciler has created, if any.
+	// rebalances are the KafkaRebalances of the cluster, if Sluice runs it. offer is the KafkaRebalance that this reconciler
+	// has created to propose a remedy for uneven traffic, or nil.
 	rebalances []*apiv1.KafkaRebalance
 	offer      *apiv1.KafkaRebalance
-	// scaling is the record of a cluster that Strimzi runs, unless scalingErr says why it is not known.
+	// scaling is the stored state of replica moves in a cluster that Strimzi runs. scalingErr is set if it could not be read.
 	scaling    strimziscaling.Record
 	scalingErr error
 }
@@ -44,12 +46,13 @@ func (s *situation) hasDemotions() bool {
 	return s.kafka.Annotations[apiv1.AnnotationDemote] != "" || len(s.record.Demoted) > 0
 }
 
-// whyNothingChanges is empty if the policy allows changes of leaders.
+// whyNothingChanges returns why the policy forbids all changes of leaders, or "" if it allows them.
 func (s *situation) whyNothingChanges() string {
 	return s.policy.Blocker(moves.Demotion).Explain("no leader is changed")
 }
 
-// misconfiguration is whyNothingChanges, if the user has to correct something.
+// misconfiguration returns the message of whyNothingChanges if the user has to correct something. It returns "" if the cause
+// is a deliberate pause, or a cluster that has not started yet.
 func (s *situation) misconfiguration() string {
 	switch s.policy.Blocker(moves.Demotion).Cause {
 	case moves.MovesPaused, moves.ReconciliationPaused, moves.NotStarted:
@@ -58,8 +61,9 @@ func (s *situation) misconfiguration() string {
 	return s.whyNothingChanges()
 }
 
-// whyBalanceWaits is empty if the cluster is at rest, so that its traffic says something about the future. It goes by what
-// the other movers have stored: after a restart, they may not have taken the lock yet.
+// whyBalanceWaits returns why leaders must not be balanced now, or "" if the cluster is at rest. Only then does the measured
+// traffic predict the future. It looks at the stored state of other rebalances instead of the cluster's lock, because after a
+// restart of the operator they may not have taken the lock again yet.
 func (s *situation) whyBalanceWaits() string {
 	pools := s.policy.StrimziScaling(s.scaling.Known)
 	switch moving := slices.IndexFunc(s.rebalances, isMoving); {
@@ -102,7 +106,8 @@ func awaitsApproval(state apiv1.RebalanceState) bool {
 	return state == apiv1.RebalancePendingProposal || state == apiv1.RebalanceProposalReady
 }
 
-// whyChangeStops is empty if a change can continue. interruptedBy is the mover that has asked for the lock, if any.
+// whyChangeStops returns why a running change of leaders has to stop, or "" if it can continue. interruptedBy names the more
+// urgent operation that has asked for the cluster's lock, if any.
 func (s *situation) whyChangeStops(c *change, interruptedBy string) string {
 	balances := c.mover == moves.KeepBalanced
 	switch {
@@ -116,9 +121,10 @@ func (s *situation) whyChangeStops(c *change, interruptedBy string) string {
 	return s.whyNothingChanges()
 }
 
-// waitsForReassignments reports whether a plan that misses its goal needs no warning, because it leaves out only
-// partitions that are being reassigned or that a scale-down will reassign. Kafka refuses to reorder the latter while they
-// have a replica on the cordoned broker. The plan is made again until all have arrived.
+// waitsForReassignments reports whether a plan that misses its goal needs no warning, because it leaves out only partitions
+// that are being reassigned or that a scale-down will reassign. Kafka refuses to reorder the replicas of a partition while
+// one of them is on a broker that a scale-down has cordoned. The plan is made again until all these reassignments have
+// finished.
 func waitsForReassignments(p *proposal.Proposal, s *proposal.Snapshot, closed moves.Closed) bool {
 	isDraining := func(id int32) bool { return closed[id] == moves.Draining }
 	moving := map[observed.TopicPartition]bool{}
@@ -132,7 +138,8 @@ func waitsForReassignments(p *proposal.Proposal, s *proposal.Snapshot, closed mo
 	})
 }
 
-// describeWait names the partitions that a change waits for. Unlike a verdict, it asks nothing of the user.
+// describeWait names the partitions that a change waits for. It is preferred to verdict.Why, which may ask the user to act
+// although waiting is enough.
 func describeWait(leftOut []placement.LeftOut, verdict goal.Verdict) string {
 	if len(leftOut) == 0 {
 		return verdict.Why
@@ -156,8 +163,9 @@ func describeLeftOut(all []placement.LeftOut) (text string) {
 	return text
 }
 
-// describeHiddenTraffic continues a message with the blind spots that missing permissions cause, with which a busy broker
-// looks quiet. It names no groups, so that the record does not change with them.
+// describeHiddenTraffic returns a suffix for a message that says which traffic is not measured for lack of permissions. A
+// busy broker can look quiet because of that. The text names no consumer groups, so that the ConfigMap is not rewritten as
+// they come and go.
 func describeHiddenTraffic(m *traffic.Measurement) (text string) {
 	if m == nil {
 		return ""

@@ -16,7 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// demote begins the demotion or promotion that the annotation needs, or else reports whether its goal is met.
+// demote makes the leaders match the annotation sluice.dev/demote: it takes leadership away from the listed brokers, and
+// gives it back to (promotes) brokers that are no longer listed. If no leader can or has to change, it reports whether that
+// goal is met.
 func (l *reconciliation) demote(ctx context.Context, s *proposal.Snapshot) error {
 	d := leadership.DecideDemotion(s, slices.Collect(maps.Keys(l.demoted)), l.record.Demoted)
 	l.record.Demoted = d.Record
@@ -34,7 +36,8 @@ func (l *reconciliation) demote(ctx context.Context, s *proposal.Snapshot) error
 			l.begin(c)
 			return nil
 		}
-		// This check is repeated with every reconciliation, so it does not wait for brokers that are behind.
+		// Kafka is asked only once, without waiting for brokers with outdated metadata, because every reconciliation repeats
+		// this check.
 		verdict := l.env.Checker(l.policy)(ctx, goal.Of(c.plan))
 		switch {
 		case verdict.Answer == goal.Met:
@@ -56,8 +59,8 @@ func (l *reconciliation) demote(ctx context.Context, s *proposal.Snapshot) error
 	return nil
 }
 
-// planChange plans a demotion or a promotion. It waits neither for traffic nor for a broker that is slow to answer, which
-// may be why that broker is demoted.
+// planChange plans a demotion or a promotion. It uses measured traffic only if a complete measurement is at hand. It does not
+// wait for a broker that is slow to answer, because that slowness may be the reason for the demotion.
 func (l *reconciliation) planChange(s *proposal.Snapshot, op placement.Operation) (*change, error) {
 	if m := l.measurements.Latest(l.cluster()); m != nil && m.Incomplete() == nil {
 		s.SetTraffic(m)
@@ -66,7 +69,7 @@ func (l *reconciliation) planChange(s *proposal.Snapshot, op placement.Operation
 	if err != nil {
 		return nil, err
 	}
-	closed, _ := l.policy.Closed() // there would be no snapshot after an error
+	closed, _ := l.policy.Closed() // the same error would already have prevented the snapshot
 	title := "Demoting "
 	if op.Mode == placement.PromoteBrokers {
 		title = "Giving leaders back to "

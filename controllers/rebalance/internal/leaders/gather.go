@@ -20,13 +20,15 @@ type reconciliation struct {
 	*Reconciler
 	situation
 	attempts *attempts
-	// recordErr is why the ConfigMap must not be written.
+	// recordErr is set if the ConfigMap <kafka>-sluice-leaders belongs to somebody else or cannot be parsed. It must not be
+	// written then.
 	recordErr error
 }
 
 func (l *reconciliation) cluster() driver.Cluster { return driver.ClusterOf(l.kafka) }
 
-// gather returns nil where there is nothing to do.
+// gather reads a Kafka and its leaders ConfigMap. It returns nil if there is nothing to do: the Kafka is gone or being
+// deleted, or it has no such ConfigMap and asks for neither a demotion nor balanced leaders.
 func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation, error) {
 	kafka, err := driver.Get[apiv1.Kafka](ctx, r.env.Live, k)
 	if kafka == nil || kafka.DeletionTimestamp != nil {
@@ -48,12 +50,13 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 	return l, nil
 }
 
-// readSituation reads the policy, and what the other movers have stored.
+// readSituation reads the policy that says whether leaders may change, and the stored state of other rebalances of the
+// cluster.
 func (l *reconciliation) readSituation(ctx context.Context) (err error) {
 	if l.policy, err = l.env.ReadPolicy(ctx, l.kafka); err != nil {
 		return err
 	}
-	l.demoted, _ = l.policy.Demoted() // the policy blocks all changes then
+	l.demoted, _ = l.policy.Demoted() // after an error, the policy blocks all changes anyway
 	if l.policy.Owner() != moves.SluiceAlone {
 		var data map[string]string
 		data, _, l.scalingErr = l.store.Read(ctx, records.OfScaling(l.kafka))

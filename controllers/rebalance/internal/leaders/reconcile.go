@@ -1,7 +1,9 @@
-// Package leaders changes the leaders of Kafkas with the annotations sluice.dev/demote and sluice.dev/keep-balanced, whoever
-// runs them. The package leadership and decide.go make the decisions. The state is in the ConfigMap <kafka>-sluice-leaders.
+// Package leaders changes the leaders of Kafkas with the annotations sluice.dev/demote and sluice.dev/keep-balanced, whether
+// Sluice or Strimzi runs them. The package leadership and decide.go make the decisions. The state is in the ConfigMap
+// <kafka>-sluice-leaders.
 //
-// These plans copy nothing and set no throttles, so they are not stored: a plan may be dropped at any time, and is made again.
+// Plans that only change leaders copy no data and set no throttles, so they are not stored: a plan may be dropped at any
+// time, and is made again.
 package leaders
 
 import (
@@ -39,12 +41,13 @@ type Reconciler struct {
 	allAttempts  perobject.Store[attempts]
 }
 
-// attempts are what is remembered of a Kafka between reconciliations. If they are lost, an imbalance is timed from the start.
+// attempts is the in-memory state of a Kafka between reconciliations. After a restart of the operator it is empty, and an
+// imbalance has to last its full time again.
 type attempts struct {
 	imbalances leadership.Watch
 	// change is nil unless leaders are changing.
 	change *change
-	// advice is the status from the last imbalance that other leaders could not relieve, and advisedAt is its time. Before
+	// advice is the status from the last imbalance that changing leaders could not relieve, and advisedAt is its time. Before
 	// the first advice, advisedAt is when this process first read the Kafka.
 	advice    leadership.Status
 	advisedAt time.Time
@@ -92,6 +95,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	return ctrl.Result{RequeueAfter: after}, nil
 }
 
+// advance makes one step and writes the resulting status to the ConfigMap. It returns when to reconcile again.
 func (l *reconciliation) advance(ctx context.Context) (time.Duration, error) {
 	if err := l.recordErr; err != nil {
 		l.attempts.change = nil
@@ -108,7 +112,8 @@ func (l *reconciliation) advance(ctx context.Context) (time.Duration, error) {
 	return after, errors.Join(err, l.writeRecord(ctx))
 }
 
-// step demotes before it balances: somebody is waiting for that.
+// step continues the running change of leaders, or else looks for one to begin. Demotions come before balancing, because a
+// user is waiting for them.
 func (l *reconciliation) step(ctx context.Context) (time.Duration, error) {
 	if err := l.readSituation(ctx); err != nil {
 		return 0, err
@@ -139,14 +144,16 @@ func (l *reconciliation) step(ctx context.Context) (time.Duration, error) {
 	return interval + time.Duration(len(snapshot.Partitions))*intervalPerPartition, err
 }
 
-// waitFor says what keeps all leaders from changing. An imbalance outlasts a failed request.
+// waitFor drops the running change, and records why both demotions and balancing wait. It does not reset how long an
+// imbalance has lasted, so that one failed request does not postpone balancing.
 func (l *reconciliation) waitFor(why string) {
 	l.attempts.change = nil
 	l.record.Balance = leadership.Status{State: leadership.Waiting, Message: why}
 	l.record.Demotion = l.record.Balance
 }
 
-// writeRecord deletes the ConfigMap when nothing is requested, and no broker has to be promoted any more.
+// writeRecord writes the state to the ConfigMap. It deletes the ConfigMap instead once the annotations ask for nothing, no
+// demoted broker has to get its leaders back, and no offered rebalance is left.
 func (l *reconciliation) writeRecord(ctx context.Context) error {
 	if !l.kafka.KeepsBalanced() {
 		l.record.Balance = leadership.Status{}
@@ -174,7 +181,8 @@ func (l *reconciliation) reportUnusableRecord(err error) {
 
 func (l *reconciliation) event(why driver.EventReason, text string) { l.env.Event(l.kafka, why, text) }
 
-// eventOnce reports something that lasts, until it changes. An empty text ends it.
+// eventOnce records an Event unless the last one with this reason had the same text. An empty text records nothing and marks
+// the problem as over, so that it is reported again if it returns.
 func (l *reconciliation) eventOnce(why driver.EventReason, text string) {
 	if l.attempts.reported.IsNew(why, text) {
 		l.event(why, text)

@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 )
 
-// awaitConfirmation returns how much longer a record with other kinds of problems has to wait before it is published.
+// awaitConfirmation returns how long to wait before the health record next may be published. If next has other kinds of
+// problems than the published record, the difference must last for confirmationDelay, so that a brief glitch is not reported.
 func (h *history) awaitConfirmation(next health.Record, now time.Time) time.Duration {
 	if !sameKinds(h.published.Problems, next.Problems) {
 		if h.changedAt.IsZero() {
@@ -29,8 +30,8 @@ func sameKinds(a, b []health.Problem) bool {
 	return slices.EqualFunc(a, b, func(a, b health.Problem) bool { return a.Kind == b.Kind })
 }
 
-// describeChange returns the Event for a change of health; without a message there is none. What a rolling restart
-// causes is no warning.
+// describeChange returns the type and message of the Event for a change of health. The message is empty if no Event is due.
+// Problems that any rolling restart causes do not make the Event a Warning.
 func describeChange(before, next health.Record) (eventType, message string) {
 	if cmp.Or(before.State, health.Healthy) == next.State && sameKinds(needAttention(before), needAttention(next)) {
 		return "", ""
@@ -48,6 +49,7 @@ func describeChange(before, next health.Record) (eventType, message string) {
 	return eventType, strings.Join(sentences, ". ")
 }
 
+// needAttention returns the problems that make the cluster unhealthy, except those that any rolling restart causes.
 func needAttention(r health.Record) []health.Problem {
 	return slices.DeleteFunc(slices.Clone(r.Problems), func(p health.Problem) bool {
 		return p.Kind.State() == health.Healthy || p.Kind.IsPartOfARestart()

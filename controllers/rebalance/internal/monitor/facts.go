@@ -16,9 +16,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// publishFacts tells admission what the brokers of a cluster that Strimzi runs hold. cluster is nil if Kafka did not answer.
+// publishFacts writes the facts ConfigMap of a cluster that Strimzi runs. The facts summarize what each broker stores, for
+// the admission webhook, which never calls Kafka. cluster is nil if Kafka did not answer.
 //
-// The monitor never deletes the facts, because the cluster controller may have taken the ConfigMap over. They expire instead.
+// The monitor never deletes the ConfigMap, because the cluster controller takes it over when Sluice begins to run the
+// cluster. The facts have an expiry time instead.
 func (r *Reconciler) publishFacts(ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, at time.Time) error {
 	stored, err := driver.Get[corev1.ConfigMap](ctx, r.env.Live, driver.Key{Namespace: resource.Namespace, Name: facts.Name(resource.Name)})
 	if err != nil {

@@ -13,8 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 )
 
-// judgeMachines returns the findings about the machines of a cluster's pods. A pod that is being replaced has no
-// machine for a while. That does not end a published risk, which stays as it is until all machines are known again.
+// judgeMachines checks whether the cluster depends on a single machine (Kubernetes node). A pod that is being replaced has no
+// machine for a while. If that risk has already been published, its finding is repeated unchanged until the machines of all
+// pods are known again, so that a restart does not appear to end the risk.
 func (r *Reconciler) judgeMachines(ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, published health.Record) []health.Finding {
 	machines, err := r.machines(ctx, resource)
 	found, isComplete := cluster.JudgeMachines(machines)
@@ -28,7 +29,8 @@ func (r *Reconciler) judgeMachines(ctx context.Context, resource *apiv1.Kafka, c
 	return found
 }
 
-// machines relies on the labels and names that Sluice and Strimzi both give to their pods.
+// machines returns the name of the Kubernetes node of each Kafka node. It relies on what the pods of Sluice and Strimzi have
+// in common: the same labels, and a name that ends with the node ID.
 func (r *Reconciler) machines(ctx context.Context, resource *apiv1.Kafka) (health.Machines, error) {
 	var pods corev1.PodList
 	if err := r.env.Live.List(ctx, &pods, client.InNamespace(resource.Namespace),

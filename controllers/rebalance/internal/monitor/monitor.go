@@ -1,6 +1,7 @@
 // Package monitor reports the health of the clusters that Sluice runs or moves replicas for: in the ConfigMap
-// <kafka>-sluice-health, which `sluice status` reads, in metrics, and in Events. The package health judges them.
-// For the clusters that Strimzi runs, it also publishes the facts that admission reads.
+// <kafka>-sluice-health, which `sluice status` reads, in metrics, and in Events. The package health judges them. For the
+// clusters that Strimzi runs, it also publishes the facts ConfigMap, from which the admission webhook learns what the brokers
+// store.
 package monitor
 
 import (
@@ -32,16 +33,18 @@ const (
 	// A cluster is observed every interval, plus intervalPerPartition for each of its partitions.
 	interval             = 30 * time.Second
 	intervalPerPartition = time.Millisecond
-	// confirmationDelay is how long a change has to last. Brokers learn of a new topic or leader at different times.
+	// confirmationDelay is how long a change of health has to last before it is published. Brokers learn of a new topic or
+	// leader at different times.
 	confirmationDelay = 5 * time.Second
 	// observeTimeout bounds how long one cluster keeps a worker.
 	observeTimeout = time.Minute
 )
 
-// Reconciler has its own workers and clients, only reads from Kafka, and takes no lock.
+// Reconciler observes each cluster periodically. It has its own workers and clients, only reads from Kafka, and takes no
+// lock.
 type Reconciler struct {
 	env *driver.Env
-	// besideStrimzi includes the clusters that Strimzi runs.
+	// besideStrimzi is true if the clusters that Strimzi runs and Sluice moves replicas for are monitored, too.
 	besideStrimzi bool
 	store         records.Store
 	histories     perobject.Store[history]
@@ -50,7 +53,7 @@ type Reconciler struct {
 // history is what is remembered of a cluster. After a restart it begins with the stored record.
 type history struct {
 	published health.Record
-	// changedAt is since when the observations have had other kinds of problems than published; zero if the last had not.
+	// changedAt is when the observed kinds of problems began to differ from the published ones. It is zero while they agree.
 	changedAt time.Time
 	reported  events.Once[driver.EventReason]
 }
@@ -73,7 +76,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 		return ctrl.Result{}, r.forget(ctx, k, resource)
 	}
 	if !driver.ClusterOf(resource).RunByStrimzi {
-		// sluice.dev/managed has no effect while Strimzi runs the cluster.
+		// The annotation sluice.dev/managed hands the cluster to Sluice, but has no effect while StrimziPodSets show that
+		// Strimzi still runs it.
 		switch podSets, err := podsets.Of(ctx, r.env.Mapper, r.env.Live, k); {
 		case err != nil:
 			return ctrl.Result{}, err
@@ -147,14 +151,15 @@ func (r *Reconciler) forget(ctx context.Context, k driver.Key, resource *apiv1.K
 		r.env.Metrics.ForgetCluster(k.Namespace, k.Name) // an observation may have ended after the deletion
 		return nil
 	}
-	// With clusters.namespaces, the operator may have no access to the ConfigMaps of other namespaces.
+	// If the chart value clusters.namespaces is set, the operator may have no access to the ConfigMaps of other namespaces.
 	if err := r.store.Delete(ctx, records.OfHealth(resource)); !errors.Is(err, records.ErrNameTaken) && !apierrors.IsForbidden(err) {
 		return err
 	}
 	return nil
 }
 
-// readRecord reports a ConfigMap that must not be overwritten. Metrics and Events do not depend on it.
+// readRecord reads the stored health. If the ConfigMap belongs to somebody else or cannot be parsed, it records an Event and
+// returns isWritable false. The health is then still reported in metrics and Events.
 func (r *Reconciler) readRecord(ctx context.Context, resource *apiv1.Kafka, h *history) (stored health.Record, isWritable bool, err error) {
 	record := records.OfHealth(resource)
 	data, exists, err := r.store.Read(ctx, record)
@@ -175,15 +180,16 @@ func (r *Reconciler) readRecord(ctx context.Context, resource *apiv1.Kafka, h *h
 	return stored, problem == "", nil
 }
 
-// judge returns no cluster if Kafka could not be observed.
+// judge observes a cluster and returns it with its problems. If Kafka could not be observed, the cluster is nil and the only
+// finding says why.
 func (r *Reconciler) judge(ctx context.Context, resource *apiv1.Kafka) (*health.Cluster, []health.Finding) {
 	wasMoving := r.env.Locks.IsLocked(resource.Status.ClusterID)
 	cluster, err := r.observe(ctx, driver.ClusterOf(resource))
 	if err != nil {
 		return nil, []health.Finding{{Kind: health.NotObserved, Message: "Sluice cannot read the cluster: " + driver.Cause(kafka.Explain(err))}}
 	}
-	cluster.DiskLimit, _ = moves.PolicyOf(resource).DiskLimit() // plans report an invalid limit
-	// A run keeps its throttles while it waits between two reassignments.
+	cluster.DiskLimit, _ = moves.PolicyOf(resource).DiskLimit() // the reconcilers that plan moves report an invalid limit
+	// Throttles are no leftovers while a rebalance has locked the cluster: it keeps them even between two reassignments.
 	isMoving := wasMoving || r.env.Locks.IsLocked(resource.Status.ClusterID)
 	found := slices.DeleteFunc(cluster.Judge().Findings(), func(f health.Finding) bool { return isMoving && f.Kind == health.LeftoverThrottles })
 	if i := slices.IndexFunc(found, func(f health.Finding) bool { return f.Kind == health.NoActiveController }); i >= 0 {
@@ -204,7 +210,8 @@ func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Clu
 		return nil, err
 	}
 	defer admin.Close()
-	// The interface Kafka was released without these calls.
+	// driver.Kafka is a released interface, so the methods of health.Kafka cannot be added to it without breaking its
+	// implementations.
 	calls, can := admin.(health.Kafka)
 	if !can {
 		return nil, errors.New("the client of this program cannot read topic configs")

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// cordonLimit is how long a run waits for log directories to be cordoned. It takes
-	// seconds unless a broker is down or refuses it.
+	// cordonLimit is how long a rebalance that empties log directories waits for them to be cordoned, so that Kafka creates
+	// no new replicas there. Cordoning takes seconds unless a broker is down or refuses the config change.
 	cordonLimit = 2 * time.Minute
 	cordonRetry = 2 * time.Second
 )
@@ -26,10 +26,9 @@ const (
 // errNoCordons means that the cluster is too old to cordon log directories.
 var errNoCordons = errors.New("log directories can be cordoned from metadata version 4.3-IV0 on")
 
-// cordonWait is whether a run still waits for the log directories that it empties to be
-// cordoned.
+// cordonWait is the state of a rebalance's wait for the log directories that it empties to be cordoned.
 type cordonWait struct {
-	// session is the proposal that this is about.
+	// session is the status.sessionId of the KafkaRebalance when the wait began. A new proposal has a new ID, and waits anew.
 	session  string
 	since    time.Time
 	hasEnded bool
@@ -37,9 +36,8 @@ type cordonWait struct {
 	warning string
 }
 
-// awaitCordon reports whether a run still waits for the log directories that it empties to be
-// cordoned, and when to check again. The cluster controller does that once the status says
-// that the run has begun.
+// awaitCordon reports whether a rebalance still waits for the log directories that it empties to be cordoned, and when to
+// check again. The cluster controller cordons them once the status of the KafkaRebalance says that the rebalance has begun.
 func (r *reconciliation) awaitCordon(ctx context.Context) (waits bool, again time.Duration, err error) {
 	emptied := kafkarebalance.EmptiedDirs(r.Rebalance)
 	now := r.env.Clock.Now()
@@ -55,7 +53,7 @@ func (r *reconciliation) awaitCordon(ctx context.Context) (waits bool, again tim
 	case errors.Is(err, errNoCordons):
 		wait.warning = fmt.Sprintf("Kafka may create new replicas in the log directories that are being emptied: %v", err)
 	case errors.Is(err, moves.ErrPlanLost), errors.Is(err, moves.ErrOtherCluster):
-		return false, 0, nil // the turn ends the run
+		return false, 0, nil // execute runs into the same error next, and ends the rebalance
 	case err != nil:
 		again, err = r.reportBlocked(ctx, err)
 		return true, again, err
@@ -104,8 +102,9 @@ func (r *reconciliation) uncordoned(ctx context.Context, dirs map[int32][]string
 	return open, nil
 }
 
-// uncordonedDirs returns the emptied directories of a broker that are not cordoned. If the broker has no
-// other directory, it returns none: these are then never cordoned, and no replica can leave them.
+// uncordonedDirs returns those of a broker's directories in emptied that are online and not cordoned. It returns none if all
+// of the broker's directories are in emptied: they are then never cordoned, and their replicas have no other directory to go
+// to.
 func uncordonedDirs(reported []observed.LogDir, emptied []string) []string {
 	var open []string
 	others := false

@@ -7,14 +7,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// Slots limits the workers that wait for a Cruise Control, which its owner can make as slow as they
-// like: one for each namespace, and half of all.
+// Slots limits how many workers call a Cruise Control at the same time: at most one for each namespace, and at most half of
+// all workers. Whoever runs a Cruise Control can make it arbitrarily slow, which must not hold up the rebalances of other
+// namespaces.
 type Slots struct {
 	mu         sync.Mutex
 	namespaces map[string]bool
 }
 
-// TryAcquire reports whether a reconciliation may start now. It does not wait.
+// TryAcquire takes the slot of a namespace, and reports whether it got it. It does not wait.
 func (r *Slots) TryAcquire(namespace string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

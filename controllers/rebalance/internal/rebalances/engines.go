@@ -20,12 +20,14 @@ import (
 type engine interface {
 	// offer makes a proposal. An error may be moves.ErrInvalid.
 	offer(ctx context.Context) (kafkarebalance.Offer, error)
-	// move makes one turn with the proposal in the status.
+	// move advances the execution of the proposal that the status names by one step, without waiting for the moves to finish.
 	move(ctx context.Context, settings executor.Settings) moves.Result
-	// verify checks the goal when the moves are over.
+	// verify checks, when the moves are over, whether the rebalance has achieved what was requested.
 	verify(ctx context.Context, e *driver.Execution) moves.Result
 }
 
+// engine returns the engine that a proposal was, or is being, made with: Cruise Control if s has its URL, and otherwise
+// Sluice's own.
 func (r *reconciliation) engine(s kafkarebalance.Session) engine {
 	if s.CruiseControl.URL == "" {
 		return builtin{r}
@@ -33,7 +35,7 @@ func (r *reconciliation) engine(s kafkarebalance.Session) engine {
 	return cruiseControl{r, r.env.CruiseControl(r.cluster().Name, s.CruiseControl)}
 }
 
-// matchLimit bounds how long to match topics with spec.excludedTopics.
+// matchLimit bounds the time for matching all topic names against the regular expression in spec.excludedTopics.
 const matchLimit = 10 * time.Second
 
 type builtin struct{ *reconciliation }
@@ -45,7 +47,8 @@ func (b builtin) offer(ctx context.Context) (none kafkarebalance.Offer, err erro
 		defer cancel()
 		return kafkarebalance.Operation(ctx, b.Rebalance, snapshot)
 	}
-	// A mistake in the specification neither waits for traffic nor interrupts another mover.
+	// Validate the spec against an empty snapshot first, so that an invalid one is refused before it waits for traffic
+	// samples or interrupts another rebalance by asking for the cluster's lock.
 	if _, err := request.Operation(&proposal.Snapshot{}); err != nil {
 		return none, moves.Invalid(err)
 	}
@@ -75,7 +78,8 @@ type cruiseControl struct {
 	client ccexecutor.CruiseControl
 }
 
-// offer makes a dry run. The stored proposal has no steps, only the operation and the throttles to restore.
+// offer asks Cruise Control for a dry run. Cruise Control keeps the moves to itself, so the stored proposal has no steps,
+// only the operation and the throttles to restore.
 func (c cruiseControl) offer(ctx context.Context) (none kafkarebalance.Offer, err error) {
 	request, err := kafkarebalance.Request(c.Rebalance)
 	if err != nil {
@@ -114,12 +118,14 @@ func (c cruiseControl) offer(ctx context.Context) (none kafkarebalance.Offer, er
 	return kafkarebalance.CruiseControlOffer(c.Rebalance, p, result)
 }
 
+// dryRun asks Cruise Control for a proposal, or polls the task of an earlier call. The result is empty if there is nothing to
+// ask for.
 func (c cruiseControl) dryRun(ctx context.Context, kafka driver.Kafka, order ccexecutor.Order) (none cruisecontrol.Result, err error) {
 	current, err := c.client.Executor(ctx)
 	if err != nil {
 		return none, err
 	}
-	if current.Busy { // it would answer, but with a proposal that is out of date at once
+	if current.Busy { // a busy Cruise Control would answer, but with a proposal that is out of date at once
 		return none, cruisecontrol.ErrBusy
 	}
 	cluster, err := ccexecutor.Observe(ctx, kafka)
@@ -149,7 +155,8 @@ func (c cruiseControl) move(ctx context.Context, settings executor.Settings) mov
 }
 
 func (c cruiseControl) turn(ctx context.Context, settings executor.Settings) (none executor.Progress, err error) {
-	// Only the specification of a run that is being stopped can be invalid.
+	// The error is ignored: the spec can only be invalid after an edit, and an edit stops the rebalance, which needs no valid
+	// request.
 	request, _ := kafkarebalance.Request(c.Rebalance)
 	e, err := c.executions.Open(ctx, c.job())
 	if err != nil {

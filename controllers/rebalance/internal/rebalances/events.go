@@ -7,12 +7,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// event records an Event.
+// event records an Event on the KafkaRebalance.
 func (r *reconciliation) event(why driver.EventReason, note string, args ...any) {
 	r.env.Event(r.Rebalance, why, fmt.Sprintf(note, args...))
 }
 
-// recordStateEvent records the Event of a state that was entered, with what a run has left behind.
+// recordStateEvent records the Event for the state that the KafkaRebalance enters, which is report.State. left describes what
+// the rebalance could not clean up in Kafka, such as replication throttles; if it is not empty, it is reported in a Warning.
+// report.State is empty if the KafkaRebalance gets no new status, as when it is being deleted.
 func (r *reconciliation) recordStateEvent(report kafkarebalance.Report, left string) {
 	why := driver.ReasonOfEntering(report.State)
 	if report.Reason == kafkarebalance.ReasonCruiseControlFailed {

@@ -16,12 +16,15 @@ import (
 // state is what is known of a KafkaRebalance and its cluster.
 type state struct {
 	kafkarebalance.Input
-	// policy has no Kafka where there is none.
+	// policy says whether and where replicas may be moved. policy.Kafka is nil if the Kafka is missing or being deleted.
 	policy moves.Policy
-	// hadFinalizer reports that the run may have moved replicas before this reconciliation.
+	// hadFinalizer is true if the KafkaRebalance had the finalizer when it was read. The finalizer is added before the first
+	// move, so replicas may already have been moved.
 	hadFinalizer bool
 }
 
+// session parses status.sessionId, which says where the current proposal is stored, and for which request and engine it was
+// made.
 func (s *state) session() kafkarebalance.Session {
 	return kafkarebalance.ParseSession(s.Rebalance.Status.SessionID)
 }
@@ -29,7 +32,8 @@ func (s *state) session() kafkarebalance.Session {
 func (s *state) holder() moves.Holder   { return kafkarebalance.Holder(s.Rebalance) }
 func (s *state) record() records.Record { return records.OfRebalance(s.Rebalance) }
 
-// cluster is also that of a Kafka that was taken back from Sluice, whose run has to be stopped.
+// cluster returns the cluster to connect to, always as one that Sluice runs. That includes a Kafka that has just been handed
+// back to Strimzi, because the rebalance that Sluice began there still has to be stopped.
 func (s *state) cluster() driver.Cluster {
 	c := driver.ClusterOf(s.policy.Kafka)
 	c.RunByStrimzi = false
@@ -53,7 +57,7 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*state, error) {
 		}
 	}
 	strimziIsInstalled := false
-	if s.policy.Kafka == nil || s.policy.Owner() != moves.SluiceAlone { // otherwise it does not matter, and may cost a request
+	if s.policy.Kafka == nil || s.policy.Owner() != moves.SluiceAlone { // only then is the answer worth a request
 		strimziIsInstalled, err = podsets.Served(r.env.Mapper)
 	}
 	s.Input = kafkarebalance.InputOf(rebalance, s.policy, strimziIsInstalled)

@@ -17,14 +17,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// move continues a run, or stops it.
+// move begins, continues or stops the execution of an approved proposal.
 func (r *reconciliation) move(ctx context.Context) (time.Duration, error) {
 	stops := r.decision.Verb == kafkarebalance.Halt
 	if !stops && r.Rebalance.State() != apiv1.RebalanceRebalancing {
 		return r.begin(ctx)
 	}
-	// Without the finalizer a deletion would leave throttles behind. The annotation that asks for a
-	// stop is kept until the run has stopped.
+	// Without the finalizer a deletion would leave throttles behind. If the annotation strimzi.io/rebalance asks for a stop,
+	// it is kept until the rebalance has stopped.
 	err := r.editMetadata(ctx, !stops && r.decision.RemovesAction, func(changed *apiv1.KafkaRebalance) {
 		if changed.DeletionTimestamp == nil {
 			controllerutil.AddFinalizer(changed, apiv1.FinalizerRebalance)
@@ -42,7 +42,7 @@ func (r *reconciliation) move(ctx context.Context) (time.Duration, error) {
 	return r.execute(ctx)
 }
 
-// execute makes a turn of the run.
+// execute advances the rebalance by one step, and reports its progress or its end.
 func (r *reconciliation) execute(ctx context.Context) (time.Duration, error) {
 	result := r.turn(ctx, false)
 	switch result.State {
@@ -61,6 +61,7 @@ func (r *reconciliation) execute(ctx context.Context) (time.Duration, error) {
 	return result.Again, r.reportProgress(ctx, result.Progress)
 }
 
+// turn has the engine (Sluice's executor or Cruise Control) advance the moves once, or wind them down if stop is set.
 func (r *reconciliation) turn(ctx context.Context, stop bool) moves.Result {
 	settings := kafkarebalance.Settings(r.Rebalance)
 	settings.Stop = stop
@@ -90,7 +91,8 @@ func (r *reconciliation) job() driver.Job {
 
 func (r *reconciliation) loadPlan(ctx context.Context) (*proposal.Proposal, error) {
 	p, err := r.store.LoadPlan(ctx, r.record(), r.session().Plan)
-	// Cruise Control can be stopped without the proposal.
+	// Cruise Control keeps the moves itself, so its task can be followed or stopped without the stored proposal. Only the
+	// throttles to restore are lost.
 	isUnavailable := errors.Is(err, moves.ErrPlanLost) || errors.Is(err, moves.ErrPlanUnreadable) && r.decision.Verb == kafkarebalance.Halt
 	if isUnavailable && r.session().CruiseControl.URL != "" {
 		r.eventOnce(driver.ReasonCleanupIncomplete, "Cruise Control goes on, but the throttles that were set before this rebalance "+
@@ -100,7 +102,7 @@ func (r *reconciliation) loadPlan(ctx context.Context) (*proposal.Proposal, erro
 	return p, err
 }
 
-// reportBlocked reports why a run cannot continue.
+// reportBlocked reports why a rebalance cannot continue.
 func (r *reconciliation) reportBlocked(ctx context.Context, err error) (time.Duration, error) {
 	if errors.Is(err, moves.ErrPlanUnreadable) {
 		r.eventOnce(driver.ReasonRecordUnreadable, "%v", err)
@@ -112,7 +114,8 @@ func (r *reconciliation) reportBlocked(ctx context.Context, err error) (time.Dur
 	return r.reportWait(ctx, err)
 }
 
-// reportProgress writes the progress of a run to the status, but not too often.
+// reportProgress writes the progress of a rebalance to the status and the progress ConfigMap, normally at most once per
+// driver.ProgressInterval.
 func (r *reconciliation) reportProgress(ctx context.Context, p executor.Progress) error {
 	recent := r.env.Clock.Since(r.attempts.statusWrittenAt) < driver.ProgressInterval && r.decision.Rejected == ""
 	if recent || r.Rebalance.DeletionTimestamp != nil {
@@ -131,7 +134,7 @@ func (r *reconciliation) reportProgress(ctx context.Context, p executor.Progress
 	return r.writeStatus(ctx, report)
 }
 
-// end writes the result of a run, and releases the resource.
+// end writes the result of a rebalance, records its Event, unlocks the cluster and removes the finalizer.
 func (r *reconciliation) end(ctx context.Context, report kafkarebalance.Report, data map[string]string, result moves.Result) error {
 	if report.State != "" && data != nil {
 		if err := r.writeProgressConfigMap(ctx, &report, data); err != nil {

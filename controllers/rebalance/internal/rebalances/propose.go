@@ -18,9 +18,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// propose makes a proposal and stores it before the status names it.
+// propose makes a proposal. It stores the proposal in ConfigMaps first, and then refers to it in status.sessionId, so that
+// the status never names a proposal that does not exist.
 func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
-	// An old approval must not apply to this proposal, which nobody has read.
+	// Remove the annotation strimzi.io/rebalance first: an old approval must not apply to this proposal, which nobody has
+	// read.
 	if err := r.editMetadata(ctx, r.decision.RemovesAction, func(*apiv1.KafkaRebalance) {}); err != nil {
 		return 0, err
 	}
@@ -64,7 +66,7 @@ func (r *reconciliation) refuse(ctx context.Context, session kafkarebalance.Sess
 		report.Message += fmt.Sprintf("; then refresh this KafkaRebalance, or plan without traffic by annotating it with %s=false", apiv1.AnnotationTraffic)
 	}
 	r.eventOnce(cause, "%s", report.Message)
-	if r.Rebalance.Status.OptimizationResult != nil { // the progress is that of another request
+	if r.Rebalance.Status.OptimizationResult != nil { // clear the progress that an earlier request has left
 		if err := r.writeProgressConfigMap(ctx, &report, kafkarebalance.NoProgress()); err != nil {
 			return err
 		}
@@ -72,14 +74,14 @@ func (r *reconciliation) refuse(ctx context.Context, session kafkarebalance.Sess
 	return r.acknowledge(ctx, report)
 }
 
-// prune deletes the proposals before the one in the status.
+// prune deletes the stored proposals that are older than the proposal that the status names.
 func (r *reconciliation) prune(ctx context.Context) {
 	if err := r.store.PrunePlans(ctx, r.record(), r.session().Plan); err != nil {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
 	}
 }
 
-// pauseAfter is how long after entering a state a KafkaRebalance is checked again.
+// pauseAfter is how long after entering a state a KafkaRebalance is reconciled again. Zero means not until it changes.
 func (r *reconciliation) pauseAfter(state apiv1.RebalanceState) time.Duration {
 	if state == apiv1.RebalanceProposalReady && r.Rebalance.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true" {
 		return driver.Immediately
@@ -87,7 +89,7 @@ func (r *reconciliation) pauseAfter(state apiv1.RebalanceState) time.Duration {
 	return 0
 }
 
-// plan has the engine make a proposal. If that has no steps, it also asks Kafka whether the goal is met.
+// plan has the engine make a proposal. If the proposal moves nothing, it also asks Kafka whether the goal is met.
 func (r *reconciliation) plan(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
 	_, engineErr := r.policy.CruiseControl()
 	if err := cmp.Or(engineErr, r.checkOtherRebalances(ctx)); err != nil {
@@ -114,7 +116,8 @@ func (r *reconciliation) plan(ctx context.Context, session kafkarebalance.Sessio
 	return offer.WithVerdict(r.Rebalance, result.Verdict, run.IsReplanning()), nil
 }
 
-// reasonNameTaken is the reason of a warning condition.
+// reasonNameTaken is the reason of the warning condition that says that somebody else's ConfigMap has the name of the
+// progress ConfigMap.
 const reasonNameTaken = "NameTaken"
 
 // writeProgressConfigMap writes the ConfigMap with the brokers' load and the progress. If the name is taken, it adds a warning

@@ -72,7 +72,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	return ctrl.Result{RequeueAfter: after}, err
 }
 
-// forget a KafkaRebalance that is gone.
+// forget drops the lock, the in-memory state and the metrics of a KafkaRebalance that is gone.
 func (r *Reconciler) forget(k driver.Key) {
 	gone := &apiv1.KafkaRebalance{}
 	gone.Namespace = k.Namespace
@@ -93,7 +93,7 @@ type reconciliation struct {
 // apply does what was decided, and returns when to check again; zero waits for an event.
 func (r *reconciliation) apply(ctx context.Context) (time.Duration, error) {
 	if r.decision.Verb != kafkarebalance.Move && r.decision.Verb != kafkarebalance.Halt {
-		r.endExecution() // it may have been about to begin
+		r.endExecution() // a rebalance that was about to begin may already hold the lock
 	}
 	r.attempts.adjustTo(r.decision)
 	switch d := r.decision; d.Verb {
@@ -125,8 +125,8 @@ func (r *reconciliation) enter(ctx context.Context) (time.Duration, error) {
 	return 0, nil
 }
 
-// acknowledge writes the status, and then removes the annotation that was processed: in this order nothing is lost if
-// the operator crashes in between.
+// acknowledge writes the status, and then removes the annotation strimzi.io/rebalance if its action was processed. In this
+// order the user's action is not lost if the operator crashes in between.
 func (r *reconciliation) acknowledge(ctx context.Context, report kafkarebalance.Report) error {
 	if err := r.writeStatus(ctx, report); err != nil {
 		return err
@@ -175,7 +175,8 @@ func (r *reconciliation) writeStatus(ctx context.Context, report kafkarebalance.
 	return nil
 }
 
-// editMetadata changes finalizers, and removes the annotation if it was processed.
+// editMetadata applies edit, which adds or removes a finalizer, and removes the annotation strimzi.io/rebalance if
+// removeAction is set. It patches the KafkaRebalance only if something has changed.
 func (r *reconciliation) editMetadata(ctx context.Context, removeAction bool, edit func(*apiv1.KafkaRebalance)) error {
 	before := r.Rebalance
 	changed := before.DeepCopy()
@@ -194,7 +195,8 @@ func (r *reconciliation) editMetadata(ctx context.Context, removeAction bool, ed
 	return nil
 }
 
-// reportWait reports what a KafkaRebalance waits for.
+// reportWait writes to the status what a KafkaRebalance waits for. An expected cause, such as a locked cluster, is retried
+// after a fixed pause. Any other cause is returned as an error, and so retried with backoff.
 func (r *reconciliation) reportWait(ctx context.Context, why error) (time.Duration, error) {
 	report := kafkarebalance.Report{State: r.Rebalance.State(), Message: why.Error(), Progress: kafkarebalance.Waiting(r.Rebalance, why.Error())}
 	report.Reason = kafkarebalance.WaitReason(why)

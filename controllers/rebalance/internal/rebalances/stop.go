@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// stop makes a turn of a run that has to end.
+// stop makes one step toward stopping a running rebalance, which may take several reconciliations.
 func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
 	result := r.turn(ctx, true)
 	switch {
@@ -30,7 +30,7 @@ func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
 	return r.enterAfterStop(ctx, result)
 }
 
-// enterAfterStop enters the state for which the run was stopped.
+// enterAfterStop moves a KafkaRebalance whose moves have stopped to its next state, which depends on why it was stopped.
 func (r *reconciliation) enterAfterStop(ctx context.Context, result moves.Result) (time.Duration, error) {
 	report, data := r.decision.Halted(r.Rebalance, result)
 	if report.State == apiv1.RebalanceRebalancing && r.session().CruiseControl.URL != "" {
@@ -48,11 +48,12 @@ func (r *reconciliation) enterAfterStop(ctx context.Context, result moves.Result
 	return 0, nil
 }
 
-// renewSession stores the proposal under the next number, for a run that goes on later. The session identifies the
-// tasks of Cruise Control, and the stopped one would be taken for a failure.
+// renewSession gives a paused Cruise Control rebalance a new status.sessionId, by storing its proposal again under the next
+// number. Sluice recognizes its tasks in Cruise Control by that ID. With the old ID, the resumed rebalance would find the
+// stopped task and take it for a failure.
 func (r *reconciliation) renewSession(ctx context.Context, report *kafkarebalance.Report) error {
 	if _, err := r.store.LoadPlan(ctx, r.record(), r.session().Plan); errors.Is(err, moves.ErrPlanUnreadable) {
-		return nil // it must not be replaced
+		return nil // keep the proposal for a version of Sluice that can read it
 	}
 	p, err := r.loadPlan(ctx)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// verify ends a plan whose moves are over, with what Kafka shows of its goal.
+// verify asks Kafka, when all moves are over, whether the rebalance has reached its goal. Depending on the answer, it checks
+// again later, ends the rebalance, or has a new plan made.
 func (r *reconciliation) verify(ctx context.Context) (time.Duration, error) {
 	result := r.engine(r.session()).verify(ctx, r.executions.Of(r.holder().Name))
 	if result.State == moves.Verifying {
@@ -29,10 +30,10 @@ func (b builtin) verify(ctx context.Context, e *driver.Execution) moves.Result {
 	return b.attempts.run.Verify(ctx, b.env.Checker(b.policy), goal.Of(e.Plan))
 }
 
-// verify takes the goal from the specification, because the stored proposal may be missing. For mode full it is
-// what Cruise Control has planned for its task.
+// verify takes the goal from the specification, because the stored proposal may be missing. In mode full, the goal is that
+// the moves that Cruise Control lists for its task have been carried out.
 func (c cruiseControl) verify(ctx context.Context, e *driver.Execution) moves.Result {
-	request, _ := kafkarebalance.Request(c.Rebalance) // it was valid for the proposal, and has not changed
+	request, _ := kafkarebalance.Request(c.Rebalance) // the spec was valid for the proposal, and has not changed
 	op := kafkarebalance.CruiseControlOperation(c.Rebalance, request)
 	op.ExcludedTopics = e.Plan.Operation.ExcludedTopics
 	steps, stepsAreKnown := e.CruiseControl.Steps()

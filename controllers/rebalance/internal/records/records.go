@@ -27,7 +27,8 @@ import (
 )
 
 const (
-	// partKey of a ConfigMap has a part of a proposal.
+	// partKey is the key in a ConfigMap's binaryData that holds one part of an encoded proposal. A large proposal is split
+	// over several ConfigMaps.
 	partKey = "proposal"
 	// partSize is the size of a part; a ConfigMap can have 1 MiB in total.
 	partSize = 900 << 10
@@ -36,8 +37,9 @@ const (
 // ErrNameTaken means that a ConfigMap belongs to somebody else.
 var ErrNameTaken = errors.New("is not Sluice's: rename or delete it")
 
-// Record names the ConfigMap with the progress of some moves. The ConfigMaps with their plan are named after it, and all
-// are deleted with their owner.
+// Record identifies a ConfigMap in which a reconciler keeps its state, such as the progress of a rebalance, and the resource
+// that owns it. The parts of its proposals are in the ConfigMaps <name>-plan-<number>. All of them are deleted with the
+// owner.
 type Record struct {
 	driver.Key
 	owner metav1.OwnerReference
@@ -50,7 +52,7 @@ func OfRebalance(r *apiv1.KafkaRebalance) Record {
 	return Record{Key: client.ObjectKeyFromObject(r), owner: OwnerReference(apiv1.KindKafkaRebalance, r), cluster: kafkarebalance.KafkaOf(r)}
 }
 
-// OfScaling returns the record of the scalings and requests of a Kafka that Strimzi runs.
+// OfScaling returns the record of the scale-ups, scale-downs and requested rebalances of a Kafka that Strimzi runs.
 func OfScaling(kafka *apiv1.Kafka) Record {
 	return ofKafka(kafka, strimziscaling.ConfigMapName(kafka.Name))
 }
@@ -67,7 +69,8 @@ func ofKafka(kafka *apiv1.Kafka, name string) Record {
 	return Record{Key: driver.Key{Namespace: kafka.Namespace, Name: name}, owner: OwnerReference(apiv1.KindKafka, kafka), cluster: kafka.Name}
 }
 
-// OwnerReference does not set blockOwnerDeletion, which would need the permission to change finalizers.
+// OwnerReference returns a controller reference to owner. It does not set blockOwnerDeletion, which would need the permission
+// to change finalizers.
 func OwnerReference(kind string, owner metav1.Object) metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: apiv1.GroupVersion.String(), Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true)}
 }
@@ -83,7 +86,8 @@ func (r Record) partName(n int) driver.Key {
 	return driver.Key{Namespace: r.Namespace, Name: r.Name + "-plan-" + strconv.Itoa(n)}
 }
 
-// configMap does not have the labels of a cluster's parts, because the cluster controller would cache it.
+// configMap returns an empty ConfigMap that belongs to the record's owner. It deliberately lacks the managed-by label of a
+// cluster's other resources, because the cluster controller would then keep it in its cache.
 func (r Record) configMap(k driver.Key) *corev1.ConfigMap {
 	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
 		Namespace: k.Namespace, Name: k.Name, Labels: map[string]string{apiv1.LabelCluster: r.cluster}, OwnerReferences: []metav1.OwnerReference{r.owner},
@@ -95,8 +99,9 @@ func (r Record) owns(cm *corev1.ConfigMap) bool {
 	return owner != nil && owner.UID == r.owner.UID || r.lostOwner(cm)
 }
 
-// lostOwner reports whether Sluice wrote a ConfigMap for a rebalance of this cluster, and a restore from a backup removed
-// its owner. The ConfigMaps of nodes and of facts have further labels.
+// lostOwner reports whether Sluice wrote a ConfigMap for a rebalance of this cluster, and a restore from a backup removed its
+// owner. Sluice's other ConfigMaps for the cluster are ruled out by their labels: LabelManagedBy on those of Kafka nodes, and
+// LabelFacts on the one for the admission webhook.
 func (r Record) lostOwner(cm *corev1.ConfigMap) bool {
 	return len(cm.OwnerReferences) == 0 && cm.Labels[apiv1.LabelCluster] == r.cluster &&
 		cm.Labels[apiv1.LabelManagedBy] == "" && cm.Labels[apiv1.LabelFacts] == "" &&
@@ -115,8 +120,8 @@ func (s Store) update(ctx context.Context, r Record, cm *corev1.ConfigMap, data 
 	return s.Writer.Patch(ctx, changed, client.MergeFromWithOptions(cm, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 }
 
-// SavePlan stores a proposal under numbers above those of the last one, which stays until the
-// status no longer names it.
+// SavePlan stores a proposal in one or more numbered ConfigMaps, and returns their numbers and the hash of the contents. The
+// numbers follow those of the previous proposal, last, which has to stay intact as long as the status refers to it.
 func (s Store) SavePlan(ctx context.Context, r Record, last kafkarebalance.Plan, p *proposal.Proposal) (kafkarebalance.Plan, error) {
 	data, err := proposal.Encode(p)
 	if err != nil {
@@ -137,7 +142,7 @@ func (s Store) SavePlan(ctx context.Context, r Record, last kafkarebalance.Plan,
 	return saved, nil
 }
 
-// create replaces a ConfigMap that a failed attempt left behind.
+// create creates a ConfigMap. It replaces one of the same name that a failed attempt left behind.
 func (s Store) create(ctx context.Context, r Record, cm *corev1.ConfigMap) error {
 	err := s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
 	if !apierrors.IsAlreadyExists(err) {
@@ -150,7 +155,7 @@ func (s Store) create(ctx context.Context, r Record, cm *corev1.ConfigMap) error
 	return s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
 }
 
-// delete reports whether there was such a ConfigMap.
+// delete deletes a ConfigMap of the record, and reports whether it existed. An error may be ErrNameTaken.
 func (s Store) delete(ctx context.Context, r Record, k driver.Key) (bool, error) {
 	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, k)
 	if cm == nil || err != nil {
@@ -203,7 +208,8 @@ func (s Store) LoadPlan(ctx context.Context, r Record, at kafkarebalance.Plan) (
 	if err != nil {
 		return nil, fmt.Errorf("ConfigMap %s: %w: %w, or delete that ConfigMap to have it planned again", r.partName(at.First), err, moves.ErrPlanUnreadable)
 	}
-	// For clusters that Strimzi runs the hash is in a ConfigMap, too, and may have been changed.
+	// The hash does not rule out tampering: for clusters that Strimzi runs, it is itself stored in a ConfigMap that users can
+	// edit. So refuse a plan that would change a replication factor, which Sluice never plans.
 	for i := range p.Steps {
 		if s := &p.Steps[i]; len(s.From) != len(s.To) {
 			return nil, fmt.Errorf("%w: it changes the number of replicas of %s-%d", moves.ErrPlanLost, s.Topic, s.Partition)
@@ -212,7 +218,7 @@ func (s Store) LoadPlan(ctx context.Context, r Record, at kafkarebalance.Plan) (
 	return p, nil
 }
 
-// PrunePlans deletes all older proposals.
+// PrunePlans deletes the ConfigMaps of all proposals that are older than the proposal before.
 func (s Store) PrunePlans(ctx context.Context, r Record, before kafkarebalance.Plan) error {
 	for n := before.First - 1; n >= 0; n-- {
 		if existed, err := s.delete(ctx, r, r.partName(n)); err != nil || !existed {

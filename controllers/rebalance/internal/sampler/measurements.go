@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// StaleAfter is how long after the end of its window a measurement counts.
+// StaleAfter is how long after the end of its window a measurement may still be used.
 const StaleAfter = 3 * time.Minute
 
 // Measurements are the only source of the traffic of clusters in this process. Reading never waits for Kafka.
@@ -26,7 +26,7 @@ func NewMeasurements(c clock.Clock) *Measurements {
 	return &Measurements{clock: c, histories: map[driver.Cluster]*traffic.History{}}
 }
 
-// Latest returns the traffic of the last minutes; nil if it is not measured, not yet, or no longer.
+// Latest returns the traffic of the last minutes; nil if the cluster has no measurement, or only a stale one.
 func (m *Measurements) Latest(c driver.Cluster) *traffic.Measurement {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -36,7 +36,8 @@ func (m *Measurements) Latest(c driver.Cluster) *traffic.Measurement {
 	return m.histories[c].Latest()
 }
 
-// Mean is like Latest, but covers hours if the cluster has been sampled for so long. It is for plans that copy.
+// Mean is like Latest, but covers hours if the cluster has been sampled for so long. It is for plans that copy replicas,
+// which are too costly to base on a short peak.
 func (m *Measurements) Mean(c driver.Cluster) *traffic.Measurement {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -46,7 +47,7 @@ func (m *Measurements) Mean(c driver.Cluster) *traffic.Measurement {
 	return m.histories[c].Mean()
 }
 
-// Put makes a measurement the latest one. After a stale one the mean begins again.
+// Put makes a measurement the latest one. If the previous measurement is stale, the history behind Mean is dropped first.
 func (m *Measurements) Put(c driver.Cluster, measured *traffic.Measurement) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -62,7 +63,7 @@ func (m *Measurements) forget(c driver.Cluster) {
 	delete(m.histories, c)
 }
 
-// isFresh is called with the mutex held.
+// isFresh reports whether the cluster has a measurement that is not stale. The caller holds the mutex.
 func (m *Measurements) isFresh(c driver.Cluster) bool {
 	return m.histories[c] != nil && m.clock.Since(m.histories[c].Latest().Window.To) <= StaleAfter
 }

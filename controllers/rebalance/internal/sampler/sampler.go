@@ -98,7 +98,8 @@ func (r *Reconciler) isRequested(ctx context.Context, kafka *apiv1.Kafka) (bool,
 	return slices.ContainsFunc(rebalances, kafkarebalance.AsksForSamples), err
 }
 
-// samplingOf begins again for a Kafka that has another cluster now.
+// samplingOf returns the sampling state of a cluster. It starts with a new state if the Kafka has none yet, or if its cluster
+// ID or its operator has changed.
 func (r *Reconciler) samplingOf(c driver.Cluster) *sampling {
 	r.mu.Lock()
 	s := r.clusters[c.Name]
@@ -114,21 +115,23 @@ func (r *Reconciler) samplingOf(c driver.Cluster) *sampling {
 	return s
 }
 
-// sample publishes a measurement whenever the sample has shown where the partitions are.
+// sample takes one sample and publishes the resulting measurement. It publishes nothing if the sample did not list the
+// partitions, or if there are too few samples for a measurement.
 func (r *Reconciler) sample(ctx context.Context, kafka *apiv1.Kafka, s *sampling) error {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	if err := r.connect(ctx, kafka, s); err != nil {
 		return err
 	}
-	// The interface Kafka was released without these calls.
+	// driver.Kafka is a released interface, so the methods of traffic.Kafka cannot be added to it without breaking its
+	// implementations.
 	calls, can := s.client.(traffic.Kafka)
 	if !can {
 		return errors.New("the client of this program cannot read offsets and groups")
 	}
 	seen := &sampledCluster{Kafka: calls, cluster: s.cluster}
 	s.samples.SetKafka(seen)
-	defer s.samples.SetKafka(nil) // frees the partitions
+	defer s.samples.SetKafka(nil) // lets the partitions in seen be garbage collected
 	if err := s.samples.Sample(ctx); err != nil || !seen.listed {
 		return err
 	}
@@ -204,7 +207,7 @@ func (r *Reconciler) end(k driver.Key) {
 	}
 }
 
-// Close is for when the workers have stopped.
+// Close closes all clients and drops all measurements. It must only be called after the workers have stopped.
 func (r *Reconciler) Close() {
 	for _, k := range slices.Collect(maps.Keys(r.clusters)) {
 		r.end(k)
@@ -220,7 +223,7 @@ type sampledCluster struct {
 	listed       bool
 }
 
-// DescribeCluster fails for the brokers of another cluster.
+// DescribeCluster implements traffic.Kafka. It fails if the brokers report another cluster ID than the Kafka's status.
 func (c *sampledCluster) DescribeCluster(ctx context.Context) (_ observed.Registration, err error) {
 	if c.registration, err = c.Kafka.DescribeCluster(ctx); err == nil {
 		err = c.cluster.CheckID(c.registration.ClusterID)

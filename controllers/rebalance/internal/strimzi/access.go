@@ -16,13 +16,13 @@ import (
 const (
 	// accessInterval is how often the access to a cluster is checked while nothing has to be moved.
 	accessInterval = 5 * time.Minute
-	// accessGracePeriod is how long Kafka may not answer without a warning: Strimzi restarts brokers.
+	// accessGracePeriod is how long Kafka may be unreachable before a warning is recorded, because Strimzi restarts brokers.
 	accessGracePeriod = 30 * time.Second
 )
 
-// access is the result of the last attempt to ask a cluster that Strimzi runs.
+// access is the result of the last attempt to connect to, and read from, a cluster that Strimzi runs.
 type access struct {
-	// err is nil if it has succeeded.
+	// err is nil if the attempt has succeeded.
 	err          error
 	failingSince time.Time
 	// checkedAt and settings say when and how the attempt was made.
@@ -51,8 +51,8 @@ func (s *reconciliation) recordAccess(err error) {
 	}
 }
 
-// checkAuthorization returns the error with which Kafka denies reading throttles, if it does. Listing the brokers needs no
-// permission, so it also succeeds for a user without any.
+// checkAuthorization returns the error with which Kafka denies reading throttles, if it does. It reads the config of one
+// running broker, because listing the brokers needs no permission, and so proves nothing.
 func checkAuthorization(ctx context.Context, cluster driver.Kafka, registration observed.Registration) error {
 	for _, b := range registration.Brokers {
 		if b.Fenced {
@@ -72,7 +72,7 @@ func (s *reconciliation) noAccessMessage() string {
 	return fmt.Sprintf("Sluice cannot move replicas: %s. %s", driver.Cause(err), s.remedy(err))
 }
 
-// explain adds the remedy to an error that is about a permission.
+// explain returns the text of an error. If Kafka has denied a permission, it adds how to grant it.
 func (s *reconciliation) explain(err error) string {
 	if errors.Is(err, kafka.ErrAuthorization) {
 		return driver.Cause(err) + ". " + s.remedy(err)
@@ -100,7 +100,8 @@ func (s *reconciliation) remedy(err error) string {
 		words.Quote(secret), credentials, listener)
 }
 
-// reportNoAccess warns once for each remedy, as the texts of errors vary. It returns when to try again.
+// reportNoAccess records a Warning that Sluice cannot access the cluster, and returns when to try again. The Warning is
+// repeated only when the connection settings or the advice change, because the text of the error can vary with each attempt.
 func (s *reconciliation) reportNoAccess() time.Duration {
 	a := s.attempts.access
 	refused := errors.Is(a.err, kafka.ErrAuthorization) || errors.Is(a.err, kafka.ErrAuthentication) || errors.Is(a.err, kafka.ErrTLS) ||

@@ -10,22 +10,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// event reports something that has happened.
+// event records an Event on the Kafka.
 func (s *reconciliation) event(why driver.EventReason, text string) { s.env.Event(s.kafka, why, text) }
 
-// eventOnce reports something that lasts, until it changes. An empty text ends it.
+// eventOnce records an Event unless the last one with this reason had the same text. An empty text records nothing and marks
+// the problem as over, so that it is reported again if it returns.
 func (s *reconciliation) eventOnce(why driver.EventReason, text string) {
 	if s.attempts.reported.IsNew(why, text) {
 		s.event(why, text)
 	}
 }
 
-// overridesAnnotation reports whether Sluice is not in charge although sluice.dev/rebalance asks for that.
+// overridesAnnotation reports whether b keeps Sluice from moving replicas although the Kafka's annotation
+// sluice.dev/rebalance asks for it: another operator or engine is in charge, or the reconciliation of the Kafka is paused.
 func overridesAnnotation(b moves.Blocker) bool {
 	return b.Cause == moves.OtherOperator || b.Cause == moves.OtherEngine || b.Cause == moves.ReconciliationPaused
 }
 
-// reportBlocker warns once of a blocker that the user has probably not intended.
+// reportBlocker records one Warning if Sluice moves no replicas for a reason that the user has probably not intended, such as
+// an invalid annotation.
 func (s *reconciliation) reportBlocker() {
 	var ignored, invalid string
 	switch message := s.Blocker.Explain("no replica is moved"); {

@@ -32,7 +32,8 @@ type reconciliation struct {
 	// annotations are those of the Kafka, and problems say which of them are invalid.
 	annotations kafkaannotations.Values
 	problems    []kafkaannotations.Problem
-	// hasRecord reports that Sluice's ConfigMap exists. With recordErr, a ConfigMap of that name must not be written.
+	// hasRecord is true if the ConfigMap in which this reconciler keeps its state exists. recordErr is set if that ConfigMap
+	// belongs to somebody else or cannot be parsed. It must not be written then.
 	hasRecord bool
 	recordErr error
 }
@@ -43,7 +44,8 @@ func (s *reconciliation) holder(m moves.Mover) moves.Holder {
 	return moves.Holder{Mover: m, Name: strimziscaling.HolderName(s.key())}
 }
 
-// cluster is also that of a Kafka that has just been handed over to Sluice, whose run has to be stopped.
+// cluster returns the cluster to connect to, always as one that Strimzi runs. That includes a Kafka that has just been handed
+// over to Sluice, because the moves that this reconciler began there still have to be stopped.
 func (s *reconciliation) cluster() driver.Cluster {
 	c := driver.ClusterOf(s.kafka)
 	c.RunByStrimzi = true
@@ -56,7 +58,7 @@ func (s *reconciliation) isEnabled() bool { return s.Blocker.Cause != moves.NotE
 func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation, error) {
 	kafka, err := driver.Get[apiv1.Kafka](ctx, r.env.Live, k)
 	if kafka == nil && err == nil {
-		r.env.Metrics.ForgetCluster(k.Namespace, k.Name) // the deletion of any Kafka leads here
+		r.env.Metrics.ForgetCluster(k.Namespace, k.Name) // this reconciler sees the deletion of every Kafka
 	}
 	if kafka == nil || kafka.DeletionTimestamp != nil {
 		return nil, err
@@ -102,8 +104,10 @@ func (s *reconciliation) readRecord(ctx context.Context) error {
 	return s.readOffer(ctx)
 }
 
-// readOffer turns the rebalance that sluice.dev/keep-balanced offers into the request of a Kafka that has none of its own.
-// The offer is in a ConfigMap, because Sluice does not write to a Kafka that Strimzi runs.
+// readOffer handles the full rebalance that the package leaders offers when the traffic of a Kafka with
+// sluice.dev/keep-balanced is uneven. Unless the user has requested a rebalance with an annotation, the offer is treated as
+// if it were such a request. The offer is stored in the leaders ConfigMap, because Sluice does not write to a Kafka that
+// Strimzi runs.
 func (s *reconciliation) readOffer(ctx context.Context) error {
 	if !s.isEnabled() || s.annotations.Request != "" || !s.kafka.KeepsBalanced() && s.Stored.Request.Text == "" {
 		return nil
@@ -112,18 +116,20 @@ func (s *reconciliation) readOffer(ctx context.Context) error {
 	if err != nil && !errors.Is(err, records.ErrNameTaken) {
 		return err
 	}
-	leaders, _ := leadership.ParseRecord(data) // the reconciler of leaders reports that
+	leaders, _ := leadership.ParseRecord(data) // the package leaders reports a parse error
 	s.annotations.Request = leaders.Request()
 	s.annotations.Operation = placement.Operation{Mode: placement.Full}
 	return nil
 }
 
-// observeBrokers adds what Kafka shows to the input, as far as the decision depends on it.
+// observeBrokers asks Kafka about the brokers, and fills in the fields of the Input that strimziscaling.Decide needs in the
+// current state.
 func (s *reconciliation) observeBrokers(ctx context.Context) {
 	a := s.attempts
 	switch {
 	case s.IsScaling():
-		// Brokers that were already leaving when an addition was planned had been drained.
+		// New brokers are only filled after the leaving brokers are empty. So while a scale-up runs, the leaving brokers
+		// count as drained, unless one of them was still meant to stay (is in Among) when the scale-up was planned.
 		running := s.Stored.Operation
 		s.Pools.Drained = running.Mode == apiv1.ModeAddBrokers && len(brokerids.Both(s.Pools.Leaving, running.Among)) == 0
 		s.Next = a.next
@@ -143,8 +149,8 @@ func (s *reconciliation) observeBrokers(ctx context.Context) {
 	}
 }
 
-// nextStep returns the step that the brokers need. Kafka is only asked if there are brokers to empty or to fill, or to
-// check the access.
+// nextStep returns which brokers to empty or to fill next, or what to wait for. Kafka is only asked if there are brokers to
+// empty or to fill, or to check the access.
 func (s *reconciliation) nextStep(ctx context.Context) autorebalance.Step {
 	a := s.attempts
 	a.nextPools = s.Pools

@@ -16,7 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
-// plan makes the next plan of a run.
+// plan makes a plan for op. m says on whose behalf: a scaling (a scale-up or scale-down), or a rebalance that the user has
+// requested.
 func (s *reconciliation) plan(ctx context.Context, m moves.Mover, op placement.Operation) (_ *proposal.Proposal, err error) {
 	request := driver.PlanRequest{
 		Policy: s.policy, Holder: s.holder(m), Mode: op.Mode,
@@ -42,7 +43,7 @@ func (s *reconciliation) runOf(m moves.Mover) *moves.Run {
 	return s.attempts.scalingRun
 }
 
-// turn continues the stored plan, or stops it.
+// turn has the executor advance the stored plan once, or wind it down if stop is set.
 func (s *reconciliation) turn(ctx context.Context, m moves.Mover, stop bool) moves.Result {
 	job := driver.Job{Cluster: s.cluster(), Holder: s.holder(m), Load: func(ctx context.Context) (*proposal.Proposal, error) {
 		return s.store.LoadPlan(ctx, s.record(), s.Stored.Plan)
@@ -56,11 +57,11 @@ func (s *reconciliation) turn(ctx context.Context, m moves.Mover, stop bool) mov
 	return result
 }
 
-// move makes a turn, and reports the results that are the same for a scaling and a request. stop says why the plan has to
-// end, if it has to. ended gets the other results: Moved, Failed, Stopped and Abandoned.
+// move calls turn, and handles the results that a scaling and a requested rebalance treat alike. stop is the reason for
+// stopping the plan, or "" to continue it. The states Moved, Failed, Stopped and Abandoned are left to the callback ended.
 func (s *reconciliation) move(ctx context.Context, m moves.Mover, stop string, ended func(moves.Result) (time.Duration, error)) (time.Duration, error) {
 	switch result := s.turn(ctx, m, stop != ""); {
-	case errors.Is(result.Err, moves.ErrPlanUnreadable): // also after a stop: any other state would delete the plan
+	case errors.Is(result.Err, moves.ErrPlanUnreadable): // even when stopping: leaving the state would delete the plan
 		s.eventOnce(driver.ReasonRecordUnreadable, result.Err.Error())
 		return interval, s.writeMessage(ctx, result.Err.Error(), nil)
 	case result.State == moves.Blocked:
@@ -103,7 +104,8 @@ func (s *reconciliation) reportBlocked(ctx context.Context, err error) (time.Dur
 	return 0, errors.Join(err, s.writeMessage(ctx, message, nil))
 }
 
-// endPlan ends the execution of a plan, and reports what that has left behind. subject begins the Event.
+// endPlan ends the execution of a plan, and records an Event if something, such as a replication throttle, was left behind in
+// Kafka. subject is the prefix of the Event's message.
 func (s *reconciliation) endPlan(subject string, result moves.Result) {
 	s.endExecution()
 	if left := result.LeftBehind(); left != "" {
@@ -123,6 +125,7 @@ func howFar(result moves.Result) string {
 	return report.Message
 }
 
+// stopUnrecorded stops the moves that this process is still executing although the ConfigMap that recorded them was deleted.
 func (s *reconciliation) stopUnrecorded(ctx context.Context) (time.Duration, error) {
 	result := s.turn(ctx, moves.Scaling, true)
 	if result.State == moves.Stopping || result.State == moves.Blocked {

@@ -1,6 +1,7 @@
-// Package strimzi moves the replicas of clusters that Strimzi runs. The package strimziscaling decides what to do next;
-// this one gathers its input, drives the runs, and writes the record and the Events. Strimzi does the rest: it removes a
-// broker once that is empty.
+// Package strimzi moves the replicas of clusters that Strimzi runs. The package strimziscaling decides what to do next; this
+// one gathers its input, executes the plans, and writes the Events and the record, a ConfigMap with the state. Replicas are
+// moved for a scaling (brokers are added or removed) or for a request (the user asks for a rebalance with an annotation).
+// Strimzi does the rest: it removes a broker once that is empty.
 package strimzi
 
 import (
@@ -33,8 +34,8 @@ type Reconciler struct {
 	allAttempts  perobject.Store[attempts]
 }
 
-// attempts are what is remembered of a Kafka between reconciliations. If they are lost, waits begin again, what has failed
-// is tried at once, and some Events are repeated.
+// attempts is the in-memory state of a Kafka between reconciliations. After a restart of the operator it is empty: waits then
+// begin again, what has failed is retried at once, and some Events are repeated.
 type attempts struct {
 	scalingRun, requestRun *moves.Run
 	// failedOperation is the last scaling that has failed, and failure says why.
@@ -42,7 +43,8 @@ type attempts struct {
 	// obstacles say why the last plan of a scaling does not reach its whole goal.
 	obstacles []string
 
-	// next is the step that was last derived from Kafka, for nextPools at nextAt.
+	// next caches the result of nextStep: which brokers to empty or to fill. It was computed at nextAt, when the node pools
+	// were as in nextPools.
 	next        autorebalance.Step
 	nextPools   autorebalance.Scaling
 	nextAt      time.Time
@@ -94,9 +96,12 @@ func (r *Reconciler) unlock(k driver.Key) {
 	r.env.Metrics.Forget(k.Namespace, metricsName(k))
 }
 
-// metricsName is the name in the metrics. A KafkaRebalance may have the name of its Kafka, but not this one.
+// metricsName returns the name under which the progress of a Kafka's moves appears in the rebalance metrics. The slash keeps
+// it apart from a KafkaRebalance that is named like the Kafka.
 func metricsName(k driver.Key) string { return "Kafka/" + k.Name }
 
+// forgetOutdatedAttempts resets the retry limits and the memory of reported Events once the situation that they were about is
+// over.
 func (s *reconciliation) forgetOutdatedAttempts() {
 	if !s.Pools.AwaitsUser() {
 		s.attempts.reported.End(driver.ReasonScaleDownHeld)
@@ -158,8 +163,9 @@ func (s *reconciliation) wait(ctx context.Context, d strimziscaling.Decision) (t
 	return after, s.writeIdleWithReason(ctx, d.State, d.Reason, d.Message)
 }
 
-// stayBlocked keeps the known brokers up to date, so that those added meanwhile are filled afterwards. It creates no
-// ConfigMap where Sluice is not in charge.
+// stayBlocked handles a Kafka whose replicas must not be moved now. It still writes the record with its list of known
+// brokers, so that brokers added in the meantime are recognized as new and filled later. It creates no record if Sluice is
+// not in charge of the Kafka's replicas.
 func (s *reconciliation) stayBlocked(ctx context.Context, d strimziscaling.Decision) (after time.Duration, err error) {
 	if s.isEnabled() {
 		after = interval

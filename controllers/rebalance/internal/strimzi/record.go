@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
+// record identifies the ConfigMap in which this reconciler keeps the state of a Kafka between reconciliations and restarts.
 func (s *reconciliation) record() records.Record { return records.OfScaling(s.kafka) }
 
 func (s *reconciliation) write(ctx context.Context, next strimziscaling.Record, progress map[string]string) error {
@@ -34,7 +35,8 @@ func (s *reconciliation) writeMessage(ctx context.Context, message string, progr
 	return s.write(ctx, next, progress)
 }
 
-// writeIdle writes a state in which no replica is moved. Only the proposal of the request is kept.
+// writeIdle writes a state in which no replica is moved. It deletes the stored plans, except the proposal of a rebalance that
+// the user has requested.
 func (s *reconciliation) writeIdle(ctx context.Context, state, message string) error {
 	return s.writeIdleWithReason(ctx, state, "", message)
 }
@@ -51,7 +53,7 @@ func (s *reconciliation) writeIdleWithReason(ctx context.Context, state, reason,
 	return nil
 }
 
-// writeFailure says why no replica is moved, where a user has to act.
+// writeFailure reports, in the record and in an Event, a problem that keeps replicas from moving until a user acts.
 func (s *reconciliation) writeFailure(ctx context.Context, message string) error {
 	s.eventOnce(driver.ReasonRebalanceFailed, message)
 	return s.writeIdleWithReason(ctx, strimziscaling.Waiting, autorebalance.ReasonFailed, message)
@@ -67,12 +69,13 @@ func (s *reconciliation) writeStopped(ctx context.Context, subject, why string) 
 	return driver.ShortPause, nil
 }
 
-// knownBrokers returns the brokers that are neither new nor being removed. An emptied broker must be filled again if it
-// stays after all, or if a new broker gets its ID. Leaving brokers that Sluice does not empty stay known, so that a
-// canceled scale-down moves nothing either.
+// knownBrokers returns the broker IDs to store as known. A broker that is not in this list later counts as new, and is filled
+// with replicas. The list has the staying brokers that need no filling. Leaving brokers are omitted, because an emptied
+// broker must be filled again if it stays after all, or if a new broker gets its ID. If Sluice does not empty leaving
+// brokers, they stay known, so that a canceled scale-down moves nothing either.
 func (s *reconciliation) knownBrokers() []int32 {
 	if s.Stored.Known == nil && (s.kafka.Status.ClusterID == "" || len(s.Pools.Staying)+len(s.Pools.Leaving) == 0) {
-		return nil // the pools of a new cluster get their IDs one after the other
+		return nil // no list yet: the pools of a new cluster get their node IDs one after the other
 	}
 	known := brokerids.Without(s.Pools.Staying, s.Pools.Gained)
 	if s.Pools.IsOff(apiv1.ModeRemoveBrokers) {
@@ -81,7 +84,7 @@ func (s *reconciliation) knownBrokers() []int32 {
 	return append([]int32{}, known...)
 }
 
-// prunePlans deletes the plans before the current one. If that fails, the next state without moves tries again.
+// prunePlans deletes the plans before the current one. If that fails, the next call of writeIdle tries again.
 func (s *reconciliation) prunePlans(ctx context.Context, current kafkarebalance.Plan) {
 	if err := s.store.PrunePlans(ctx, s.record(), current); err != nil && !errors.Is(err, records.ErrNameTaken) {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())

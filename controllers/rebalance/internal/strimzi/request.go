@@ -16,7 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// writeRequest writes a new state of the request, and records its Event.
+// writeRequest stores a new state of the request, the rebalance that was asked for with an annotation on the Kafka, and
+// records an Event.
 func (s *reconciliation) writeRequest(ctx context.Context, why driver.EventReason) error {
 	state, message := s.Request.Status(s.Approval)
 	if err := s.writeIdle(ctx, state, message); err != nil {
@@ -58,7 +59,8 @@ func (s *reconciliation) proposeRequest(ctx context.Context) (time.Duration, err
 	return interval, s.publishProposal(ctx, p, result.Verdict)
 }
 
-// publishProposal stores a proposal before the record names it.
+// publishProposal stores a proposal, and only then writes the state ConfigMap that refers to it and tells the user how to
+// approve it.
 func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Proposal, verdict goal.Verdict) (err error) {
 	if s.Request, err = s.Request.Proposed(p, s.annotations.Throttle, verdict, s.attempts.requestRun.IsReplanning()); err != nil {
 		return err
@@ -75,7 +77,8 @@ func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Propos
 	return s.writeRequest(ctx, driver.ReasonOfEntering(s.Request.State))
 }
 
-// moveRequest continues the approved proposal, or stops it. After a pause it continues with the same proposal.
+// moveRequest continues the approved proposal, or stops it if stop, the reason for stopping, is not empty. After a pause it
+// continues with the same proposal.
 func (s *reconciliation) moveRequest(ctx context.Context, stop string) (time.Duration, error) {
 	subject := s.Stored.Request.String()
 	return s.move(ctx, moves.Request, stop, func(result moves.Result) (time.Duration, error) {

@@ -22,7 +22,8 @@ func goalOf(op autorebalance.Operation) goal.Goal {
 	return goal.Goal{Operation: placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers}}
 }
 
-// planScaling plans an operation, and stores the plan. The next reconciliation executes it.
+// planScaling plans the emptying of leaving brokers or the filling of new brokers, and stores the plan. The next
+// reconciliation executes it.
 func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	p, err := s.plan(ctx, moves.Scaling, goalOf(op).Operation)
 	if err == nil {
@@ -51,7 +52,7 @@ func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Opera
 	return driver.Immediately, nil
 }
 
-// moveScaling continues the stored operation, or stops it.
+// moveScaling continues the stored operation, or stops it if stop, the reason for stopping, is not empty.
 func (s *reconciliation) moveScaling(ctx context.Context, stop string) (time.Duration, error) {
 	op := s.Stored.Operation
 	return s.move(ctx, moves.Scaling, stop, func(result moves.Result) (time.Duration, error) {
@@ -59,12 +60,12 @@ func (s *reconciliation) moveScaling(ctx context.Context, stop string) (time.Dur
 		switch {
 		case result.Progress.State == executor.Failed:
 			return s.failScaling(ctx, op, howFar(result))
-		case op.Mode == "": // somebody has edited the record
+		case op.Mode == "": // somebody has edited the state ConfigMap
 		case result.State == moves.Moved:
 			return s.verifyScaling(ctx, op)
 		case result.EndedBeforeStop(), result.State == moves.Stopped && s.Pools.HasRemoved(op):
-			// The stop came too late to matter, so the goal decides. Strimzi removes a broker the moment that it is empty,
-			// even if the plan still has leaders to change.
+			// The stop came too late to matter, so check whether the goal is met instead of reporting a stop. Strimzi removes
+			// a broker the moment that it is empty, even if the plan still has leaders to change.
 			return driver.Immediately, s.writeVerifying(ctx)
 		}
 		return s.writeStopped(ctx, op.String(), cmp.Or(stop, needsNewPlan)+"; "+howFar(result))
