@@ -1,10 +1,9 @@
 // Command crdgen turns the CRDs that controller-gen wrote into those that Sluice
 // installs, and numbers their revision.
 //
-// The API server then preserves unknown fields, and validates only types. Everything else that
-// would refuse or change a value is removed (required, enum, pattern, ranges, formats, defaults,
-// keyed lists), because the admission rules have better messages, and because tools that force an
-// update delete a resource that violates its schema.
+// With the resulting CRDs, the API server preserves unknown fields, and validates only types. Everything else that would
+// refuse or change a value is removed (required, enum, pattern, ranges, formats, defaults, keyed lists), because the admission
+// rules have better messages, and because tools that force an update delete a resource that violates its schema.
 //
 // Usage: crdgen IN-DIR OUT-DIR
 package main
@@ -126,7 +125,7 @@ func convert(raw []byte) (manifest []byte, name string, err error) {
 			}
 		}
 		root.Required = nil
-		// Fields beside spec are kept, too: admission says where they belong.
+		// Unknown fields next to spec are preserved too, so that the admission rules can tell the user where they belong.
 		keep := true
 		root.XPreserveUnknownFields = &keep
 	}
@@ -151,7 +150,8 @@ func open(s *apiextensionsv1.JSONSchemaProps) {
 	s.Minimum, s.Maximum, s.MinLength, s.MaxLength = nil, nil, nil, nil
 	s.MinItems, s.MaxItems, s.MinProperties, s.MaxProperties = nil, nil, nil, nil
 	s.XListMapKeys, s.XListType, s.XMapType = nil, nil, nil
-	// Strimzi's CRDs have no formats. Kubernetes 1.37 enforces int32, whereas int64 is the range of every integer.
+	// Strimzi's CRDs have no formats, and Kubernetes 1.37 refuses values that do not fit the format int32. Only int64 is
+	// kept: every integer has that range anyway.
 	if s.Format != "int64" {
 		s.Format = ""
 	}

@@ -6,17 +6,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// HandedOver reports whether Sluice runs the Kafka; false for nil.
+// HandedOver reports whether the Kafka has the annotation that lets Sluice run its cluster. It returns false for a nil Kafka.
 func (k *Kafka) HandedOver() bool {
 	return k != nil && k.Annotations[AnnotationSluiceManaged] == "true"
 }
 
-// TopicsHandedOver reports whether Sluice manages the topics of the Kafka; false for nil.
+// TopicsHandedOver reports whether Sluice manages the topics of the Kafka, either because Sluice runs the cluster or because
+// the Kafka has AnnotationSluiceTopics. It returns false for a nil Kafka.
 func (k *Kafka) TopicsHandedOver() bool {
 	return k.HandedOver() || k != nil && k.Annotations[AnnotationSluiceTopics] == "true"
 }
 
-// Paused reports whether the reconciliation of a resource is paused. The value may be in any case, as
+// Paused reports whether the reconciliation of a resource is paused. The value of the annotation is case-insensitive, as it is
 // for Strimzi (booleanAnnotation in its Annotations.java).
 func Paused(o metav1.Object) bool {
 	return strings.EqualFold(o.GetAnnotations()[AnnotationPauseReconciliation], "true")

@@ -1,15 +1,16 @@
 package v1
 
-// AnnotationAutoRebalance on a Kafka lists the modes in which Sluice moves replicas
-// when the cluster is scaled, such as "add-brokers,remove-brokers". Without it
-// spec.cruiseControl.autoRebalance lists them, and the default is both.
+// AnnotationAutoRebalance on a Kafka lists the modes in which Sluice moves replicas when the cluster is scaled, such as
+// "add-brokers,remove-brokers". Without the annotation, the modes come from spec.cruiseControl.autoRebalance. By default, both
+// of these modes are enabled.
 const AnnotationAutoRebalance = "sluice.dev/auto-rebalance"
 
-// AutoRebalanceNone is the value of AnnotationAutoRebalance that disables it.
+// AutoRebalanceNone is the value of AnnotationAutoRebalance that disables automatic rebalances.
 const AutoRebalanceNone = "none"
 
-// AnnotationPlannedFor on the KafkaRebalance of a scale-down lists the brokers that stay, as far as they were known and had
-// started. Sluice sets it, and plans the removal again when a broker appears that is not in the list.
+// AnnotationPlannedFor on the KafkaRebalance of a scale-down lists the brokers that stay in the cluster, as far as Sluice knew
+// of them and they had started when the removal was planned. Sluice sets the annotation, and plans the removal again when a
+// broker appears that is not in the list.
 const AnnotationPlannedFor = "sluice.dev/planned-for-brokers"
 
 // FinalizerAutoRebalance is on the KafkaRebalances that start when a cluster is scaled.
@@ -18,8 +19,8 @@ const FinalizerAutoRebalance = "strimzi.io/auto-rebalancing"
 // ConditionRebalancing of a Kafka has the progress of an automatic rebalance.
 const ConditionRebalancing = "Rebalancing"
 
-// ModeImbalance of auto-rebalance balances clusters that have become uneven. A KafkaRebalance
-// does not have this mode.
+// ModeImbalance is the mode of auto-rebalance that balances a cluster whose load has become uneven. It is not a valid mode of
+// a KafkaRebalance.
 const ModeImbalance = "imbalance"
 
 // States of auto-rebalance.
@@ -27,7 +28,8 @@ const (
 	AutoRebalanceIdle        = "Idle"
 	AutoRebalanceOnScaleDown = "RebalanceOnScaleDown"
 	AutoRebalanceOnScaleUp   = "RebalanceOnScaleUp"
-	// AutoRebalanceOnImbalance is only read, and counts as Idle: Strimzi's CRD refuses it.
+	// AutoRebalanceOnImbalance is never written by Sluice, because Strimzi's CRD refuses this state. If a status has it,
+	// Sluice treats it as Idle.
 	AutoRebalanceOnImbalance = "RebalanceOnImbalance"
 )
 
@@ -54,7 +56,7 @@ type AutoRebalanceModeStatus struct {
 	Brokers []int64 `json:"brokers,omitempty"`
 }
 
-// BrokersOf returns the brokers of a mode; none for nil.
+// BrokersOf returns the brokers that the status lists for a mode. It returns nil if the status is nil or lacks the mode.
 func (s *AutoRebalanceStatus) BrokersOf(mode string) []int64 {
 	if s == nil {
 		return nil

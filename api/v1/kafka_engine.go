@@ -9,7 +9,8 @@ import (
 
 // Annotations of a Kafka that select the engine that moves its replicas.
 const (
-	// AnnotationCruiseControlURL selects Cruise Control. See ParseCruiseControlURL.
+	// AnnotationCruiseControlURL is the URL of a Cruise Control, and selects it as the engine. ParseCruiseControlURL says
+	// which URLs are valid.
 	AnnotationCruiseControlURL = "sluice.dev/cruise-control-url"
 	// AnnotationCruiseControlCredentials names a Secret, in the Kafka's namespace, with the optional
 	// keys ca.crt, username and password.
@@ -26,7 +27,8 @@ const (
 )
 
 // TopicsEngine returns the engine with which Sluice changes replication factors. The result is empty if the Kafka has a Cruise
-// Control whose URL Sluice does not know: two engines would undo each other's moves.
+// Control whose URL Sluice does not know. Sluice does not fall back to its built-in engine then, because the two engines would
+// undo each other's moves.
 func (k *Kafka) TopicsEngine() string {
 	switch named := k.Annotations[AnnotationRebalanceEngine]; {
 	case k.Annotations[AnnotationCruiseControlURL] != "":
@@ -39,11 +41,12 @@ func (k *Kafka) TopicsEngine() string {
 
 const maxURL = 300
 
+// serviceURL matches the URL of a Kubernetes Service. It captures the name of the Service, the namespace and the port.
 var serviceURL = regexp.MustCompile(`^https?://([a-z][a-z0-9-]{0,62})(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9-]+)*)?)?(?::([0-9]{1,5}))?(?:/[A-Za-z0-9_-]+)*/?$`)
 
 // ParseCruiseControlURL returns the Service that a URL names. The Service must be in the namespace of the Kafka, so that a
-// tenant cannot direct the operator's requests to another tenant. An empty namespace matches all. The error does not repeat the
-// text, which may contain a password.
+// tenant cannot direct the operator's requests to another tenant. If the namespace argument is empty, every namespace is
+// accepted. The error does not repeat the text, which may contain a password.
 func ParseCruiseControlURL(text, namespace string) (service string, err error) {
 	m := serviceURL.FindStringSubmatch(text[:min(len(text), maxURL)])
 	if m == nil || len(text) > maxURL {

@@ -1,7 +1,7 @@
 package v1
 
-// Annotations of a Kafka with AnnotationSluiceRebalance. Sluice only reads them, and answers in the
-// ConfigMap <kafka>-sluice-rebalance.
+// Annotations with which users control the rebalances of a Kafka that has AnnotationSluiceRebalance. Sluice never writes them.
+// It reports proposals and progress in the ConfigMap <kafka>-sluice-rebalance.
 const (
 	// AnnotationRebalanceRequest asks for a proposal: "full", "leaders", "relieve", or "relieve:70%". Any text
 	// may follow after an "@", and each new value is a new request.

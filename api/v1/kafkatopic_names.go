@@ -2,8 +2,8 @@ package v1
 
 import "strings"
 
-// EffectiveName is the desired name in Kafka. An empty spec.topicName is the same as a missing
-// one; admission refuses it.
+// EffectiveName returns the name that the topic should have in Kafka: spec.topicName, or else the name of the resource. An
+// empty spec.topicName counts as missing, although the admission rules refuse it.
 func (t *KafkaTopic) EffectiveName() string {
 	if t.Spec.TopicName != nil && *t.Spec.TopicName != "" {
 		return *t.Spec.TopicName
@@ -11,9 +11,9 @@ func (t *KafkaTopic) EffectiveName() string {
 	return t.Name
 }
 
-// ClaimedName is the name of the topic that a resource manages, or else the desired name. The
-// name of a managed topic cannot change: a new name in the spec is refused and not claimed, so
-// it can neither block nor delete another topic.
+// ClaimedName returns the name of the Kafka topic that the resource manages (status.topicName), or EffectiveName if it manages
+// no topic yet. A managed topic cannot be renamed. If the spec gets a new name, ClaimedName still returns the old name, so
+// that the edit can neither block nor delete another topic that has the new name.
 func (t *KafkaTopic) ClaimedName() string {
 	if t.Status.TopicName != "" {
 		return t.Status.TopicName
@@ -26,8 +26,8 @@ func (t *KafkaTopic) Managed() bool {
 	return !strings.EqualFold(t.Annotations[AnnotationManaged], "false")
 }
 
-// Protected reports whether the deletion policy is DeletionPolicyProtect; false for nil. The chart's webhook for
-// deletions has the same condition.
+// Protected reports whether the deletion policy is DeletionPolicyProtect. It returns false for a nil KafkaTopic. The Helm
+// chart repeats this check in the configuration of the webhook for deletions, so the two must stay equal.
 func (t *KafkaTopic) Protected() bool {
 	return t != nil && strings.EqualFold(strings.TrimSpace(t.Annotations[AnnotationDeletionPolicy]), DeletionPolicyProtect)
 }

@@ -64,7 +64,7 @@ const (
 	AnnotationNextNodeIDs = "strimzi.io/next-node-ids"
 	// AnnotationRemoveNodeIDs lists the nodes of a pool that are removed first.
 	AnnotationRemoveNodeIDs = "strimzi.io/remove-node-ids"
-	// AnnotationSkipScaleDownCheck set to "true" on a Kafka removes brokers that hold replicas.
+	// AnnotationSkipScaleDownCheck set to "true" on a Kafka allows a scale-down to remove brokers that still hold replicas.
 	AnnotationSkipScaleDownCheck = "strimzi.io/skip-broker-scaledown-check"
 	// AnnotationManualRollingUpdate set to "true" on a pod of a StrimziPodSet makes Strimzi
 	// restart it in its next reconciliation, when that is safe
@@ -82,8 +82,8 @@ const (
 	AnnotationKafkaVersion = "strimzi.io/kafka-version"
 	// AnnotationDeleteClaim on a PVC is "true" if the PVC is deleted with its node.
 	AnnotationDeleteClaim = "strimzi.io/delete-claim"
-	// AnnotationRebalance on a KafkaRebalance has one of the Rebalance… values. It is removed
-	// after it took effect.
+	// AnnotationRebalance on a KafkaRebalance is RebalanceApprove, RebalanceRefresh or RebalanceStop. The operator removes
+	// the annotation once it has taken effect.
 	AnnotationRebalance = "strimzi.io/rebalance"
 	// AnnotationRebalanceAutoApproval set to "true" approves all proposals of a
 	// KafkaRebalance.
@@ -106,14 +106,17 @@ const (
 	// AnnotationEncryption of a Kafka that Sluice runs is "true" or "false": whether its nodes connect to each other with TLS.
 	// By default, the nodes of new clusters use TLS if cert-manager is installed.
 	AnnotationEncryption = "sluice.dev/encryption"
-	// AnnotationExternalAccess and AnnotationBrokerMetrics of a Kafka are "true" to apply the listener settings, or the
-	// metricsConfig, that Sluice 0.2.0 ignored. Sluice sets them on the headless Service once nothing is held back.
+	// AnnotationExternalAccess and AnnotationBrokerMetrics set to "true" on a Kafka opt in to settings that Sluice 0.2.0
+	// ignored: the settings of listeners for external access, and metricsConfig. Once no such setting of a cluster waits for
+	// the opt-in, Sluice records that by setting the same annotation on the cluster's headless Service.
 	AnnotationExternalAccess = "sluice.dev/external-access"
 	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
-	// AnnotationPublishedHosts on the bootstrap Service of a nodeport listener records the hosts that the status has listed.
+	// AnnotationPublishedHosts on the bootstrap Service of a nodeport listener records the hosts that the status of the Kafka
+	// has listed as addresses of that listener.
 	AnnotationPublishedHosts = "sluice.dev/published-hosts"
-	// AnnotationPrecedence records whether a listener or a Service template decides on an annotation or label that both
-	// set. An external Service has "template", and the headless Service has entries such as "outside=listener".
+	// AnnotationPrecedence records who wins if a listener's configuration and a Service template set the same annotation or
+	// label. On an external Service, the value "template" means that the template wins. The headless Service has entries of
+	// the form <listener name>=<winner>, such as "outside=listener".
 	AnnotationPrecedence = "sluice.dev/precedence"
 	// AnnotationAddressTypes of a broker's ConfigMap has the types of the addresses that Kubernetes assigned to the broker.
 	AnnotationAddressTypes = "sluice.dev/address-types"
@@ -157,32 +160,31 @@ const (
 	// AnnotationMetadataLog on a PersistentVolumeClaim is "true" if it has the metadata log of
 	// its node.
 	AnnotationMetadataLog = "sluice.dev/metadata-log"
-	// AnnotationStart on the pod of a node set to "true" lets a controller start without a
-	// metadata log. Set to "false", it keeps Kafka from starting, so that its files can be
-	// copied.
+	// AnnotationStart on the pod of a node set to "true" lets a controller start without a metadata log. Set to "false", it
+	// keeps the Kafka process from starting, so that the node's files can be copied.
 	AnnotationStart = "sluice.dev/start"
 	// AnnotationCordon on a Kafka lists brokers to cordon.
 	AnnotationCordon = "sluice.dev/cordon"
 	// AnnotationPodTemplatedVolumes is template.pod.templatedVolumes as YAML or JSON, for CRDs
 	// without the field.
 	AnnotationPodTemplatedVolumes = "sluice.dev/pod-templated-volumes"
-	// AnnotationTemplatedVolumesHash on a pod is a hash of its templated volumes, for users.
-	// Sluice does not use it.
+	// AnnotationTemplatedVolumesHash on a pod is a hash of the pod's templated volumes. It only informs users; Sluice does
+	// not act on it.
 	AnnotationTemplatedVolumesHash = "sluice.dev/templated-volumes"
-	// AnnotationRollVolumes set to "true" lets Sluice restart pods when their templated volumes
-	// change; any other value prevents it. On a KafkaNodePool it applies to the pods of the
-	// pool, on a Kafka to pools without it. By default, pods are restarted only if the list is
-	// in an annotation.
+	// AnnotationRollVolumes set to "true" lets Sluice restart pods when their templated volumes change; any other value
+	// prevents it. On a KafkaNodePool it applies to the pods of that pool, and on a Kafka to all pools that do not have the
+	// annotation themselves. By default, pods are restarted only if their volumes come from AnnotationPodTemplatedVolumes.
 	AnnotationRollVolumes = "sluice.dev/roll-volumes"
-	// AnnotationVolumeRestarts on a resource with templated volumes records the restarts that
-	// are in progress, or that did not help.
+	// AnnotationVolumeRestarts on a resource with templated volumes records the pod restarts that Sluice has requested to
+	// apply these volumes, and that are still in progress or did not apply them.
 	AnnotationVolumeRestarts = "sluice.dev/volume-restarts"
 	// AnnotationRetriedAt on a StrimziPodSet is when Sluice last asked Strimzi to create a missing pod.
 	AnnotationRetriedAt = "sluice.dev/retried-at"
 	// AnnotationUnmanagedConfig lists topic configs that Sluice does not change.
 	AnnotationUnmanagedConfig = "sluice.dev/unmanaged-config"
-	// AnnotationKeptConfig lists topic configs that Sluice does not reset although spec.config lacks them. Sluice writes it, so
-	// that a manifest with AnnotationUnmanagedConfig cannot overwrite it.
+	// AnnotationKeptConfig lists topic configs that Sluice does not reset although spec.config lacks them. Sluice writes this
+	// list itself. It is separate from AnnotationUnmanagedConfig, so that applying a user's manifest with that annotation
+	// does not overwrite it.
 	AnnotationKeptConfig = "sluice.dev/kept-config"
 	// AnnotationDeletionPolicy with DeletionPolicyRetain keeps the topic in Kafka when its
 	// resource is deleted. On a Kafka, DeletionPolicyProtect protects the cluster from deletion, and
@@ -191,8 +193,8 @@ const (
 	// AnnotationOnUnreachable on a namespace is what happens to its KafkaTopics that are
 	// deleted while Kafka is unreachable: OnUnreachableWait or OnUnreachableOrphan.
 	AnnotationOnUnreachable = "sluice.dev/on-unreachable"
-	// OnUnreachableWait keeps them until Kafka is reachable. OnUnreachableOrphan deletes them
-	// after some time, and their topics stay in Kafka. --on-unreachable has the same values.
+	// OnUnreachableWait keeps a deleted KafkaTopic until Kafka is reachable. OnUnreachableOrphan lets the KafkaTopic go after
+	// some time, and its topic stays in Kafka. The operator's flag --on-unreachable has the same values.
 	OnUnreachableWait   = "wait"
 	OnUnreachableOrphan = "orphan"
 	// The values of AnnotationDeletionPolicy. DeletionPolicyDelete is the default. With DeletionPolicyProtect,

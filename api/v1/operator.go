@@ -4,10 +4,11 @@ package v1
 const (
 	// LeaderLease is the Lease of the leader election, in the namespace of the operator.
 	LeaderLease = "sluice-leader"
-	// AnnotationReportsHealth is set to "true" by the chart on the Deployment of an operator that keeps the health of
-	// clusters up to date. After a rollback to a release without it, the stored reports are out of date.
+	// AnnotationReportsHealth is set to "true" by the chart on the Deployment of an operator that regularly stores reports on
+	// the health of its clusters. If the annotation is missing, as after a rollback to an older release, any stored reports
+	// are out of date.
 	AnnotationReportsHealth = "sluice.dev/reports-health"
 )
 
-// AnnotationPolicies has the chart value "policies" on the operator's pods, which mount it as a file.
+// AnnotationPolicies on the operator's pods holds the Helm value "policies". The pods mount the annotation as a file.
 const AnnotationPolicies = "sluice.dev/policies"

@@ -19,11 +19,10 @@ func (v *TemplatedVolume) UnmarshalJSON(data []byte) error {
 	return unmarshalVolume(data, (*plain)(v))
 }
 
-// unmarshalVolume also reads volumes with a file mode that does not fit into an int32.
-// Sluice's and Strimzi's CRDs allow any number. One such object would make every list with it unreadable,
-// and so stop the operator for all clusters. The mode is replaced by the largest int32, which
-// is invalid, too: the maximum is 0777 (validateVolumeSource in Kubernetes'
-// pkg/apis/core/validation).
+// unmarshalVolume decodes a volume, even if one of its file modes does not fit into an int32. Sluice's and Strimzi's CRDs
+// allow any number there. If one such resource could not be decoded, listing its kind would fail, which would stop the
+// operator for all clusters. The mode is replaced by the largest int32, so it stays invalid: Kubernetes allows at most 0777
+// (validateVolumeSource in its pkg/apis/core/validation).
 func unmarshalVolume(data []byte, volume any) error {
 	err := utiljson.Unmarshal(data, volume)
 	if err == nil {

@@ -9,7 +9,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestListIsReadableDespiteInvalidFileMode(t *testing.T) {
+func TestResourceListDecodesEvenIfAVolumesFileModeOverflowsInt32(t *testing.T) {
 	t.Parallel()
 	for name, volume := range map[string]string{
 		"of a Secret":    `{"name":"v","secret":{"secretName":"s","defaultMode":99999999999}}`,

@@ -15,8 +15,8 @@ func True(kind, reason, message string) apiv1.Condition {
 	return apiv1.Condition{Type: kind, Status: "True", Reason: reason, Message: message}
 }
 
-// Unready returns a Ready condition with the status False. Without the conditions of WithFault, it means that work is in
-// progress.
+// Unready returns a Ready condition with the status False. By itself, it means that work is still in progress. To report a
+// failure, add the conditions of WithFault.
 func Unready(reason, message string) apiv1.Condition {
 	return apiv1.Condition{Type: apiv1.ConditionReady, Status: "False", Reason: reason, Message: message}
 }
@@ -45,8 +45,10 @@ func ByReason(c apiv1.Condition) string { return c.Reason }
 // ByMessage is an identity function for Replace. Use it for a resource that may have several warnings with the same reason.
 func ByMessage(c apiv1.Condition) string { return c.Message }
 
-// Replace sets LastTransitionTime in the conditions of next, and returns them. A condition keeps its time from before as long as
-// its status is unchanged. All warnings have the same type, so the identity function tells them apart.
+// Replace prepares the new conditions of a resource (next) to replace its current conditions (before). It sets
+// LastTransitionTime in next, and returns next. A condition keeps its earlier time as long as its status is unchanged, and
+// gets now otherwise. Conditions are matched by type. All warnings have the same type, so they are also matched by the result
+// of the identity function.
 func Replace(before, next []apiv1.Condition, identity func(apiv1.Condition) string, now time.Time) []apiv1.Condition {
 	for i, c := range next {
 		same := slices.IndexFunc(before, func(b apiv1.Condition) bool {

@@ -21,7 +21,8 @@ import (
 const (
 	// timeout limits each request. By default, Cruise Control responds within 10 s, even if it only reports its progress.
 	timeout = 30 * time.Second
-	// maxBytes and maxValues limit an answer, and the memory that it takes when decoded.
+	// maxBytes limits the size of a response. maxValues limits the number of its JSON values, estimated by counting commas,
+	// and with it the memory that the decoded response takes.
 	maxBytes  = 8 << 20
 	maxValues = 200_000
 	// defaultPath is the default of webserver.api.urlprefix.
@@ -29,7 +30,8 @@ const (
 	taskHeader  = "User-Task-ID"
 )
 
-// Location identifies a Cruise Control; the zero value is none. It can be stored.
+// Location says where a Cruise Control is, and where its credentials are. It holds no secrets, so it can be stored. The zero
+// value means that there is no Cruise Control.
 type Location struct {
 	URL string
 	// Secret is the name of the Secret with the credentials; empty if there is none.
@@ -38,17 +40,18 @@ type Location struct {
 
 // Credentials for Cruise Control; all are optional.
 type Credentials struct {
-	// CA has the certificates, in PEM format, that verify the server. The system's are the default.
+	// CA has the certificates, in PEM format, that verify the server. If it is empty, the system's CAs are trusted.
 	CA                 []byte
 	Username, Password string
 }
 
-// Client calls one Cruise Control server. It reuses no connections and keeps no cookies, because within a session Cruise
-// Control answers a repeated request with the first result, even if the request is for its current state.
+// Client calls one Cruise Control server. It reuses no connections and keeps no cookies, because Cruise Control answers a
+// request that is repeated within one HTTP session with the result of the first request, even if it asks for the current
+// state.
 type Client struct {
-	// URL of the server. Without a path it has Cruise Control's default one.
+	// URL is the address of the server. If it has no path, defaultPath is used.
 	URL string
-	// Credentials, if set, is called for each request, so they can be replaced at any time.
+	// Credentials, if set, is called for each request, so that the credentials can be replaced at any time.
 	Credentials func(context.Context) (Credentials, error)
 	// Dial, if set, connects to the server.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -61,11 +64,12 @@ type call struct {
 	method, endpoint string
 	query            url.Values
 	body             []byte
-	// task, if set, asks for the result of an earlier call.
+	// task, if set, is the ID that Cruise Control gave to an earlier call. The request then asks for the result of that call.
 	task string
 }
 
-// do sends a request and decodes the response. It returns the ID of the request's task, which may be set even with an error.
+// do sends a request and decodes the response. It returns the task ID, under which Cruise Control remembers the request. The
+// ID may be set even if there is an error.
 func (c *Client) do(ctx context.Context, call call, into any) (task string, err error) {
 	if c.Observe != nil {
 		began := time.Now()
@@ -95,7 +99,8 @@ func (c *Client) do(ctx context.Context, call call, into any) (task string, err 
 	return task, nil
 }
 
-// send uses the transport directly, which follows no redirects, and uses no proxy.
+// send makes the HTTP request. It uses an http.Transport instead of an http.Client, so it follows no redirects. It uses no
+// proxy either.
 func (c *Client) send(ctx context.Context, call call) (*http.Response, error) {
 	u, err := url.Parse(c.URL)
 	if err != nil {
@@ -147,8 +152,9 @@ func (c *Client) unavailable(why string) error {
 	return fmt.Errorf("%w at %s: %s", ErrUnavailable, sanitize(c.URL), sanitize(why))
 }
 
-// describeNetworkError describes a failed request, with advice in place of vague network errors. The text of a connection reset
-// would also include the local port, which would change the resource's status on every attempt.
+// describeNetworkError describes a failed request, with advice in place of vague network errors. Replacing the text of a
+// connection reset has a second purpose: that text includes the local port, which would change the resource's status on every
+// attempt.
 func describeNetworkError(err error) string {
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):

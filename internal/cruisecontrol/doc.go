@@ -1,3 +1,3 @@
-// Package cruisecontrol is a client of Cruise Control's REST API. The server may belong to a tenant, so its
-// answers are limited in size and time.
+// Package cruisecontrol is a client of Cruise Control's REST API. The server may be run by an untrusted tenant, so the client
+// limits the size of responses and the time that it waits for them.
 package cruisecontrol

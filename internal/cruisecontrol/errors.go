@@ -10,7 +10,7 @@ import (
 	"unicode"
 )
 
-// Error is a class of errors. Every error of a Client wraps one.
+// Error is a class of errors. Every error of a Client wraps one of the constants below.
 type Error string
 
 // Error implements error.
@@ -31,6 +31,7 @@ const (
 
 var errTooLarge = errors.New("its answer is too large")
 
+// otherServer is the reason given for a response that does not look like Cruise Control's.
 const otherServer = "the answer is not from Cruise Control; check the URL"
 
 // classes recognizes errors by their message, because nearly all of them have HTTP status 500. Each pattern contains a
@@ -48,7 +49,8 @@ var classes = []struct {
 		`no topic in cluster matching|already have target replication factor`), ErrRefused},
 }
 
-// wrapping is what Cruise Control writes around the cause of an error.
+// wrapping matches the text that Cruise Control writes around the cause in an error message, including the names of Java
+// exceptions.
 var wrapping = regexp.MustCompile(`^Error processing \w+ request '[^']*' due to: '|([a-z]+\.)+\w+Exception: |\.?'\.$`)
 
 // errorOf classifies a response whose status is not 200. An unknown error counts as temporary, because the server may be
@@ -75,10 +77,12 @@ func (c *Client) errorOf(status int, body []byte) error {
 	case ErrRefused, ErrUnknownBroker:
 		return fmt.Errorf("%w: %s", class, cause)
 	default:
-		return class // the cause has the time, which would change a status again and again
+		return class // without the cause: its timestamp would change the resource's status on every attempt
 	}
 }
 
+// classOf returns the class of the first pattern that matches the message. Without a match, HTTP 400 is ErrRefused, and any
+// other status is ErrUnavailable.
 func classOf(status int, message string) Error {
 	for _, c := range classes {
 		if c.text.MatchString(message) {

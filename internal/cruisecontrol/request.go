@@ -31,9 +31,9 @@ type Request struct {
 	Endpoint string
 	// Execute starts to move replicas; without it, the request is a dry run.
 	Execute bool
-	// Reason is shown with the task. Letters, digits and hyphens only.
+	// Reason is a label that Cruise Control shows in its list of tasks. It may contain only letters, digits and hyphens.
 	Reason string
-	// Verbose asks for the Moves, for Rebalance.
+	// Verbose asks for the individual moves (Result.Moves). Only the endpoint Rebalance supports it.
 	Verbose bool
 
 	// Brokers to add or to remove.
@@ -57,16 +57,17 @@ type Request struct {
 
 // Result of a Request.
 type Result struct {
-	// Task is the ID of the request's task. It may be set despite an error.
+	// Task is the ID under which Cruise Control remembers the request. It may be set even if Submit returns an error.
 	Task    string
 	Summary Summary
-	// Brokers have the expected load afterwards.
+	// Brokers holds the load that each broker is expected to have after the moves.
 	Brokers []BrokerLoad
-	// Moves are nil unless the request was Verbose, and they fit into an answer.
+	// Moves lists the proposed moves. It is nil if the request was not Verbose, or if the response exceeded the client's size
+	// limit.
 	Moves []Move
 }
 
-// Move is a change of one partition. The first of its replicas is the leader. Log directories are not
+// Move is a change of one partition. In both lists of replicas, the first broker is the leader. Log directories are not
 // reported (ExecutionProposal.getJsonStructure).
 type Move struct {
 	TopicPartition struct {
@@ -118,7 +119,7 @@ func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, er
 	}
 	task, err = c.do(ctx, call{method: http.MethodPost, endpoint: r.Endpoint, query: r.Query(), body: body, task: task}, &answer)
 	if r.Verbose && errors.Is(err, errTooLarge) {
-		return Result{Task: task}, nil // only the list of moves gets so long
+		return Result{Task: task}, nil // the request succeeded: only a list of moves makes a response this large
 	}
 	if err != nil {
 		return Result{Task: task}, err
@@ -129,7 +130,7 @@ func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, er
 	}
 	s.ProvisionStatus, s.ProvisionRecommendation = sanitize(s.ProvisionStatus), sanitize(s.ProvisionRecommendation)
 	var load struct{ Brokers []BrokerLoad }
-	_ = json.Unmarshal(answer.LoadAfterOptimization, &load) // a proposal is valid without it
+	_ = json.Unmarshal(answer.LoadAfterOptimization, &load) // a proposal is valid without the expected load
 	return Result{Task: task, Summary: *s, Brokers: load.Brokers, Moves: movesOf(answer.Proposals)}, nil
 }
 
@@ -158,7 +159,7 @@ func (r Request) Query() url.Values {
 		set(q, "skip_rack_awareness_check", !r.RackAware)
 		return q
 	case Rebalance:
-		set(q, "ignore_proposal_cache", len(r.Goals) == 0) // refused with goals, which bypass the cache anyway
+		set(q, "ignore_proposal_cache", len(r.Goals) == 0) // not allowed with goals, which bypass the cache anyway
 		set(q, "verbose", r.Verbose)
 		set(q, "rebalance_disk", r.RebalanceDisk)
 		set(q, "concurrent_intra_broker_partition_movements", r.MovesWithinBroker)
@@ -168,7 +169,8 @@ func (r Request) Query() url.Values {
 	if r.Endpoint != AddBroker {
 		set(q, "destination_broker_ids", words.Join(r.Destinations, ","))
 	}
-	// By default a broker would stay empty after its removal was reverted.
+	// By default, Cruise Control puts no replicas on a recently removed broker, which would then stay empty after its
+	// scale-down was reverted.
 	q.Set("exclude_recently_removed_brokers", "false")
 	set(q, "goals", words.Join(r.Goals, ","))
 	set(q, "skip_hard_goal_check", r.SkipHardGoalCheck)
@@ -180,8 +182,8 @@ func (r Request) Query() url.Values {
 	return q
 }
 
-// body returns the JSON body of a TopicConfiguration request, which has a regular expression for each replication factor. Names
-// are quoted: "a.b" must not change the topic "a-b", which may belong to somebody else.
+// body returns the JSON body of a TopicConfiguration request, which has a regular expression for each replication factor.
+// Topic names are escaped, because the pattern "a.b" would also match the topic "a-b", which may belong to somebody else.
 func (r Request) body() ([]byte, error) {
 	if r.Endpoint != TopicConfiguration {
 		return nil, nil

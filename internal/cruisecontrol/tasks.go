@@ -21,23 +21,24 @@ const (
 	CompletedWithError = "CompletedWithError"
 )
 
-// Task is a request that Cruise Control remembers. It forgets all when it restarts.
+// Task is a request that Cruise Control remembers. Cruise Control forgets all tasks when it restarts.
 type Task struct {
 	ID, Status string
 	// Reason and Verbose are those of the Request.
 	Reason  string
 	Verbose bool
-	// Started is the time in milliseconds.
+	// Started is when the task started, in milliseconds since the epoch.
 	Started int64
 }
 
-// Ended reports whether the task is over. One with an unknown status is not.
+// Ended reports whether the task is over. A task with an unknown status counts as still running.
 func (t Task) Ended() bool { return t.Status == Completed || t.Status == CompletedWithError }
 
 var (
 	taskID = regexp.MustCompile(`^[0-9a-f-]{36}$`)
-	// The URL of a task is not escaped, so the value of excluded_topics could contain "reason=". The real reason comes later in
-	// the URL, so the last match counts.
+	// reasonInURL extracts the parameter reason from the request URL of a task. Cruise Control does not escape that URL, so
+	// the value of excluded_topics could contain "reason=". The real parameter comes later in the URL, so the last match
+	// counts.
 	reasonInURL  = regexp.MustCompile(`(?s)^.*[?&]reason=([\w-]+)`)
 	verboseInURL = regexp.MustCompile(`[?&]verbose=true`)
 )
@@ -72,12 +73,14 @@ func (c *Client) Tasks(ctx context.Context) ([]Task, error) {
 	return tasks, nil
 }
 
-// Executor is the state of the one execution that Cruise Control has at a time.
+// Executor is the state of Cruise Control's executor, which carries out one proposal at a time.
 type Executor struct {
 	Busy bool
-	// Task is empty if Cruise Control started the execution itself.
+	// Task is the ID of the task that is being executed. It is empty if Cruise Control started the execution itself.
 	Task string
-	// Movements of partitions in the current phase, and their bytes. There are none while leaders move.
+	// Movements is the number of partition moves in the current phase of the execution, of which Finished are done and
+	// InProgress are running. Bytes is their total size, of which Copied are done. All are zero in the phase that changes
+	// leaders.
 	Movements, Finished, InProgress int
 	Bytes, Copied                   int64
 }
@@ -114,7 +117,7 @@ func (c *Client) Executor(ctx context.Context) (Executor, error) {
 
 // Stop asks to stop the current execution, whoever started it. The executor stays busy for a while.
 func (c *Client) Stop(ctx context.Context) error {
-	// By default an idle Cruise Control would cancel the reassignments of everybody else.
+	// Without stop_external_agent=false, an idle Cruise Control would cancel the reassignments that other tools have started.
 	return c.ask(ctx, http.MethodPost, "stop_proposal_execution", url.Values{"stop_external_agent": {"false"}}, &struct{}{})
 }
 

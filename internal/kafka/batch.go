@@ -12,11 +12,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// maxRecords is how many metadata records, and how many partitions, Kafka's
-// controller accepts in one request (MAX_RECORDS_PER_USER_OP in its QuorumController
-// and MAX_PARTITIONS_PER_BATCH in its ReplicationControlManager). It refuses larger
-// requests with POLICY_VIOLATION. Each partition is a record, so the first limit
-// implies the second.
+// maxRecords is how many metadata records, and how many partitions, Kafka's controller accepts in one request
+// (MAX_RECORDS_PER_USER_OP in its QuorumController and MAX_PARTITIONS_PER_BATCH in its ReplicationControlManager). It refuses
+// larger requests with POLICY_VIOLATION. Each partition takes a record, so a request within the limit on records is also
+// within the limit on partitions.
 const maxRecords = 10_000
 
 // maxBytes is the maximum length of all strings in one request. Kafka's controllers
@@ -28,6 +27,7 @@ const maxBytes = 4 << 20
 
 // operation describes one kind of call in errors.
 type operation struct {
+	// verb says what the call does to an item, such as "create".
 	verb string
 	// needs is the required ACL, as in the table "Operations and Resources on
 	// Protocols" of Kafka's security documentation.
@@ -41,15 +41,16 @@ func (o operation) item(name string) string {
 	return fmt.Sprintf("%s %q", cmp.Or(o.noun, "topic"), name)
 }
 
-// batch is one kind of call for many items: T is the request for one item, A its
-// answer.
+// batch describes a call that sends many items, such as topics, to Kafka in few requests. T is the request for one item, and A
+// is the answer for one item. Answers are keyed by the result of name.
 type batch[T, A any] struct {
 	op   operation
 	name func(T) string
-	// records is the number of metadata records for an item; nil if the call is never
-	// split.
+	// records returns how many metadata records Kafka writes for an item. If the function is nil, all items go into one
+	// request.
 	records func(T) int
-	// bytes is the length of an item's strings; nil if they are short.
+	// bytes returns the total length of an item's strings. The function is nil if the strings are too short to reach
+	// maxBytes.
 	bytes func(T) int
 	// send makes one request.
 	send func(context.Context, []T) (map[string]A, error)
@@ -74,8 +75,8 @@ func (b batch[T, A]) run(ctx context.Context, c *Client, items []T) (map[string]
 	return r.out, nil
 }
 
-// ask makes one request and returns an answer for every item. If all of them are
-// ErrNotController, the request has failed.
+// ask makes one request and returns an answer for every item. If every answer is ErrNotController, ask returns that as the
+// error of the whole request.
 func (b batch[T, A]) ask(ctx context.Context, part []T) (map[string]A, error) {
 	answers, err := b.send(ctx, part)
 	if err != nil {
@@ -109,8 +110,8 @@ func (b batch[T, A]) onePerItem(part []T, answers map[string]A) map[string]A {
 	return asked
 }
 
-// split divides the items into parts within the limits, in order. An item that exceeds
-// them alone is a part of its own, which Kafka refuses.
+// split divides the items, in order, into parts that stay within maxRecords and maxBytes. An item that exceeds a limit by
+// itself becomes a part of its own, which Kafka will refuse.
 func (b batch[T, A]) split(items []T) [][]T {
 	if b.records == nil {
 		if len(items) == 0 {
@@ -156,7 +157,8 @@ func distinct[T any](items []T, name func(T) string) []T {
 	return out
 }
 
-// repeats reports whether two items have the same name. It needs a quarter of the memory of a set.
+// repeats reports whether two items have the same name. It sorts the names, which needs a quarter of the memory that a map of
+// them would.
 func repeats[T any](items []T, name func(T) string) bool {
 	names := make([]string, len(items))
 	for i, item := range items {

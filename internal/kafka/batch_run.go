@@ -9,17 +9,20 @@ import (
 	"sync/atomic"
 )
 
-// spreadSamples is how many items, in addition to the smallest, are sent individually before a refusal of a whole batch is
-// believed to apply to each item.
+// spreadSamples is the number of sample items, besides the smallest item, that are sent in requests of their own after Kafka
+// has refused a whole request. If Kafka refuses each sample too, the refusal is taken to apply to every item.
 const spreadSamples = 3
 
 // batchRun holds the state of one call to batch.run.
 type batchRun[T, A any] struct {
 	batch[T, A]
+	// turn counts the calls of samples across all batches of the client, so that each call picks different items.
 	turn *atomic.Uint64
-	out  map[string]A
+	// out collects the answers by item name.
+	out map[string]A
 	// failed is the error of a request that failed as a whole.
-	failed   error
+	failed error
+	// answered reports whether Kafka has answered for at least one item.
 	answered bool
 }
 
@@ -52,8 +55,8 @@ func (r *batchRun[T, A]) settle(ctx context.Context, part []T, requestRefusal *E
 	}
 }
 
-// trySamples sends sample items individually until one gets an answer other than the refusal. It returns the unsent items, and
-// whether every sample got the refusal.
+// trySamples sends sample items individually until one gets an answer other than the refusal. It returns the unsent items. own
+// is true if every sample got the refusal, which means that Kafka refuses the items themselves and not just the request.
 func (r *batchRun[T, A]) trySamples(ctx context.Context, part []T, refusal *Error) (rest []T, own bool) {
 	own = true
 	for _, i := range r.samples(part) {
@@ -69,8 +72,9 @@ func (r *batchRun[T, A]) trySamples(ctx context.Context, part []T, refusal *Erro
 	}), own
 }
 
-// samples returns the indexes of the items to send individually. The smallest item comes first, because if it is too large, all
-// items are. The other indexes rotate with each call, so that no item is refused forever because of its neighbors.
+// samples returns the indexes of the items to send individually. The smallest item comes first, because if it is too large,
+// all items are. The other indexes rotate with each call, so that a valid item is eventually sent alone, and is not refused
+// forever because the samples happen to be invalid.
 func (r *batchRun[T, A]) samples(part []T) []int {
 	smallest := 0
 	for i, item := range part {
@@ -101,6 +105,7 @@ func (r *batchRun[T, A]) request(ctx context.Context, part []T) (answers map[str
 	return answers
 }
 
+// take adds the answers of one request to r.out.
 func (r *batchRun[T, A]) take(answers map[string]A) {
 	r.answered = r.answered || len(answers) > 0
 	if len(r.out) == 0 && answers != nil {

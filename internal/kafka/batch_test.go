@@ -316,7 +316,7 @@ func TestValidTopicAmongManyPolicyViolationsEventuallySucceeds(t *testing.T) {
 	}
 }
 
-func TestConfigChangeCountsItsMetadataRecords(t *testing.T) {
+func TestConfigChangeTakesOneMetadataRecordPerConfigAndTwoForMinISR(t *testing.T) {
 	for want, ops := range map[int][]ConfigOp{
 		1: nil,
 		2: {{Name: "retention.ms"}, {Name: "cleanup.policy"}},

@@ -39,6 +39,7 @@ func (c *Client) DefaultConfig(ctx context.Context) (observed.Config, error) {
 	return config, nil
 }
 
+// describeBroker reads the configs of the broker whose ID is name. An empty name stands for the cluster-wide defaults.
 func describeBroker(ctx context.Context, to sender, name string) (observed.Config, error) {
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, name
@@ -70,7 +71,7 @@ func describeBrokerResource(ctx context.Context, to sender, resource kmsg.Descri
 
 func brokerEntries(in []kmsg.DescribeConfigsResponseResourceConfig) observed.Config {
 	out := make(observed.Config, len(in))
-	// A synonym mostly repeats the config's own name and value.
+	// A synonym usually repeats the name and value of its config, so sharing the strings saves memory.
 	strings := interner{}
 	for i := range in {
 		entry := observed.ConfigEntry{Sensitive: in[i].IsSensitive, ReadOnly: in[i].ReadOnly}
@@ -166,7 +167,8 @@ func (in interner) one(s string) string {
 // BrokerOptions reads the effective values of the named broker configs from the reachable broker with the lowest ID. It works
 // with every Kafka version, and omits configs that the version does not have.
 //
-// It is meant for occasional use. Its requests are left out of the metrics, which measure the work on topics.
+// It is meant for occasional use. Its requests are not reported to Config.Observe, whose metrics are meant to measure the work
+// on topics.
 func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]string, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -185,13 +187,14 @@ func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]
 			return options, nil
 		}
 		if !errors.Is(err, ErrUnreachable) {
-			break // the others would answer the same
+			break // the other brokers would return the same error
 		}
 	}
 	return nil, fmt.Errorf("read options of a broker: %w", cmp.Or(err, ErrNotAnswered))
 }
 
-// OptionsOfBrokers is BrokerOptions for every broker that is not fenced, by ID.
+// OptionsOfBrokers is like BrokerOptions, but asks every unfenced broker. It returns each broker's configs, or its error, by
+// broker ID.
 func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -213,8 +216,8 @@ func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int3
 	}), nil
 }
 
-// unfencedBrokers returns the sorted IDs of the brokers that the cluster lists: those that are not
-// fenced (kafka.server.KRaftMetadataCache). That needs no permission.
+// unfencedBrokers returns the sorted IDs of the brokers that the cluster lists: those that are not fenced
+// (kafka.server.KRaftMetadataCache). The request needs no ACL.
 func (c *Client) unfencedBrokers(ctx context.Context) ([]int32, error) {
 	// The request goes through franz-go's client, so that the response also updates franz-go's list of brokers.
 	to := c.toCluster()

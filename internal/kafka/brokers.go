@@ -22,8 +22,9 @@ import (
 const firstVersionWithFencedBrokers = 2
 
 // DescribeCluster returns all registered brokers, including fenced ones, with one DescribeCluster request. Any broker answers
-// from what it knows of the metadata log, so a change shows with a delay. ErrUnsupportedVersion means that the broker cannot
-// show fenced ones or, with Config.AllowKafka3, that the broker is too old for Sluice to move replicas safely.
+// from what it knows of the metadata log, so a change shows with a delay. ErrUnsupportedVersion means that the answering
+// broker is too old to list fenced brokers. Config.AllowKafka3 accepts such a broker, and the error then means that it is too
+// old for Sluice to move replicas safely.
 func (c *Client) DescribeCluster(ctx context.Context) (observed.Registration, error) {
 	op := operation{verb: "describe", needs: "DESCRIBE on the cluster"}
 	ctx, cancel := c.bound(ctx)
@@ -63,7 +64,8 @@ func (c *Client) DescribeCluster(ctx context.Context) (observed.Registration, er
 	return r, nil
 }
 
-// checkListing refuses a list of brokers that cannot be relied on.
+// checkListing returns an error if the list of brokers in a response cannot be relied on: if it is implausibly long, if it
+// comes from an unsupported Kafka version, or if it is empty because the broker has just started.
 func (c *Client) checkListing(ctx context.Context, resp *kmsg.DescribeClusterResponse) error {
 	if c.ownHosts != nil && len(resp.Brokers) > transport.MaxBrokers {
 		return fmt.Errorf("%w: a broker lists more than %d brokers", ErrNotAnswered, transport.MaxBrokers)
@@ -71,7 +73,7 @@ func (c *Client) checkListing(ctx context.Context, resp *kmsg.DescribeClusterRes
 	if resp.Version >= firstVersionWithFencedBrokers {
 		return nil
 	}
-	// The client negotiates the version: an older broker silently leaves out the fenced ones.
+	// The client negotiates the version of the request, and with an older version the response silently omits fenced brokers.
 	if err := c.acceptKafka3(ctx, resp.Version); err != nil {
 		return err
 	}
@@ -101,10 +103,10 @@ func (c *Client) UnregisterBroker(ctx context.Context, broker int32) error {
 }
 
 // ClusterID reads Kafka's own ID of the cluster with one Metadata request for no topic, which needs no permission (KIP-78;
-// KafkaApis.handleTopicMetadataRequest). ErrNotAnswered means that the brokers do not know it. The request is not counted in
-// metrics: it is rare, and the metrics measure the work on topics.
+// KafkaApis.handleTopicMetadataRequest). ErrNotAnswered means that the brokers report no ID. The request is not reported to
+// Config.Observe: it is rare, and those metrics are meant to measure the work on topics.
 //
-// ErrForeignAddress names a broker whose address is not one of Config.Hosts.
+// It fails with ErrForeignAddress if a broker advertises a host that Config.Hosts does not allow.
 func (c *Client) ClusterID(ctx context.Context) (string, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -126,9 +128,8 @@ func (c *Client) ClusterID(ctx context.Context) (string, error) {
 	return *resp.ClusterID, nil
 }
 
-// addressCheck returns a function that refuses a broker with an address that is not one of
-// Config.Hosts: no request would reach it, and the error says why. Each host is looked up
-// only once.
+// addressCheck returns a function that fails for a broker whose host Config.Hosts does not allow. The client would never
+// connect to that broker, so the check gives the caller an error that says why. Each host is looked up only once.
 func (c *Client) addressCheck(ctx context.Context) func(broker int32, host string, port int32) error {
 	checked := map[string]struct{}{}
 	return func(broker int32, host string, port int32) error {

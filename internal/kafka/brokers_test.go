@@ -348,7 +348,7 @@ func hostPort(t *testing.T, address string) (string, int32) {
 	return a.IP.String(), int32(a.Port)
 }
 
-func TestOneLivingBrokerAmongManyDeadIsFound(t *testing.T) {
+func TestClientFindsTheOnlyRunningBrokerAmongManyStoppedBrokers(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
 	var servers []string

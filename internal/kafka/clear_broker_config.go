@@ -100,14 +100,16 @@ func refusal(err error) bool {
 	return errors.Is(err, ErrInvalidConfig) || errors.Is(err, ErrInvalidRequest) || errors.Is(err, ErrPolicyViolation)
 }
 
-// activeController sends requests to the controllers in turn until the active one answers.
-// Controllers do not support Metadata requests, with which franz-go would find it.
+// activeController finds the active controller by sending a request to one controller after another. franz-go cannot find it,
+// because it would use a Metadata request, which controllers do not support.
 type activeController struct {
-	c     *Client
-	kgo   *kgo.Client
+	c   *Client
+	kgo *kgo.Client
+	// at has the addresses of the controllers, and seeds has franz-go's handle for each address.
 	at    []string
 	seeds []*kgo.Broker
-	turn  int
+	// turn selects the controller to ask. It advances after each failed attempt.
+	turn int
 }
 
 // controllers creates a client for the controllers, which the caller must close. These connections are rarely needed, so they

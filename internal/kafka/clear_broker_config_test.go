@@ -150,7 +150,7 @@ func TestClearBrokerConfigDeletesConfigsAndReportsThoseThatKafkaRefuses(t *testi
 	}
 }
 
-func TestTheActiveControllerIsFound(t *testing.T) {
+func TestClearBrokerConfigTriesEachControllerUntilTheActiveControllerAnswers(t *testing.T) {
 	t.Parallel()
 	passive := startController(t, func([]string) int16 { return kerr.NotController.Code })
 	active := startController(t, func([]string) int16 { return 0 })

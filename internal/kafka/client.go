@@ -28,9 +28,9 @@ type Config struct {
 	// Controllers are host:port pairs of the controllers' own listeners; only
 	// ClearBrokerConfig needs them.
 	Controllers []string
-	// Hosts, if set, are the only hosts that the client connects to, whatever addresses the brokers
-	// report. DNS is not used then. They may require TLS with other settings than Security, which
-	// can change while the client is used.
+	// Hosts, if set, restricts the client to the hosts that belong to the cluster, whatever addresses the brokers advertise.
+	// Hosts then resolves the names instead of DNS. It may also supply TLS settings that replace those of Security, and that
+	// can change while the client is in use.
 	Hosts transport.Hosts
 	// Security of the connections.
 	Security security.Config
@@ -42,9 +42,9 @@ type Config struct {
 	AllowKafka3 bool
 	// Timeout bounds each call; 30 s if zero.
 	Timeout time.Duration
-	// Observe, if set, is called for every request, including retries and each part of a split call,
-	// with the name of its API in Kafka's protocol, but not for the client's own requests (finding
-	// brokers, negotiating versions, repeating a read that still waits). It is called concurrently.
+	// Observe, if set, is called after each request with the name of its API in Kafka's protocol. That includes retries and
+	// each request of a call that was split. It excludes the requests that find brokers or negotiate versions, and the extra
+	// attempts that are started while a slow read is still waiting. Observe is called concurrently.
 	Observe func(api string, d time.Duration, err error)
 }
 
@@ -54,21 +54,23 @@ type Client struct {
 	// options are the franz-go client options, without the bootstrap servers.
 	options []kgo.Opt
 	servers atomic.Pointer[servers]
-	// setting is held while servers are replaced.
+	// setting is locked while SetServers replaces the servers.
 	setting sync.Mutex
 	timeout time.Duration
 	// allowKafka3 is Config.AllowKafka3.
 	allowKafka3 bool
-	// security is used in errors; it has no secrets.
+	// security has the security settings without their secrets, for use in error messages.
 	security security.Config
 	dialer   *transport.Dialer
 	// login is the SASL mechanism, or nil without SASL.
 	login transport.Mechanism
-	// ownHosts are those of Config.Hosts.
+	// ownHosts is Config.Hosts.
 	ownHosts transport.Hosts
 	observe  func(api string, d time.Duration, err error)
-	turn     atomic.Uint64
-	// sampleTurn rotates the items that a refused batch sends individually; see batchRun.samples.
+	// turn counts the requests that any broker can answer, so that each starts with a different broker.
+	turn atomic.Uint64
+	// sampleTurn varies which items of a batch are retried individually after Kafka has refused the whole batch; see
+	// batchRun.samples.
 	sampleTurn atomic.Uint64
 	// discovery is non-nil while a request for the list of brokers is in flight, and is closed when that request ends.
 	discovery   chan struct{}
@@ -102,11 +104,10 @@ func New(cfg Config) (*Client, error) {
 		// This package does its own retries, so that it can count and limit the requests.
 		kgo.RequestRetries(0),
 		kgo.RetryTimeout(c.timeout),
-		// With requestMillis, a request ends before the call's timeout: that
-		// distinguishes a paused broker from a slow controller, and leaves time to
-		// try another broker.
+		// franz-go waits for the request's own timeout (requestMillis) plus this overhead. The sum is less than the call's
+		// timeout, which distinguishes a frozen broker from a slow controller, and leaves time to try another broker.
 		kgo.RequestTimeoutOverhead(c.timeout / 3),
-		// KIP-714 would add requests of its own.
+		// Client telemetry (KIP-714) would send additional requests.
 		kgo.DisableClientMetrics(),
 	}
 	if err := c.secure(cfg.Security, cfg.Hosts); err != nil {

@@ -19,7 +19,8 @@ func (c *Client) bound(ctx context.Context) (context.Context, context.CancelFunc
 	return context.WithTimeoutCause(ctx, c.timeout, expired{is: ErrTimeout, after: c.timeout})
 }
 
-// expired is the cause of a timeout of this package.
+// expired is the cause (see context.Cause) of a context that has ended because of one of this package's timeouts. is holds the
+// error that it matches, ErrTimeout or ErrUnreachable.
 type expired struct {
 	is    error
 	after time.Duration
@@ -58,7 +59,7 @@ func (c *Client) classify(ctx context.Context, err, earlier error) error {
 func (c *Client) connectionError(err error) error {
 	first, ok := errors.AsType[*kgo.ErrFirstReadEOF](err)
 	if ok && NotConnected(first.Unwrap()) {
-		// The error of dialling is more precise than franz-go's.
+		// The error from Sluice's dialer is more precise than the error that franz-go wraps around it.
 		return first.Unwrap()
 	}
 	if NotConnected(err) {
@@ -86,8 +87,8 @@ func hasEnded(ctx context.Context) bool {
 	return ctx.Err() != nil
 }
 
-// endCause says why a call's context ended: because of a timeout of this package, or
-// because the caller cancelled it.
+// endCause says why a call's context ended: because of a timeout of this package, or because the caller canceled it. After a
+// timeout of this package, the result includes earlier, the error of the last attempt.
 func endCause(ctx context.Context, earlier error) error {
 	cause := context.Cause(ctx)
 	if _, ours := errors.AsType[expired](cause); ours && earlier != nil {

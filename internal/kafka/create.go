@@ -11,9 +11,9 @@ import (
 // NewTopic is a topic to create.
 type NewTopic struct {
 	Name string
-	// Partitions; -1 takes the broker's num.partitions.
+	// Partitions is the number of partitions, or -1 for the broker's num.partitions.
 	Partitions int32
-	// ReplicationFactor; -1 takes the broker's default.replication.factor.
+	// ReplicationFactor is the number of replicas, or -1 for the broker's default.replication.factor.
 	ReplicationFactor int16
 	Config            map[string]string
 }
@@ -23,7 +23,8 @@ type CreatedTopic struct {
 	ID                string
 	Partitions        int32
 	ReplicationFactor int16
-	// Config has the effective topic configs, without their types. A pointer keeps the type comparable.
+	// Config has the effective topic configs, without their data types. It is a pointer so that values of CreatedTopic can be
+	// compared with ==.
 	Config *TopicConfig
 	// MinInSync is the min.insync.replicas of Entries.
 	//
@@ -63,13 +64,14 @@ func (c *Client) CreateTopics(ctx context.Context, topics []NewTopic) (map[strin
 	return batch[NewTopic, CreatedTopic]{
 		op:   op,
 		name: func(t NewTopic) string { return t.Name },
-		// The topic, each partition and each config take one record each. If the broker's default number of partitions is above
-		// one, Kafka may refuse the request, which is then split.
+		// The topic, each partition and each config take one record each. A topic with the broker's default number of
+		// partitions is counted as having one. If the default is higher, Kafka may refuse the request as too large, and the
+		// batch then splits it.
 		records: func(t NewTopic) int { return 1 + max(1, int(t.Partitions)) + len(t.Config) },
 		bytes: func(t NewTopic) int {
 			sum := len(t.Name)
 			for name, value := range t.Config {
-				sum += len(t.Name) + len(name) + len(value) // a record each
+				sum += len(t.Name) + len(name) + len(value) // each config's record repeats the topic name
 			}
 			return sum
 		},
@@ -154,10 +156,10 @@ func (c *Client) grow(ctx context.Context, growth []PartitionGrowth, validateOnl
 	return batch[PartitionGrowth, error]{
 		op:   op,
 		name: func(g PartitionGrowth) string { return g.Name },
-		// Only new partitions are records, but their number is not known here, so
-		// the total is used. Kafka does not refuse larger requests: it answers
-		// UNKNOWN_SERVER_ERROR for the topic at which it reached its limit, and keeps
-		// the partitions that it has added by then (observed on 4.3.1).
+		// Only the new partitions take a metadata record each, but their number is not known here, so the total serves as an
+		// upper bound. The request must stay within the limit, because Kafka does not cleanly refuse a larger request: it
+		// answers UNKNOWN_SERVER_ERROR for the topic at which it reached its limit, and keeps the partitions that it has
+		// added by then (observed on 4.3.1).
 		records: func(g PartitionGrowth) int { return max(1, int(g.Total)) },
 		send: func(ctx context.Context, growth []PartitionGrowth) (map[string]error, error) {
 			return c.createPartitions(ctx, op, growth, validateOnly)

@@ -9,8 +9,7 @@ import (
 // TopicDeletion is a topic to delete.
 type TopicDeletion struct {
 	Name string
-	// ID of the topic, if it is known: then a new topic of the same name is not
-	// deleted.
+	// ID is the topic ID, or empty if it is not known. With an ID, a newer topic of the same name is not deleted by mistake.
 	ID string
 }
 

@@ -6,7 +6,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// MarkDemoted atomically sets or removes the observed.DemotionMark of the given brokers, which do not have to be running.
+// MarkDemoted records in Kafka that the given brokers are demoted, which means that they should lead no partitions, or removes
+// that record. It atomically sets or deletes one cluster-wide config per broker (observed.DemotionMark). The brokers do not
+// have to be running.
 func (c *Client) MarkDemoted(ctx context.Context, brokers []int32, demoted bool) error {
 	ops := make([]ConfigOp, len(brokers))
 	for i, id := range brokers {

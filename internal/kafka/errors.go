@@ -45,8 +45,8 @@ var (
 	// that is empty, names a broker twice, or names one that is not registered or,
 	// from Kafka 4.3.2 on, cordoned. With ZooKeeper, no broker that is down can be added.
 	ErrInvalidReplicaAssignment = errors.New("invalid list of replicas")
-	// ErrInvalidTopic is INVALID_TOPIC_EXCEPTION: an invalid name, or one that differs
-	// from another topic's only in '.' and '_', and would have the same names of metrics.
+	// ErrInvalidTopic is INVALID_TOPIC_EXCEPTION: an invalid name, or one that differs from another topic's only in '.' and
+	// '_', so that the metric names of the two topics would collide.
 	ErrInvalidTopic = observed.ErrInvalidTopic
 	// ErrInvalidConfig is INVALID_CONFIG: an unknown config or a bad value.
 	ErrInvalidConfig = errors.New("invalid configuration")
@@ -68,21 +68,20 @@ var (
 	// ErrBrokerNotRegistered is BROKER_ID_NOT_REGISTERED: the controllers know of
 	// no broker with this ID.
 	ErrBrokerNotRegistered = errors.New("the broker is not registered")
-	// ErrInvalidUpdateVersion is INVALID_UPDATE_VERSION: a feature level that is not
-	// known, that a node of the cluster does not run at, or that is below the
-	// finalized one.
+	// ErrInvalidUpdateVersion is INVALID_UPDATE_VERSION: a feature level that is not known, that a node of the cluster does
+	// not support, or that is below the finalized level.
 	ErrInvalidUpdateVersion = errors.New("invalid feature level")
 	// ErrFeatureUpdateFailed is FEATURE_UPDATE_FAILED, without further details.
 	ErrFeatureUpdateFailed = errors.New("the feature update failed")
-	// ErrUnsupportedVersion is UNSUPPORTED_VERSION, or a broker that lacks the request or
-	// the needed version of it: an old one, or that of a service.
+	// ErrUnsupportedVersion is UNSUPPORTED_VERSION, or a broker that lacks the request or the needed version of it: an old
+	// broker, or a broker of a hosted service.
 	ErrUnsupportedVersion = errors.New("not supported by this version of kafka")
 
 	// ErrTimeout means that a call, or its processing by Kafka (REQUEST_TIMED_OUT), took
 	// too long. Whether a write took effect is unknown.
 	ErrTimeout = errors.New("timed out")
-	// ErrForeignAddress means that a host does not belong to the cluster (see
-	// transport.Hosts): nothing is sent there. The error is an *AddressError.
+	// ErrForeignAddress means that the client refused to connect to a host, because Config.Hosts says that the host does not
+	// belong to the cluster. The error is a *transport.AddressError.
 	ErrForeignAddress = transport.ErrForeignAddress
 	// ErrUnreachable means that no broker could be reached.
 	ErrUnreachable = transport.ErrUnreachable
@@ -93,7 +92,8 @@ var (
 	ErrClosed = transport.ErrClosed
 )
 
-// class is the meaning of one of Kafka's error codes.
+// class is the meaning of one of Kafka's error codes: the sentinel error that the code matches, and whether a retry may
+// succeed.
 type class struct {
 	is        error
 	retriable bool
@@ -128,11 +128,11 @@ var classes = map[int16]class{
 
 // Error is an error in an answer from Kafka.
 type Error struct {
-	// Code of the protocol, and its Name there.
+	// Code is the error code in Kafka's protocol, and Name is its name there, such as UNKNOWN_TOPIC_ID.
 	Code int16
 	Name string
-	// Message from Kafka, else the protocol's description of the code; without a period at its
-	// end, because it is part of longer sentences.
+	// Message is Kafka's message, or else the protocol's description of the code. A final period is removed, because the
+	// message becomes part of longer sentences.
 	Message string
 	// Wait is how long Kafka asks the client to wait; zero if it does not.
 	Wait time.Duration
@@ -187,7 +187,7 @@ func Wait(err error) time.Duration {
 	return 0
 }
 
-// answer is Kafka's answer about one subject of a request.
+// answer is the status that Kafka returned for a request, or for one item in it, such as a topic. Code 0 means success.
 type answer struct {
 	code           int16
 	message        *string

@@ -80,7 +80,7 @@ func TestKafkaErrorCodesMapToSentinelErrorsAndRetriability(t *testing.T) {
 	}
 }
 
-func TestSuccessIsNoError(t *testing.T) {
+func TestKafkaErrorCodeZeroGivesNoError(t *testing.T) {
 	if err := (operation{}).topicError("orders", answer{}); err != nil {
 		t.Error(err)
 	}

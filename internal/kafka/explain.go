@@ -42,7 +42,7 @@ func Explain(err error) error {
 	return explainedError{message: request.explain() + rest, cause: err}
 }
 
-// Explanation is Explain for packages that do not import this one.
+// Explanation returns Explain(e). It lets packages that do not import this package shorten the error through an interface.
 func (e *requestError) Explanation() error { return Explain(e) }
 
 const closedEarly = "the broker closed the connection"
@@ -64,7 +64,9 @@ func (e *requestError) explain() string {
 	return fmt.Sprintf("cannot connect to %s: %s", e.target, cause)
 }
 
-// advice blames advertised.listeners for a host or port that is not among the bootstrap servers.
+// advice says what to check after a failed connection. addressPart is the host or the port that failed. If it is part of a
+// bootstrap server's address, the advice is forBootstrapServer. Otherwise the address came from the cluster, so the advice
+// points to advertised.listeners.
 func (e *requestError) advice(addressPart, forBootstrapServer string) string {
 	if strings.Contains(e.target, addressPart) {
 		return "; " + forBootstrapServer

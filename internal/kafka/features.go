@@ -19,7 +19,7 @@ const (
 
 func apiVersions() *kmsg.ApiVersionsRequest {
 	req := kmsg.NewPtrApiVersionsRequest()
-	// Both are required.
+	// Kafka refuses the request unless it has both the name and the version of the client software.
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "sluice", "0"
 	return req
 }
@@ -89,7 +89,7 @@ func (c *Client) UpdateMetadataVersion(ctx context.Context, version string) erro
 	if err := op.errorOf(subject, answer{code: resp.ErrorCode, message: resp.ErrorMessage}); err != nil {
 		return err
 	}
-	// Up to version 1 each feature has its own answer.
+	// Up to version 1 of UpdateFeatures, the response has a separate error code for each feature.
 	for i := range resp.Results {
 		if err := op.errorOf(subject, answer{code: resp.Results[i].ErrorCode, message: resp.Results[i].ErrorMessage}); err != nil {
 			return err

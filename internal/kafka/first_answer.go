@@ -14,8 +14,10 @@ const (
 	maxWaiting = 8
 )
 
-// fromAny hedges a read that any broker can answer. The attempts alternate between the brokers that the
-// cluster lists and the bootstrap servers, because either group may be out of reach.
+// fromAny makes a small read that any broker can answer, and returns the first result. While no result has arrived, it starts
+// another attempt at a different broker after each interval of patience. The attempts alternate between the brokers that the
+// cluster advertises and the bootstrap servers, because either group may be unreachable. If the context pins the read to one
+// broker (observed.WithSource), only that broker is asked.
 func fromAny[T any](ctx context.Context, c *Client, ask func(context.Context, sender) (T, error)) (T, error) {
 	if _, chosen := observed.Source(ctx); chosen {
 		return ask(ctx, c.toAny())
@@ -27,7 +29,7 @@ func fromAny[T any](ctx context.Context, c *Client, ask func(context.Context, se
 			next.first, next.step = first+uint64(attempt/2), listed*uint64(attempt%2)
 		}
 		to := c.through(next)
-		to.quiet = attempt > 0 // most of them are canceled, which is no error of Kafka
+		to.quiet = attempt > 0 // keep extra attempts out of the metrics: most are canceled, through no fault of Kafka
 		return ask(ctx, to)
 	})
 }

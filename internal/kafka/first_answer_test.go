@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-func TestTheQuorumIsReadThroughAnotherBrokerWhileOneHoldsTheRequest(t *testing.T) {
+func TestQuorumIsReadThroughAnotherBrokerWhenTheFirstBrokerHangs(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 2)
 	serving(embedded, kmsg.DescribeQuorum)
 	var asked atomic.Int32

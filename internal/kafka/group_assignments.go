@@ -16,6 +16,7 @@ import (
 // (KIP-881), long after clients could fetch from followers.
 const firstSubscriptionWithRack = 3
 
+// classicAssignments reads the members of groups that use the classic rebalance protocol, and their assigned partitions.
 func classicAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Groups = names
@@ -41,8 +42,9 @@ func classicAssignments(ctx context.Context, to sender, names []string) (map[str
 	return out, nil
 }
 
-// classicAssignment reads the start of a ConsumerProtocolAssignment, which all its versions share. A client wrote it,
-// and Kafka has not checked it. It is empty while the group rebalances.
+// classicAssignment decodes the partitions in a member's ConsumerProtocolAssignment. It reads only the leading fields, which
+// all versions of that format share. The bytes come from a client and Kafka has not checked them, so malformed input yields
+// nil. The assignment is empty while the group rebalances.
 func classicAssignment(written []byte) (out []observed.TopicPartition) {
 	r := kbin.Reader{Src: written}
 	r.Int16() // the version
@@ -58,7 +60,7 @@ func classicAssignment(written []byte) (out []observed.TopicPartition) {
 	return out
 }
 
-// consumerAssignments is for the consumer protocol of KIP-848.
+// consumerAssignments reads the members and assignments of groups that use the consumer protocol of KIP-848.
 func consumerAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = names
@@ -81,7 +83,8 @@ func consumerAssignments(ctx context.Context, to sender, names []string) (map[st
 	return out, nil
 }
 
-// shareAssignments is for the share groups of KIP-932, in which several members may have a partition.
+// shareAssignments reads the members and assignments of share groups (KIP-932), in which several members may share a
+// partition.
 func shareAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrShareGroupDescribeRequest()
 	req.GroupIDs = names
@@ -93,7 +96,7 @@ func shareAssignments(ctx context.Context, to sender, names []string) (map[strin
 	for _, g := range resp.Groups {
 		group := observed.Group{Err: groupError(g.GroupID, g.ErrorCode)}
 		for _, m := range g.Members {
-			member := newMember(m.ClientID, m.ClientHost, nil) // it fetches from leaders, whatever its rack
+			member := newMember(m.ClientID, m.ClientHost, nil) // no rack: a share consumer always fetches from leaders
 			for _, t := range m.Assignment.TopicPartitions {
 				member.Assigned = appendPartitions(member.Assigned, t.Topic, t.Partitions)
 			}
@@ -104,8 +107,9 @@ func shareAssignments(ctx context.Context, to sender, names []string) (map[strin
 	return out, nil
 }
 
-// streamsAssignments is for the groups of Kafka Streams (KIP-1071). An active task reads one partition of each source
-// topic of its subtopology, and a standby task one of each changelog.
+// streamsAssignments reads the members of Kafka Streams groups (KIP-1071), and derives their partitions from their tasks. An
+// active task reads one partition of each source topic of its subtopology, and a standby or warm-up task reads one partition
+// of each changelog topic.
 func streamsAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrStreamsGroupDescribeRequest()
 	req.Groups = names
@@ -138,9 +142,11 @@ func namesOf(topics []kmsg.TopicInfo) (names []string) {
 	return names
 }
 
-// maxTaskInputs bounds the product of topics and partitions, which can be far larger than the answer.
+// maxTaskInputs limits the partitions that inputsOf returns. A response lists topics and partition numbers separately, so
+// their combinations can take far more memory than the response itself.
 const maxTaskInputs = 100_000
 
+// inputsOf returns the partitions that Kafka Streams tasks read. topics has the input topics by subtopology ID.
 func inputsOf(tasks []kmsg.TaskIDs, topics map[string][]string) (inputs []observed.TopicPartition) {
 	for _, t := range tasks {
 		for _, topic := range topics[t.SubtopologyID] {
@@ -152,7 +158,8 @@ func inputsOf(tasks []kmsg.TaskIDs, topics map[string][]string) (inputs []observ
 	return inputs
 }
 
-// newMember removes the slash with which Java writes an address.
+// newMember returns a member without assignments. It removes the leading slash from the host, which Java writes as
+// "/10.0.0.1".
 func newMember(clientID, host string, rack *string) observed.Member {
 	return observed.Member{ClientID: clientID, Host: strings.TrimPrefix(host, "/"), Rack: *cmp.Or(rack, new(""))}
 }

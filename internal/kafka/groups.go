@@ -38,7 +38,7 @@ func withMembers(ofType string) func(observed.ListedGroup) bool {
 }
 
 // ListGroups asks a broker for the groups of consumers that it coordinates, sorted by name. With DESCRIBE on the cluster,
-// Kafka also lists those that the user may not describe (KafkaApis.handleListGroupsRequest).
+// Kafka also lists the groups that the user may not describe (KafkaApis.handleListGroupsRequest).
 func (c *Client) ListGroups(ctx context.Context, broker int32) (listed []observed.ListedGroup, err error) {
 	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
 		listed, err = listGroups(ctx, to)
@@ -50,8 +50,8 @@ func (c *Client) ListGroups(ctx context.Context, broker int32) (listed []observe
 	return listed, nil
 }
 
-// DescribeGroups asks the coordinator of at most observed.GroupsAtOnce groups for their members and commits. Each group
-// succeeds or fails alone.
+// DescribeGroups reads the members and committed offsets of groups from the broker that coordinates them. Pass at most
+// observed.GroupsAtOnce groups. Each group succeeds or fails independently.
 func (c *Client) DescribeGroups(ctx context.Context, broker int32, listed []observed.ListedGroup) []observed.Group {
 	groups := make([]observed.Group, len(listed))
 	for i := range listed {
@@ -81,9 +81,9 @@ func listGroups(ctx context.Context, to sender) ([]observed.ListedGroup, error) 
 	}
 	listed := make([]observed.ListedGroup, 0, len(resp.Groups))
 	for _, g := range resp.Groups {
-		groupType := cmp.Or(strings.ToLower(g.GroupType), "classic") // not listed before Kafka 3.8
-		// Workers of Kafka Connect and others form groups with protocols of their own, to share other things than
-		// partitions. A group that only commits has no protocol.
+		groupType := cmp.Or(strings.ToLower(g.GroupType), "classic") // the type is not reported before Kafka 3.8
+		// Keep only groups that consume. Kafka Connect workers and other clients form classic groups with protocols of their
+		// own, to distribute things other than partitions. A group that only commits offsets has no protocol, and is kept.
 		if groupType != "classic" || g.ProtocolType == "consumer" || g.ProtocolType == "" {
 			listed = append(listed, observed.ListedGroup{Name: g.Group, Type: groupType, HasMembers: g.GroupState != "Empty"})
 		}

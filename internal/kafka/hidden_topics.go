@@ -35,7 +35,7 @@ func (c *Client) HiddenTopics(ctx context.Context, names []string) ([]string, er
 
 // HiddenPattern returns an empty string if the user may describe every topic that could exist. Otherwise, it returns a pattern
 // of topics that would be hidden: a name such as "payments", a prefix such as "pay*", or "*" for all topics that no ACL names.
-// After an error, topics may still be hidden.
+// If it returns an error, the empty pattern does not mean that all topics are visible.
 //
 // Kafka's StandardAuthorizer makes the same decision for all names that match the same ACLs, so it is enough to probe one name
 // per pattern. Probing also accounts for super users and allow.everyone.if.no.acl.found, which the ACLs do not show.
@@ -66,8 +66,8 @@ const (
 
 var topicName = regexp.MustCompile(fmt.Sprintf(`^[a-zA-Z0-9._-]{1,%d}$`, maxNameLength))
 
-// topicsOfACLs returns the names and prefixes in the ACLs of all users, as far as a topic can
-// match them. A cluster without an authorizer has none.
+// topicsOfACLs returns the topic names and the prefixes that appear in the ACLs of any user. It omits those that no valid
+// topic name can match. A cluster without an authorizer has no ACLs, so both lists are empty.
 func (c *Client) topicsOfACLs(ctx context.Context) (literals, prefixes []string, err error) {
 	const subject = "the ACLs of topics"
 	op := operation{verb: "list", needs: "DESCRIBE on the cluster"}

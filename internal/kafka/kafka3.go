@@ -13,17 +13,19 @@ const (
 	// firstVersionWithDiskSizes is the first version of DescribeLogDirs with the sizes of disks (KIP-827, Kafka 3.3). Without
 	// the sizes, nothing keeps a replica move from filling a disk.
 	firstVersionWithDiskSizes = 4
-	// zooKeeper34 is the version of UpdateMetadata in Kafka 3.4; only brokers with ZooKeeper offer that request. Up to 3.3.1
-	// they put an empty entry before the first throttled replica (ConfigAdminManager.prepareIncrementalConfigs), and then
-	// cannot read the list (TopicConfigHandler.parseThrottledPartitions). Kafka 3.3.2 offers the same request versions as
-	// 3.3.1, so the client cannot tell them apart.
+	// zooKeeper34 is the version of UpdateMetadata in Kafka 3.4; only brokers with ZooKeeper offer that request. Older
+	// brokers with ZooKeeper are refused, because they may ignore throttles: up to 3.3.1 they put an empty entry before the
+	// first throttled replica (ConfigAdminManager.prepareIncrementalConfigs), and then cannot read the list
+	// (TopicConfigHandler.parseThrottledPartitions). Kafka 3.3.2 offers the same request versions as 3.3.1, so the client
+	// cannot tell them apart.
 	zooKeeper34 = 8
 )
 
 const upgradeToMove = "replicas can only be moved with Kafka 3.3 or newer, or 3.4 with ZooKeeper; upgrade the brokers"
 
-// acceptKafka3 returns ErrUnsupportedVersion unless replicas can be moved safely in a cluster that does not
-// show fenced brokers. It makes one ApiVersions request.
+// acceptKafka3 returns ErrUnsupportedVersion unless replicas can be moved safely in a cluster that does not show fenced
+// brokers. It makes one ApiVersions request. describeCluster is the version of DescribeCluster that the broker supports, for
+// the error message.
 func (c *Client) acceptKafka3(ctx context.Context, describeCluster int16) error {
 	if !c.allowKafka3 {
 		return fmt.Errorf("%w: the broker supports DescribeCluster up to version %d, but fenced brokers are shown from version %d on (Kafka 4.0); upgrade the brokers",
@@ -73,14 +75,16 @@ func checkKafka3(resp *kmsg.MetadataResponse) error {
 	return nil
 }
 
-// toReassigner is for the requests that list, start and cancel reassignments, and elect leaders. With KRaft
-// any broker forwards them. With ZooKeeper only the controller takes them (KafkaApis.maybeForwardToController).
+// toReassigner returns a sender for the requests that list, start and cancel reassignments, and that elect leaders. With
+// KRaft, any broker forwards these requests. With ZooKeeper, only the controller accepts them
+// (KafkaApis.maybeForwardToController).
 func (c *Client) toReassigner() sender {
 	s := c.toAny()
 	s.to = controllerNext{c: c, anyBroker: s.to}
 	return s
 }
 
+// controllerNext sends a request to any broker first, and to the controller if that broker answers NOT_CONTROLLER.
 type controllerNext struct {
 	anyBroker kmsg.Requestor
 	c         *Client
@@ -89,7 +93,8 @@ type controllerNext struct {
 // Request implements kmsg.Requestor.
 func (n controllerNext) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := n.anyBroker.Request(ctx, req)
-	// franz-go may have cached a former controller, and looks for the new controller only after a refusal.
+	// franz-go may have cached a former controller, and looks for the new controller only after a refusal. That is why the
+	// controller is tried twice.
 	for range 2 {
 		if err != nil || !notController(resp) {
 			break

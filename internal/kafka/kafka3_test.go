@@ -84,7 +84,7 @@ func TestBrokerWithoutMetadataIsNotMistakenForAnEmptyCluster(t *testing.T) {
 	}
 }
 
-func TestTopicWithoutAnIDIsNotMoved(t *testing.T) {
+func TestPartitionsFailsOnKafka3IfATopicHasNoID(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	answered(embedded, func(_ *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {
 		a.Brokers, a.Topics = []kmsg.MetadataResponseBroker{{Host: "127.0.0.1"}}, []kmsg.MetadataResponseTopic{{Topic: new("orders")}}

@@ -118,7 +118,7 @@ func (h *countedHosts) Check(ctx context.Context, host string) error {
 	return h.hostMap.Check(ctx, host)
 }
 
-func TestManyBrokersAtOneHostAreLookedUpOnce(t *testing.T) {
+func TestHostThatManyBrokersAdvertiseIsCheckedOnlyOnce(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	crowd(embedded.Fake)
 	_, port, _ := net.SplitHostPort(embedded.Bootstrap()[0])
@@ -154,7 +154,7 @@ func crowd(fake *kfake.Cluster) {
 	})
 }
 
-func TestPartitionWithTooManyReplicasIsRefused(t *testing.T) {
+func TestResponseWithTooManyReplicasForAPartitionIsRefused(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	embedded.Fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		embedded.Fake.KeepControl()

@@ -20,7 +20,7 @@ func (c *Client) LogDirs(ctx context.Context, broker int32) ([]observed.LogDir, 
 	return c.logDirs(ctx, broker, false)
 }
 
-// Replicas is LogDirs with each replica in the directories.
+// Replicas is like LogDirs, but also lists the replicas in each directory (observed.LogDir.Held).
 func (c *Client) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
 	return c.logDirs(ctx, broker, true)
 }
@@ -47,7 +47,8 @@ func logDirs(ctx context.Context, broker int32, to sender, held bool) ([]observe
 	if err := op.errorOf(fmt.Sprintf("broker %d", broker), answer{code: resp.ErrorCode}); err != nil {
 		return nil, err
 	}
-	// Each broker has at least one log directory. Before version 3 Kafka refused the request with an empty answer.
+	// Each broker has at least one log directory. An empty list is how Kafka refuses the request before version 3 of
+	// DescribeLogDirs, which has no error code for that.
 	if len(resp.Dirs) == 0 {
 		return nil, ErrNotAnswered
 	}
@@ -145,8 +146,8 @@ func alterReplicaLogDirs(ctx context.Context, to sender, dirs map[observed.Topic
 		t := &resp.Topics[i]
 		for j := range t.Partitions {
 			name, code := partitionName(t.Topic, t.Partitions[j].Partition), t.Partitions[j].ErrorCode
-			// ReplicaManager.alterReplicaLogDirs answers this for a replica that does not
-			// exist yet.
+			// ReplicaManager.alterReplicaLogDirs returns this code for a replica that does not exist yet. The broker
+			// remembers the directory anyway, so this is a success.
 			if code == kerr.ReplicaNotAvailable.Code {
 				code = 0
 			}

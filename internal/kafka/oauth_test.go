@@ -46,7 +46,7 @@ func withOAuth(t *testing.T, o security.OAuth, judge func(sent string, answer *k
 	return c
 }
 
-func TestARefusedTokenIsReplaced(t *testing.T) {
+func TestOAuthTokenThatABrokerRefusesIsReplacedForTheNextCall(t *testing.T) {
 	for name, challenges := range map[string]bool{"at once, as by Redpanda": false, "after a challenge, as by Kafka's own validator": true} {
 		t.Run(name, func(t *testing.T) {
 			c := withOAuth(t, security.OAuth{}, func(sent string, answer *kmsg.SASLAuthenticateResponse) {

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// earliestLocal asks for the first offset on the broker's disk, which with tiered storage is not the
-// partition's first (EARLIEST_LOCAL_TIMESTAMP).
+// earliestLocal is the special timestamp that asks for the first offset on the broker's disk (EARLIEST_LOCAL_TIMESTAMP). With
+// tiered storage, the partition may have older offsets in remote storage.
 const earliestLocal = -4
 
 // topicSize is a topic name with the topic's number of partitions.
@@ -148,7 +148,7 @@ func (c *Client) EndOffsets(ctx context.Context, broker int32, partitions []obse
 	return ends, nil
 }
 
-// StartOffsets is EndOffsets for the first offset that each replica has on the broker's disk.
+// StartOffsets is like EndOffsets, but returns the first offset that each replica has on the broker's disk.
 func (c *Client) StartOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
 	starts, err := c.replicaOffsets(ctx, broker, partitions, earliestLocal)
 	if err != nil {
@@ -172,12 +172,12 @@ func (c *Client) replicaOffsets(ctx context.Context, broker int32, partitions []
 	return offsets, err
 }
 
-// searchesAtOnce limits the partitions in one search by timestamp. The broker reads from its disk for each.
+// searchesAtOnce limits the partitions in one search by timestamp. The broker has to read from its disk for each partition.
 const searchesAtOnce = 2000
 
-// SearchOffsets asks the leader of partitions for the first record at or after the timestamp of each topic, with one
-// ListOffsets request for every 2,000 partitions. A partition that the broker does not lead is not in the answer.
-// After an error, the answer has what was found before it.
+// SearchOffsets asks the leader of partitions for the first record at or after a time, which the function timestamp gives for
+// each topic, with one ListOffsets request for every 2,000 partitions. A partition that the broker does not lead is not in the
+// answer. If a request fails, the offsets from the earlier requests are returned with the error.
 func (c *Client) SearchOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition, timestamp func(topic string) int64) (map[observed.TopicPartition]observed.Offset, error) {
 	found := make(map[observed.TopicPartition]observed.Offset, len(partitions))
 	for part := range slices.Chunk(partitions, searchesAtOnce) {

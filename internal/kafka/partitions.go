@@ -35,7 +35,7 @@ func (c *Client) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return merge(shown, moving), nil
 }
 
-// ListedPartitions is Partitions without the reassignments, so it needs no permission on the cluster.
+// ListedPartitions is like Partitions, but does not read the reassignments, so it needs no ACL on the cluster resource.
 func (c *Client) ListedPartitions(ctx context.Context) ([]observed.Partition, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -74,8 +74,8 @@ func (c *Client) allPartitions(ctx context.Context) ([]observed.Partition, error
 			ids += len(resp.Topics[i].Partitions[j].Replicas) + len(resp.Topics[i].Partitions[j].ISR)
 		}
 	}
-	// Sorting topics is a tenth of the work of sorting their partitions, which merge then
-	// finds in order.
+	// Sort the topics here, and the partitions within each topic below. That is a tenth of the work of sorting all partitions
+	// at once, and the sort in merge then has nothing left to do.
 	slices.SortFunc(resp.Topics, func(a, b kmsg.MetadataResponseTopic) int { return cmp.Compare(*a.Topic, *b.Topic) })
 	out, all := make([]observed.Partition, 0, number), make(pool, 0, ids)
 	for i := range resp.Topics {
@@ -86,8 +86,8 @@ func (c *Client) allPartitions(ctx context.Context) ([]observed.Partition, error
 		}
 		slices.SortFunc(t.Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return cmp.Compare(a.Partition, b.Partition) })
 		id := topicID(t.TopicID)
-		// An error of a partition means that it has no leader, which the result shows, or
-		// that a replica is offline.
+		// The error code of a partition is ignored. It means only that a replica is offline, or that the partition has no
+		// leader, which Leader shows anyway.
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
 			out = append(out, observed.Partition{
@@ -144,7 +144,8 @@ func (c *Client) Reassignments(ctx context.Context, topics []string) (map[string
 func (c *Client) reassignments(ctx context.Context) ([]observed.Partition, error) {
 	const subject = "the reassignments in flight"
 	op := operation{verb: "list", needs: "DESCRIBE on the cluster"}
-	// The controller's answer is the same through every broker, and a chosen source may have just lost the controllers.
+	// Ignore any broker that the context pins reads to (observed.WithSource). The controller's answer is the same through
+	// every broker, and the pinned broker may have just lost its connection to the controllers.
 	resp, err := fromAny(observed.WithoutSource(ctx), c, func(ctx context.Context, to sender) (*kmsg.ListPartitionReassignmentsResponse, error) {
 		req := kmsg.NewPtrListPartitionReassignmentsRequest()
 		req.TimeoutMillis = c.requestMillis()
@@ -171,8 +172,9 @@ func (c *Client) reassignments(ctx context.Context) ([]observed.Partition, error
 	return out, nil
 }
 
-// merge adds the reassignments in flight to the partitions. A partition that the broker does
-// not show, because it is new or was just deleted, is added, too: its brokers are not empty.
+// merge adds the reassignments in flight (moving) to the partitions from a broker's metadata (shown), and sorts the result. A
+// moving partition that the metadata lacks, for example because it is new or was just deleted, is added as Unlisted, so that
+// its brokers are not mistaken for empty.
 func merge(shown, moving []observed.Partition) []observed.Partition {
 	observed.SortPartitions(shown)
 	sorted := len(shown)
@@ -191,10 +193,9 @@ func merge(shown, moving []observed.Partition) []observed.Partition {
 	return shown
 }
 
-// TopicPartitions is Partitions for some topics: one Metadata request to any
-// broker, then one ListPartitionReassignments request that goes to the active
-// controller. A topic that does not exist, as far as the broker knows, is not in the
-// answer; one that could not be read is Unknown. Without topics nothing is sent.
+// TopicPartitions is like Partitions, but reads only the given topics. It sends one Metadata request to any broker, then one
+// ListPartitionReassignments request that goes to the active controller. A topic that does not exist, as far as the broker
+// knows, is not in the answer; one that could not be read is Unknown. Without topics nothing is sent.
 func (c *Client) TopicPartitions(ctx context.Context, topics []string) (map[string]observed.Value[observed.Topic], error) {
 	op := operation{verb: "describe", needs: "DESCRIBE on the topic"}
 	shown, err := batch[string, observed.Value[observed.Topic]]{

@@ -14,14 +14,16 @@ import (
 )
 
 // Quorum reads the state of the metadata quorum from the active controller, with one DescribeQuorum request, which any broker
-// forwards. If that broker has lost the controllers, others are asked. A permanent refusal is an observed.ErrQuorumHidden.
+// forwards. If that broker has lost its connection to the controllers, other brokers are asked. If Kafka refuses the request
+// permanently, the error is observed.ErrQuorumHidden.
 func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 	// Brokers hold the request while no controller is active, and an election takes some seconds.
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/3, expired{is: ErrTimeout, after: c.timeout / 3})
 	defer cancel()
-	// The only bootstrap server may be the broker that is cut off.
+	// Learn the addresses of the other brokers first, because the only bootstrap server may be the very broker that is cut
+	// off from the controllers.
 	if len(c.kgo.DiscoveredBrokers()) == 0 {
-		_ = c.listBrokers(ctx) // the bootstrap servers remain
+		_ = c.listBrokers(ctx) // if this fails, the bootstrap servers can still be asked
 	}
 	q, err := fromAny(ctx, c, describeQuorum)
 	if err != nil && isPermanent(err) && !IsRetriable(err) {
@@ -30,8 +32,9 @@ func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 	return q, err
 }
 
-// forwarded is a kmsg.TimeoutRequest, which franz-go sends on a connection of its own. A broker answers nothing else on
-// a connection while it holds a request for the controller, even after the caller has given up.
+// forwarded wraps a request that a broker forwards to the controller. It makes the request a kmsg.TimeoutRequest, which
+// franz-go sends on a separate connection. Otherwise the request could block other reads: while a broker waits for the
+// controller, it answers nothing else on the same connection, even after the caller has given up.
 type forwarded struct{ kmsg.Request }
 
 // Timeout implements kmsg.TimeoutRequest.

@@ -21,15 +21,17 @@ type assignment struct {
 // ReplicationControlManager). Success means that the reassignment has begun, or that nothing has to change; Reassignments
 // returns what is in flight. A new reassignment replaces one in flight.
 //
-// Every partition is answered, and succeeds or fails alone: ErrInvalidReplicaAssignment if its assignment is invalid. Kafka
-// refuses an empty assignment, so it never cancels a reassignment by accident.
+// Every partition is answered, and succeeds or fails alone: ErrInvalidReplicaAssignment if its assignment is invalid. An empty
+// or nil list of replicas is sent as an empty assignment, which Kafka refuses, so Reassign never cancels a reassignment by
+// accident.
 func (c *Client) Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
 	return c.reassignAll(ctx, replicas, true)
 }
 
-// Reorder is Reassign for assignments that only change the order of the replicas. From Kafka 4.1 on, the controller
-// refuses one with another number of replicas (KIP-860), which can only come from stale metadata, with
-// ErrInvalidReplicationFactor. Older versions do not get that flag, and accept it.
+// Reorder is like Reassign, for assignments that only change the order of the replicas. It sets a flag that forbids a change
+// of the replication factor (KIP-860), because here such a change can only come from stale metadata. From Kafka 4.1 on, the
+// controller then refuses an assignment with a different number of replicas, with ErrInvalidReplicationFactor. Older versions
+// do not support the flag, and accept the assignment.
 func (c *Client) Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
 	return c.reassignAll(ctx, replicas, false)
 }
@@ -58,10 +60,10 @@ func (c *Client) reassignAll(ctx context.Context, replicas map[string]map[int32]
 }
 
 // CancelReassignments cancels reassignments in flight, with as few AlterPartitionReassignments requests as possible. The
-// partition has its old replicas again at once, in another order: those that were being removed come last. If none of them is
-// in sync, Kafka refuses that with ErrInvalidReplicaAssignment, unless unclean.leader.election.enable is on for the topic: then
-// records are lost (cancelPartitionReassignment in its ReplicationControlManager). With ZooKeeper it is never refused
-// (KafkaController.maybeBuildReassignment).
+// partition has its old replicas again at once, in another order: those that were being removed come last. If none of the old
+// replicas is in sync, Kafka refuses the cancellation with ErrInvalidReplicaAssignment, unless unclean.leader.election.enable
+// is on for the topic: then records are lost (cancelPartitionReassignment in its ReplicationControlManager). With ZooKeeper it
+// is never refused (KafkaController.maybeBuildReassignment).
 //
 // Every partition is answered, and succeeds or fails alone. A partition that is not being reassigned is no error.
 func (c *Client) CancelReassignments(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error) {
@@ -130,9 +132,8 @@ const preferred = 0
 // ElectLeaders elects the preferred leaders of partitions, which are their first replicas,
 // with as few ElectLeaders requests as possible.
 //
-// Every partition is answered, and succeeds or fails alone. It is no error if the preferred
-// leader already leads. If it is not in sync, the leader does not change, and the error is
-// IsRetriable.
+// Every partition is answered, and succeeds or fails alone. It is no error if the preferred leader already leads. If the
+// preferred leader is not in sync, the leader does not change, and IsRetriable is true for the partition's error.
 func (c *Client) ElectLeaders(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error) {
 	op := operation{verb: "elect the preferred leader of", noun: "partition", needs: "ALTER on the cluster"}
 	answers, err := partitionBatch[observed.TopicPartition]{

@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	// attempts is how often a request is sent while brokers cannot be reached. With the
-	// backoff that takes a second: enough to try another broker or to reconnect, and
-	// short enough to report a dead cluster long before the timeout.
+	// attempts is how often a request is sent while brokers cannot be reached. With the backoff, all attempts together take
+	// about a second: enough to try another broker or to reconnect, and short enough to report a dead cluster long before the
+	// timeout.
 	attempts = 5
-	// anyAttempts is the maximum for a request that any broker can answer: all known
-	// brokers are tried, to find a living one among many dead ones.
+	// anyAttempts is the maximum for a request that any broker can answer: the known brokers are tried in turn, to find a
+	// running broker even if many are down.
 	anyAttempts = 15
 	// oneAttempts is the number of attempts for a request that only one broker can answer: enough to replace a broken
 	// connection.
@@ -98,7 +98,8 @@ func (c *Client) asUnsupported(ctx context.Context, req kmsg.Request, err error)
 	}) {
 		return err
 	}
-	// Only the listener of a controller takes the heartbeats of brokers.
+	// The user may have given the address of a controller instead of a broker. Only a controller's listener offers the
+	// request BrokerHeartbeat.
 	if _, isController := newestVersions(offered)[kmsg.BrokerHeartbeat]; isController {
 		return c.controllerPortError()
 	}
@@ -110,7 +111,8 @@ func (c *Client) controllerPortError() error {
 		"a controller answers at %s: give the address of a broker's listener as the bootstrap server", strings.Join(c.servers.Load().brokers, ","))}
 }
 
-// ask makes one attempt.
+// ask sends the request once, without retries. If Config.Hosts is set, the cluster is not trusted, so ask also refuses a
+// response with an implausible number of replicas.
 func (s sender) ask(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := s.to.Request(ctx, req)
 	if err == nil && s.c.ownHosts != nil {
@@ -131,20 +133,22 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// toCluster lets franz-go choose the brokers, and divide the request.
+// toCluster returns a sender that lets franz-go choose the brokers, and split the request among them.
 func (c *Client) toCluster() sender {
 	return sender{c: c, to: c.kgo, attempts: attempts, target: c.where()}
 }
 
-// toController is for requests that the active controller handles. franz-go sends them to the
-// broker that the cluster reports as controller, possibly for seconds after it has died. If
-// that one cannot be reached, the others are asked, which forward the request.
+// toController returns a sender for requests that the active controller handles. franz-go sends them to the broker that the
+// cluster reports as controller, and may keep doing so for seconds after that broker has died. If that broker cannot be
+// reached, the sender asks the other brokers, which forward the request.
 func (c *Client) toController() sender {
 	s := c.toAny()
 	s.to = &controllerFirst{c: c, anyBroker: s.to}
 	return s
 }
 
+// controllerFirst sends a request to the broker that is reported as controller, and after a failure sends the remaining
+// attempts to any broker.
 type controllerFirst struct {
 	anyBroker kmsg.Requestor
 	c         *Client
@@ -158,25 +162,27 @@ func (f *controllerFirst) Request(ctx context.Context, req kmsg.Request) (kmsg.R
 		return f.anyBroker.Request(ctx, req)
 	}
 	resp, err := f.c.kgo.Request(ctx, req)
-	// Brokers that report a foreign address are not trusted with a change.
+	// ErrForeignAddress means that the cluster advertises the controller at a host that Config.Hosts does not allow. Brokers
+	// that advertise such a host are not trusted to forward a write, so that error causes no fallback to them.
 	f.unreachable = err != nil && !errors.Is(err, ErrForeignAddress)
 	return resp, err
 }
 
-// toAny is for requests that any broker can answer, or forward to the active controller
-// (KIP-590).
+// toAny returns a sender for requests that any broker can answer, or forward to the active controller (KIP-590).
 func (c *Client) toAny() sender { return c.through(&anyBroker{c: c, first: c.turn.Add(1)}) }
 
+// through returns a sender that makes one attempt for each known broker, but at least attempts and at most anyAttempts.
 func (c *Client) through(brokers *anyBroker) sender {
 	known := len(c.kgo.DiscoveredBrokers()) + len(c.kgo.SeedBrokers())
 	return sender{c: c, to: brokers, attempts: min(max(attempts, known), anyAttempts), target: c.where()}
 }
 
-// anyBroker sends the attempts of one request to the brokers in turn: first those that the
-// cluster listed last, then the bootstrap servers. franz-go's client would keep the answer to
-// a Metadata request, with up to ten thousand topics, in its cache, which is not used here.
+// anyBroker sends each attempt of a request to the next broker: first to the brokers from the cluster's latest metadata, and
+// then to the bootstrap servers. It addresses the brokers directly instead of calling kgo.Client.Request, which would cache
+// each Metadata response. That cache can hold up to ten thousand topics, and this package never reads it.
 type anyBroker struct {
-	c           *Client
+	c *Client
+	// first is the position in the list of brokers at which this request starts. step advances with each attempt.
 	first, step uint64
 }
 
@@ -197,9 +203,8 @@ func (a *anyBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Respons
 	return seeds[(a.first+n)%uint64(len(seeds))].Request(ctx, req)
 }
 
-// askOne makes a request that only one broker can answer. A dead or hanging broker must not
-// delay the work on others: it counts as unreachable after a fraction of a call's timeout, and
-// is not even dialled if the cluster does not list it.
+// askOne makes a request that only one broker can answer. A dead or hanging broker must not delay the work on others: it
+// counts as unreachable after a fraction of a call's timeout, and is not even dialed if the cluster does not list it.
 func (c *Client) askOne(ctx context.Context, broker int32, ask func(context.Context, sender) error) error {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -226,7 +231,7 @@ type oneBroker struct {
 func (o oneBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := o.c.kgo.Broker(int(o.id)).Request(ctx, req)
 	if err != nil && !o.c.discovered(o.id) {
-		// The list has changed meanwhile; franz-go has no error for that.
+		// The broker has left the cluster's metadata since discover found it. franz-go has no distinct error for that case.
 		err = fmt.Errorf("%w: %w", errNotListed, err)
 	}
 	return resp, err
@@ -308,8 +313,8 @@ func (c *Client) discovered(broker int32) bool {
 	return slices.ContainsFunc(c.kgo.DiscoveredBrokers(), func(b *kgo.Broker) bool { return *b == *target })
 }
 
-// maxReplicas limits the replicas of a partition if Config.Hosts is set: comparing them takes
-// quadratic time.
+// maxReplicas is the most replicas that a partition may have in a response if Config.Hosts is set. Comparing lists of replicas
+// takes quadratic time, so an untrusted broker could otherwise stall the operator.
 const maxReplicas = 200
 
 // checkReplicas refuses an answer in which a partition has too many replicas.

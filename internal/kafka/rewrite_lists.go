@@ -10,16 +10,17 @@ import (
 	"strings"
 )
 
-// markerPrefix begins an entry that throttles nothing: no topic has such a partition.
+// markerPrefix begins a marker: a "partition:broker" entry that rewriteLists adds temporarily to a list of throttled replicas.
+// The marker throttles nothing, because no topic has a partition with this number.
 const markerPrefix = "2147483647:"
 
 // rewriteLists overwrites whole lists of throttled replicas when Kafka has accepted a subtraction but the brokers still show
 // the entries. Kafka shows entries trimmed, but subtracts only an exact match of the stored text, and only once
 // (ConfigurationControlManager.getParts). For example, subtracting "0:2" never changes "0:1, 0:2".
 //
-// A lagging broker looks the same, and its list may lack entries that other tools have added. So rewriteLists first appends a
-// marker, and writes a list back only once a broker shows it with the marker. Kafka has no conditional write, so an entry that
-// another tool adds between the marker and that write is lost.
+// A broker with outdated metadata also still shows the entries, and writing its list back could drop entries that other tools
+// have added since. So rewriteLists first appends a marker, and writes a list back only once a broker shows it with the
+// marker. Kafka has no conditional write, so an entry that another tool adds between the marker and that write is lost.
 func (c *Client) rewriteLists(ctx context.Context, subtractions []TopicConfigChange, out map[string]error) error {
 	marker := markerPrefix + strconv.Itoa(int(rand.Int32()))
 	marks := make([]TopicConfigChange, len(subtractions))

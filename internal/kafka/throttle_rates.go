@@ -18,10 +18,9 @@ const (
 	withinBrokerRate = "replica.alter.log.dirs.io.max.bytes.per.second"
 )
 
-// ThrottleRates reads the dynamic throttles of a broker, with one DescribeConfigs
-// request. Only the broker itself can answer: ErrUnreachable means that it is down.
-// Not even the active controller knows them (ConfigHelper.describeConfigs in Kafka;
-// observed on 4.3.2).
+// ThrottleRates reads the dynamic throttles of a broker, with one DescribeConfigs request. Only the broker itself can answer:
+// ErrUnreachable means that it is down. The active controller cannot be asked instead, because it does not describe the
+// configs of other nodes (ConfigHelper.describeConfigs in Kafka; observed on 4.3.2).
 func (c *Client) ThrottleRates(ctx context.Context, broker int32) (rates observed.ThrottleRates, err error) {
 	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
 		rates, err = throttleRates(ctx, to, broker)

@@ -18,10 +18,10 @@ const (
 )
 
 const (
-	// maxThrottled is the maximum length of such a list in bytes. Kafka refuses more than
-	// 32,767, and another tool may add entries after the list was read.
+	// maxThrottled is the maximum length of such a list in bytes. Kafka refuses more than 32,767. The difference leaves room
+	// for entries that another tool adds after the list was read.
 	maxThrottled = 32_000
-	// everyReplica instead of a list means all replicas of the topic.
+	// everyReplica is the wildcard that can replace a list, and throttles all replicas of the topic.
 	everyReplica = "*"
 )
 
@@ -62,8 +62,8 @@ func (t TopicConfig) list(option string) []string {
 // left unchanged. It makes one DescribeConfigs request and one IncrementalAlterConfigs request for as many topics as Kafka
 // takes.
 //
-// Every topic is answered. With ErrThrottledReplicasFull as many entries as fit were added, in the order in which they are
-// given.
+// The result has an entry for every topic. If a topic's error is ErrThrottledReplicasFull, only the entries that fit were
+// added, in the order in which they were given.
 func (c *Client) AddThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -75,7 +75,7 @@ func (c *Client) AddThrottledReplicas(ctx context.Context, replicas map[string]o
 	out := make(map[string]error, len(topics))
 	var changes []TopicConfigChange
 	for _, topic := range topics {
-		// The broker may not know a new topic yet.
+		// ErrUnknownTopic is ignored, because the answering broker may not know a new topic yet.
 		if err := configs[topic].Err; err != nil && !errors.Is(err, ErrUnknownTopic) {
 			out[topic] = err
 			continue
@@ -102,7 +102,7 @@ func (c *Client) AddThrottledReplicas(ctx context.Context, replicas map[string]o
 }
 
 // append adds an operation that appends as many entries as fit into the list. It includes entries that the broker already
-// shows, because another call may just have removed them. Kafka ignores duplicates.
+// shows, because the broker's metadata may be outdated: another call may just have removed them. Kafka ignores duplicates.
 func (c *TopicConfigChange) append(option string, config TopicConfig, entries []string) error {
 	has := config.list(option)
 	if slices.Contains(has, everyReplica) {
@@ -137,13 +137,13 @@ func (c *TopicConfigChange) append(option string, config TopicConfig, entries []
 		ErrThrottledReplicasFull, option, c.Name, len(there), left, maxThrottled)
 }
 
-// RemoveThrottledReplicas removes entries from the lists of throttled replicas of topics, and keeps all others and a list that
-// is "*". A list that becomes empty is deleted. It makes one IncrementalAlterConfigs request for as many topics as Kafka takes,
-// DescribeConfigs requests until the broker shows the result, and, where lists are empty, another IncrementalAlterConfigs
-// request. If the subtraction has no effect, the list is overwritten; see rewriteLists.
+// RemoveThrottledReplicas removes entries from the lists of throttled replicas of topics. It keeps all other entries, and
+// leaves a list that is "*" unchanged. It subtracts the entries with IncrementalAlterConfigs, and polls DescribeConfigs until
+// a broker shows the result. Then it deletes the lists that have become empty. If the subtraction had no effect, it overwrites
+// the list instead; see rewriteLists.
 //
-// Every topic is answered. With ErrTimeout Kafka has accepted the change, but the brokers do not show it yet; calling it again
-// finishes the work.
+// The result has an entry for every topic. ErrTimeout means that Kafka has accepted the change, but the brokers do not show it
+// yet. Calling RemoveThrottledReplicas again finishes the work.
 func (c *Client) RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -175,8 +175,8 @@ func (c *Client) RemoveThrottledReplicas(ctx context.Context, replicas map[strin
 	return out, nil
 }
 
-// subtract removes entries from a list, and returns those that do not fit into the request:
-// Kafka closes the connection if a string is longer than 32,767 bytes.
+// subtract adds an operation that removes entries from a list, and returns the entries that do not fit into the request. Kafka
+// closes the connection if a string in a request is longer than 32,767 bytes.
 func (c *TopicConfigChange) subtract(option string, entries []string) (left []string) {
 	length := 0
 	for i, entry := range entries {
@@ -192,8 +192,8 @@ func (c *TopicConfigChange) subtract(option string, entries []string) (left []st
 	return left
 }
 
-// removeThrottled subtracts entries, and then deletes empty lists. It waits until the broker
-// shows the result: otherwise a list could be deleted to which entries were just added.
+// removeThrottled subtracts entries, and then deletes empty lists. Before it deletes a list, it waits until the broker shows
+// the subtraction. Otherwise an outdated broker could show a list as empty although entries were just added to it.
 func (c *Client) removeThrottled(ctx context.Context, changes []TopicConfigChange, out map[string]error) error {
 	answers, err := c.AlterTopicConfigs(ctx, changes)
 	if err != nil {
@@ -214,7 +214,8 @@ func (c *Client) removeThrottled(ctx context.Context, changes []TopicConfigChang
 		case config.Entries == nil:
 			out[change.Name] = notShown(change.Name)
 		case change.remainsIn(config):
-			// Kafka refuses to append to "*".
+			// Leave out the lists that are "*": rewriteLists appends a marker entry to each list, and Kafka refuses to
+			// append to "*".
 			change.Ops = slices.DeleteFunc(change.Ops, func(op ConfigOp) bool { return slices.Contains(config.list(op.Name), everyReplica) })
 			ineffective = append(ineffective, change)
 		default:
@@ -241,7 +242,8 @@ func (c *TopicConfigChange) deletion(config TopicConfig) TopicConfigChange {
 	return deletion
 }
 
-// awaitLists polls the lists of throttled replicas until they reflect the changes, for at most about a second.
+// awaitLists polls the lists of throttled replicas until shows returns true for every change, for at most about a second. It
+// returns the configs that it read last, by topic.
 func (c *Client) awaitLists(ctx context.Context, changes []TopicConfigChange, shows func(*TopicConfigChange, TopicConfig) bool) (map[string]TopicConfig, error) {
 	shown := make(map[string]TopicConfig, len(changes))
 	for attempt := range attempts {
@@ -263,8 +265,8 @@ func (c *Client) awaitLists(ctx context.Context, changes []TopicConfigChange, sh
 	return shown, nil
 }
 
-// isReflectedIn reports whether a topic's configuration reflects c's subtractions. After a subtraction, the list is set on the
-// topic even if it is empty.
+// isReflectedIn reports whether a topic's configuration reflects c's subtractions. A subtraction always leaves the list set on
+// the topic, even if it is empty, so a list that is not set means that the broker has not seen the change yet.
 func (c *TopicConfigChange) isReflectedIn(config TopicConfig) bool {
 	if config.Err != nil {
 		return !errors.Is(config.Err, ErrUnknownTopic)

@@ -24,7 +24,7 @@ type TopicConfig struct {
 
 // ConfigEntry is one topic config as Kafka reports it.
 type ConfigEntry struct {
-	// Value as Kafka normalised it; empty where Sensitive.
+	// Value is the value in Kafka's normalized form. It is empty if the config is Sensitive.
 	Value string
 	// Type is Kafka's type of the config.
 	Type ConfigType
@@ -60,8 +60,8 @@ type TopicConfigChange struct {
 	Ops  []ConfigOp
 }
 
-// records is the number of metadata records of a change: one for each config. For min.insync.replicas Kafka adds another one,
-// which clears the eligible leader replicas of the topic.
+// records is the number of metadata records of a change: one for each config. For min.insync.replicas Kafka writes a second
+// record, which clears the eligible leader replicas of the topic.
 func (c TopicConfigChange) records() int {
 	n := len(c.Ops)
 	for i := range c.Ops {
@@ -94,11 +94,11 @@ func (c *Client) DescribeTopicConfigs(ctx context.Context, names []string, optio
 	return c.topicConfigs(ctx, names, nil, keepOptions(options))
 }
 
-// configsAtOnce limits the topics in one request of TopicConfigs. The answer has more than a kilobyte for each.
+// configsAtOnce limits the topics in one request of TopicConfigs. The response takes more than a kilobyte for each topic.
 const configsAtOnce = 2000
 
-// TopicConfigs is DescribeTopicConfigs for any number of topics, with one request for every 2,000. A topic that does not
-// exist is not in the answer.
+// TopicConfigs is like DescribeTopicConfigs, but for any number of topics: it sends one request for every 2,000 topics. A
+// topic that does not exist is not in the answer.
 func (c *Client) TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error) {
 	out := make(map[string]observed.Value[observed.TopicConfigs], len(names))
 	for part := range slices.Chunk(names, configsAtOnce) {
@@ -195,8 +195,8 @@ func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[st
 	return out, nil
 }
 
-// Storage reads whether topics are compacted or compressed by the brokers, with one DescribeConfigs request.
-// Topics that could not be read are left out, such as those without DESCRIBE_CONFIGS.
+// Storage reads whether topics are compacted or compressed by the brokers, with one DescribeConfigs request. Topics that could
+// not be read are left out, such as those on which the user lacks DESCRIBE_CONFIGS.
 func (c *Client) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
 	const policy, compression = "cleanup.policy", "compression.type"
 	configs, err := c.topicConfigs(ctx, topics, []string{policy, compression}, nil)
@@ -235,7 +235,7 @@ func (c *Client) configure(ctx context.Context, changes []TopicConfigChange, val
 		bytes: func(t TopicConfigChange) int {
 			sum := 0
 			for _, op := range t.Ops {
-				sum += len(t.Name) + len(op.Name) + len(op.Value) // a record each
+				sum += len(t.Name) + len(op.Name) + len(op.Value) // each config's record repeats the topic name
 			}
 			return sum
 		},

@@ -30,8 +30,9 @@ func (r configsRequest) ResponseKind() kmsg.Response {
 // keptOptions names the configs that are decoded even if they are not set on a topic. If it is empty, all configs are decoded.
 type keptOptions map[string]struct{}
 
-// configsAnswer decodes a DescribeConfigsResponse, but only the configs in keep and those that are set on a topic. kmsg would
-// allocate all configs, more than thirty per topic, and each garbage collection has to visit all topics.
+// configsAnswer decodes a DescribeConfigsResponse, but only the configs in keep and those that are set on a topic. kmsg's own
+// decoder would allocate all configs, more than thirty per topic. That causes more runs of Go's garbage collector, each of
+// which has to scan all the topics that the operator holds in memory.
 type configsAnswer struct {
 	kmsg.DescribeConfigsResponse
 	op     operation
@@ -100,7 +101,7 @@ func entriesOf(options []wireOption) map[string]ConfigEntry {
 // readProperties decodes the fields that follow a config's value.
 func (a *configsAnswer) readProperties(r *wireReader) ConfigEntry {
 	entry := ConfigEntry{ReadOnly: r.Bool()}
-	source := kmsg.ConfigSource(r.Int8()) // in version 0 it only says whether the value is a default
+	source := kmsg.ConfigSource(r.Int8()) // in version 0, this byte only says whether the value is a default
 	entry.Dynamic, entry.Sensitive = a.Version >= 1 && source == kmsg.ConfigSourceDynamicTopicConfig, r.Bool()
 	if a.Version >= 1 {
 		for synonyms := r.count(); synonyms > 0 && r.Ok(); synonyms-- {

@@ -28,8 +28,9 @@ func (r topicsRequest) ResponseKind() kmsg.Response {
 	}
 }
 
-// topicsAnswer reads a MetadataResponse of Kafka's protocol, but only the fields that a TopicDescription needs. kmsg would
-// allocate three times as much, and each garbage collection visits all topics.
+// topicsAnswer reads a MetadataResponse of Kafka's protocol, but only the fields that a TopicDescription needs. kmsg's own
+// decoder would allocate three times as much. That causes more runs of Go's garbage collector, each of which has to scan all
+// the topics that the operator holds in memory.
 type topicsAnswer struct {
 	kmsg.MetadataResponse
 	op     operation
@@ -97,7 +98,8 @@ func (a *topicsAnswer) readTopic(r *wireReader) {
 	a.topics[name] = d
 }
 
-// leastPartitionBytes is the size of a partition without replicas in the shortest version.
+// leastPartitionBytes is the fewest bytes that a partition can take in a response. It bounds the memory that is reserved for
+// the number of partitions that a response claims to have.
 const leastPartitionBytes = 13
 
 // readPartitions ignores the errors of partitions, such as a missing leader: their replicas are valid.
@@ -109,12 +111,12 @@ func (a *topicsAnswer) readPartitions(r *wireReader) []Partition {
 		p := Partition{ID: r.Int32()}
 		r.Int32() // the leader
 		if a.Version >= 7 {
-			r.Int32() // its epoch
+			r.Int32() // the leader epoch
 		}
 		p.Replicas = r.numbers()
 		r.skipNumbers() // the replicas in sync
 		if a.Version >= 5 {
-			r.skipNumbers() // those that are offline
+			r.skipNumbers() // the offline replicas
 		}
 		r.skipTags()
 		partitions, a.mostReplicas = append(partitions, p), max(a.mostReplicas, len(p.Replicas))

@@ -37,7 +37,7 @@ func (r *wireReader) numbers() []int32 {
 	return numbers
 }
 
-// skipNumbers returns the bytes of an array of 32-bit numbers.
+// skipNumbers reads past an array of 32-bit numbers, and returns its raw bytes.
 func (r *wireReader) skipNumbers() []byte { return r.Span(4 * max(0, int(r.count()))) }
 
 func (r *wireReader) skipTags() {

@@ -18,7 +18,7 @@ func codeMap(t *testing.T) [][]string {
 	return tableRows(section)
 }
 
-func TestCodeMapHasEveryPackage(t *testing.T) {
+func TestContributingGuideListsEveryPackage(t *testing.T) {
 	inCode, onPage := sets.KeySet(productPackages(t)), sets.New[string]()
 	for _, cells := range codeMap(t) {
 		folder, below := quoted(cells[0])[0], submatches("`([a-z/]+)`", cells[1])
@@ -32,7 +32,7 @@ func TestCodeMapHasEveryPackage(t *testing.T) {
 	agree(t, contributing, inCode, onPage)
 }
 
-func TestCodeMapHasTheOrderThatTheLinterEnforces(t *testing.T) {
+func TestContributingGuideListsFoldersInTheImportOrderThatTheLinterEnforces(t *testing.T) {
 	var onPage []string
 	for _, cells := range codeMap(t) {
 		onPage = append(onPage, submatches("`internal/(\\w+)`", cells[0])...)

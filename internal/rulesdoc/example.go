@@ -39,14 +39,15 @@ import (
 type example struct {
 	rule, policies   string
 	existing, before string
-	// kind is the kind of the deleted object.
+	// kind is the kind of the object that the rule refuses to delete. It is set only in an example of a deletion.
 	kind string
 	// wrong is the object that the rule refuses or warns about.
 	wrong, fixed      string
 	refused, deletion bool
 	// noCertManager reports that cert-manager is not installed.
 	noCertManager bool
-	// mistake reports that the object is one of the common mistakes, which have no fix.
+	// mistake reports that the example is for the page "Common mistakes" rather than for a rule. Such an example has no fixed
+	// object.
 	mistake bool
 }
 

@@ -32,7 +32,7 @@ func TestEveryRuleIsIndexedAndExplainedInPlainText(t *testing.T) {
 	}
 }
 
-func TestEveryRuleConstantOfValidateIsExplained(t *testing.T) {
+func TestSluiceExplainKnowsEveryRuleThatOnlySluiceValidateChecks(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../cli/validate/*.go")
 	if err != nil || len(files) == 0 {

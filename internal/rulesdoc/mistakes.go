@@ -14,8 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// mistake is a faulty manifest that someone really wrote. Its file begins with comments that describe the mistake in
-// Markdown and say where it was reported. The rest has the format of an example, with the object under "# written".
+// mistake is a faulty manifest that someone really wrote. Its file begins with comments that describe the mistake in Markdown
+// and say where it was reported. The rest has the format of a rule's example (see example), with the faulty object under the
+// comment "# written". what is the description from the first comment.
 type mistake struct {
 	example
 	what string

@@ -13,8 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// splitExisting separates the resources that users write from the operator's ConfigMap with the observed state of
-// the cluster. That ConfigMap is internal, so it is described in words.
+// splitExisting separates the existing objects of an example into the resources that users write, and the ConfigMap in which
+// the operator stores the observed state of the cluster. It returns the resources as YAML. The ConfigMap's format is internal,
+// so its content is returned as English sentences instead.
 func (e example) splitExisting() (resources, observed string, err error) {
 	for document := range strings.SplitSeq(e.existing, "---\n") {
 		if !strings.HasPrefix(document, "kind: ConfigMap\n") {

@@ -110,7 +110,8 @@ type entry struct {
 	messages []validate.Message
 	// strict reports that StrictConfig turns the warning into a refusal.
 	strict bool
-	// resources and observed are the two results of splitExisting.
+	// resources has the YAML of the objects that already exist in the example. observed describes the state of the example's
+	// Kafka cluster in sentences.
 	resources, observed string
 }
 

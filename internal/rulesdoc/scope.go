@@ -28,7 +28,9 @@ func scope(d rule.Description) string {
 	return text
 }
 
-// unusualScope is the scope for the manual. It leaves out the defaults and the kinds, which the overview of the rules states once.
+// unusualScope is a shorter form of scope for the pages of the manual. It says only what differs from the default, which is
+// that a rule applies to all clusters and needs only the manifests. The overview page states that default, and lists the kinds
+// of each rule.
 func unusualScope(d rule.Description) string {
 	var sentences []string
 	if d.Clusters != rule.AllClusters {

@@ -44,7 +44,8 @@ func forTerminal(section, address string) string {
 	return page.String()
 }
 
-// plain removes links, and replaces backticks with quotes, without which a value such as "." would get lost in a sentence.
+// plain replaces Markdown links with their text, and backticks with quotes. The quotes are needed so that a value such as "."
+// stays recognizable in a sentence.
 func plain(markdown string) string {
 	return strings.ReplaceAll(markdownLink.ReplaceAllString(markdown, "$1"), "`", `"`)
 }

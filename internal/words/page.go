@@ -6,12 +6,12 @@ import (
 	"unicode/utf8"
 )
 
-// Wrap escapes text, and wraps it at word boundaries. first is the prefix of the first line, and others the prefix of the
-// remaining lines.
+// Wrap escapes unprintable characters in text (see Line), and wraps the text at word boundaries. first is the prefix of the
+// first line, and others the prefix of the remaining lines.
 func Wrap(first, others, text string, width int) string {
 	fields := strings.Fields(text)
 	for i := range fields {
-		fields[i] = Line(fields[i]) // any word may end up at the start of a line
+		fields[i] = Line(fields[i]) // per word: Line escapes a leading "::", and any word may start a line
 	}
 	return strings.Join(fill(first, others, fields, width), "\n") + "\n"
 }

@@ -78,8 +78,8 @@ func List[T any](items []T, limit int) string {
 	return Join(items[:limit], ", ") + " and " + strconv.Itoa(len(items)-limit) + " more"
 }
 
-// AtMost returns the first texts, followed by "and 3 more" if there are more than limit. It is for texts that the caller
-// joins with its own separator.
+// AtMost returns the first limit texts. If there are more, it appends an element such as "and 3 more". Unlike List, it leaves
+// it to the caller to join them.
 func AtMost(texts []string, limit int) []string {
 	if len(texts) <= limit {
 		return texts

@@ -21,7 +21,7 @@ var (
 	ErrRange = errors.New("the value is not allowed for the option")
 )
 
-// fault is an invalid value; text says which values are valid.
+// fault is the error for an invalid value. kind is one of the errors above, and text says which values are valid.
 type fault struct {
 	kind error
 	text string
@@ -91,15 +91,16 @@ func (o Option) noInteger(value string) fault {
 	case err == nil:
 		return fault{kind: ErrType}
 	case n == math.MaxInt64 && o.Type == Long && o.Max == "":
-		// kubectl apply may read a number as a double, and then sends Kafka's own default,
-		// 9223372036854775807, as 9223372036854776000.
+		// The value overflows an int64, possibly without the user's fault: kubectl apply may read a number as a double, and
+		// then sends 9223372036854775807, which is Kafka's default for some configs, as 9223372036854776000.
 		return fault{ErrNoNumber, fmt.Sprintf(`too large: write "%d" or less, in quotes, because kubectl and Helm round large numbers`, n)}
 	default:
 		return fault{kind: ErrNoNumber}
 	}
 }
 
-// numberFault compares as doubles, like Kafka's ConfigDef.Range.
+// numberFault checks a number against the range and the list of valid values. It compares the range as doubles, like Kafka's
+// ConfigDef.Range. plain is the number as text.
 func (o Option) numberFault(n float64, plain string) fault {
 	if limit, ok := bound(o.Min); ok && n < limit {
 		return fault{kind: ErrRange}

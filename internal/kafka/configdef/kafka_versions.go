@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// position is the index of a version's release; -1 if it is not supported.
+// position returns the index, among the known releases, of the release with the same minor version as the given Kafka version.
+// It returns -1 if the version is not supported.
 func position(version string) int {
 	minor, _, ok := splitVersion(version)
 	if !ok {
@@ -14,8 +15,8 @@ func position(version string) int {
 	return slices.Index(load().minors, minor)
 }
 
-// splitVersion splits a version into minor version and patch. It uses no regular expression because
-// it is called many times for each object.
+// splitVersion splits a version such as "4.3.1" into its minor version ("4.3") and its patch number. It avoids a regular
+// expression for speed, because it is called many times for each resource that is validated.
 func splitVersion(version string) (minor string, patch int, ok bool) {
 	dot := strings.LastIndexByte(version, '.')
 	if dot < 0 {

@@ -28,7 +28,7 @@ func TestReleaseOfMatchesByMinorVersion(t *testing.T) {
 	}
 }
 
-func TestMetadataVersions(t *testing.T) {
+func TestMetadataVersionStringsAreValidatedAndCompared(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		text string

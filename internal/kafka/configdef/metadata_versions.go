@@ -29,6 +29,7 @@ func CompareMetadataVersions(a, b string) int {
 	return slices.Compare(x[:], y[:])
 }
 
+// splitMetadata returns the major, minor and IV numbers of a metadata version. A missing IV number is higher than all others.
 func splitMetadata(text string) [3]int {
 	m := metadataVersion.FindStringSubmatch(text)
 	if m == nil {

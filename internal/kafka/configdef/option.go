@@ -41,7 +41,8 @@ type Option struct {
 	// Default is the default value as Kafka shows it, or nil for passwords and configs without a default. The default of a
 	// topic config applies unless a broker config overrides it.
 	Default *string `json:"default,omitempty"`
-	// Synonyms of a topic config are the broker configs that provide its default. The first that is set counts.
+	// Synonyms of a topic config are the broker configs that provide its default. If several of them are set, the first in
+	// this list wins.
 	Synonyms []Synonym `json:"synonyms,omitempty"`
 	// Min and Max bound a number, both inclusive; empty if there is no bound.
 	Min string `json:"min,omitempty"`
@@ -56,7 +57,8 @@ type Option struct {
 	Unique bool `json:"unique,omitempty"`
 	// NoEmptyItem reports whether a list with an empty item is refused.
 	NoEmptyItem bool `json:"noEmptyItem,omitempty"`
-	// Form names a syntax that no other field describes; see formThrottled.
+	// Form names a special syntax of the value that the other fields cannot describe. The only such syntax is formThrottled,
+	// for lists of throttled replicas.
 	Form string `json:"form,omitempty"`
 	// Update says how a change takes effect on a broker.
 	Update Update `json:"update,omitempty"`

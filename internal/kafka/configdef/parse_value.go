@@ -25,7 +25,7 @@ var (
 		`0[xX](?:[0-9a-fA-F]+\.?|[0-9a-fA-F]*\.[0-9a-fA-F]+)[pP][+-]?[0-9]+[fFdD]?)$`)
 )
 
-// Items splits a list; the order of its items counts.
+// Items splits the value of a config of type List into its items, and keeps their order.
 func Items(list string) []string {
 	list = trim(list)
 	if list == "" {
@@ -78,8 +78,8 @@ func parseBoolean(value string) (parsed, ok bool) {
 	}
 }
 
-// Same reports whether two values of this type are equal for Kafka, which shows them in its own form
-// afterwards: "0.50" as 0.5, "TRUE" as true.
+// Same reports whether two values of this type mean the same to Kafka. Comparing the text is not enough, because Kafka reports
+// values in a normalized form: "0.50" as "0.5", and "TRUE" as "true".
 func (t Type) Same(a, b string) bool {
 	if trim(a) == trim(b) {
 		return true

@@ -23,12 +23,12 @@ var (
 	ErrNumberRange = errors.New("the number has too many digits")
 )
 
-// MaxStringBytes is how many bytes a string in a request may have, such as a name or a value. If one is
-// longer, Kafka closes the connection (MessageDataGenerator generates that check), and the whole
-// request fails, including all other topics in it.
+// MaxStringBytes is how many bytes a string in a request may have, such as a name or a value. If a string is longer, Kafka
+// closes the connection (MessageDataGenerator generates that check), and the whole request fails, including all other topics
+// in it.
 const MaxStringBytes = math.MaxInt16
 
-// maxDigits is more than any double needs without an exponent.
+// maxDigits limits the digits and the exponent of a number. Any double can be written out in fewer digits than this.
 const maxDigits = 400
 
 // RenderValue converts a JSON value to Kafka's form: numbers and booleans without quotes or exponent,

@@ -12,7 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// suggestion guesses which valid value was meant.
+// suggestion guesses which valid value was meant, and returns it as a suffix for an error message. It is empty without a
+// guess.
 func (o Option) suggestion(value string) string {
 	for _, guess := range o.guesses(trim(value)) {
 		if o.faultOf(guess).kind == nil {
@@ -46,7 +47,7 @@ func wholeNumbers(name, value string) []string {
 	if n, ok := withUnit(name, value); ok {
 		return []string{n}
 	}
-	const exact = 1 << 53 // beyond it a double skips whole numbers
+	const exact = 1 << 53 // a float64 cannot represent every whole number above this
 	if n, err := strconv.ParseFloat(value, 64); err == nil && n == math.Trunc(n) && math.Abs(n) < exact {
 		return []string{strconv.FormatInt(int64(n), 10)}
 	}
@@ -124,7 +125,7 @@ func Nearest(name string, candidates []string) (string, bool) {
 	return best, best != ""
 }
 
-// maxCompared bounds the work for a very long name, in bytes.
+// maxCompared is the length in bytes above which Nearest does not compare a name, to bound its work.
 const maxCompared = 100
 
 func (o Option) nearest(item string) string {

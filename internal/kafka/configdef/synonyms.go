@@ -12,7 +12,7 @@ type Synonym struct {
 	Factor int64 `json:"factor"`
 }
 
-// Convert returns a value of the broker config in the unit of the topic config. Text that is no number stays as it is.
+// Convert returns a value of the broker config in the unit of the topic config. A value that is not a number is only trimmed.
 func (s Synonym) Convert(value string) string {
 	n, ok := parseInteger(Long, value)
 	switch {

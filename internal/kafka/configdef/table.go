@@ -28,7 +28,8 @@ type Release struct {
 type Table struct {
 	// Releases in ascending order.
 	Releases []Release `json:"releases"`
-	// Topic and Broker are sorted by name and by the first release.
+	// Topic and Broker hold the definitions of topic configs and broker configs. They are sorted by name, and definitions of
+	// the same name by their oldest release.
 	Topic  []Definition `json:"topic"`
 	Broker []Definition `json:"broker"`
 }
@@ -56,7 +57,8 @@ type tables struct {
 	brokerNames   []string
 }
 
-// load reads the table on first use: a process without rules does not need this half megabyte.
+// load parses the embedded table on first use, so that a process that never validates a config saves half a megabyte of
+// memory.
 var load = sync.OnceValue(func() tables {
 	t, err := parseTable(data)
 	if err != nil {

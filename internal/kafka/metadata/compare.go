@@ -10,8 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// compare marks the view as stale if the first of the other brokers to answer contradicts it. The metadata of a busy cluster
-// changes between any two responses, so a difference counts only if it concerns the same partition or broker in two readings.
+// compare checks the view against the metadata of a second broker: the first of others that answers. If the two brokers
+// disagree, it sets v.Stale. The metadata of a busy cluster changes between any two responses, so compare reads both brokers
+// again after a pause, and a difference counts only if the same partition or broker still differs.
 func (v *View) compare(ctx context.Context, kafka Kafka, others []int32) {
 	other, _ := askFirst(ctx, kafka, others, nil)
 	if other == nil {

@@ -10,7 +10,8 @@ import (
 
 // LogReader has the calls that ReadLogs makes.
 type LogReader interface {
-	// Replicas asks a broker for its log directories with each log in them, of hidden topics too.
+	// Replicas asks a broker for its log directories and the replicas in them, including replicas of topics that the user may
+	// not describe.
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
 	// HiddenTopics returns the named topics that the user may not describe, sorted.
 	HiddenTopics(ctx context.Context, names []string) ([]string, error)
@@ -20,8 +21,8 @@ type LogReader interface {
 type Logs struct {
 	// Dirs has an entry for each running broker.
 	Dirs map[int32]observed.Value[[]observed.LogDir]
-	// Unlisted topics are known to exist, and are not in the metadata. They are hidden, or were just created or deleted.
-	// They are sorted.
+	// Unlisted has the sorted names of topics that are missing from the metadata, although a broker's disk, a reassignment or
+	// LogOptions.Expected shows that they exist. Either the user may not describe them, or they were just created or deleted.
 	Unlisted []string
 	// Hidden are the unlisted topics that the user may not describe, sorted.
 	Hidden observed.Value[[]string]
@@ -29,14 +30,15 @@ type Logs struct {
 
 // LogOptions are the options of ReadLogs.
 type LogOptions struct {
-	// Expected are topics that the caller knows of.
+	// Expected are topics that the caller expects to exist. If the metadata lacks them, they count as unlisted.
 	Expected []string
 	// Reduce, if set, may remove unneeded data from each broker's response. It is called concurrently.
 	Reduce func([]observed.LogDir)
 }
 
-// ReadLogs asks each running broker for its logs, and finds the topics that Kafka has left out of the metadata without
-// an error. Brokers list their logs all the same, with any authorizer, and the controller lists their reassignments.
+// ReadLogs asks each running broker for the logs on its disks, and finds the topics that are missing from the metadata. Kafka
+// silently omits the topics that the user may not describe. They can still be detected, because with any authorizer the
+// brokers list their logs, and the controller lists their reassignments.
 func (v *View) ReadLogs(ctx context.Context, kafka LogReader, opts LogOptions) Logs {
 	listed, unlisted := map[string]bool{}, map[string]bool{}
 	partitions, _ := v.Partitions.Get()

@@ -11,22 +11,23 @@ import (
 )
 
 const (
-	// secondReadingDelay is longer than a broker in good health takes to learn of a change.
+	// secondReadingDelay is the pause before metadata is read again. It is longer than a healthy broker takes to learn of a
+	// change.
 	secondReadingDelay = time.Second
 	// probeTimeout bounds a request that only finds out whether a broker or a controller answers.
 	probeTimeout = 5 * time.Second
-	// maxFailedBrokers is how many brokers may fail before a reading tries no others.
+	// maxFailedBrokers is how many brokers askFirst tries before it gives up.
 	maxFailedBrokers = 2
 )
 
-// Read reads the metadata from one broker that is caught up. It fails only if no broker answers. If all is well it makes
-// three calls.
+// Read reads the metadata from one broker that is caught up with the controllers' metadata log. It fails only if no broker
+// answers. If all is well it makes three calls.
 func Read(ctx context.Context, kafka Kafka) (*View, error) { return read(ctx, kafka, false) }
 
-// ReadConfirmed is Read for a decision to stop a node. It also compares the metadata with that of a second broker, if
-// one answers. That reveals a broker that fetches the metadata log without applying it, and any stale broker of a
-// cluster that hides its quorum. A node counts as caught up only if it has fetched the log after the call began, which
-// takes about a second.
+// ReadConfirmed is a stricter Read, for deciding whether a node can be stopped. It also compares the metadata with that of a
+// second broker, if one answers. That reveals a broker that fetches the metadata log without applying it, and any stale broker
+// of a cluster that does not answer DescribeQuorum. A node counts as caught up only if it has fetched the log after the call
+// began, which takes about a second.
 func ReadConfirmed(ctx context.Context, kafka Kafka) (*View, error) { return read(ctx, kafka, true) }
 
 func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
@@ -39,7 +40,8 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 		v.awaitSignsOfLife(ctx, kafka)
 	}
 	if errors.Is(v.Quorum.Err(), observed.ErrNoActiveController) {
-		// The brokers may have stopped meanwhile, or the caller's deadline may have passed.
+		// Before blaming the controllers, check that the brokers still answer. They may have stopped meanwhile, or the
+		// caller's deadline may have passed.
 		if _, err := kafka.DescribeCluster(ctx); err != nil {
 			return nil, err
 		}
@@ -53,7 +55,8 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 	return v, nil
 }
 
-// readQuorum makes a second kind of request to the controller before it concludes that none is active.
+// readQuorum reads the state of the quorum. If that fails, it calls Partitions, which also needs the active controller. If
+// Partitions fails too, the result is ErrNoActiveController. Otherwise the quorum is read once more.
 func readQuorum(ctx context.Context, kafka Kafka) observed.Value[observed.Quorum] {
 	quorum, err := kafka.Quorum(ctx)
 	if err == nil || errors.Is(err, observed.ErrQuorumHidden) {
@@ -95,14 +98,15 @@ type answer struct {
 	partitions   []observed.Partition
 }
 
+// take makes one broker's answer the content of the view.
 func (v *View) take(a *answer) {
 	v.source = new(a.broker)
 	v.Registration = a.registration
 	v.Partitions = observed.Known(a.partitions)
 }
 
-// askFirst returns the first answer, or nil, and the brokers that it has not asked. It reads the registration only
-// if none is given.
+// askFirst asks the brokers one after another, and returns the first answer and the brokers that it has not asked. It returns
+// nil if none of those that it tried has answered. If registration is nil, the list of brokers is read from the same broker.
 func askFirst(ctx context.Context, kafka Kafka, brokers []int32, registration *observed.Registration) (*answer, []int32) {
 	for i, id := range brokers[:min(len(brokers), maxFailedBrokers)] {
 		if a, err := ask(ctx, kafka, id, registration); err == nil {

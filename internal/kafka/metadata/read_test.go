@@ -48,7 +48,7 @@ func TestMetadataIsNeverReadFromABrokerCutOffFromTheControllers(t *testing.T) {
 	}
 }
 
-func TestBrokersThatDisagreeTwiceMakeTheViewStale(t *testing.T) {
+func TestMetadataIsStaleIfTwoBrokersDisagreeInTwoConsecutiveReads(t *testing.T) {
 	c := newCluster()
 	c.Stick(1, true)
 	c.Kill(2)

@@ -9,16 +9,19 @@ import (
 )
 
 const (
-	// maxFetchWait is how long the active controller holds a fetch (KafkaRaftClient.MAX_FETCH_WAIT_MS). It notes the
-	// time again when it answers, so a node can seem alive for that long after its death.
+	// maxFetchWait is how long the active controller may delay its response to a node's fetch of the metadata log
+	// (KafkaRaftClient.MAX_FETCH_WAIT_MS). The controller updates the node's timestamp again when it responds, so a node can
+	// seem alive for this long after it has died.
 	maxFetchWait = 500 * time.Millisecond
 	pollInterval = 250 * time.Millisecond
-	// maxPolls is enough for a node that has just died to count as behind.
+	// maxPolls is how often the quorum is read at most. By then, a node that had just died at the first reading counts as
+	// behind.
 	maxPolls = int((observed.FetchTimeout+maxFetchWait)/pollInterval) + 2
 )
 
-// awaitSignsOfLife reads the quorum again until each node has either fetched since the first reading, or is behind. Otherwise,
-// a script that stops one controller and at once asks about the next would find both alive.
+// awaitSignsOfLife reads the quorum again until each node has either fetched the metadata log since the first reading, or
+// counts as behind. Without this wait, a script that stops one controller and immediately asks whether it may stop the next
+// would be told that both are alive.
 //
 // After an election, or a pause for garbage collection, nodes are behind for a moment. Such nodes get a little more time to
 // catch up.

@@ -26,8 +26,8 @@ type Kafka interface {
 
 // View is one observation of a cluster.
 type View struct {
-	// Registration says which brokers are fenced. It was read before Partitions, so these include everything that was
-	// placed on a fenced broker.
+	// Registration says which brokers are fenced. It was read before Partitions, so Partitions includes every replica that
+	// was assigned to a broker before that broker was fenced.
 	Registration observed.Registration
 	// Partitions may be stale; see Current.
 	Partitions observed.Value[[]observed.Partition]
@@ -37,7 +37,8 @@ type View struct {
 	// Stale is nil if the metadata is current. Otherwise it is an observed.ErrStaleMetadata with the evidence.
 	Stale error
 
-	// source is the broker that has answered; nil if the client has chosen it.
+	// source is the ID of the broker whose metadata the view holds. It is nil if the read was not pinned to a broker, so that
+	// any broker may have answered.
 	source *int32
 }
 
@@ -58,8 +59,8 @@ func (v *View) AtSource(ctx context.Context) context.Context {
 	return observed.WithSource(ctx, *v.source)
 }
 
-// current returns the running brokers that are not known to be behind. The order changes with the metadata log, so that
-// readings are spread over the brokers, and one faulty broker does not spoil all of them.
+// current returns the running brokers that are not known to be behind. The list is rotated by the end offset of the metadata
+// log, which keeps growing, so that readings are spread over the brokers, and one faulty broker does not spoil all of them.
 func (v *View) current() (brokers []int32) {
 	quorum, known := v.Quorum.Get()
 	for _, b := range v.Registration.Brokers {

@@ -13,7 +13,8 @@ type ConfigEntry struct {
 	ReadOnly bool
 	// Synonyms are all values of the config, the one in effect first.
 	Synonyms []ConfigSynonym
-	// Awaited reports that the value was just set and the broker still shows the old one.
+	// Awaited reports that Sluice has just changed the config, and that the broker does not report the change yet. Value and
+	// Synonyms already include the change.
 	Awaited bool
 }
 

@@ -26,6 +26,7 @@ func (c Cluster) Cordoned(id int32) (yes, known bool) {
 	return known && (yes || c.startedCordoned(id)), known
 }
 
+// startedCordoned reports whether a broker is cordoned by "*" in its config file, without a dynamic value that overrides it.
 func (c Cluster) startedCordoned(id int32) bool {
 	features, _ := c.Features.Get()
 	config, _ := c.Configs[id].Get()

@@ -2,8 +2,9 @@ package observed
 
 import "strconv"
 
-// DemotionMark returns the name of the config whose presence means that `sluice rebalance` has demoted a broker. The config is
-// cluster-wide, so that it can be read and changed while the demoted broker is down or slow.
+// DemotionMark returns the name of the config whose presence means that `sluice rebalance` has demoted a broker, so that it
+// should lead no partitions. The config is cluster-wide, so that it can be read and changed while the demoted broker is down
+// or slow.
 //
 // The broker ID is in the name because Kafka hides the values of unknown configs. Strimzi neither removes such a config nor
 // restarts a broker for it (KafkaConfigurationDiff.removeProperty).

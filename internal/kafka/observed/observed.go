@@ -34,7 +34,8 @@ type Registration struct {
 	ClusterID string
 	// Brokers ascend by ID, fenced ones included.
 	Brokers []Broker
-	// OnlyRunning reports that Kafka lists no fenced brokers, as before 4.0: a missing broker may be stopped. See WithStopped.
+	// OnlyRunning reports that Kafka lists no fenced brokers, as before 4.0: a broker that is missing from Brokers may only
+	// be stopped. WithStopped adds such brokers.
 	OnlyRunning bool
 }
 
@@ -69,8 +70,9 @@ type Features struct {
 	EligibleLeaderReplicas bool
 }
 
-// GuardsReplicationFactor reports whether every node surely knows the flag that keeps a reassignment from changing the
-// number of replicas (KIP-860). It came with Kafka 4.1, and no older node can join a cluster at this metadata version.
+// GuardsReplicationFactor reports whether every node is certain to support AllowReplicationFactorChange, the flag that keeps a
+// reassignment from changing the number of replicas (KIP-860). The flag came with Kafka 4.1, and no older node can join a
+// cluster whose metadata version is that of 4.1 or newer.
 func (f Features) GuardsReplicationFactor() bool {
 	const firstLevelOfKafka41 = 26
 	return f.MetadataLevel >= firstLevelOfKafka41
@@ -116,11 +118,11 @@ type LogDir struct {
 	// Total and Usable bytes of its file system (DescribeLogDirs from version 4 on);
 	// -1 where they are not known.
 	Total, Usable int64
-	// Held are the replicas in the directory, sorted by topic and partition, if they were asked for.
+	// Held are the replicas in the directory, sorted by topic and partition, if the caller asked for the individual replicas.
 	Held []Replica
 	// Cordoned reports whether the directory takes no new replicas. It is always false below metadata version 4.3-IV0.
 	Cordoned bool
-	// Offline reports whether the broker cannot use it; nothing else is known then.
+	// Offline reports whether the broker cannot use the directory. Only Path is known then.
 	Offline bool
 }
 

@@ -31,14 +31,14 @@ type Quorum struct {
 	Observers []Voter
 }
 
-// Voter is one controller, or one observer.
+// Voter says how far one node has replicated the metadata log. The type is used for voters (controllers) and for observers.
 type Voter struct {
 	ID int32
-	// LogEndOffset that it is known to have reached.
+	// LogEndOffset is the offset in the metadata log that the node is known to have reached.
 	LogEndOffset int64
 	// LastCaughtUp is when the node last had the leader's entire log, by the leader's clock. It is zero if unknown.
 	LastCaughtUp time.Time
-	// LastFetch is when it last fetched; zero where that is not known.
+	// LastFetch is when the node last fetched the metadata log. It is zero if unknown.
 	LastFetch time.Time
 }
 
@@ -50,13 +50,15 @@ func (q Quorum) Voter(id int32) (Voter, bool) {
 	return Voter{}, false
 }
 
-// Now is the time of the answer on the leader's clock, in which Kafka gives all times. It is zero if it is not known.
+// Now returns the time of the answer by the leader's clock, which Kafka uses for all times in a Quorum. The leader is always
+// caught up with itself, so this is its LastCaughtUp. It is zero if unknown.
 func (q Quorum) Now() time.Time {
 	leader, _ := q.Voter(q.Leader)
 	return leader.LastCaughtUp
 }
 
-// IsBehind reports whether a voter or a broker lacks a part of the metadata log that is older than FetchTimeout.
+// IsBehind reports whether a voter or a broker has not been caught up with the metadata log within the last FetchTimeout. The
+// leader is never behind, and a broker does not count as behind if the observers are unknown.
 func (q Quorum) IsBehind(id int32) bool {
 	if _, isVoter := q.Voter(id); id == q.Leader || !isVoter && q.Observers == nil {
 		return false

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// WithStopped adds the brokers that Kafka 3 does not list: those that hold replicas, and those that the caller knows of. They
-// count as fenced, and have no rack. A complete registration is returned as it is.
+// WithStopped returns the registration with the stopped brokers added, which Kafka 3 does not list. A broker is added if it
+// holds a replica of one of the partitions, or if it is among known. Added brokers count as fenced, and have no rack. A
+// registration from Kafka 4, which lists fenced brokers itself, is returned unchanged.
 //
 // Kafka 3 does not distinguish a stopped broker from a removed broker. A stopped broker that was mistaken for removed would
 // lose its replicas.
@@ -34,8 +35,10 @@ func (r Registration) WithStopped(partitions []Partition, known ...int32) Regist
 	return r
 }
 
-// StrayLogs returns a suffix for a message about a log that belongs to no replica, if the cluster may use ZooKeeper. With
-// ZooKeeper, the controller asks a broker only once to delete a log (KafkaController.stopRemovedReplicasOfReassignedPartition).
+// StrayLogs returns an explanation to append to a message about a log that is on a broker's disk although the broker has no
+// such replica. With ZooKeeper, the controller asks a broker only once to delete a log, so a broker that was down keeps it
+// (KafkaController.stopRemovedReplicasOfReassignedPartition). onlyRunning is Registration.OnlyRunning: if it is false, the
+// cluster runs Kafka 4 and cannot use ZooKeeper, so the result is empty.
 func StrayLogs(onlyRunning bool) string {
 	if !onlyRunning {
 		return ""

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// ParseThrottledReplica reads an entry of ThrottledReplicas. The wildcard names no replica.
+// ParseThrottledReplica parses a "partition:broker" entry of ThrottledReplicas. ok is false for anything else, including the
+// wildcard "*".
 func ParseThrottledReplica(entry string) (partition, broker int32, ok bool) {
 	first, second, _ := strings.Cut(entry, ":")
 	p, errP := strconv.ParseInt(first, 10, 32)
@@ -14,8 +15,9 @@ func ParseThrottledReplica(entry string) (partition, broker int32, ok bool) {
 	return int32(p), int32(b), errP == nil && errB == nil
 }
 
-// OfCopies returns the entries of the partitions that have an explicit follower entry, which only a replica move needs.
-// Wildcards and leader-only entries are permanent throttles that someone else has set.
+// OfCopies returns the entries that were added to throttle replica moves. These are the entries of the partitions that are
+// listed explicitly in Followers, because only a replica move needs such a follower entry. Wildcards, and partitions that are
+// only in Leaders, are permanent throttles that someone else has set.
 func (t ThrottledReplicas) OfCopies() ThrottledReplicas {
 	copied := map[int32]bool{}
 	for _, entry := range t.Followers {
@@ -26,7 +28,7 @@ func (t ThrottledReplicas) OfCopies() ThrottledReplicas {
 	return t.OfPartitions(func(partition int32) bool { return copied[partition] })
 }
 
-// OfPartitions returns the entries of some partitions.
+// OfPartitions returns the entries of the partitions for which wanted returns true. It drops wildcards.
 func (t ThrottledReplicas) OfPartitions(wanted func(partition int32) bool) ThrottledReplicas {
 	other := func(entry string) bool {
 		partition, _, ok := ParseThrottledReplica(entry)

@@ -7,24 +7,25 @@ import (
 	"slices"
 )
 
-// ListedGroup is a group of consumers in the list of its coordinator.
+// ListedGroup is a consumer group as its coordinator lists it, without members and offsets.
 type ListedGroup struct {
 	Name string
 	// Type is classic, consumer, share or streams.
 	Type       string
 	HasMembers bool
-	// WithShareOffsets is set by a caller of DescribeGroups that needs the start offsets of a share group. They cost the
-	// coordinator requests to other brokers.
+	// WithShareOffsets is set by a caller of DescribeGroups that needs the start offsets of a share group. They are optional
+	// because the coordinator has to fetch them from other brokers.
 	WithShareOffsets bool
 }
 
-// GroupsAtOnce is how many groups to describe together. The answer has all their members and commits.
+// GroupsAtOnce is how many groups to describe in one request. It bounds the size of the response, which has all their members
+// and committed offsets.
 const GroupsAtOnce = 250
 
 // Member is a consumer in a group.
 type Member struct {
 	ClientID, Host string
-	// Rack is its client.rack, if it reports one. RackUnknown is set if its protocol is too old for that.
+	// Rack is its client.rack, if it reports one. RackUnknown is set if the consumer's protocol is too old to report a rack.
 	Rack        string
 	RackUnknown bool
 	Assigned    []TopicPartition
@@ -52,7 +53,7 @@ type Commit struct {
 // Kafka could not read. Kafka reports both alike (GroupCoordinatorService.computeShareGroupLagAndBuildResponse).
 const UnknownShareOffset = -1
 
-// Storage is what brokers do to the records of a topic.
+// Storage has the settings of a topic that make brokers store its records differently from how they were produced.
 type Storage struct {
 	// Compacted reports that cleanup.policy has "compact".
 	Compacted bool

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/tlskeys"
 )
 
-// Keys of the CA and of the client's certificate.
+// Keys of the TLS settings in a Secret: the brokers' CA, host name verification, and the client's certificate and key.
 const (
 	KeyBrokerCA        = "broker-ca.crt"
 	KeyHostNameCheck   = "ssl.endpoint.identification.algorithm"
@@ -90,7 +90,7 @@ func (r *reader) tls() *TLS {
 	return &t
 }
 
-// skipsHostName reads the value of KeyHostNameCheck.
+// skipsHostName reports whether the value of KeyHostNameCheck disables host name verification, which an empty value does.
 func (r *reader) skipsHostName(check string) bool {
 	if check != "" && !strings.EqualFold(check, "https") {
 		r.fault(KeyHostNameCheck, "must be https or empty")
@@ -124,8 +124,8 @@ func (r *reader) pair() (certificate []byte, key Secret) {
 	return t.Certificate, t.Key
 }
 
-// bundle returns the certificates of a key. An empty value is an error: it may be filled in later, and does not mean
-// that there are none.
+// bundle returns the PEM certificates under a key, or nil if the key is absent. An empty value is an error, because it may be
+// a placeholder that is filled in later, and must not be taken to mean that no CA is configured.
 func (r *reader) bundle(key string) []byte {
 	if _, given := r.data[key]; !given {
 		return nil

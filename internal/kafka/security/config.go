@@ -47,8 +47,8 @@ type ClientKey struct {
 type SASL struct {
 	// Mechanism is one of the Mechanism constants.
 	Mechanism string
-	// Username and Password of PLAIN and SCRAM. For AWS_MSK_IAM they are the access
-	// key and the secret key; see UsesProcessIdentity.
+	// Username and Password of PLAIN and SCRAM. For AWS_MSK_IAM they are the access key and the secret key, and without them
+	// the AWS identity of this process is used.
 	Username string
 	Password Secret
 	// DelegationToken says that the Username and Password of SCRAM are the ID and the HMAC of a token (KIP-48).
@@ -59,7 +59,8 @@ type SASL struct {
 	AWS *AWS
 }
 
-// AWS is a profile in the files of this process, or a role. Parse never sets it.
+// AWS selects the AWS identity for AWS_MSK_IAM: a profile from this process's AWS config files, or a role to assume. Parse,
+// which reads untrusted Secrets, never sets it.
 type AWS struct {
 	Profile string
 	// RoleARN is the role to assume, using the SASL access key, secret key and SessionToken if given, or else the identity of

@@ -14,8 +14,8 @@ const (
 	kafkaExtension    = "extension_"
 )
 
-// The grammar of RFC 7628, section 3.1, without its control characters. Kafka refuses an empty value
-// (OAuthBearerClientInitialResponse).
+// These patterns match the valid names and values of SASL extensions. They follow RFC 7628, section 3.1, but exclude the
+// control characters that it allows. They also exclude an empty value, which Kafka refuses (OAuthBearerClientInitialResponse).
 var (
 	extensionName  = regexp.MustCompile(`^[A-Za-z]+$`)
 	extensionValue = regexp.MustCompile(`^[ -~]+$`)

@@ -25,8 +25,9 @@ var moduleMechanisms = map[string][]string{
 	"IAMLoginModule":         {MechanismAWSMSKIAM},
 }
 
-// moduleOptions are the options of a login module that a Secret may have. Other options could change how the client
-// authenticates, for example by assuming a role, or could name a file in the operator's pod. A * stands for any name.
+// moduleOptions are the options of a login module that a Secret may have. All other options are refused, because they could
+// change how the client authenticates, for example by assuming a role, or could name a file in the operator's pod. A * stands
+// for any name.
 var moduleOptions = map[string][]string{
 	"PlainLoginModule": {"username", "password"},
 	"ScramLoginModule": {"username", "password"},
@@ -131,8 +132,9 @@ func jaasTokens(text string) ([]jaasToken, error) {
 	}
 }
 
-// skipJAASComments skips white space and comments. For Kafka, each slash outside of quotes begins one. A value without
-// quotes may have slashes here.
+// skipJAASComments skips white space and comments at the start of the text. For Kafka, every slash outside of quotes begins a
+// comment. This parser is more lenient: an unquoted value may contain slashes, and may begin with one (beforeValue is true
+// after "=").
 func skipJAASComments(text string, beforeValue bool) string {
 	for {
 		text = strings.TrimLeftFunc(text, func(r rune) bool { return r <= ' ' })
@@ -147,13 +149,13 @@ func skipJAASComments(text string, beforeValue bool) string {
 	}
 }
 
-// octalEscape is what may follow a backslash for a character up to 255.
+// octalEscape matches the digits of an octal escape sequence, from \0 to \377, after the backslash.
 var octalEscape = regexp.MustCompile(`^([0-3][0-7]{2}|[0-7]{1,2})`)
 
 // unescapeJAAS decodes the escape sequence that follows a backslash, and returns the character and the length of the sequence.
 func unescapeJAAS(text string) (meant string, length int) {
 	if digits := octalEscape.FindString(text[:min(3, len(text))]); digits != "" {
-		code, _ := strconv.ParseUint(digits, 8, 8) // the pattern allows no other
+		code, _ := strconv.ParseUint(digits, 8, 8) // cannot fail: the pattern matches only values up to 255
 		return string(rune(code)), len(digits)
 	}
 	if i := strings.IndexByte("abfnrtv", text[0]); i >= 0 {

@@ -8,8 +8,8 @@ import (
 
 var errNoKey = errors.New("has no private key with a certificate")
 
-// TrustStore returns the trusted CAs of a store in PEM form. Errors continue a sentence that begins with the name of
-// the file.
+// TrustStore converts a Java trust store to a bundle of CA certificates in PEM form. Its error messages have no subject, such
+// as "has no trusted certificate": the caller puts the name of the file in front.
 func TrustStore(raw []byte, password Secret) ([]byte, error) {
 	bundle, _, err := trustedOf(raw, password)
 	return bundle, err
@@ -37,8 +37,8 @@ func trustedOf(raw []byte, password Secret) (bundle []byte, unreadable int, err 
 	return bundle, unreadable, nil
 }
 
-// KeyStore returns the certificates and the private key of a store with one key, in PEM form. Its errors are like
-// those of TrustStore.
+// KeyStore converts a Java key store with exactly one private key to a certificate chain and a key in PEM form. As with
+// TrustStore, the caller puts the name of the file in front of an error message.
 func KeyStore(raw []byte, password Secret) (certificates, key []byte, err error) {
 	store, err := tlskeys.OpenStore(raw, string(password))
 	switch {

@@ -43,8 +43,8 @@ import (
 // Strimzi's user operator). Other unknown keys (user.p12, user.password) are ignored, too, except for those that begin
 // with sasl., oauth., ssl. or security.: they are errors.
 //
-// A line break at the end of a value is ignored. The error joins one for each invalid key, sorted by key, and never
-// quotes a value.
+// A line break at the end of a value is ignored. The returned error has one message for each invalid key, sorted by key, and
+// never quotes a value.
 func Parse(data map[string][]byte) (Config, error) {
 	r := &reader{data: data, wrong: make(map[string]string)}
 	for key := range data {
@@ -62,7 +62,8 @@ func Parse(data map[string][]byte) (Config, error) {
 	return s, nil
 }
 
-// reader reads keys and collects errors.
+// reader reads the settings from the data of a Secret. jaas is the parsed sasl.jaas.config, and wrong collects an error
+// message for each invalid key.
 type reader struct {
 	data  map[string][]byte
 	jaas  jaas
@@ -84,14 +85,15 @@ func (r *reader) err() error {
 	return errors.Join(errs...)
 }
 
-// text is a value without its last line break.
+// text returns the value of a key without trailing line breaks. It records an error if the value is not plain text.
 func (r *reader) text(key string) string {
 	value := strings.TrimRight(string(r.data[key]), "\r\n")
 	if !utf8.ValidString(value) {
 		r.fault(key, "must be valid UTF-8")
 		return ""
 	}
-	// PLAIN uses the control character NUL as its separator (RFC 4616), and a user name must not change the text of an error.
+	// Control characters are refused for two reasons: PLAIN uses NUL as its separator (RFC 4616), and a user name, which
+	// appears in error messages, must not be able to distort them.
 	if strings.ContainsFunc(value, unicode.IsControl) {
 		r.fault(key, "must not contain control characters")
 		return ""

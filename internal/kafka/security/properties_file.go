@@ -30,7 +30,8 @@ func ParseFile(path string) (File, error) {
 		return File{}, fmt.Errorf("%s %w", name, err)
 	}
 	file, err := parseText(text)
-	// Retry without the blanks only after Kafka's interpretation has failed, because a value may end with an escaped blank.
+	// Blanks after a backslash at the end of a line are usually a broken line continuation. They can also be an escaped blank
+	// at the end of a value, so they are removed only if the file is invalid as Kafka would read it.
 	if err != nil && blanksAfterBackslash.MatchString(text) {
 		if file, err = parseText(blanksAfterBackslash.ReplaceAllString(text, `\$1`)); err == nil {
 			file.Warnings = append(file.Warnings, "a line ends with blanks after a backslash, so Kafka's tools do not continue it: remove the blanks")
@@ -91,12 +92,13 @@ func parseText(text string) (File, error) {
 type clientFile struct {
 	// reader collects errors, and has sasl.jaas.config.
 	reader
-	// entries are those that may be about security, in the order of the file.
+	// entries are the key-value pairs of the file that may concern security, in the order of the file.
 	entries []entry
 	values  map[string]string
-	// read are the keys of the file whose values were asked for.
+	// read lists the keys that are in the file and whose values were looked up.
 	read []string
-	// suspects are the keys of the passwords that may have caused the error of a store, by the key of that store.
+	// suspects maps the key of a key store or trust store that could not be opened to the keys of the passwords that may be
+	// wrong.
 	suspects map[string][]string
 	// used has the keys that were used, and usedOptions the options of sasl.jaas.config that were used.
 	used, usedOptions map[string]bool
@@ -158,8 +160,8 @@ func hasAnyPrefix(key string, prefixes []string) bool {
 var javaOnly = regexp.MustCompile(`^(ssl\.((key|trust)store\.type|(key|trust)manager\.algorithm|secure\.random\.implementation)|` +
 	`sasl\.(login\.(refresh|retry|connect|read)\..*|kerberos\..*|oauthbearer\.header\.urlencode))$`)
 
-// ignore warns of the keys with one of these prefixes that nothing has used. Other keys are not named: they may be
-// pieces of a secret whose line was not continued.
+// ignore warns about the unused keys that have one of the prefixes. Keys without such a prefix are never named, because they
+// may be fragments of a secret whose line lacks its continuation backslash.
 func (f *clientFile) ignore(why string, prefixes ...string) {
 	var ignored []string
 	for _, key := range slices.Sorted(maps.Keys(f.values)) {

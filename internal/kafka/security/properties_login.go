@@ -46,8 +46,9 @@ func (f *clientFile) clientLogin() *SASL {
 	return s
 }
 
-// clientMechanism returns the configured mechanism, else the one that follows from the other keys. Unlike in a
-// Secret, the login module may be that of another mechanism: Kafka only takes the credentials from it.
+// clientMechanism returns the configured mechanism, else the one that follows from the other keys. The login module in
+// sasl.jaas.config may belong to a different mechanism, because Kafka takes only the credentials from it. (Parse refuses such
+// a mismatch in a Secret.)
 func (f *clientFile) clientMechanism() string {
 	usesAWS := f.readHandlers()
 	given := strings.ToUpper(f.value(KeySASLMechanism))
@@ -69,7 +70,8 @@ func (f *clientFile) clientMechanism() string {
 	return ""
 }
 
-// readHandlers marks the callback handlers that Sluice replaces as used, and reports whether one is awsTokenHandler.
+// readHandlers reads the keys that name Java callback handlers, and reports whether one of them names awsTokenHandler. A key
+// counts as used only if Sluice does the work of its handler itself, so that any other handler causes a warning.
 func (f *clientFile) readHandlers() (usesAWS bool) {
 	for key, replaced := range HandlerClasses {
 		class := f.value(key)
@@ -110,8 +112,8 @@ func (f *clientFile) userAndPassword(s *SASL) {
 	}
 }
 
-// awsIdentity reads the options of AWS's library for MSK (MSKCredentialProvider). There, too, a profile takes precedence over a
-// role. The default session name is the same too, because IAM policies can refer to it.
+// awsIdentity reads the options of AWS's library for MSK (MSKCredentialProvider). As in that library, a profile takes
+// precedence over a role. The default session name is also the library's, because IAM policies can refer to it.
 func (f *clientFile) awsIdentity(s *SASL) {
 	if profile := f.option("awsProfileName"); profile != "" {
 		s.AWS = &AWS{Profile: profile, STSRegion: f.option("awsStsRegion")}
@@ -146,11 +148,12 @@ func (f *clientFile) clientOAuth() *OAuth {
 	if ca := f.trusted(option, func(string) string { return KeyJAAS }); ca != nil {
 		o.CA = ca
 	}
-	option("ssl.truststore.type") // the contents show it
+	option("ssl.truststore.type") // only marks the option as used: the type is detected from the store's contents
 	return o
 }
 
-// oauthAsInSecret reads the keys and options that a Secret can have, too.
+// oauthAsInSecret reads the OAuth keys and JAAS options that are valid in both a properties file and a Kubernetes Secret, by
+// passing them to the reader for Secrets.
 func (f *clientFile) oauthAsInSecret() *OAuth {
 	secret := reader{data: map[string][]byte{}, jaas: jaas{options: map[string]string{}}, wrong: f.wrong}
 	for _, key := range slices.Sorted(maps.Keys(f.values)) {

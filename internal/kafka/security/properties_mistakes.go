@@ -30,8 +30,8 @@ var (
 	assigned = regexp.MustCompile(`^(?:(?:export|set|env|-|-x|-e)=)?([^=: ]*)`)
 )
 
-// plainText is the entry as key=value in lowercase ASCII. A wide character or a no-break space becomes the ordinary one,
-// and other characters are dropped.
+// plainText returns the entry as key=value in lowercase ASCII. Full-width characters and no-break spaces become their ASCII
+// equivalents, and all other non-ASCII characters are dropped.
 func (e entry) plainText() string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {
@@ -60,7 +60,8 @@ func letters(name string) string {
 	}, name)
 }
 
-// resembles returns the key, among the given keys, that the entry spells differently or writes with a prefix.
+// resembles returns the first of the keys that the entry was probably meant to set: the entry's name is that key with
+// different punctuation or case, or with a prefix. An entry with exactly that key does not count.
 func (e entry) resembles(keys ...string) (key string, found bool) {
 	name := letters(assigned.FindStringSubmatch(e.plainText())[1])
 	i := slices.IndexFunc(keys, func(key string) bool { return strings.HasSuffix(name, letters(key)) })
@@ -73,7 +74,7 @@ func (e entry) resembles(keys ...string) (key string, found bool) {
 // isForRegistry reports whether an entry is for the schema registry, whose settings often share the file.
 func (e entry) isForRegistry() bool { return strings.Contains(strings.ToLower(e.key), "registry") }
 
-// respelling says how to write an entry so that Kafka reads it.
+// respelling returns advice on how to rewrite an entry so that Kafka reads it. property is the correct key=value.
 func (e entry) respelling(property string) string {
 	for _, r := range asTyped(e.key) {
 		if r <= ' ' || r > '~' {
@@ -106,7 +107,8 @@ func (f *clientFile) warnOfMissingTLS(name string) {
 	}
 }
 
-// misplacedProtocol describes the first entry that was meant to set the protocol, but has no effect.
+// misplacedProtocol returns a hint about the first entry that was meant to set security.protocol, but has no effect. It
+// returns an empty string if there is no such entry.
 func (f *clientFile) misplacedProtocol() string {
 	var effective entry
 	for _, e := range f.entries {
@@ -131,8 +133,9 @@ func (f *clientFile) misplacedProtocol() string {
 	return ""
 }
 
-// meantProtocol returns the protocol that an entry seems to ask for, or an empty string if the entry asks for nothing beyond
-// what is already in effect.
+// meantProtocol returns the security protocol that an entry seems to ask for, or an empty string if it asks for none. given
+// says whether the file sets security.protocol properly; in that case, only an entry that asks for TLS counts. The result is
+// the placeholder "PROTOCOL" if the key resembles security.protocol, but the value is not recognized.
 func (e entry) meantProtocol(given bool) string {
 	if strings.HasPrefix(e.key, "ssl.") && !strings.Contains(e.value, KeySecurityProtocol) || e.isForRegistry() {
 		return "" // such as ssl.protocol=TLS
@@ -175,7 +178,8 @@ var (
 	saslKeys = []string{KeySASLMechanism, KeyJAAS}
 )
 
-// explainMissing points to the entries that were meant to set one of the keys, if the file lacks that key.
+// explainMissing looks for misspelled versions of those keys that the file lacks. For each, it adds a hint to the related
+// error, or else a warning.
 func (f *clientFile) explainMissing(keys []string) {
 	keys = slices.DeleteFunc(slices.Clone(keys), f.given)
 	for _, e := range f.entries {

@@ -141,7 +141,7 @@ func TestPropertiesErrorNamesTheTypoThatCausedIt(t *testing.T) {
 	}
 }
 
-func TestHugeFilesAreRefusedWithAOneLineError(t *testing.T) {
+func TestHugePropertiesFilesAreRefusedWithAOneLineError(t *testing.T) {
 	large := fileWith(t, stored(t, "ca.pem"))
 	if err := os.Truncate(large, 40<<20); err != nil {
 		t.Fatal(err)

@@ -21,7 +21,8 @@ import (
 // maxFileSize is the limit for a properties file, and for each file that it names.
 const maxFileSize = 4 << 20
 
-// readFile reads a file or a pipe, up to maxFileSize bytes. Errors continue a sentence that begins with the name of the file.
+// readFile reads a file or a pipe, up to maxFileSize bytes. Its error messages have no subject, such as "is too large": the
+// caller puts the name of the file in front.
 func readFile(path string) ([]byte, error) {
 	var raw []byte
 	file, err := os.Open(path)
@@ -38,8 +39,8 @@ func readFile(path string) ([]byte, error) {
 	return raw, err
 }
 
-// readText reads a file in the encoding in which Kafka expects it, unless it is in UTF-16 or UTF-32. It removes
-// byte order marks, also those of files that were appended. Errors are like those of readFile.
+// readText reads a text file in the expected encoding, or as UTF-16 or UTF-32 if its first bytes show that. It removes all
+// byte order marks, including those in the middle of concatenated files. Its errors are like those of readFile.
 func readText(path string, expected encoding.Encoding) (string, error) {
 	raw, err := readFile(path)
 	if err != nil {
@@ -56,7 +57,7 @@ func readText(path string, expected encoding.Encoding) (string, error) {
 	return string(decoded), nil
 }
 
-// propertiesEncoding is the one in which Kafka's tools read their file (Utils.loadProps).
+// propertiesEncoding is the encoding in which Kafka's tools read a properties file (Utils.loadProps).
 var propertiesEncoding = charmap.ISO8859_1
 
 // blanks are the white space of a properties file.
@@ -66,7 +67,8 @@ var (
 	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 	// property splits a line into its key and its value.
 	property = regexp.MustCompile(`(?s)^((?:[^\\=: \t\f]|\\.)*)[ \t\f]*[=:]?[ \t\f]*(.*)$`)
-	// blanksAfterBackslash are invisible in an editor, and end a line that was meant to continue.
+	// blanksAfterBackslash matches spaces between a backslash and the end of a line. They are invisible in an editor, and
+	// keep the backslash from continuing the line.
 	blanksAfterBackslash = regexp.MustCompile(`\\[ \t]+([\r\n])`)
 )
 
@@ -94,8 +96,8 @@ func valuesOf(entries []entry) map[string]string {
 	return values
 }
 
-// parseEntries reads text like java.util.Properties.load. The libraries for Go differ from it in continuation
-// lines and in escapes. Errors do not quote the text.
+// parseEntries reads text like java.util.Properties.load. The existing Go libraries are not used, because they treat
+// continuation lines and escapes differently from Java. Errors do not quote the text.
 func parseEntries(text string) ([]entry, error) {
 	var entries []entry
 	var joined []byte

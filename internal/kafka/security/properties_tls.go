@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Keys of TLS in Kafka's clients (SslConfigs). The types of stores are not read: Java opens JKS and PKCS #12 files as
-// either type.
+// Keys of the TLS settings in Kafka's clients (SslConfigs). The keys ssl.truststore.type and ssl.keystore.type are not read,
+// because Java, too, opens both JKS and PKCS #12 files whichever of the two types is configured.
 const (
 	trustStoreFile     = "ssl.truststore.location"
 	trustStorePassword = "ssl.truststore.password"
@@ -73,7 +73,8 @@ func (f *clientFile) faultStore(from storeSource, err error, passwords ...string
 	}
 }
 
-// storeSource is a key with the path of a store, or with its contents in PEM form.
+// storeSource says where a key store or trust store comes from. key is the property that configures it, and the property's
+// value is either the path of a file or PEM text.
 type storeSource struct{ key, path, text string }
 
 func (s storeSource) read() ([]byte, error) {
@@ -103,7 +104,7 @@ func withPasswordKey(err error, key string) error {
 	return err
 }
 
-// clientKeys returns the keys of the key store; nil if none is configured.
+// clientKeys returns the client certificates and private keys of the key store, or nil if no key store is configured.
 func (f *clientFile) clientKeys() []ClientKey {
 	from := storeSource{key: keyStoreFile, path: f.value(keyStoreFile)}
 	if from.path == "" {
@@ -117,7 +118,7 @@ func (f *clientFile) clientKeys() []ClientKey {
 		keys, err = f.openKeys(raw)
 	}
 	switch {
-	case errors.Is(err, errNoKey) && from.path != "": // such as a trust store that is named for both
+	case errors.Is(err, errNoKey) && from.path != "": // such as a trust store that is also configured as the key store
 		f.warn("key %q %s, so Sluice connects without a client certificate", from.key, from.explain(err))
 	case err != nil:
 		f.faultStore(from, err, keyStorePassword, keyPassword)
@@ -159,7 +160,7 @@ func (f *clientFile) openKeys(raw []byte) ([]ClientKey, error) {
 func openKey(entry tlskeys.Key, entryPassword, storePassword string) (ClientKey, error) {
 	certificates, key, err := entry.PEM(cmp.Or(entryPassword, storePassword))
 	if (errors.Is(err, tlskeys.ErrPassword) || errors.Is(err, tlskeys.ErrJKSPassword)) && entryPassword != "" && storePassword != "" {
-		// keytool ignores the password of a key if it writes PKCS #12.
+		// Try the store's password too: when keytool writes PKCS #12, it ignores a separate key password.
 		if chain, opened, again := entry.PEM(storePassword); again == nil {
 			certificates, key, err = chain, opened, nil
 		}
@@ -172,7 +173,7 @@ func openKey(entry tlskeys.Key, entryPassword, storePassword string) (ClientKey,
 
 // restrict applies the file's TLS versions and cipher suites, and warns about restrictions that Go cannot apply.
 func (f *clientFile) restrict(t *TLS) {
-	f.used[defaultProtocol] = true // it is the newest version, and a newer one is not weaker
+	f.used[defaultProtocol] = true // ignored silently: it only caps the TLS version, and a newer one is no weaker
 	if versions := splitList(f.value(enabledProtocols)); len(versions) > 0 && !slices.Contains(versions, "TLSv1.2") {
 		if t.OnlyTLS13 = slices.Contains(versions, "TLSv1.3"); !t.OnlyTLS13 {
 			f.warn("key %q is ignored: Sluice uses only TLS 1.2 and 1.3", enabledProtocols)

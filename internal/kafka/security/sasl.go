@@ -46,8 +46,8 @@ func (r *reader) sasl() *SASL {
 	return &s
 }
 
-// mechanism returns the configured mechanism, or else the mechanism that the other keys imply. It is empty if no key configures
-// SASL.
+// mechanism returns the configured mechanism, or else the mechanism that the other keys imply. It is empty if no key
+// configures SASL. oauth and user say whether the data has OAuth settings, and a user name or password.
 func (r *reader) mechanism(oauth, user bool) string {
 	of := moduleMechanisms[r.jaas.module]
 	given := r.text(KeySASLMechanism)

@@ -23,7 +23,7 @@ var protocols = map[string]struct{ encrypted, login bool }{
 	ProtocolSASLTLS:   {encrypted: true, login: true},
 }
 
-// protocol compares security.protocol with the other keys.
+// protocol checks that security.protocol agrees with the TLS and SASL settings in s, and turns TLS in s on or off to match it.
 func (r *reader) protocol(s *Config) {
 	name := strings.ToUpper(r.text(KeySecurityProtocol))
 	if name == "" {

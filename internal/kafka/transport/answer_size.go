@@ -9,10 +9,12 @@ import (
 )
 
 const (
-	// maxAnswer is the maximum size in bytes of a response from brokers that tenants run. The configs of 10,000 topics take
-	// about 15 MB, as does the metadata of 400,000 partitions. A decoded response takes up to five times its encoded size.
+	// maxAnswer is the maximum size in bytes of a response from brokers that a tenant controls, and that the operator
+	// therefore does not trust. The configs of 10,000 topics take about 15 MB, as does the metadata of 400,000 partitions. A
+	// decoded response takes up to five times its encoded size.
 	maxAnswer = 24 << 20
-	// MaxBrokers is the maximum number of brokers in a tenant's cluster, because franz-go keeps several hundred bytes for each.
+	// MaxBrokers is the maximum number of brokers in a tenant's cluster, because franz-go keeps several hundred bytes for
+	// each broker that a response lists.
 	MaxBrokers = 10_000
 )
 
@@ -85,13 +87,13 @@ func brokersIn(answer []byte, version uint16) uint64 {
 	const unreadable = MaxBrokers + 1
 	flexible := version >= 9
 	if flexible {
-		// The header has no tagged fields.
+		// Kafka sends no tagged fields in the response header, so their count must be zero.
 		if len(answer) == 0 || answer[0] != 0 {
 			return unreadable
 		}
 		answer = answer[1:]
 	}
-	if version >= 3 { // how long the client is throttled
+	if version >= 3 { // skip the field ThrottleTimeMs
 		answer = answer[min(4, len(answer)):]
 	}
 	if flexible {

@@ -22,8 +22,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// awsLogin signs with the configured keys, else with the identity of this process. With configured keys
-// alone, which may be a tenant's, the SDK is not used: it reads files, runs programs and sends requests.
+// awsLogin returns the mechanism AWS_MSK_IAM. It signs with the configured access keys, or else with the AWS identity of this
+// process. If only access keys are configured, they may come from an untrusted tenant. The AWS SDK is not used in that case,
+// because it would read files, run programs and send requests on the tenant's behalf.
 func awsLogin(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	if (s.Username == "") != (s.Password == "") {
 		return nil, fmt.Errorf("%s needs both an access key and a secret key, or neither to use an IAM role", s.Mechanism)
@@ -71,7 +72,7 @@ func awsChain(s security.SASL, timeout time.Duration) (aws.CredentialsProvider, 
 	return aws.NewCredentialsCache(role, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = time.Minute }), nil
 }
 
-// awsChoice returns the SDK's options for a profile or a role. It ignores those that are empty.
+// awsChoice returns the SDK's options for a profile or a role. The SDK ignores the options whose value is empty.
 func awsChoice(s security.SASL) []func(*config.LoadOptions) error {
 	if s.AWS == nil {
 		return nil
@@ -79,7 +80,7 @@ func awsChoice(s security.SASL) []func(*config.LoadOptions) error {
 	options := []func(*config.LoadOptions) error{
 		config.WithSharedConfigProfile(s.AWS.Profile),
 		config.WithRegion(s.AWS.STSRegion),
-		config.WithDefaultRegion("us-east-1"), // that of the global endpoint, which AWS's library for Java uses
+		config.WithDefaultRegion("us-east-1"), // the region of the global STS endpoint, which AWS's Java library uses
 	}
 	if s.Username != "" {
 		keys := credentials.NewStaticCredentialsProvider(s.Username, string(s.Password), string(s.AWS.SessionToken))
@@ -98,7 +99,7 @@ func awsFailure(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return ErrClosed
 	}
-	if _, ok := errors.AsType[*processcreds.ProviderError](err); ok { // it quotes the output
+	if _, ok := errors.AsType[*processcreds.ProviderError](err); ok { // not wrapped: it quotes output that may be secret
 		return errors.New(doing + ": the credential_process of the profile failed: run it yourself to see why")
 	}
 	if refused, ok := errors.AsType[smithy.APIError](err); ok {

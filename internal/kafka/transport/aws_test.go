@@ -165,7 +165,7 @@ func TestHangingAWSRequestDoesNotBlockLaterAuthentication(t *testing.T) {
 }
 
 // A status with the error must not change with each attempt.
-func TestARefusedRoleGivesTheSameErrorEachTime(t *testing.T) {
+func TestAWSRefusingARoleGivesTheSameErrorTextOnEveryAttempt(t *testing.T) {
 	startIssuer(t, "IRSA")
 	t.Setenv("AWS_WEB_IDENTITY_TOKEN_FILE", fileWith(t, "forged"))
 	_, first := signer(t.Context(), iam(t, security.SASL{}, time.Minute))
@@ -175,7 +175,7 @@ func TestARefusedRoleGivesTheSameErrorEachTime(t *testing.T) {
 	}
 }
 
-func TestTheOutputOfACredentialProcessIsNotQuoted(t *testing.T) {
+func TestAWSErrorDoesNotRevealTheOutputOfACredentialProcess(t *testing.T) {
 	withoutAWS(t)
 	t.Setenv("AWS_CONFIG_FILE", fileWith(t, "[default]\ncredential_process = echo tell-nobody\n"))
 	_, err := signer(t.Context(), iam(t, security.SASL{}, time.Minute))

@@ -108,7 +108,8 @@ func (d *Dialer) encrypt(ctx context.Context, conn net.Conn, settings *security.
 	return tlsConn{Conn: secured, encryption: e, address: address}, nil
 }
 
-// bounded limits the size of responses if the brokers are run by a tenant.
+// bounded limits the size of the responses on a connection if the dialer is restricted to certain hosts. That restriction is
+// set for clusters that a tenant controls, whose brokers are not trusted.
 func (d *Dialer) bounded(conn net.Conn) net.Conn {
 	if d.hosts == nil {
 		return conn
@@ -116,8 +117,8 @@ func (d *Dialer) bounded(conn net.Conn) net.Conn {
 	return &boundedConn{Conn: conn}
 }
 
-// stableErrorConn removes the local address from errors: its port is different each time, so a status with
-// the error would change with every attempt.
+// stableErrorConn removes the local address from errors. The local port differs for each connection, so the status of a
+// resource that quotes the error would otherwise change with every attempt.
 type stableErrorConn struct {
 	net.Conn
 	// remote, if set, replaces the remote IP address in errors, which changes with every pod.
@@ -157,8 +158,9 @@ func withAddress(err error, remote net.Addr) error {
 	return err
 }
 
-// plainConn detects a server that uses TLS by its alert, which begins with the type 21 and the major version 3 (RFC 8446,
-// section 5.1). A Kafka response that began with these bytes would be 336 MiB long.
+// plainConn is an unencrypted connection that detects whether the server expects TLS. Such a server answers with a TLS alert,
+// which begins with the type 21 and the major version 3 (RFC 8446, section 5.1). No real Kafka response begins with these
+// bytes: as a length, they would mean 336 MiB.
 type plainConn struct {
 	net.Conn
 	address string

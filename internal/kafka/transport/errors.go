@@ -34,8 +34,8 @@ func NotConnected(err error) bool {
 	return errors.Is(err, ErrUnreachable) || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrTLS)
 }
 
-// IsNetworkError reports whether an error comes from dialling, name resolution or a broken
-// connection, and not from a living broker. A failed TLS handshake is not included.
+// IsNetworkError reports whether an error comes from dialing, name resolution or a broken connection, rather than from a
+// broker's response. A failed TLS handshake is not included.
 func IsNetworkError(err error) bool {
 	if _, ok := errors.AsType[*net.OpError](err); ok {
 		return true

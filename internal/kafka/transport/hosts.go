@@ -6,13 +6,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// Hosts are the hosts of one Kafka cluster. It is used concurrently.
+// Hosts decides which hosts belong to one Kafka cluster, and how to reach them. It keeps a client from connecting to any other
+// address that a broker advertises. Implementations must be safe for concurrent use.
 type Hosts interface {
-	// Check returns ErrForeignAddress for a host that does not belong to the cluster.
-	// It is no error if its broker is down.
+	// Check returns ErrForeignAddress for a host that does not belong to the cluster. A host of the cluster passes even if
+	// its broker is down.
 	Check(ctx context.Context, host string) error
-	// Lookup returns how to connect to a port of a host. It is called for each new connection,
-	// and fails like Check, and if no broker runs there.
+	// Lookup returns how to connect to a port of a host. It is called for each new connection, and fails for the same hosts
+	// as Check. It also fails if no broker is running at the host.
 	Lookup(ctx context.Context, host, port string) (Host, error)
 }
 
@@ -20,8 +21,8 @@ type Hosts interface {
 type Host struct {
 	// IP and Port are the address to dial. The port may differ from the requested port.
 	IP, Port string
-	// TLS, if set, replaces the client's own settings for this connection. The certificates are
-	// parsed again if the pointer is not that of the previous connection.
+	// TLS, if set, replaces the client's own settings for this connection. Return the same pointer while the settings are
+	// unchanged, because the dialer parses the certificates again whenever the pointer changes.
 	TLS *security.TLS
 }
 
@@ -29,7 +30,7 @@ type Host struct {
 type AddressError struct {
 	// Address is host:port.
 	Address string
-	// Reason may be ErrForeignAddress.
+	// Reason says why. It wraps ErrForeignAddress if the host does not belong to the cluster.
 	Reason error
 }
 

@@ -118,8 +118,8 @@ func (e *encryption) verify(sent []*x509.Certificate, host string) error {
 	if err != nil || e.settings.SkipHostName {
 		return err
 	}
-	// Go applies a CA's name constraints only to subject alternative names, so the common name must not be used if a CA has
-	// constraints.
+	// Go applies a CA's name constraints only to subject alternative names, so the common name is accepted as the host name
+	// only if no CA in the chain has such constraints.
 	constrains := func(ca *x509.Certificate) bool { return len(ca.PermittedDNSDomains)+len(ca.ExcludedDNSDomains) > 0 }
 	if len(own.DNSNames) == 0 && !slices.ContainsFunc(slices.Concat(chains...), constrains) {
 		own = x509.Certificate{DNSNames: []string{own.Subject.CommonName}, IPAddresses: own.IPAddresses}

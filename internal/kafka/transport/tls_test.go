@@ -121,7 +121,7 @@ func TestClientSendsTheCertificateWhoseCATheBrokerAccepts(t *testing.T) {
 	}
 }
 
-func TestVersionsAndCipherSuitesAreRestricted(t *testing.T) {
+func TestHandshakeUsesOnlyTheConfiguredTLSVersionsAndCipherSuites(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	server, settings := serverOf(t, ca), settingsOf(t, ca, "me")
 	server.MaxVersion = tls.VersionTLS12

@@ -32,16 +32,17 @@ type tokens struct {
 
 	mu    sync.Mutex
 	token string
-	// renew is when to request a new token, or zero for never. It is before the token expires, because brokers then require
-	// reauthentication (KIP-368).
+	// renew is when to request a new token, or zero for never. It is some time before the token expires, because at the
+	// expiry brokers require the client to authenticate again (KIP-368).
 	renew time.Time
 	// issued is when the token was requested, and refused reports that a broker has refused it.
 	issued  time.Time
 	refused bool
-	// keep is how long after issued a refused token is still used, as a backoff.
+	// keep is how long after it was requested a token is still used although a broker has refused it. This backoff keeps the
+	// client from flooding the endpoint with requests.
 	keep time.Duration
-	// failed is the last error. It is returned until retry, so that not every connection requests a
-	// token again.
+	// failed is the error of the last request for a token. It is returned again until the time in retry, so that not every
+	// new connection sends another request.
 	failed error
 	retry  time.Time
 }
@@ -93,8 +94,8 @@ func newTokens(o security.OAuth, timeout time.Duration) (*tokens, error) {
 	}, nil
 }
 
-// auth returns the cached token, or requests a new one. The context ends with the client, so each request for a token has its
-// own timeout, which is shorter than that of a call.
+// auth returns the cached token, or requests a new one. The context from franz-go ends only when the Kafka client is closed,
+// so auth adds a timeout. It is shorter than the timeout of the Kafka call that waits for the token.
 func (t *tokens) auth(ctx context.Context) (oauth.Auth, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -2,11 +2,11 @@
 // create a Kafka control what its status, its Services and its brokers say. They must not be able to direct the operator, which
 // may have more access than they do, to another cluster. So only the Kafka's own pods are returned, and DNS is not used.
 //
-// If a node of a cluster that Sluice runs encrypts the connections between nodes, the operator connects there with its
-// certificate for this cluster, and accepts only certificates of the cluster's own CA. Whether a node does so follows from the
-// specification of its pod. The pod is read from the API server for each connection: neither an outdated cache nor anybody on
-// the network can make the operator connect without TLS. Users who may create or change the pods of the namespace can do so,
-// but they gain nothing: such a pod can mount the certificates of the cluster's nodes, and act as one of them.
+// In a cluster that Sluice runs, the nodes may use TLS among themselves. The operator then connects to them with its own
+// certificate for that cluster, and accepts only certificates from the cluster's CA. The spec of a node's pod says whether the
+// node uses TLS. The pod is read from the API server for each connection, so neither an outdated cache nor an attacker on the
+// network can make the operator connect without TLS. Users who may create or change pods in the namespace could, but they gain
+// nothing by it: their pods can already mount the certificates of the nodes, and act as a node.
 package brokerhosts
 
 import (
@@ -36,12 +36,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
-// ErrNoPod means that no pod runs at a host of the Kafka: there may be one later.
+// ErrNoPod means that a host belongs to the Kafka, but that no pod is running there at the moment.
 var ErrNoPod = errors.New("no pod runs there")
 
-// Servers returns the addresses at which the operator connects to the nodes of a Kafka that Sluice
-// runs: the internal listeners of the pods that have an IP address, sorted. They stay the same while the
-// cluster is being encrypted: Lookup returns the port that each node has open at that time.
+// Servers returns the addresses at which the operator connects to the nodes of a Kafka that Sluice runs: the internal
+// listeners of the pods that have an IP address, sorted. The addresses stay the same while a cluster is migrated to TLS,
+// although its nodes use temporary ports then. Lookup maps each port to the port that the node has open at that time.
 func Servers(kafka types.NamespacedName, pods iter.Seq[*corev1.Pod]) (brokers, controllers []string) {
 	for pod := range pods {
 		if pod.Status.PodIP == "" {
@@ -76,7 +76,7 @@ func Of(live client.Reader, kafka types.NamespacedName) *Hosts {
 	return &Hosts{live: live, kafka: kafka, certificates: certificates{live: live, kafka: kafka, now: time.Now}}
 }
 
-// Check implements transport.Hosts. It reads pods only for an IP address.
+// Check implements transport.Hosts. A DNS name is checked by its form alone. Only an IP address requires reading the pods.
 func (h *Hosts) Check(ctx context.Context, host string) error {
 	want, err := h.parse(host)
 	if err != nil || want.ip == "" {
@@ -138,8 +138,8 @@ func (h *Hosts) foreign() error {
 	return fmt.Errorf("%w: the operator connects only to the pods of the Kafka %s", kafka.ErrForeignAddress, h.kafka)
 }
 
-// pods returns the pods that a host refers to, sorted by name. An IP address that no pod has is
-// foreign.
+// pods returns the pods that a host refers to, sorted by name. For an IP address that none of the Kafka's pods has, it returns
+// kafka.ErrForeignAddress.
 func (h *Hosts) pods(ctx context.Context, want target) ([]corev1.Pod, error) {
 	opts := []client.ListOption{
 		client.InNamespace(h.kafka.Namespace),

@@ -18,7 +18,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// maxCertificates is the maximum size of certificates in PEM form, in bytes. Users can write them.
+// maxCertificates is the maximum size in bytes of the PEM certificates that are read from a Secret or a ConfigMap. The limit
+// is needed because users of the namespace can write these objects.
 const maxCertificates = 16 << 10
 
 // certificates caches the operator's client certificate and the CAs that it needs for mutual TLS with the nodes of one Kafka.
@@ -33,8 +34,9 @@ type certificates struct {
 	settings *security.TLS
 }
 
-// current returns the TLS settings, and the same pointer as before if nothing has changed. If the Secret or the ConfigMap is
-// missing or invalid, its last valid contents are used until they expire.
+// current returns the TLS settings, and the same pointer as before if nothing has changed. They come from a Secret with the
+// operator's certificate and a ConfigMap with the CAs. If either is missing or invalid, its last valid contents are used until
+// they expire.
 func (c *certificates) current(ctx context.Context) (*security.TLS, error) {
 	secret := &corev1.Secret{}
 	secretErr := c.read(ctx, brokerpod.OperatorCertificate(c.kafka.Name), secret)
@@ -73,9 +75,9 @@ func (c *certificates) read(ctx context.Context, name string, into client.Object
 // bundle has certificates in PEM form.
 type bundle struct {
 	certificates []byte
-	// key of the first certificate; CAs have none.
+	// key is the private key of the first certificate. It is empty in a bundle of CAs.
 	key []byte
-	// until is when they expire.
+	// until is when the bundle expires. It is zero until a valid bundle has been read.
 	until time.Time
 }
 

@@ -111,7 +111,7 @@ func TestLastValidCertificatesAreUsedUntilTheyExpire(t *testing.T) {
 	}
 }
 
-func TestMissingPermissionIsExplained(t *testing.T) {
+func TestErrorForAForbiddenCertificateSecretNamesTheHelmValueThatGrantsAccess(t *testing.T) {
 	h := hostsOf(newTestCluster(t, "k").objects()...)
 	h.certificates.live = interceptor.NewClient(h.live.(client.WithWatch), interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, k client.ObjectKey, o client.Object, opts ...client.GetOption) error {
@@ -157,7 +157,7 @@ func TestCertificatesAreParsedAgainOnlyIfTheyChanged(t *testing.T) {
 	}
 }
 
-func TestBrokersOfAnotherClusterAreRefused(t *testing.T) {
+func TestTLSHandshakeFailsWithABrokerOfAnotherCluster(t *testing.T) {
 	own, other := newTestCluster(t, "k"), newTestCluster(t, "k")
 	settings, err := hostsOf(own.objects()...).certificates.current(t.Context())
 	if err != nil {

@@ -20,8 +20,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 )
 
-// CruiseControl returns the client of a Kafka's Cruise Control. It connects only to a pod in the Kafka's namespace, because the
-// name and the endpoints of a Service can lead anywhere.
+// CruiseControl returns the client of a Kafka's Cruise Control. The client looks up the pod behind the Service in the URL, and
+// connects directly to that pod, which must be in the Kafka's namespace. It does not use DNS or the Service's endpoints,
+// because a tenant could point those at any address.
 func CruiseControl(live client.Reader, kafka types.NamespacedName, at cruisecontrol.Location) *cruisecontrol.Client {
 	return &cruisecontrol.Client{
 		URL: at.URL,
@@ -80,8 +81,9 @@ func backend(ctx context.Context, live client.Reader, kafka types.NamespacedName
 	return targetOf(pod, service.Spec.Ports[i].TargetPort)
 }
 
-// checkOwner returns an error if the Cruise Control may belong to another Kafka in the namespace. Otherwise, a copied
-// annotation could make Sluice change the topics of the wrong cluster.
+// checkOwner returns an error if the Cruise Control may belong to another Kafka in the namespace. owner is the label
+// strimzi.io/cluster of its pod or Service, and may be empty. Without this check, a Cruise Control URL that was copied from
+// another Kafka's annotations could make Sluice change the topics of the wrong cluster.
 func checkOwner(ctx context.Context, live client.Reader, kafka types.NamespacedName, owner string) error {
 	if owner == kafka.Name {
 		return nil

@@ -16,12 +16,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// portOf maps an inter-node port to the port that the operator uses for a node at the given stage of encryption, and reports
-// whether the operator presents its certificate there. Ports of user-defined listeners are returned unchanged.
+// portOf returns the port at which the operator reaches a node's control plane or replication listener, and reports whether
+// the connection uses mutual TLS. Any other port belongs to a user-defined listener, and is returned unchanged.
 //
-// A broker reports only those brokers that also have the listener on which it was asked (KRaftMetadataCache in Kafka). The
-// temporary ports are therefore used only in the one stage whose adjacent stages also have them open. In the earlier stages,
-// nodes authorize every client.
+// The result depends on the node's stage in the migration from plaintext to TLS, which goes through temporary TLS ports:
+//   - Before the stage TemporaryUsed, it is the usual port without TLS. Nodes still authorize every client then.
+//   - At TemporaryUsed, it is the temporary port with TLS.
+//   - After TemporaryUsed, it is the usual port with TLS.
+//
+// During a rolling restart, the other nodes may be one stage behind or ahead, and a broker reports only those brokers that
+// also have the listener on which it was asked (KRaftMetadataCache in Kafka). The temporary ports are therefore used only at
+// TemporaryUsed, where nodes in both adjacent stages have them open too.
 func portOf(port string, stage brokerconfig.Encryption) (actual string, encrypted bool) {
 	for usual, temporary := range map[int]int{
 		brokerconfig.ControlPlanePort: brokerconfig.TemporaryControlPlanePort,

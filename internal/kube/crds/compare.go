@@ -10,8 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// annotationRevision on a CRD has the revision that Sluice wrote and a digest of the versions, as in "3-0a1b2c3d4e5f6071". If
-// the digest does not match, somebody else has replaced the versions.
+// annotationRevision on a CRD has the revision that Sluice wrote and a digest of spec.versions, as in "3-0a1b2c3d4e5f6071".
+// The revision is a number that increases whenever Sluice's CRDs change. If the digest does not match, somebody else has
+// replaced spec.versions.
 const annotationRevision = "sluice.dev/crd-revision"
 
 // action is what to do about one CRD.
@@ -67,20 +68,21 @@ func decide(desired, observed *apiextensionsv1.CustomResourceDefinition, revisio
 // templates.
 const annotationGenerated = "controller-gen.kubebuilder.io/version"
 
-// fromChart reports whether the CRD was created by Sluice's chart. Strimzi's CRDs have neither
-// annotation, but may have kept them if `kubectl apply` replaced a CRD: they are recognized by their
-// label.
+// fromChart reports whether the CRD was created by an older version of Sluice's chart, whose CRDs had both annotationGenerated
+// and helm.sh/resource-policy. Strimzi's CRDs have neither annotation, but both remain if `kubectl apply` has replaced
+// Sluice's CRD with Strimzi's. So a CRD with Strimzi's label never counts.
 func fromChart(crd *apiextensionsv1.CustomResourceDefinition) bool {
 	_, generated := crd.Annotations[annotationGenerated]
 	_, strimzi := crd.Labels["strimzi.io/crd-install"]
 	return generated && crd.Annotations["helm.sh/resource-policy"] == "keep" && !strimzi
 }
 
-// digest covers the versions of a CRD, including schemas and columns.
+// digest returns a hash of a CRD's spec.versions, which include the schemas and the printer columns.
 func digest(crd *apiextensionsv1.CustomResourceDefinition) (string, error) {
 	h := sha256.New()
 	for i := range crd.Spec.Versions {
-		// A map is encoded with sorted keys, whatever the order of a struct's fields.
+		// Convert to a map, which is encoded with sorted keys, so that the hash does not depend on the order of the fields
+		// in the Go struct.
 		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&crd.Spec.Versions[i])
 		if err != nil {
 			return "", fmt.Errorf("reading its versions: %w", err)

@@ -21,29 +21,29 @@ import (
 )
 
 const (
-	// installLimit must be shorter than the time after which the chart's liveness probe fails, because the operator answers the
-	// probe only once the CRDs are served.
+	// installLimit is how long Install keeps trying. It must be shorter than the time after which the chart's liveness probe
+	// fails, because the operator answers the probe only once the CRDs are served.
 	installLimit = 30 * time.Second
 	pollInterval = 200 * time.Millisecond
 
 	fieldManager = "sluice"
 )
 
-// errNotAllowed is not retried: somebody else manages the CRDs.
+// errNotAllowed means that a CRD is not served, and that the operator may not create it. It is not retried, because somebody
+// else manages the CRDs in that case.
 var errNotAllowed = errors.New("not served, and the operator has no right to create CRDs: run " +
 	"`sluice crds | kubectl apply --server-side -f -`, or install the chart with crds.install=true")
 
-// Install creates the CRDs that are missing, replaces those that an earlier version of
-// Sluice created, and waits until the API server serves them all. Replicas may do this
-// at the same time. The error names the CRDs that are not served, and why. The client
-// must read from the API server, not from a cache.
+// Install creates the CRDs that are missing, replaces those that an earlier version of Sluice created, and waits until the API
+// server serves them all. Several replicas of the operator may call it at the same time. The error names the CRDs that are not
+// served, and why. The client must read from the API server, not from a cache.
 func Install(ctx context.Context, c client.Client) error {
 	pending, err := All()
 	if err != nil {
 		return fmt.Errorf("reading the CRDs: %w", err)
 	}
 	problems := map[string]error{}
-	// The error only says that the time is up.
+	// The error of the poll is ignored: it only says that the time is up, whereas problems has the causes.
 	_ = wait.PollUntilContextTimeout(ctx, pollInterval, installLimit, true, func(ctx context.Context) (bool, error) {
 		pending = slices.DeleteFunc(pending, func(crd *apiextensionsv1.CustomResourceDefinition) bool {
 			err := settle(ctx, c, crd)
@@ -151,9 +151,9 @@ func write(ctx context.Context, c client.Client, desired, observed *apiextension
 	return crd, c.Update(ctx, crd, client.FieldOwner(fieldManager))
 }
 
-// written returns the CRD to write in place of the observed CRD. Existing labels and annotations are kept: while Helm updates a
-// release whose chart no longer has the CRD, only the annotation helm.sh/resource-policy keeps it from deleting the CRD with
-// all of its resources.
+// written returns the CRD to write in place of the observed CRD. Existing labels and annotations are kept, above all
+// helm.sh/resource-policy. Older charts contained the CRDs, and during an upgrade to a chart without them, only that
+// annotation keeps Helm from deleting a CRD with all of its resources.
 func written(desired, observed *apiextensionsv1.CustomResourceDefinition, revision int) (*apiextensionsv1.CustomResourceDefinition, error) {
 	d, err := digest(desired)
 	if err != nil {

@@ -72,7 +72,7 @@ func TestInstallCreatesMissingCRDsOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestSettleSaysWhyAKindIsNotServed(t *testing.T) {
+func TestInstallingACRDReportsWhyTheAPIServerDoesNotServeIt(t *testing.T) {
 	forbidden := func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "customresourcedefinitions"}, "", errors.New("no right"))
 	}
@@ -123,7 +123,7 @@ func TestInstallNamesAllMissingCRDsInOneError(t *testing.T) {
 	}
 }
 
-func TestPrintedCRDsAreTheInstalledOnes(t *testing.T) {
+func TestPrintWritesTheSameCRDsThatInstallCreates(t *testing.T) {
 	var out bytes.Buffer
 	if err := Print(&out); err != nil {
 		t.Fatal(err)

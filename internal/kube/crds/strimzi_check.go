@@ -23,8 +23,10 @@ const checkInterval = 30 * time.Second
 
 const reasonStrimziLacksItsCRDs = "StrimziLacksItsCRDs"
 
-// StrimziCheck warns while Strimzi is installed and some CRDs are still Sluice's. It reads only what every
-// client may read, so it also finds CRDs that an administrator applied. It runs in the leader.
+// StrimziCheck periodically checks whether Strimzi is installed while some of its CRDs are still those that Sluice installed.
+// It warns about that, because Sluice's CRDs accept values that Strimzi cannot read. It reads only the API server's discovery
+// and OpenAPI documents, which need no permissions, so it also works if an administrator applied Sluice's CRDs. It runs only
+// in the operator replica that is the leader.
 type StrimziCheck struct {
 	Mapper    meta.RESTMapper
 	Documents openapi.ClientWithContext

@@ -55,7 +55,7 @@ func children(s schemaProps) map[string]schemaProps {
 	return all
 }
 
-func TestSchemasCheckNothingButTypes(t *testing.T) {
+func TestCRDSchemasValidateOnlyTheTypesOfFields(t *testing.T) {
 	var check func(path string, s schemaProps)
 	check = func(path string, s schemaProps) {
 		for step, child := range children(s) {

@@ -11,8 +11,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Object reads JSON into a pointer to an empty struct. The struct must have no field of the type any, whose numbers would all
-// be floats.
+// Object reads JSON into a pointer to an empty struct. The struct must have no field of the type any: a number in such a field
+// would always become a float64, whereas Kubernetes' decoder uses int64 for integers.
 //
 // Version 2 of Go's JSON package reads the text once, where Kubernetes' decoder reads it twice. It is also stricter, for
 // example about duplicate keys, so Object falls back to Kubernetes' decoder after any error.
@@ -24,8 +24,9 @@ func Object(data []byte, into any) error {
 	return utiljson.Unmarshal(data, into)
 }
 
-// volumes bypasses the UnmarshalJSON methods of the volume types. These methods would parse each volume again, and are needed
-// only when plain decoding fails.
+// volumes is a decoding option that bypasses the UnmarshalJSON methods of the volume types, which would parse each volume a
+// second time. These methods only repair file modes that are out of range. Such a volume makes the fast decoder fail, and the
+// fallback then calls them.
 var volumes = json.WithUnmarshalers(json.JoinUnmarshalers(
 	json.UnmarshalFromFunc(func(d *jsontext.Decoder, v *apiv1.AdditionalVolume) error {
 		type plain apiv1.AdditionalVolume

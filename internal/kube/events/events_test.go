@@ -72,7 +72,7 @@ func TestOnlyEventsWithEqualNotesAreMergedIntoASeries(t *testing.T) {
 	}
 }
 
-func TestLongNotesAreCutBetweenCharacters(t *testing.T) {
+func TestLongEventNotesAreTruncatedWithoutSplittingACharacter(t *testing.T) {
 	record := broadcast(t)
 	for note, want := range map[string]string{
 		strings.Repeat("ü", 512):  strings.Repeat("ü", 512),
@@ -104,7 +104,7 @@ func TestOnceReportsAStateAgainOnlyAfterItChangesOrEnds(t *testing.T) {
 	}
 }
 
-func TestNoOtherPackageMakesARecorderOrAnEvent(t *testing.T) {
+func TestOtherPackagesRecordEventsOnlyThroughThisPackage(t *testing.T) {
 	bypass := regexp.MustCompile(`GetEventRecorder|"k8s.io/client-go/tools/(events|record)"|"k8s.io/api/events/|corev1\.Event\{|\.Events\(`)
 	repository := os.DirFS("../../..")
 	for _, dir := range []string{"api", "certs", "cmd", "controllers", "internal", "webhooks"} {

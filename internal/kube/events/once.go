@@ -29,7 +29,7 @@ func (o *Once[K]) IsNew(subject K, state string) bool {
 	return state != before
 }
 
-// Lasts reports whether a subject has a state that has not ended.
+// Lasts reports whether a state is stored for a subject, which means that the state was reported and has not ended since.
 func (o *Once[K]) Lasts(subject K) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -110,7 +110,7 @@ func (e *env) get(name string) (string, error) {
 	return cm.Data["text"], err
 }
 
-func TestListIsReadAgainOnlyAfterAChange(t *testing.T) {
+func TestListIsFetchedFromTheAPIServerAgainOnlyAfterAnObjectChanges(t *testing.T) {
 	e, ofCluster := newEnv(t), client.MatchingLabels{apiv1.LabelCluster: "c"}
 	e.wantList(ofCluster, "", 0)
 	a := e.create("a", "1")
@@ -134,7 +134,7 @@ func TestListIsReadAgainOnlyAfterAChange(t *testing.T) {
 	}
 }
 
-func TestObjectIsReadAgainOnlyAfterAChange(t *testing.T) {
+func TestObjectIsFetchedFromTheAPIServerAgainOnlyAfterItChanges(t *testing.T) {
 	e := newEnv(t)
 	want := func(text string, calls int) {
 		t.Helper()

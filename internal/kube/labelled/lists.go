@@ -16,7 +16,8 @@ const (
 	// pageSize is the number of objects in one answer of the API server. Each object can be as large as 1.5 MiB, the limit of
 	// etcd.
 	pageSize = 20
-	// informerPageSize is smaller, because the informers of all kinds list at the same time.
+	// informerPageSize is the page size of informers. It is smaller than pageSize, because the informers of all kinds list at
+	// the same time.
 	informerPageSize = 10
 	// maxList limits the encoded size of a list.
 	maxList = 16 << 20

@@ -17,8 +17,10 @@ import (
 // maxRemembered limits the encoded size of all answers that a Reader remembers.
 const maxRemembered = 16 << 20
 
-// Reader reads complete objects, without managedFields, that are at least as recent as their stubs in the informer cache. It
-// caches the API server's responses, and asks again only when the resource versions of the stubs differ.
+// Reader reads complete objects of kinds whose informer cache holds only stubs, which are objects stripped down to their name,
+// resource version and a few labels (see Stub). It fetches the complete objects from the API server, and remembers the
+// responses. It asks again only when the resource versions of the stubs differ from those that it remembers. The objects are
+// at least as recent as their stubs, and have no managedFields.
 type Reader struct {
 	stubs, live client.Reader
 
@@ -29,7 +31,8 @@ type Reader struct {
 
 var _ client.Reader = (*Reader)(nil)
 
-// NewReader returns a reader for a cache with the transform Stub. live should have a Limit.
+// NewReader returns a Reader. stubs is an informer cache that uses the transform Stub. live reads from the API server, and
+// should be wrapped with Limit.
 func NewReader(stubs, live client.Reader) *Reader {
 	return &Reader{stubs: stubs, live: live, answers: map[cacheKey]answer{}}
 }
@@ -48,8 +51,8 @@ type answer struct {
 	size     int
 }
 
-// Get implements client.Reader. If the API server fails, it returns the last version that it has, like a
-// cache that lags.
+// Get implements client.Reader. If the request to the API server fails, Get returns the version of the object that it read
+// last, as a lagging cache would.
 func (r *Reader) Get(ctx context.Context, key client.ObjectKey, into client.Object, _ ...client.GetOption) error {
 	q := cacheKey{reflect.TypeOf(into), key.Namespace, key.Name}
 	if err := r.stubs.Get(ctx, key, into); err != nil {
@@ -108,7 +111,7 @@ func selectsStubs(asked *client.ListOptions) bool {
 	return !slices.ContainsFunc(requirements, func(r labels.Requirement) bool { return !slices.Contains(stubLabels, r.Key()) })
 }
 
-// versionsOf returns the versions in a list, and removes the managedFields from it.
+// versionsOf returns the resource versions of the objects in a list, and removes the managedFields from these objects.
 func versionsOf(list client.ObjectList) (map[client.ObjectKey]string, error) {
 	versions := map[client.ObjectKey]string{}
 	return versions, meta.EachListItem(list, func(item runtime.Object) error {

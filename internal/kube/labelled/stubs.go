@@ -44,15 +44,16 @@ func stubOf(o client.Object) client.Object {
 	return stub
 }
 
-// NewInformer returns an informer for the transform Stub. Where the API server cannot stream the first list,
-// client-go's own informer holds all of it in memory before it transforms an object.
+// NewInformer returns an informer for use with the transform Stub. It reads the initial list in pages, and reduces each page
+// to stubs at once. client-go's own informer would hold the complete list in memory before it transforms any object, unless
+// the API server can stream the list.
 func NewInformer(source toolscache.ListerWatcher, of runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
 	from := toolscache.ToListerWatcherWithContext(source)
 	return toolscache.NewSharedIndexInformer(&toolscache.ListWatch{
 		WatchFuncWithContext: from.WatchWithContext,
 		ListWithContextFunc: func(ctx context.Context, _ metav1.ListOptions) (runtime.Object, error) {
-			// Always list the latest resource version, which satisfies every informer. With resource version 0, the API server
-			// would ignore the limit.
+			// Ignore the informer's options, and always list the latest resource version, which is never too old for it.
+			// With resource version 0, the API server would ignore the page size.
 			return inPages(func(token string) (runtime.Object, error) {
 				return from.ListWithContext(ctx, metav1.ListOptions{Limit: informerPageSize, Continue: token})
 			}, stubOf)

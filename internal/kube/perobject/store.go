@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Store has a T for each object. Only one worker reconciles an object at a time, so a T needs no
-// lock. The zero value is ready.
+// Store holds one value of type T for each Kubernetes object. Only one worker reconciles an object at a time, so the values
+// need no lock. The zero Store is ready to use.
 type Store[T any] struct{ entries sync.Map }
 
 type entry[T any] struct {

@@ -23,7 +23,8 @@ type Pods struct {
 	Nodes, EntityOperator []string
 }
 
-// PodsOf returns the pods of an operator, which is Strimzi or apiv1.FieldManager.
+// PodsOf returns the pods that an operator created for a Kafka. operator is the value of the label
+// app.kubernetes.io/managed-by: the constant Strimzi, or apiv1.FieldManager for Sluice.
 func PodsOf(ctx context.Context, live client.Reader, kafka types.NamespacedName, operator string) (Pods, error) {
 	all := &metav1.PartialObjectMetadataList{}
 	all.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("PodList"))
@@ -45,9 +46,9 @@ func PodsOf(ctx context.Context, live client.Reader, kafka types.NamespacedName,
 	return pods, nil
 }
 
-// HadPods reports whether the status of any of a Kafka's StrimziPodSets counts pods, which means that Strimzi created or
-// recognized all of that set's pods in its last reconciliation. Strimzi counts no pods if the reconciliation fails, as it does
-// on a pod of Sluice (reconcile in its StrimziPodSetController).
+// HadPods reports whether status.pods is above zero in any of a Kafka's StrimziPodSets. That means that Strimzi created or
+// recognized all of that set's pods in its last reconciliation. Strimzi reports zero pods if the reconciliation fails, which
+// happens when one of the pods was created by Sluice (reconcile in Strimzi's StrimziPodSetController).
 func HadPods(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka types.NamespacedName) (bool, error) {
 	sets := &unstructured.UnstructuredList{}
 	if err := list(ctx, mapper, live, kafka, sets); err != nil {

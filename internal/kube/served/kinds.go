@@ -14,8 +14,7 @@ import (
 // interval is how often Wait calls find.
 const interval = 30 * time.Second
 
-// Wait calls find until it returns no error, and logs each new error. It returns false if ctx
-// ends before.
+// Wait calls find until it returns no error, and logs each new error. It returns false if ctx ends first.
 func Wait(ctx context.Context, log logr.Logger, c clock.Clock, find func() error) bool {
 	for logged := ""; ; {
 		err := find()

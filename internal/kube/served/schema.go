@@ -10,9 +10,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Document has the schemas of all kinds.
+// Document is the OpenAPI document of the API group kafka.strimzi.io, with the schema of each of its kinds.
 type Document struct {
-	// Location of the document; it has a hash of the content.
+	// Location is the URL of the document on the API server. It contains a hash of the content, so it changes with the
+	// document.
 	Location string
 	kinds    map[string]json.RawMessage
 }

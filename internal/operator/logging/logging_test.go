@@ -71,7 +71,7 @@ func TestLogEntriesAreReadableInJSONAndConsoleFormat(t *testing.T) {
 	}
 }
 
-func TestUnknownLevelIsRefused(t *testing.T) {
+func TestUnknownLogLevelIsRefused(t *testing.T) {
 	if _, err := New(options.Log{Level: "loud"}, &bytes.Buffer{}); err == nil {
 		t.Fatal("not refused")
 	}

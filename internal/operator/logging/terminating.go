@@ -7,8 +7,8 @@ import (
 )
 
 // terminatingIsNoError logs at the info level, instead of the error level, when a write is refused because its namespace is
-// being deleted. No check can prevent such a write, because Events are sent in the background. client-go logs the whole Event
-// with the refusal, so its text is not lost.
+// being deleted. No check can prevent such a write, because Events are sent in the background. client-go logs the whole
+// refused Event, so the text of the Event is not lost.
 type terminatingIsNoError struct{ logr.LogSink }
 
 // Error implements logr.LogSink.

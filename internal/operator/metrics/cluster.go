@@ -11,7 +11,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// These constants are the outcomes of a change to a broker's cordon.
+// These constants are the outcomes of cordoning or uncordoning a broker. A cordoned broker gets no new replicas (KIP-1066).
 const (
 	CordonSet     = "set"
 	CordonRemoved = "lifted"
@@ -20,8 +20,8 @@ const (
 	CordonFailed = "failed"
 )
 
-// Cluster measures the cluster controller. Each metric carries the labels
-// namespace and cluster, those of the Kafka.
+// Cluster measures the cluster controller. Each metric carries the labels namespace and cluster, which are the namespace and
+// the name of the Kafka resource.
 type Cluster struct {
 	reconciliations *prometheus.CounterVec
 	seconds         *prometheus.HistogramVec
@@ -38,7 +38,8 @@ type Cluster struct {
 	conditions      *prometheus.GaugeVec
 
 	mu sync.Mutex
-	// reported are the series of conditions that each cluster has.
+	// reported has the conditions that are currently exported for each cluster, so that the series of an ended condition can
+	// be deleted.
 	reported map[clusterKey][]condition
 }
 
@@ -115,7 +116,8 @@ func (m *Cluster) Unregistered(namespace, cluster string) {
 	m.removed.WithLabelValues(namespace, cluster).Inc()
 }
 
-// Brokers records the desired number of nodes, and the numbers of cordoned, held and draining brokers.
+// Brokers records the desired number of nodes, and the numbers of brokers that are cordoned, held (their removal waits until
+// they are known to be empty) and draining (their replicas are being moved away).
 func (m *Cluster) Brokers(namespace, cluster string, nodes, cordoned, held, draining int) {
 	m.nodes.WithLabelValues(namespace, cluster).Set(float64(nodes))
 	m.cordoned.WithLabelValues(namespace, cluster).Set(float64(cordoned))
@@ -139,7 +141,8 @@ func (m *Cluster) AdminObserver(namespace, cluster string) func(api string, d ti
 	}
 }
 
-// CertificateExpiry records when the first certificate expires; zero if the cluster has none.
+// CertificateExpiry records the earliest expiry among a cluster's certificates. Pass the zero time if the cluster has no
+// certificates, which deletes the series.
 func (m *Cluster) CertificateExpiry(namespace, cluster string, at time.Time) {
 	if at.IsZero() {
 		m.expiry.DeleteLabelValues(namespace, cluster)
@@ -174,7 +177,8 @@ func (m *Cluster) Conditions(namespace, cluster string, all []apiv1.Condition) {
 	}
 }
 
-// Unobserved deletes the gauges that would keep old values while Sluice does not observe a cluster.
+// Unobserved deletes the gauges that describe a cluster's current state. Call it when Sluice stops observing the cluster, so
+// that these gauges do not keep outdated values.
 func (m *Cluster) Unobserved(namespace, cluster string) {
 	for _, g := range []*prometheus.GaugeVec{m.nodes, m.cordoned, m.held, m.draining, m.reachable, m.expiry} {
 		g.DeleteLabelValues(namespace, cluster)

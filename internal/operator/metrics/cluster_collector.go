@@ -16,7 +16,8 @@ func clusterDesc(name, help string, more ...string) *prometheus.Desc {
 // clusterGauges are the series of one measurement of a cluster.
 type clusterGauges struct {
 	namespace, cluster string
-	// series is a map, because the labels come from brokers, and a duplicate would fail the whole scrape.
+	// series is keyed by metric and labels, to drop duplicates. The labels come from brokers, and a duplicate series would
+	// fail the whole scrape.
 	series map[string]prometheus.Metric
 }
 

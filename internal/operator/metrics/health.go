@@ -13,7 +13,8 @@ var (
 	healthDiskUsed   = clusterDesc("sluice_health_disk_used_ratio", "Used share of the fullest disk of a broker, from 0 to 1.", "broker")
 )
 
-// Health records the health of a cluster. observation is nil if Kafka did not answer: nothing is counted then.
+// Health records the health of a cluster. observation is nil if Kafka did not answer. In that case, only the state and the
+// problems are exported, without the partition counts and the disk usage.
 func (m *Rebalance) Health(namespace, cluster string, state health.State, found []health.Finding, observation *health.Cluster) {
 	series := clusterGauges{namespace: namespace, cluster: cluster}
 	series.add(healthState, 1, string(state))

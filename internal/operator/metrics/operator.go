@@ -14,8 +14,8 @@ func RegisterBuild(reg prometheus.Registerer, version string) {
 	}, []string{"version"}).WithLabelValues(version).Set(1)
 }
 
-// RegisterServingCertificate reports the certificate that this replica serves. schedule is called for
-// each scrape, and returns zero times while there is none.
+// RegisterServingCertificate exports when the webhook certificate of this replica is due for renewal, and when it expires.
+// schedule is called for each scrape, and returns zero times while the replica has no certificate.
 func RegisterServingCertificate(reg prometheus.Registerer, schedule func() (renewal, expiry time.Time)) {
 	f := promauto.With(reg)
 	f.NewGaugeFunc(prometheus.GaugeOpts{
@@ -34,5 +34,5 @@ func RegisterServingCertificate(reg prometheus.Registerer, schedule func() (rene
 	})
 }
 
-// timestamp is 0 for the zero time.
+// timestamp returns a time in seconds since the epoch, or 0 for the zero time.
 func timestamp(t time.Time) float64 { return float64(max(t.Unix(), 0)) }

@@ -9,8 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-// Rebalance measures rebalances. Each gauge has the labels namespace and
-// name, those of the KafkaRebalance.
+// Rebalance measures rebalances. Each gauge has the labels namespace and name, which identify the KafkaRebalance.
 type Rebalance struct {
 	moved, bytes, copied, rate, throttle *prometheus.GaugeVec
 	partitions, waiting, stalled         *prometheus.GaugeVec
@@ -44,7 +43,7 @@ func NewRebalance(reg prometheus.Registerer) *Rebalance {
 	}
 }
 
-// Progress records the progress of a run.
+// Progress records the progress of a running rebalance.
 func (m *Rebalance) Progress(namespace, name string, p executor.Progress) {
 	for gauge, value := range map[*prometheus.GaugeVec]float64{
 		m.moved: p.Moved(), m.bytes: float64(p.Bytes), m.copied: float64(p.Copied), m.rate: float64(p.Rate), m.throttle: float64(p.Throttle),
@@ -63,7 +62,7 @@ func (m *Rebalance) Progress(namespace, name string, p executor.Progress) {
 	}
 }
 
-// Forget deletes the metrics of a run that has ended.
+// Forget deletes the metrics of a rebalance that has ended.
 func (m *Rebalance) Forget(namespace, name string) {
 	labels := prometheus.Labels{"namespace": namespace, "name": name}
 	for _, g := range []*prometheus.GaugeVec{m.moved, m.bytes, m.copied, m.rate, m.throttle, m.partitions, m.waiting, m.stalled} {

@@ -11,7 +11,7 @@ import (
 const (
 	Successful = "successful"
 	Failed     = "failed"
-	// Retried is a reconciliation that has no outcome yet and will be repeated soon.
+	// Retried is the result of a reconciliation that has no outcome yet and will be repeated soon.
 	Retried = "retried"
 )
 
@@ -120,7 +120,8 @@ func (m *Topic) BeginBatch(cluster string) (end func()) {
 	return gauge.Dec
 }
 
-// Batch records a batch; queued is how many topics were waiting when it was closed, including its own.
+// Batch records a batch of topics that were reconciled together in the time d. queued is how many topics were in the queue
+// when the batch was formed, including the topics of the batch.
 func (m *Topic) Batch(cluster string, size, queued int, d time.Duration) {
 	m.batches.WithLabelValues(cluster).Inc()
 	m.batchSize.WithLabelValues(cluster).Observe(float64(size))
@@ -148,7 +149,7 @@ func (m *Topic) AdminCall(cluster, api string, d time.Duration, err error) {
 	m.adminCalls.WithLabelValues(cluster, api, result(err)).Observe(d.Seconds())
 }
 
-// AdminObserver returns AdminCall for one cluster, for the Kafka client.
+// AdminObserver returns a function that calls AdminCall for one cluster, for use as the Kafka client's Observe callback.
 func (m *Topic) AdminObserver(cluster string) func(api string, d time.Duration, err error) {
 	return func(api string, d time.Duration, err error) { m.AdminCall(cluster, api, d, err) }
 }
@@ -177,7 +178,8 @@ func (m *Topic) Reachable(cluster string, yes bool) {
 // Orphaned records a topic that stays in Kafka; reason is one of the Orphan constants.
 func (m *Topic) Orphaned(cluster, reason string) {
 	if reason == OrphanKafkaGone {
-		// The cluster is gone, so a series with its name would either be deleted before the next scrape or stay forever.
+		// Count the topic without a cluster name. The cluster is gone, so a series with its name would either be deleted by
+		// Forget before the next scrape, or stay forever.
 		cluster = ""
 	}
 	m.orphaned.WithLabelValues(cluster, reason).Inc()

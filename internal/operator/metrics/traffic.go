@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// maxHotPartitions and maxBrokers bound the series of a cluster.
+// maxHotPartitions and maxBrokers are the most partitions and brokers of a cluster that get series of their own.
 const (
 	maxHotPartitions = 10
 	maxBrokers       = 500
@@ -24,7 +24,8 @@ var (
 	trafficBlindSpot = clusterDesc("sluice_traffic_blind_spot", "1 for each reason why traffic may be missing or wrong.", "reason")
 )
 
-// Traffic records a measurement. The traffic of a partition counts for the brokers that currently hold its replicas.
+// Traffic exports a measurement of a cluster's traffic. The traffic of a partition is attributed to the brokers that currently
+// hold its replicas.
 func (m *Rebalance) Traffic(namespace, cluster string, measured *traffic.Measurement, registration observed.Registration, partitions []observed.Partition) {
 	series := clusterGauges{namespace: namespace, cluster: cluster}
 	series.add(trafficWindow, measured.Window.Length().Seconds())
@@ -46,7 +47,7 @@ func (m *Rebalance) Traffic(namespace, cluster string, measured *traffic.Measure
 	m.traffic.replace(series)
 }
 
-// ForgetTraffic deletes the series of a cluster without a measurement.
+// ForgetTraffic deletes the traffic series of a cluster, for when there is no current measurement.
 func (m *Rebalance) ForgetTraffic(namespace, cluster string) {
 	m.traffic.forget(namespace, cluster)
 }

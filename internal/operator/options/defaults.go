@@ -16,8 +16,9 @@ func Default() Operator {
 		Controllers: []string{ControllerTopic, ControllerCluster, ControllerRebalance, ControllerVolumes},
 		LeaderElect: true,
 		InstallCRDs: true,
-		// An API server protects itself (API priority and fairness); these only limit the
-		// damage of a bug. A thousand topics at once are two thousand writes.
+		// The API server protects itself with API Priority and Fairness, so these limits only contain the damage of a bug.
+		// They are high because creating a thousand KafkaTopics at once takes two thousand writes: a finalizer and a status
+		// each.
 		KubeAPIQPS:   1000,
 		KubeAPIBurst: 2000,
 		Webhooks: Webhooks{
@@ -52,7 +53,8 @@ func Default() Operator {
 			ImbalanceFor:       leadership.DefaultImbalanceDuration,
 			Workers:            4,
 			Certificates:       true,
-			// CoreDNS and the JVM each keep an address for up to 30 s.
+			// Clients may need this long to find a restarted pod: CoreDNS and the JVM each cache its old address for up to
+			// 30 s.
 			SettleTime:    time.Minute,
 			NetworkPolicy: true,
 		},

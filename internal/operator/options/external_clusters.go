@@ -16,7 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// ExternalCluster is a Kafka that Sluice does not run, in the table of external clusters.
+// ExternalCluster is an entry in the file that --external-clusters names. It describes a Kafka cluster whose topics Sluice
+// manages, although Sluice does not run the cluster.
 type ExternalCluster struct {
 	// Name is the value of the label strimzi.io/cluster of its topics.
 	Name string `json:"name"`
@@ -32,10 +33,10 @@ type ExternalCluster struct {
 	ReplicasEngine string `json:"replicasEngine,omitempty"`
 	// AlterableConfig, if not empty, overrides Topics.AlterableConfig for this cluster.
 	AlterableConfig string `json:"alterableConfig,omitempty"`
-	// SkipClusterConfigReview skips the check of the broker configs for this cluster.
+	// SkipClusterConfigReview skips, for this cluster, the check that warns about auto.create.topics.enable=true.
 	SkipClusterConfigReview bool `json:"skipClusterConfigReview,omitempty"`
-	// DistinctCluster states that no other entry and no Kafka resource refers to this cluster, even if it has the same cluster
-	// ID.
+	// DistinctCluster states that this is a cluster of its own, even if it reports the same Kafka cluster ID as another entry
+	// or a Kafka resource. Otherwise, Sluice treats clusters with the same ID as one cluster.
 	DistinctCluster bool `json:"distinctCluster,omitempty"`
 }
 

@@ -38,7 +38,7 @@ const (
 	LogFormatConsole = "console"
 )
 
-// Disabled as an address switches a server off.
+// Disabled is the value of a bind address that turns the server off.
 const Disabled = "0"
 
 // Operator has the options of `sluice operator`.
@@ -46,7 +46,8 @@ type Operator struct {
 	// Kubeconfig is the path of a kubeconfig file; empty for $KUBECONFIG, else
 	// the pod's service account.
 	Kubeconfig string
-	// Namespace is the operator's own, with its lease and its Secret.
+	// Namespace is the namespace in which the operator runs. It holds the Lease for leader election and the Secret with the
+	// webhook certificate.
 	Namespace string
 	// WatchNamespaces are the only namespaces that the controllers work in; empty for all. If they are set, the operator makes
 	// no request that needs a ClusterRole.
@@ -55,7 +56,7 @@ type Operator struct {
 	ClusterNamespaces []string
 	// InstallCRDs creates missing CRDs at the start, and updates Sluice's own.
 	InstallCRDs bool
-	// Controllers to run, each once.
+	// Controllers has the names of the controllers to run, without duplicates.
 	Controllers []string
 	// LeaderElect makes the controllers run on one replica at a time.
 	LeaderElect bool
@@ -106,7 +107,9 @@ type Certificates struct {
 	ExtraHosts []string
 	// Validity of a self-signed certificate.
 	Validity time.Duration
-	// PropagationDelay and RetireAfter are the delays of a rotation; see package certs.
+	// PropagationDelay and RetireAfter are the delays in a rotation of the CA. PropagationDelay is the time between adding a
+	// new CA to the webhook configurations and serving a certificate from that CA. RetireAfter is how long the old CA stays
+	// in them afterward.
 	PropagationDelay, RetireAfter time.Duration
 }
 
@@ -118,9 +121,9 @@ type Topics struct {
 	ExternalClusters []ExternalCluster
 	// Selector is the label selector of the KafkaTopics that are managed; empty for all.
 	Selector string
-	// MaxBatchSize is the number of topics after which a batch closes.
+	// MaxBatchSize is the most topics that are reconciled together in one batch.
 	MaxBatchSize int
-	// MaxBatchLinger is how long after its first topic a batch closes.
+	// MaxBatchLinger is how long a batch waits for more topics after its first topic has arrived.
 	MaxBatchLinger time.Duration
 	// ResyncInterval is how often every topic is checked.
 	ResyncInterval time.Duration
@@ -130,13 +133,13 @@ type Topics struct {
 	Workers int
 	// AlterableConfig names the topic configs that may be altered, in the form of topicplan.ParseAlterable.
 	AlterableConfig string
-	// UseFinalizers makes the deletion of a resource wait for that of its topic.
+	// UseFinalizers keeps a deleted KafkaTopic until its topic has been deleted from Kafka.
 	UseFinalizers bool
 	// OnUnreachable is apiv1.OnUnreachableWait or apiv1.OnUnreachableOrphan. It decides what happens to a deleted KafkaTopic
 	// once Kafka has been unreachable for OrphanAfter.
 	OnUnreachable string
 	OrphanAfter   time.Duration
-	// SkipClusterConfigReview skips the check of the broker configs.
+	// SkipClusterConfigReview skips the check of the broker configs that warns about auto.create.topics.enable=true.
 	SkipClusterConfigReview bool
 }
 
@@ -147,9 +150,11 @@ type Clusters struct {
 	// EmptyFor is how long a broker must be empty before it is removed, and EmptyForUncordoned
 	// the same for a broker that cannot be cordoned.
 	EmptyFor, EmptyForUncordoned time.Duration
-	// ImbalanceFor is how long traffic must be uneven before leaders change, also in clusters that Strimzi runs.
+	// ImbalanceFor is how long traffic must be uneven before Sluice moves partition leaders to balance it. It also applies to
+	// clusters that Strimzi runs.
 	ImbalanceFor time.Duration
-	// SettleTime is how long a pod must have had its address before another is restarted or evicted.
+	// SettleTime is how long a pod must have had its IP address before the next pod is restarted or evicted, so that clients
+	// have time to find it.
 	SettleTime time.Duration
 	// Workers is the number of clusters that are worked on at once.
 	Workers int
@@ -169,12 +174,12 @@ type Clusters struct {
 
 // Serving has the options of the metrics, health and debug endpoints.
 type Serving struct {
-	// MetricsBindAddress, or Disabled.
+	// MetricsBindAddress is the host:port of the metrics endpoint, or Disabled.
 	MetricsBindAddress string
 	// MetricsSecure serves metrics over TLS, and only to clients whose token the API server
 	// authenticates and authorizes.
 	MetricsSecure bool
-	// HealthProbeBindAddress, or Disabled.
+	// HealthProbeBindAddress is the host:port of /healthz and /readyz, or Disabled.
 	HealthProbeBindAddress string
 	// EnableDebug serves /debug/pprof and /debug/resync beside the metrics.
 	EnableDebug bool

@@ -7,12 +7,14 @@ import (
 	"strconv"
 )
 
-// CruiseControl describes the Cruise Control server that changes replication factors in topic-only mode.
+// CruiseControl describes the Cruise Control server that changes replication factors in topic-only mode, where Sluice runs in
+// place of Strimzi's topic operator.
 type CruiseControl struct {
 	// URL is empty if Cruise Control is not enabled.
 	URL       string
 	RackAware bool
-	// CAFile is set with TLS, and the other files with authentication.
+	// CAFile is set only if Cruise Control uses TLS. UsernameFile and PasswordFile are set only if it requires
+	// authentication.
 	CAFile, UsernameFile, PasswordFile string
 }
 

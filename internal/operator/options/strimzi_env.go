@@ -26,9 +26,10 @@ const strimziPrefix = "STRIMZI_"
 type strimziEnv struct {
 	env   map[string]string
 	flags *pflag.FlagSet
-	// known are the variables that were read, or can be ignored.
+	// known has the names of the variables that were read or need no note. Every other STRIMZI_ variable is reported as
+	// ignored.
 	known map[string]bool
-	// given maps each flag to the variable that set it.
+	// given maps the name of a flag to the Strimzi variable that set it, so that errors can name the variable.
 	given    map[string]string
 	login    *TopicOnlyLogin
 	notes    []Note
@@ -229,7 +230,7 @@ func clusterName(selector string) string {
 	return any
 }
 
-// noteIgnoredVariables notes why all other variables of Strimzi are ignored.
+// noteIgnoredVariables adds a note for each STRIMZI_ variable that is set but was not read, which says why it is ignored.
 func (s *strimziEnv) noteIgnoredVariables() {
 	for name, value := range s.env {
 		if s.known[name] || !strings.HasPrefix(name, strimziPrefix) || value == "" {

@@ -86,8 +86,9 @@ func (s *strimziEnv) protocol() string {
 	}
 }
 
-// readTLS reads the trusted CAs and the client certificate. Up to Strimzi 0.51 the start script created
-// stores from mounted files if none were named (tls_prepare_certificates.sh).
+// readTLS reads the trusted CAs and the client certificate. The variables for the trust store and the key store may be unset
+// even with TLS: up to Strimzi 0.51, the start script then created the stores from mounted certificate files
+// (tls_prepare_certificates.sh).
 func (s *strimziEnv) readTLS() {
 	const (
 		algorithm       = "STRIMZI_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM"

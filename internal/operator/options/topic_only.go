@@ -16,8 +16,8 @@ import (
 // install/topic-operator, EntityTopicOperator.createContainer).
 const TopicOnlyScript = "/opt/strimzi/bin/topic_operator_run.sh"
 
-// topicOnlyAddress is where Strimzi's topic operator serves its probes and its
-// metrics, over plain HTTP (TopicOperator.HEALTH_CHECK_PORT). It has no variable.
+// topicOnlyAddress is where Strimzi's topic operator serves its probes and its metrics, over plain HTTP
+// (TopicOperator.HEALTH_CHECK_PORT). Strimzi has no environment variable to change it.
 const topicOnlyAddress = ":8080"
 
 // TopicOnly has the options for running Sluice in place of Strimzi's topic operator: only the topic
@@ -56,8 +56,8 @@ type TopicOnlyLogin struct {
 	SystemCA bool
 	// TrustStore and KeyStore are PKCS #12, JKS or PEM files.
 	TrustStore, KeyStore Store
-	// TrustSecret has CAs under all keys that end in .crt; KeySecret has a client
-	// certificate and its key under the names given.
+	// TrustSecret has CAs under all keys that end in .crt. KeySecret has a client certificate under the key CertificateKey,
+	// and its private key under the key KeyKey.
 	TrustSecret, KeySecret Secret
 	CertificateKey, KeyKey string
 	// WithoutCertificate ignores any client certificate in the mounted files. NeedsCertificate makes a missing client
@@ -94,8 +94,8 @@ func DefaultTopicOnly() TopicOnly {
 	t := TopicOnly{Operator: Default()}
 	t.Namespace = ""
 	t.Controllers = []string{ControllerTopic}
-	// Strimzi's Role has no permissions for Leases, and its Deployment has one replica, which stops before its replacement
-	// starts.
+	// Leader election is neither possible nor needed: Strimzi's Role has no permissions for Leases, and its Deployment has
+	// one replica, which stops before its replacement starts.
 	t.LeaderElect = false
 	t.Webhooks.Enabled = false
 	t.Serving = Serving{MetricsBindAddress: topicOnlyAddress, HealthProbeBindAddress: Disabled}
@@ -119,9 +119,9 @@ func (t *TopicOnly) AddFlags(fs *pflag.FlagSet) {
 	addDeprecatedTopicOnlyFlags(fs)
 }
 
-// Read reads the options from the environment, NAME=VALUE each: a flag takes precedence over its SLUICE_
-// variable, and that over Strimzi's. It reports all invalid options together, by the names under which they
-// were set.
+// Read reads the options from environ, whose entries have the form NAME=VALUE. A flag on the command line takes precedence
+// over its SLUICE_ variable, which takes precedence over the STRIMZI_ variable. Read reports all invalid options together, by
+// the names under which they were set.
 func (t *TopicOnly) Read(fs *pflag.FlagSet, environ []string) error {
 	env := map[string]string{}
 	for _, e := range environ {

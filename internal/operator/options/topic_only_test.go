@@ -156,7 +156,7 @@ func TestTopicOnlyReadsOptionsFromFlagsAndStrimziVariables(t *testing.T) {
 	}
 }
 
-func TestStrimzisVariableTurnsFinalizersOff(t *testing.T) {
+func TestTopicOnlyTurnsFinalizersOffIfStrimziUseFinalizersIsFalse(t *testing.T) {
 	for value, want := range map[string]bool{"-": true, "true": true, "false": false, "FALSE": false} {
 		got, err := readTopicOnly(nil, map[string]string{"STRIMZI_USE_FINALIZERS": value})
 		if err != nil || got.Topics.UseFinalizers != want || len(got.Notes) > 0 {
@@ -165,7 +165,7 @@ func TestStrimzisVariableTurnsFinalizersOff(t *testing.T) {
 	}
 }
 
-func TestStrimzisVariableSkipsTheBrokerConfigCheck(t *testing.T) {
+func TestTopicOnlySkipsTheBrokerConfigCheckIfStrimziSkipClusterConfigReviewIsTrue(t *testing.T) {
 	for value, want := range map[string]bool{"-": false, "false": false, "true": true, "TRUE": true} {
 		got, err := readTopicOnly(nil, map[string]string{"STRIMZI_SKIP_CLUSTER_CONFIG_REVIEW": value})
 		if err != nil || got.Topics.SkipClusterConfigReview != want || len(got.Notes) > 0 {

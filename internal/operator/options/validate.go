@@ -185,7 +185,8 @@ func (o *Operator) checkClusters() error {
 		{"cluster-resync-interval", c.ResyncInterval, 5 * time.Second, time.Hour},
 		{"imbalance-for", c.ImbalanceFor, time.Minute, 24 * time.Hour},
 		{"settle-time", c.SettleTime, 0, time.Hour},
-		// A broker reports its cordon in a heartbeat, every 2 s (broker.heartbeat.interval.ms).
+		// The minimum leaves time for a broker to tell the controller that it is cordoned, which it does in a heartbeat
+		// every 2 s (broker.heartbeat.interval.ms).
 		{"empty-for", c.EmptyFor, 5 * time.Second, 24 * time.Hour},
 		{"empty-for-uncordoned", c.EmptyForUncordoned, 10 * time.Second, 24 * time.Hour},
 	} {

@@ -43,7 +43,7 @@ func (o *Operator) checkClusterNamespaces() error {
 func checkNamespaces(flag string, namespaces []string) error {
 	var failures []error
 	for _, namespace := range namespaces {
-		// To a cache, an empty name would mean all namespaces.
+		// This also refuses an empty name, which controller-runtime's cache would take to mean all namespaces.
 		if problems := validation.IsDNS1123Label(namespace); len(problems) > 0 {
 			failures = append(failures, refuse(flag, strings.Join(namespaces, ","), fmt.Sprintf("%q is not a namespace: %s", namespace, strings.Join(problems, "; "))))
 		}

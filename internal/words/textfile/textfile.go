@@ -34,8 +34,8 @@ var wideEncodings = []encoding.Encoding{
 	utf16.UTF16(utf16.LittleEndian, utf16.IgnoreBOM), utf16.UTF16(utf16.BigEndian, utf16.IgnoreBOM),
 }
 
-// wideEncodingOf returns the encoding in which the first character is a byte order mark or ASCII (YAML 1.2,
-// section 5.2); nil for UTF-8.
+// wideEncodingOf detects UTF-16 and UTF-32, and returns nil for UTF-8. Like YAML 1.2 (section 5.2), it picks the encoding in
+// which the first character is a byte order mark or an ASCII character.
 func wideEncodingOf(data []byte) encoding.Encoding {
 	for _, e := range wideEncodings {
 		start, _ := e.NewDecoder().Bytes(data[:min(len(data), 4)])

@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// Versions are the Kafka versions that the table covers: the newest patch of each minor version that Maven Central served. They
-// are in ascending order.
+// Versions are the Kafka versions that the table covers: for each minor version, the newest patch release that Maven Central
+// had when the list was last updated. They are in ascending order.
 var Versions = []string{"4.0.2", "4.1.2", "4.2.2", "4.3.2", "4.4.0"}
 
 // program holds the Maven project and the Java program that read Kafka's config definitions.
@@ -30,7 +30,7 @@ var program embed.FS
 type Options struct {
 	// MetadataVersions that the version runs at, in ascending order.
 	MetadataVersions []string `json:"metadataVersions"`
-	// OldestLevel is the feature level of the first of them.
+	// OldestLevel is the feature level of the first entry of MetadataVersions.
 	OldestLevel int16              `json:"oldestLevel"`
 	Topic       []configdef.Option `json:"topic"`
 	Broker      []configdef.Option `json:"broker"`
