@@ -22,7 +22,8 @@ import (
 
 type key = types.NamespacedName
 
-// Controller applies KafkaTopics to Kafka while this process is the leader.
+// Controller applies KafkaTopics to Kafka while this process is the leader. It runs one loop, with its own queue and
+// connection, for each Kafka cluster whose topics it manages.
 type Controller struct {
 	opts     Options
 	cache    cache.Cache
@@ -38,9 +39,11 @@ type Controller struct {
 	loops []*loop
 	// unassigned has the KafkaTopics that belong to no loop. They are kept because their cluster may get a loop later.
 	unassigned map[key]*apiv1.KafkaTopic
-	// deletedKafkas removes the finalizer from unassigned KafkaTopics that are being deleted.
+	// deletedKafkas handles the unassigned KafkaTopics whose Kafka resource does not exist, so that their deletion does not
+	// hang.
 	deletedKafkas *deletedKafkas
-	running       *running
+	// running has what is needed to start loops. It is nil until this process is the leader and has listed the KafkaTopics.
+	running *running
 	// watch is the KafkaTopic informer. It is nil until this process becomes the leader.
 	watch stopper
 }
@@ -148,7 +151,7 @@ func (c *Controller) Start(ctx context.Context) error {
 		}
 	}()
 	if !toolscache.WaitForCacheSync(ctx.Done(), registration.HasSynced) {
-		return nil // stopped before it began
+		return nil // ctx ended before the KafkaTopics were listed
 	}
 	c.warnOfMissedDeletions(ctx)
 	return c.run(ctx)
@@ -163,7 +166,8 @@ func (c *Controller) warnOfMissedDeletions(ctx context.Context) {
 }
 
 func (c *Controller) run(ctx context.Context) error {
-	// Read the schema first, so that the first statuses have all fields. If that fails, the missing fields are written later.
+	// The schema of the installed KafkaTopic CRD says which optional status fields can be written. Read it before the loops
+	// start, so that the first statuses have all fields. If that fails, the missing fields are written later.
 	pause := c.reconcile.Schema.Read(ctx)
 	var work sync.WaitGroup
 	defer work.Wait()

@@ -8,10 +8,11 @@ import (
 // pathResync is the path on the metrics server that triggers a full resync. It is enabled by the same flag as /debug/pprof.
 const pathResync = "/debug/resync"
 
-// clusterProgress is the progress of the topics of a cluster.
+// clusterProgress says how many KafkaTopics of one Kafka cluster still have to be reconciled. It is the JSON that pathResync
+// returns.
 type clusterProgress struct {
 	Cluster string `json:"cluster"`
-	// Topics is the number of known resources; zero on a replica that does not lead.
+	// Topics is the number of known KafkaTopics. It is zero in an operator pod that is not the leader.
 	Topics int `json:"topics"`
 	// Waiting topics are ready to be reconciled, Delayed topics are scheduled for later, and InFlight topics are being
 	// reconciled.

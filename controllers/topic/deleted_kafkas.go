@@ -18,14 +18,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// deletedKafkas handles KafkaTopics that belong to no loop because their Kafka does not exist. If such a KafkaTopic is being
-// deleted, Sluice's finalizer is removed. If it has no status, it gets a status that reports the missing Kafka. The API server
-// is asked first, because another operator may manage the topics of a Kafka that does exist.
+// deletedKafkas handles KafkaTopics whose Kafka resource does not exist, and which therefore belong to no cluster's reconcile
+// loop. If such a KafkaTopic is being deleted, Sluice's finalizer is removed. If it has no status, it gets a status that
+// reports the missing Kafka. Before either write, the API server is asked whether the Kafka is really gone, because a Kafka
+// also has no loop if another operator manages its topics.
 type deletedKafkas struct {
 	c     *Controller
 	queue *batch.Queue[key]
 
-	mu     sync.Mutex
+	mu sync.Mutex
+	// topics has the latest version of each queued KafkaTopic.
 	topics map[key]*apiv1.KafkaTopic
 }
 
@@ -37,8 +39,9 @@ func newDeletedKafkas(c *Controller) *deletedKafkas {
 	}
 }
 
-// observed queues a new version of a KafkaTopic if it needs handling. unassigned is true if it belongs to no loop. Nothing is
-// queued unless the controller manages the topics of Kafka resources.
+// observed queues a new version of a KafkaTopic if Sluice's finalizer holds up its deletion, or if it has no status yet.
+// unassigned is true if the KafkaTopic belongs to no loop; other KafkaTopics are not queued. Nothing is queued either if the
+// controller manages only external clusters and does not watch Kafka resources.
 func (d *deletedKafkas) observed(t *apiv1.KafkaTopic, unassigned bool) {
 	k := client.ObjectKeyFromObject(t)
 	held := t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) && topicplan.OwnsFinalizer(t)
@@ -57,8 +60,8 @@ func (d *deletedKafkas) observed(t *apiv1.KafkaTopic, unassigned bool) {
 	}
 }
 
-// missingKafkaDelay is how long to wait before reporting a missing Kafka. The Kafka may be applied after its topics, or a
-// standalone topic operator may write a status.
+// missingKafkaDelay is how long to wait before reporting a missing Kafka. During this time the Kafka may still be created, as
+// when it is applied after its topics, or a standalone topic operator may write a status.
 const missingKafkaDelay = 10 * time.Second
 
 func (d *deletedKafkas) forget(k key) {
@@ -120,11 +123,13 @@ func (d *deletedKafkas) byKafka(keys []key) map[key][]*apiv1.KafkaTopic {
 	return byKafka
 }
 
+// released removes a KafkaTopic that has been handled, and resets its backoff. If a newer version has been queued in the
+// meantime, that version is kept, unless t was being deleted. A new resource with the same name is always kept.
 func (d *deletedKafkas) released(t *apiv1.KafkaTopic) {
 	k := client.ObjectKeyFromObject(t)
 	d.mu.Lock()
 	if now, known := d.topics[k]; known && now.UID == t.UID && (now == t || t.DeletionTimestamp != nil) {
-		delete(d.topics, k) // the condition preserves a newer queued version, or a new resource with the same name
+		delete(d.topics, k) // nothing newer has to be handled
 	}
 	d.mu.Unlock()
 	d.queue.Forget(k)

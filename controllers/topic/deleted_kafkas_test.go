@@ -75,7 +75,7 @@ func TestDeletedTopicResourceLosesItsFinalizerIfItsKafkaIsGone(t *testing.T) {
 	}
 }
 
-func TestDeletedResourceIsReleasedAfterItsLoopEnded(t *testing.T) {
+func TestDeletedResourceLosesItsFinalizerAfterItsKafkaWasDeletedDuringAnOutage(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.Clusters[0].Kafka, o.Kafkas = &key{Namespace: "ns", Name: "east"}, true })
 	east := fake.Kafka("east")
 	e.CreateObject(east)

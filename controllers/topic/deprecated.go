@@ -35,12 +35,12 @@ type Engine = connection.Engine
 // Deprecated: use [connection.SecretKey].
 type SecretKey = connection.SecretKey
 
-// NoEngineExternal says why no replicas are moved in an external cluster.
+// NoEngineExternal says why Sluice does not change replication factors in an external cluster.
 //
 // Deprecated: use [connection.NoEngineExternal].
 const NoEngineExternal = connection.NoEngineExternal
 
-// NoEngineTopicOnly says why the standalone topic operator moves no replicas.
+// NoEngineTopicOnly says why the standalone topic operator does not change replication factors.
 //
 // Deprecated: use [connection.NoEngineTopicOnly].
 const NoEngineTopicOnly = connection.NoEngineTopicOnly

@@ -10,7 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// eventLog logs Events instead of creating them.
+// eventLog logs Events instead of creating them. The standalone topic operator uses it, because its role allows it to write
+// only KafkaTopics.
 type eventLog struct{ log logr.Logger }
 
 // Eventf implements events.Recorder.

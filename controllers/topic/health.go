@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// stuckAfter is how long a loop may work without progress before the operator counts as unhealthy.
+// stuckAfter is how long the reconcile loop of a Kafka cluster may work without progress before the operator counts as
+// unhealthy.
 const stuckAfter = 2 * time.Minute
 
-// Healthy returns an error if a loop has made no progress for two minutes although it has work, or
-// if the resources are no longer watched. Waiting for work, for an unreachable Kafka or for
-// leadership is healthy.
+// Healthy returns an error if a loop has made no progress for two minutes although it has work, or if KafkaTopics are no longer
+// watched. Waiting for work, for an unreachable Kafka or for leadership is healthy.
 func (c *Controller) Healthy() error {
 	var errs []error
 	c.mu.Lock()

@@ -28,7 +28,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// kafkas starts and stops a loop for each Kafka resource whose annotations hand its topics over to Sluice.
+// kafkas watches Kafka resources. It starts a reconcile loop for the topics of each Kafka that is annotated for Sluice to
+// manage them, for example with sluice.dev/topics: "true", and stops the loop when the annotation or the Kafka is removed.
 type kafkas struct {
 	c      *Controller
 	cache  cache.Cache
@@ -42,7 +43,7 @@ func newKafkas(c *Controller, all cache.Cache, mapper meta.RESTMapper) *kafkas {
 	return &kafkas{c: c, cache: all, cached: all, mapper: mapper}
 }
 
-// prepare makes the manager start the informer and wait for it.
+// prepare makes the manager start the informer for Kafkas and wait for it.
 func (r *kafkas) prepare() error {
 	if _, err := r.cache.GetInformer(context.Background(), &apiv1.Kafka{}, cache.BlockUntilSynced(false)); err != nil {
 		return fmt.Errorf("watching Kafkas: %w", err)
@@ -106,9 +107,13 @@ func (r *kafkas) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
 	return again, nil
 }
 
-// podSets returns the StrimziPodSets from which Strimzi runs a Kafka, or nil if they cannot affect who manages the topics. They
-// are ignored if Sluice has pods in the cluster, because Strimzi cannot take over those pods and so never deploys its topic
-// operator.
+// podSets returns the names of the StrimziPodSets of a Kafka. If there are any, Strimzi runs the cluster, and its topic
+// operator may manage the topics. podSets returns nil where the StrimziPodSets make no difference:
+//
+//   - The Kafka does not exist, or does not ask for Strimzi's topic operator.
+//   - Sluice neither manages the topics now nor is asked to.
+//   - The Kafka is annotated for Sluice to run it, and already has pods of Sluice. Strimzi cannot take over those pods, so it
+//     never deploys its topic operator.
 func (r *kafkas) podSets(ctx context.Context, k key, kafka *apiv1.Kafka) ([]string, error) {
 	if kafka == nil || !wantsStrimzi(kafka) || !kafka.TopicsHandedOver() && r.c.serving(k.String()) == nil {
 		return nil, nil
@@ -124,6 +129,7 @@ func (r *kafkas) podSets(ctx context.Context, k key, kafka *apiv1.Kafka) ([]stri
 	return sets, nil
 }
 
+// act carries out the decision of decideAction. For leaveTopics, others says who manages the topics instead of Sluice.
 func (r *kafkas) act(ctx context.Context, k key, kafka *apiv1.Kafka, what action, others *connection.BlockedError) {
 	switch what {
 	case serveTopics:
@@ -150,6 +156,7 @@ func (r *kafkas) act(ctx context.Context, k key, kafka *apiv1.Kafka, what action
 	}
 }
 
+// serve starts the loop of a Kafka, or passes the Kafka's current connection settings to its running loop.
 func (r *kafkas) serve(ctx context.Context, k key, kafka *apiv1.Kafka) {
 	cluster, blocker := connection.ClusterOf(kafka)
 	l := r.c.serving(k.String())
@@ -159,7 +166,8 @@ func (r *kafkas) serve(ctx context.Context, k key, kafka *apiv1.Kafka) {
 			r.c.abandon(k.String(), false)
 			l = nil
 		} else if blocker != nil && blocker.Temporary && len(was.BootstrapServers) > 0 {
-			// The addresses in the previous status apply until there are new ones.
+			// The Kafka's status has no listener address at the moment. The loop keeps its previous addresses until there are
+			// new ones.
 			return
 		}
 	}
@@ -193,7 +201,8 @@ func (r *kafkas) kafka(ctx context.Context, k key) (*apiv1.Kafka, error) {
 	}
 }
 
-// isExternal reports whether an external cluster serves the topics of a Kafka.
+// isExternal reports whether the KafkaTopics of a Kafka resource already belong to an external cluster, which is a cluster in
+// Options.Clusters. That is the case if such a cluster has the Kafka's name and lists its namespace.
 func (c *Controller) isExternal(k key) bool {
 	return slices.ContainsFunc(c.opts.Clusters, func(cluster connection.Cluster) bool { return cluster.Serves(k.Namespace, k.Name) })
 }

@@ -453,7 +453,7 @@ func TestMetricsOfAClusterAreRemovedWithIt(t *testing.T) {
 	}
 }
 
-func TestTopicThatMovesWhileClustersChangeIsKept(t *testing.T) {
+func TestTopicIsKeptIfItsResourceIsRelabeledWhileClustersAreAddedAndRemoved(t *testing.T) {
 	for _, order := range [][]string{
 		{"relabel", "start", "stop"}, {"relabel", "stop", "start"}, {"start", "relabel", "stop"},
 		{"start", "stop", "relabel"}, {"stop", "relabel", "start"}, {"stop", "start", "relabel"},
@@ -551,7 +551,7 @@ func TestLoopEndsThoughReleasedResourcesHaveOtherFinalizers(t *testing.T) {
 	}
 }
 
-func TestTopicsOfAManagedKafkaAreNotReleasedAsUnassigned(t *testing.T) {
+func TestDeletedResourceIsNotTreatedAsOrphanedOnceItsKafkaIsManagedAgain(t *testing.T) {
 	e := newKafkasEnv(t, func(o *Options) { o.Kafkas = true })
 	e.Create(aTopic("orders", fake.InCluster("k")))
 	e.put(fake.Kafka("k"))

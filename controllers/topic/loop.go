@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// drainTimeout is how long the batches in progress may take to end when their cluster is no longer
-// served: about the timeout of two calls to Kafka.
+// drainTimeout is how long the batches in progress may take to end when Sluice stops managing the topics of their cluster. It
+// is about the timeout of two calls to Kafka.
 const drainTimeout = time.Minute
 
 // loop reconciles the topics of one Kafka cluster. Clusters share nothing, so an unreachable cluster does not delay other
@@ -28,20 +28,25 @@ type loop struct {
 	queue      *batch.Queue[key]
 	index      *index.Index
 	reconciler *reconcile.Reconciler
-	hearts     []*batch.Heartbeat
-	moves      *replicaMoves
+	// hearts has one heartbeat for each worker, from which the health check learns whether the worker is stuck.
+	hearts []*batch.Heartbeat
+	// moves carries out changes of replication factors in the background.
+	moves *replicaMoves
 
 	// tried is closed after the first try to connect.
 	tried chan struct{}
 	// predecessor is the previous loop for the same cluster. This loop waits for it to end, and then clears the field.
 	predecessor *loop
-	// closing reports that no resource belongs to this loop any more. The controller's lock
-	// protects it.
-	closing  bool
-	closed   chan struct{}
+	// closing is set once the loop accepts no more KafkaTopics. The controller's lock protects it.
+	closing bool
+	// closed is a channel that signals that closing has been set. The loop may go on to remove the finalizers of its
+	// KafkaTopics.
+	closed chan struct{}
+	// stopping is closed when the loop must begin no more batches.
 	stopping chan struct{}
 	stopOnce sync.Once
-	ended    chan struct{}
+	// ended is closed after run has returned.
+	ended chan struct{}
 }
 
 func newLoop(c *Controller, cluster connection.Cluster, blocker *connection.BlockedError) *loop {
@@ -86,6 +91,7 @@ func (l *loop) run(ctx context.Context) {
 			return
 		}
 	}
+	// Two contexts allow a graceful stop: canceling begin prevents new batches, and canceling work aborts those in progress.
 	work, cutOff := context.WithCancel(ctx)
 	defer cutOff()
 	begin, stop := context.WithCancel(work)
@@ -130,7 +136,7 @@ func (l *loop) close() {
 // stop makes the loop end after the batches in progress.
 func (l *loop) stop() { l.stopOnce.Do(func() { close(l.stopping) }) }
 
-// stopIfEmpty stops a loop that has released its last resource after its cluster was abandoned.
+// stopIfEmpty stops a closed loop once it has no KafkaTopics left whose finalizers it has to remove.
 func (l *loop) stopIfEmpty() {
 	select {
 	case <-l.closed:
@@ -203,7 +209,7 @@ func (l *loop) ReplicasChanging() { l.moves.wake() }
 // Connected implements connection.Owner.
 func (l *loop) Connected() {
 	l.queue.Resume()
-	l.moves.wake() // a process before this one may have left something to do
+	l.moves.wake() // an earlier operator process may have left reassignments unfinished
 }
 
 // OutageReported implements connection.Owner.

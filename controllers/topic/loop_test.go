@@ -53,7 +53,7 @@ func TestReconciliationsAreCountedByResult(t *testing.T) {
 	wantReconciliations(t, reg, "west", reconciliations{})
 }
 
-func TestTopicThatWaitsForItsOwnReconciliationIsCountedAsLocked(t *testing.T) {
+func TestTopicChangedDuringItsReconciliationIsCountedAsLockedInMetrics(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	e := newEnv(t, func(o *Options) { o.Metrics = metrics.NewTopic(reg) })
 	e.Create(aTopic("orders"))

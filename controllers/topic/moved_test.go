@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-func TestNextClaimantManagesTheTopicAtOnce(t *testing.T) {
+func TestSecondResourceForATopicTakesOverAsSoonAsTheFirstStopsManagingIt(t *testing.T) {
 	for name, release := range map[string]func(*env){
 		"when the manager is deleted":        func(e *env) { e.Delete("older") },
 		"when the manager becomes unmanaged": func(e *env) { e.Change("older", annotation(apiv1.AnnotationManaged, "false")) },
@@ -135,7 +135,7 @@ func TestResourceThatMovesToAnotherClusterKeepsItsFinalizer(t *testing.T) {
 	}
 }
 
-func TestResourceThatReturnsDuringItsReleaseIsKept(t *testing.T) {
+func TestResourceRelabeledBackDuringTheRemovalOfItsFinalizerStaysManaged(t *testing.T) {
 	for name, finalizer := range map[string]bool{"before our finalizer is off": false, "right after our finalizer is off": true} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
@@ -215,7 +215,7 @@ func TestOlderResourceCannotTakeATopicFromTheResourceThatManagesIt(t *testing.T)
 	}
 }
 
-func TestResourceRenamedAndMovedDuringCreationStartsAgain(t *testing.T) {
+func TestResourceRenamedAndRelabeledDuringCreationDoesNotRecordTheOldClustersTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", topicName("first")))
 	e.kafka.BeforeCall = func(call string, _ []string) {

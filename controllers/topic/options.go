@@ -19,9 +19,9 @@ import (
 
 // Options of the topic controller. Zero values get the defaults of the flags.
 type Options struct {
-	// Clusters that are always served.
+	// Clusters are the Kafka clusters that are always served, such as the entries of the chart's externalClusters.
 	Clusters []connection.Cluster
-	// Kafkas enables managing the topics of Kafka resources, for as long as their annotations hand the topics over to Sluice.
+	// Kafkas enables managing the topics of Kafka resources, for as long as their annotations ask Sluice to do so.
 	Kafkas bool
 	// RunsClusters is set if this process also runs Kafka clusters, and may therefore read the operator's certificates for
 	// them.

@@ -10,9 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-// strimziInterval is how often a Kafka with Strimzi's topic operator is checked for pod sets.
-// Strimzi deploys that operator only once the brokers of its pod sets are ready, which takes
-// longer.
+// strimziInterval is how often Sluice looks for the StrimziPodSets of a Kafka that asks for both Sluice and Strimzi's topic
+// operator to manage its topics. Once StrimziPodSets exist, Sluice leaves the topics to Strimzi. Strimzi deploys its topic
+// operator only after the brokers are ready, which takes longer than this interval, so Sluice stops before that operator
+// starts.
 const strimziInterval = 30 * time.Second
 
 // Reasons of Events about who manages the topics of a Kafka.
@@ -31,21 +32,22 @@ type action int
 const (
 	// forgetTopics stops managing the topics, because the Kafka was deleted or is being deleted.
 	forgetTopics action = iota
-	// releaseTopics removes Sluice's finalizers, because the Kafka's topics are no longer handed over to Sluice.
+	// releaseTopics removes Sluice's finalizers, because the Kafka's annotations no longer ask Sluice to manage its topics.
 	releaseTopics
 	// returnTopics hands the topics back to Strimzi's topic operator. The finalizers stay, because Strimzi uses the same
 	// finalizer name. Without them, a KafkaTopic that is deleted before Strimzi's operator starts would leave its topic in
 	// Kafka.
 	returnTopics
-	// leaveTopics does not manage the topics, because Strimzi or an entry of externalClusters already does.
+	// leaveTopics does not manage the topics through the Kafka resource, because Strimzi manages them, or because Sluice
+	// already manages them through an entry of the chart's externalClusters.
 	leaveTopics
 	// serveTopics manages the topics.
 	serveTopics
 )
 
 // decideAction decides what to do with the topics of a Kafka. k is nil if the Kafka does not exist. external is true if an
-// external cluster has the same name and namespace, and podSets are the StrimziPodSets that run the Kafka. For leaveTopics, the
-// error says who manages the topics instead.
+// entry of externalClusters has the Kafka's name and namespace, and podSets are the StrimziPodSets that run the Kafka. For
+// leaveTopics, the error says who manages the topics instead.
 func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *connection.BlockedError) {
 	switch operator := effective.OperatorOf(k, len(podSets) > 0); {
 	case k == nil || k.DeletionTimestamp != nil:

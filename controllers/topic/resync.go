@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// resync queues every topic once per interval, in batch-sized chunks that are spread evenly over the interval. Topics that
-// exist at the start were queued when they were first observed.
+// resync queues every topic once per interval, in batch-sized chunks that are spread evenly over the interval. The first round
+// begins only after one interval, because the topics that exist at startup were queued when the watch delivered them.
 func (l *loop) resync(ctx context.Context) {
 	interval, size := l.c.opts.ResyncInterval, l.c.opts.MaxBatchSize
 	if l.sleep(ctx, interval) != nil {

@@ -14,23 +14,26 @@ import (
 // turnTimeout limits one call of Engine.Turn, which may query every broker.
 const turnTimeout = 5 * time.Minute
 
-// replicaMoves makes the engine of a cluster carry out the changes of replication factors that
-// batches start. It does not depend on the batches, and continues even if a KafkaTopic is deleted.
-// While nothing is being moved, it waits, and makes no calls to Kafka.
+// replicaMoves drives the replication factor changes of one Kafka cluster in the background. A batch of KafkaTopics only starts
+// such a change in the cluster's connection.Engine; replicaMoves then calls Engine.Turn repeatedly, and each call advances the
+// reassignments. It does not depend on the batches, and continues even if a KafkaTopic is deleted. While nothing is being
+// moved, it waits, and makes no calls to Kafka.
 type replicaMoves struct {
 	connection *connection.Connection
 	clock      clock.Clock
 	// engine is the engine that moved replicas most recently. Only run uses it.
 	engine connection.Engine
-	begun  chan struct{}
+	// begun receives a signal from wake.
+	begun chan struct{}
 }
 
 func newReplicaMoves(c *connection.Connection, clock clock.Clock) *replicaMoves {
 	return &replicaMoves{connection: c, clock: clock, begun: make(chan struct{}, 1)}
 }
 
-// run drives the engine until begin is canceled because the cluster is no longer managed. It then stops the moves in progress,
-// until work is canceled too. The cluster's next engine picks up any remaining moves.
+// run drives the engine until begin is canceled because the cluster is no longer managed. It then tells the engine to end the
+// moves in progress, and keeps calling it until they have ended or work is canceled too. Any remaining moves are picked up when
+// the cluster is managed again.
 func (m *replicaMoves) run(begin, work context.Context) {
 	for failures := 0; begin.Err() == nil; {
 		pause, failed := m.turn(work, false, failures)
@@ -74,8 +77,8 @@ func (m *replicaMoves) turn(ctx context.Context, stop bool, failures int) (pause
 	return batch.Backoff(failures), failures + 1
 }
 
-// use switches to another engine. It releases the previous engine, whose connection was replaced or closed, so that its lock
-// does not block other replica moves.
+// use switches to another engine. It releases the previous engine, whose connection was replaced or closed, because that
+// engine's lock on the cluster would keep everything else from moving replicas.
 func (m *replicaMoves) use(engine connection.Engine) {
 	if m.engine != nil && m.engine != engine {
 		m.engine.Release()

@@ -64,7 +64,7 @@ func TestEngineIsCalledRepeatedlyWhileReplicasMove(t *testing.T) {
 	}
 }
 
-func TestMovesAreEndedWhenTheirClusterIsNoLongerServed(t *testing.T) {
+func TestReplicaMovesAreStoppedWhenTheirClusterIsNoLongerManaged(t *testing.T) {
 	e := changing(t)
 	unserve, _, ended := e.moving()
 	e.wantTurns(1)
@@ -89,7 +89,7 @@ func TestShutdownLeavesReplicaMovesToTheNextProcess(t *testing.T) {
 	}
 }
 
-func TestEngineWithoutAConnectionLetsOthersMoveReplicas(t *testing.T) {
+func TestLockOnReplicaMovesIsReleasedWhenTheClusterIsDisconnected(t *testing.T) {
 	e := changing(t)
 	e.moving()
 	e.wantTurns(1)

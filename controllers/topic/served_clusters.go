@@ -16,7 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 )
 
-// running has the context and wait group in which loops are started. It exists only after leader election.
+// running has the context and wait group in which the reconcile loops, one for each Kafka cluster, are started. It exists only
+// after leader election.
 type running struct {
 	ctx   context.Context
 	loops *sync.WaitGroup
@@ -32,6 +33,7 @@ func (c *Controller) begin(ctx context.Context, loops *sync.WaitGroup) {
 	}
 }
 
+// launch starts a loop if this process is the leader. Otherwise begin starts it later. The caller holds c.mu.
 func (c *Controller) launch(l *loop) {
 	if c.running != nil {
 		l.measure()
@@ -45,7 +47,7 @@ func (c *Controller) launch(l *loop) {
 	}
 }
 
-// serving returns the loop of a cluster; nil if it is not served.
+// serving returns the loop of a cluster, or nil if Sluice does not manage the cluster's topics.
 func (c *Controller) serving(id string) *loop {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,8 +63,8 @@ func (c *Controller) servingLocked(id string) *loop {
 	return nil
 }
 
-// serve starts to reconcile the topics of a cluster, or updates the settings of its loop. blocker
-// says why the cluster cannot be connected to yet.
+// serve starts to reconcile the topics of a cluster, or updates the settings of its loop. blocker is the problem that prevents
+// connecting to the cluster, or nil.
 func (c *Controller) serve(cluster connection.Cluster, blocker *connection.BlockedError) *loop {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -88,14 +90,15 @@ func (c *Controller) serve(cluster connection.Cluster, blocker *connection.Block
 			c.forgetElsewhere(l, k)
 			l.reconciler.Observe(t, true)
 		case l.predecessor != nil && l.predecessor.index.Has(k):
-			l.reconciler.Release(t) // the predecessor may end without having released it
+			l.reconciler.Release(t) // the old loop may end before it has removed the finalizer
 		}
 	}
 	c.launch(l)
 	return l
 }
 
-// forgetElsewhere removes a resource from the loops that were releasing it.
+// forgetElsewhere removes a KafkaTopic from all loops except home, the loop that it now belongs to. Another loop may still have
+// it queued in order to remove its finalizer, which must now stay.
 func (c *Controller) forgetElsewhere(home *loop, k key) {
 	for _, l := range c.loops {
 		if l != home {
@@ -104,8 +107,8 @@ func (c *Controller) forgetElsewhere(home *loop, k key) {
 	}
 }
 
-// abandon stops managing the topics of a cluster, which stay as they are in Kafka. With release, Sluice's finalizers are removed
-// first, because Sluice will no longer delete these topics.
+// abandon stops managing the topics of a cluster, which stay as they are in Kafka. If release is true, Sluice's finalizers are
+// removed first, because Sluice will no longer delete these topics. It returns false if the cluster had no loop.
 func (c *Controller) abandon(id string, release bool) (found bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -124,7 +127,7 @@ func (c *Controller) abandon(id string, release bool) (found bool) {
 			c.deletedKafkas.observed(t, true)
 		}
 	}
-	// The loop keeps running until the resources that it is releasing are done.
+	// The loop keeps running until it has removed the finalizers of the KafkaTopics that are still in its index.
 	if l.index.Len() == 0 || c.running == nil {
 		l.stop()
 	}
@@ -157,8 +160,8 @@ func (c *Controller) all() []*loop {
 	return slices.Clone(c.loops)
 }
 
-// changeCluster handles a resource whose label now names another Kafka cluster. Its topic stays in the old cluster, and the
-// resource manages no topic in the new cluster yet.
+// changeCluster handles a KafkaTopic whose label strimzi.io/cluster now names another Kafka cluster. Its topic stays in the old
+// cluster, and the resource manages no topic in the new cluster yet.
 func (c *Controller) changeCluster(t *apiv1.KafkaTopic, from, to *loop) {
 	to.index.SetMoved(t)
 	c.recorder.Eventf(t, nil, corev1.EventTypeNormal, "ClusterChanged", "Reconcile",

@@ -214,7 +214,7 @@ func topicReady(kt *apiv1.KafkaTopic) bool {
 	return c.Type == apiv1.ConditionReady && c.Status == "True" && kt.Status.ObservedGeneration == kt.Generation
 }
 
-func TestTopicsOfAClusterThatIsServedUnderAnotherNameWait(t *testing.T) {
+func TestKafkaClusterConfiguredUnderTwoNamesGetsNoTopicsThroughTheSecondName(t *testing.T) {
 	e, west := newEnv(t), fake.NewAdmin()
 	west.ID = e.kafka.ID
 	e.dial = func(c connection.Cluster) (connection.Clients, error) {
@@ -263,7 +263,7 @@ func TestClusterThatStartsLateIsConnected(t *testing.T) {
 }
 
 // Clusters come and go, and topics move between them, while batches are in progress.
-func TestTopicsMoveWhileClustersAreAddedAndRemoved(t *testing.T) {
+func TestResourcesCanBeRelabeledWhileClustersAreAddedAndRemovedConcurrently(t *testing.T) {
 	e := newKafkasEnv(t, fast, func(o *Options) { o.MaxBatchSize = 3 })
 	var mu sync.Mutex
 	dial := e.dial

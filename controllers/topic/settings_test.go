@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/settings"
 )
 
-func TestAnnotationsChangeHowTopicsAreServed(t *testing.T) {
+func TestKafkaAnnotationsDecideWhetherAndHowSluiceConnectsToManageTopics(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.TopicsAreServed, func(t *testing.T, c settings.Case) string {
 		k := fake.Kafka("east", c.Configure)

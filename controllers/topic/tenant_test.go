@@ -56,7 +56,7 @@ func TestExternalClusterTakesPrecedenceOverAKafkaWithTheSameID(t *testing.T) {
 	}
 }
 
-func TestKafkaWithAForeignAddressIsNotConnected(t *testing.T) {
+func TestKafkaThatAdvertisesAnAddressOutsideItsOwnPodsIsNotConnected(t *testing.T) {
 	c, err := kafka.New(kafka.Config{BootstrapServers: []string{"victim.example:9092"}, Timeout: 3 * time.Second, Hosts: nowhere{}})
 	if err != nil {
 		t.Fatal(err)

@@ -10,8 +10,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// handler wakes the loops when KafkaTopics change. The informer is not filtered by label, because a resource whose label
-// changed would then appear to be deleted.
+// handler passes the changes of KafkaTopics to the reconcile loops, of which each Kafka cluster has one. The informer is not
+// filtered by label, because a resource whose label changed would then appear to be deleted.
 func (c *Controller) handler() toolscache.ResourceEventHandler {
 	return toolscache.ResourceEventHandlerDetailedFuncs{
 		AddFunc: func(obj any, initial bool) {
@@ -36,8 +36,8 @@ func (c *Controller) handler() toolscache.ResourceEventHandler {
 	}
 }
 
-// observed passes a new state of a resource to the loop that it belongs to, and removes it from the
-// previous loop.
+// observed passes a new version of a KafkaTopic to the loop that it belongs to, and removes it from its previous loop. If it
+// belongs to no loop any more, the previous loop removes its finalizer. initial is true for the informer's first list.
 func (c *Controller) observed(t *apiv1.KafkaTopic, initial bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,18 +63,20 @@ func (c *Controller) observed(t *apiv1.KafkaTopic, initial bool) {
 	c.deletedKafkas.forget(k)
 	delete(c.unassigned, k)
 	if !home.index.Has(k) && hadNoKafka(t) {
-		home.index.SetMoved(t) // its topic may be in another cluster
+		home.index.SetMoved(t) // its status may describe a topic in the cluster that its label named earlier
 	}
 	home.reconciler.Observe(t, initial)
 }
 
-// hadNoKafka reports whether the label of a resource named no Kafka when its status was written.
+// hadNoKafka reports whether the status of a KafkaTopic says that its label strimzi.io/cluster named a Kafka that did not
+// exist.
 func hadNoKafka(t *apiv1.KafkaTopic) bool {
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonKafkaNotFound })
 }
 
-// deleted handles the last state of a resource. If finalizers are disabled, its topic is deleted
-// now. unconfirmed marks a deletion that was not observed: the state may be outdated.
+// deleted handles the last known state of a KafkaTopic that no longer exists. If finalizers are disabled, its topic is queued
+// for deletion now. unconfirmed is true if the watch missed the delete event and the informer only inferred the deletion, in
+// which case t may be outdated.
 func (c *Controller) deleted(t *apiv1.KafkaTopic, unconfirmed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -90,8 +92,8 @@ func (c *Controller) deleted(t *apiv1.KafkaTopic, unconfirmed bool) {
 	}
 }
 
-// loopOf returns the loop of the cluster that a resource belongs to; nil if the cluster is not
-// served, or the resource is not selected.
+// loopOf returns the loop of the cluster that a resource belongs to; nil if Sluice does not manage that cluster's topics, or if
+// the resource does not match the label selector.
 func (c *Controller) loopOf(t *apiv1.KafkaTopic) *loop {
 	if !c.opts.Selector.Matches(labels.Set(t.Labels)) {
 		return nil

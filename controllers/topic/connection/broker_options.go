@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// ReviewInterval is how often the brokers' own configs are checked. They change when brokers
-// restart, without a notification.
+// ReviewInterval is how often the brokers' own configs are checked. They have to be polled, because they can change when a
+// broker restarts, and nothing notifies Sluice of that.
 const ReviewInterval = 10 * time.Minute
 
 // optionAutoCreate makes Kafka create the topics that clients request.
@@ -26,8 +26,8 @@ type finding struct {
 	reason, message string
 }
 
-// ReviewBrokerOptions warns about configs of the brokers that create or delete topics independently
-// of their resources. It reads them as soon as Kafka answers, and then regularly until ctx ends.
+// ReviewBrokerOptions warns if the brokers have auto.create.topics.enable=true, which lets clients create topics independently
+// of KafkaTopics. It reads the config as soon as Kafka answers, and then regularly until ctx ends.
 func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	if cluster, _ := c.Cluster(); cluster.SkipReview {
 		return
@@ -39,7 +39,7 @@ func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 			failures = 0
 			c.reportFinding(ctx, found)
 		} else {
-			// An unreachable Kafka is reported by the batches, so it is only logged here.
+			// An unreachable Kafka is reported when KafkaTopics are reconciled, so it is only logged here.
 			ctrl.LoggerFrom(ctx).V(1).Info("Failed to read the brokers' options: trying again", "error", err.Error())
 			pause = batch.Backoff(failures)
 			failures++
@@ -54,14 +54,15 @@ func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	}
 }
 
-// reviewBrokerOptions returns an error if the configs cannot be read.
+// reviewBrokerOptions reads auto.create.topics.enable once, and returns the warning to report, if any. A missing permission is
+// such a warning. An error means that the read should be retried.
 func (c *Connection) reviewBrokerOptions(ctx context.Context) (finding, error) {
 	lease := c.Lease()
 	lease.Release() // the connection need not be kept open for this call
 	options, err := lease.Admin.BrokerOptions(ctx, []string{optionAutoCreate})
 	switch {
 	case errors.Is(err, kafka.ErrUnsupportedVersion):
-		return finding{}, nil // this service hides broker configs, so retrying would not help
+		return finding{}, nil // this hosted Kafka service hides broker configs, so retrying would not help
 	case errors.Is(err, kafka.ErrAuthorization):
 		return finding{reason: "PermissionMissing", message: fmt.Sprintf(
 			"Sluice has no permission to read whether the brokers of the Kafka cluster %s have %s=true: %v. Everything else works: "+
@@ -79,10 +80,10 @@ func (c *Connection) reviewBrokerOptions(ctx context.Context) (finding, error) {
 		c.ID, optionAutoCreate, optionAutoCreate, c.skipSetting())}, nil
 }
 
-// skipSetting names the setting that disables the review of this cluster.
+// skipSetting names the setting that disables the check of this cluster's broker configs.
 func (c *Connection) skipSetting() string {
 	const flag = "--skip-cluster-config-review"
-	if cluster, _ := c.Cluster(); cluster.Kafka != nil || cluster.Login != nil { // topic-only mode has a Login
+	if cluster, _ := c.Cluster(); cluster.Kafka != nil || cluster.Login != nil { // only the standalone topic operator sets Login
 		return flag
 	}
 	return "skipClusterConfigReview: true in its entry of externalClusters, or for all clusters with " + flag

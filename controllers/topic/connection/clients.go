@@ -10,16 +10,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
-// Clients of a Kafka cluster.
+// Clients are the clients through which the topic controller reads and changes one Kafka cluster.
 type Clients struct {
 	Admin Admin
-	// Engine changes replication factors; nil if the cluster has none.
+	// Engine changes replication factors by reassigning partitions. It is nil if Sluice does not move replicas in this cluster.
 	Engine Engine
 }
 
 // Admin is the set of Kafka calls that the topic controller makes, each for a whole batch. Results have an entry for every
 // requested name, and the returned error is set only if the whole call failed. If an Admin also implements loss.DefaultsReader,
-// configs of protected topics can be reset to a harmless default.
+// the controller can read the brokers' defaults. It needs them before it removes a config from a topic that is protected
+// against data loss, to check that the default deletes no records.
 type Admin interface {
 	DescribeTopics(ctx context.Context, names []string) (map[string]kafka.TopicDescription, error)
 	// DescribeTopicConfigs returns at least the configs that are set on each topic, and the named
@@ -28,8 +29,8 @@ type Admin interface {
 	CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[string]kafka.CreatedTopic, error)
 	CreatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error)
 	AlterTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error)
-	// ValidatePartitions and ValidateTopicConfigs answer as the two calls above would, and change
-	// nothing.
+	// ValidatePartitions and ValidateTopicConfigs return the errors that CreatePartitions and AlterTopicConfigs would return,
+	// and change nothing.
 	ValidatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error)
 	ValidateTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error)
 	DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) (map[string]error, error)
@@ -52,11 +53,13 @@ var _ Admin = (*kafka.Client)(nil)
 // Engine changes replication factors. Each call covers a whole batch. Results have an entry for every requested topic, and the
 // returned error is set only if the whole call failed.
 type Engine interface {
-	// ChangeReplicas starts to change topics to the given replication factors.
+	// ChangeReplicas starts to change topics to the given replication factors. For each topic, it returns a session ID, which
+	// identifies the change from then on.
 	ChangeReplicas(ctx context.Context, targets map[string]int16) (map[string]replicationfactor.Started, error)
-	// PollReplicas returns the progress of sessions, by topic.
+	// PollReplicas returns the progress of changes, by topic. sessions maps each topic to the session ID that ChangeReplicas
+	// returned for it.
 	PollReplicas(ctx context.Context, sessions map[string]string) (map[string]replicationfactor.Progress, error)
-	// Withdraw drops the change of a topic as far as that is still possible.
+	// Withdraw cancels the replication factor change of a topic, as far as that is still possible.
 	Withdraw(topic string)
 	// Turn advances the changes in progress, and returns the time until it should be called again, or zero if nothing is left
 	// to do. If stop is true, Turn ends the changes that can be ended and removes their replication throttles.
@@ -68,7 +71,8 @@ type Engine interface {
 // notConnected is an Admin whose calls all fail. It is used while a cluster has no connection.
 type notConnected struct{ why error }
 
-// err returns ErrUnreachable. The cause is included as text instead of being wrapped, so that callers do not handle it again.
+// err returns ErrUnreachable. The cause is included as text instead of being wrapped, so that callers treat every such failure
+// as an outage, and do not react a second time to the error that prevented the connection.
 func (n notConnected) err() error {
 	if n.why == nil {
 		return fmt.Errorf("%w: there is no connection yet", kafka.ErrUnreachable)

@@ -19,22 +19,22 @@ import (
 type Cluster struct {
 	// Name is the value of the label strimzi.io/cluster on the cluster's KafkaTopics.
 	Name string
-	// Namespaces whose resources are reconciled.
+	// Namespaces are the namespaces of the cluster's KafkaTopics.
 	Namespaces []string
 	// BootstrapServers are host:port pairs.
 	BootstrapServers []string
-	// Unlabelled selects all resources in the namespaces, whatever their label. Only the
-	// controller's selector applies.
+	// Unlabelled selects all KafkaTopics in the namespaces, whatever their label strimzi.io/cluster says. The controller's
+	// label selector still applies.
 	Unlabelled bool
 	// Kafka is the resource that describes the cluster; nil if there is none.
 	Kafka *types.NamespacedName
-	// UID of that resource.
+	// UID is the UID of the Kafka resource.
 	UID types.UID
-	// ListenerNamed is set if the Kafka resource explicitly names a listener, which permits sending a password to it
-	// unencrypted.
+	// ListenerNamed is set if the Kafka resource names a listener in the annotation sluice.dev/topics-listener. Only such a
+	// listener may receive a password over an unencrypted connection.
 	ListenerNamed bool
-	// OwnCertificate is set if Sluice may run the cluster, and the resource names neither a listener
-	// nor credentials: the operator's own certificate is used if the brokers accept it.
+	// OwnCertificate is set if the Kafka resource is annotated for Sluice to run it, and names neither a listener nor
+	// credentials for its topics. The operator then authenticates with its own client certificate, if the brokers accept it.
 	OwnCertificate bool
 	// Security has the settings that are known without reading Secrets. The contents of the Secrets are added before dialing.
 	Security security.Config
@@ -45,8 +45,8 @@ type Cluster struct {
 	// Login, if set, replaces Security, CA and Credentials. It reads the current settings on each call. Its errors contain no
 	// secrets.
 	Login func(ctx context.Context) (security.Config, error)
-	// NoEngine says why no engine changes replication factors, and how to get one: see
-	// NoEngineExternal. If it is empty, a general message is used.
+	// NoEngine explains to the user why Sluice cannot change replication factors in this cluster, and how to enable that;
+	// NoEngineExternal is an example. If it is empty, a general message is used.
 	NoEngine string
 	// Alterable lists the topic configs that may be altered in this cluster. If it is nil, the operator-wide list applies.
 	Alterable *topicplan.Alterable
@@ -75,7 +75,7 @@ func (c Cluster) ID() string {
 	return c.Name
 }
 
-// Check returns an error if the cluster cannot be served.
+// Check returns an error if the cluster lacks a name, a namespace or a bootstrap server.
 func (c Cluster) Check() error {
 	switch {
 	case c.Name == "":
@@ -94,8 +94,8 @@ func (c Cluster) Serves(namespace, label string) bool {
 	return (c.Unlabelled || label == c.Name) && slices.Contains(c.Namespaces, namespace)
 }
 
-// Reference is the object of Events about the cluster itself. Without a resource, it is an object
-// with the cluster's name in its first namespace.
+// Reference returns the object to which Events about the cluster are attached: its Kafka resource. An external cluster has no
+// such resource, so its Events refer to a nonexistent Kafka with the cluster's name, in the cluster's first namespace.
 func (c Cluster) Reference() *corev1.ObjectReference {
 	return &corev1.ObjectReference{
 		APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka,
@@ -103,11 +103,11 @@ func (c Cluster) Reference() *corev1.ObjectReference {
 	}
 }
 
-// Reasons why a cluster has no engine that changes replication factors, for Cluster.NoEngine. Each
-// continues "… on partitions 0-2, and".
+// These are values of Cluster.NoEngine. Each completes the status message "the replication factor cannot be changed: it is 1
+// instead of 3 on partitions 0-2, and …".
 const (
 	// NoEngineExternal is for a cluster in externalClusters.
 	NoEngineExternal = "Sluice moves replicas in an external cluster only if its entry in the chart's externalClusters has replicasEngine: builtin"
-	// NoEngineTopicOnly is for the topic-only mode.
+	// NoEngineTopicOnly is for the standalone topic operator.
 	NoEngineTopicOnly = "the standalone topic operator moves replicas only with STRIMZI_CRUISE_CONTROL_ENABLED=true"
 )

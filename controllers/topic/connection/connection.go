@@ -20,7 +20,7 @@ import (
 type Pool struct {
 	// Dial creates the clients of a cluster; it should not connect.
 	Dial func(Cluster) (Clients, error)
-	// Live reads Secrets from the API server: none is watched or cached.
+	// Live reads Secrets directly from the API server, because Secrets are neither watched nor cached.
 	Live     client.Reader
 	Recorder events.Recorder
 	Metrics  *metrics.Topic
@@ -34,7 +34,8 @@ type Pool struct {
 	identities identities
 }
 
-// Owner reconciles the topics of a cluster.
+// Owner is the loop that uses a Connection to reconcile the cluster's topics. It is notified when the state of the connection
+// changes.
 type Owner interface {
 	// Connected is called after a new connection was made.
 	Connected()
@@ -45,7 +46,7 @@ type Owner interface {
 // Connection is the connection to one Kafka cluster. Its clients are replaced when its settings or
 // credentials change.
 type Connection struct {
-	// ID of the cluster.
+	// ID is the result of Cluster.ID, not the cluster ID that Kafka reports.
 	ID string
 
 	pool   *Pool
@@ -78,14 +79,15 @@ func (p *Pool) New(cluster Cluster, blocker *BlockedError, owner Owner) *Connect
 	return &Connection{ID: cluster.ID(), pool: p, owner: owner, cluster: cluster, blocker: blocker, recheck: make(chan struct{}, 1)}
 }
 
-// Cluster returns the current settings of the cluster, and why it cannot be connected to.
+// Cluster returns the current settings of the cluster, and the problem in them that prevents connecting, or nil.
 func (c *Connection) Cluster() (Cluster, *BlockedError) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.cluster, c.blocker
 }
 
-// SetCluster replaces the settings of the cluster, but not its names and its Kafka.
+// SetCluster replaces the settings of the cluster, and triggers a check of the connection if they have changed. The new
+// settings must have the same name, namespaces and Kafka resource as the old settings.
 func (c *Connection) SetCluster(cluster Cluster, blocker *BlockedError) {
 	c.mu.Lock()
 	same := reflect.DeepEqual(c.cluster, cluster) && reflect.DeepEqual(c.blocker, blocker)
@@ -125,7 +127,7 @@ const RequestTimeout = 30 * time.Second
 
 // BlockedError describes a problem that prevents the topics of a cluster from being reconciled until it is fixed.
 type BlockedError struct {
-	// Reason of the Event.
+	// Reason is the reason of the Event that reports the problem.
 	Reason string
 	// Message says what is wrong and how to fix it.
 	Message string

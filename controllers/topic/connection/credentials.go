@@ -14,10 +14,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// credentialsInterval is how often the Secrets of a connection are read if nothing else requires it.
+// credentialsInterval is how often the Secrets of a connection are read again to notice changed credentials. An authentication
+// failure or a change of the settings causes an earlier read.
 const credentialsInterval = time.Minute
 
-// withSecrets adds the current contents of its Secrets to the security settings of a cluster.
+// withSecrets reads the Secrets that a cluster refers to, and returns the cluster with their credentials and CA in its security
+// settings.
 func withSecrets(ctx context.Context, live client.Reader, cluster Cluster) (Cluster, error) {
 	if cluster.Login != nil {
 		return cluster.withLogin(ctx)
@@ -103,8 +105,8 @@ func whyCredentialsAreRefused(cluster Cluster, own security.Config) string {
 	return ""
 }
 
-// withLogin calls Login and stores the result in Security. It clears Login, because clusters are compared and functions cannot
-// be.
+// withLogin calls Login and stores the result in Security. It clears Login, because changed settings are detected with
+// reflect.DeepEqual, for which two non-nil functions are never equal.
 func (c Cluster) withLogin(ctx context.Context) (Cluster, error) {
 	own, err := c.Login(ctx)
 	if err != nil {

@@ -10,15 +10,17 @@ import (
 // topic, and deleting one of them would delete the topic of the other. Only one of the connections
 // is used.
 //
-// At least one of the two must be an external cluster. Two Kafka resources always have different pods, and the cluster ID that
-// one Kafka reports must not block the topics of another Kafka.
+// At least one of the two must be an external cluster, which is a cluster without a Kafka resource. Two Kafka resources always
+// have different pods, and one of them must not be able to block the other's topics by reporting the same cluster ID.
 type identities struct {
 	mu sync.Mutex
 	// of maps each connection to the cluster ID that its brokers reported.
 	of map[*Connection]string
 }
 
-// use installs the clients in a connection, unless another connection with the same cluster ID takes precedence.
+// use installs the clients in a connection, unless another connection with the same cluster ID takes precedence. If this
+// connection takes precedence, the other connection is disconnected, and use returns a temporary error until the other
+// connection's last batch of topics has ended.
 func (x *identities) use(c *Connection, id string, clients Clients) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -64,15 +66,16 @@ func (c *Connection) excludes(other *Connection) bool {
 	return other.ID != c.ID && (other.external() || c.external()) && !c.distinct() && !other.distinct()
 }
 
-// distinct reports whether the cluster ID does not identify this cluster. For example, the image apache/kafka gives all
-// clusters the same ID unless CLUSTER_ID is set (configureDefaults in Kafka's docker/resources/common-scripts).
+// distinct reports whether the user has declared this cluster to be separate from all others, even if it has the same cluster
+// ID. That is needed because, for example, the image apache/kafka gives all clusters the same ID unless CLUSTER_ID is set
+// (configureDefaults in Kafka's docker/resources/common-scripts).
 func (c *Connection) distinct() bool {
 	cluster, _ := c.Cluster()
 	return cluster.Distinct
 }
 
-// precedes reports whether this connection is used if both lead to the same cluster: external
-// clusters precede Kafka resources, and otherwise the IDs decide.
+// precedes reports whether c is used instead of other if both lead to the same cluster. External clusters precede Kafka
+// resources. Otherwise, the connection whose name (Connection.ID) sorts first wins.
 func (c *Connection) precedes(other *Connection) bool {
 	if c.external() != other.external() {
 		return c.external()

@@ -72,7 +72,7 @@ func drain(c chan struct{}) bool {
 }
 
 // A cluster's address may start to reach another Kafka, or the Kafka behind the address may be recreated.
-func TestTwoNamesThatBecomeOneKafkaClusterAreNoticed(t *testing.T) {
+func TestSecondConnectionIsClosedWhenItStartsToReportTheSameClusterID(t *testing.T) {
 	e := newEnv(t)
 	for _, c := range []*Connection{e.east, e.west} {
 		if err := c.Check(e.ctx); err != nil {

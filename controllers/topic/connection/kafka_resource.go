@@ -13,7 +13,8 @@ import (
 )
 
 // ClusterOf returns the connection settings for a Kafka resource, and the problem that prevents connecting, if any. If the
-// resource names a Secret, the listener is chosen again after the Secret has been read.
+// resource names a Secret, the choice of the listener is preliminary: it is repeated after the Secret has been read, because
+// the listener must accept those credentials.
 func ClusterOf(k *apiv1.Kafka) (Cluster, *BlockedError) {
 	name := client.ObjectKeyFromObject(k)
 	cluster := Cluster{Name: k.Name, Namespaces: []string{k.Namespace}, Kafka: &name, UID: k.UID}
@@ -32,8 +33,8 @@ func ClusterOf(k *apiv1.Kafka) (Cluster, *BlockedError) {
 	return cluster.atListener(listeners, nil)
 }
 
-// ConfigOf returns the client configuration of a Kafka that another operator runs: the listener and the credentials that its
-// topics are reconciled with. An error says what to correct. live should read from the API server itself.
+// ConfigOf returns the client configuration for a Kafka that another operator, such as Strimzi, runs. It has the same listener
+// and credentials that the topic controller uses. An error says what to correct. live should read from the API server itself.
 func ConfigOf(ctx context.Context, live client.Reader, k *apiv1.Kafka) (kafka.Config, error) {
 	cluster, blocker := ClusterOf(k)
 	if blocker != nil {

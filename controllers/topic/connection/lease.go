@@ -7,7 +7,8 @@ import (
 
 var errClosed = errors.New("the topics of the Kafka cluster are no longer managed")
 
-// leases has the clients in use. Batches share them, and they are replaced only between batches.
+// leases has the current clients of a connection, and counts their users. Each batch of KafkaTopics borrows the clients as a
+// Lease, so that a reconnect does not close them in the middle of the batch.
 type leases struct {
 	mu      sync.Mutex
 	current *Lease
@@ -17,8 +18,8 @@ type leases struct {
 	users int
 }
 
-// Lease lends clients to a batch. Clients that were replaced are closed after their last
-// batch.
+// Lease is a set of clients that batches have borrowed. After a reconnect has replaced the clients, they are closed when their
+// last user releases them.
 type Lease struct {
 	Clients
 	of       *leases
@@ -56,12 +57,12 @@ func (l *Lease) closeUnused() {
 	}
 }
 
-// Use makes all new batches use other clients.
+// Use replaces the clients. Batches in progress keep the previous clients.
 func (c *Connection) Use(clients Clients) {
 	c.leases.set(&Lease{Clients: clients, of: &c.leases}, nil)
 }
 
-// Disconnect makes all new calls fail.
+// Disconnect removes the clients, so that the calls of later batches fail. why is the cause that their errors name.
 func (c *Connection) Disconnect(why error) { c.leases.set(nil, why) }
 
 func (l *leases) set(next *Lease, why error) {
@@ -88,8 +89,7 @@ func (c *Connection) busy() bool {
 	return c.leases.users > 0
 }
 
-// disconnectedBy returns the blocker that caused the cluster to be disconnected, if one
-// did.
+// disconnectedBy returns the cause of the disconnection if it is a BlockedError, such as a missing Secret.
 func (c *Connection) disconnectedBy() (*BlockedError, bool) {
 	c.leases.mu.Lock()
 	defer c.leases.mu.Unlock()

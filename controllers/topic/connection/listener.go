@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// atListener returns the cluster with the address and CA of a listener that accepts the credentials. login is nil if there is
-// no Secret, or if the Secret has not been read yet.
+// atListener returns the cluster with the address and CA of a listener that accepts the credentials. login describes these
+// credentials. It is nil if there is no Secret, or if the Secret has not been read yet.
 func (c Cluster) atListener(listeners adminlistener.Listeners, login *adminlistener.Login) (Cluster, *BlockedError) {
 	listener, problem := listeners.Choose(login)
 	if problem != nil {
@@ -30,8 +30,8 @@ func (c Cluster) atListener(listeners adminlistener.Listeners, login *adminliste
 	return c, nil
 }
 
-// atListenerFor chooses the listener again after the credentials have been read. The result omits the other listeners, so that
-// a change to them does not cause a reconnect.
+// atListenerFor chooses the listener again after the credentials have been read. The returned Cluster no longer has the list of
+// all listeners. Any change of a Cluster causes a reconnect, and a change to an unused listener should not.
 func (c Cluster) atListenerFor(own security.Config) (Cluster, *BlockedError) {
 	if c.listeners == nil {
 		return c, nil

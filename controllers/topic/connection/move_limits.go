@@ -15,8 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
-// MoveLimits returns a function that reads a Kafka's moves.Policy and converts it to limits on replication factor changes. The
-// function bypasses the cache, because a replica placed on a broker that was just cordoned would have to move again.
+// MoveLimits returns a function that reads the limits on replication factor changes in a Kafka, such as the brokers that must
+// get no new replicas. The function bypasses the cache, because a replica placed on a broker that was just cordoned would have
+// to move again.
 func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Context) (replicationfactor.Limits, error) {
 	return func(ctx context.Context) (replicationfactor.Limits, error) {
 		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
@@ -29,6 +30,9 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 	}
 }
 
+// readPolicy reads a Kafka, and the objects that say which of its brokers are being emptied. If Sluice runs the cluster, that
+// is the ConfigMap in which the cluster controller publishes the observed state of the brokers (see package facts). Otherwise,
+// these are the KafkaNodePools.
 func readPolicy(ctx context.Context, live client.Reader, kafka types.NamespacedName) (moves.Policy, error) {
 	policy := moves.PolicyOf(&apiv1.Kafka{})
 	if err := live.Get(ctx, kafka, policy.Kafka); err != nil {
@@ -50,8 +54,8 @@ func readPolicy(ctx context.Context, live client.Reader, kafka types.NamespacedN
 	return policy, err
 }
 
-// PublishedFacts reads the facts that the cluster controller published about a Kafka, if there are
-// any.
+// PublishedFacts reads the observed state of a Kafka cluster from the ConfigMap in which the cluster controller publishes it.
+// found is false if the ConfigMap does not exist.
 func PublishedFacts(ctx context.Context, from client.Reader, kafka types.NamespacedName) (published facts.Cluster, found bool, err error) {
 	cm := &corev1.ConfigMap{}
 	err = from.Get(ctx, types.NamespacedName{Namespace: kafka.Namespace, Name: facts.Name(kafka.Name)}, cm)

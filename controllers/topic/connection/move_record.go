@@ -17,13 +17,14 @@ import (
 )
 
 const (
-	// recordKey is the ConfigMap key with the engine's state. clusterKey has the cluster's name, for human readers.
+	// recordKey is the ConfigMap key with the state of the replication factor changes in progress. clusterKey has the cluster's
+	// name, for human readers.
 	recordKey, clusterKey = "copying", "cluster"
 )
 
-// record is the ConfigMap in which an engine stores what it is copying. It is in the operator's own
-// namespace, because users who can write to it could move replicas, and not every cluster has a
-// namespace.
+// record is the ConfigMap in which the Engine, which changes replication factors, stores the reassignments that it has in
+// progress, so that they survive a restart. The ConfigMap is in the operator's own namespace, because anyone who can write to
+// it could make Sluice move replicas, and because an external cluster has no namespace of its own.
 type record struct {
 	live    client.Reader
 	writer  client.Client
@@ -33,7 +34,7 @@ type record struct {
 
 // MoveRecord returns the store for the engine of a cluster. Its ConfigMap exists only while replicas are being copied.
 func MoveRecord(live client.Reader, writer client.Client, namespace string, of Cluster) replicationfactor.Store {
-	// The name of a cluster may not be a valid name for a ConfigMap.
+	// The name of a cluster is hashed, because it may not be a valid name for a ConfigMap.
 	sum := sha256.Sum256([]byte(of.ID()))
 	return record{live: live, writer: writer, cluster: of.ID(), key: types.NamespacedName{Namespace: namespace, Name: "sluice-copying-" + hex.EncodeToString(sum[:8])}}
 }

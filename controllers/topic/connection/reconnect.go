@@ -15,12 +15,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// PodInterval is how often a Kafka without pods is checked for them.
+// PodInterval is the longest pause between attempts to connect to a Kafka that has no broker pods yet.
 const PodInterval = 5 * time.Second
 
-// Maintain connects, and reconnects when the settings or Secrets of the cluster change. A problem of one cluster must not stop
-// the others, so it keeps trying until the connection is no longer needed: until ctx ends, or closed is closed. It calls tried
-// after each attempt.
+// Maintain connects, and reconnects when the settings or Secrets of the cluster change. It never gives up with an error,
+// because a problem of one cluster must not stop the operator for all others. It returns only when ctx ends or the caller
+// closes the channel that it passed. It calls tried after each attempt.
 func (c *Connection) Maintain(ctx context.Context, closed <-chan struct{}, tried func()) {
 	for failures := 0; ; {
 		pause := credentialsInterval
@@ -60,7 +60,8 @@ func (c *Connection) wait(ctx context.Context, closed <-chan struct{}, pause tim
 }
 
 // Check connects if there is no connection, or if the settings have changed. The old connection is kept until a new connection
-// works, because settings that could not be read may still be the same. A problem that prevents connecting is reported once.
+// works: if a Secret cannot be read, for example, the old credentials may well still be valid. A problem that prevents
+// connecting is reported once.
 func (c *Connection) Check(ctx context.Context) error {
 	err := c.check(ctx)
 	if err != nil && ctx.Err() == nil {
@@ -100,7 +101,8 @@ func (c *Connection) check(ctx context.Context) error {
 	return nil
 }
 
-// connect makes the batches use new clients, and returns Kafka's own ID of the cluster.
+// connect creates new clients and, if Kafka answers, makes them the current clients. It returns the cluster ID that Kafka
+// reports.
 func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, err error) {
 	clients, err := c.pool.Dial(cluster)
 	if err != nil {
@@ -122,8 +124,9 @@ func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, e
 	return "", err
 }
 
-// reachesAnotherCluster reports whether the connection now reaches a different Kafka cluster, because the cluster was recreated or
-// another cluster has taken its address. Outages are detected by the batches, not here.
+// reachesAnotherCluster reports whether the connection now reaches a different Kafka cluster, because the cluster was recreated
+// or another cluster has taken its address. It returns false if Kafka does not answer, because outages are detected when topics
+// are reconciled.
 func (c *Connection) reachesAnotherCluster(ctx context.Context) bool {
 	lease := c.Lease()
 	lease.Release() // the connection need not be kept open for this call

@@ -75,7 +75,7 @@ func TestChangedCredentialsCauseAReconnect(t *testing.T) {
 	}
 }
 
-func TestPodsThatStartLateAreConnectedSoon(t *testing.T) {
+func TestConnectionIsRetriedAtShortIntervalsWhileAKafkaHasNoPods(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.Unreachable = fmt.Errorf("%w: %w", kafka.ErrUnreachable, brokerhosts.ErrNoPod)
 	ctx, cancel := context.WithCancel(e.ctx)

@@ -22,8 +22,9 @@ type outage struct {
 	reported bool
 }
 
-// outageGap is the longest gap between two failed calls of the same outage. It exceeds one backoff plus one call, so pending
-// work, which is retried continuously, keeps an outage going. After a longer gap, Kafka may have been reachable in between.
+// outageGap is the longest gap between two failed calls that still count as the same outage. It is longer than the longest
+// backoff plus the timeout of a call, so the retries of a waiting topic all count as one outage. After a longer gap, Kafka may
+// have been reachable in between, so a new outage begins.
 const outageGap = 5 * time.Minute
 
 // begins records a call without an answer, and reports whether it is the first of an
@@ -64,7 +65,8 @@ func (c *Connection) Unanswered(ctx context.Context, err error) time.Duration {
 	return c.reportOutage(ctx, err)
 }
 
-// reportOutage reports an outage once it has lasted for a while.
+// reportOutage records a call without an answer, and returns how long the outage has lasted. Once the outage has lasted for
+// UnreachableAfter, it is reported with one Event.
 func (c *Connection) reportOutage(ctx context.Context, err error) time.Duration {
 	// A blocking problem, such as a missing Secret, has already been reported with its own Event.
 	_, blocked := c.disconnectedBy()

@@ -26,7 +26,7 @@ type Topic struct {
 	Unwritten bool
 }
 
-// Admin is the cluster. Its fields may be set between calls.
+// Admin is the fake Kafka cluster. It implements the topic controller's connection.Admin. Its fields may be set between calls.
 type Admin struct {
 	mu     sync.Mutex
 	topics map[string]Topic
@@ -36,15 +36,16 @@ type Admin struct {
 	calls  []string
 	closed int
 
-	// Each of these errors makes the next call of its kind fail entirely, and is then cleared.
+	// Each of these errors makes the next call of the method that it is named after fail entirely, and is then cleared.
 	NextDescribeTopicsErr, NextDescribeConfigsErr, NextCreateTopicsErr error
 	NextCreatePartitionsErr, NextAlterConfigsErr, NextDeleteTopicsErr  error
 	NextReassignmentsErr                                               error
-	// Unreachable fails every call until it is nil.
+	// Unreachable, if set, is the error of every call.
 	Unreachable error
-	// TopicErrs are the errors for single topics, by "<call> <topic>", until removed.
+	// TopicErrs are the errors for single topics, by "<call> <topic>", such as "CreateTopics orders". An error applies until
+	// the test removes it.
 	TopicErrs map[string]error
-	// Shown overrides the descriptions of topics.
+	// Shown overrides what DescribeTopics returns, by topic.
 	Shown map[string]kafka.TopicDescription
 	// ShownConfigs overrides which configs DescribeTopicConfigs shows as set on a
 	// topic.
@@ -56,17 +57,19 @@ type Admin struct {
 	// HidesDefaults never shows a config as set on a topic if it has the value of the cluster's
 	// default, as Redpanda does (override_if_not_default in its config_response_utils.cc).
 	HidesDefaults bool
-	// Normalise is applied to the values that are set.
+	// Normalise changes each config value before it is stored, to simulate a Kafka service that alters values.
 	Normalise func(option, value string) string
-	// OwnOptions are accepted with any value, beside the configs of Apache Kafka.
+	// OwnOptions names vendor-specific topic configs that the cluster accepts, with any value, in addition to those of Apache
+	// Kafka.
 	OwnOptions []string
 	// Brokers is the number of registered brokers, three by default. A new topic cannot have more replicas.
 	Brokers int
 	// OnlyRunning makes DescribeCluster report that it lists only running brokers, as Kafka 3 does.
 	OnlyRunning bool
-	// OptionsOfBroker are set on single brokers, by ID. Another broker describes the topics.
+	// OptionsOfBroker has broker configs that are set on single brokers, by broker ID. Only OptionsOfBrokers shows them: topics
+	// are described as if a broker without these configs had answered.
 	OptionsOfBroker map[int32]map[string]string
-	// BrokerOptionsErr fails BrokerOptions until it is nil.
+	// BrokerOptionsErr is the error of every call of BrokerOptions, if it is set.
 	BrokerOptionsErr error
 	// ID is the Kafka cluster ID.
 	ID string
@@ -74,7 +77,7 @@ type Admin struct {
 	NextClusterIDErr error
 	// BeforeCall is called with each call before it is answered.
 	BeforeCall func(call string, names []string)
-	// brokerOptions are those in effect at the brokers; SetBrokerOption sets one.
+	// brokerOptions are the configs that all brokers have; SetBrokerOption sets one.
 	brokerOptions map[string]string
 }
 
@@ -123,7 +126,7 @@ func (a *Admin) Topics() map[string]Topic {
 	return maps.Clone(a.topics)
 }
 
-// SetTopic creates or replaces a topic, as somebody else would.
+// SetTopic creates or replaces a topic, as a Kafka client other than the controller would.
 func (a *Admin) SetTopic(name string, t Topic) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -133,7 +136,7 @@ func (a *Admin) SetTopic(name string, t Topic) {
 	a.topics[name] = t
 }
 
-// RemoveTopic deletes a topic, as somebody else would.
+// RemoveTopic deletes a topic, as a Kafka client other than the controller would.
 func (a *Admin) RemoveTopic(name string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

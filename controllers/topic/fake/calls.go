@@ -24,7 +24,8 @@ const (
 	Reassignments    = "Reassignments"
 	Written          = "Written"
 
-	// In TopicErrs, a validation call uses the errors of the change that it validates.
+	// These two calls have no entries of their own in TopicErrs. They fail with the entries for CreatePartitions and
+	// AlterConfigs.
 	ValidatePartitions = "ValidatePartitions"
 	ValidateConfigs    = "ValidateTopicConfigs"
 )

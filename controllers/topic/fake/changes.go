@@ -45,7 +45,7 @@ func (a *Admin) create(n kafka.NewTopic) kafka.CreatedTopic {
 	}
 	var refusal error
 	t.Config, refusal = a.altered(nil, ops)
-	// In the order of createTopics in Kafka's ReplicationControlManager.
+	// The checks have the same order as in Kafka (createTopics in ReplicationControlManager), so that the same error wins.
 	if err := cmp.Or(a.validateNewName(n.Name), refusal, a.validateSize(t)); err != nil {
 		return kafka.CreatedTopic{Err: about("create", n.Name, err)}
 	}
@@ -55,7 +55,7 @@ func (a *Admin) create(n kafka.NewTopic) kafka.CreatedTopic {
 	for option, e := range entries {
 		e.Type = kafka.ConfigTypeUnknown // CreateTopicsResponse has no field for it
 		if e.Dynamic {
-			e.Value = t.Config[option] // the controller answers, and it does not parse them
+			e.Value = t.Config[option] // Kafka's controller answers a creation, and returns the values unparsed
 		}
 		entries[option] = e
 	}
@@ -178,7 +178,8 @@ func (a *Admin) DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) 
 	return answer, nil
 }
 
-// delete deletes by ID if there is one, because the real client then sends only the ID.
+// delete deletes a topic by its ID if the request has an ID, and otherwise by its name, because the real client omits the name
+// when it sends an ID.
 func (a *Admin) delete(d kafka.TopicDeletion) error {
 	if t, exists := a.topics[d.Name]; exists && (d.ID == "" || d.ID == t.ID) {
 		delete(a.topics, d.Name)

@@ -11,19 +11,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
-// Engine changes replication factors as a test tells it to. Its fields may be set
-// between calls.
+// Engine is a fake of the topic controller's connection.Engine, which changes replication factors. It moves no replicas: it
+// records the calls, and answers as its fields say. They may be set between calls.
 type Engine struct {
 	mu       sync.Mutex
 	sessions int
 	changes  []map[string]int16
 	polls    []map[string]string
 
-	// Each of these errors makes the next call of its kind fail entirely, and is then cleared.
+	// Each of these errors makes the next call of ChangeReplicas or PollReplicas, respectively, fail entirely, and is then
+	// cleared.
 	NextChangeErr, NextPollErr error
-	// Errs are the errors of changes of single topics, until removed.
+	// Errs has the errors with which ChangeReplicas refuses single topics, by topic. An error applies until the test removes
+	// it.
 	Errs map[string]error
-	// Progress of sessions; missing ones are unknown.
+	// Progress is what PollReplicas returns, by session ID. A session is the set of changes that one call of ChangeReplicas
+	// started. A session without an entry is reported as unknown.
 	Progress map[string]replicationfactor.Progress
 	// Withdrawn are the topics of all calls of Withdraw.
 	Withdrawn []string
@@ -39,8 +42,8 @@ func NewEngine() *Engine {
 	return &Engine{Errs: map[string]error{}, Progress: map[string]replicationfactor.Progress{}}
 }
 
-// ChangeReplicas implements the controller's Engine. Sessions are called session-1
-// and so on, and run until a test says otherwise.
+// ChangeReplicas implements the controller's Engine. The session IDs are session-1, session-2 and so on. A session is reported
+// as running until a test changes its entry in Progress.
 func (e *Engine) ChangeReplicas(_ context.Context, targets map[string]int16) (map[string]replicationfactor.Started, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -115,14 +118,14 @@ func (e *Engine) Turns() (stops []bool, released int) {
 	return slices.Clone(e.turns), e.released
 }
 
-// SetLeft sets how many turns are left.
+// SetLeft sets Left, the number of calls of Turn until the work is done.
 func (e *Engine) SetLeft(n int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.Left = n
 }
 
-// TakeChanges returns the calls of ChangeReplicas since it was last called.
+// TakeChanges returns the calls of ChangeReplicas since TakeChanges was last called.
 func (e *Engine) TakeChanges() []map[string]int16 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -131,7 +134,7 @@ func (e *Engine) TakeChanges() []map[string]int16 {
 	return taken
 }
 
-// TakePolls returns the calls of PollReplicas since it was last called.
+// TakePolls returns the calls of PollReplicas since TakePolls was last called.
 func (e *Engine) TakePolls() []map[string]string {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -21,24 +21,27 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Kubernetes is an API server with KafkaTopics. It records the writes of the controller and its
-// Events, and fails on demand.
+// Kubernetes is a fake API server with KafkaTopics. It records the writes of the controller and its Events, and fails on
+// demand.
 type Kubernetes struct {
 	T      testing.TB
 	Client client.WithWatch
 	Schema *Schema
-	// Changed, if set, is called after a user's change, as the watch would.
+	// Changed, if set, is called after Create, Change and Delete, so that a test can pass the change to the controller in place
+	// of a watch.
 	Changed func()
 
 	mu     sync.Mutex
 	writes []string
-	// Events as "reason: message".
+	// Events has the recorded Events, each as "reason: message".
 	Events []string
 	// FailWrite, if set, can make a write fail. Its argument names the write in the format of TakeWrites.
 	FailWrite func(write string) error
-	// AfterWrite, if set, is called when a write was done but not answered yet.
+	// AfterWrite, if set, is called after a patch of a resource's metadata has been applied, but before the controller gets the
+	// response.
 	AfterWrite func(write string)
-	// FailRead, if set, makes the next metadata-only read fail. Such reads bypass the cache. Reads counts them.
+	// FailRead, if set, makes the next metadata-only read fail. The controller makes such reads where it must bypass its cache.
+	// Reads counts them.
 	FailRead error
 	Reads    int
 }
@@ -125,7 +128,7 @@ func (k *Kubernetes) CountEvents(reason string) int {
 	return n
 }
 
-// TakeEvents returns the Events since it was last called.
+// TakeEvents returns the Events since TakeEvents was last called.
 func (k *Kubernetes) TakeEvents() []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -134,8 +137,8 @@ func (k *Kubernetes) TakeEvents() []string {
 	return events
 }
 
-// TakeWrites returns the controller's writes since it was last called, sorted: "finalizer" or
-// "status" with the name of the resource.
+// TakeWrites returns the controller's writes since TakeWrites was last called, sorted. A patch of the metadata appears as
+// "finalizer NAME", and a patch of the status as "status NAME", where NAME is the name of the KafkaTopic.
 func (k *Kubernetes) TakeWrites() []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -156,7 +159,7 @@ func (k *Kubernetes) Create(topics ...*apiv1.KafkaTopic) {
 	k.changed()
 }
 
-// Get returns a resource of the namespace ns.
+// Get returns the KafkaTopic with this name in the tests' namespace, which is called "ns".
 func (k *Kubernetes) Get(name string) *apiv1.KafkaTopic {
 	k.T.Helper()
 	kt := &apiv1.KafkaTopic{}
@@ -176,8 +179,8 @@ func (k *Kubernetes) Exists(name string) bool {
 	return err == nil
 }
 
-// Change edits a resource as a user would. A change of the spec raises the generation, which the
-// client of this fake does not do.
+// Change edits a KafkaTopic as a user would. It always increments the generation, because controller-runtime's fake client,
+// unlike a real API server, does not do so when the spec changes.
 func (k *Kubernetes) Change(name string, edit func(*apiv1.KafkaTopic)) {
 	k.T.Helper()
 	kt := k.Get(name)
@@ -216,7 +219,8 @@ func (k *Kubernetes) DeleteObject(o client.Object) {
 	}
 }
 
-// CreateNamespace creates the namespace ns, with its policy for an unreachable Kafka.
+// CreateNamespace creates the tests' namespace, "ns". onUnreachable is the value of its annotation sluice.dev/on-unreachable,
+// which says whether the deletion of a KafkaTopic waits for an unreachable Kafka.
 func (k *Kubernetes) CreateNamespace(onUnreachable string, finalizers ...string) {
 	k.T.Helper()
 	k.CreateObject(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
@@ -246,7 +250,7 @@ func (k *Kubernetes) Await(what string, holds func() bool) {
 	}
 }
 
-// WantReady expects resources to be ready at their generation.
+// WantReady fails the test unless the named KafkaTopics have Ready=True for their current generation.
 func (k *Kubernetes) WantReady(names ...string) {
 	k.T.Helper()
 	for _, name := range names {
@@ -257,7 +261,7 @@ func (k *Kubernetes) WantReady(names ...string) {
 	}
 }
 
-// WantReason expects a resource not to be ready for a reason, and returns the message.
+// WantReason fails the test unless a KafkaTopic has Ready=False with this reason. It returns the condition's message.
 func (k *Kubernetes) WantReason(name, reason string) string {
 	k.T.Helper()
 	c := MainCondition(k.Get(name))
@@ -275,7 +279,9 @@ func MainCondition(kt *apiv1.KafkaTopic) apiv1.Condition {
 	return kt.Status.Conditions[0]
 }
 
-// WithoutWaiting returns a context that is canceled as soon as its Done method is called. cancel must cancel ctx.
+// WithoutWaiting returns a context that is canceled as soon as its Done method is called. A function that would block on the
+// context therefore returns at once, while a function that has a result ready still returns it. cancel must be the cancel
+// function of ctx.
 func WithoutWaiting(ctx context.Context, cancel context.CancelFunc) context.Context {
 	return withoutWaiting{ctx, cancel}
 }

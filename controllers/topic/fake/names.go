@@ -19,7 +19,7 @@ func absent(name string) error {
 	return ErrUnknownTopic
 }
 
-// validateNewName returns why a new topic cannot have a name.
+// validateNewName returns the error with which Kafka would refuse a new topic of this name, or nil.
 func (a *Admin) validateNewName(name string) error {
 	if _, exists := a.topics[name]; exists {
 		return ErrTopicExists
@@ -30,8 +30,8 @@ func (a *Admin) validateNewName(name string) error {
 	return nil
 }
 
-// collides reports whether a topic has the same name in metrics, where periods are underscores
-// (hasCollision in Topic).
+// collides reports whether the name differs from an existing topic's name only in periods and underscores. Kafka refuses such a
+// name, because metric names replace periods with underscores (hasCollision in Kafka's Topic class).
 func (a *Admin) collides(name string) bool {
 	if !strings.ContainsAny(name, "._") {
 		return false

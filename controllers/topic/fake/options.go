@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// KafkaVersion is the version whose configs the cluster has.
+// KafkaVersion is the version of Kafka whose config definitions the fake cluster uses.
 const KafkaVersion = "4.3.2"
 
 // TieredStorage is the config of brokers without which topics cannot use tiered storage. Unlike in
@@ -42,8 +42,8 @@ var configTypes = map[configdef.Type]kafka.ConfigType{
 	configdef.List:    kafka.ConfigTypeList,
 }
 
-// entries returns the effective configs of a topic whose overrides are in config. If named is not empty, only the named
-// defaults are included.
+// entries returns the effective configs of a topic whose overrides are in config. The overrides are always included. Of the
+// other configs, only those in named are included, or all if named is empty.
 func (a *Admin) entries(config map[string]string, named []string) map[string]kafka.ConfigEntry {
 	if len(named) == 0 {
 		named = slices.Collect(maps.Keys(definitions()))
@@ -79,8 +79,8 @@ func (a *Admin) defaultOf(option string) (string, bool) {
 	return *o.Default, true
 }
 
-// parsed returns a value as Kafka shows it: it stores the text, and prints what it parses from that
-// (parseValue and convertToString in ConfigDef).
+// parsed returns a value as Kafka describes it. Kafka stores the text that was written, but parses and formats it again for a
+// description, so that " TRUE" becomes "true" (parseValue and convertToString in ConfigDef).
 func parsed(option, value string) string {
 	text := strings.TrimSpace(value)
 	switch definitions()[option].Type {
@@ -112,7 +112,8 @@ func distinctItems(list string) string {
 	return strings.Join(items, ",")
 }
 
-// javaDouble is Java's Double.toString for numbers from 0 to 1, as all configs of topics are.
+// javaDouble formats a number like Java's Double.toString. It handles only numbers from 0 to 1, which is the range of all topic
+// configs of the type double.
 func javaDouble(n float64) string {
 	digits, exponent := strconv.FormatFloat(n, 'f', -1, 64), ""
 	if n > 0 && n < 0.001 {
@@ -125,7 +126,7 @@ func javaDouble(n float64) string {
 	return digits + exponent
 }
 
-// altered returns the configs of a topic after a change, or why Kafka refuses all of it.
+// altered returns the configs of a topic after a change, or the error with which Kafka refuses the whole change.
 func (a *Admin) altered(before map[string]string, ops []kafka.ConfigOp) (map[string]string, error) {
 	after := make(map[string]string, len(before))
 	maps.Copy(after, before)
@@ -161,7 +162,8 @@ func (a *Admin) validateValue(option, value string) error {
 	return nil
 }
 
-// validateTogether has the rules of validateTopicLogConfigValues in Kafka's LogConfig.
+// validateTogether checks the configs of a topic against each other, with the rules of validateTopicLogConfigValues in Kafka's
+// LogConfig.
 func (a *Admin) validateTogether(before, after map[string]string) error {
 	was, is := inEffect{a, before}, inEffect{a, after}
 	switch {

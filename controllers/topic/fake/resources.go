@@ -11,10 +11,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Start is when tests begin, and when resources are created that do not say otherwise.
+// Start is the time at which the clocks of tests start, and the default creation time of a KafkaTopic.
 var Start = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// KafkaTopic makes a resource of the Kafka cluster east, in the namespace ns.
+// KafkaTopic returns a KafkaTopic in the namespace "ns" that is labeled for the Kafka cluster "east", with the edits applied.
 func KafkaTopic(name string, edits ...func(*apiv1.KafkaTopic)) *apiv1.KafkaTopic {
 	kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{
 		Name: name, Namespace: "ns", UID: types.UID("uid-" + name), Generation: 1,
@@ -57,7 +57,7 @@ func Annotation(name, value string) func(*apiv1.KafkaTopic) {
 	}
 }
 
-// Config sets a config, in JSON.
+// Config sets an entry of spec.config. json is the value, encoded as JSON.
 func Config(option, json string) func(*apiv1.KafkaTopic) {
 	return func(kt *apiv1.KafkaTopic) {
 		if kt.Spec.Config == nil {

@@ -16,9 +16,9 @@ import (
 type Schema struct {
 	// Fields are the optional status fields that the schema has.
 	Fields []string
-	// Err, if set, fails each reading of the document.
+	// Err, if set, is the error of every download of the OpenAPI document.
 	Err error
-	// Reads counts the readings.
+	// Reads counts the downloads of the document.
 	Reads int
 }
 

@@ -7,7 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// claims has the KafkaTopics that claim one topic name, and records which of them manages the topic.
+// claims has the KafkaTopics that claim one topic name, and records which of them manages the topic. A KafkaTopic claims the
+// name in its status.topicName, or else the name that its spec asks for.
 type claims struct {
 	// by lists the resources that claim the name, sorted by key. There is nearly always just one, and a map would take as much
 	// memory as the resource itself.
@@ -16,7 +17,7 @@ type claims struct {
 	manager Manager
 }
 
-// claimsTo returns the claims to a name, and adds them if there are none.
+// claimsTo returns the record of the claims to a topic name, and creates an empty record if there is none.
 func (x *Index) claimsTo(name string) *claims {
 	c := x.claims.get(name)
 	if c == nil {
@@ -43,7 +44,8 @@ func (x *Index) removeClaim(e *entry) {
 	x.dropIfUnused(e.topic.ClaimedName(), e.claims)
 }
 
-// appendClaims appends the claims of the resources that belong to this cluster; c may be nil.
+// appendClaims extends the slice all with a topicplan.Claim for each KafkaTopic in c, except for those that are unmanaged or
+// have left this Kafka cluster. c may be nil.
 func (x *Index) appendClaims(all []topicplan.Claim, c *claims) []topicplan.Claim {
 	if c == nil {
 		return all
@@ -53,14 +55,16 @@ func (x *Index) appendClaims(all []topicplan.Claim, c *claims) []topicplan.Claim
 			continue
 		}
 		if claim, ok := topicplan.ClaimOf(e.topic, c.manager.UID); ok {
-			claim.Proven = claim.Proven && x.moved[e.key()] != e.topic.UID // a moved resource's status refers to another cluster
+			claim.Proven = claim.Proven && x.moved[e.key()] != e.topic.UID // a status from another cluster proves nothing here
 			all = append(all, claim)
 		}
 	}
 	return all
 }
 
-// protector returns t if it is protected, or else another resource of this cluster that protects the topic; c may be nil.
+// protector returns the KafkaTopic that protects the topic with the annotation sluice.dev/deletion-policy: protect. That is t
+// itself if it has the annotation, or else another KafkaTopic of this cluster that claims the same name. It returns nil if the
+// topic is unprotected. c may be nil.
 func (c *claims) protector(t *apiv1.KafkaTopic) *apiv1.KafkaTopic {
 	if t.Protected() {
 		return t
@@ -75,7 +79,8 @@ func (c *claims) protector(t *apiv1.KafkaTopic) *apiv1.KafkaTopic {
 	return nil
 }
 
-// claim returns the topic name that the resource claims. It returns false for a deleted, released or unmanaged resource.
+// claim returns the topic name that the resource claims. It returns false for a resource that is deleted, is unmanaged, or has
+// left this Kafka cluster.
 func (e *entry) claim() (string, bool) {
 	if e.topic == nil || e.releasing || e.topic.DeletionTimestamp != nil || !e.topic.Managed() {
 		return "", false
@@ -83,8 +88,10 @@ func (e *entry) claim() (string, bool) {
 	return e.topic.ClaimedName(), true
 }
 
-// rivals returns the other resources that must be reconciled because this resource has claimed, given up or stopped protecting
-// a topic name. One of them may be older than the resource that manages the topic.
+// rivals returns the other KafkaTopics that must be reconciled after one KafkaTopic has changed from before to after. If it has
+// claimed or given up a topic name, the result has the others that claim the name, because a different KafkaTopic may now be
+// chosen to manage the topic. They are also returned if it has stopped protecting the topic, because the protection may have
+// blocked their config changes.
 func (x *Index) rivals(before, after entry) []key {
 	was, claimed := before.claim()
 	is, claiming := after.claim()

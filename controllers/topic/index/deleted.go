@@ -15,18 +15,22 @@ import (
 // so it is kept in memory until the topic is deleted.
 type lastState struct {
 	topic *apiv1.KafkaTopic
-	// manager is the zero value unless this process observed the resource manage its
-	// topic.
+	// manager is the index's record that the resource managed its topic, with the topic's ID. It is the zero value if this
+	// process has not seen the resource manage the topic.
 	manager Manager
 	// moved is set if the resource came from another Kafka cluster and never managed a topic in this cluster.
 	moved bool
-	// unconfirmed reports that the deletion itself was not observed.
+	// unconfirmed is set if the watch missed the delete event, so that the informer only inferred the deletion. The topic is
+	// not deleted until the API server has confirmed that the resource is gone: see Confirm.
 	unconfirmed bool
 }
 
-// Delete removes a resource that no longer exists. Unless its topic was deleted before our
-// finalizer was removed, Delete keeps its last state, and returns true. unconfirmed marks a
-// deletion that was not observed. rivals are the other resources that claim the topic name.
+// Delete removes a KafkaTopic that no longer exists; final is its last state. If the KafkaTopic had Sluice's finalizer when it
+// was deleted, its topic has already been dealt with. Otherwise, Delete keeps the last state so that the topic can still be
+// deleted, and kept is true.
+//
+// unconfirmed is true if the watch missed the delete event. rivals are the other KafkaTopics that claim the same topic name,
+// which must be reconciled again.
 func (x *Index) Delete(final *apiv1.KafkaTopic, unconfirmed bool) (kept bool, rivals []types.NamespacedName) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -38,7 +42,8 @@ func (x *Index) Delete(final *apiv1.KafkaTopic, unconfirmed bool) (kept bool, ri
 		finalizing = finalizing || old.finalizing
 		manager = old.manager()
 		if compareAge(final, old.topic) < 0 {
-			// The response to Sluice's own write arrived before the watch event, and it has the name of the managed topic.
+			// The index has a newer version than the delete event: the response to Sluice's own write. Prefer that version,
+			// because its status names the managed topic.
 			final = old.topic
 		}
 	}
@@ -51,7 +56,8 @@ func (x *Index) Delete(final *apiv1.KafkaTopic, unconfirmed bool) (kept bool, ri
 	return true, rivals
 }
 
-// Confirm records that a deleted resource does not exist.
+// Confirm marks a deletion that the watch had missed as confirmed, which allows the topic to be deleted. It is called after the
+// API server has answered that the KafkaTopic does not exist.
 func (x *Index) Confirm(k types.NamespacedName, uid types.UID) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -72,8 +78,8 @@ func (x *Index) Forget(k types.NamespacedName, uid types.UID) {
 	}
 }
 
-// Deleted returns the last states of the resources that no longer exist and whose topics
-// still have to be deleted, in order.
+// Deleted returns the last states of the resources that no longer exist and whose topics still have to be deleted, sorted by
+// namespace and name.
 func (x *Index) Deleted() []*apiv1.KafkaTopic {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -1,5 +1,6 @@
-// Package index has the known state of every KafkaTopic of a Kafka cluster: its latest version, the
-// topic name that it claims, and the topic that it manages.
+// Package index has the known state of every KafkaTopic of a Kafka cluster: its latest version, the topic name that it claims,
+// and the topic that it manages. A KafkaTopic claims the name in its status.topicName, or else the name that its spec asks for.
+// Several KafkaTopics can claim one name, but only one of them manages the topic.
 package index
 
 import (
@@ -16,8 +17,9 @@ import (
 
 type key = types.NamespacedName
 
-// Index holds the resources of one cluster by key and by claimed topic name, so that a batch is decided from one snapshot. The
-// index sees this process's writes before the informer does.
+// Index holds the resources of one cluster by key and by claimed topic name, so that all decisions about a batch of them are
+// made from one consistent snapshot. The responses to this process's own writes are stored too, so the index can be ahead of
+// the informer.
 type Index struct {
 	mu      sync.Mutex
 	entries sortedMap[key, entry]
@@ -27,7 +29,8 @@ type Index struct {
 	// deleted holds, by key and oldest first, the resources that no longer exist and
 	// whose topics still have to be deleted.
 	deleted map[key][]lastState
-	// states counts the resources by state, so that a scrape does not iterate over all of them.
+	// states counts the resources by state, such as ready or paused, so that a metrics scrape does not iterate over all of
+	// them.
 	states map[topicplan.State]int
 }
 
@@ -37,12 +40,13 @@ type entry struct {
 	topic *apiv1.KafkaTopic
 	// claims has all claims to the resource's topic name, including this resource's claim.
 	claims *claims
-	// releasing marks a resource that no longer belongs to this cluster.
+	// releasing marks a resource that no longer belongs to this cluster, for example because its label was changed. It stays in
+	// the index until Sluice's finalizer has been removed.
 	releasing bool
 	// finalizing marks a resource that was deleted while it had Sluice's finalizer: its topic
 	// is deleted before the finalizer is removed.
 	finalizing bool
-	// state that the resource is counted in.
+	// state is the key of Index.states under which the resource is counted.
 	state topicplan.State
 }
 
@@ -63,7 +67,8 @@ type Update struct {
 	Old *apiv1.KafkaTopic
 	// WasReleasing reports that the resource did not belong to this cluster before.
 	WasReleasing bool
-	// Rivals are the other resources that claim a topic name which this one released or claims now.
+	// Rivals are the other resources that claim a topic name which this resource has just claimed, given up or stopped
+	// protecting. They must be reconciled again.
 	Rivals []types.NamespacedName
 }
 
@@ -138,8 +143,8 @@ func (x *Index) Remove(k types.NamespacedName) (rivals []types.NamespacedName) {
 	return x.rivals(x.remove(k), entry{})
 }
 
-// RemoveReleased removes a released resource, unless it belongs to this cluster again, or another
-// resource has its name now.
+// RemoveReleased removes a resource that has left this cluster, once its finalizer is gone. Nothing is removed if the resource
+// belongs to this cluster again, or another resource has its name now.
 func (x *Index) RemoveReleased(t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -183,7 +188,7 @@ func (x *Index) Len() int {
 	return x.entries.len()
 }
 
-// Keys returns all resources in order.
+// Keys returns the keys of all resources, sorted by namespace and name.
 func (x *Index) Keys() []types.NamespacedName {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -194,7 +199,7 @@ func (x *Index) Keys() []types.NamespacedName {
 	return keys
 }
 
-// Topics returns the resources that belong to this cluster, in order.
+// Topics returns the resources that belong to this cluster, sorted by namespace and name.
 func (x *Index) Topics() []*apiv1.KafkaTopic {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -7,17 +7,20 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Manager is what this process knows about the resource that manages a topic.
+// Manager records which KafkaTopic manages a topic. Several KafkaTopics can name the same topic, but only its manager may
+// change or delete it.
 type Manager struct {
+	// UID is the UID of the managing KafkaTopic.
 	UID types.UID
 	// TopicID is the ID of the topic; empty if this Kafka has no topic IDs.
 	TopicID string
-	// Heir is set if a deleted resource has handed the topic to this resource, which has not adopted the topic yet.
+	// Heir is set if the previous manager was deleted and left the topic to this KafkaTopic, which has not been reconciled as
+	// its manager yet.
 	Heir bool
 }
 
-// SetManager records that a resource manages the topic with a name, even if the resource was
-// deleted since the batch began.
+// SetManager records that the KafkaTopic t manages the named topic. If t was deleted while it was being reconciled, the record
+// is added to its last state, so that the right topic is deleted.
 func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -32,7 +35,7 @@ func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 		}
 		c.manager = m
 		if t.Status.TopicName == name && t.Status.TopicID == m.TopicID {
-			delete(x.moved, k) // the status is of this cluster by now
+			delete(x.moved, k) // the status now describes the topic in this cluster, not in the previous cluster
 		}
 	}
 	for i, s := range x.deleted[k] {
@@ -56,8 +59,8 @@ func (x *Index) removeManager(name string, uid types.UID) {
 	}
 }
 
-// HandOver records that a resource manages the topic with this name and ID from now on.
-// It returns false if the resource was deleted or no longer claims the name.
+// HandOver passes the topic with this name and ID from a deleted KafkaTopic to its heir, whose key is the last argument. It
+// returns false if the heir was deleted too, or no longer claims the name.
 func (x *Index) HandOver(name, topicID string, to types.NamespacedName) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -69,14 +72,16 @@ func (x *Index) HandOver(name, topicID string, to types.NamespacedName) bool {
 	return true
 }
 
-// SetMoved records that a resource comes from another cluster.
+// SetMoved records that a resource previously belonged to another Kafka cluster, so that its status says nothing about the
+// topics of this cluster.
 func (x *Index) SetMoved(t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.moved[client.ObjectKeyFromObject(t)] = t.UID
 }
 
-// manager returns the zero value unless the resource is known to manage its topic.
+// manager returns the Manager record of the entry's topic if that record names the entry's own resource, and otherwise the zero
+// value.
 func (e *entry) manager() Manager {
 	if m := e.claims.manager; m.UID == e.topic.UID {
 		return m

@@ -10,20 +10,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Subject is a resource of a batch, with everything that is known about it.
+// Subject is one KafkaTopic of a batch, with everything that the index knows about it.
 type Subject struct {
 	topicplan.ActionInput
 	Priority batch.Priority
-	// Manager is the zero value unless the resource is known to manage its topic.
+	// Manager is the index's record that this resource manages its topic, or the zero value if there is no such record.
 	Manager Manager
-	// Unconfirmed reports that the resource no longer exists, but that its deletion was not
-	// observed.
+	// Unconfirmed reports that the resource seems to be deleted, but that the watch missed the delete event, so the API server
+	// has to be asked.
 	Unconfirmed bool
 }
 
-// Snapshot returns a consistent view of the resources of a batch. If a key has deleted resources whose topics still have to be
-// deleted, it refers to the oldest of them, and otherwise to the existing resource. A key is omitted if it is unknown, or if
-// its topic name has changed since the batch was formed.
+// Snapshot returns a consistent view of the resources of a batch. A key normally yields the existing resource of that name. But
+// if earlier resources of that name were deleted and their topics still have to be deleted, the key yields the oldest of those.
+// A key is omitted if it is unknown, or if its topic name has changed since the batch was formed.
 func (x *Index) Snapshot(b batch.Batch[types.NamespacedName]) []Subject {
 	subjects := make([]Subject, 0, len(b.Keys))
 	for s := range x.Subjects(b) {
@@ -55,7 +55,7 @@ func (x *Index) Subjects(b batch.Batch[types.NamespacedName]) iter.Seq[Subject] 
 	}
 }
 
-// All returns the resources that exist, in order.
+// All returns the resources that exist, sorted by namespace and name.
 func (x *Index) All() []Subject {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -20,9 +20,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// adoption is the state of a resource's takeover of an existing topic, or of configs that the resource did not set.
+// adoption is the state of a KafkaTopic that adopts, or takes over, a topic that already exists in Kafka. Such a topic may have
+// configs that spec.config lacks. Instead of resetting them, Sluice lists their names in the annotation
+// sluice.dev/unmanaged-config or sluice.dev/kept-config of the KafkaTopic.
 type adoption struct {
-	// listing has the configs that are set on the topic and absent from the resource.
+	// listing names these configs, and the annotation to add them to.
 	listing topicplan.Listing
 	// done reports that the topic was adopted in this batch.
 	done bool
@@ -44,10 +46,12 @@ func (r *reconciliation) decideOwnership(w *work) {
 	w.managed = w.managedBefore(w.observed.ID)
 	w.noteRecreated(false)
 	if !w.managed {
-		// The results of earlier writes do not apply to this topic, so keep only the writes that Kafka may not show yet.
+		// What Sluice remembers about earlier config writes may concern another topic of this name. Keep only the writes that
+		// are so recent that Kafka may not show them yet.
 		maps.DeleteFunc(w.memory.Writes, func(_ string, write topicplan.Write) bool { return !write.Unsettled(r.now) })
 	}
-	// In topic-only mode, a takeover resets the configs that are missing from spec.config, as Strimzi does.
+	// List the configs to keep when a topic is adopted, and again if the annotation that listed them was removed. The
+	// standalone topic operator (TopicOnly) lists none on adoption: it resets them, as Strimzi does.
 	if topicplan.LostListing(w.topic) || !w.managed && !r.config.TopicOnly {
 		w.adoption.listing = w.desired.Keep(w.observed, topicplan.ListFor(w.topic))
 	}
@@ -87,7 +91,8 @@ func (r *reconciliation) checkTakeovers(ctx context.Context) {
 				"spec.replicas: %d replicas need as many brokers, and Kafka has %d. Lower the number, or add brokers", w.desired.Replicas, brokers)}
 		}
 	}
-	// If Kafka refuses all configs together, it may still accept those that are required.
+	// Validate all config changes of a topic together. If Kafka refuses them, validate again without the optional changes,
+	// whose refusal would only cause a warning and must not prevent the adoption.
 	all := func(w *work) []topicplan.ConfigOp { return w.plan.Ops }
 	required := func(w *work) []topicplan.ConfigOp { return w.plan.Required(w.plan.Ops) }
 	refusals := r.validateOptions(ctx, r.planned(func(w *work) bool { return w.takesOver() && len(w.plan.Ops) > 0 }), all)
@@ -131,7 +136,8 @@ func (r *reconciliation) validateOptions(ctx context.Context, works []*work, ops
 }
 
 // adopt makes resources manage existing topics. A single patch adds the finalizer and the annotation that lists the configs to
-// leave unchanged. Until the status names the topic, each batch restarts the adoption and removes no config.
+// leave unchanged. The adoption is complete only when the status names the topic. If it is interrupted before that, the next
+// batch starts it again, so no config is reset by accident.
 func (r *reconciliation) adopt(ctx context.Context) {
 	var adopts, written []*work
 	patches := map[*work]map[string]any{}
@@ -160,8 +166,9 @@ func (r *reconciliation) adopt(ctx context.Context) {
 	}
 }
 
-// handleRefusedListing reports whether admission has refused to leave configs unmanaged, as a policy that limits them does. Only
-// the user can resolve that, so the refusal is reported in the status.
+// handleRefusedListing reports whether err means that admission rejected the annotation which lists the configs to leave
+// unchanged. That happens if a topic policy limits one of these configs. Only the user can resolve that, so the refusal is
+// recorded as a problem for the status.
 func (w *work) handleRefusedListing(err error) bool {
 	refusal, ok := errors.AsType[*apierrors.StatusError](err)
 	if !ok || !rule.IsRefusal(err) || len(w.adoption.listing.Options) == 0 || w.adoption.refused {
@@ -178,7 +185,8 @@ func (w *work) handleRefusedListing(err error) bool {
 	return true
 }
 
-// adoptionPatch returns the patch that adds the finalizer and the annotation, or nil if neither is needed.
+// adoptionPatch returns the patch that adds the finalizer and the annotation with the configs to leave unchanged, or nil if
+// neither is needed.
 func (r *reconciliation) adoptionPatch(w *work) (map[string]any, *topicplan.Problem) {
 	finalizers := w.topic.Finalizers
 	if r.config.UseFinalizers && !hasFinalizer(w.topic) {
@@ -221,8 +229,8 @@ func (r *reconciliation) reportRecreated(ctx context.Context, w *work) {
 	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, apiv1.ReasonTopicRecreated, "Reconcile", "%s", w.recreated.Message)
 }
 
-// recordManagers records in the index which resource manages each topic. A resource that failed to adopt a topic loses any
-// right to it from a handover.
+// recordManagers records in the index which resource manages each topic. If a resource inherited a topic from a deleted
+// resource but then failed to adopt it, its record is removed.
 func (r *reconciliation) recordManagers(context.Context) {
 	for _, w := range r.works {
 		switch {

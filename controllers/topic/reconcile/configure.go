@@ -43,8 +43,8 @@ func (r *reconciliation) configureTopics(ctx context.Context) {
 	}
 }
 
-// nextWrite returns the next request for a topic, without the changes that protection holds back. It returns false if no
-// request is left.
+// nextWrite returns the next request for a topic, without the changes that would delete records of a protected topic
+// (sluice.dev/deletion-policy: protect). It returns false if no request is left.
 func (r *reconciliation) nextWrite(ctx context.Context, w *work, a *topicplan.Alteration) (checkedWrite, bool) {
 	for a.Next() != nil {
 		write, held := r.checkWrite(ctx, w, a.Next())
@@ -106,9 +106,9 @@ func configProblem(ops, held []topicplan.ConfigOp, err error) topicplan.Problem 
 	return problem
 }
 
-// keepDefaults explicitly sets the configs that have the desired value only because it is the cluster's default. The effective
-// values do not change, so a failure neither delays the topic nor appears in its status. Some Kafka services refuse such
-// writes, so configs are set one at a time to learn which config was refused.
+// keepDefaults explicitly sets the configs that have the desired value only because it is the cluster's default, so that they
+// keep this value if the default changes. The effective values do not change, so a failure neither delays the topic nor appears
+// in its status. Some Kafka services refuse such writes, so configs are set one at a time to learn which config was refused.
 func (r *reconciliation) keepDefaults(ctx context.Context) {
 	if r.unreachable {
 		return

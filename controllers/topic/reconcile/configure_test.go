@@ -108,7 +108,7 @@ func TestMinInSyncReplicasOfTheClusterIsKnownAtCreation(t *testing.T) {
 	e.wantWarnings("one")
 }
 
-func TestProblemsAreReportedInOrder(t *testing.T) {
+func TestStatusListsConfigProblemsBeforePartitionAndReplicaProblems(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", partitions(2)))
 	e.turn()

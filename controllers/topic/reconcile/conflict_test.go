@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-func TestOldestResourceManagesASharedName(t *testing.T) {
+func TestOlderOfTwoResourcesWithTheSameTopicNameManagesTheTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("younger", topicName("orders"), createdAfter(time.Minute)), aTopic("older", topicName("orders")))
 	e.turn()
@@ -50,7 +50,7 @@ func TestPausedResourceKeepsItsClaimToTheTopic(t *testing.T) {
 	}
 }
 
-func TestTopicIsDeletedWithAllOfItsResources(t *testing.T) {
+func TestTopicNamedByTwoResourcesIsDeletedWhenBothAreDeleted(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("a", topicName("orders"), fake.Finalized), aTopic("b", topicName("orders"), fake.Finalized, createdAfter(time.Minute)))
 	e.turn()

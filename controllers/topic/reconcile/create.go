@@ -35,7 +35,7 @@ func (r *reconciliation) handleCreation(ctx context.Context, w *work, created ka
 	switch err := created.Err; {
 	case err == nil:
 		r.log(ctx, w, "Created a topic", "partitions", created.Partitions, "replicas", created.ReplicationFactor)
-		// Kafka omits the numbers for a principal that may not describe the configs of the
+		// Kafka omits the partition count and the replication factor for a principal that may not describe the configs of the
 		// topic (KIP-525).
 		partitions := max(created.Partitions, w.desired.Partitions, 0)
 		replicas := max(created.ReplicationFactor, w.desired.Replicas, 0)
@@ -64,8 +64,9 @@ func (r *reconciliation) handleCreation(ctx context.Context, w *work, created ka
 	}
 }
 
-// claimCreated records a new topic in its resource's status if spec.topicName was changed before the first status could be
-// written. Otherwise no resource would manage the new topic.
+// claimCreated handles a race: Sluice created a topic, but the status write failed with a conflict, because a user had changed
+// spec.topicName in the meantime. It reads the resource again, and writes the created topic's name and ID to its status.
+// Otherwise no resource would manage the created topic.
 func (r *reconciliation) claimCreated(ctx context.Context) {
 	var works []*work
 	for _, w := range r.works {
@@ -77,7 +78,8 @@ func (r *reconciliation) claimCreated(ctx context.Context) {
 		if err != nil {
 			continue
 		}
-		// A resource that also moved to another Kafka cluster starts again there.
+		// A resource that was also relabeled for another Kafka cluster is skipped, because its status must not name a topic of
+		// the cluster that it has left.
 		if now.UID == w.topic.UID && r.cluster.Serves(now.Namespace, now.Labels[apiv1.LabelCluster]) &&
 			now.ClaimedName() != w.name && now.Status.TopicName == "" {
 			w.topic = now

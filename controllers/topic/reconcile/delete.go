@@ -32,9 +32,8 @@ func (r *reconciliation) deletions() []*work {
 	return list
 }
 
-// confirmDeletions asks the API server about resources whose deletion was not observed, because the
-// watch was interrupted. The topic of a resource that exists is kept. If there is now another
-// resource with the same name, it takes over the topic.
+// confirmDeletions asks the API server about resources whose deletion was not observed, because the watch was interrupted. The
+// topic of a resource that exists is kept. That includes a new resource with the same name, which then takes over the topic.
 func (r *reconciliation) confirmDeletions(ctx context.Context) {
 	var unconfirmed []*work
 	for _, w := range r.deletions() {
@@ -81,7 +80,8 @@ func (r *reconciliation) deleteTopics(ctx context.Context) {
 		topics[i] = kafka.TopicDeletion{Name: w.name, ID: w.managedID()}
 	}
 	answers, err := r.kafka.DeleteTopics(ctx, topics)
-	// During an outage the topics are still there, and may be orphaned. If the request did arrive, the next attempt records
+	// Record an Event for each deleted topic, unless Kafka was unreachable. In that case the topics probably still exist, and
+	// may be left in Kafka for good if the outage lasts. If the request did arrive, the next attempt records the Event
 	// TopicGone.
 	if !errors.Is(err, kafka.ErrUnreachable) {
 		for _, w := range works {

@@ -141,7 +141,7 @@ func (e *env) oneBatch() {
 
 // A recreated resource does not win against a resource that already claims the topic, even if both were created in the same
 // second.
-func TestClaimedTopicIsKeptThoughItsResourceIsCreatedAgain(t *testing.T) {
+func TestTopicPassesToASecondResourceEvenIfTheDeletedResourceIsRecreated(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("a", topicName("orders")), aTopic("b", topicName("orders"), createdAfter(time.Minute)))
 	e.turn()

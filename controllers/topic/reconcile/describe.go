@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// describeTopics reads the topics and then the configs of those that exist: two calls for the whole
-// batch.
+// describeTopics reads the current state of the batch's topics from Kafka, and stores it in their work items. It makes two
+// calls for the whole batch: one for the partitions and replicas, and one for the configs of the topics that exist.
 func (r *reconciliation) describeTopics(ctx context.Context) {
 	works := slices.AppendSeq(make([]*work, 0, len(r.works)), r.in(topicplan.Reconcile))
 	if r.unreachable {
@@ -46,7 +46,8 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 	}
 }
 
-// optionsToDescribe are the configs that plans and checkWrite need even if they are not set on the topic.
+// optionsToDescribe returns the names of the configs whose effective values are needed even if a topic only inherits them: the
+// configs in the resources' specs, min.insync.replicas, and the configs that decide which records Kafka deletes.
 func optionsToDescribe(works []*work) []string {
 	options := map[string]struct{}{topicplan.MinInSync: {}}
 	for _, name := range loss.Configs {
@@ -60,10 +61,12 @@ func optionsToDescribe(works []*work) []string {
 	return slices.Sorted(maps.Keys(options))
 }
 
-// storeDescription stores Kafka's description of a topic, and reports whether the topic exists.
+// storeDescription stores Kafka's description of a topic in its work item, and reports whether the topic exists. After a
+// temporary error, the topic is retried later. Any other error becomes a problem in the status.
 func (w *work) storeDescription(d kafka.TopicDescription) bool {
 	switch {
 	case d.Err == nil:
+		// w.spare has memory that is reused from batch to batch, which saves an allocation for each topic.
 		w.spare.observed = observedOf(d)
 		w.described, w.observed = true, &w.spare.observed
 		return true
@@ -77,6 +80,8 @@ func (w *work) storeDescription(d kafka.TopicDescription) bool {
 	return false
 }
 
+// storeConfig stores Kafka's description of a topic's configs in its work item. A topic that was just found can still be
+// unknown in this call, because another broker may answer that has not learned of it yet. It is then retried later.
 func (w *work) storeConfig(c kafka.TopicConfig) {
 	switch {
 	case c.Err == nil:
@@ -86,7 +91,7 @@ func (w *work) storeConfig(c kafka.TopicConfig) {
 	case kafka.IsRetriable(c.Err):
 		w.await(c.Err.Error(), kafka.Wait(c.Err))
 	default:
-		// The configs cannot be read, but partitions can still be added.
+		// The configs cannot be read. Report that, and plan no config changes. Partitions can still be added.
 		w.faults.config = append(w.faults.config, *kafkaProblem(c.Err))
 		w.desired.Config = nil
 	}
@@ -100,8 +105,9 @@ func observedOf(d kafka.TopicDescription) topicplan.Observed {
 	return observed
 }
 
-// optionsOf returns the configs that planning needs: the topic's overrides, the configs in the resource, and
-// min.insync.replicas. A desired config is omitted if Kafka hides its value.
+// optionsOf selects from Kafka's description the configs that are needed to plan changes: those that are set on the topic,
+// those in the resource's spec.config, and min.insync.replicas. A config in spec.config is omitted if Kafka hides its value as
+// sensitive. The returned map is reused in later batches.
 func (w *work) optionsOf(entries map[string]kafka.ConfigEntry) map[string]topicplan.Option {
 	options, desired := w.spare.options, w.desired.Config
 	for name, e := range entries {
@@ -112,7 +118,8 @@ func (w *work) optionsOf(entries map[string]kafka.ConfigEntry) map[string]topicp
 	return options
 }
 
-// typeOf returns the type that Kafka reports; unknown types are compared as strings.
+// typeOf converts the config type that Kafka reports. A type that is not listed here becomes String, so that its values are
+// compared as text.
 func typeOf(t kafka.ConfigType) configdef.Type {
 	switch t {
 	case kafka.ConfigTypeBoolean:

@@ -38,7 +38,7 @@ type refusedFactor struct {
 	generation int64
 }
 
-// lasting reports whether a refusal has lasted for factorGracePeriod.
+// lasting records a refusal, and reports whether it was first seen at least factorGracePeriod ago.
 func (r *factorRefusals) lasting(f refusedFactor, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -54,9 +54,9 @@ func (r *factorRefusals) lasting(f refusedFactor, now time.Time) bool {
 	return now.Sub(since) >= factorGracePeriod
 }
 
-// refusal is the problem to report if Kafka refused to create a topic or partitions. A replication
-// factor that is too high for the brokers that accept new replicas may fit after a scale-down: it
-// is tried again.
+// refusal returns the problem to report if Kafka refused to create a topic or partitions. If Kafka refused the replication
+// factor while some brokers are cordoned or being drained, the message names these brokers. The request is then also retried
+// with a backoff, because the brokers may accept replicas again later.
 func (r *reconciliation) refusal(ctx context.Context, w *work, err error) *topicplan.Problem {
 	problem := kafkaProblem(err)
 	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) {
@@ -87,7 +87,8 @@ func (r *reconciliation) factorMayFitSoon(ctx context.Context, w *work, err erro
 	return !r.refusals.lasting(refusedFactor{w.name, w.topic.Generation}, r.now)
 }
 
-// registeredBrokers counts the registered brokers, whether they run or not. It asks once per batch.
+// registeredBrokers counts the registered brokers, whether they run or not. It asks Kafka at most once per batch. known is
+// false if the call fails, or if this Kafka lists only the running brokers.
 func (r *reconciliation) registeredBrokers(ctx context.Context) (n int, known bool) {
 	if r.registration == nil {
 		registration, err := r.kafka.DescribeCluster(ctx)
@@ -115,7 +116,8 @@ func (r *reconciliation) shortageOfBrokers(ctx context.Context) string {
 	return *r.shortage
 }
 
-// facts returns the facts that the cluster controller has published about this cluster.
+// facts returns the observed state of the brokers, which the cluster controller publishes in a ConfigMap. It returns false if
+// there is no such ConfigMap, as for an external cluster, or if it cannot be read.
 func (r *reconciliation) facts(ctx context.Context) (facts.Cluster, bool) {
 	if r.cluster.Kafka == nil {
 		return facts.Cluster{}, false

@@ -127,7 +127,7 @@ func TestRefusedReplicationFactorNamesTheCordonedBrokers(t *testing.T) {
 	}
 }
 
-func TestFactsAreReadOnceABatchAndOnlyWhenNeeded(t *testing.T) {
+func TestCordonedBrokersAreLookedUpOncePerBatchAndOnlyAfterARefusedReplicationFactor(t *testing.T) {
 	e := newEnv(t, ofAKafka)
 	e.publish(facts.Cluster{ObservedAt: fake.Start, Brokers: []facts.Broker{{ID: 0, Draining: true}}})
 	var reads []string

@@ -28,8 +28,8 @@ func (r *reconciliation) removeUnusedFinalizers(ctx context.Context) {
 	r.removeFinalizers(ctx, works)
 }
 
-// addFinalizers adds Sluice's finalizer to the resources whose topics will be created, and to those that
-// manage a topic but have lost it.
+// addFinalizers adds Sluice's finalizer to the resources whose topics will be created, and to those that manage a topic but no
+// longer have the finalizer.
 func (r *reconciliation) addFinalizers(ctx context.Context) {
 	if !r.config.UseFinalizers {
 		return
@@ -39,8 +39,8 @@ func (r *reconciliation) addFinalizers(ctx context.Context) {
 	}))
 }
 
-// releaseFinalizers removes Sluice's finalizer from the resources whose topics were deleted or are
-// no longer ours.
+// releaseFinalizers removes Sluice's finalizer from the resources that earlier steps have marked as released, because their
+// topics were deleted or are to stay in Kafka.
 func (r *reconciliation) releaseFinalizers(ctx context.Context) {
 	var released, finalized []*work
 	for _, w := range r.works {
@@ -68,9 +68,9 @@ func (r *reconciliation) releaseFinalizers(ctx context.Context) {
 	}
 }
 
-// handOver transfers a deleted resource's topic to the next resource that claims it, before the deleted resource is released.
-// The successor gets the finalizer first. Otherwise, if both resources were deleted together, the successor's deletion could be
-// missed and the topic would be left behind.
+// handOver transfers a deleted resource's topic to another resource that names the same topic, before the deleted resource
+// loses its finalizer. The successor gets the finalizer first. Otherwise, if both resources were deleted together, the
+// successor's deletion could be missed and the topic would be left behind.
 func (r *reconciliation) handOver(ctx context.Context) {
 	var heirs []*work
 	given := map[*work]*work{}

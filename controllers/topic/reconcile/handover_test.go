@@ -198,7 +198,7 @@ func TestSuccessorGetsTheFinalizerBeforeTheDeletedResourceIsReleased(t *testing.
 	}
 }
 
-func TestOldNameIsDeletedAfterARefusedRename(t *testing.T) {
+func TestResourceDeletedAfterARefusedRenameDeletesOnlyItsOriginalTopic(t *testing.T) {
 	for mode, change := range map[string]func(*env){"finalizers": func(*env) {}, "none": withoutFinalizers} {
 		t.Run(mode, func(t *testing.T) {
 			e := newEnv(t, change)

@@ -11,8 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// reportWaiting writes the cause to the status of each resource whose request a reachable Kafka has not completed for
-// UnreachableAfter. A resource that is ready at its current generation keeps its status, unless its topic is known to differ.
+// reportWaiting handles resources whose requests keep failing with temporary errors although Kafka is reachable. Once that has
+// lasted for UnreachableAfter, the resource becomes not ready, with the last error as the cause. A resource that is ready at
+// its current generation keeps its status, unless its topic is known to differ from the spec.
 func (r *reconciliation) reportWaiting(context.Context) {
 	for _, w := range r.works {
 		if !w.next.awaitsKafka || w.deleted || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) && !w.differs() ||
@@ -37,8 +38,9 @@ func (w *work) differs() bool {
 		topicplan.AsksForReassignments(w.desired, w.observed, nil, false))
 }
 
-// MarkUnready writes the reason to the statuses of all resources of a cluster that wait for Kafka. Invalid resources, and
-// resources that are ready at their current generation, keep their statuses.
+// MarkUnready is called during a long outage. It sets Ready=False, with the argument why as the message, on all resources of a
+// cluster that cannot be reconciled without Kafka. Invalid resources, and resources that are ready at their current generation,
+// keep their statuses.
 func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster, heart *batch.Heartbeat, why string) {
 	c := r.newReconciliation(slices.Values(r.index.All()), cluster, heart)
 	for _, w := range c.works {
@@ -50,7 +52,8 @@ func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster
 	c.writeStatuses(ctx)
 }
 
-// waits reports whether a resource needs Kafka.
+// waits reports whether a resource needs a call to Kafka: its topic has to be deleted, or its spec is valid and has to be
+// applied.
 func (r *reconciliation) waits(w *work) bool {
 	if w.decision.Action != topicplan.Reconcile {
 		return w.decision.Action == topicplan.Delete

@@ -185,7 +185,7 @@ func TestOutdatedDescriptionsAreReadAgain(t *testing.T) {
 	}
 }
 
-func TestRefusedPartitionsAreComparedWithANewDescription(t *testing.T) {
+func TestPartitionIncreaseRefusedBecauseOfStaleMetadataIsNotReported(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", partitions(2)))
 	e.turn()
@@ -366,7 +366,7 @@ func TestCallThatIsNeverAnsweredBacksOff(t *testing.T) {
 	}
 }
 
-func TestRefusedPartitionsDoNotAffectTheNextResource(t *testing.T) {
+func TestRefusedPartitionIncreaseIsNotReportedOnTheResourceThatInheritsTheTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("older", topicName("orders")))
 	e.turn()

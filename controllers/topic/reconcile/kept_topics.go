@@ -16,10 +16,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// keepUnprovenTopics protects topics that a deleted resource is not known to manage. This happens if the operator stopped
-// between creating the topic and writing the status, or if Kafka's response was lost. Such a topic may belong to someone else,
-// so it is deleted only if it never had records and the resource has no status yet. Otherwise the topic is kept, and an Event
-// says so.
+// keepUnprovenTopics protects topics that a deleted resource is not known to manage. The status of such a resource does not
+// identify the topic, for example because the operator stopped between creating the topic and writing the status, or because
+// Kafka's response was lost. Such a topic may belong to someone else, so it is deleted only if it never had records and the
+// resource has no status yet. Otherwise the topic is kept, and an Event says so.
 func (r *reconciliation) keepUnprovenTopics(ctx context.Context) {
 	var works []*work
 	for _, w := range r.deletions() {
@@ -70,7 +70,7 @@ func (r *reconciliation) needsRecordCheck(ctx context.Context, w *work, d kafka.
 	case d.Err != nil:
 		r.keepUnproven(ctx, w, d.Err.Error())
 	case d.ID == "" && w.topic.Status.TopicName != "":
-		// This Kafka has no topic IDs.
+		// This Kafka has no topic IDs, so the name in the status is the best possible proof, and the topic is deleted.
 	case len(w.topic.Status.Conditions) > 0:
 		r.keepUnproven(ctx, w, "its status names no topic")
 	default:
@@ -79,6 +79,8 @@ func (r *reconciliation) needsRecordCheck(ctx context.Context, w *work, d kafka.
 	return false
 }
 
+// keepWritten keeps the topic if it ever had records, or if that cannot be found out. After a temporary error, the check is
+// retried.
 func (r *reconciliation) keepWritten(ctx context.Context, w *work, written observed.Value[bool]) {
 	switch yes, known := written.Get(); {
 	case known && yes:
@@ -98,6 +100,8 @@ func (r *reconciliation) keepUnproven(ctx context.Context, w *work, why string) 
 		"The topic %s is kept, because this resource is not known to manage it (%s). If nobody needs it, delete it with Kafka's own tools", w.name, why)
 }
 
+// release marks a resource for the removal of its finalizer, without deleting its topic. If the topic is kept because it is
+// protected or internal to Kafka, an Event says so, because the user may expect it to be deleted.
 func (r *reconciliation) release(ctx context.Context, w *work) {
 	w.released = true
 	if !w.decision.Keeps {

@@ -153,7 +153,7 @@ func TestInvalidDeletionPolicyKeepsTheTopic(t *testing.T) {
 	}
 }
 
-func TestTopicThatAResourceGaveUpIsKept(t *testing.T) {
+func TestTopicIsKeptWhenAResourceThatNoLongerManagesItIsDeleted(t *testing.T) {
 	retain := annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyRetain)
 	paused := annotation(apiv1.AnnotationPauseReconciliation, "true")
 	// The topic is handed over to an older resource, and the first claims it again.

@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// orphaning says why a resource is released although its topic was not deleted.
+// orphaning says why a topic is orphaned: it is left in Kafka although it should have been deleted with its KafkaTopic.
 type orphaning struct {
 	// reason is one of the Orphan constants of the metrics.
 	reason string
@@ -26,8 +26,8 @@ type orphaning struct {
 	message string
 }
 
-// orphanWithoutKafka releases deleted resources without deleting their topics if their Kafka is deleted or being deleted.
-// Otherwise the resources and their namespaces would wait forever for Kafka. It makes one request per batch.
+// orphanWithoutKafka lets the deletion of KafkaTopics finish without deleting their topics if their Kafka resource is deleted
+// or being deleted. Otherwise the resources and their namespaces would wait forever for Kafka. It makes one request per batch.
 func (r *reconciliation) orphanWithoutKafka(ctx context.Context) {
 	works := r.deletions()
 	if len(works) == 0 || r.cluster.Kafka == nil {
@@ -44,7 +44,8 @@ func (r *reconciliation) orphanWithoutKafka(ctx context.Context) {
 		return
 	}
 	for _, w := range works {
-		// Strimzi's topic operator, which has the same finalizer, may still be running.
+		// A finalizer that Sluice did not add stays. Strimzi's topic operator uses the same finalizer name, and may still be
+		// running.
 		if w.deleted || topicplan.OwnsFinalizer(w.topic) {
 			w.released, w.orphaned = true, orphaning{metrics.OrphanKafkaGone, gone}
 		}
@@ -85,8 +86,8 @@ func (o *Orphans) KafkaGone(ctx context.Context, k types.NamespacedName) (string
 	return "", nil
 }
 
-// Release removes Sluice's finalizer from a resource whose Kafka is gone, as KafkaGone says. It returns
-// false if this has to be tried again.
+// Release removes Sluice's finalizer from a resource whose Kafka is gone. gone is the message from KafkaGone. It returns false
+// if this has to be tried again.
 func (o *Orphans) Release(ctx context.Context, t *apiv1.KafkaTopic, kafka types.NamespacedName, gone string) bool {
 	_, err := patch(ctx, o.config.Client, client.ObjectKeyFromObject(t), finalizerPatch(t, otherFinalizers(t)), false)
 	switch {
@@ -141,8 +142,8 @@ func (o *Orphans) namespace(ctx context.Context, name string) namespace {
 	return read
 }
 
-// orphanUnreachable releases resources that are being deleted if Kafka has been unreachable for
-// long, and the operator or the namespace allows it.
+// orphanUnreachable lets the deletion of KafkaTopics finish without deleting their topics once Kafka has been unreachable for
+// OrphanAfter, if their namespace or the operator's configuration permits it.
 func (r *reconciliation) orphanUnreachable(ctx context.Context) {
 	if !r.unreachable || r.result.UnreachableFor < r.config.OrphanAfter {
 		return
@@ -166,7 +167,8 @@ func (r *reconciliation) orphanUnreachable(ctx context.Context) {
 	}
 }
 
-// allowed reports whether topics of a namespace may stay in Kafka if it is unreachable for long.
+// allowed reports whether topics of a namespace may stay in Kafka if it is unreachable for long. The namespace's annotation
+// sluice.dev/on-unreachable decides. If it is absent or cannot be read, the operator's flag --on-unreachable decides.
 func (o *Orphans) allowed(ctx context.Context, name string) bool {
 	if o.config.Namespaced {
 		return o.config.OrphanUnreachable
@@ -174,7 +176,7 @@ func (o *Orphans) allowed(ctx context.Context, name string) bool {
 	ns := o.namespace(ctx, name)
 	log := ctrl.LoggerFrom(ctx).WithValues("namespace", name)
 	if ns.err != nil {
-		// Custom roles, used instead of the chart's, may not have this permission.
+		// Custom roles, used instead of the chart's, may not have the permission to read namespaces.
 		if !apierrors.IsForbidden(ns.err) {
 			log.Error(ns.err, "Failed to read the namespace's policy for an unreachable Kafka: using --on-unreachable")
 		}

@@ -37,8 +37,9 @@ func (r *reconciliation) grow(ctx context.Context, works []*work, call func(cont
 		case err == nil:
 			accepted = append(accepted, w)
 		case errors.Is(err, kafka.ErrInvalidPartitions):
-			// The description may predate partitions that Sluice has already added, so the refusal counts only if a new
-			// description shows the same partition count.
+			// Kafka also returns this error if the topic already has the requested partitions, which happens if it was
+			// described by a broker that lags behind. The error is therefore only remembered here. It is reported if the next
+			// description still shows the same partition count.
 			w.memory.GrowthRefused, w.memory.GrowthError = w.observed.Partitions, err.Error()
 			r.remember(w)
 			w.postpone(err)
@@ -51,6 +52,6 @@ func (r *reconciliation) grow(ctx context.Context, works []*work, call func(cont
 	return accepted
 }
 
-// partitionsUnclear reports whether Kafka refused new partitions in this batch, and only the next
-// batch can say why.
+// partitionsUnclear reports whether Kafka refused new partitions in this batch, and it is not known yet whether the refusal is
+// real or was caused by an outdated description.
 func (w *work) partitionsUnclear() bool { return w.plan.GrowTo > 0 && w.memory.GrowthError != "" }

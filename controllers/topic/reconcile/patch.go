@@ -23,8 +23,9 @@ const (
 	concurrency = 16
 )
 
-// patchAll patches resources concurrently. A resource that was changed or deleted since it was read
-// leaves the batch and is queued again.
+// patchAll patches resources concurrently. A resource that was changed or deleted since it was read skips the remaining steps
+// of the batch and is queued again. patchOf returns a resource's merge patch, and whether it is for the status subresource.
+// kind names the write in metrics and logs.
 func (r *reconciliation) patchAll(ctx context.Context, works []*work, kind string, patchOf func(*work) (patch map[string]any, status bool)) {
 	workqueue.ParallelizeUntil(ctx, concurrency, len(works), func(i int) {
 		w := works[i]
@@ -99,7 +100,8 @@ func orNull[T comparable](value T) any {
 	return value
 }
 
-// readMetadata reads only the metadata, so that no other field can cause an error.
+// readMetadata reads an object's metadata from the API server. It omits the rest, so that a spec or status that cannot be
+// decoded causes no error.
 func readMetadata(ctx context.Context, live client.Reader, kind schema.GroupVersionKind, k key) (*metav1.PartialObjectMetadata, error) {
 	ctx, cancel := context.WithTimeout(ctx, connection.RequestTimeout)
 	defer cancel()

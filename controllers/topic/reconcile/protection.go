@@ -24,16 +24,19 @@ const (
 	reasonTopicDeleted   = "TopicDeleted"
 )
 
-// checkedWrite is a request for one topic that has passed checkWrite. alterConfigs accepts only such requests.
+// checkedWrite is a request to change the configs of one topic that has passed checkWrite. alterConfigs accepts only such
+// requests.
 type checkedWrite struct {
 	work *work
 	ops  []topicplan.ConfigOp
-	// losses are the changes among ops that can delete records. A protected topic has none.
+	// losses are the changes among ops that can delete records. There are none if the topic is protected, which a KafkaTopic
+	// requests with the annotation sluice.dev/deletion-policy: protect.
 	losses []loss.Change
 }
 
-// checkWrite compares a request with the values that Kafka has. If the topic is protected, it leaves out the changes that
-// can delete records, and returns them.
+// checkWrite finds the config changes in ops that can delete records, by comparing them with the topic's current values. If the
+// topic is protected, these changes are left out of write and returned as held. Otherwise they stay in write, and are noted in
+// write.losses.
 func (r *reconciliation) checkWrite(ctx context.Context, w *work, ops []topicplan.ConfigOp) (write checkedWrite, held []loss.Change) {
 	write = checkedWrite{work: w, ops: ops}
 	ops = slices.DeleteFunc(slices.Clone(ops), func(op topicplan.ConfigOp) bool { return !slices.Contains(loss.Configs, op.Name) })
@@ -41,7 +44,9 @@ func (r *reconciliation) checkWrite(ctx context.Context, w *work, ops []topicpla
 		return write, nil
 	}
 	present, brokers := w.cleanupConfigs(), effective.Brokers{effective.UnknownDefaults}
-	// Kafka shows neither the default that replaces a removed value, nor what the other brokers inherit.
+	// The brokers' defaults have to be read in two cases. If a config is removed, the topic's description does not show the
+	// default that will replace it. If a protected topic inherits a config, the description shows only the default of the
+	// broker that answered, and other brokers may differ.
 	if slices.ContainsFunc(ops, func(op topicplan.ConfigOp) bool { return op.Delete || w.protectedBy != nil && !present[op.Name].Own }) {
 		brokers = r.brokerDefaults(ctx)
 	}
@@ -53,7 +58,8 @@ func (r *reconciliation) checkWrite(ctx context.Context, w *work, ops []topicpla
 	return write, held
 }
 
-// cleanupConfigs returns the configs that decide which records Kafka deletes, with the writes of this batch.
+// cleanupConfigs returns the topic's current values of the configs that decide which records Kafka deletes, including the
+// changes that this batch has already made.
 func (w *work) cleanupConfigs() observed.TopicConfigs {
 	configs := make(observed.TopicConfigs, len(loss.Configs))
 	for _, name := range loss.Configs {
@@ -69,7 +75,8 @@ func (w *work) cleanupConfigs() observed.TopicConfigs {
 	return configs
 }
 
-// brokerDefaults asks the brokers at most once per batch. A default that they do not show stays unknown.
+// brokerDefaults returns the defaults that topics inherit from the brokers, which it reads at most once per batch. A default
+// that they do not show stays unknown.
 func (r *reconciliation) brokerDefaults(ctx context.Context) effective.Brokers {
 	if r.defaults != nil {
 		return r.defaults

@@ -15,8 +15,9 @@ import (
 type recentWrites struct {
 	mu     sync.Mutex
 	byName map[string]remembered
-	// defaults has, for each config, the earliest time at which another topic may try to set it to the cluster's default value.
-	// The time is zero once Kafka has accepted such a write.
+	// defaults throttles the writes that set a config on a topic to the value which it already inherits, because some Kafka
+	// services refuse them. It has, for each config, the earliest time of the next attempt. The time is zero once Kafka has
+	// accepted such a write.
 	defaults map[string]time.Time
 	// swept is when expired entries were last removed.
 	swept time.Time
@@ -68,8 +69,8 @@ func (r *recentWrites) keep(name string, t *apiv1.KafkaTopic, memory topicplan.R
 	r.byName[name] = remembered{RecentWrites: memory, uid: t.UID, generation: t.Generation}
 }
 
-// forgetOld removes expired entries. It scans at most once per BeliefTime, so that the cost of a batch does not grow with the
-// total number of topics.
+// forgetOld removes expired entries. It scans at most once per topicplan.BeliefTime, which is how long a write is normally
+// remembered, so that the cost of a batch does not grow with the total number of topics.
 func (r *recentWrites) forgetOld(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

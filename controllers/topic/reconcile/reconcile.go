@@ -1,5 +1,5 @@
-// Package reconcile applies one batch of KafkaTopics to Kafka: it describes their topics, plans the
-// changes with pure functions, makes one call to Kafka for each kind of change, and writes the
+// Package reconcile applies one batch of KafkaTopics ("resources") to Kafka: it describes their topics, plans the changes with
+// pure functions, makes one call to Kafka for each kind of change, such as creating topics or altering configs, and writes the
 // statuses.
 package reconcile
 
@@ -49,8 +49,8 @@ type Config struct {
 	ResyncInterval time.Duration
 	// UnreachableAfter is how long Kafka may take to complete a request before the statuses of waiting resources report it.
 	UnreachableAfter time.Duration
-	// OrphanUnreachable releases resources that are being deleted when Kafka has been unreachable
-	// for OrphanAfter, unless their namespaces say otherwise.
+	// OrphanUnreachable lets the deletion of a resource finish without deleting its topic once Kafka has been unreachable for
+	// OrphanAfter. The annotation sluice.dev/on-unreachable of a namespace takes precedence.
 	OrphanUnreachable bool
 	OrphanAfter       time.Duration
 }
@@ -96,8 +96,8 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 		c.handOver,
 		c.reportUnknownClusters,
 		c.releaseFinalizers,
-		// This comes before the topics are described, so that the description shows the result of a
-		// finished session.
+		// The progress of replication factor changes is read before the topics are described. If a change is reported as
+		// finished, the description then already shows its result.
 		c.pollReplicas,
 		c.describeTopics,
 		c.decideOwners,
@@ -202,7 +202,9 @@ func (r *reconciliation) plan(ctx context.Context) {
 		}
 		w.memory.Writes = w.plan.Writes
 		if w.protectedBy != nil && r.cluster.Kafka != nil {
-			// Once the resource is ready, admission accepts a shorter default for the configs that it sets.
+			// Once a protected topic is ready, admission assumes that the retention configs in its spec are set on the topic,
+			// and lets a user lower the cluster's defaults. So the topic must not become ready while it only inherits these
+			// values.
 			w.plan.RequireDefaults(loss.Configs)
 		}
 		r.decideReplicas(ctx, w)

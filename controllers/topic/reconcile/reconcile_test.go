@@ -50,7 +50,7 @@ func TestResyncMakesTwoCallsAndWritesNothing(t *testing.T) {
 	}
 }
 
-func TestBatchMakesOneCallOfEachKind(t *testing.T) {
+func TestBatchOfManyTopicsCallsEachKafkaAPIOnce(t *testing.T) {
 	e := newEnv(t)
 	for i := range 20 {
 		e.Create(aTopic(fmt.Sprintf("old-%d", i), partitions(1)), aTopic(fmt.Sprintf("dying-%d", i)))

@@ -15,13 +15,13 @@ import (
 // its replication factor changes.
 const ChangeInterval = 10 * time.Second
 
-// engineTimeout limits one call of an engine, which may ask every broker in turn. If the brokers
-// did not answer, a longer call would make the operator unhealthy, and it would be restarted for
-// all clusters because of one.
+// engineTimeout limits one call of the connection.Engine, which changes replication factors and may ask every broker in turn.
+// Without this limit, unresponsive brokers could block a batch until the liveness check fails, and one Kafka cluster would get
+// the operator restarted for all clusters.
 const engineTimeout = time.Minute
 
-// pollReplicas asks the engine for the progress of the sessions that statuses name: one call
-// for the whole batch.
+// pollReplicas asks the engine for the progress of the replication factor changes that are under way, in one call for the whole
+// batch. Each change is identified by the session ID in status.replicasChange.
 func (r *reconciliation) pollReplicas(ctx context.Context) {
 	if r.engine == nil || r.unreachable {
 		return
@@ -87,8 +87,8 @@ func (r *reconciliation) listReassignments(ctx context.Context) {
 	}
 }
 
-// movingOf returns each partition's replica count after its reassignment. Replicas that are being added are already listed
-// (KIP-455).
+// movingOf returns each partition's replica count after its reassignment. During a reassignment, Kafka lists both the old and
+// the new replicas (KIP-455), so only those being removed are subtracted.
 func movingOf(partitions []observed.Partition) map[int32]int {
 	moving := make(map[int32]int, len(partitions))
 	for _, p := range partitions {
@@ -158,11 +158,10 @@ func (r *reconciliation) changeReplicas(ctx context.Context) {
 	}
 }
 
-// requeueForReplicas queues a topic whose replication factor changes, to reconcile it before the
-// next resync.
+// requeueForReplicas schedules a topic whose replication factor is changing to be reconciled again before the next resync.
 func (w *work) requeueForReplicas() {
 	if !w.managed && w.replicas.Start {
-		return // nothing starts before the topic is taken over
+		return // the change cannot start until the resource has adopted the existing topic
 	}
 	switch w.replicas.Recheck {
 	case topicplan.Soon:

@@ -87,7 +87,7 @@ func session(n int, message string) *apiv1.ReplicasChange {
 }
 
 // Otherwise Cruise Control would make the change when it answers again.
-func TestARevertedChangeIsWithdrawn(t *testing.T) {
+func TestWaitingReplicationFactorChangeIsCanceledWhenTheSpecIsReverted(t *testing.T) {
 	e := changing(t, "orders", "payments")
 	e.turn()
 	e.engine.Progress["session-1"] = replicationfactor.Progress{State: replicationfactor.Waiting}
@@ -134,7 +134,7 @@ func TestReplicationFactorIsChanged(t *testing.T) {
 	}
 }
 
-func TestBatchOfFactorChangesMakesOneCallOfEachKind(t *testing.T) {
+func TestReplicationFactorChangesOfABatchAreStartedAndPolledTogether(t *testing.T) {
 	e := changing(t, "a", "b", "c")
 	e.engine.Errs["b"] = errors.New("there are only two brokers")
 	e.turn()
@@ -176,7 +176,7 @@ func TestFactorChangeThatDoesNotStartIsRetriedWithBackoff(t *testing.T) {
 	e.WantReason("orders", apiv1.ReasonKafkaError)
 }
 
-func TestShortOutageOfTheEngineLeavesNoMessage(t *testing.T) {
+func TestTimeoutDuringAReplicationFactorChangeLeavesNoMessageInTheStatus(t *testing.T) {
 	e := changing(t, "orders")
 	e.engine.NextChangeErr = fmt.Errorf("asking: %w", kafka.ErrTimeout)
 	e.turn()
@@ -347,7 +347,7 @@ func TestReassignmentsThatCannotBeListedAffectOnlyReplicas(t *testing.T) {
 	e.wantChange("orders", session(1, ""))
 }
 
-func TestMissingEngineIsExplained(t *testing.T) {
+func TestStatusExplainsWhyTheReplicationFactorCannotBeChangedInACluster(t *testing.T) {
 	withCruiseControl, _ := connection.ClusterOf(fake.Kafka("k", func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }))
 	for why, want := range map[string]string{
 		"": "nothing changes replication factors", connection.NoEngineExternal: "replicasEngine: builtin",
@@ -382,7 +382,7 @@ func TestFactorChangeIsNotPolledForPausedOrUnmanagedResources(t *testing.T) {
 	e.wantChange("orders", nil)
 }
 
-func TestWaitingFactorChangeDoesNotProlongOtherErrors(t *testing.T) {
+func TestFirstTimeoutIsNotReportedJustBecauseAReplicationFactorChangeHasLongBeenPending(t *testing.T) {
 	e := changing(t, "orders")
 	e.engine.Errs["orders"] = errors.New("a broker is cordoned")
 	for range 50 {

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// Observe stores a new state of a resource, and queues it if it has to be reconciled. initial marks
-// the states at the start of the watch.
+// Observe stores a new state of a resource, and queues it if it has to be reconciled. initial is true for the informer's first
+// list. Those resources get the low priority of a resync, unless they have an unreconciled change.
 func (r *Reconciler) Observe(t *apiv1.KafkaTopic, initial bool) {
 	update, fresh := r.index.Put(t, false)
 	switch {
@@ -42,8 +42,9 @@ func (r *Reconciler) Forget(k types.NamespacedName) {
 	r.queue.Add(batch.Change, r.index.Remove(k)...)
 }
 
-// Delete queues the topic of a deleted resource to be deleted, unless that was done before our
-// finalizer was removed. unconfirmed marks a deletion that was not observed: t may be an old state.
+// Delete handles a resource that no longer exists. It queues the deletion of its topic, unless the resource had Sluice's
+// finalizer, in which case the topic has already been dealt with. unconfirmed is true if the watch missed the delete event, so
+// that t may be outdated.
 func (r *Reconciler) Delete(t *apiv1.KafkaTopic, unconfirmed bool) {
 	kept, rivals := r.index.Delete(t, unconfirmed)
 	if kept {
@@ -70,16 +71,19 @@ type next struct {
 	// retry queues the key again after its backoff or after wait, whichever is longer.
 	retry bool
 	wait  time.Duration
-	// later is like retry, but the status is still written.
+	// later queues the key again after its backoff, like retry. The difference is that retry usually leaves the conditions in
+	// the status as they are, whereas with this field the result of the batch is written to the status.
 	later bool
-	// unanswered queues the key again without a backoff of its own, because Kafka did not answer at all.
+	// unanswered queues the key again without a backoff of its own, because Kafka did not answer at all, and the whole queue
+	// then backs off.
 	unanswered bool
 	// awaitsKafka reports that the key is queued again because Kafka has not completed a request,
 	// or does not show its result yet.
 	awaitsKafka bool
 	// after, if not zero, queues the key again after this delay.
 	after time.Duration
-	why   string
+	// why is the reason why the steps ended or are retried.
+	why string
 }
 
 // finish ends the steps for a key.
@@ -145,7 +149,7 @@ func (r *reconciliation) requeueWork(w *work) {
 	case w.deleted:
 		r.index.Forget(w.key(), w.topic.UID)
 		if r.index.NameOf(w.key()) != "" {
-			r.queue.Add(batch.Change, w.key()) // a later resource of the name had to wait
+			r.queue.Add(batch.Change, w.key()) // a newer resource with the same name was waiting for this deletion
 		}
 	}
 	r.queue.Forget(w.key())

@@ -333,7 +333,7 @@ func TestStatusQuotesKafkaIfAnInvisibleTopicAlreadyExists(t *testing.T) {
 	}
 }
 
-func TestPolicyThatRefusesAllTopicsAlikeCostsFewRequests(t *testing.T) {
+func TestBrokerPolicyThatRefusesEveryTopicCausesFewCreateRequests(t *testing.T) {
 	const topics = 100
 	e := newEnv(t)
 	cluster, _ := e.embeddedKafka(1, kversion.V3_9_0())

@@ -19,15 +19,17 @@ func (r *reconciliation) decideStatuses(ctx context.Context) {
 		w.failed = len(problems) > 0
 		w.requeueForReplicas()
 		if !w.next.retry {
-			// A refusal that was reported is tried again in the next resync.
+			// If Kafka refused to add partitions, that is reported now. Forget the refusal, so that the next resync tries
+			// again.
 			w.memory.GrowthRefused, w.memory.GrowthError = 0, ""
 		}
 		if w.described {
 			r.remember(w)
 		}
 		if w.next.retry && (len(problems) == 0 || w.partitionsUnclear() && reportedNotReady(w.topic)) {
-			// The result is not final yet, or says less than the current status, so the conditions stay. A newly started
-			// session is still recorded, because the next batch needs it.
+			// The resource will be retried, and its conditions stay as they are: either no problem was found so far, or the
+			// status already reports a problem and a refusal to add partitions is still unconfirmed. Only status.replicasChange
+			// is updated, because the next batch needs the ID of a replication factor change that has just started.
 			if w.managed {
 				s := topicplan.ChangeStatus(w.topic, w.replicas.Next)
 				w.setStatus(s)
@@ -47,7 +49,7 @@ func (w *work) mayRecover(problems []topicplan.Problem) bool {
 	if len(problems) == 0 || problems[0].Reason != apiv1.ReasonKafkaError {
 		return false
 	}
-	return w.next.retry || w.next.later || w.managed && len(w.problems()) == 0 // a change of the replication factor waits for its turn
+	return w.next.retry || w.next.later || w.managed && len(w.problems()) == 0 // or a replication factor change could not start yet
 }
 
 // verdict returns the problems that keep the resource from being ready, and its warnings.
@@ -71,6 +73,8 @@ func (w *work) verdict() (problems, warnings []topicplan.Problem) {
 	return problems, warnings
 }
 
+// observation returns what this batch has learned about a topic, as input for its status. The replica count is that of the
+// partition with the fewest replicas.
 func (r *reconciliation) observation(w *work) topicplan.StatusInput {
 	if w.observed == nil {
 		return topicplan.StatusInput{Known: w.described, Notices: topicplan.Notices(w.topic, r.now)}

@@ -30,9 +30,9 @@ const (
 	schemaTimeout = 30 * time.Second
 )
 
-// StatusSchema knows which fields of a topic's status the API server keeps. The API server drops
-// fields that the CRD does not have, and the CRD may be Strimzi's: a field that is always dropped
-// would be written again in every batch.
+// StatusSchema knows which fields of a topic's status the API server keeps. The API server drops fields that the CRD does not
+// have, and the installed CRD may be Strimzi's. If Sluice wrote such a field, the status would never match, and would be
+// written again in every reconciliation.
 type StatusSchema struct {
 	// documents are the API server's OpenAPI v3 documents by path.
 	documents openapi.ClientWithContext
@@ -58,8 +58,8 @@ func (s *StatusSchema) Kept() topicplan.KeptFields {
 	return s.fields
 }
 
-// Recheck makes Follow read the schema immediately, because an answer did not have a field that was
-// written.
+// Recheck makes Follow read the schema immediately, which is needed after the API server has dropped a field from a status
+// write.
 func (s *StatusSchema) Recheck() {
 	select {
 	case s.recheck <- struct{}{}:

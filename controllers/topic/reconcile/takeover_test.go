@@ -155,7 +155,7 @@ func TestKeptConfigCanBeSetInTheSpecOrResetByUnlistingIt(t *testing.T) {
 	e.wantOptions("orders", map[string]string{"retention.ms": "5"})
 }
 
-func TestRecreatedTopicIsReportedOnceEvenIfItDoesNotFit(t *testing.T) {
+func TestRecreatedTopicIsReportedOnceEvenIfItHasMorePartitionsThanTheSpec(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("clicks", fake.Topic{ID: "first", Partitions: 2, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("clicks", partitions(2), config("segment.ms", "3600000")))

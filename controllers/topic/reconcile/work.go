@@ -24,7 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// reconciliation runs the steps for one batch.
+// reconciliation holds the state of one batch of KafkaTopics while Reconciler.Batch runs its steps.
 type reconciliation struct {
 	config  *Config
 	cluster connection.Cluster
@@ -38,16 +38,17 @@ type reconciliation struct {
 	heart   *batch.Heartbeat
 	now     time.Time
 	works   []*work
-	// kept are the optional status fields that may be written.
+	// kept says which optional status fields the installed CRD has. Only these are written.
 	kept topicplan.KeptFields
 	// answered is set once Kafka has answered a call. unreachable is set once a call got no answer, and prevents further calls.
 	answered, unreachable bool
-	// registration lists the registered brokers, and shortage names the brokers that accept no new replicas. Both are read on
-	// demand, at most once per batch.
+	// registration lists the registered brokers, and shortage is a message that names the brokers that accept no new replicas.
+	// Both are read on demand, at most once per batch.
 	registration *observed.Registration
 	shortage     *string
 	refusals     *factorRefusals
-	// defaults of the brokers are read once per batch, and only if a write may delete records.
+	// defaults are the config values that topics inherit from the brokers. They are read once per batch, and only if a write
+	// may delete records.
 	defaults    effective.Brokers
 	defaultsErr error
 	result      Result
@@ -59,24 +60,25 @@ type work struct {
 	priority batch.Priority
 	name     string
 	decision topicplan.ActionPlan
-	// deleted is set if the resource no longer exists. unconfirmed is set if the watch missed the deletion.
+	// deleted is set if the resource no longer exists. unconfirmed is set if the watch missed the delete event.
 	deleted, unconfirmed bool
-	// moved reports that the resource came from another cluster and has managed nothing in
-	// this one since.
+	// moved reports that the resource came from another Kafka cluster and has not managed a topic in this cluster yet.
 	moved bool
 	// manager is the index's record that this resource manages its topic, if there is such a record.
 	manager index.Manager
 	// managed reports that the resource manages the observed topic.
 	managed  bool
 	adoption adoption
-	// protectedBy is the resource that protects the topic; nil if none does.
+	// protectedBy is the resource whose annotation sluice.dev/deletion-policy: protect guards the topic's records; nil if none
+	// does.
 	protectedBy *apiv1.KafkaTopic
-	// recreated warns that the topic is not the one that the resource managed.
+	// recreated is the warning that the resource's topic was deleted and replaced by a new topic of the same name, or nil.
 	recreated *topicplan.Problem
 
 	desired topicplan.Desired
-	memory  topicplan.RecentWrites
-	// described reports that Kafka answered; observed is nil if the topic does not exist.
+	// memory has Sluice's recent writes to the topic, which the brokers may not show yet.
+	memory topicplan.RecentWrites
+	// described is set once Kafka has described the topic or said that it does not exist. In the latter case, observed is nil.
 	described bool
 	observed  *topicplan.Observed
 	// entries are the configs as Kafka described them, and written are the changes that it has accepted since.
@@ -84,21 +86,24 @@ type work struct {
 	written []topicplan.ConfigOp
 	spare   spare
 	plan    topicplan.Plan
-	// progress is the progress of the replication factor change. If it is unknown, it is nil and sessionError has the reason.
+	// progress is the progress of the replication factor change. If it is unknown, it is nil and sessionError has the reason,
+	// unless the error was temporary.
 	progress     *replicationfactor.Progress
 	sessionError string
 	replicas     topicplan.ReplicasPlan
 
 	faults faults
+	// failed is set if the reconciliation ended with a problem that the user is told about.
 	failed bool
 	// conflict is set if a write failed because the resource had been changed concurrently.
 	conflict bool
 	// released reports that Sluice's finalizer can be removed.
 	released bool
-	// orphaned says why the topic stays in Kafka; empty if it does not.
+	// orphaned is set if the topic should be deleted, but is left behind because its Kafka is gone or unreachable.
 	orphaned orphaning
-	status   *apiv1.KafkaTopicStatus
-	next     next
+	// status is the status to write, or nil to leave the status unchanged.
+	status *apiv1.KafkaTopicStatus
+	next   next
 }
 
 // faults are permanent errors: Kafka will repeat them until the resource or the cluster is changed.
@@ -222,17 +227,17 @@ func reportedNotReady(t *apiv1.KafkaTopic) bool {
 		s.Conditions[0].Type == apiv1.ConditionReady && s.Conditions[0].Status == "False"
 }
 
-// Monitor is told whether Kafka answers, and reacts to outages.
+// Monitor is told whether Kafka answers the calls of a batch, and reacts to outages.
 type Monitor interface {
 	Answered(ctx context.Context)
 	// Unanswered returns how long Kafka has not answered; zero if the process is being stopped.
 	Unanswered(ctx context.Context, err error) time.Duration
-	// ReplicasChanging reports that the engine was asked to change replication factors.
+	// ReplicasChanging reports that changes of replication factors were started, which now have to be driven in the background.
 	ReplicasChanging()
 }
 
-// planned returns the unfinished, described work items that match needs. If Kafka is unreachable, it queues them again instead
-// and returns nil.
+// planned returns the unfinished, described work items for which needs returns true. If Kafka is unreachable, it queues them
+// again instead and returns nil.
 func (r *reconciliation) planned(needs func(*work) bool) []*work {
 	var list []*work
 	for w := range r.in(topicplan.Reconcile) {
@@ -293,13 +298,14 @@ func (r *reconciliation) changed(ctx context.Context, works []*work, doing strin
 		r.monitor.Answered(ctx)
 		return true
 	}
-	// This error appears in statuses, so it must not mention how many topics were in the call.
+	// This error appears in statuses, so it must not mention how many topics were in the call: that number varies, and each new
+	// text would cause a status write.
 	err = fmt.Errorf("%s topics: %w", doing, err)
 	if errors.Is(err, kafka.ErrUnreachable) {
 		r.noAnswer(ctx, works, err)
 		return false
 	}
-	if ctx.Err() == nil { // else we are being stopped
+	if ctx.Err() == nil { // an error during shutdown is not worth logging
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to change topics: trying again", "topics", len(works))
 	}
 	for _, w := range works {
@@ -317,7 +323,7 @@ func (r *reconciliation) noAnswer(ctx context.Context, works []*work, err error)
 		r.result.UnreachableFor = r.monitor.Unanswered(ctx, err)
 		return
 	}
-	if ctx.Err() == nil { // else we are being stopped
+	if ctx.Err() == nil { // an error during shutdown is not worth logging
 		ctrl.LoggerFrom(ctx).Error(err, "Kafka answers, but not to all calls: trying again", "topics", len(works))
 	}
 	for _, w := range works {

@@ -22,7 +22,7 @@ func TestAddAllQueuesFullBatchesBehindWaitingKeys(t *testing.T) {
 	wantKeys(t, take(q))
 }
 
-func TestAddingAllAgainStarvesNoKey(t *testing.T) {
+func TestSecondAddAllKeepsTheRemainingKeysOfTheFirstInFront(t *testing.T) {
 	q, _ := newTestQueue()
 	q.AddAll([]string{"a", "b", "c", "d", "e"})
 	q.Done(mustTake(t, q))
@@ -31,7 +31,7 @@ func TestAddingAllAgainStarvesNoKey(t *testing.T) {
 	wantKeys(t, take(q), "b", "c")
 }
 
-func TestChangesOvertakeTheBacklogAndDelaysHold(t *testing.T) {
+func TestChangedKeyOvertakesTheResyncBacklogAndDelayedKeyStaysDelayed(t *testing.T) {
 	q, _ := newTestQueue()
 	q.AddAll([]string{"a", "b"})
 	q.Add(Change, "z")

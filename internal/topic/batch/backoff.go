@@ -2,8 +2,7 @@ package batch
 
 import "time"
 
-// Backoff of keys and of a whole queue: it doubles from MinBackoff to
-// MaxBackoff.
+// The backoff of a key, or of a paused queue, starts at MinBackoff and doubles with each failure up to MaxBackoff.
 const (
 	MinBackoff = time.Second
 	MaxBackoff = time.Minute
@@ -15,6 +14,8 @@ type failing struct {
 	count int
 }
 
+// pause is the backoff of the whole queue: until is the time when batches are handed out again, and count is the number of
+// consecutive pauses.
 type pause struct {
 	until time.Time
 	count int
@@ -44,8 +45,8 @@ func (q *Queue[K]) Forget(k K) {
 	delete(q.failing, k)
 }
 
-// ResetFailing records that the last retry of a key was not due to a failure. It resets the result of Failing, but not the
-// backoff.
+// ResetFailing makes Failing return 0 for a key until its next Retry, but keeps the key's backoff. Call it after a Retry that
+// should not count toward how long the key has been failing.
 func (q *Queue[K]) ResetFailing(k K) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

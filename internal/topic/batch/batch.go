@@ -32,9 +32,11 @@ type Batch[K comparable] struct {
 	Keys []K
 	// Priorities of the keys, by index.
 	Priorities []Priority
-	// Locks are the names that the keys hold, by index; empty for none.
+	// Locks has the lock name of each key, by index, as returned by the lockOf function of NewQueue. Keys with the same lock
+	// name are never processed at the same time. An empty name locks nothing.
 	Locks []string
-	// SetAside counts the keys that were deferred since the last batch because their key or lock was in flight.
+	// SetAside counts the keys that were skipped since the last batch, because the same key, or a key with the same lock name,
+	// was in flight (handed out and not yet done).
 	SetAside int
 	// Left is how many keys are still waiting, including those with a delay.
 	Left int
@@ -46,13 +48,14 @@ type Queue[K comparable] struct {
 	clock  clock.Clock
 	lockOf func(K) string
 
-	mu            sync.Mutex
-	seq           uint64
-	waiting       map[K]*item[K]
-	grown         bool // waiting has grown large, and should be reallocated when it drains
-	ready         lines[K]
-	backlog       backlog[K]
-	delayed       dueHeap[K]
+	mu      sync.Mutex
+	seq     uint64
+	waiting map[K]*item[K]
+	grown   bool // waiting has grown large, and should be reallocated when it drains
+	ready   lines[K]
+	backlog backlog[K]
+	delayed dueHeap[K]
+	// aside has the items that were skipped because their key or lock was in flight. Done makes them ready again.
 	aside         []*item[K]
 	setAside      int // since the last batch
 	inFlightLocks map[K]string
@@ -104,7 +107,7 @@ func (q *Queue[K]) add(k K, p Priority, now time.Time) {
 	}
 	switch it.place {
 	case inDelayed:
-		// A delay is a backoff: the resync must not cut it short.
+		// A delayed key is usually backing off after a failure, and the periodic resync must not cut that short.
 		if p == Resync {
 			return
 		}
@@ -145,7 +148,7 @@ func (q *Queue[K]) addAfter(k K, p Priority, d time.Duration) {
 	}
 }
 
-// Done marks a batch as processed, and releases the keys that waited for it.
+// Done marks a batch as processed, and makes the keys ready again that were skipped because their key or lock was in flight.
 func (q *Queue[K]) Done(b Batch[K]) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -153,7 +156,7 @@ func (q *Queue[K]) Done(b Batch[K]) {
 		delete(q.locks, q.inFlightLocks[k])
 		delete(q.inFlightLocks, k)
 	}
-	for _, it := range slices.Backward(q.aside) { // the oldest last, so that each goes to the front
+	for _, it := range slices.Backward(q.aside) { // newest first, so that each insertion is at the front of the list, which is fast
 		q.putReady(it)
 	}
 	q.aside = nil
@@ -167,11 +170,10 @@ func (q *Queue[K]) Len() int {
 	return q.len()
 }
 
-// Counts is the number of keys in each state at one moment. A key that is queued again from a batch is always counted in one of
-// the three states.
+// Counts is the number of keys in each state at one moment. A worker that queues a key again does so before it calls Done, so
+// the three counts are never all zero while work remains.
 type Counts struct {
-	// Waiting keys can be processed now, or as soon as another key is no longer in
-	// flight.
+	// Waiting keys can be processed now, or as soon as the batch that holds their key or lock is done.
 	Waiting int
 	// Delayed keys wait for their backoff.
 	Delayed int
@@ -186,8 +188,8 @@ func (q *Queue[K]) Counts() Counts {
 	return Counts{Waiting: q.len() - q.delayed.Len(), Delayed: q.delayed.Len(), InFlight: len(q.inFlightLocks)}
 }
 
-// OldestAge is how long the oldest key has been waiting that could be processed; 0 if
-// there is none.
+// OldestAge is the longest time that any key has been waiting, or 0 if no key is waiting. The delay of a key does not count as
+// waiting.
 func (q *Queue[K]) OldestAge() time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -209,8 +211,8 @@ func (q *Queue[K]) pushReady(it *item[K]) {
 	q.putReady(it)
 }
 
-// putReady keeps the item's sequence number, so that a key that was set aside returns to
-// its old place.
+// putReady adds an item to the ready items. Unlike pushReady, it keeps the item's sequence number, so that a key that was
+// skipped returns to its old position in the queue.
 func (q *Queue[K]) putReady(it *item[K]) {
 	it.place = inReady
 	q.ready[it.priority].insert(it)

@@ -237,7 +237,7 @@ func TestBackoffDoublesUpToAMinute(t *testing.T) {
 	}
 }
 
-func TestFailuresInARowAreCountedFromTheFirst(t *testing.T) {
+func TestResetFailingRestartsTheFailureTimeButKeepsTheBackoff(t *testing.T) {
 	q, c := newTestQueue()
 	retry := func() time.Duration {
 		d := q.Retry("a", Change, 0)

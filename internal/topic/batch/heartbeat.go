@@ -18,7 +18,7 @@ type Heartbeat struct {
 	since   time.Time
 }
 
-// NewHeartbeat makes a heartbeat of a loop that waits.
+// NewHeartbeat returns a Heartbeat whose loop starts out waiting for work.
 func NewHeartbeat(c clock.PassiveClock) *Heartbeat {
 	return &Heartbeat{clock: c}
 }

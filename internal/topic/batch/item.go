@@ -2,6 +2,8 @@ package batch
 
 import "time"
 
+// place says where in the queue an item is: ready for the next batch, delayed until a later time, or set aside until a batch
+// that holds its key or lock is done.
 type place int
 
 const (
@@ -10,7 +12,7 @@ const (
 	inAside
 )
 
-// item is a key that waits.
+// item is a key that waits in the queue.
 type item[K comparable] struct {
 	key      K
 	priority Priority
@@ -18,7 +20,7 @@ type item[K comparable] struct {
 	// since is when the item became ready or, for a delayed item, when it will become ready.
 	since time.Time
 	place place
-	// index of a delayed item in its heap.
+	// index is the position of a delayed item in the dueHeap.
 	index int
 	// before and behind are the previous and next items in the list of ready items.
 	before, behind *item[K]

@@ -7,7 +7,8 @@ type line[K comparable] struct {
 	len         int
 }
 
-// insert adds an item in sequence order. It is fast in the two common cases: a new item, and an old item that was set aside.
+// insert adds an item in sequence order. It is fast in the two common cases: a new item, which goes to the end, and an item
+// that an earlier batch had to skip, which goes to the front.
 func (l *line[K]) insert(it *item[K]) {
 	it.before, it.behind = l.last, nil
 	if l.last != nil && l.last.seq > it.seq {

@@ -64,7 +64,7 @@ func (q *Queue[K]) tryTake(w Window) (Batch[K], time.Duration, <-chan struct{}) 
 	for q.ready.len()+len(q.backlog.keys) > 0 {
 		q.admit(w.MaxSize - q.ready[Resync].len)
 		if q.ready.len() == 0 {
-			break // the rest of the backlog was delayed meanwhile
+			break // the remaining backlog keys were already queued, and are delayed or set aside
 		}
 		if wait := q.remainingLinger(w, now); wait > 0 {
 			return Batch[K]{}, wait, q.changed
@@ -95,8 +95,8 @@ func (q *Queue[K]) remainingLinger(w Window, now time.Time) time.Duration {
 	return q.ready.first().since.Add(w.Linger).Sub(now)
 }
 
-// take hands out up to size ready keys, and sets aside those whose key or lock is in
-// flight.
+// take hands out up to size ready keys. It skips a key if that key, or another key with the same lock name, is in flight.
+// Skipped keys are set aside until Done is called.
 func (q *Queue[K]) take(size int) Batch[K] {
 	n := min(size, q.ready.len())
 	b := Batch[K]{Keys: make([]K, 0, n), Priorities: make([]Priority, 0, n), Locks: make([]string, 0, n)}
@@ -140,11 +140,13 @@ func (q *Queue[K]) shrink(size int) {
 	}
 }
 
-// resyncShareDivisor limits resync keys to a tenth of the batch size in a batch that has changes. That lets the resync progress
-// under any rate of changes, without making a change wait for a thousand resync keys.
+// resyncShareDivisor limits resync keys to a tenth of the batch size in a batch that also has keys of the priority Change. The
+// resync thus gets a share of each such batch that has room left, but a change does not have to wait for a whole batch of
+// resync keys to be processed.
 const resyncShareDivisor = 10
 
-// room returns the size limit of a batch that already has this many changes, given the priority of the next ready key.
+// room returns how many keys the batch being formed may have. changes is the number of its keys with the priority Change. The
+// limit is size, unless the batch has changes and the next ready key is a resync key: see resyncShareDivisor.
 func (q *Queue[K]) room(changes, size int) int {
 	if changes == 0 || q.ready.first().priority == Change {
 		return size

@@ -16,8 +16,8 @@ func BuiltIn(config string) Value {
 	return Value{Text: ptr.Deref(option.Default, ""), Known: option.Default != nil}
 }
 
-// UnknownDefaults are the defaults of a cluster whose broker configs are unknown. A config that brokers cannot set
-// still has its built-in default.
+// UnknownDefaults returns the default of a topic config in a cluster whose broker configs are unknown. The result is unknown
+// too, unless no broker config can change this default, in which case it is Kafka's built-in default.
 func UnknownDefaults(config string) Value {
 	if option, _ := configdef.NewestTopic(config); len(option.Synonyms) > 0 {
 		return Value{}
@@ -77,8 +77,9 @@ func DefaultsFrom(brokerConfig func(name string) (value string, set bool)) Value
 	}
 }
 
-// DefaultsAfter returns the config defaults that the topics of a running cluster inherit once a Kafka is applied. A default
-// that the change leaves alone stays as Kafka reports it, because someone may have set it dynamically. old and kafka may be
+// DefaultsAfter predicts the config defaults that topics inherit after the Kafka resource has been updated from old to kafka.
+// running has the defaults that the brokers report now. If the update changes a default, the new manifest's value is returned.
+// Otherwise the running value is returned, because someone may have set it as a dynamic broker config. old and kafka may be
 // nil.
 func DefaultsAfter(running Values, old, kafka *apiv1.Kafka) Values {
 	return func(config string) Value {
@@ -94,8 +95,8 @@ func DefaultsAfter(running Values, old, kafka *apiv1.Kafka) Values {
 	}
 }
 
-// LastingDefaults is like DefaultsAfter, but assumes that running values that differ from the old Kafka's manifest stay in
-// effect, as they do if a dynamic broker config overrides the manifest.
+// LastingDefaults is like DefaultsAfter, except where a running default differs from the old manifest. It assumes that a
+// dynamic broker config is the cause. Such a config would override the new manifest too, so the running value is returned.
 func LastingDefaults(running Values, old, kafka *apiv1.Kafka) Values {
 	after := DefaultsAfter(running, old, kafka)
 	return func(config string) Value {

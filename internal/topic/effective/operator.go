@@ -16,14 +16,16 @@ const (
 	// Nobody means that no operator is known to manage the topics. A standalone topic operator, Strimzi's or Sluice's, still
 	// might.
 	Nobody Operator = iota
-	// Sluice checks every write against the values in Kafka.
+	// Sluice means that Sluice's topic controller manages the topics. Before it changes a config, it checks against the values
+	// in Kafka whether that would delete records.
 	Sluice
-	// Strimzi ignores Sluice's annotations, and resets every config that spec.config lacks.
+	// Strimzi means that Strimzi's Topic Operator manages the topics. It ignores Sluice's annotations, and resets every config
+	// that spec.config lacks.
 	Strimzi
 )
 
-// OperatorOf returns who manages the topics of a Kafka, which may be nil. Strimzi deploys its Topic Operator only for a
-// cluster that it runs, and Sluice then leaves the topics to it, whatever the annotations say.
+// OperatorOf returns who manages the topics of a Kafka, which may be nil. Strimzi deploys its Topic Operator only for a cluster
+// that it runs, and Sluice then leaves the topics to that operator, even if the Kafka is annotated for Sluice to manage them.
 func OperatorOf(kafka *apiv1.Kafka, runByStrimzi bool) Operator {
 	switch {
 	case kafka == nil:
@@ -36,13 +38,15 @@ func OperatorOf(kafka *apiv1.Kafka, runByStrimzi bool) Operator {
 	return Nobody
 }
 
-// AssumedOperator is OperatorOf for callers that see only the Kafka, and not its pods.
+// AssumedOperator is OperatorOf for callers that see only the Kafka, and not its pods. It assumes that Strimzi runs the
+// cluster, unless the Kafka is annotated for Sluice to run it and its status reports none of Strimzi's pods.
 func AssumedOperator(kafka *apiv1.Kafka) Operator {
 	return OperatorOf(kafka, !kafka.HandedOver() || reportsStrimzi(kafka))
 }
 
-// Guarded reports whether Sluice alone writes to the topics of a Kafka, which may be nil. Strimzi's Topic Operator keeps
-// running until Strimzi has reconciled the Kafka without it.
+// Guarded reports whether Sluice alone writes to the topics of a Kafka, which may be nil. It is not enough that the spec no
+// longer asks for Strimzi's Topic Operator. That operator keeps running until Strimzi has reconciled the new spec, so a Kafka
+// that Strimzi runs must be neither paused nor behind its current generation.
 func Guarded(kafka *apiv1.Kafka) bool {
 	if AssumedOperator(kafka) != Sluice {
 		return false
@@ -65,7 +69,8 @@ func WatchedNamespace(kafka *apiv1.Kafka) string {
 	return cmp.Or(spec.WatchedNamespace, kafka.Namespace)
 }
 
-// IsTopicOf reports whether a resource names a Kafka, from a namespace in which an operator may look for its topics.
+// IsTopicOf reports whether a KafkaTopic belongs to a Kafka: its label strimzi.io/cluster names the Kafka, and it is in the
+// Kafka's namespace or in the namespace that Strimzi's Topic Operator watches.
 func IsTopicOf(t *apiv1.KafkaTopic, kafka *apiv1.Kafka) bool {
 	return t.Labels[apiv1.LabelCluster] == kafka.Name && (t.Namespace == kafka.Namespace || t.Namespace == WatchedNamespace(kafka))
 }
@@ -77,8 +82,9 @@ func reportsStrimzi(kafka *apiv1.Kafka) bool {
 	})
 }
 
-// MayBeManaged reports whether any operator may apply a resource; false for nil. Sluice leaves a topic alone for every
-// spelling of strimzi.io/managed: "false", but Strimzi only for that exact text (TopicOperatorUtil.isManaged).
+// MayBeManaged reports whether any operator may apply a resource; false for nil. Sluice also ignores a KafkaTopic whose
+// annotation strimzi.io/managed is a variant such as "False", but Strimzi requires exactly "false"
+// (TopicOperatorUtil.isManaged). So only that exact text rules out both operators.
 func MayBeManaged(t *apiv1.KafkaTopic) bool {
 	return t != nil && t.Annotations[apiv1.AnnotationManaged] != "false"
 }

@@ -36,8 +36,9 @@ func (c Cluster) Of(t *apiv1.KafkaTopic) Values {
 	}
 }
 
-// Present returns the values that a topic has as far as its resource tells. Unlike Of, it also reads the status, which names
-// the configs that Sluice has found on the topic and kept.
+// Present returns the values that a topic has now, as far as they can be told from its resource. Unlike Of, it also reads the
+// warnings in the status, which name the configs that Sluice has found on the topic and left unchanged. Their values are
+// unknown.
 func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
 	values := c.Of(t)
 	return func(config string) Value {
@@ -48,9 +49,10 @@ func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
 	}
 }
 
-// Update returns the config values of a topic before and after an update of its resource. Both are equal for a config that the
-// update does not affect. A config that stays inherited has the new default in both results, because a change of the default is
-// attributed to the Kafka resource. old may be nil.
+// Update returns the config values of a topic before and after its resource is updated from old, which may be nil, to t.
+// present has the topic's current values. Both results are equal for a config that the update does not affect. If the cluster's
+// default changes at the same time, an inherited config has the new default in both results, because that change is caused by
+// the Kafka resource and not by this update.
 func (c Cluster) Update(present Values, old, t *apiv1.KafkaTopic) (before, after Values) {
 	desired := c.Of(t)
 	before = func(config string) Value {
@@ -85,12 +87,13 @@ func Observed(configs observed.TopicConfigs) Values {
 	}
 }
 
-// Brokers has the defaults of a running cluster, once for each group of brokers that agree. Each broker applies its own
-// defaults to its replicas, so a change is harmless only if it is harmless on all of them.
+// Brokers has the defaults of a running cluster, with one element for each group of brokers that have the same defaults. Each
+// broker applies its own defaults to its replicas, so a change is harmless only if it is harmless on all of them.
 type Brokers []Values
 
-// Observed returns the values of a topic on the brokers with the index i. Kafka describes a topic with the defaults of the
-// broker that happens to answer.
+// Observed returns the values of a topic on the group of brokers b[i]. configs is Kafka's description of the topic, whose
+// inherited values come from whichever broker answered. If the brokers differ, those values are therefore replaced with the
+// defaults of b[i].
 func (b Brokers) Observed(i int, configs observed.TopicConfigs) Values {
 	described := Observed(configs)
 	return func(config string) Value {

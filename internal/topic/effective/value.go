@@ -23,7 +23,7 @@ const (
 	Inherited Source = iota
 	// Own is set on the topic.
 	Own
-	// Unmanaged is whatever the topic has in Kafka, because the operator leaves the config alone.
+	// Unmanaged means that the operator leaves the config alone, so the topic keeps whatever value it has in Kafka.
 	Unmanaged
 )
 
@@ -57,9 +57,10 @@ const (
 	Compact = "compact"
 )
 
-// RetentionApplies reports whether Kafka is known to delete a topic's records by retention.ms and retention.bytes. Tiered
-// storage does so even if cleanup.policy is empty (RemoteLogManager.cleanupExpiredRemoteLogSegments), and Kafka refuses
-// it for a compacted topic.
+// RetentionApplies reports whether Kafka is known to delete a topic's records by retention.ms and retention.bytes. Normally
+// that requires delete in cleanup.policy. With tiered storage, retention applies even if cleanup.policy is empty
+// (RemoteLogManager.cleanupExpiredRemoteLogSegments). The tiered storage setting is ignored for a compacted topic, because
+// Kafka refuses that combination.
 func (v Values) RetentionApplies() bool {
 	policy := v(CleanupPolicy)
 	return policy.Has(Delete) || v(RemoteStorage).True() && !policy.Has(Compact)
@@ -83,8 +84,8 @@ func (v Value) Has(item string) bool { return slices.Contains(configdef.Items(v.
 // True reports whether a boolean is known to be true.
 func (v Value) True() bool { return strings.EqualFold(v.Text, "true") }
 
-// parse returns an unknown value for text that Kafka cannot read, such as a placeholder. A number that is out of range is
-// accepted, because Kafka services have their own ranges.
+// parse converts the text of a config to a Value. The Value is unknown if Kafka could not read the text, as with a placeholder.
+// A number that is out of range is accepted, because hosted Kafka services have their own ranges.
 func parse(config, text string, source Source) Value {
 	if option, ok := configdef.NewestTopic(config); ok {
 		if err := option.Check(text); errors.Is(err, configdef.ErrType) || err != nil && option.Type == configdef.List {
@@ -110,7 +111,7 @@ func Describe(config, text string) string {
 	return text
 }
 
-// NegativeIsUnlimited reports whether -1 is the largest value of a config.
+// NegativeIsUnlimited reports whether -1 means "unlimited" for a config, and must therefore compare as its largest value.
 func NegativeIsUnlimited(config string) bool {
 	config = strings.TrimPrefix(config, "local.")
 	return config == RetentionMs || config == RetentionBytes

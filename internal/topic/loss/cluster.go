@@ -28,7 +28,8 @@ type Admin interface {
 type Cluster struct {
 	// Partitions maps topic names to their partitions. Topics that the user may not describe are missing.
 	Partitions map[string][]observed.Partition
-	// Configs are by topic, for the topics that were asked for and may exist.
+	// Configs maps topic names to their configs, or to the error from reading them. It has the topics whose configs Read
+	// requested, except for those that Kafka says do not exist.
 	Configs map[string]observed.Value[observed.TopicConfigs]
 	// Defaults are the config defaults that topics inherit. DefaultsErr explains why some of them may be unknown.
 	Defaults    effective.Brokers
@@ -37,8 +38,8 @@ type Cluster struct {
 	admin Admin
 }
 
-// Read reads the partitions of all topics, and the configs of the named ones. With all, it reads the configs of the
-// other topics too.
+// Read reads the partitions of all topics, and the configs of the named ones. If all is true, it reads the configs of the other
+// topics too.
 func Read(ctx context.Context, admin Admin, topics []string, all bool) (*Cluster, error) {
 	partitions, err := admin.ListedPartitions(ctx)
 	if err != nil {
@@ -63,7 +64,8 @@ func Read(ctx context.Context, admin Admin, topics []string, all bool) (*Cluster
 	return c, nil
 }
 
-// inherited returns the defaults that the described topics show.
+// inherited derives the cluster's defaults from the values that the described topics inherit. It is the fallback if the
+// brokers' own configs cannot be read.
 func (c *Cluster) inherited() effective.Values {
 	inherited := observed.TopicConfigs{}
 	for _, topic := range c.Configs {
@@ -77,8 +79,8 @@ func (c *Cluster) inherited() effective.Values {
 	return effective.Observed(inherited)
 }
 
-// Count returns the figures for each list of changes. The number of requests depends on the brokers and on batches of
-// partitions and groups.
+// Count returns, for each list of changes, how many records and bytes it would delete and which consumer groups it affects. All
+// lists are counted together, with batched requests to each broker, so there is no separate request for each change.
 func (c *Cluster) Count(ctx context.Context, clk clock.Clock, lists [][]Change) []*Figures {
 	o := c.observe(ctx, clk, slices.Concat(lists...))
 	figures := make([]*Figures, len(lists))
@@ -113,8 +115,8 @@ func (c *Cluster) Unchecked(ctx context.Context) string {
 	return ""
 }
 
-// uncountable returns why the records that these changes delete cannot be counted, or "" if they can. It is enough that one of
-// the topics exists.
+// uncountable returns why the records that these changes delete cannot be counted, or "" if they can. Changes of topics that do
+// not exist are ignored, as long as at least one of the topics exists.
 func (c *Cluster) uncountable(changes []Change) string {
 	reason := "this cluster has no such topic"
 	for _, change := range changes {

@@ -12,10 +12,11 @@ type Cause int
 
 // Causes of a loss.
 const (
-	// ShorterRetention and SmallerRetention lower retention.ms and retention.bytes.
+	// ShorterRetention lowers retention.ms, and SmallerRetention lowers retention.bytes.
 	ShorterRetention Cause = iota
 	SmallerRetention
-	// DeletionEnabled makes the retention apply, and CompactionEnabled adds compact to cleanup.policy.
+	// DeletionEnabled makes the retention limits take effect, for example by adding delete to cleanup.policy. CompactionEnabled
+	// adds compact to cleanup.policy.
 	DeletionEnabled
 	CompactionEnabled
 	// ShorterHistory and ShorterTombstones lower min.compaction.lag.ms and delete.retention.ms of a compacted topic.
@@ -52,8 +53,8 @@ type Change struct {
 // Evident reports whether both values of the config are known, and records are likely to be deleted.
 func (c Change) Evident() bool { return c.Likely && c.From.Known && c.To.Known }
 
-// Compare returns the changes of a topic that can delete records. A config with equal values is unchanged, even if
-// these are unknown.
+// Compare returns the changes of a topic that can delete records. A config whose Value is the same before and after counts as
+// unchanged, even if that Value is unknown.
 func Compare(topic string, before, after effective.Values) []Change {
 	var changes []Change
 	for _, c := range causes {
@@ -63,7 +64,7 @@ func Compare(topic string, before, after effective.Values) []Change {
 		}
 		guessable := from.Known || from.Source == effective.Inherited
 		if c.cause == RemoteStorageDeleted && !after(deleteOnDisable).True() {
-			guessable = false // Kafka refuses the change, until a later one sets that config
+			guessable = false // Kafka refuses this change as long as remote.log.delete.on.disable is not true
 		}
 		changes = append(changes, Change{
 			Cause: c.cause, Topic: topic, Config: c.config, From: from, To: to,
@@ -71,7 +72,8 @@ func Compare(topic string, before, after effective.Values) []Change {
 			CleanupPolicy: after(effective.CleanupPolicy), RetentionMs: after(effective.RetentionMs), RetentionBytes: after(effective.RetentionBytes),
 		})
 	}
-	// Retention had no effect before deletion was enabled, and that change names the new limits.
+	// If deletion is being enabled, lower retention limits are not reported separately: the old limits had no effect, and the
+	// DeletionEnabled change already names the new limits.
 	if slices.ContainsFunc(changes, func(c Change) bool { return c.Cause == DeletionEnabled && c.Likely }) {
 		return slices.DeleteFunc(changes, func(c Change) bool { return c.Cause == ShorterRetention || c.Cause == SmallerRetention })
 	}

@@ -16,7 +16,7 @@ import (
 // partitionLog is the log of a partition on its leader.
 type partitionLog struct {
 	observed.TopicPartition
-	// offsets are the results of searches, by timestamp.
+	// offsets are the results of ListOffsets requests, by the timestamp that was searched for.
 	offsets map[int64]observed.Value[observed.Offset]
 	bytes   observed.Value[int64]
 	// grew is set if the log end offset advanced during the observation.
@@ -46,7 +46,8 @@ var (
 	errRetention  = errors.New("the new retention is unknown")
 )
 
-// retention returns the limits that the change tightens, or why its loss cannot be counted.
+// retention returns the new retention.ms and retention.bytes by which the change deletes records. A limit that the change does
+// not tighten is returned as effective.Unlimited. The error says why the loss cannot be counted.
 func (c Change) retention() (ms, bytes int64, err error) {
 	ms, bytes, known := effective.Unlimited, effective.Unlimited, true
 	switch c.Cause {
@@ -71,23 +72,25 @@ func (c Change) retention() (ms, bytes int64, err error) {
 // oldestKept is the timestamp of the oldest record that a retention keeps.
 func oldestKept(now time.Time, retentionMs int64) int64 { return max(now.UnixMilli()-retentionMs, 0) }
 
-// partitionLoss is the start of a log that a change deletes: the offsets from first up to kept.
+// partitionLoss is the part of a partition's log that a change deletes: the offsets from first up to, but not including, kept.
 type partitionLoss struct {
 	first, kept      int64
 	recordsEstimated bool
-	// safe is the first offset that is certain to be kept. It differs from kept only for an estimate.
+	// safe is the first offset that is certain to be kept. It differs from kept only if kept is an estimate, as
+	// recordsEstimated says.
 	safe  int64
 	bytes observed.Value[Amount]
 }
 
-// lossOf follows UnifiedLog.deleteOldSegments in Kafka, which deletes whole segments from the start of the log:
+// lossOf returns what a change deletes from one partition. It follows UnifiedLog.deleteOldSegments in Kafka, which deletes
+// whole segments from the start of the log:
 //
 //   - By time, it stops at the first segment with a record that is new enough, even if older records follow. So the
-//     offset of the first such record bounds the records.
-//   - By size, it never leaves less than the limit. So the excess bounds the bytes.
+//     offset of the first such record gives an upper bound for the number of deleted records.
+//   - By size, it never leaves less than the limit. So the log's size minus the limit is an upper bound for the deleted bytes.
 //
-// The remaining figure, bytes or records, is an estimate that assumes records of equal size. Kafka does not report where in a
-// log a byte lies, so a limit on the size can reach any offset: many small records may be followed by one large record.
+// The other figure (bytes by time, records by size) is an estimate that assumes records of equal size. Kafka does not report
+// the byte position of a record, so a size limit may delete up to any offset: many small records may precede one large record.
 func (o *observation) lossOf(c Change, log *partitionLog) (partitionLoss, error) {
 	ms, limit, err := c.retention()
 	search := func(timestamp int64) int64 {
@@ -129,7 +132,7 @@ func scale(n, part, whole int64) int64 {
 	return min(n, int64(math.Ceil(float64(n)*float64(part)/float64(whole))))
 }
 
-// count adds up the losses of changes. If one partition is unknown, so is the sum.
+// count adds up the losses of changes. If a figure is unknown for one partition, its total is unknown too.
 func (o *observation) count(changes []Change) *Figures {
 	f, groups := &Figures{Records: &Amount{}, Bytes: &Amount{}}, map[string]*groupLoss{}
 	var bytesErr, writesErr error
@@ -188,10 +191,12 @@ func (f *Figures) addWrites(log *partitionLog) error {
 	return log.offsets[observed.NewestRecord].Err()
 }
 
-// lastTimestamp is the end of the year 9999, after which a time has no JSON form. Producers do send microseconds.
+// lastTimestamp is the end of the year 9999, in milliseconds. Later timestamps are capped at it, because Go cannot encode them
+// as JSON. They occur when a producer sends microseconds instead of milliseconds.
 const lastTimestamp = 253_402_300_799_000
 
-// groupLoss adds up what a group misses in all topics, including those in which it has not committed.
+// groupLoss adds up the unread records that a consumer group loses in all affected topics, including the topics for which it
+// has no committed offsets.
 type groupLoss struct {
 	Group
 	unread     int64

@@ -17,10 +17,10 @@ type DefaultsReader interface {
 	OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error)
 }
 
-// ReadDefaults returns the config defaults that topics inherit on each broker. Reading the synonyms of a topic config instead
-// would need no permission on the cluster, but Kafka omits log.retention.hours from them (ConfigHelper.configSynonyms). The
-// fallback stands in for what a broker does not show, so the result is never empty. The error says why the result may be
-// incomplete.
+// ReadDefaults returns the config defaults that topics inherit on each broker. It reads the brokers' configs, which needs a
+// permission on the cluster. The synonyms in a topic's description would need no such permission, but Kafka omits
+// log.retention.hours from them (ConfigHelper.configSynonyms). fallback supplies the defaults that a broker does not show, so
+// the result is never empty. The error says why the result may be incomplete.
 func ReadDefaults(ctx context.Context, reader DefaultsReader, fallback effective.Values) (effective.Brokers, error) {
 	var names []string
 	for _, config := range Configs {
@@ -52,8 +52,9 @@ func ReadDefaults(ctx context.Context, reader DefaultsReader, fallback effective
 	return brokers, nil
 }
 
-// defaultsOf does not assume Kafka's built-in default for a config that the broker omits. Apache Kafka omits none, and a
-// hosted service has its own defaults.
+// defaultsOf returns the topic defaults that follow from the configs that one broker shows. For a config that the broker omits,
+// it uses fallback and does not assume Kafka's built-in default: Apache Kafka omits no config, so such a broker belongs to a
+// hosted service, which has its own defaults.
 func defaultsOf(shown map[string]string, fallback effective.Values) effective.Values {
 	defaults := effective.DefaultsFrom(func(name string) (string, bool) {
 		value, set := shown[name]

@@ -13,15 +13,16 @@ type Figures struct {
 	// Records and Bytes count one replica of each partition. They are nil if they are unknown.
 	Records *Amount `json:"records,omitempty"`
 	Bytes   *Amount `json:"bytes,omitempty"`
-	// Groups may not have read some of these records, or are reading a topic that is deleted. The most affected is first.
+	// Groups are the consumer groups that may not have read some of these records, or that are reading a topic which is to be
+	// deleted. The group with the most unread records is first.
 	Groups []Group `json:"groups,omitempty"`
-	// NewestRecord and BeingWritten are set only for a topic that is deleted.
+	// NewestRecord and BeingWritten are set only if the change deletes a whole topic.
 	NewestRecord time.Time `json:"newestRecord,omitzero"`
 	BeingWritten bool      `json:"beingWritten,omitempty"`
 	Unknown      []Unknown `json:"unknown,omitempty"`
 }
 
-// Amount is an upper bound, unless it is an Estimate.
+// Amount is a number of records or bytes. Value is an upper bound, unless Estimate is set.
 type Amount struct {
 	Value    int64 `json:"value"`
 	Estimate bool  `json:"estimate"`
@@ -34,7 +35,8 @@ type Group struct {
 	Unread *int64 `json:"unread,omitempty"`
 	// Active reports that a member is assigned a partition of the topic.
 	Active bool `json:"active"`
-	// Uncertain reports that a limit on the size may or may not reach the group's records, so Unread counts its whole lag.
+	// Uncertain reports that it is unknown whether a lower retention.bytes deletes records which the group has not read, so
+	// Unread counts its whole lag.
 	Uncertain bool `json:"uncertain,omitempty"`
 }
 
@@ -65,8 +67,9 @@ var unknownTexts = map[Figure]string{
 // NotCounted returns figures that are all unknown.
 func NotCounted(reason string) *Figures { return &Figures{Unknown: []Unknown{{AllFigures, reason}}} }
 
-// Incomplete returns the figures of a change that may also reach topics that were not counted. The amounts are no longer
-// upper bounds, and having found no records says nothing about the loss.
+// Incomplete returns the figures to report if the change may also affect topics that could not be checked; reason says why they
+// could not. The amounts become estimates, because they are no longer upper bounds. If no affected records were found, all
+// figures become unknown, because the unchecked topics may still lose records.
 func (f *Figures) Incomplete(reason string) *Figures {
 	if f.Records == nil || f.Records.Value == 0 {
 		return NotCounted(reason)

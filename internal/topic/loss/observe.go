@@ -15,11 +15,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-// writeWindow is how long a topic that is deleted is watched for writes. Timestamps alone cannot show writes, because
+// writeWindow is how long a topic that is to be deleted is watched for writes. Timestamps alone cannot show writes, because
 // producers choose them.
 const writeWindow = 2 * time.Second
 
-// observe reads the logs and the readers of the topics that are changed.
+// observe reads the offsets, sizes and consumer groups of the topics that the changes affect.
 func (c *Cluster) observe(ctx context.Context, clk clock.Clock, changes []Change) *observation {
 	o := &observation{now: clk.Now(), logs: map[string][]*partitionLog{}, readers: map[string][]*reader{}}
 	searches, byLeader := searchesFor(o.now, changes), map[int32][]*partitionLog{}
@@ -43,7 +43,8 @@ func (c *Cluster) observe(ctx context.Context, clk clock.Clock, changes []Change
 	})
 	o.readersErr = c.readGroups(ctx, o)
 	for _, err := range sizeErrs {
-		// Without this permission, Kafka silently lists only the groups that the user may describe.
+		// Reading the sizes needs DESCRIBE on the cluster. Without this permission, the list of groups may be incomplete too,
+		// because Kafka silently lists only the groups that the user may describe.
 		if errors.Is(err, observed.ErrAuthorization) {
 			o.readersErr = cmp.Or(o.readersErr, errClusterPermission)
 		}
@@ -53,7 +54,8 @@ func (c *Cluster) observe(ctx context.Context, clk clock.Clock, changes []Change
 
 var errClusterPermission = errors.New("the user lacks DESCRIBE on the cluster")
 
-// searchesFor returns the timestamps to search for in each topic.
+// searchesFor returns the timestamps whose offsets have to be looked up in each topic, including the special timestamps for the
+// start and end of a log.
 func searchesFor(now time.Time, changes []Change) map[string][]int64 {
 	searches := map[string][]int64{}
 	for _, c := range changes {
@@ -76,7 +78,7 @@ func searchesFor(now time.Time, changes []Change) map[string][]int64 {
 	return searches
 }
 
-// leader reads the logs that one broker leads.
+// leader reads the offsets and sizes of the partitions that one broker leads.
 type leader struct {
 	*Cluster
 	id       int32
@@ -86,7 +88,8 @@ type leader struct {
 	failed error
 }
 
-// readOffsets needs a round for each search in a topic, because a request can name a partition only once.
+// readOffsets looks up the offsets for all timestamps in l.searches. A ListOffsets request can name a partition only once, so
+// the first request has each topic's first timestamp, the second request has its second timestamp, and so on.
 func (l *leader) readOffsets(ctx context.Context) {
 	for round, logs := 0, slices.Clone(l.logs); len(logs) > 0; round++ {
 		l.search(ctx, logs, func(topic string) int64 { return l.searches[topic][round] })
@@ -136,7 +139,7 @@ func (l *leader) readSizes(ctx context.Context) error {
 	for _, log := range l.logs {
 		configs, _ := l.Configs[log.Topic].Get()
 		replica, dir := observed.FindReplica(dirs, log.TopicPartition, false)
-		err := l.Configs[log.Topic].Err() // without its configs, a topic may use tiered storage
+		err := l.Configs[log.Topic].Err() // if the configs are unknown, so is the size, because the topic may use tiered storage
 		switch {
 		case errors.Is(l.failed, observed.ErrAuthorization):
 			err = errClusterPermission
@@ -162,7 +165,7 @@ func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
 	switch offsets := c.Partitions["__consumer_offsets"]; {
 	case slices.ContainsFunc(offsets, func(p observed.Partition) bool { return p.Leader < 0 }):
 		err = errors.New("a group coordinator is offline")
-	case len(offsets) == 0 && len(brokers) < len(registration.Brokers): // the topic may be hidden
+	case len(offsets) == 0 && len(brokers) < len(registration.Brokers): // the user may not be allowed to see __consumer_offsets
 		err = errors.New("a broker is down, and may be a group coordinator")
 	}
 	answers := observed.AskEach(brokers, func(id int32) observed.Value[[]observed.ListedGroup] {

@@ -8,7 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// OfWrite returns the changes in one request for a topic that can delete records on any broker.
+// OfWrite returns the changes that can delete records in ops, which is one request to alter a topic's configs. present has the
+// topic's current configs. Brokers can have different defaults, so a change counts if it deletes records on any broker.
 func OfWrite(topic string, present observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers) []Change {
 	written := observed.TopicConfigs{}
 	for _, op := range ops {
@@ -31,8 +32,8 @@ func OfWrite(topic string, present observed.TopicConfigs, ops []topicplan.Config
 	return changes
 }
 
-// HoldBack divides a request into the writes that cannot delete records, and the changes that can. It checks the remaining
-// writes again, because a write may be harmless only together with another write that is held back.
+// HoldBack divides a request to alter a topic's configs into the writes that cannot delete records, and the changes that can.
+// It checks the remaining writes again, because a write may be harmless only together with another write that is held back.
 func HoldBack(topic string, present observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers) (harmless []topicplan.ConfigOp, held []Change) {
 	harmless = slices.Clone(ops)
 	for {

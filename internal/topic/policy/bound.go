@@ -20,7 +20,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// bound limits the value of a topic config, or the number of partitions or replicas. All values are as Kafka reads them.
+// bound limits the value of a topic config, or the number of partitions or replicas. All values are in the form that Kafka
+// reads, such as milliseconds instead of 30d.
 type bound struct {
 	configdef.Option
 	// min and max are empty if they are not set. lowest and highest are their numeric values.
@@ -39,8 +40,8 @@ func (b *bound) numeric() bool {
 	return b.Type == configdef.Short || b.Type == configdef.Int || b.Type == configdef.Long || b.Type == configdef.Double
 }
 
-// number converts a value for comparison, with an unlimited retention as the highest. It returns NaN if the value is not a
-// number.
+// number converts a value for comparison, so that a retention of -1, which is unlimited, becomes the highest number. It returns
+// NaN if the value is not a number.
 func (b *bound) number(value string) float64 {
 	if n, err := strconv.Atoi(value); err == nil && n >= 0 { // far quicker than ParseFloat
 		return float64(n)
@@ -76,9 +77,10 @@ func (b *bound) same(x, y string) bool {
 type breach struct {
 	// limit is the part of the message after "the policy NAME", such as "allows at most 30 days".
 	limit string
-	// excess is the distance to a minimum or maximum.
+	// excess is how far the value lies below the minimum or above the maximum.
 	excess float64
-	// value is the offending value. It is set if changing to a different invalid value should count as a new violation.
+	// value is the offending value. An update may keep an existing violation but not add a new one, and this field is set if a
+	// change to another invalid value should count as new.
 	value string
 	// direction is " or more" or " or less". It follows the suggested value in the message.
 	direction string
@@ -108,7 +110,8 @@ func (b *bound) check(value string) breach {
 	return breach{}
 }
 
-// suggest returns a value that passes, and prefers the one nearest to the present value, which may be empty.
+// suggest returns a value that satisfies the bound, preferably the value nearest to present, which may be empty. It returns
+// false if it finds no such value.
 func (b *bound) suggest(present string) (string, bool) {
 	present = cmp.Or(present, ptr.Deref(b.Default, ""))
 	nearest := b.max
@@ -161,7 +164,8 @@ var units = map[string]map[string]int64{
 	},
 }
 
-// amount also matches 2.592e+09, which is how Helm can write a large number.
+// amount matches a number with an optional unit, such as 30d. It also matches 2.592e+09, which is how Helm can write a large
+// number.
 var amount = regexp.MustCompile(`^(\d{1,20}(?:\.\d{1,20})?(?:e\+?\d{1,2})?) ?([A-Za-z]*)$`)
 
 // read converts a value of a policy, such as 30d, to the form that Kafka reads.

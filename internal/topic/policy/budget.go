@@ -19,14 +19,15 @@ func (s Set) HasBudget() bool {
 
 // Charge is the number of partitions that one resource counts against a namespace's partition budget.
 type Charge struct {
-	// Topic is equal for the resources that stand for the same topic in Kafka, as two do during a handover. It is empty
-	// if that is not certain, and the resource then counts by itself.
+	// Topic identifies the topic in Kafka as "cluster/name", so that a topic counts only once if several resources name it, as
+	// when one resource replaces another. It is empty if it is not certain which topic the resource will manage, and the
+	// resource is then counted separately.
 	Topic      string
 	Partitions int64
 }
 
-// ChargeFor returns what a resource takes from the policy's budget. An unmanaged topic counts too, since an annotation must
-// not free any partitions. t may be nil.
+// ChargeFor returns what a resource takes from the policy's budget. An unmanaged topic counts too, because users must not be
+// able to get around the budget by setting strimzi.io/managed: "false". t may be nil.
 func (p *Policy) ChargeFor(t *apiv1.KafkaTopic) Charge {
 	if p.budget == nil || t == nil || !p.appliesTo(t) {
 		return Charge{}
@@ -47,7 +48,7 @@ func chargeOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) Charge {
 // resources. The zero value is empty.
 type Ledger struct {
 	total int64
-	// charges are by the name of the resource, and resources are by Charge.Topic.
+	// charges maps the name of each resource to its charge. resources maps each Charge.Topic to the names of its resources.
 	charges   map[string]Charge
 	resources map[string][]string
 }
@@ -78,13 +79,15 @@ func (l *Ledger) Set(resource string, c Charge) {
 // Empty reports whether no resource is charged.
 func (l *Ledger) Empty() bool { return len(l.charges) == 0 }
 
-// Usage is how much of a partition budget is used by the other resources in a resource's namespace.
+// Usage is how much of a namespace's partition budget is used by all resources except the resource that is being checked.
 type Usage struct {
-	// SameTopic are the partitions that are counted for the topic of that resource, and OtherTopics are the rest.
+	// SameTopic is the number of partitions that other resources already count for the checked resource's topic. OtherTopics is
+	// the number of partitions of all other topics.
 	SameTopic, OtherTopics int64
 }
 
-// Without returns the usage of all resources except the named resource, whose new Charge.Topic is topic. l may be nil.
+// Without returns the usage of all resources except the named resource, which is the resource being checked. topic is the
+// Charge.Topic of its new version. l may be nil.
 func (l *Ledger) Without(resource, topic string) Usage {
 	if l == nil {
 		return Usage{}
@@ -107,7 +110,8 @@ func (l *Ledger) highest(topic, except string) (partitions int64) {
 	return partitions
 }
 
-// Used returns the result of Ledger.Without for a policy's ledger in the request's namespace.
+// Used is a function that returns how much of a policy's budget the other resources use in the namespace of the checked
+// resource, as Ledger.Without does.
 type Used func(p *Policy, resource, topic string) Usage
 
 func (c *checker) checkBudget() {

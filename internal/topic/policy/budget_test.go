@@ -40,7 +40,7 @@ func TestLedgerMatchesAFullRecountAfterEveryChange(t *testing.T) {
 	}
 }
 
-func TestAResourceWhoseSpecAndStatusNameDifferentTopicsSharesNoCharge(t *testing.T) {
+func TestResourceWhoseSpecAndStatusNameDifferentTopicsCountsSeparatelyInTheBudget(t *testing.T) {
 	t.Parallel()
 	topic := &apiv1.KafkaTopic{}
 	topic.Name, topic.Labels = "new", map[string]string{apiv1.LabelCluster: "c"}

@@ -68,9 +68,11 @@ type Request struct {
 	Used func(*Policy) int64
 }
 
-// Check returns the violations that a request adds. An old violation may stay, and may move toward its limit.
+// Check returns the violations that a request adds. A violation that the old version already had is not returned, unless the
+// update takes the value further from the limit.
 func (s Set) Check(r Request) []Violation {
-	// A config that Sluice may not alter is still set when the topic is created.
+	// Policies apply to all configs, including those that Sluice may not alter later, because they are still set when the topic
+	// is created.
 	r.Cluster.Alterable = topicplan.Alterable{}
 	found := s.violations(r, r.Topic)
 	if len(found) == 0 || r.Old == nil || claimsAnotherTopic(r.Old, r.Topic) {
@@ -80,7 +82,7 @@ func (s Set) Check(r Request) []Violation {
 		r.Kafka, r.Cluster.Defaults = r.OldKafka, effective.DefaultsOf(r.OldKafka)
 	}
 	old := *r.Old
-	old.Namespace = r.Topic.Namespace // which an old manifest may have left out
+	old.Namespace = r.Topic.Namespace // the old manifest may have no namespace
 	before := s.violations(r, &old)
 	var added []Violation
 	for _, v := range found {
@@ -88,7 +90,7 @@ func (s Set) Check(r Request) []Violation {
 		case i < 0:
 		case before[i].excess >= v.excess:
 			continue
-		default: // reaching the limit would take fewer partitions, or delete records
+		default: // suggest the old value: going to the limit could mean removing partitions, or deleting records
 			v.Suggestion, v.fix = before[i].Value, "keep the previous value, "+before[i].Value
 		}
 		added = append(added, v)
@@ -177,7 +179,8 @@ func (c *checker) checkLabels() {
 	}
 }
 
-// checkCount checks the partitions or the replicas. Without a number in the spec, an existing topic stays as it is.
+// checkCount checks the partitions or the replicas. It uses the number in the spec, or else the number that the existing topic
+// has, or else the cluster's default, which is in brokerConfig.
 func (c *checker) checkCount(aspect Aspect, b *bound, spec *int64, existing int64, brokerConfig string) {
 	switch {
 	case b == nil:
@@ -203,7 +206,7 @@ func (c *checker) checkBound(aspect Aspect, b *bound, value effective.Value) {
 		v.state = "the cluster's default is " + b.describe(value.Text)
 	case v.limit != "":
 		v.state = "the value is " + b.describe(value.Text)
-	case value.Source == effective.Own: // if it is invalid, another rule says so
+	case value.Source == effective.Own: // the value is set; if Kafka cannot parse it, another admission rule reports that
 		return
 	case !value.Known && b.limitsValue():
 		v.state, v.limit = "the value is not set, and the cluster's default is unknown", "requires "+b.summary()
@@ -239,7 +242,8 @@ func (c *checker) checkProtection() {
 			Suggestion: apiv1.DeletionPolicyProtect, state: "the topic is not protected", fix: fix,
 		})
 	}
-	// An unmanaged resource can be deleted, and a new resource could then adopt the topic with any retention.
+	// Protection also requires the resource to be managed. An unmanaged resource can be deleted despite its protection, and a
+	// new resource could then adopt the topic with any retention.
 	if !c.topic.Managed() {
 		c.add(Violation{
 			Aspect: Protection, Key: apiv1.AnnotationManaged, Value: c.topic.Annotations[apiv1.AnnotationManaged], breach: required,

@@ -16,7 +16,8 @@ func (c *checker) value(config string) effective.Value {
 	if ok {
 		return v
 	}
-	// With -2, records stay on the brokers for the whole retention (LogConfig.localRetentionMs in Kafka).
+	// For local.retention.ms and local.retention.bytes, -2 means the value of retention.ms or retention.bytes
+	// (LogConfig.localRetentionMs in Kafka).
 	if v = c.effective(config); v.Text == "-2" && strings.HasPrefix(config, "local.retention.") {
 		whole := c.value(strings.TrimPrefix(config, "local."))
 		if v.Text, v.Known = whole.Text, whole.Known; !v.Known {
@@ -27,7 +28,8 @@ func (c *checker) value(config string) effective.Value {
 	return v
 }
 
-// hasEffect reports whether a config matters for the topic. It does unless the opposite is known.
+// hasEffect reports whether a config matters for the topic. For example, the compaction configs do not matter if the topic is
+// not compacted. If that cannot be determined, the config is assumed to matter.
 func (c *checker) hasEffect(config string) bool {
 	switch config {
 	case effective.RetentionMs, effective.RetentionBytes:

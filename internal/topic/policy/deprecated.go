@@ -7,7 +7,8 @@ import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 // Deprecated: Use ChargeFor. This method remains because callers can reach a Policy through exported options.
 func (p *Policy) Charge(t *apiv1.KafkaTopic) int64 { return p.ChargeFor(t).Partitions }
 
-// usage falls back to the deprecated Request.Used.
+// usage returns how much of the policy's partition budget the other resources of the namespace use. It calls Request.Usage or,
+// if that is nil, the deprecated Request.Used.
 func (c *checker) usage(charge Charge) Usage {
 	if c.Usage != nil {
 		return c.Usage(c.policy, c.topic.Name, charge.Topic)

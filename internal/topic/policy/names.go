@@ -55,7 +55,7 @@ func (p *namePattern) matches(namespace, name string) bool {
 	compiled, ok := p.compiled.Get(namespace)
 	if !ok {
 		re, err := regexp.Compile("^(?:" + p.in(namespace) + ")$")
-		if err != nil { // a namespace within a character class can cause that
+		if err != nil { // possible if the pattern has {namespace} inside [...]
 			return false
 		}
 		p.compiled.Add(namespace, re)
@@ -81,7 +81,8 @@ func (p *namePattern) example(namespace, name string) string {
 
 var legalName = regexp.MustCompile(`^[\w.-]{1,249}$`)
 
-// sample returns a short text that matches an expression. It puts filler into each repeated part that accepts it.
+// sample returns a short text that matches an expression. For each repetition, such as .+, it uses the text filler if that
+// matches.
 func sample(re *syntax.Regexp, filler string) string {
 	switch re.Op { //nolint:exhaustive // the others match empty text
 	case syntax.OpLiteral:

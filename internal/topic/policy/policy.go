@@ -10,7 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Set is a list of policies. All that match a topic apply to it.
+// Set is a list of policies. A topic must satisfy every policy that matches it.
 type Set []*Policy
 
 // Policy limits the topics that it matches.
@@ -28,7 +28,7 @@ type Policy struct {
 	labels               []labelBound
 	partitions, replicas *bound
 	configs              []*bound
-	// onlyListedConfigs refuses the configs that have no bound.
+	// onlyListedConfigs refuses every entry of spec.config that the policy does not list in configs.
 	onlyListedConfigs bool
 	protected         bool
 	// budget is the most partitions that the matching topics of one namespace may have; nil without a limit.
@@ -68,8 +68,8 @@ func (p *Policy) appliesTo(t *apiv1.KafkaTopic) bool {
 	return p.match.matches(t) && !slices.ContainsFunc(p.except, func(s selector) bool { return s.matches(t) })
 }
 
-// DependsOn reports whether a verdict of the policy can depend on a topic's namespace, and on its cluster.
-// A manifest may leave these open.
+// DependsOn reports whether a verdict of the policy can depend on a topic's namespace, and whether it can depend on the topic's
+// cluster. Callers need this to check a manifest that has no namespace or no cluster label.
 func (p *Policy) DependsOn() (namespace, cluster bool) {
 	for _, s := range append(slices.Clip(p.except), p.match) {
 		namespace, cluster = namespace || len(s.namespaces) > 0, cluster || len(s.clusters) > 0

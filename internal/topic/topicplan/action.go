@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// DecideAction decides what a resource needs. The order of the checks matters: a resource that is being deleted is deleted even
-// if it is paused, and no conflict is reported for a paused resource.
+// DecideAction decides what a KafkaTopic needs. The order of the checks matters: the deletion of a resource is handled even if
+// the resource is paused, and no conflict is reported for a paused resource.
 func DecideAction(s ActionInput) ActionPlan {
 	for _, check := range []func(ActionInput) (ActionPlan, bool){
 		checkSelection,
@@ -35,7 +35,7 @@ const (
 	Release Action = iota
 	// Delete deletes the topic, then removes Sluice's finalizer.
 	Delete
-	// Nothing remains to be done.
+	// Nothing means that no work is left, because the resource is being deleted and no longer has Sluice's finalizer.
 	Nothing
 	// Unmanaged leaves the topic alone and reports that in the status.
 	Unmanaged
@@ -66,10 +66,11 @@ type ActionInput struct {
 	// Moved reports whether the resource came from another Kafka cluster and has managed no topic in this cluster yet. Its
 	// status and finalizer then refer to the other cluster.
 	Moved bool
-	// Claims of all resources to the same topic name, including its own.
+	// Claims describes all managed resources that name the same topic as Topic, including Topic itself.
 	Claims []Claim
-	// ProtectedBy is a resource with the same topic name that protects the topic, whether it is managed or not. It is Topic
-	// itself if Topic is protected, and nil if the topic is unprotected.
+	// ProtectedBy is a resource with the same topic name that protects the topic with the annotation
+	// sluice.dev/deletion-policy: protect, even if that resource is unmanaged. It is Topic itself if Topic is protected, and
+	// nil if the topic is unprotected.
 	ProtectedBy *apiv1.KafkaTopic
 }
 
@@ -78,7 +79,8 @@ type ActionPlan struct {
 	Action Action
 	// Reason is for the log.
 	Reason string
-	// Keeps reports whether a Release keeps a topic that a user may expect to be deleted.
+	// Keeps reports whether a Release keeps a topic that the user may expect to be deleted, because it is protected or internal
+	// to Kafka.
 	Keeps bool
 	// KeptFor is the resource that takes over the topic after a Release, if there is one.
 	KeptFor types.NamespacedName

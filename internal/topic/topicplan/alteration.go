@@ -12,10 +12,11 @@ import (
 // configs in Kafka.
 const maxSplitOps = 40
 
-// Alteration groups the Ops of a plan into requests. They are first sent together, because Kafka validates some configs against
-// each other. Kafka applies a request entirely or not at all, so after a refusal the Ops are sent separately, and one bad
-// config does not block the rest. Configs that control retention stay together: a short retention.ms without its intended
-// cleanup.policy deletes records, and so does replacing retention.ms with a misspelled name.
+// Alteration groups the config changes of one topic (Plan.Ops) into requests to Kafka. They are first sent together, because
+// Kafka validates some configs against each other. Kafka applies a request entirely or not at all, so after a refusal the Ops
+// are sent separately, and one bad config does not block the rest. Configs that control retention stay together: a short
+// retention.ms without its intended cleanup.policy deletes records. So does a typo in the name of retention.ms: Kafka refuses
+// the misspelled config, and removing the real one alone would reset the retention.
 type Alteration struct {
 	plan     *Plan
 	observed *Observed
@@ -35,7 +36,7 @@ func (a *Alteration) Next() []ConfigOp {
 	return a.parts[0]
 }
 
-// Accepted records that Kafka accepted Next.
+// Accepted records that Kafka accepted the request that Next returned.
 func (a *Alteration) Accepted() { a.parts = a.parts[1:] }
 
 // Narrow reduces the next request to ops. If ops is empty, the request is skipped.
@@ -55,8 +56,9 @@ func (a *Alteration) Split() bool {
 	return true
 }
 
-// Tolerate drops the request that Kafka refused if all its changes are optional, and reports whether it did. It adds a warning
-// to the plan, and records the refusal in recent, so that the request is not repeated in every reconciliation.
+// Tolerate drops the request that Kafka refused if all its changes are optional, which means that the topic can be ready
+// without them, and reports whether it did. It adds a warning to the plan, and records the refusal in recent, so that the
+// request is not repeated in every reconciliation.
 func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 	if len(a.plan.Required(a.Next())) > 0 {
 		return false
@@ -76,7 +78,8 @@ func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 }
 
 // Refused drops the request that Kafka refused. It also drops, and returns, the retention changes that are unsafe without that
-// request. A config that Kafka does not show may be a misspelled retention config, and is treated as one.
+// request. They are unsafe if the refused request had a retention config, or a config that Kafka's description of the topic
+// lacks, which may be a misspelled retention config.
 func (a *Alteration) Refused() (held []ConfigOp) {
 	holds := slices.ContainsFunc(a.Next(), func(op ConfigOp) bool {
 		_, shown := a.observed.Options[op.Name]
@@ -100,7 +103,9 @@ func (p *Plan) Required(ops []ConfigOp) []ConfigOp {
 	})
 }
 
-// splitOps splits changes into requests, in sending order. A request whose refusal can hold back other requests comes first.
+// splitOps splits changes into requests, in sending order. Each config gets its own request, except that the retention configs
+// share the last request, so that an earlier refusal can still hold them back. If ops has only retention configs, the required
+// changes stay together, and each optional change follows separately.
 func (p *Plan) splitOps(ops []ConfigOp) [][]ConfigOp {
 	if len(ops) > maxSplitOps {
 		return nil

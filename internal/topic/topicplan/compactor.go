@@ -16,9 +16,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Compactor reduces the memory of cached resources, of which there may be tens of
-// thousands. What they have in common is stored once, so compact resources must not be
-// changed. It can be used concurrently.
+// Compactor reduces the memory of cached resources, of which there may be tens of thousands. What they have in common is stored
+// once, so a compacted resource must not be modified. A Compactor can be used concurrently.
 type Compactor struct {
 	labels, annotations shared[map[string]string]
 	config              shared[apiv1.Config]
@@ -28,7 +27,8 @@ type Compactor struct {
 }
 
 // Compact reduces the size of a resource. Of managedFields, which are nearly half of it, only the owner of Sluice's finalizer
-// is kept: nothing else is read. The annotation in which kubectl keeps a copy of the whole resource is removed too.
+// is kept, because Sluice reads nothing else from them. The annotation in which kubectl keeps a copy of the whole resource is
+// removed too.
 func (c *Compactor) Compact(t *apiv1.KafkaTopic) {
 	owners := compactOwners(t.ManagedFields)
 	t.ManagedFields = c.owners.one(owners, textOfOwners(owners))
@@ -103,6 +103,7 @@ type shared[M any] struct {
 	byText map[string]M
 }
 
+// one returns the cached value with the key text. If there is none, it caches m and returns it.
 func (s *shared[M]) one(m M, text string) M {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,7 +117,7 @@ func (s *shared[M]) one(m M, text string) M {
 	return m
 }
 
-// textOf returns a key that is the same for equal maps only.
+// textOf returns a cache key for a map. Two maps have the same key only if they are equal.
 func textOf[V any](m map[string]V, text func(V) string) string {
 	if m == nil {
 		return "" // differs from the key of an empty map
@@ -141,7 +142,7 @@ func compactOwners(all []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsEntry 
 	return slices.Clip(owners)
 }
 
-// textOfOwners returns a key that is the same for equal results of compactOwners only.
+// textOfOwners returns a cache key for a result of compactOwners. Two results have the same key only if they are equal.
 func textOfOwners(owners []metav1.ManagedFieldsEntry) string {
 	var b strings.Builder
 	for _, e := range owners {

@@ -107,7 +107,7 @@ func TestCompactionRemovesTheLastAppliedAnnotation(t *testing.T) {
 	}
 }
 
-func TestCompactResourcesKeepTheirOwnOwners(t *testing.T) {
+func TestCompactionDoesNotMixUpTheFinalizerOwnersOfTwoResources(t *testing.T) {
 	c := new(Compactor)
 	ours, foreign := decoded(t), decoded(t)
 	foreign.ManagedFields[1].Manager = "somebody"

@@ -8,6 +8,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// decideConfig adds the config changes of an existing topic to the plan, with their warnings and problems.
 func decideConfig(p *Plan, w Desired, observed *Observed, recent RecentWrites, now time.Time) {
 	for name, write := range recent.Writes {
 		if write.Unsettled(now) { // Decide has already checked that Kafka shows this write
@@ -48,32 +49,35 @@ type difference struct {
 }
 
 // decideDefault handles a config that already has the desired value. If the value is only inherited, it plans to set it on the
-// topic.
+// topic, so that the value survives a change of the cluster's default. last is Sluice's last write of the config.
 func decideDefault(p *Plan, d difference, last Write) {
 	switch {
 	case d.have.Dynamic, d.have.ReadOnly, d.op.Name == MinInSync:
-		// Whenever min.insync.replicas is written, Kafka 4.1 and later forget the topic's eligible
-		// leader replicas (ConfigurationControlManager.createClearElrRecordsAsNeeded). A partition
-		// without replicas in sync then has no leader until an unclean election.
+		// There is nothing to write if the config is already set on the topic or is read-only. min.insync.replicas is not
+		// written either: whenever it is, Kafka 4.1 and later forget the topic's eligible leader replicas
+		// (ConfigurationControlManager.createClearElrRecordsAsNeeded). A partition without replicas in sync then has no leader
+		// until an unclean election.
 	case last.same(d.op):
-		// Some Kafka services never show such a config as set on the topic, and others refuse it.
+		// This write was already tried, and is not repeated. Some Kafka services never show a config that equals the default as
+		// set on the topic, and others refuse to set it.
 		p.keep(d.op.Name, Write{Value: last.Value, At: last.At, Refused: last.Refused, Checked: true, Left: d.have.Value})
 	default:
 		p.Defaults = append(p.Defaults, d.op)
 	}
 }
 
-// decideOption handles a config that differs from the desired value. After a write, one description cannot tell whether Kafka
-// altered the value or another client overwrote it. The write is therefore repeated, and the topic is not ready in the
-// meantime. If the result stays the same, Kafka is the cause: the status gets a warning, and the write is repeated only
-// occasionally.
+// decideOption handles a config that differs from the desired value, normally by planning to write it. If the config still
+// differs after a write, either Kafka altered the value or another client overwrote it, and a single observation cannot tell
+// which. The write is therefore repeated, and the topic is not ready in the meantime. If the result stays the same, Kafka is
+// the cause: the status gets a warning, and the write is repeated only occasionally.
 func decideOption(p *Plan, w Desired, d difference, last Write, now time.Time) {
 	name, warning := d.op.Name, d.warning()
 	switch {
 	case last.same(d.op) && !last.Shown:
 		last = last.missed(d)
 	case w.warned(warning):
-		// The warning in the status shows that an earlier process or generation already found that Kafka keeps this difference.
+		// The warning in the status shows that this difference is known to survive writes. That was found out before the
+		// operator restarted, or before the resource last changed.
 		last = d.settled(now.Add(-longestRetry))
 	default:
 		last = Write{}
@@ -104,15 +108,15 @@ func decideOption(p *Plan, w Desired, d difference, last Write, now time.Time) {
 func (d difference) mayBeRefused(w Desired) bool {
 	switch {
 	case d.op.Delete:
-		return true // the resource does not name this config
+		return true // the spec does not name this config; the service may have added it
 	case !d.shown:
-		return w.applied // for example, Redpanda's configs that apply only at creation
+		return w.applied // Kafka accepted it before, as Redpanda does with configs that apply only at creation
 	default:
 		return d.have.ReadOnly && !DecidesRetention(d.op.Name)
 	}
 }
 
-// settled returns the record of a write that is known not to remove the difference.
+// settled returns a Write that records that Kafka keeps this difference however often the config is written.
 func (d difference) settled(at time.Time) Write {
 	return Write{Value: d.op.Value, Delete: d.op.Delete, At: at, Checked: true, Left: d.have.Value, Misses: maxMisses}
 }

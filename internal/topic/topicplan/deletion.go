@@ -50,15 +50,17 @@ func OutlivesResource(t *apiv1.KafkaTopic) bool {
 	return !t.Managed() || retained(t) || IsInternal(t.ClaimedName())
 }
 
-// retained reports whether the deletion policy keeps the topic. That includes a protected topic, whose resource can be
-// deleted with its namespace, and an unknown policy: whoever wrote it did not want the default.
+// retained reports whether the deletion policy keeps the topic. The policy is the annotation sluice.dev/deletion-policy, and
+// every value except "delete" keeps the topic. That includes "protect", because a protected resource can still be deleted
+// together with its namespace. It also includes an unknown value, because whoever wrote it did not want the default.
 func retained(t *apiv1.KafkaTopic) bool {
 	policy := strings.TrimSpace(t.Annotations[apiv1.AnnotationDeletionPolicy])
 	return policy != "" && !strings.EqualFold(policy, apiv1.DeletionPolicyDelete)
 }
 
-// everManaged reports whether this resource may have managed the topic. If not, the topic is kept. If so, the topic is deleted
-// only after further checks: see ProvesOwnership.
+// everManaged reports whether this resource may have managed the topic. If it returns false, the topic is kept. If it returns
+// true, the topic may still be kept: unless there is proof of ownership (see ProvesOwnership), the controller first checks in
+// Kafka that the topic never had records.
 func everManaged(s ActionInput) bool {
 	recorded := slices.ContainsFunc(s.Claims, func(c Claim) bool { return c.Recorded && c.Resource == keyOf(s.Topic) })
 	switch {
@@ -135,7 +137,8 @@ func coversFinalizer(e metav1.ManagedFieldsEntry) bool {
 	if e.FieldsV1 == nil {
 		return false
 	}
-	// Each item of a set has its own key, whereas an atomic list has no keys (FieldsV1 in Kubernetes' apimachinery).
+	// The finalizers can be recorded as a set or as an atomic list. Each item of a set has its own key, whereas an atomic list
+	// has no keys, and its manager owns all of its items (FieldsV1 in Kubernetes' apimachinery).
 	var fields struct {
 		Metadata struct {
 			Finalizers map[string]json.RawMessage `json:"f:finalizers"`

@@ -13,15 +13,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// BrokerDefault leaves a number to the broker: num.partitions or
-// default.replication.factor, by KIP-464.
+// BrokerDefault, as a partition count or a replication factor, makes Kafka use its num.partitions or default.replication.factor
+// (KIP-464).
 const BrokerDefault = -1
 
 // Desired is the state of a topic that a resource asks for.
 type Desired struct {
-	// Partitions, or BrokerDefault.
+	// Partitions is the partition count, or BrokerDefault.
 	Partitions int32
-	// Replicas of each partition, or BrokerDefault.
+	// Replicas is the replication factor, or BrokerDefault.
 	Replicas int16
 	// Internal reports whether the topic is internal to Kafka.
 	Internal bool
@@ -30,11 +30,12 @@ type Desired struct {
 	// Initial are the configs that are set when the topic is created, and that the
 	// operator may not alter later.
 	Initial map[string]string
-	// Warnings about configs that are ignored.
+	// Warnings name the entries of spec.config that are ignored, or applied only at creation.
 	Warnings []Problem
 
 	scope scope
-	// refused has the problems with the configs in Initial. They matter only when the topic is created.
+	// refused has the problems with configs that would be in Initial, but are invalid. They matter only when the topic is
+	// created.
 	refused []Problem
 	// conditions are the resource's status conditions. applied is set if they show that Kafka has accepted every config of this
 	// generation.
@@ -55,8 +56,9 @@ func (d Desired) AtCreation() map[string]string {
 	return all
 }
 
-// DesiredOf reads the desired topic from a resource. A resource with problems must not be acted on: admission refuses it, but
-// it may be older than the rules. Configs that Sluice does not change cause no problems.
+// DesiredOf reads the desired topic from a resource. A resource with problems must not be acted on: admission refuses such a
+// resource, but it may have been created before the admission rules were installed. No problems are returned for configs that
+// are unmanaged, or that Sluice may not alter.
 func DesiredOf(t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	return DesiredIn(map[string]string{}, t, alterable)
 }
@@ -128,7 +130,7 @@ func (d *Desired) take(config apiv1.Config) []Problem {
 }
 
 func render(name string, raw []byte) (string, *Problem) {
-	if len(name) > configdef.MaxStringBytes { // and too long to be shown
+	if len(name) > configdef.MaxStringBytes { // the message omits such a long name
 		return "", ptr.To(tooLong("spec.config: the name of an option", len(name)))
 	}
 	value, err := configdef.RenderValue(raw)

@@ -49,7 +49,7 @@ func minInSync(w Desired, observed *Observed) (int64, string) {
 	}
 	switch o, shown := observed.Options[MinInSync]; {
 	case !shown, o.Dynamic && w.removes(MinInSync):
-		return 0, "" // the value that applies after its removal is checked then
+		return 0, "" // not shown, or about to be removed; the default is checked once it applies
 	case o.Dynamic:
 		return parseCount(o.Value), "set on the topic"
 	default:
@@ -60,7 +60,7 @@ func minInSync(w Desired, observed *Observed) (int64, string) {
 func parseCount(value string) int64 {
 	n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 32)
 	if err != nil {
-		return 0 // Kafka refuses it and says so
+		return 0 // Kafka will refuse the value, and that error is reported instead
 	}
 	return n
 }

@@ -8,9 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// Decide compares the desired with the observed state, except for the number of
-// replicas: see DecideReplicas. observed is nil where Kafka showed that the topic does
-// not exist.
+// Decide compares the desired and the observed state of a topic, and plans the changes. It leaves the replication factor to
+// DecideReplicas. observed is nil if Kafka reported that the topic does not exist.
 func Decide(w Desired, observed *Observed, recent RecentWrites, now time.Time) Plan {
 	if why := staleness(observed, recent, now); why != "" {
 		return Plan{Stale: why, Writes: recent.Writes}
@@ -43,13 +42,14 @@ type Plan struct {
 	// Defaults are configs that have the desired value, but only as the cluster's default. They
 	// are set on the topic, too, so that they stay when the default changes.
 	Defaults []ConfigOp
-	// Problems keep the topic from being ready, whatever Kafka answers to the calls.
+	// Problems keep the topic from being ready, even if all planned changes succeed.
 	Problems []Problem
-	// Warnings to show beside the main condition.
+	// Warnings become Warning conditions in the status. They do not keep the topic from being ready.
 	Warnings []Problem
-	// Writes are the earlier config writes that still have to be remembered.
+	// Writes are Sluice's earlier config writes that the next call of Decide still needs, because brokers may not show them
+	// yet, or because they had no effect.
 	Writes Writes
-	// Stale says why the observed state is not reliable yet; nothing else is
+	// Stale is set if the observed state does not show one of Sluice's recent writes yet, and says which. Nothing else is
 	// planned then.
 	Stale string
 
@@ -62,7 +62,7 @@ func (p Plan) Empty() bool {
 	return !p.Create && p.GrowTo == 0 && len(p.Ops) == 0 && len(p.Defaults) == 0 && p.Stale == ""
 }
 
-// RequireDefaults turns some of the Defaults into Ops, so that the topic is ready only when they are set.
+// RequireDefaults moves the named configs from Defaults to Ops, so that the topic is ready only when they are set.
 func (p *Plan) RequireDefaults(options []string) {
 	p.Defaults = slices.DeleteFunc(p.Defaults, func(op ConfigOp) bool {
 		required := slices.Contains(options, op.Name)

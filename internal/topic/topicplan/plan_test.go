@@ -246,7 +246,7 @@ func wantWords(t *testing.T, what string, got []Problem, words []string) {
 	}
 }
 
-func TestStatusesKeepTimesUntilSomethingChanges(t *testing.T) {
+func TestUnchangedStatusKeepsItsTransitionTimes(t *testing.T) {
 	kt := &apiv1.KafkaTopic{}
 	kt.Generation = 1
 	warning := []Problem{{Reason: "InvalidConfig", Message: "w"}}

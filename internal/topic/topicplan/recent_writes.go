@@ -10,25 +10,24 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// SettleTime is how long after the write of a config Sluice checks whether it took
-// effect. It is short, so that the check comes before anybody else changes the config.
+// SettleTime is how long Sluice waits after writing a config before it checks whether the write took effect. It is short, so
+// that the check comes before anybody else changes the config.
 const SettleTime = time.Second
 
 // BeliefTime is how long Sluice trusts its own write more than an observation that contradicts it. An idle broker shows a write
 // in well under half a second; on an overloaded machine it took up to twenty seconds. After this time, Sluice trusts the
-// description: another client may have deleted or created the topic, or changed the config, or Kafka may have altered the
-// value.
+// observation, because another client may have deleted or created the topic, or changed the config, or Kafka may have altered
+// the value.
 const BeliefTime = 30 * time.Second
 
-// RecentWrites are Sluice's writes to one topic that may not be observable yet:
-// a broker answers from its copy of the metadata, which follows the controller's
-// (KIP-500).
+// RecentWrites are Sluice's writes to one topic that may not be observable yet: a broker answers from its own copy of the
+// metadata, which lags behind the KRaft controller's (KIP-500).
 type RecentWrites struct {
-	// At is when the last creation, growth or deletion succeeded.
+	// At is when the topic was last created, deleted, or given more partitions.
 	At time.Time
 	// Deleted reports whether that last write was a deletion.
 	Deleted bool
-	// ID of the topic that was created, grown or deleted, where that is known.
+	// ID is the ID of the topic that this write affected, if it is known.
 	ID string
 	// Partitions is the topic's partition count after that write.
 	Partitions int32
@@ -36,9 +35,9 @@ type RecentWrites struct {
 	// Kafka's error message.
 	GrowthRefused int32
 	GrowthError   string
-	// Exists is Kafka's answer to a creation, if it said that the topic exists.
+	// Exists is Kafka's error message if it refused to create the topic because the topic already exists.
 	Exists string
-	// Writes of configs that are recent, or that Kafka does not show.
+	// Writes has the config writes that are recent, or whose values Kafka does not show.
 	Writes Writes
 	// Begun is a replication factor change that started at BegunAt. It is kept until it appears in the resource's status.
 	Begun   *apiv1.ReplicasChange
@@ -103,9 +102,10 @@ type Write struct {
 	Value  string
 	Delete bool
 	At     time.Time
-	// Refused is set if the write was one of Plan.Defaults and Kafka refused it.
+	// Refused is set if Kafka refused the write. It is recorded only for a write that sets a config to the value which the
+	// topic already inherits (Plan.Defaults).
 	Refused bool
-	// Shown is set once a description has shown the written value. A different value after that was written by another client.
+	// Shown is set once Kafka has shown the written value. A different value after that was written by another client.
 	Shown bool
 	// Checked is set once the result of the write is known. Left is the value that Kafka showed afterward.
 	Checked bool
@@ -123,6 +123,7 @@ const (
 	longestRetry  = time.Hour
 )
 
+// certain reports whether so many writes have had no effect that Kafka itself must be altering or ignoring the value.
 func (w Write) certain() bool { return w.Misses >= maxMisses }
 
 // due reports whether it is time to repeat a write that Kafka keeps altering or ignoring.
@@ -136,7 +137,9 @@ func (w Write) Unsettled(now time.Time) bool {
 	return !w.Checked && now.Sub(w.At) < BeliefTime
 }
 
-// missed returns the write, updated for a description that still differs from the written value.
+// missed returns the Write, updated with the observation that Kafka still shows another value than was written. Each write
+// counts as at most one miss. The count starts again if the shown value has changed, which suggests that another client is
+// writing.
 func (w Write) missed(d difference) Write {
 	if w.Left != d.have.Value {
 		w.Misses = 0
@@ -146,7 +149,7 @@ func (w Write) missed(d difference) Write {
 	case d.shown:
 		w.Misses++
 	default:
-		w.Misses = maxMisses // nobody but Kafka can hide a config
+		w.Misses = maxMisses // the config is not shown at all, which no other client could have caused
 	}
 	w.Checked, w.Left = true, d.have.Value
 	return w
@@ -161,8 +164,9 @@ func (w Write) shownBy(o Option, shown bool) bool {
 	return shown && o.Type.Same(w.Value, o.Value)
 }
 
-// firstUnobserved returns a message about the first recent config write that Kafka does not show yet, or "". It includes writes whose
-// values are no longer desired, because the new desired value may equal a stale observation.
+// firstUnobserved returns a message about the first recent config write that Kafka does not show yet, or "". It includes writes
+// whose values are no longer desired: if a user reverts a change, a stale observation would match the spec, and the revert
+// would wrongly be skipped.
 func (writes Writes) firstUnobserved(observed *Observed, now time.Time) string {
 	if len(writes) == 0 {
 		return "" // the common case, which needs no allocation

@@ -26,7 +26,8 @@ func (d Desired) removes(option string) bool {
 // scope says which configs of a topic Sluice may set, change or delete.
 type scope struct {
 	alterable Alterable
-	// unmanaged configs are never changed. kept configs may be set, but are not deleted.
+	// unmanaged has the configs in the annotation sluice.dev/unmanaged-config, which are never changed. kept has those in
+	// sluice.dev/kept-config, which may be set but are never deleted.
 	unmanaged, kept map[string]bool
 }
 
@@ -49,8 +50,9 @@ func controlsTieredStorage(option, value string) bool {
 	case "remote.storage.enable", "confluent.tier.enable", "diskless.enable":
 		return !configdef.Boolean.Same(value, "false")
 	case "redpanda.remote.write", "redpanda.remote.read", "redpanda.storage.mode":
-		// Redpanda copies its default to each new topic, and shows the copy once the default has changed
-		// (override_if_not_default in its sources). A removal would apply the new default.
+		// Redpanda copies the cluster's default of these configs to each new topic. Once the default has changed, it shows the
+		// copy as set on the topic (override_if_not_default in its sources). Removing the copy would switch the topic to the
+		// new default.
 		return true
 	default:
 		return false

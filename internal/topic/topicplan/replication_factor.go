@@ -10,8 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
-// DecideReplicas decides what to do about a topic's replication factor. All state of a change is in the status, so that another
-// operator can take over at any time.
+// DecideReplicas decides what to do about a topic's replication factor. The replicas are moved by an engine (connection.Engine
+// in the topic controller), which identifies each change that it accepts by a session ID. All state of a change is in
+// status.replicasChange, so that another operator process can take over at any time.
 func DecideReplicas(in ReplicasInput) ReplicasPlan {
 	off := differing(in.Desired, in.Observed)
 	switch {
@@ -42,8 +43,8 @@ const (
 	ChangeOngoing = "ongoing"
 )
 
-// Session returns the session ID of a change in progress; empty if there is none. Another
-// operator may have written the status, without an ID.
+// Session returns the session ID of a change in progress; empty if there is none. The ID can be empty for an ongoing change
+// too, if another operator, such as Strimzi's, wrote the status.
 func Session(change *apiv1.ReplicasChange) string {
 	if change == nil || change.State != ChangeOngoing {
 		return ""
@@ -61,10 +62,10 @@ func AsksForReassignments(w Desired, observed *Observed, was *apiv1.ReplicasChan
 type ReplicasInput struct {
 	// Current is the change in the status; nil if there is none.
 	Current *apiv1.ReplicasChange
-	// Desired number of replicas, or BrokerDefault.
+	// Desired is the desired replication factor, or BrokerDefault.
 	Desired  int16
 	Observed *Observed
-	// Engine reports whether something can move replicas, and NoEngine says why not.
+	// Engine reports whether the cluster has an engine. If it has none, NoEngine explains that to the user.
 	Engine   bool
 	NoEngine string
 	// Progress is the progress of the session in Current, read before Observed. If it is unknown, it is nil and Fault has the
@@ -76,11 +77,11 @@ type ReplicasInput struct {
 // Recheck says when to check a topic again, apart from the resync.
 type Recheck int
 
-// Times of the next observation.
+// Values of Recheck.
 const (
 	// AtResync checks the topic only at the next resync.
 	AtResync Recheck = iota
-	// Soon is within seconds, to report the progress.
+	// Soon checks the topic within seconds, to report the progress.
 	Soon
 	// AfterBackoff checks the topic after a delay that grows with each retry.
 	AfterBackoff
@@ -101,7 +102,8 @@ type ReplicasPlan struct {
 	Reason string
 }
 
-// needsReassignments reports whether a decision would depend on reassignments that are not known.
+// needsReassignments reports whether a decision would depend on reassignments that are not known. off has the partitions whose
+// replica count differs from the desired count.
 func (in ReplicasInput) needsReassignments(off []int) bool {
 	pending := in.Engine && in.Current != nil && Session(in.Current) == "" && in.Desired != BrokerDefault
 	return !in.Observed.MovingKnown && (len(off) > 0 || pending)
@@ -176,15 +178,16 @@ func (in ReplicasInput) message() string {
 	return in.Current.Message
 }
 
-// Started returns the plan after the engine has started the change. message says what the engine left out, if anything.
+// Started returns the plan after the engine has started the change. message says which part of the change the engine could not
+// start, if any.
 func (p ReplicasPlan) Started(session, message string) ReplicasPlan {
 	p.Next = &apiv1.ReplicasChange{TargetReplicas: p.Next.TargetReplicas, State: ChangeOngoing, SessionID: session, Message: message}
 	p.Start, p.Recheck = false, Soon
 	return p
 }
 
-// NotStarted is the plan after the change could not be started. It is tried again. The
-// message is empty for a temporary error that users need not know.
+// NotStarted is the plan after the change could not be started. It is tried again. The message is empty for a temporary error
+// that is not worth showing in the status.
 func (p ReplicasPlan) NotStarted(message string) ReplicasPlan {
 	p.Start, p.Recheck = false, AfterBackoff
 	if message != "" {
@@ -226,7 +229,8 @@ func (in ReplicasInput) unsupported(off []int) *Problem {
 		in.Observed.target(off[0]), in.Desired, ranges(off), why)}
 }
 
-// hiddenReplicasWarning says that the desired number of replicas cannot be compared.
+// hiddenReplicasWarning warns that spec.replicas cannot be checked, because this Kafka service does not list the replicas of
+// partitions.
 func hiddenReplicasWarning(w Desired, observed *Observed) []Problem {
 	if w.Replicas == BrokerDefault || observed == nil || !slices.Contains(observed.Replicas, 0) {
 		return nil

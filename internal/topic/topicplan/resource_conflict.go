@@ -22,9 +22,9 @@ func checkConflict(s ActionInput) (ActionPlan, bool) {
 		s.Topic.ClaimedName(), manager.Resource, apiv1.AnnotationManaged)), true
 }
 
-// Claim is one resource's claim to a topic name.
+// Claim describes a KafkaTopic that names a topic. If several KafkaTopics name the same topic, Manager compares their claims.
 type Claim struct {
-	// Resource that has the claim.
+	// Resource is the namespace and name of the KafkaTopic.
 	Resource types.NamespacedName
 	// Created is when the resource was created, to the second.
 	Created time.Time
@@ -38,8 +38,8 @@ type Claim struct {
 	Deleting bool
 }
 
-// ClaimOf reads the claim of a resource. A resource that is not managed has
-// none.
+// ClaimOf returns the claim of a resource, or false if the resource is unmanaged. recorded is the UID of the resource that this
+// process has seen manage the topic, or empty if there is none.
 func ClaimOf(t *apiv1.KafkaTopic, recorded types.UID) (Claim, bool) {
 	if !t.Managed() {
 		return Claim{}, false

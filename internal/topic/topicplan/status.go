@@ -21,14 +21,14 @@ type StatusInput struct {
 	Replicas   int64
 	// Change is the current replication factor change.
 	Change *apiv1.ReplicasChange
-	// Notices are warnings that are kept although their cause is over: see Notices.
+	// Notices are the warnings that are carried over from status to status, such as the warning that the topic was recreated.
 	Notices []Problem
 	// Waiting reports that the problems may end by themselves, for example when Kafka has started.
 	Waiting bool
 }
 
-// ReadyStatus is the status of a topic that was reconciled: Ready unless there
-// are problems, of which the first gives the reason.
+// ReadyStatus is the status of a topic that was reconciled: Ready unless there are problems, of which the first supplies the
+// condition's reason.
 func ReadyStatus(t *apiv1.KafkaTopic, o StatusInput, problems, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
 	return statusOf(t, o, readyCondition(problems), warnings, now)
 }
@@ -59,8 +59,8 @@ func statusOf(t *apiv1.KafkaTopic, o StatusInput, main apiv1.Condition, warnings
 	return next
 }
 
-// ChangeStatus updates only the change of the replication factor: nothing else is known
-// yet.
+// ChangeStatus returns the current status with only status.replicasChange replaced. It is used while the rest of a
+// reconciliation's result is still open.
 func ChangeStatus(t *apiv1.KafkaTopic, change *apiv1.ReplicasChange) apiv1.KafkaTopicStatus {
 	next := *t.Status.DeepCopy()
 	next.ReplicasChange = change
@@ -80,7 +80,8 @@ func RefusedStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTop
 	return next
 }
 
-// WaitingStatus is the status of a resource that waits for its Kafka, which may be applied after it.
+// WaitingStatus is the status of a resource whose Kafka is missing or unreachable. The resource is not ready, but is not marked
+// as failed, because the Kafka may simply be created after its topics.
 func WaitingStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTopicStatus {
 	return ReadyStatus(t, StatusInput{Notices: Notices(t, now), Waiting: true}, []Problem{p}, nil, now)
 }
@@ -169,14 +170,16 @@ func readyCondition(problems []Problem) apiv1.Condition {
 	return conditions.Unready(problems[0].Reason, strings.Join(messages, "; "))
 }
 
-// isFault reports whether the main condition is a problem that will not resolve itself. A fault stays a fault while it is
-// retried.
+// isFault reports whether the main condition is a fault, which is a problem that will not resolve itself. waiting says that the
+// problem may be temporary. Even then, a problem that the old status reported as a fault with the same message stays a fault,
+// so that the status does not flap during retries.
 func isFault(t *apiv1.KafkaTopic, main apiv1.Condition, waiting bool) bool {
 	old := t.Status.Conditions
 	return main.Status == "False" && (!waiting || conditions.HasFault(old) && old[0].Message == main.Message)
 }
 
-// conditionsOf returns the main condition of a resource, its warnings and, after a fault, the conditions that mark the fault.
+// conditionsOf returns the main condition of a resource, its warnings and, for a fault, the conditions NotReady and Stalled, by
+// which Argo CD and Flux recognize a failure.
 func conditionsOf(t *apiv1.KafkaTopic, main apiv1.Condition, waiting bool, warnings []Problem, now time.Time) []apiv1.Condition {
 	fault := isFault(t, main, waiting)
 	if old := t.Status.Conditions; !fault && len(old) == 1 && len(warnings) == 0 && old[0].LastTransitionTime != "" {
@@ -199,9 +202,9 @@ func ReadyNow(t *apiv1.KafkaTopic) bool {
 	return t.Status.ObservedGeneration == t.Generation && conditions.Ready(t.Status.Conditions)
 }
 
-// HasReport reports whether an operator has written a status that describes the resource's topic. The report that a new
-// resource has no Kafka says nothing about the topic, and stays if the Kafka is then created without an operator for its
-// topics.
+// HasReport reports whether an operator has written a status that describes the resource's topic. A status that only reports
+// KafkaNotFound for a new resource does not count. It says nothing about the topic, and it remains if the Kafka is created
+// later but no operator manages its topics.
 func HasReport(t *apiv1.KafkaTopic) bool {
 	return len(t.Status.Conditions) > 0 && (t.Status.TopicName != "" || t.Status.Conditions[0].Reason != apiv1.ReasonKafkaNotFound)
 }

@@ -7,8 +7,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Unlisted returns the configs that an update takes out of an annotation, so that they are reset if
-// the topic has them; sorted. An annotation that is removed as a whole resets nothing: see LostListing.
+// Unlisted returns the sorted names of the configs that Sluice will reset because an update from old to t removes them from an
+// annotation. annotation is sluice.dev/unmanaged-config or sluice.dev/kept-config, which both list configs that Sluice must not
+// reset. Removing the whole annotation resets nothing, because Sluice takes that for an accident and restores it: see
+// LostListing.
 func Unlisted(old, t *apiv1.KafkaTopic, annotation string, alterable Alterable) []string {
 	if _, stays := t.Annotations[annotation]; !stays {
 		return nil
@@ -32,8 +34,8 @@ func LeavesAlone(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
 // NeverReset reports whether Sluice keeps a config that is removed from spec.config, because it controls tiered storage.
 func NeverReset(config string) bool { return controlsTieredStorage(config, "true") }
 
-// ListedAgain reports whether a config was listed in an annotation that an update removes as a whole. Sluice then
-// restores the annotation instead of resetting the config. old may be nil.
+// ListedAgain reports whether a config was listed in sluice.dev/unmanaged-config or sluice.dev/kept-config, and an update
+// removes that annotation as a whole. Sluice then restores the annotation instead of resetting the config. old may be nil.
 func ListedAgain(old, t *apiv1.KafkaTopic, config string) bool {
 	if old == nil {
 		return false

@@ -11,13 +11,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// UnmanagedOptions are the names in the annotation sluice.dev/unmanaged-config of a
-// topic, in lower case, which Sluice does not change.
+// UnmanagedOptions returns the names of the configs that Sluice does not change because the annotation
+// sluice.dev/unmanaged-config lists them. The names are sorted and in lower case.
 func UnmanagedOptions(t *apiv1.KafkaTopic) []string {
 	return slices.Sorted(maps.Keys(optionNames(t.Annotations[apiv1.AnnotationUnmanagedConfig])))
 }
 
-// optionNames reads names with commas between them.
+// optionNames parses a comma-separated list of config names, ignoring case and white space.
 func optionNames(list string) map[string]bool {
 	var names map[string]bool
 	for name := range strings.SplitSeq(list, ",") {
@@ -42,8 +42,9 @@ func (s scope) unmanages(option string) bool { return s.unmanaged[strings.ToLowe
 
 func (s scope) keeps(option string) bool { return s.kept[strings.ToLower(option)] }
 
-// listedWarnings returns warnings about the configs that stay on the topic only because an annotation lists them. These
-// warnings also record that the annotation is needed: see LostListing.
+// listedWarnings returns warnings about the configs that stay on the topic only because the annotation
+// sluice.dev/unmanaged-config or sluice.dev/kept-config lists them. If such an annotation disappears later, the warning in the
+// status lets LostListing notice that.
 func listedWarnings(t *apiv1.KafkaTopic, w Desired, observed *Observed) []Problem {
 	var unmanaged, kept []string
 	for name, o := range observed.Options {
@@ -80,9 +81,9 @@ const (
 	ignoredPrefix = "spec.config: the annotation " + apiv1.AnnotationUnmanagedConfig + " lists "
 )
 
-// ReportsKept reports whether the status names a config that Sluice has left as it is in Kafka. It does so until Sluice has
-// changed the config, even if the annotation that listed it has changed. Strimzi's schema of the status has no field for
-// these names, so they are read from the warnings.
+// ReportsKept reports whether the status names a config that Sluice has left as it is in Kafka. The status keeps naming the
+// config until Sluice has changed it in Kafka, even if a user has already removed it from the annotation. Strimzi's schema of
+// the status has no field for these names, so they are read from the warnings.
 func ReportsKept(t *apiv1.KafkaTopic, config string) bool {
 	if NeverReset(config) && Warned(t, tieredWarning(config, "true")) {
 		return true
@@ -94,7 +95,7 @@ func ReportsKept(t *apiv1.KafkaTopic, config string) bool {
 	})
 }
 
-// ignoredWarning warns that configs in spec.config are ignored because of the annotation.
+// ignoredWarning warns that configs in spec.config are ignored because sluice.dev/unmanaged-config lists them.
 func ignoredWarning(unmanaged []string) []Problem {
 	if len(unmanaged) == 0 {
 		return nil
@@ -110,9 +111,10 @@ type Listing struct {
 	Options []string
 }
 
-// ListFor returns the annotation in which to list the configs that are found on an existing topic. It avoids
-// sluice.dev/unmanaged-config if the resource already has that annotation, because it may come from a manifest, and the next
-// apply would undo Sluice's additions.
+// ListFor returns the annotation in which to list the configs that are found on an existing topic. That is normally
+// sluice.dev/unmanaged-config. If the resource already has that annotation, it may come from a manifest, and the next apply
+// would undo Sluice's additions, so sluice.dev/kept-config is used instead. sluice.dev/kept-config is also used if it was
+// removed and has to be restored.
 func ListFor(t *apiv1.KafkaTopic) string {
 	if _, there := t.Annotations[apiv1.AnnotationUnmanagedConfig]; there || lost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig) {
 		return apiv1.AnnotationKeptConfig
@@ -157,9 +159,9 @@ func (l Listing) Value(t *apiv1.KafkaTopic) (string, *Problem) {
 // limit.
 const maxListing = 4096
 
-// LostListing reports whether an annotation is missing although the status says that it preserves configs. `kubectl replace`,
-// or `kubectl apply` after a restore, can remove the annotation by accident. To reset the configs on purpose, a user keeps the
-// annotation and removes their names.
+// LostListing reports whether one of the two annotations that list configs is missing although the status says that it
+// preserves configs. `kubectl replace`, or `kubectl apply` after a restore, can remove the annotation by accident. To reset the
+// configs on purpose, a user keeps the annotation and removes their names.
 func LostListing(t *apiv1.KafkaTopic) bool {
 	return lost(t, apiv1.ReasonUnmanagedConfig, apiv1.AnnotationUnmanagedConfig) ||
 		lost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig)

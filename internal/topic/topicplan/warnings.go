@@ -33,8 +33,9 @@ func (s scope) warnings(set []string) []Problem {
 	return append(ignoredWarning(unmanaged), s.alterable.warning(forbidden)...)
 }
 
-// Notices are the warnings in the status of a resource that are kept although their cause
-// can no longer be observed in Kafka.
+// Notices returns the warnings that are carried over from a resource's old status to its new status, even if the topic was not
+// observed. These are the warnings about configs that the annotations sluice.dev/unmanaged-config and sluice.dev/kept-config
+// preserve, and, for recreatedDays, the warning that the topic was recreated.
 func Notices(t *apiv1.KafkaTopic, now time.Time) []Problem {
 	var notices []Problem
 	for _, c := range t.Status.Conditions {
@@ -57,12 +58,12 @@ func Notices(t *apiv1.KafkaTopic, now time.Time) []Problem {
 
 // Finding says how an existing topic relates to the topic in the resource's status.
 type Finding struct {
-	// Moved reports that the resource came from another Kafka cluster, and its status with
-	// it.
+	// Moved reports that the resource came from another Kafka cluster, so that its status describes a topic in that other
+	// cluster.
 	Moved bool
 	// Managed reports that the resource manages the observed topic.
 	Managed bool
-	// Recreated is the warning that the topic is not the one that the resource managed; nil if it is.
+	// Recreated is the warning that the resource's topic was deleted and replaced by a new topic, or nil.
 	Recreated *Problem
 }
 
@@ -106,14 +107,15 @@ func hasWarning(conditions []apiv1.Condition, p Problem) bool {
 // recreatedDays is how long the status warns that the topic of a resource was recreated.
 const recreatedDays = 7
 
-// recreatedLately reports whether the status still warns that a topic was recreated.
+// recreatedLately reports whether the warning that a topic was recreated is less than recreatedDays old.
 func recreatedLately(c apiv1.Condition, now time.Time) bool {
 	since, err := time.Parse(time.RFC3339, c.LastTransitionTime)
 	return err == nil && now.Sub(since) < recreatedDays*24*time.Hour
 }
 
-// Recreated is the warning that the topic is not the one that the resource managed; nil if it is, or
-// if the resource managed none. created reports that Sluice has just created it.
+// Recreated returns a warning if the topic that the resource managed was deleted and replaced by a new topic of the same name.
+// That is the case if the topic ID has changed, or if Sluice has just had to create the topic again, as created says. It
+// returns nil otherwise, and if the status does not prove that the resource managed a topic.
 func Recreated(t *apiv1.KafkaTopic, observed *Observed, created bool) *Problem {
 	was := t.Status.TopicID
 	replaced := was != "" && observed.ID != "" && was != observed.ID
@@ -130,7 +132,8 @@ func Recreated(t *apiv1.KafkaTopic, observed *Observed, created bool) *Problem {
 		bracketed(was), bracketed(observed.ID), options, recreatedDays)}
 }
 
-// lostOptions returns the configs that the annotations list but the recreated topic does not have.
+// lostOptions returns the configs that the annotations sluice.dev/unmanaged-config and sluice.dev/kept-config list but the
+// recreated topic does not have.
 func lostOptions(t *apiv1.KafkaTopic, observed *Observed) []string {
 	names := optionNames(t.Annotations[apiv1.AnnotationUnmanagedConfig] + "," + t.Annotations[apiv1.AnnotationKeptConfig])
 	unmanaged := UnmanagedOptions(t)
