@@ -41,7 +41,7 @@ func Decide(in Input) Decision {
 type machine struct {
 	in Input
 	Decision
-	// state and scaling are written to status.autoRebalance.
+	// state and scaling are written to status.autoRebalance. next is the operation that the scaling needs next.
 	state   string
 	scaling Scaling
 	next    Step
@@ -112,8 +112,8 @@ type Decision struct {
 	Status *apiv1.AutoRebalanceStatus
 	// Action is the one thing to do.
 	Action Action
-	// Moving is the message of the Rebalancing condition, and MovingFor is its reason. The message names the brokers that
-	// are being emptied or filled, and the progress. Both are empty if no rebalance is in progress.
+	// Moving is the message of the Kafka's Rebalancing condition, and MovingFor is its reason. The message names the brokers
+	// that are being emptied or filled, and the progress. Both are empty if no rebalance is in progress.
 	Moving, MovingFor string
 	// Warning is why replicas are not moved though they should be.
 	Warning Warning

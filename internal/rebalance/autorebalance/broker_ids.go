@@ -16,7 +16,8 @@ func describeBrokers(brokers []int32) string {
 	return words.Brokers(brokers, words.All)
 }
 
-// brokerIDs leaves out numbers that are not broker IDs.
+// brokerIDs converts the IDs of a spec or status to a sorted list without duplicates. It drops numbers that cannot be broker
+// IDs.
 func brokerIDs(ids []int64) []int32 {
 	var out []int32
 	for _, id := range ids {
@@ -30,7 +31,7 @@ func brokerIDs(ids []int64) []int32 {
 // JoinIDs writes broker IDs with commas between them.
 func JoinIDs(ids []int32) string { return words.Join(ids, ",") }
 
-// maxIDs limits how many broker IDs are read.
+// maxIDs is the length of the longest list that ParseIDs accepts.
 const maxIDs = 5000
 
 // ParseIDs reads a list that JoinIDs wrote. It returns nil if the list is invalid, which can happen if a user edited

@@ -36,7 +36,8 @@ func (m *machine) refresh(r *apiv1.KafkaRebalance, op Operation) {
 	m.setPlanAction(Refresh, changed, op, "is planned again")
 }
 
-// setPlanAction sets the action that creates or refreshes a KafkaRebalance for an operation.
+// setPlanAction sets the action that creates or refreshes a KafkaRebalance for an operation. done is the part of the Event's
+// message that says what happened, such as "has been created".
 func (m *machine) setPlanAction(action Verb, r *apiv1.KafkaRebalance, op Operation, done string) {
 	r.Spec.Mode = specMode(op.Mode)
 	r.Spec.Brokers = int64s(op.Brokers)
@@ -226,7 +227,8 @@ func (m *machine) scheduleRetry(r *apiv1.KafkaRebalance) bool {
 	return m.checkBackoff()
 }
 
-// lastAttemptFailed reports whether the last attempt at the next step has failed.
+// lastAttemptFailed reports whether the recorded failures are for the operation that is needed next, with the same mode and
+// brokers.
 func (m *machine) lastAttemptFailed() bool {
 	return m.Memory.failures > 0 && m.Memory.failedOperation.Mode == m.next.Mode && slices.Equal(m.Memory.failedOperation.Brokers, m.next.Brokers)
 }
@@ -241,7 +243,8 @@ func (m *machine) checkBackoff() bool {
 	return false
 }
 
-// recordFailure counts a failure of the next step, and starts the backoff.
+// recordFailure counts a failure of the operation in m.next, and starts the backoff. If the message failure is empty, no
+// warning is shown.
 func (m *machine) recordFailure(failure string) {
 	if !m.lastAttemptFailed() {
 		m.Memory.failures = 0

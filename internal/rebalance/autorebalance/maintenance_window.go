@@ -13,7 +13,8 @@ const (
 	reasonNoWindow     = "NoMaintenanceWindow"
 )
 
-// balanceInWindow starts to balance an uneven cluster, or says when it will.
+// balanceInWindow creates the KafkaRebalance that evens out the disks if a maintenance window is open. Otherwise it reports
+// when the next window opens, or warns that none will.
 func (m *machine) balanceInWindow() {
 	windows := maintenance.Of(m.in.Kafka)
 	now := m.in.Observed.At

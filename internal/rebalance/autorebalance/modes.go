@@ -16,7 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Enabled reports whether a mode of auto-rebalance is on.
+// Enabled reports whether a mode of auto-rebalance is on. The annotation sluice.dev/auto-rebalance decides if it is set, and
+// otherwise spec.cruiseControl.autoRebalance. If neither lists modes, add-brokers and remove-brokers are on, and imbalance is
+// off.
 func Enabled(k *apiv1.Kafka, mode string) bool {
 	if value, set := k.Annotations[apiv1.AnnotationAutoRebalance]; set {
 		return slices.Contains(Modes(value), mode)
@@ -25,7 +27,7 @@ func Enabled(k *apiv1.Kafka, mode string) bool {
 	return len(listed) == 0 && mode != apiv1.ModeImbalance || slices.ContainsFunc(listed, func(a apiv1.AutoRebalance) bool { return a.Mode == mode })
 }
 
-// Modes returns the modes in the annotation.
+// Modes splits a value of the annotation sluice.dev/auto-rebalance into its modes.
 func Modes(value string) []string {
 	var modes []string
 	for word := range strings.SplitSeq(value, ",") {
@@ -34,7 +36,8 @@ func Modes(value string) []string {
 	return modes
 }
 
-// CheckModes returns an error if the annotation has a word that is no mode, which would silently turn a mode off.
+// CheckModes returns an error if sluice.dev/auto-rebalance lists an unknown mode. Otherwise a typo would silently turn a mode
+// off.
 func CheckModes(k *apiv1.Kafka) error {
 	value, set := k.Annotations[apiv1.AnnotationAutoRebalance]
 	if !set || value == apiv1.AutoRebalanceNone {
@@ -68,8 +71,9 @@ func configuredModes(k *apiv1.Kafka) []apiv1.AutoRebalance {
 // enough, because a pod is ready before its broker can take replicas.
 const newBrokerPollInterval = 5 * time.Second
 
-// scalingOf returns the brokers to empty and to fill, for the enabled modes. The status lists these brokers until the
-// work is done, so a broker whose removal is canceled is found there and filled like a new broker.
+// scalingOf returns the brokers to empty and to fill, for the enabled modes. status.autoRebalance lists these brokers until
+// the work is done. A broker that is listed there for removal but now stays has had its removal canceled, and is filled like
+// a new broker.
 func scalingOf(in Input) Scaling {
 	s := Scaling{Staying: brokerids.Union(in.Staying), Blocked: brokerids.Union(in.Blocked), Drained: true}
 	before := in.Kafka.Status.AutoRebalance
@@ -81,7 +85,8 @@ func scalingOf(in Input) Scaling {
 		return s
 	}
 	gained := brokerids.Union(brokerIDs(before.BrokersOf(apiv1.ModeAddBrokers)), brokerIDs(before.BrokersOf(apiv1.ModeRemoveBrokers)))
-	// The initial brokers of a cluster do not count: its version is in the status once all of its nodes have run.
+	// The initial brokers of a new cluster need no filling. status.kafkaVersion is set only once all nodes have run, so
+	// brokers count as gained only after that.
 	if in.Kafka.Status.KafkaVersion != "" {
 		gained = brokerids.Union(gained, in.Gained)
 	}
@@ -115,8 +120,9 @@ func (m *machine) continueScaling(r *apiv1.KafkaRebalance, mode string) {
 	}
 }
 
-// operationOf returns the operation that a KafkaRebalance was planned for. If no annotation lists the brokers of the
-// plan, it assumes that the new brokers were not among them.
+// operationOf returns the operation that a KafkaRebalance was planned for. The annotation sluice.dev/planned-for-brokers
+// lists the brokers that the plan could use. If it is missing, these are assumed to be the staying brokers without the new
+// ones.
 func (m *machine) operationOf(r *apiv1.KafkaRebalance, mode string) Operation {
 	op := Operation{Mode: mode, Brokers: brokerIDs(r.Spec.Brokers), Among: brokerids.Without(m.scaling.Staying, m.scaling.Gained)}
 	if text, found := r.Annotations[apiv1.AnnotationPlannedFor]; found {
@@ -182,8 +188,8 @@ func (m *machine) reportWait() {
 // balanceInterval is how long after the last rebalance of a cluster its balance is checked.
 const balanceInterval = time.Hour
 
-// balanceDue reports whether it is time to check the balance of a cluster. A user's own rebalance postpones the check,
-// because the user may want an uneven cluster, for example to remove a broker.
+// balanceDue reports whether it is time to check the balance of a cluster. A KafkaRebalance that a user has created postpones
+// the check, because the user may want an uneven cluster, for example to remove a broker.
 func (m *machine) balanceDue() bool {
 	before := m.in.Kafka.Status.AutoRebalance
 	if !Enabled(m.in.Kafka, apiv1.ModeImbalance) || before == nil || before.State != apiv1.AutoRebalanceIdle || len(m.in.ScaleDown.Cordon) > 0 {

@@ -32,8 +32,8 @@ type Scaling struct {
 	// Staying are the brokers that the cluster has after the scaling. Gained are the staying brokers that lack their share
 	// of the replicas, because they are new or because their removal was canceled.
 	Staying, Gained []int32
-	// Unconfirmed are staying brokers whose pool has changed since its operator last acted on it. That
-	// operator may still be about to cordon or remove them.
+	// Unconfirmed are staying brokers whose node pool has changed since Strimzi last acted on it. Strimzi may still be about
+	// to cordon or remove them.
 	Unconfirmed []int32
 	// Blocked are new brokers that do not start until a user acts. They are overdue at once.
 	Blocked []int32
@@ -46,8 +46,9 @@ type Scaling struct {
 	Off []string
 }
 
-// Under returns the scaling with the modes that a Kafka enables. Without add-brokers, no broker counts as gained, so a
-// broker that is added meanwhile is not filled later either. Without remove-brokers, leaving brokers are left to the user.
+// Under returns the scaling restricted to the auto-rebalance modes that a Kafka enables. If add-brokers is off, no broker
+// counts as gained, so a broker that is added during that time is not filled later either. If remove-brokers is off, the user
+// has to empty the leaving brokers.
 func (s Scaling) Under(k *apiv1.Kafka) Scaling {
 	s.Off = slices.DeleteFunc([]string{apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers}, func(mode string) bool { return Enabled(k, mode) })
 	if s.IsOff(apiv1.ModeAddBrokers) {
@@ -112,7 +113,7 @@ type Step struct {
 	Overdue bool
 }
 
-// Waiting has the start times of waits, which one call of Next passes to the next. If it is lost, the waits start
+// Waiting has the start times of waits, which each call of Next passes to the following call. If it is lost, the waits start
 // again.
 type Waiting struct {
 	// unreadySince has the time since which each new broker has been unable to take replicas.

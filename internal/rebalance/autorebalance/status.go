@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// stateDuring returns the state to report while a KafkaRebalance of a mode exists. Strimzi's CRD allows only these
-// three states, so a cluster that is being balanced is reported as Idle.
+// stateDuring returns the state to report while a KafkaRebalance of a mode exists. Strimzi's CRD allows only the three states
+// that are returned here, so a cluster that is being balanced is reported as Idle.
 func stateDuring(mode string) string {
 	switch mode {
 	case apiv1.ModeRemoveBrokers:
@@ -47,7 +47,7 @@ func (m *machine) status() *apiv1.AutoRebalanceStatus {
 	return now
 }
 
-// progressInterval is how often to check a rebalance that fills brokers.
+// progressInterval is how often to check a rebalance that is in progress, or new brokers that are overdue.
 const progressInterval = 30 * time.Second
 
 // Reasons of the condition Rebalancing.
@@ -75,8 +75,9 @@ func activity(mode string) (what, reason string) {
 	return "Balancing", reasonBalancing
 }
 
-// progressMessage describes the progress of a KafkaRebalance in figures. It returns the message of the KafkaRebalance
-// instead if there are no figures, or if the condition has a reason, because only the message explains a delay.
+// progressMessage describes the progress of a KafkaRebalance in figures. It returns the message of the KafkaRebalance instead
+// if there are no figures, or if its state condition has a reason: a reason indicates a delay, which only the message
+// explains.
 func progressMessage(r *apiv1.KafkaRebalance) string {
 	state := stateOf(r)
 	switch {

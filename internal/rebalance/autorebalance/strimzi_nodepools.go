@@ -10,8 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 )
 
-// ScalingOf derives from the node pools of a cluster how Strimzi is scaling it. known lists the brokers that have their
-// share of the replicas, and nil means all brokers. The caller has to ask Kafka in order to set Drained.
+// ScalingOf derives from the node pools of a cluster how Strimzi is scaling it. known lists the brokers that already have
+// their share of the replicas, and the other staying brokers count as Gained. If known is nil, no broker is Gained. ScalingOf
+// does not set Drained, because only Kafka knows whether the leaving brokers are empty.
 func ScalingOf(pools []*apiv1.KafkaNodePool, known []int32) Scaling {
 	var s Scaling
 	var all []nodepool.Pool
@@ -49,7 +50,7 @@ func isAheadOfStrimzi(p *apiv1.KafkaNodePool) bool {
 // strimziPool converts a node pool for nodepool.Assign. It leaves out nodes to which Strimzi has not given an ID yet.
 func strimziPool(p *apiv1.KafkaNodePool) nodepool.Pool {
 	current := brokerIDs(p.Status.NodeIDs)
-	// Strimzi ignores an invalid list, too.
+	// An invalid list of IDs to remove is ignored, as Strimzi does.
 	remove, _ := nodepool.ParseIDs(p.Annotations[apiv1.AnnotationRemoveNodeIDs])
 	replicas := int64(len(current))
 	if p.Spec.Replicas != nil {

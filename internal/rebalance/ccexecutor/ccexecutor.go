@@ -81,9 +81,10 @@ type Execution struct {
 	copies           copyTracker
 }
 
-// Turn continues the execution, like executor.Executor.Turn. After an error, call it again later.
+// Turn checks the task, starts or stops it if needed, and reports the progress. Call it every Interval while the
+// state is Running. After an error, call it again later.
 //
-// Done says that the task is over, and nothing about its effect: Cruise Control also completes a task whose
+// The state Done only says that the task is over, not that it had any effect: Cruise Control also completes a task whose
 // moves between log directories Kafka has refused (ExecutorAdminUtils.executeIntraBrokerReplicaMovements).
 func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error) {
 	if !o.Stop {
@@ -174,7 +175,7 @@ func (e *Execution) expiredTask() cruisecontrol.Task {
 func (e *Execution) turnWithTask(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
 	if current.Task != task.ID {
 		var err error
-		if o.Stop { // a calculation cannot be stopped, and the executor may belong to somebody else
+		if o.Stop { // a task that is still planning cannot be stopped, and Stop could hit somebody else's task
 			err = e.checkStopping(ctx, o, task.ID)
 		}
 		return e.progress.running("Cruise Control is preparing task " + task.ID), err

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// ownTask returns the running task of an execution, or else its latest task. It returns the zero value if there is
-// neither.
+// ownTask returns the task of Cruise Control that the execution with this ID has started: the running task, or else the
+// latest one. It recognizes them by their reason parameter, and returns the zero value if there is none.
 func ownTask(tasks []cruisecontrol.Task, current cruisecontrol.Executor, id string) (own cruisecontrol.Task) {
 	prefix := reasonPrefix(id)
 	for _, t := range tasks {
@@ -48,15 +48,17 @@ type decision struct {
 	action action
 	// restoreThrottles says that the throttles must be restored before the action.
 	restoreThrottles bool
-	// state is the final state, for actionEnd.
+	// state is the final state, for actionEnd. message explains actionEnd and actionWait. request is for actionStart and
+	// actionDiagnose, and task is the ID of the task to diagnose.
 	state   executor.State
 	message string
 	request cruisecontrol.Request
 	task    string
 }
 
-// decide chooses the next action. task is the latest task of the execution, if there is one, and busy reports that
-// Cruise Control is executing somebody else's task.
+// decide chooses the next action. reason is the reason parameter that a request for this Order has, so a task with another
+// reason was started with other settings. task is the latest task of the execution, if there is one. busy reports that Cruise
+// Control is executing somebody else's task.
 func decide(o Order, reason string, task cruisecontrol.Task, busy bool, c Cluster) decision {
 	d := decideIgnoringOthers(o, reason, task, c)
 	switch {

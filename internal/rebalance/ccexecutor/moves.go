@@ -40,8 +40,9 @@ func (m *taskMoves) record(task string, reported []cruisecontrol.Move) {
 	})
 }
 
-// fetchMoves asks for the moves of a task whose response this process has not received. Cruise Control repeats a
-// response only for a request with the same parameters (UserTaskManager.getUserTaskByUserTaskId).
+// fetchMoves asks Cruise Control for the moves of a task whose response this process has not received. It has to send the
+// original request again, because Cruise Control repeats a response only for a request with the same parameters
+// (UserTaskManager.getUserTaskByUserTaskId).
 func (e *Execution) fetchMoves(ctx context.Context, o Order, task cruisecontrol.Task) error {
 	if !task.Verbose || e.moves.task == task.ID {
 		return nil

@@ -12,19 +12,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Order is what an execution should do. It may change between turns.
+// Order is what an Execution should have Cruise Control do. It may change between two calls of Turn.
 type Order struct {
 	cruisecontrol.Request
 	// Cordons are the brokers that must get no replicas.
 	Cordons map[int32]bool
-	// Stop stops the task. Withdrawn lets it finish, but starts no other.
+	// Stop asks to stop the running task. Withdrawn lets a running task finish, but keeps a new one from starting.
 	Stop, Withdrawn bool
 }
 
 func reasonPrefix(id string) string { return fmt.Sprintf("sluice-%.8x-", sha256.Sum256([]byte(id))) }
 
-// reason returns the reason parameter of the request. It has a hash of the execution's ID, and a hash of all settings
-// that cannot change without a restart of the task.
+// reason returns the value for the reason parameter of the request, a free text that Cruise Control stores with the task. It
+// has a hash of the execution's ID, by which the task is found again, and a hash of all settings that cannot change without a
+// restart of the task.
 func (o Order) reason(id string) string {
 	return fmt.Sprintf("%s%.4x", reasonPrefix(id), sha256.Sum256(fmt.Append(nil, o.Query().Encode(), o.cordonedDestinations())))
 }
@@ -76,8 +77,9 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 	return c, err
 }
 
-// Request returns the request for an Order, adjusted for the cordons, which Cruise Control does not know about. needed
-// is false if the brokers to remove are already empty, because Cruise Control would then move unrelated replicas.
+// Request returns the request for an Order, adjusted for the cordons, which Cruise Control does not know about. needed is
+// false if the brokers to remove are already empty, and the request must then not be sent, because Cruise Control would move
+// unrelated replicas.
 func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err error) {
 	r = o.Request
 	avoided := o.cordonedDestinations()
@@ -97,7 +99,7 @@ func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err err
 	if err := c.checkCordons(o); err != nil {
 		return r, true, err
 	}
-	// A list of destinations restricts the goals, so there is none unless it is needed.
+	// A list of destination brokers restricts Cruise Control's goals, so it is sent only if some broker has to be avoided.
 	if len(avoided) == 0 && len(r.Brokers) == len(o.Brokers) {
 		return r, true, nil
 	}
@@ -126,7 +128,8 @@ func (c Cluster) checkCordons(o Order) error {
 	return nil
 }
 
-// taskRequest returns the request that starts a task, or with which a known task was started.
+// taskRequest returns the request that starts a task for an Order. If the given task was started with the same reason, the
+// request has the same parameters as the one that started it.
 func (c Cluster) taskRequest(o Order, reason string, task cruisecontrol.Task) (r cruisecontrol.Request, needed bool, err error) {
 	r, needed, err = c.Request(o)
 	r.Execute = true

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-// progressTracker has the last known progress of a task.
+// progressTracker has the last known progress of a task of Cruise Control.
 type progressTracker struct {
 	last executor.Progress
 	// firstObservedAt is when the task was first observed, and initiallyCopied is how many bytes it had copied by then.

@@ -121,7 +121,7 @@ func (c Cluster) endOffsets(ctx context.Context, kafka Kafka, replicas []replica
 	ends := endOffsets{}
 	for _, b := range c.brokers {
 		if !b.Fenced && len(byBroker[b.ID]) > 0 {
-			ends[b.ID], _ = kafka.EndOffsets(ctx, b.ID, byBroker[b.ID]) // lag names a broker that reports nothing
+			ends[b.ID], _ = kafka.EndOffsets(ctx, b.ID, byBroker[b.ID]) // endOffsets.lag reports a missing answer
 		}
 	}
 	return ends

@@ -128,7 +128,8 @@ func (e *Execution) restoreRates(ctx context.Context, o Order, c Cluster, thrott
 	return firstErr
 }
 
-// restoreRate restores the throttle rates of one broker, unless somebody else has changed them in the meantime.
+// restoreRate restores the throttle rates of one broker, unless somebody else has changed them in the meantime. throttle is
+// the rate that Cruise Control was told to set, and throttled reports that the broker has leftover throttled replicas.
 func (e *Execution) restoreRate(ctx context.Context, broker int32, throttle int64, throttled bool) error {
 	current, err := e.Kafka.ThrottleRates(ctx, broker)
 	if err != nil {

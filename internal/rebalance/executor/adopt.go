@@ -9,9 +9,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Adopt returns a proposal whose own steps are the reassignments that p replaces. Stopping it cancels them, and removes
-// the throttled replicas of their partitions. It also removes the throttle rates of their brokers, unless other
-// throttled replicas remain, which the rates may be meant for.
+// Adopt lets the executor cancel reassignments that somebody else has started. It returns a proposal whose steps are
+// p.Replaces, the reassignments in flight that p is going to replace. An Executor of that proposal treats them as its own, so
+// running it with Settings.Stop cancels them.
+//
+// A stop restores the throttles that the proposal lists as the original ones. Adopt therefore leaves the throttled replicas
+// of the adopted partitions out of that list, so that they are removed. It also leaves out the rates between brokers, unless
+// other throttled replicas remain, which the rates may be meant for.
 func Adopt(s *proposal.Snapshot, p *proposal.Proposal) *proposal.Proposal {
 	out := &proposal.Proposal{
 		MadeAt: p.MadeAt, ClusterID: p.ClusterID, Operation: p.Operation, Brokers: p.Brokers, Steps: slices.Clone(p.Replaces),
@@ -21,7 +25,8 @@ func Adopt(s *proposal.Snapshot, p *proposal.Proposal) *proposal.Proposal {
 	for i := range out.Steps {
 		step := &out.Steps[i]
 		adopted[observed.TopicPartition{Topic: step.Topic, Partition: step.Partition}] = true
-		// After an attempt to overwrite a reassignment, Kafka both adds and removes a replica: see isOwnReassignment.
+		// After an attempt to overwrite a reassignment, Kafka may list a replica as both being added and being removed.
+		// isOwnReassignment accepts that only if the replica is in From.
 		if current := s.Partition(step.Topic, step.Partition); current != nil {
 			step.From = slices.Concat(step.From, brokerids.Both(current.Adding, current.Removing))
 		}

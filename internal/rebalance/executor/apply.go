@@ -12,8 +12,8 @@ import (
 
 var errNotAnswered = errors.New("kafka did not answer for it")
 
-// apply carries out a decision. It may fail after any of its writes: the next turn continues from the
-// observed state.
+// apply sends the writes of a decision to Kafka. It is safe to fail after any of them, because the next call of Turn decides
+// again from the state that it observes.
 func (e *Executor) apply(ctx context.Context, d *decision) error {
 	for _, write := range []func(context.Context, *decision) error{e.cancel, e.addThrottledReplicas, e.setRates, e.assignDirs, e.dropChangedPartitions, e.reassign, e.elect, e.removeThrottledReplicas} {
 		if err := write(ctx, d); err != nil {
@@ -42,7 +42,8 @@ func (e *Executor) cancel(ctx context.Context, d *decision) error {
 	return nil
 }
 
-// addThrottledReplicas adds throttled replicas. Steps that cannot be throttled do not begin.
+// addThrottledReplicas adds entries to the throttled replicas configs of topics. If Kafka refuses that for a topic, the new
+// copies of that topic are postponed.
 func (e *Executor) addThrottledReplicas(ctx context.Context, d *decision) error {
 	if len(d.throttle) == 0 {
 		return nil
@@ -50,7 +51,7 @@ func (e *Executor) addThrottledReplicas(ctx context.Context, d *decision) error 
 	answers, err := e.kafka.AddThrottledReplicas(ctx, d.throttle)
 	for _, topic := range slices.Sorted(maps.Keys(d.throttle)) {
 		refused, answered := answers[topic]
-		if !isPermanent(err) && !isPermanent(refused) { // else it surely had no effect
+		if !isPermanent(err) && !isPermanent(refused) { // after a permanent error, the write surely had no effect
 			e.history.recordThrottleEntries(topic, d.throttle[topic], true)
 		}
 		if !answered {
@@ -86,18 +87,19 @@ func (e *Executor) removeThrottledReplicas(ctx context.Context, d *decision) err
 		}
 		delete(e.history.refusedRemovals, topic)
 		if err != nil {
-			before.backoff = min(before.backoff, restoreTimeout/12) // several attempts have to fit
+			before.backoff = min(before.backoff, restoreTimeout/12) // so that several retries fit into restoreTimeout
 			e.history.refusedRemovals[topic] = before.repeated(d.now.at, err)
 		}
 	}
 	return nil
 }
 
-// setRates sets the throttle rates of brokers. No copy starts to, from or within a broker that cannot be throttled.
+// setRates sets the replication throttle rates of brokers. If that fails for a broker, the new copies to, from and within
+// that broker are postponed.
 func (e *Executor) setRates(ctx context.Context, d *decision) error {
 	for _, id := range slices.Sorted(maps.Keys(d.rates)) {
 		err := e.kafka.SetThrottleRates(ctx, id, d.rates[id])
-		if !isPermanent(err) { // else it surely had no effect
+		if !isPermanent(err) { // after a permanent error, the write surely had no effect
 			e.history.brokers.rates[id] = observed.From(d.rates[id], err)
 			e.history.writtenRates[id] = e.history.brokers.rates[id]
 			e.history.throttledBrokers[id] = e.history.throttledBrokers[id] || !sameRates(d.rates[id], d.originalRates(id))
@@ -130,7 +132,8 @@ func (e *Executor) postponeUnthrottledMoves(d *decision, id int32, err error) {
 	}
 }
 
-// postponeCopies removes steps from the decision that would begin to copy replicas, and returns them.
+// postponeCopies takes back the reassignments of this decision that would start to copy replicas, for the steps that the
+// function which selects. It returns their partitions.
 func (d *decision) postponeCopies(which func(*step) bool) (held []observed.TopicPartition) {
 	for topic, partitions := range d.reassign {
 		for id := range partitions {
@@ -146,6 +149,7 @@ func (d *decision) postponeCopies(which func(*step) bool) (held []observed.Topic
 	return held
 }
 
+// assignDirs tells brokers which log directories replicas have to go to. If a broker refuses, the step is tried again later.
 func (e *Executor) assignDirs(ctx context.Context, d *decision) error {
 	for _, id := range slices.Sorted(maps.Keys(d.dirs)) {
 		answers, err := e.kafka.AlterReplicaLogDirs(ctx, id, d.dirs[id])
@@ -161,8 +165,9 @@ func (e *Executor) assignDirs(ctx context.Context, d *decision) error {
 			switch {
 			case refused == nil && s.phase == movingDirs:
 				delete(e.history.refusals, tp)
-			// The name of a future log would be too long (ReplicaManager.alterReplicaLogDirs). Kafka chooses
-			// the directory of such a new replica.
+			// For a new replica, ErrInvalidTopic is ignored. It means that the topic's name is too long for the directory
+			// name of a future log (ReplicaManager.alterReplicaLogDirs). The copy starts anyway, and Kafka chooses the log
+			// directory.
 			case refused == nil, s.phase != movingDirs && errors.Is(refused, observed.ErrInvalidTopic):
 			case s.phase == movingDirs || len(d.postponeCopies(func(other *step) bool { return other == s })) > 0:
 				e.history.recordRefusal(tp, d.now.at, fmt.Errorf("choose log directory %s of broker %d: %w", path, id, refused))

@@ -8,11 +8,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// nextAssignment returns the assignment to send next, and the replicas that it adds. Kafka copies all added replicas
-// at once, and they would only share the leader's network, so each assignment adds one. The leader is replaced last,
-// so that the partition changes its leader only once. The target assignment is sent directly if Kafka would refuse an
-// intermediate one, because it names a broker that is unregistered or may be cordoned, or if the metadata may be
-// stale.
+// nextAssignment returns the assignment to send next, and the replicas that it adds. A step goes from its From to its To
+// through intermediate assignments that add one replica each: Kafka copies all added replicas at once, and they would only
+// compete for the leader's network. The leader is replaced last, so that the partition changes its leader only once.
+//
+// The target assignment is sent directly in these cases:
+//
+//   - At most one replica is missing.
+//   - Kafka has refused the last attempt, or would refuse the intermediate assignment because it names a broker that is
+//     unregistered or may be cordoned.
+//   - The metadata may be stale, so that an intermediate assignment could delete a replica that was already copied.
 func (d *decision) nextAssignment(s *step) (list, adding []int32) {
 	missing := brokerids.Without(s.To, s.existing)
 	leaving := brokerids.Without(s.existing, s.To)
@@ -39,6 +44,8 @@ func (d *decision) nextAssignment(s *step) (list, adding []int32) {
 	return d.intermediateOrTarget(s, list, missing)
 }
 
+// intermediateOrTarget returns the intermediate assignment list if Kafka accepts all its brokers, and otherwise the target
+// assignment. adding are the replicas that the returned assignment adds.
 func (d *decision) intermediateOrTarget(s *step, list, missing []int32) (next, adding []int32) {
 	for _, id := range list {
 		if !d.brokers[id].isAssignable() {
@@ -48,12 +55,12 @@ func (d *decision) intermediateOrTarget(s *step, list, missing []int32) (next, a
 	return list, brokerids.Without(list, s.existing)
 }
 
-// containsAll reports whether all of some are among ids.
+// containsAll reports whether ids contains every element of some.
 func containsAll(ids, some []int32) bool {
 	return !slices.ContainsFunc(some, func(id int32) bool { return !slices.Contains(ids, id) })
 }
 
-// containsAny reports whether one of some is among ids.
+// containsAny reports whether ids contains at least one element of some.
 func containsAny(ids, some []int32) bool {
 	return slices.ContainsFunc(some, func(id int32) bool { return slices.Contains(ids, id) })
 }
@@ -71,7 +78,7 @@ func isOnPath(s *proposal.Step, replicas []int32) bool {
 	return leaving == min(removed, missing+max(0, removed-added))
 }
 
-// isWithinStep reports whether an assignment has all replicas that stay, and only brokers of From and To.
+// isWithinStep reports whether an assignment has every broker that is in both From and To, and no broker that is in neither.
 func isWithinStep(s *proposal.Step, replicas []int32) bool {
 	for _, id := range s.From {
 		if slices.Contains(s.To, id) && !slices.Contains(replicas, id) {
@@ -93,9 +100,9 @@ func isOwnReassignment(s *proposal.Step, p *observed.Partition) bool {
 	return containsAll(s.To, adding) && !containsAny(s.To, p.Removing) && isOnPath(s, brokerids.Without(p.Replicas, p.Removing))
 }
 
-// originalOrder returns the assignment from before a cancelled reassignment, which leaves the replicas that it would
-// have removed at the end. The replicas get the order of From, and each added replica gets the position of the one
-// that it replaced.
+// originalOrder returns the replicas in the order that they had before a reassignment was canceled. When Kafka cancels a
+// reassignment, it leaves the replicas that would have been removed at the end of the assignment. originalOrder puts the
+// replicas back into the order of From, and gives each replica that was added since the position of the one that it replaced.
 func originalOrder(s *proposal.Step, replicas []int32) []int32 {
 	added := brokerids.Without(replicas, s.From)
 	out := make([]int32, 0, len(replicas))

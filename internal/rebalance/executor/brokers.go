@@ -6,42 +6,44 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// broker is a registered broker with what is copied to and from it.
+// broker is a registered broker, together with the copies that go to and from it.
 type broker struct {
 	observed.Broker
-	// cordoned is false where that is not known.
+	// cordoned reports that Kafka shows the broker as cordoned. It is false unless cordonKnown is set.
 	cordoned, cordonKnown bool
-	// hasReplicaOutOfISR does not count replicas that are being added.
+	// hasReplicaOutOfISR reports that a replica on the broker is out of sync, not counting replicas that are being added.
 	hasReplicaOutOfISR bool
-	// dirs are its log directories, and dirsErr is why they are not known.
+	// dirs are the broker's log directories with the expected changes of their free space, and reportedDirs are the same
+	// directories as the broker reported them. dirsErr is set if they could not be read.
 	dirs         []dir
 	reportedDirs []observed.LogDir
 	dirsErr      error
-	// in are the copies to it, out those from partitions that it leads, within those between its log
-	// directories.
+	// in are the copies to the broker, out are the copies of partitions that it leads, and within are the copies between its
+	// log directories.
 	in, out, within flow
 }
 
-// dir is a log directory with the bytes that are yet to come into it, and those of
-// cancelled copies, which Kafka deletes after a minute (file.delete.delay.ms).
+// dir is a log directory with the expected changes of its free space. incoming is the number of bytes that copies will still
+// write to it. pendingDeletion is the size of canceled copies, which Kafka deletes after a minute (file.delete.delay.ms).
 type dir struct {
 	observed.LogDir
 	incoming, pendingDeletion int64
-	// lateBytes is the part of incoming that belongs to cancelled copies.
+	// lateBytes is the part of incoming that canceled copies may still fetch before the broker learns of the cancellation.
 	lateBytes int64
 }
 
-// flow is what is copied in one direction.
+// flow sums up the copies of one broker in one direction.
 type flow struct {
 	// moves counts the copies in flight, and bytes is what they still have to copy.
 	moves int
 	bytes int64
-	// total bytes that will be copied until the end of the run.
+	// total is the number of bytes of all unfinished copies, including those that have not started.
 	total int64
 	// produceRate is the bytes per second that producers write to the throttled partitions.
 	produceRate float64
-	// hasForeignCatchUp reports that a follower which somebody else has throttled is outside the ISR, so the rate must not
-	// be lower than before the run. paused reports that a disk would become too full.
+	// hasForeignCatchUp reports that a follower which somebody else has throttled is out of sync. The broker's throttle rate
+	// also applies to that follower, so it must not be lower than before the rebalance. paused reports that the copies have
+	// to be throttled to a standstill, because a disk would become too full.
 	hasForeignCatchUp, paused bool
 }
 
@@ -82,8 +84,8 @@ func (b *broker) findLog(tp observed.TopicPartition, future bool) (observed.Repl
 	return observed.FindReplica(b.reportedDirs, tp, future)
 }
 
-// destination is the log directory that a new replica goes to: the planned one, else
-// where Kafka puts it, which is where the fewest replicas are (LogManager.nextLogDirs).
+// destination returns the log directory that a new replica goes to, or nil if none is online. That is the planned directory
+// if it is online. Otherwise Kafka chooses the directory with the fewest replicas (LogManager.nextLogDirs).
 func (b *broker) destination(planned string) *dir {
 	var best *dir
 	for i := range b.dirs {
@@ -104,7 +106,7 @@ func (f *flow) add(bytes int64) {
 	f.bytes += bytes
 }
 
-// addFlows counts what is in flight and what is left to do.
+// addFlows adds the copies in flight, and those that have yet to start, to the flows of their brokers.
 func (d *decision) addFlows() {
 	for i := range d.steps {
 		s := &d.steps[i]
@@ -167,7 +169,7 @@ func (d *decision) addInFlight(s *step) {
 	}
 }
 
-// replicaCopy is a replica that is in flight: how much has arrived, and what is left.
+// replicaCopy is a new replica that is being copied. bytes have arrived in dir, and remainingBytes are left.
 type replicaCopy struct {
 	step                  *step
 	broker                *broker

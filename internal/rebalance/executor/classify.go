@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// classify finds the phase of each step. Steps and partitions are sorted alike.
+// classify builds d.steps: it pairs each step of the proposal with its observed partition, and finds the step's phase. Steps
+// and partitions are both sorted by topic and partition, so one pass is enough.
 func (d *decision) classify() {
 	d.steps = make([]step, len(d.proposal.Steps))
 	next := 0
@@ -76,15 +77,17 @@ const (
 	abandoned
 )
 
-// step of the proposal with what is known of its partition.
+// step is the planned change of one partition, together with what the current call of Turn has found out about it.
 type step struct {
 	*proposal.Step
-	current  *observed.Partition
-	phase    phase
+	// current is the partition as Kafka shows it, or nil if it is missing from the metadata.
+	current *observed.Partition
+	phase   phase
+	// previous is what the previous call of Turn has found out.
 	previous stepHistory
 	// hasForeignLeader reports that To was adapted to a preferred leader that somebody else has chosen.
 	hasForeignLeader bool
-	// copiedBytes is its share of Progress.Copied.
+	// copiedBytes is what the step contributes to Progress.Copied.
 	copiedBytes int64
 	// existing are the replicas without those that are being added.
 	existing []int32
@@ -98,14 +101,14 @@ type step struct {
 	copies []replicaCopy
 	// dirMoves are the replicas that have to move to another log directory of their broker.
 	dirMoves []dirMove
-	// started and cancelled steps change with this turn.
+	// started and cancelled report that the current call of Turn starts or cancels a reassignment of the partition.
 	started, cancelled bool
 	// mayBeInFlight reports that a move between log directories is running, or may be running unobserved.
 	mayBeInFlight bool
 }
 
-// maxMetadataLag is how long a broker's metadata may be behind the controller's. With 5,000 new topics it was more
-// than half a second.
+// maxMetadataLag is how long a broker's metadata may be behind the controller's. It has a wide margin: after the creation of
+// 5,000 topics, the lag was more than half a second.
 const maxMetadataLag = 30 * time.Second
 
 func (s *step) key() observed.TopicPartition {
@@ -129,14 +132,15 @@ func (s *step) setReason(reason Reason, format string, args ...any) {
 	s.message = fmt.Sprintf(format, args...)
 }
 
-// waitForMetadata notes that the metadata of a partition may be stale, and returns true until that has lasted for
-// maxMetadataLag.
+// waitForMetadata records that the metadata of a partition looks stale, and reports whether to keep waiting for newer
+// metadata. It returns false once the metadata has looked stale for maxMetadataLag.
 func (d *decision) waitForMetadata(s *step) bool {
 	d.maybeStale = append(d.maybeStale, s.key())
 	since, known := d.history.staleSince[s.key()]
 	return !known || d.now.at.Sub(since) < maxMetadataLag
 }
 
+// classifyInFlight sets the phase of a step whose partition is being reassigned, by this step or by somebody else.
 func (d *decision) classifyInFlight(s *step) {
 	if !isOwnReassignment(s.Step, s.current) {
 		s.wait(OtherReassignment, "another reassignment is in flight; it continues when that has ended or is cancelled")
@@ -171,6 +175,7 @@ const replicasChanged = "its replicas are %v now: they were changed after the pr
 
 const noLeader = "the partition has no leader to copy from; start a broker that has a replica in sync"
 
+// classifyAtRest sets the phase of a step whose partition Kafka does not show as being reassigned.
 func (d *decision) classifyAtRest(s *step) {
 	replicas := s.current.Replicas
 	s.existing = replicas
@@ -200,14 +205,17 @@ func (d *decision) awaitsMetadata(s *step, sent acceptedAssignment) bool {
 	return !sent.isVisible && !slices.Equal(sent.replicas, s.current.Replicas) && isWithinStep(s.Step, s.current.Replicas) && d.now.at.Sub(sent.lastSeenAt) < maxMetadataLag
 }
 
-// mayBeStale reports whether an assignment may come from a broker that has not yet learned of the end of a reassignment, and
-// shows the old and the new replicas together. No intermediate assignment has so many replicas, unless the replication
-// factor grows. In that case the assignment is trusted only if this process has sent one itself.
+// mayBeStale reports whether an assignment may come from a broker that has not yet learned of the end of a reassignment. Such
+// a broker shows the old and the new replicas together, so the sign is that there are too many replicas.
+//
+// If the step raises the replication factor, a real intermediate assignment can look the same. It is then trusted only if
+// known is set, which says that this process has itself sent an assignment for the partition.
 func mayBeStale(s *proposal.Step, replicas []int32, known bool) bool {
 	return len(replicas) > min(len(s.From), len(s.To)) && isWithinStep(s, replicas) && (!isOnPath(s, replicas) || !known && len(replicas) > len(s.From))
 }
 
-// classifyMoved judges a partition that has all its new replicas.
+// classifyMoved sets the phase of a step whose partition has its target assignment. Moves between log directories or a leader
+// election may be left.
 func (d *decision) classifyMoved(s *step) {
 	preferred := s.To[0]
 	switch {
@@ -221,8 +229,7 @@ func (d *decision) classifyMoved(s *step) {
 	}
 }
 
-// classifyUnmoved judges a partition that lacks a replica, or whose replicas are in another
-// order.
+// classifyUnmoved sets the phase of a step whose partition does not have its target assignment yet.
 func (d *decision) classifyUnmoved(s *step) {
 	if why := d.whyObsolete(s); why != "" {
 		s.skip("%s", why)
@@ -243,7 +250,8 @@ func (d *decision) classifyUnmoved(s *step) {
 	}
 }
 
-// whyObsolete is why the brokers of a step no longer allow it; empty if they do.
+// whyObsolete says why a step has to be skipped because one of its target brokers has been demoted, unregistered or cordoned.
+// It returns "" if the step still applies.
 func (d *decision) whyObsolete(s *step) string {
 	if slices.Index(s.existing, s.To[0]) != 0 && d.isNewlyDemoted(s.To[0]) {
 		return fmt.Sprintf(leaderWasDemoted, s.To[0])

@@ -85,7 +85,7 @@ func TestStopLeavesEveryPartitionAsItWas(t *testing.T) {
 }
 
 // Without an old replica in sync, a cancelled reassignment would lose records.
-func TestStopWaitsWhereNoOldReplicaIsInSync(t *testing.T) {
+func TestStopDoesNotCancelACopyWhileNoOldReplicaIsInSync(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(4, 1000*gb)})
 	w.Create("t", [][]int32{{0, 3}}, gb)

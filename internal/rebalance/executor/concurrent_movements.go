@@ -16,7 +16,8 @@ const (
 	batchWindow        = 30 * time.Second
 )
 
-// canStartCopy reports whether one more move may begin.
+// canStartCopy reports whether a broker may start one more copy of the given size. f has the broker's copies in flight in
+// that direction.
 func (d *decision) canStartCopy(f *flow, bytes int64) bool {
 	limit := d.settings.MovesPerBroker
 	if limit <= 0 {
@@ -25,7 +26,7 @@ func (d *decision) canStartCopy(f *flow, bytes int64) bool {
 	return f.moves < min(limit, minConcurrentMoves) || f.moves < limit && d.withinWindow(f, bytes)
 }
 
-// hasCopySlots reports whether the brokers of a step take one more move.
+// hasCopySlots reports whether the leader, and each broker that gets a new replica, may start one more copy.
 func (d *decision) hasCopySlots(s *step, leader *broker) bool {
 	if leader == nil || !d.canStartCopy(&leader.out, s.Bytes) {
 		return false
@@ -45,11 +46,13 @@ func (d *decision) canStartDirMove(f *flow, bytes int64) bool {
 	return f.moves < defaultDirMoves || f.moves < maxConcurrentMoves && d.withinWindow(f, bytes)
 }
 
+// withinWindow reports whether the copies in flight, and one more of the given size, would finish within batchWindow at the
+// current throttle rate.
 func (d *decision) withinWindow(f *flow, bytes int64) bool {
 	return f.bytes+bytes <= int64(batchWindow.Seconds()*float64(d.rate))
 }
 
-// defaultLeaderMoves are the leaders that are elected at a time if spec.concurrentLeaderMovements is not set.
+// defaultLeaderMoves is how many leaders are changed at a time if spec.concurrentLeaderMovements is not set.
 const defaultLeaderMoves = 1000
 
 func (d *decision) leaderMoves() int {

@@ -31,8 +31,8 @@ func (d *decision) startReadySteps() {
 	}
 }
 
-// firstToStart orders the candidates. The brokers with the most to copy determine how long the run takes, so their
-// partitions go first, and large partitions go before small ones.
+// firstToStart sorts the candidates into the order in which they start. The brokers with the most to copy determine how long
+// the rebalance takes, so their partitions go first, and large partitions go before small ones.
 func firstToStart(a, b candidate) int {
 	return cmp.Or(cmp.Compare(b.most, a.most), cmp.Compare(b.sum, a.sum), cmp.Compare(b.step.Bytes, a.step.Bytes),
 		strings.Compare(a.step.Topic, b.step.Topic), cmp.Compare(a.step.Partition, b.step.Partition))
@@ -41,7 +41,8 @@ func firstToStart(a, b candidate) int {
 // candidate is a step that can be started.
 type candidate struct {
 	step *step
-	// most is what the busiest of its brokers has to copy, sum what all of them have.
+	// most is the number of bytes that the busiest broker of this copy still has to send or receive in the whole rebalance.
+	// sum is the total of that number over the leader and the receiving brokers.
 	most, sum int64
 }
 
@@ -55,7 +56,7 @@ func (d *decision) candidate(s *step, leader *broker) candidate {
 	return c
 }
 
-// tryReorder starts a step that copies nothing.
+// tryReorder starts a step that only reorders or removes replicas, if the limits on leader changes allow it.
 func (d *decision) tryReorder(s *step) {
 	if d.reorders >= d.leaderMoves() || d.movesCoordinator(s) && !d.tryMoveCoordinator() {
 		return
@@ -94,11 +95,13 @@ func (d *decision) tryCopy(s *step) {
 	d.start(s)
 }
 
-// movesCoordinator reports whether the next assignment removes the leader of a coordinator's partition.
+// movesCoordinator reports whether the next assignment removes the leader of a partition of __consumer_offsets or a similar
+// internal topic. The group or transaction coordinator then moves to another broker, and has to reload its state.
 func (d *decision) movesCoordinator(s *step) bool {
 	return isCoordinatorTopic(s.Topic) && !slices.Contains(s.nextAssignment, s.current.Leader)
 }
 
+// start adds the next assignment of a step to the reassignments that this decision sends to Kafka.
 func (d *decision) start(s *step) {
 	if d.reassign[s.Topic] == nil {
 		d.reassign[s.Topic] = map[int32][]int32{}

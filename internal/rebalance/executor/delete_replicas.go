@@ -7,15 +7,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 )
 
-// mayDelete reports whether replicas of a partition may be deleted at once, as a cancellation does with
-// those that are being added, and a shorter assignment with those that it omits. Kafka does that whatever
-// min.insync.replicas is (PartitionReassignmentRevert), and trusts the ISR, in which a dead
-// broker stays until its session ends. So the brokers themselves have to show, in this turn:
+// mayDelete reports whether it is safe to delete some replicas of a partition now. Canceling a reassignment deletes the
+// replicas that were being added, and a shorter assignment deletes those that it omits.
 //
-//   - that at least one replica stays that is in sync and has every record of the reading before;
-//   - that all which stay are like that, if one that is deleted is complete, too.
+// Kafka does not protect the data here. It ignores min.insync.replicas (PartitionReassignmentRevert), and it trusts the ISR,
+// in which a dead broker stays until its session with the controller expires. So mayDelete needs end offsets that were just
+// read from the brokers. It calls a replica complete if it has every record that any replica had at the previous reading.
+// Deleting is safe in two cases:
 //
-// Otherwise the step says why it waits.
+//   - All staying replicas are in sync and complete.
+//   - At least one staying replica is in sync and complete, and no deleted replica is in sync or complete.
+//
+// If the offsets are not fresh, mayDelete asks for a new reading. If deleting is not safe, it sets the step's reason to wait.
 func (d *decision) mayDelete(s *step, staying, deleted []int32) bool {
 	earlier, read := d.now.logs.previousEnds[s.key()]
 	if !d.now.dirsAt.Equal(d.now.at) {

@@ -22,8 +22,8 @@ func (d *decision) electLeaders() {
 }
 
 const (
-	// maxElections bounds how often a partition's preferred leader is asked for. After that
-	// it is left to Kafka (auto.leader.rebalance.enable).
+	// maxElections limits how often the election of a partition's preferred leader is requested. After that, the election is
+	// left to Kafka (auto.leader.rebalance.enable).
 	maxElections = 3
 	// maxCoordinatorMoves limits how many coordinators load their state at a time after a change of the leader.
 	// coordinatorReloadInterval is the pause between two such batches.
@@ -31,8 +31,8 @@ const (
 	coordinatorReloadInterval = 5 * time.Second
 )
 
-// isCoordinatorTopic reports whether the leaders of a topic's partitions are coordinators, which
-// load all of it when they begin to lead.
+// isCoordinatorTopic reports whether a topic stores the state of group, transaction or share coordinators. A broker that
+// becomes the leader of such a partition has to load the whole partition.
 func isCoordinatorTopic(topic string) bool {
 	return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state"
 }
@@ -48,9 +48,9 @@ func (d *decision) tryMoveCoordinator() bool {
 
 const leaderWasDemoted = "broker %d, which would lead it, was demoted after the proposal was made"
 
-// mayElect reports whether to request the election of a step's preferred leader. Kafka itself elects a broker that is
-// down or outside the ISR when it is back (auto.leader.rebalance.enable). A demoted broker is elected only if the user
-// has written that assignment.
+// mayElect reports whether to request the election of a step's preferred leader. A broker that is down or outside the ISR is
+// left to Kafka, which elects it when it is back (auto.leader.rebalance.enable). A demoted broker is elected only in the mode
+// Assigned, where the user has specified the assignment, and only if it was demoted before the proposal was made.
 func (d *decision) mayElect(s *step) bool {
 	preferred := s.To[0]
 	return d.isUp(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.elections[s.key()] < maxElections &&

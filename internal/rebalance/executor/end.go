@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// cancelTimeout is how long a stop waits for what it cannot cancel. Then that is left to Kafka.
+	// cancelTimeout is how long a stop keeps trying to cancel reassignments. Those still in flight then are left to Kafka.
 	cancelTimeout = 2 * time.Minute
-	// restoreTimeout is how long a run tries to restore throttles when nothing else is left.
+	// restoreTimeout is how long the executor keeps trying to restore the throttles after all steps have ended.
 	restoreTimeout = 3 * time.Minute
 )
 
@@ -24,6 +24,8 @@ type stopwatch struct {
 	ran  time.Duration
 }
 
+// tick updates the stopwatch with an observation, and resets it if the condition is false. A long gap between two
+// observations counts only as maxMetadataLag.
 func (w *stopwatch) tick(now time.Time, running bool) {
 	if !running {
 		*w = stopwatch{}
@@ -35,7 +37,8 @@ func (w *stopwatch) tick(now time.Time, running bool) {
 	w.last = now
 }
 
-// end gives the run its final state, if nothing is left to do or the rest cannot be done.
+// end sets the final state in d.progress if the execution is over. It is over when nothing is left to do, or when all steps
+// have ended and the time for restoring the throttles has run out.
 func (d *decision) end() {
 	p := &d.progress
 	bound := restoreTimeout
@@ -70,7 +73,7 @@ func (d *decision) end() {
 
 const removeThrottlesHint = "remove them with `sluice rebalance --stop` or kafka-configs.sh"
 
-// leaveThrottles gives up on what could not be restored.
+// leaveThrottles gives up on the throttles that could not be restored. It warns of them, and drops the pending writes.
 func (d *decision) leaveThrottles() {
 	if brokers := slices.Sorted(maps.Keys(d.rates)); len(brokers) > 0 {
 		d.warn("the throttle rates of %s could not be restored; %s", words.Brokers(brokers, maxNamed), removeThrottlesHint)
@@ -84,8 +87,8 @@ func (d *decision) leaveThrottles() {
 	d.actions = actions{}
 }
 
-// warnOfBrokersDown names the brokers that stopped while they had this run's throttle rate. That is normal for a
-// broker that is being removed.
+// warnOfBrokersDown warns of brokers that are down and may still have the throttle rates of this rebalance. It leaves out
+// brokers that are being removed, because they are expected to go down.
 func (d *decision) warnOfBrokersDown() {
 	var brokers []int32
 	for _, id := range slices.Sorted(maps.Keys(d.history.writtenRates)) {
@@ -105,7 +108,8 @@ func (d *decision) warn(format string, args ...any) {
 	d.warnings = append(d.warnings, fmt.Sprintf(format, args...))
 }
 
-// deniedProgress is the end of a run whose user may no longer read the cluster.
+// deniedProgress returns the final progress, with the state Failed, for when Sluice's Kafka user has lost the permission to
+// read the cluster.
 func (h *history) deniedProgress() Progress {
 	p := h.progress
 	p.State = Failed

@@ -1,7 +1,9 @@
-// Package executor executes a proposal: it moves replicas with limits and throttles, in an efficient order,
-// follows the progress in Kafka, and can be stopped and resumed at any time.
+// Package executor executes a proposal: it moves replicas with limits and throttles, in an efficient order, follows the
+// progress in Kafka, and can be stopped and resumed at any time.
 //
-// The proposal and Kafka have all the state that must outlast the process.
+// The execution of one proposal is called a run. It consists of turns: each call of Executor.Turn observes the cluster,
+// decides, and writes to Kafka. A step is the planned change of one partition. All state that must outlast the process is in
+// the proposal and in Kafka.
 package executor
 
 import (
@@ -58,7 +60,7 @@ func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
 	return d.progress, nil
 }
 
-// decide is pure: the same proposal, observations, settings and history yield the same decision. Its steps
+// decide works out what a turn writes to Kafka. It is pure: the same input yields the same decision. Its stages
 // depend on each other in this order:
 //
 //  1. The brokers, the demotions and the rate come first, because the phase of each step and all limits depend on them.
@@ -69,8 +71,8 @@ func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
 //     directories, which get the remaining disk space. The order of replicas is restored only where nothing else starts.
 //     A stop cancels instead, and after cancelTimeout leaves the rest to Kafka.
 //  5. Stalls are found after that, because they only explain copies for which no other reason is known.
-//  6. The throttles are derived from what will be in flight after this turn. They are written before the reassignments all
-//     the same: see actions.
+//  6. The throttles are derived from what will be in flight after this turn. They are still written to Kafka before the
+//     reassignments: see the type actions.
 //  7. The report comes last, because a run has ended only when a turn has nothing to write.
 func decide(p *proposal.Proposal, now *observation, s Settings, h *history) *decision {
 	d := &decision{
@@ -121,33 +123,34 @@ type decision struct {
 
 	steps   []step
 	brokers map[int32]*broker
-	// demoted are the brokers that must not lead now, and newlyDemoted those of them that the proposal does not know of.
+	// demoted are the brokers that must not lead now. newlyDemoted are those that were demoted after the proposal was made.
 	demoted, newlyDemoted []int32
-	// rate that each broker copies at, in and out.
+	// rate is the replication throttle for each broker and direction, in bytes per second.
 	rate int64
-	// coordinators counts the coordinators that are moving, and reorders the assignments of this turn that copy nothing.
+	// coordinators counts the partitions of __consumer_offsets and similar topics whose leader is changing. reorders counts
+	// the assignments of this turn that copy nothing.
 	coordinators, reorders int
 	// listBytes is the length of each topic's throttled replicas config, including the steps that start in this turn.
 	listBytes map[string]int
 	// maybeStale are the partitions whose metadata may be stale.
 	maybeStale []observed.TopicPartition
-	// needsFreshDisks reports that something has to wait for a new reading of the brokers.
+	// needsFreshDisks reports that a step waits for a new reading of the brokers' log directories and offsets.
 	needsFreshDisks bool
 	// cancelledCopies are copies that this turn cancels.
 	cancelledCopies []cancelledCopy
 	// gains has the progress of each copy in flight, and stalls counts the copies that make none.
 	gains  map[replica]Gain
 	stalls int
-	// slowedBy is what has last lowered the rate, while it is low.
+	// slowedBy describes what last caused the adaptive rate to be lowered.
 	slowedBy string
 	// throttleWaits are throttles that cannot be read or removed, which the run waits for.
 	throttleWaits []Wait
 	warnings      []string
-	// failures are the steps that are given up.
+	// failures counts the steps that were given up.
 	failures int
 
-	// stepsEnded reports that only throttles may be left, and isIdle that nothing is left to do. The
-	// run has ended once no topic of the proposal has a throttle, either.
+	// stepsEnded reports that no step needs more work, although throttles may be left. isIdle reports that this turn also has
+	// no throttle to restore. The run ends when a turn is idle after it has read the throttles of all topics of the proposal.
 	stepsEnded, isIdle bool
 
 	actions
@@ -169,8 +172,8 @@ func (d *decision) countForeignReassignments() (n int) {
 
 // Settings of a run. They may change between turns, and are all optional.
 type Settings struct {
-	// Throttle in bytes a second for each broker, in and out; zero adapts it to what the
-	// cluster can bear.
+	// Throttle is the replication throttle for each broker and direction, in bytes per second. With zero, the executor adapts
+	// the rate to what the cluster can bear.
 	Throttle int64
 	// MovesPerBroker bounds the replicas that are copied to a broker, and those that are
 	// copied from partitions that it leads, at a time.
@@ -183,7 +186,7 @@ type Settings struct {
 	// Cordons are brokers that get no replicas, besides those that report a cordon: steps that
 	// would give them one are skipped.
 	Cordons map[int32]bool
-	// Demoted are brokers that must not lead, besides those that are marked in Kafka.
+	// Demoted are brokers that must not lead, in addition to those whose demotion the sluice CLI has recorded in Kafka.
 	Demoted map[int32]bool
 	// Lost are brokers that will not return. A cancellation does not wait for their replicas to be in sync.
 	Lost []int32
@@ -216,8 +219,8 @@ type Progress struct {
 	Partitions, Finished, InFlight, Skipped int
 	// Bytes to copy between brokers and within them, and those copied so far.
 	Bytes, Copied int64
-	// Rate in bytes a second, as measured over the last turns; Throttle is the one in force
-	// for each broker.
+	// Rate is the speed of all copies together over the last minute, and Throttle is the current limit for each broker. Both
+	// are in bytes per second.
 	Rate, Throttle int64
 	// Left is how long the rest is expected to take; zero where nothing is known.
 	Left time.Duration
@@ -225,14 +228,14 @@ type Progress struct {
 	Waits []Wait
 	// TopicWaits has, for each topic with steps that wait, what most of them wait for.
 	TopicWaits map[string]Wait
-	// Stalled are the copies that have gained nothing for two minutes; Waits say why.
+	// Stalled counts the copies that have not reduced their lag for two minutes. Waits say why.
 	Stalled int
-	// OthersMoving are the partitions that somebody else is reassigning.
+	// OthersMoving counts the partitions that somebody else is reassigning.
 	OthersMoving int
 	// Warnings say what a run that has ended leaves behind, such as a reassignment that could not be
 	// cancelled, and what to do.
 	Warnings []string
-	// SkippedSteps are some of those that no longer apply, each with its reason.
+	// SkippedSteps are the first few steps that no longer apply, each with its reason.
 	SkippedSteps []placement.LeftOut
 	// OutOfDate reports that a tenth of the proposal or more no longer applies: it should
 	// be planned again.
@@ -241,8 +244,9 @@ type Progress struct {
 	Note string
 }
 
-// Moved is the share of the bytes that are copied. If there are none, it is 1, unless Cruise Control
-// has not reported them.
+// Moved returns the fraction of the bytes that has been copied. If Bytes is zero, it returns 1, because there is nothing to
+// copy. The exception is a run with a Note that is not Done, such as a task whose size Cruise Control has not reported yet:
+// then it returns 0.
 func (p Progress) Moved() float64 {
 	switch {
 	case p.Bytes > 0:
@@ -270,14 +274,15 @@ type Kafka interface {
 	Partitions(ctx context.Context) ([]observed.Partition, error)
 	// Reassign starts reassignments, and returns a result for each partition.
 	Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error)
-	// Reorder is Reassign, but forbids another replication factor if Features says that Kafka can.
+	// Reorder is like Reassign, but has Kafka refuse a change of the replication factor, if the cluster supports that.
 	Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error)
 	Features(ctx context.Context) (observed.Features, error)
 	// CancelReassignments returns a result for each partition. A reassignment that has already ended is no error.
 	CancelReassignments(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error)
 	// ElectLeaders elects preferred leaders, and returns a result for each partition. It is no error if one already leads.
 	ElectLeaders(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error)
-	// DefaultConfig reads what is set for all brokers, which includes the marks of demotions.
+	// DefaultConfig reads the cluster-wide default broker config, in which the sluice CLI records the brokers that it has
+	// demoted.
 	DefaultConfig(ctx context.Context) (observed.Config, error)
 
 	// Replicas asks a broker for its log directories with each replica in them.
@@ -294,9 +299,9 @@ type Kafka interface {
 	// and the answer is an error. A list that becomes empty is deleted.
 	AddThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error)
 	RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error)
-	// ThrottleRates reads what is set for a broker, which only the broker itself can tell:
-	// it fails for one that is stopped. SetThrottleRates sets it, and deletes what is nil,
-	// also for one that is stopped where the controllers are known.
+	// ThrottleRates reads the throttle rates of a broker. Only the broker itself can report them, so this fails if it is
+	// down. SetThrottleRates sets the rates, and deletes those that are nil. It also works for a broker that is down, if the
+	// addresses of the controllers are known.
 	ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error)
 	SetThrottleRates(ctx context.Context, broker int32, rates observed.ThrottleRates) error
 
@@ -319,8 +324,8 @@ type actions struct {
 	dirs     map[int32]map[observed.TopicPartition]string
 	reassign map[string]map[int32][]int32
 	elect    []observed.TopicPartition
-	// unthrottle comes after rates: if the process crashes in between, the throttled replicas show that the rates are
-	// leftovers.
+	// unthrottle has the throttled replicas to remove. They are removed after the rates: if the process crashes in between,
+	// the remaining throttled replicas show that a rebalance has not finished its cleanup.
 	unthrottle map[string]observed.ThrottledReplicas
 }
 

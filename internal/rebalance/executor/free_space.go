@@ -17,7 +17,8 @@ const (
 	minFreeShareToStart = 0.06
 )
 
-// checkFreeSpace says why a log directory cannot take more bytes; empty if it can.
+// checkFreeSpace returns a Reason and a message if a log directory cannot take a copy of the given size. Both are empty if it
+// can.
 func (b *broker) checkFreeSpace(d *dir, bytes int64) (reason, why string) {
 	switch {
 	case b.dirsErr != nil:
@@ -32,8 +33,9 @@ func (b *broker) checkFreeSpace(d *dir, bytes int64) (reason, why string) {
 	return "", ""
 }
 
-// tooFull reports whether less than minFreeShare would be left after all copies in flight, or within the next two
-// polls of the brokers.
+// tooFull reports whether the copies in flight would leave less than minFreeShare of the directory free. It checks two
+// moments: when all copies have ended, and two polls of the brokers from now, when the logs of canceled copies may not have
+// been deleted yet.
 func (d *dir) tooFull(rate int64) bool {
 	if d == nil || d.Usable < 0 || d.Total <= 0 || d.incoming == 0 {
 		return false
@@ -42,8 +44,8 @@ func (d *dir) tooFull(rate int64) bool {
 	return float64(min(d.Usable+d.pendingDeletion-d.incoming, d.Usable-soon)) < minFreeShare*float64(d.Total)
 }
 
-// addArrivals counts replicas that have arrived since the brokers were asked for their
-// disks: the space that they take does not show yet.
+// addArrivals reserves disk space for copies that have completed since the log directories were last read, because the
+// reported free space does not include them yet.
 func (d *decision) addArrivals() {
 	for key, a := range d.history.arrivals {
 		s := d.step(key.partition.Topic, key.partition.Partition)
@@ -93,7 +95,8 @@ func (d *decision) protectDisks() {
 	}
 }
 
-// pause holds back all copies to a broker, because one that cannot be cancelled, or not yet, would fill its disk.
+// pause has all copies to a broker throttled to a standstill. It is for a copy that would fill a disk, and cannot be canceled
+// now. It does nothing if that copy has already caught up.
 func (d *decision) pause(c *replicaCopy) {
 	if slices.Contains(c.step.current.InSync, c.broker.ID) {
 		return
@@ -110,7 +113,9 @@ const cancellationDelay = 5 * time.Second
 // second). A follower may fetch the bytes of a whole window at once, in addition to those of the time that passes.
 const quotaWindow = 11 * time.Second
 
-// recordCancelledCopy counts a copy that is cancelled.
+// recordCancelledCopy updates the expected free space of the directory in for a copy that is being canceled. The bytes that
+// have arrived will be deleted. Of the bytes that are left, only those still come that the broker fetches before it learns of
+// the cancellation.
 func (d *decision) recordCancelledCopy(b *broker, in *dir, arrived, left int64) {
 	late := min(left, max(0, d.rate*int64((cancellationDelay+quotaWindow)/time.Second)-in.lateBytes))
 	in.incoming -= left - late
@@ -127,13 +132,13 @@ type cancelledCopy struct {
 	broker int32
 	path   string
 	bytes  int64
-	// late bytes may still have come after the cancellation.
+	// late is the number of bytes that the broker may still have fetched after the cancellation.
 	late int64
 	at   time.Time
 }
 
-// withCancelled adds to an observation of a log directory what it does not show of cancelled
-// copies: the bytes that will be deleted, and those that have come since.
+// withCancelled returns a log directory that was read at the given time, together with the effects of canceled copies on it:
+// the bytes that Kafka will delete, and the bytes that may have arrived after the reading.
 func (h *history) withCancelled(broker int32, in observed.LogDir, at time.Time) dir {
 	d := dir{LogDir: in}
 	for _, f := range h.cancelledCopies {

@@ -180,7 +180,7 @@ func twoDisks(t *testing.T) *world {
 
 // A broker forgets at a restart which log directory a replica goes to that it does not have
 // yet.
-func TestReplicasGoToTheirLogDirs(t *testing.T) {
+func TestNewReplicasGoToTheirPlannedLogDirsEvenAfterABrokerRestart(t *testing.T) {
 	t.Parallel()
 	for name, restart := range map[string]bool{"": false, "restarted": true} {
 		t.Run(name, func(t *testing.T) {
@@ -246,7 +246,7 @@ func TestReplicasMoveBetweenLogDirsOfOneBroker(t *testing.T) {
 }
 
 // Small replicas do not wait for the next observation of all disks, and none is moved twice.
-func TestSmallReplicasMoveWithinABroker(t *testing.T) {
+func TestSmallReplicasMoveBetweenLogDirsQuicklyAndOnlyOnce(t *testing.T) {
 	t.Parallel()
 	w := twoDisks(t)
 	const replicas = 40

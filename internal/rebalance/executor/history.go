@@ -12,27 +12,32 @@ import (
 
 var errDown = errors.New("the broker is down")
 
-// history is what an Executor has observed and written in earlier turns. All of it can be lost.
+// history is what an Executor has observed and written in earlier turns (calls of Turn). It is kept only in memory. If it is
+// lost, a new Executor can still continue the run, which is the execution of the proposal.
 type history struct {
-	// onlyLeaders is set for a change of leaders. It neither reads nor writes throttles, so it cannot undo those of
-	// somebody else, and does not wait for a broker that is too slow to show its rates.
+	// onlyLeaders is set if the proposal only changes leaders. Such a run neither reads nor writes throttles, so it cannot
+	// undo the throttles of somebody else, and does not wait for a broker that is too slow to report its rates.
 	onlyLeaders bool
 
-	// The assignments, as far as the metadata of the brokers may be behind.
+	// The assignments. They are remembered because the metadata of the brokers may be behind.
 
 	// steps has an entry for each step of the proposal.
-	steps     []stepHistory
-	accepted  map[observed.TopicPartition]acceptedAssignment
+	steps []stepHistory
+	// accepted has the last assignment of each partition that the controller has accepted from this Executor.
+	accepted map[observed.TopicPartition]acceptedAssignment
+	// confirmed has the assignment closest to its target that Kafka has shown for each partition.
 	confirmed map[observed.TopicPartition]*confirmedAssignment
 	// staleSince is since when the metadata of a partition has looked stale.
 	staleSince map[observed.TopicPartition]time.Time
 	// elections counts the requests to elect each preferred leader.
-	elections          map[observed.TopicPartition]int
+	elections map[observed.TopicPartition]int
+	// coordinatorMovedAt is when the leader of a partition of __consumer_offsets or a similar topic was last changed.
 	coordinatorMovedAt time.Time
 
 	// What Kafka has refused.
 
-	// refusals are of reassignments, and refusedRemovals of removing the throttled replicas of a topic.
+	// refusals has the refused changes of partitions and topic configs, refusedCancels the refused cancellations, and
+	// refusedRemovals the refused removals of throttled replicas, by topic.
 	refusals, refusedCancels map[observed.TopicPartition]refusal
 	refusedRemovals          map[string]refusal
 	// denial is a missing permission that concerns the whole run. Kafka last repeated it at deniedAt.
@@ -41,16 +46,19 @@ type history struct {
 
 	// The throttles: what the run has set, and what it has to restore.
 
+	// ownership tells the throttled replicas that this run has added from those of others.
 	ownership ownership
-	// throttledTopics may have throttled replicas, and are read in each turn. With readsAllTopics, as in the first and the
-	// last turn, all proposalTopics are read.
+	// throttledTopics are the topics that may have throttled replicas. Each turn reads their configs. If readsAllTopics is
+	// set, as in the first and the last turn, it reads the configs of all proposalTopics instead.
 	throttledTopics map[string]bool
 	readsAllTopics  bool
 	proposalTopics  []string
-	// addedEntries and writtenRates are the last writes of the run, which the brokers show late.
+	// addedEntries and writtenRates are the throttled replicas and rates that the run has written. Brokers show them with a
+	// delay.
 	addedEntries map[throttleEntry]bool
 	writtenRates map[int32]observed.Value[observed.ThrottleRates]
-	// throttledBrokers may have had this run's rate, and originalRates are those from before the run.
+	// throttledBrokers are the brokers on which this process may have set a rate. originalRates are the rates from before the
+	// run.
 	throttledBrokers map[int32]bool
 	originalRates    map[int32]observed.Value[observed.ThrottleRates]
 	// isResumed reports that an earlier process has begun the run. It is known once hasObserved is set.
@@ -60,15 +68,18 @@ type history struct {
 
 	// The adaptive throttle rate.
 
-	// rate is zero before the first turn. It follows from lag, and slowedBy says what has last lowered it.
+	// rate is the throttle rate of the last turn, or zero before the first turn. It is adjusted by comparing lag, the last
+	// reading of follower lag, with the next reading. slowedBy says what has last lowered the rate.
 	rate     int64
 	lag      *lag
 	slowedBy string
 	// wasCopying reports that something was in flight after the last turn.
 	wasCopying bool
-	meters     map[replica]meter
+	// meters measure how fast producers write to each watched replica.
+	meters map[replica]meter
 
-	// The disks: their last reading, which is reused for brokerPollAfter, and what has changed since.
+	// The disks: the last answers of the brokers, which are reused for brokerPollAfter, and the copies that have completed or
+	// were canceled since.
 
 	brokers         brokerObservations
 	brokerPollAfter time.Duration
@@ -81,7 +92,8 @@ type history struct {
 	gains    map[replica]Gain
 	// samples have the copied bytes of the last rateWindow, the oldest first.
 	samples []sample
-	// stopping runs since the run was asked to stop, and restoring since only throttles are left.
+	// stopping measures the time since the run was asked to stop, and restoring the time since only throttles are left to
+	// restore.
 	stopping, restoring stopwatch
 }
 
@@ -91,9 +103,9 @@ type stepHistory struct {
 	isUntouched bool
 	// isObserved is false before the first turn that has shown the partition.
 	isObserved bool
-	// hasForeignLeader stays set for all later reassignments of the step.
+	// hasForeignLeader reports that somebody else has chosen another preferred leader. It stays set for the rest of the step.
 	hasForeignLeader bool
-	// isFinished and copiedBytes are its reported progress.
+	// isFinished and copiedBytes are what the step contributed to the last reported Progress.
 	isFinished  bool
 	copiedBytes int64
 }
@@ -141,7 +153,7 @@ func newHistory(p *proposal.Proposal) history {
 		topics[topic] = true
 	}
 	onlyLeaders := p.OnlyChangesLeaders()
-	if onlyLeaders { // any broker may have just got a replica: see mayHaveJustMoved
+	if onlyLeaders { // mayHaveJustMoved needs the log directories of all brokers
 		for i := range p.Brokers {
 			brokers[p.Brokers[i].ID] = true
 		}
@@ -209,7 +221,7 @@ func (h *history) observe(v *observation, s Settings) {
 	h.observeRates(v, s)
 }
 
-// observeDenials treats a denied read like a denied write.
+// observeDenials records the reads that Kafka has denied for lack of a permission, in the same way as denied writes.
 func (h *history) observeDenials(v *observation) {
 	for _, id := range v.brokerIDs {
 		h.recordDenial(v.at, v.rates[id].Err())
@@ -222,7 +234,7 @@ func (h *history) observeDenials(v *observation) {
 	}
 }
 
-// recordThrottleEntries notes that entries were added to the lists of a topic, or removed.
+// recordThrottleEntries notes that entries were added to the throttled replicas configs of a topic, or removed from them.
 func (h *history) recordThrottleEntries(topic string, lists observed.ThrottledReplicas, added bool) {
 	h.throttledTopics[topic] = true
 	for _, side := range []side{leaders, followers} {
@@ -279,6 +291,8 @@ func (h *history) rememberSteps(d *decision) {
 	}
 }
 
+// rememberAccepted updates h.accepted. It notes which assignments are still in flight and which the brokers have shown, and
+// forgets those of finished and skipped steps.
 func (h *history) rememberAccepted(d *decision) {
 	for key, sent := range h.accepted {
 		s := d.step(key.Topic, key.Partition)
@@ -296,8 +310,9 @@ func (h *history) rememberAccepted(d *decision) {
 	}
 }
 
+// rememberArrivals updates h.arrivals. It keeps each copy until the disks have been read after the end of that copy.
 func (h *history) rememberArrivals(d *decision) {
-	// Another process may have begun them, and partitions grow.
+	// All copies in flight are recorded anew, because an earlier process may have started them, and because partitions grow.
 	for i := range d.steps {
 		for _, c := range d.steps[i].copies {
 			h.arrivals[replica{c.step.key(), c.broker.ID}] = pendingArrival{bytes: c.bytes + c.remainingBytes}

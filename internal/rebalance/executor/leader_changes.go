@@ -11,9 +11,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// A change of leaders runs beside a plan that copies replicas. The first half of this file keeps any plan from undoing
-// such a change. The second half keeps a change of leaders from moving a replica.
+// A rebalance that only changes leaders may run at the same time as one that copies replicas. The first half of this file
+// keeps any plan from undoing a change of leaders. The second half, from skipIfMoved on, keeps a change of leaders from
+// moving a replica.
 
+// findDemotions sets d.demoted and d.newlyDemoted. For the brokers that this proposal itself demotes or promotes, the
+// proposal overrides the demotions in Kafka and in the settings.
 func (d *decision) findDemotions() {
 	op := d.proposal.Operation
 	for _, b := range d.now.registration.Brokers {
@@ -36,14 +39,14 @@ func (d *decision) demotedLast(replicas []int32) []int32 {
 	return append(others, brokerids.Without(replicas, others)...)
 }
 
-// adaptOrder gives a step the order of replicas that respects the changes of leaders since the proposal was made. The
-// brokers of its target assignment stay the same.
+// adaptOrder changes the order of a step's target assignment, so that the step does not undo a leader change or a demotion
+// that happened after the proposal was made. The brokers of the target assignment stay the same.
 func (d *decision) adaptOrder(s *step, planned *proposal.Step) {
 	s.Step = planned
 	current := s.current.Replicas
 	target := planned.To
 	switch {
-	case d.proposal.Operation.Mode == placement.Assigned: // the user has written the order down
+	case d.proposal.Operation.Mode == placement.Assigned: // the user has specified the order
 	case slices.Equal(current, planned.From):
 	case brokerids.Same(current, planned.To):
 		target = current
@@ -58,16 +61,17 @@ func (d *decision) adaptOrder(s *step, planned *proposal.Step) {
 	}
 }
 
-// showsForeignLeader reports whether somebody else has made another one of the staying replicas the preferred leader.
+// showsForeignLeader reports whether somebody else has changed the preferred leader of the partition to a replica that the
+// step keeps.
 func (s *step) showsForeignLeader() bool {
 	current := s.current.Replicas
 	return len(current) == len(s.From) && current[0] != s.From[0] && slices.Contains(current, s.From[0]) &&
 		slices.Contains(s.From, current[0]) && slices.Contains(s.To, current[0]) && (s.previous.hasForeignLeader || !s.mayBeCancelled())
 }
 
-// mayBeCancelled reports whether the order of the replicas may come from a cancelled reassignment, which leaves the
-// staying replicas in their target order. A change of leaders can produce the same order, so this is false for a partition
-// that this process has watched and has never observed moving.
+// mayBeCancelled reports whether the current order of the replicas may be the result of a canceled reassignment, which leaves
+// the staying replicas in their target order. A change of leaders can produce the same order. So the result is false if this
+// process has watched the partition and has seen no sign of a reassignment.
 func (s *step) mayBeCancelled() bool {
 	current := s.current.Replicas
 	if s.previous.isUntouched || len(current) == 0 || slices.Equal(current, s.From) {
@@ -87,12 +91,13 @@ func skipIfMoved(s *step) bool {
 	return s.phase == skipped
 }
 
-// mayHaveJustMoved reports whether the assignment that Kafka shows may be from before the end of a reassignment. Writing
-// it in another order would copy the removed replica back. There are two signs:
+// mayHaveJustMoved reports whether somebody may just have reassigned a partition, so that the assignment in the metadata is
+// stale. Sending that stale assignment in a new order would copy the removed replica back. There are two signs:
 //
-//   - The log directories of the brokers disagree with the assignment.
-//   - A running broker is not in the ISR. A broker whose metadata is behind shows the old and the new replicas together,
-//     and the new one like that. This does not matter where the controller refuses another replication factor.
+//   - A broker has a log of the partition without being in the assignment, or the other way around.
+//   - A running broker of the assignment is not in the ISR. A broker with stale metadata shows the old and the new replicas
+//     together, with the new replica outside the ISR. This sign is ignored if the controller can refuse a change of the
+//     replication factor, because it would refuse the overlong assignment.
 func (d *decision) mayHaveJustMoved(s *step) bool {
 	for id, b := range d.brokers {
 		isAssigned := slices.Contains(s.existing, id)
@@ -106,9 +111,9 @@ func (d *decision) mayHaveJustMoved(s *step) bool {
 	return false
 }
 
-// dropChangedPartitions rereads the partitions just before a change of leaders writes them, because a slow broker can
-// make the observation of a turn many seconds old. Kafka has no conditional write: a new order replaces a reassignment
-// that has begun meanwhile.
+// dropChangedPartitions reads the partitions again just before a change of leaders is sent, and drops from the decision those
+// that have changed. A slow broker can make the earlier observation many seconds old, and Kafka has no conditional write: the
+// new order would overwrite a reassignment that has begun meanwhile.
 func (e *Executor) dropChangedPartitions(ctx context.Context, d *decision) error {
 	if !e.history.onlyLeaders || len(d.reassign) == 0 {
 		return nil

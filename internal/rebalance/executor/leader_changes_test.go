@@ -40,7 +40,7 @@ func (s slowDisks) Replicas(ctx context.Context, id int32) ([]observed.LogDir, e
 	return s.world.Replicas(ctx, id)
 }
 
-func TestAChangeOfLeadersSkipsAReassignmentThatBeginsDuringItsTurn(t *testing.T) {
+func TestLeaderChangeDoesNotOverwriteAReassignmentThatHasJustBegun(t *testing.T) {
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})
 	w.Create("t", [][]int32{{0, 1}, {0, 1}}, 100*gb)
 	p := w.proposeLeaders(lists{0: {1, 0}, 1: {1, 0}})
@@ -107,7 +107,7 @@ func TestAPlanThatCopiesKeepsTheLeadersThatAreChosenMeanwhile(t *testing.T) {
 	}
 }
 
-func TestAPlanThatCopiesTakesAllItsPartitionsFromABrokerThatIsDemotedMeanwhile(t *testing.T) {
+func TestBrokerDemotedDuringARebalanceLeadsNoneOfTheMovedPartitions(t *testing.T) {
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})
 	w.Create("t", slices.Repeat([][]int32{{0, 1}}, 3), gb)
 	e := w.executor(w.propose(map[string]lists{"t": {0: {0, 2}, 1: {0, 2}, 2: {0, 2}}}))

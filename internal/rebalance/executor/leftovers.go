@@ -10,16 +10,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Leftovers are throttles that look like those of a rebalance that died, of Sluice or of another tool. No run
-// removes them by itself: only the user knows that nobody wants them.
+// Leftovers are replication throttles that seem to be left from an aborted rebalance, by Sluice or by another tool. Sluice
+// removes them only on request, because only the user knows that nobody wants them.
 type Leftovers struct {
-	// Replicas are the entries, by topic.
+	// Replicas are the entries in the throttled replicas configs, by topic.
 	Replicas map[string]observed.ThrottledReplicas
-	// Rates are those that came with them, by broker.
+	// Rates are the throttle rates that were probably set together with those entries, by broker.
 	Rates map[int32]observed.ThrottleRates
 }
 
-// FindLeftovers returns the entries of copies that are not in flight, and the rates that were set with them.
+// FindLeftovers returns the throttled replicas of partitions that are not being reassigned. If no reassignment at all is in
+// flight, it also returns the rates that were set with them.
 func FindLeftovers(s *proposal.Snapshot) Leftovers {
 	moving := map[observed.TopicPartition]bool{}
 	for i := range s.Partitions {
@@ -43,8 +44,9 @@ func FindLeftovers(s *proposal.Snapshot) Leftovers {
 	return out
 }
 
-// findRates collects the rates of the brokers that the entries name, and of other brokers with the same rates. A run
-// sets both directions, also on brokers whose copies have not started.
+// findRates collects the rates of the named brokers, which have leftover throttled replicas, and of other brokers with the
+// same rates. A rebalance sets its rate also on brokers whose copies have not started. It always sets both the leader and the
+// follower rate, so a broker with only one of them does not count.
 func (l *Leftovers) findRates(rates map[int32]observed.ThrottleRates, named map[int32]bool) {
 	values := map[int64]bool{}
 	for id, r := range rates {
@@ -75,8 +77,9 @@ func (l *Leftovers) String() string {
 	return "the throttled replicas of " + words.Named("topic", topics, maxNamed) + ", and the rates of " + words.Brokers(brokers, maxNamed)
 }
 
-// Remove removes the leftovers. set has all current rates of the brokers. The rates are removed first, because they
-// could not be found again without the entries.
+// Remove removes the leftovers from Kafka. The parameter set has the current rates of all brokers, so that rates that are no
+// leftovers can be kept. The rates are removed first, because FindLeftovers could not find them again without the throttled
+// replicas.
 func (l *Leftovers) Remove(ctx context.Context, kafka Kafka, set map[int32]observed.ThrottleRates) error {
 	for _, id := range slices.Sorted(maps.Keys(l.Rates)) {
 		rest := set[id]

@@ -26,7 +26,7 @@ func (d *decision) planDirMoves() {
 				continue
 			}
 			if !d.now.rates[p.broker.ID].Known() {
-				continue // it could not be throttled
+				continue // without the broker's current rates, the move cannot be throttled
 			}
 			p.broker.within.add(p.remainingBytes)
 			p.to.incoming += p.remainingBytes
@@ -61,20 +61,22 @@ type dirMove struct {
 	step     *step
 	broker   *broker
 	from, to *dir
-	// copiedBytes are the bytes of the copy in flight; -1 without one.
+	// copiedBytes is the size of the copy in the target directory, or -1 if the move has not started. remainingBytes are left
+	// to copy.
 	copiedBytes, remainingBytes int64
-	// lag is by how many records it is behind.
+	// lag is the number of records by which the copy is behind the replica.
 	lag int64
-	// isAltered reports that this turn starts or cancels the move.
+	// isAltered reports that the current call of Turn starts or cancels the move.
 	isAltered bool
 }
 
-// needsDirMoves reports whether a replica that stays on its broker is not known to be in its target log directory. It
-// then sets the phase of the step.
+// needsDirMoves reports whether a step is unfinished because a replica that stays on its broker is not known to be in its
+// target log directory. If so, it also sets the phase of the step.
 func (d *decision) needsDirMoves(s *step) bool {
 	possible := true
 	for _, id := range slices.Sorted(maps.Keys(s.LogDirs)) {
-		// A new replica is where Kafka created it: moving it once more would gain little.
+		// Only replicas that stay on their broker are moved. A new replica stays in the directory in which Kafka created it,
+		// because copying it a second time would gain little.
 		if d.brokers[id] != nil && slices.Contains(s.From, id) && slices.Contains(s.To, id) {
 			possible = d.findDirMove(s, d.brokers[id]) && possible
 		}
@@ -84,7 +86,7 @@ func (d *decision) needsDirMoves(s *step) bool {
 		possible = !d.waitsAfterRefusal(s, s.key())
 	}
 	if !possible {
-		// A copy that has begun is followed to its end, whatever becomes of the rest.
+		// Some move of the step cannot start now. Drop the moves that have not started, but keep following those in flight.
 		s.dirMoves = slices.DeleteFunc(s.dirMoves, func(p dirMove) bool { return p.copiedBytes < 0 })
 		if len(s.dirMoves) > 0 {
 			s.phase = movingDirs
@@ -93,8 +95,8 @@ func (d *decision) needsDirMoves(s *step) bool {
 	return !possible || len(s.dirMoves) > 0
 }
 
-// findDirMove finds out whether the replica on a broker has to move to another log
-// directory; false where it cannot.
+// findDirMove adds a move to s.dirMoves if the replica on a broker is not in its target log directory. It returns false if
+// the move is not possible now, and then marks the step as waiting or skipped.
 func (d *decision) findDirMove(s *step, b *broker) bool {
 	path := s.LogDirs[b.ID]
 	replica, at := b.findLog(s.key(), false)
@@ -108,7 +110,7 @@ func (d *decision) findDirMove(s *step, b *broker) bool {
 	}
 	to := slices.IndexFunc(b.dirs, func(d dir) bool { return d.Path == path && !d.Offline })
 	future, in := b.findLog(s.key(), true)
-	// A cordon does not end a copy.
+	// A cordon on the target directory only prevents new moves. A move that is already in flight continues.
 	if to < 0 || b.dirs[to].Cordoned && in != to {
 		s.skip("log directory %s of broker %d is offline or cordoned", path, b.ID)
 		return false
@@ -126,7 +128,8 @@ func (d *decision) findDirMove(s *step, b *broker) bool {
 	return true
 }
 
-// nextBrokerPoll is when to read the log directories again. Nothing else shows the progress of moves within a broker.
+// nextBrokerPoll returns how long after their last reading the log directories should be read again. That is sooner while
+// replicas move within a broker, because nothing else shows the progress of such a move.
 func (d *decision) nextBrokerPoll() time.Duration {
 	if d.needsFreshDisks {
 		return 0
@@ -145,8 +148,9 @@ func (d *decision) nextBrokerPoll() time.Duration {
 	return after
 }
 
-// allDirMoves returns the moves of all steps, the least advanced and largest first, and adds them to the flows of
-// their brokers. The throttle also counts what producers write meanwhile (ReplicaAlterLogDirsThread).
+// allDirMoves returns the moves of all steps, the least advanced and largest first, and adds them to the flows of their
+// brokers. It also adds their produce rates, because new records count against the throttle of such a move
+// (ReplicaAlterLogDirsThread).
 func (d *decision) allDirMoves() (places []*dirMove) {
 	for i := range d.steps {
 		if d.steps[i].phase != movingDirs {
@@ -169,8 +173,7 @@ func (d *decision) allDirMoves() (places []*dirMove) {
 	return places
 }
 
-// assignDir tells a broker where a replica goes. It forgets that at a restart as long as
-// the replica does not exist, so this is repeated until it does.
+// assignDir adds a request to the decision that tells a broker which log directory a replica goes to.
 func (d *decision) assignDir(tp observed.TopicPartition, broker int32, path string) {
 	if d.dirs[broker] == nil {
 		d.dirs[broker] = map[observed.TopicPartition]string{}
@@ -178,8 +181,8 @@ func (d *decision) assignDir(tp observed.TopicPartition, broker int32, path stri
 	d.dirs[broker][tp] = path
 }
 
-// resendLogDirs tells brokers again which log directory a replica in flight goes to that they
-// do not hold yet: they forget it when they restart.
+// resendLogDirs repeats the choice of a log directory for each new replica whose log the broker has not created yet. A broker
+// forgets that choice if it restarts before the log exists.
 func (d *decision) resendLogDirs() {
 	for i := range d.steps {
 		s := &d.steps[i]

@@ -32,7 +32,7 @@ func (w *world) fromAToB(topic string, partitions int, bytes int64) *proposal.Pr
 	return p
 }
 
-func TestRefusedMoveWithinABrokerIsShown(t *testing.T) {
+func TestRefusedMoveBetweenLogDirsIsReportedAsAWait(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	e := w.executor(w.fromAToB("t", 3, 100*gb))
@@ -95,7 +95,7 @@ func TestMoveWithinABrokerWaitsUntilItsThrottleIsSet(t *testing.T) {
 	}
 }
 
-func TestMoveIntoADirectoryThatIsCordonedMeanwhileIsFollowed(t *testing.T) {
+func TestRunningMoveCompletesAfterItsTargetLogDirIsCordoned(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	e := w.executor(w.fromAToB("t", 1, 10*gb))

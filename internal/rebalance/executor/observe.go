@@ -20,17 +20,18 @@ type observation struct {
 	registration observed.Registration
 	// partitions are sorted by topic and ID.
 	partitions []observed.Partition
-	// throttledReplicas are those of the topics that may have some. hasAllTopics reports that every topic of the proposal
-	// was read.
+	// throttledReplicas has the throttled replicas configs of the topics that may have entries in them. hasAllTopics reports
+	// that the configs of all topics of the proposal were read.
 	throttledReplicas map[string]observed.Value[observed.ThrottledReplicas]
 	hasAllTopics      bool
 	// lag shows whether normal replication keeps up; nil if it was not read.
 	lag *lag
 	// foreignThrottled are the replicas that somebody else has throttled.
 	foreignThrottled []throttledByOthers
-	// demotionMarks say which brokers are demoted.
+	// demotionMarks is the cluster-wide default broker config, in which the sluice CLI records the brokers that it has
+	// demoted.
 	demotionMarks observed.Config
-	// features are only read for a change of leaders.
+	// features say what the cluster supports. They are read only for a proposal that just changes leaders.
 	features observed.Features
 
 	brokerObservations
@@ -38,16 +39,16 @@ type observation struct {
 
 // brokerObservations has the answers that only each broker itself can give.
 type brokerObservations struct {
-	// brokerIDs are their IDs, sorted.
+	// brokerIDs are the brokers to ask, sorted.
 	brokerIDs []int32
-	dirsAt    time.Time
-	dirs      map[int32]observed.Value[[]observed.LogDir]
-	rates     map[int32]observed.Value[observed.ThrottleRates]
-	logs      logOffsets
+	// dirsAt is when the brokers were last asked. Their answers are reused in between, so it can be before observation.at.
+	dirsAt time.Time
+	dirs   map[int32]observed.Value[[]observed.LogDir]
+	rates  map[int32]observed.Value[observed.ThrottleRates]
+	logs   logOffsets
 }
 
-// observe reads everything that a turn needs. The number of calls does not depend on the number of
-// partitions.
+// observe reads everything that one call of Turn needs. The number of requests does not depend on the number of partitions.
 func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error) {
 	v := &observation{at: e.clock.Now(), brokerObservations: e.history.brokers, hasAllTopics: e.history.readsAllTopics, lag: e.history.lag}
 	view, err := metadata.Read(ctx, e.kafka)
@@ -57,7 +58,8 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 	if id := view.Registration.ClusterID; id != e.proposal.ClusterID {
 		return nil, fmt.Errorf("the proposal is for cluster %s, but this is cluster %s", e.proposal.ClusterID, id)
 	}
-	// A run has to slow down and to stop also while all brokers are behind, so it accepts stale metadata; see stale_metadata.go.
+	// Stale metadata is accepted, because the executor must be able to slow down and to stop even while all brokers are
+	// behind the controller. stale_metadata.go has the precautions.
 	var known bool
 	if v.partitions, known = view.Partitions.Get(); !known {
 		return nil, view.Partitions.Err()
@@ -82,14 +84,15 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 	return v, nil
 }
 
-// readConfigs reads the throttled replicas and the marks of demotions. A stop elects nobody, so it can do without the
-// marks. Throttles need the same permission, so a denial is reported when they are read.
+// readConfigs reads which brokers are demoted, and the throttled replicas of topics. Two errors in reading the demotions are
+// ignored. One is any error during a stop, which elects no leaders. The other is a missing permission: reading the throttles
+// needs the same permission, so it is reported there.
 func (e *Executor) readConfigs(ctx context.Context, v *observation, s Settings) (err error) {
 	if v.demotionMarks, err = e.kafka.DefaultConfig(ctx); err != nil && !s.Stop && !errors.Is(err, observed.ErrAuthorization) {
 		return err
 	}
 	if e.history.onlyLeaders {
-		v.features, _ = e.kafka.Features(ctx) // without them the run is more careful
+		v.features, _ = e.kafka.Features(ctx) // after an error no feature is assumed, which is the careful choice
 		return nil
 	}
 	topics := e.history.topicsToRead()
@@ -100,16 +103,20 @@ func (e *Executor) readConfigs(ctx context.Context, v *observation, s Settings) 
 	return err
 }
 
-// needsBrokerPoll reports whether to ask each broker again. That is due after an interval; when a broker has returned,
-// because its rates must be read before the run changes them; and before the run ends, because the next plan would
-// take a rate that a broker still shows for the user's own.
+// needsBrokerPoll reports whether to ask each broker again for its log directories, rates and offsets. That is due:
+//
+//   - after the given interval;
+//   - when a broker has come back, because its rates must be read before the executor changes them;
+//   - at the start and before the end of the execution (hasAllTopics). It must not end while a broker still shows its
+//     throttle rate, because the next plan would mistake that rate for one that the user has set.
 func (v *observation) needsBrokerPoll(after time.Duration) bool {
 	return v.dirs == nil || v.hasAllTopics || v.at.Sub(v.dirsAt) >= after || slices.ContainsFunc(v.registration.Brokers, func(b observed.Broker) bool {
 		return !b.Fenced && errors.Is(v.dirs[b.ID].Err(), errDown)
 	})
 }
 
-// readBrokers asks each broker of the proposal. One that does not answer is unknown.
+// readBrokers asks each broker of the proposal for its log directories and throttle rates. The values of a broker that does
+// not answer are unknown.
 func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObservations {
 	out := brokerObservations{
 		brokerIDs: v.brokerIDs, dirsAt: v.at,
@@ -122,7 +129,7 @@ func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObserv
 	}
 	answers := observed.AskEach(brokers, func(b observed.Broker) answer {
 		if b.Fenced {
-			// Only the broker itself tells its throttle. While it is down that stays as it was last observed or set.
+			// Only the broker itself can report its rates. While it is down, keep the rates that were last read or set.
 			return answer{v.rates[b.ID], observed.Unknown[[]observed.LogDir](errDown)}
 		}
 		var rates observed.Value[observed.ThrottleRates]
@@ -138,7 +145,8 @@ func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObserv
 	return out
 }
 
-// readLag reads the end offsets of the lag probes. Brokers that do not answer are left out.
+// readLag reads the end offsets of the lag probes, a sample of partitions that shows whether normal replication keeps up.
+// Brokers that do not answer are left out.
 func (e *Executor) readLag(ctx context.Context, v *observation) *lag {
 	out := &lag{at: v.at, chosenAt: v.at}
 	if old := e.history.lag; old != nil && v.at.Sub(old.chosenAt) < lagResampleInterval {

@@ -14,18 +14,20 @@ type replica struct {
 	broker    int32
 }
 
-// offsets are those that brokers have reported for their own logs. A broker reports none for a log that it
-// does not have, or that is in an offline directory.
+// offsets has a log offset for each replica, as reported by the replica's own broker. A broker reports no offset for a log
+// that it does not have, or that is in an offline directory.
 type offsets map[replica]int64
 
-// logOffsets are those of the replicas that are being copied, may be deleted, or share a throttle with the copies.
+// logOffsets has the start and end offsets of the replicas that replicasToWatch selects.
 type logOffsets struct {
 	starts, ends offsets
 	// previousEnds has the highest end offset of each partition in the previous reading.
 	previousEnds map[observed.TopicPartition]int64
 }
 
-// readOffsets is called after the disks were read. A partition without a previous reading is read twice.
+// readOffsets reads the offsets of the watched replicas. now has the log directories that were just read, and v still has the
+// previous reading. To tell whether a replica keeps up, its end offset is compared with an earlier one, so a partition
+// without a recent previous reading is read twice.
 func (e *Executor) readOffsets(ctx context.Context, v *observation, now *brokerObservations) logOffsets {
 	out := logOffsets{previousEnds: map[observed.TopicPartition]int64{}}
 	if v.at.Sub(v.dirsAt) <= maxMetadataLag {
@@ -46,13 +48,19 @@ func (e *Executor) readOffsets(ctx context.Context, v *observation, now *brokerO
 	return out
 }
 
+// furthest raises the value of each partition in into to the highest offset of the partition's replicas.
 func (o offsets) furthest(into map[observed.TopicPartition]int64) {
 	for r, end := range o {
 		into[r.partition] = max(into[r.partition], end)
 	}
 }
 
-// replicasToWatch are the partitions to ask for, by broker, of those brokers that have just answered.
+// replicasToWatch returns, by broker, the partitions whose offsets are needed. It leaves out brokers that did not report
+// their log directories. Offsets are needed for:
+//
+//   - partitions of the proposal that are being reassigned, or have more replicas than planned;
+//   - replicas that are moving between log directories;
+//   - replicas that somebody else has throttled, because their traffic counts against the same throttle rate.
 func (e *Executor) replicasToWatch(v *observation, now *brokerObservations) map[int32][]observed.TopicPartition {
 	out := map[int32][]observed.TopicPartition{}
 	taken := map[replica]bool{}

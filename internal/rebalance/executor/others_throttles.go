@@ -30,12 +30,14 @@ type throttleEntry struct {
 	entry string
 }
 
-// ownership tells the entries that a run has added from those of others, which it leaves alone.
+// ownership tells the throttle entries that this rebalance has added from those of others, which it leaves alone.
 type ownership struct {
+	// preexisting are the entries that the proposal lists as being there before the rebalance.
 	preexisting map[throttleEntry]bool
 	steps       map[observed.TopicPartition]*proposal.Step
-	// inherits is set for a change of replication factors: its proposal is replaced while it runs, and
-	// names the topics and brokers of steps that it no longer has in its Throttles.
+	// inherits is set for a change of replication factors, whose proposal is replaced while it is being executed. The new
+	// proposal has to clean up after steps that only the old one had, and lists their topics and brokers in its Throttles. So
+	// it also owns the entries of partitions for which it has no step.
 	inherits bool
 }
 
@@ -54,20 +56,21 @@ func newOwnership(p *proposal.Proposal) ownership {
 	return o
 }
 
+// owns reports whether an entry counts as added by this rebalance, which then has to remove it.
 func (o ownership) owns(l throttleEntry) bool {
 	partition, _, ok := observed.ParseThrottledReplica(l.entry)
 	return ok && !o.preexisting[l] && (o.inherits || o.steps[observed.TopicPartition{Topic: l.topic, Partition: partition}] != nil)
 }
 
-// throttledByOthers is a replica that somebody else has throttled. A broker has one rate for each direction, so this
-// run's rate applies to that replica, too.
+// throttledByOthers is a replica that somebody else has throttled. A broker has one rate for each direction, so the rate that
+// this rebalance sets applies to that replica, too.
 type throttledByOthers struct {
 	partition *observed.Partition
 	broker    int32
 }
 
-// findThrottledByOthers returns the leaders that are listed as leaders, and the followers that are listed as
-// followers.
+// findThrottledByOthers returns the replicas to which a throttle entry of somebody else applies. An entry in the leaders'
+// config applies only while its replica leads, and an entry in the followers' config only while it follows.
 func (v *observation) findThrottledByOthers(o ownership) (out []throttledByOthers) {
 	for topic, answer := range v.throttledReplicas {
 		lists, _ := answer.Get()
@@ -92,8 +95,13 @@ func (v *observation) findThrottledByOthers(o ownership) (out []throttledByOther
 	return out
 }
 
-// addThrottledByOthers raises the rates for these replicas. A replica in the ISR uses up the rate without being slowed
-// down, and a replica outside it is slowed down (ReplicaManager.shouldLeaderThrottle).
+// addThrottledByOthers makes room in the throttle rates for the replicas that somebody else has throttled
+// (ReplicaManager.shouldLeaderThrottle):
+//
+//   - A replica in the ISR is never slowed down, but its traffic uses up the rate. So that traffic is added to the produce
+//     rate of its broker.
+//   - A replica outside the ISR is slowed down. So hasForeignCatchUp is set, which keeps the broker's rate from being
+//     lowered.
 func (d *decision) addThrottledByOthers() {
 	for _, other := range d.now.foreignThrottled {
 		p := other.partition

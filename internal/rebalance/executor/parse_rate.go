@@ -12,13 +12,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// rateForm has the number, its prefix and its unit. It bounds the digits and the exponent, because ParseQuantity
-// takes long for huge ones.
+// rateForm matches a rate. Its groups are the number, a prefix such as M or Mi, the unit, and a suffix such as /s. It limits
+// the digits and the exponent, because ParseQuantity is very slow for huge numbers.
 var rateForm = regexp.MustCompile(`^(\+?[0-9.]{1,30}(?:[eE]\+?[0-9]{1,2})?) ?((?i:[kmgtpe]i?)?)((?i:b|bits?)?)((?i:/s|/sec|ps)?)$`)
 
 var errRate = errors.New("the value is in bytes per second: use 1MB or more, such as 50MB")
 
-// ParseRate reads 50MB, 50mb/s, 50MiB and 50000000 as bytes per second. It refuses what may be bits.
+// ParseRate reads 50MB, 50mb/s, 50MiB and 50000000 as bytes per second. It refuses spellings that may mean bits, such as 50Mb
+// or 50mbps.
 func ParseRate(text string) (int64, error) {
 	const least, most = 1e6, 1e15
 	match := rateForm.FindStringSubmatch(strings.TrimSpace(text))
@@ -36,7 +37,8 @@ func ParseRate(text string) (int64, error) {
 	case quantity.CmpInt64(most) > 0:
 		quantity.Set(most)
 	}
-	// A small b among small letters is careless writing. Beside a capital or in "bps", it usually means bits.
+	// An all-lowercase "50mb" is taken for bytes. After a capital prefix ("50Mb") or in "bps", a lowercase b usually means
+	// bits.
 	if len(unit) > 1 || unit == "b" && (prefix != strings.ToLower(prefix) || strings.EqualFold(perSecond, "ps")) {
 		return 0, fmt.Errorf("that reads as bits, and the value is in bytes per second: write %s if you mean bits, or %s if you mean bytes",
 			rateText(quantity.Value()/8), rateText(quantity.Value()))

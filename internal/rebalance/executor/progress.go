@@ -8,9 +8,11 @@ import (
 )
 
 const (
+	// minTurnInterval and maxTurnInterval bound the pause between two turns, which are the calls of Executor.Turn.
 	minTurnInterval = time.Second
 	maxTurnInterval = 10 * time.Second
-	// partitionsReadPerSecond is how many partitions may be read for each second between turns.
+	// partitionsReadPerSecond slows the turns down in a large cluster. Each turn reads all partitions, so the pause between
+	// turns is at least one second for this many partitions.
 	partitionsReadPerSecond = 10_000
 	// maxNamed bounds how many waits and skipped steps are reported.
 	maxNamed = 10
@@ -18,7 +20,8 @@ const (
 	outOfDatePercent = 10
 )
 
-// report sums up how far the run is, with what this turn does.
+// report fills in d.progress. Reassignments that this turn is about to start already count as in flight. report also decides
+// when the next turn is due, and whether the execution has ended.
 func (d *decision) report() {
 	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.rate, Stalled: d.stalls, OthersMoving: d.countForeignReassignments()}
 	p := &d.progress
@@ -41,7 +44,8 @@ func (d *decision) report() {
 	d.end()
 }
 
-// countStep adds a step to its kind, and reports whether the run has to wait for it.
+// countStep adds a step to the count of finished, skipped, failed or in-flight steps. It reports whether the execution still
+// has to wait for the step.
 func (d *decision) countStep(s *step) bool {
 	p := &d.progress
 	if s.countsAsFinished() {
@@ -62,18 +66,21 @@ func (d *decision) countStep(s *step) bool {
 		p.InFlight++
 		return true
 	default:
-		// A partition that is missing from the metadata may still be in flight.
+		// The step is not known to be in flight. A normal execution waits for it. A stop waits only if something may be in
+		// flight after all, as for a partition that is missing from the metadata at the moment.
 		return !d.settings.Stop || s.mayBeInFlight || s.current != nil && s.current.Reassigning() && isOwnReassignment(s.Step, s.current)
 	}
 }
 
-// keepsProgress reports whether a step has lost nothing, whatever Kafka shows of it. A broker that restarts shows no logs
-// for a while, and has to be elected again. A copy that is cancelled, in contrast, begins again.
+// keepsProgress reports whether the progress that was reported for a step earlier still holds, even if Kafka shows less now.
+// This keeps the progress from going backward when a broker restarts: the broker reports no logs for a while, and has to be
+// elected again, but its data is still there. A canceled copy, in contrast, really starts from zero.
 func (s *step) keepsProgress() bool {
 	onlyReorders := s.phase == ready && len(s.adding) == 0
 	return s.phase == copying || s.phase == electing || onlyReorders || s.reason == NotShown || s.reason == DiskUnknown
 }
 
+// countsAsFinished reports whether a step is finished, or was finished before and only looks unfinished for the moment.
 func (s *step) countsAsFinished() bool {
 	return s.phase == finished || s.previous.isFinished && s.keepsProgress()
 }
@@ -86,12 +93,12 @@ func (p *Progress) skip(s *step) {
 	}
 }
 
-// inFlight reports whether something of the step is being copied after this turn.
+// inFlight reports whether a replica of the step is being copied, or starts to be copied in this turn.
 func (s *step) inFlight() bool {
 	return s.phase == copying || s.started || s.phase == movingDirs && s.mayBeInFlight
 }
 
-// addBytes counts how much of a step has to be copied, and how much is.
+// addBytes adds to d.progress the bytes that a step has to copy in total, and the bytes that it has copied so far.
 func (d *decision) addBytes(s *step) {
 	if s.phase == skipped {
 		return
@@ -118,8 +125,8 @@ func (d *decision) addBytes(s *step) {
 	d.progress.Copied += s.copiedBytes
 }
 
-// addDirMoveBytes counts what is copied of replicas that move within their brokers, and returns
-// how many there are.
+// addDirMoveBytes adds to s.copiedBytes what has been copied between the log directories of brokers. It returns the number of
+// replicas that the step moves in this way.
 func (d *decision) addDirMoveBytes(s *step) (n int64) {
 	for id := range s.LogDirs {
 		if slices.Contains(s.From, id) && slices.Contains(s.To, id) {
@@ -135,8 +142,8 @@ func (d *decision) addDirMoveBytes(s *step) (n int64) {
 	return n
 }
 
-// timeLeft estimates the rest of the run by the busiest broker, or by the measured rate of all copies if that gives
-// more.
+// timeLeft estimates how long the remaining copies take. It returns the longer of two estimates: the time that the busiest
+// broker needs at the throttle rate, and the time that all remaining bytes need at the measured rate.
 func (d *decision) timeLeft() time.Duration {
 	var most int64
 	for _, b := range d.brokers {
@@ -149,7 +156,9 @@ func (d *decision) timeLeft() time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// nextTurn is when the next turn has something to do: when the first copy may have ended.
+// nextTurn returns the pause before the next turn. The pause is as short as allowed if this turn writes something or has
+// nothing left to do. Otherwise it lasts until a copy may have ended, a step may be able to start, or the brokers have to be
+// polled again.
 func (d *decision) nextTurn() time.Duration {
 	if d.isIdle {
 		return minTurnInterval
@@ -186,10 +195,10 @@ func (d *decision) turnInterval() time.Duration {
 	return min(max(minTurnInterval, time.Duration(len(d.now.partitions)/partitionsReadPerSecond)*time.Second), maxTurnInterval)
 }
 
-// rateWindow is the time over which the rate is reported.
+// rateWindow is the time over which Progress.Rate is averaged.
 const rateWindow = time.Minute
 
-// copyRate is the rate at which bytes have been copied.
+// copyRate returns the bytes per second that were copied since the oldest sample in rateWindow.
 func (h *history) copyRate(at time.Time, copied int64) int64 {
 	if len(h.samples) == 0 || !at.After(h.samples[0].at) {
 		return 0

@@ -8,13 +8,13 @@ import (
 )
 
 const (
-	// firstRetry and lastRetry are the delays before something is tried again that Kafka refused.
+	// firstRetry and lastRetry are the shortest and the longest delay before a change that Kafka refused is tried again.
 	firstRetry = 5 * time.Second
 	lastRetry  = 5 * time.Minute
-	// refusalGracePeriod is how long Kafka has to repeat a refusal before it is final: a tool that replaces ACLs
-	// leaves a user without any for a moment.
+	// refusalGracePeriod is how long Kafka has to repeat a permanent error before the executor gives up. A tool that replaces
+	// ACLs leaves a user without any permissions for a moment.
 	refusalGracePeriod = 15 * time.Second
-	// denialExpiry is how long a denial counts if Kafka does not repeat it.
+	// denialExpiry is how long a denial (see recordDenial) is remembered if Kafka does not repeat it.
 	denialExpiry = 2 * time.Minute
 	// wholeTopic stands for the partition in a refusal that concerns the config of a topic.
 	wholeTopic = -1
@@ -23,10 +23,11 @@ const (
 // refusal is Kafka's last answer to a change that it did not make.
 type refusal struct {
 	err error
-	// since is when it first gave an answer that retrying cannot change; retryAt is when to try again.
+	// since is when Kafka first returned a permanent error. retryAt is when to try again.
 	since, retryAt time.Time
 	backoff        time.Duration
-	isFinal        bool
+	// isFinal reports that Kafka has returned a permanent error for refusalGracePeriod, so the change is given up.
+	isFinal bool
 }
 
 // isPermanent reports whether retrying cannot change an answer.
@@ -34,7 +35,7 @@ func isPermanent(err error) bool {
 	return errors.Is(err, observed.ErrAuthorization) || errors.Is(err, observed.ErrPolicyViolation) || errors.Is(err, observed.ErrInvalidTopic)
 }
 
-// repeated returns the refusal after one more answer. Retries have an increasing delay.
+// repeated returns the refusal updated with one more error from Kafka. It doubles the delay before the next retry.
 func (r refusal) repeated(at time.Time, err error) refusal {
 	if !isPermanent(r.err) {
 		r.since = at
@@ -46,15 +47,16 @@ func (r refusal) repeated(at time.Time, err error) refusal {
 	return r
 }
 
-// recordRefusal records that Kafka refused to change a partition, or the options of a topic.
+// recordRefusal records that Kafka refused to change a partition, or the config of a topic.
 func (h *history) recordRefusal(tp observed.TopicPartition, at time.Time, err error) {
 	h.refusals[tp] = h.refusals[tp].repeated(at, err)
 	if tp.Partition != wholeTopic && errors.Is(err, observed.ErrAuthorization) {
-		h.recordDenial(at, err) // replicas are moved with permissions on the cluster
+		h.recordDenial(at, err) // reassignments need a permission on the cluster, so all partitions are affected
 	}
 }
 
-// recordDenial records an error of the whole run. One that retrying cannot fix ends the run, once it is final.
+// recordDenial records a denial: a permanent error, such as a missing permission, that affects all steps. It ignores other
+// errors. Once Kafka has repeated a denial for refusalGracePeriod, the execution fails.
 func (h *history) recordDenial(at time.Time, err error) {
 	if !isPermanent(err) || h.denial.isFinal {
 		return
@@ -70,8 +72,9 @@ func topicKey(topic string) observed.TopicPartition {
 	return observed.TopicPartition{Topic: topic, Partition: wholeTopic}
 }
 
-// waitsAfterRefusal reports whether a step has to wait, or is given up, because of a refusal. While it is tried
-// again, the step keeps the reason.
+// waitsAfterRefusal reports whether a step must not go on because Kafka has refused a change for key, which is its partition
+// or its topic. The step fails if the refusal is final, and waits if the retry is not due yet. If the retry is due, the
+// result is false, but the step still shows the refusal as its reason.
 func (d *decision) waitsAfterRefusal(s *step, key observed.TopicPartition) bool {
 	r, refused := d.history.refusals[key]
 	switch {

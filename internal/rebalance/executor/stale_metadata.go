@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Each broker answers from its own copy of the metadata, and is not fenced however far behind that is
-// (BrokerHeartbeatManager.calculateNextBrokerState). An assignment that is derived from a stale answer would delete
-// the replicas that were added since.
+// This file guards against stale metadata. Each broker answers from its own copy of the metadata, and Kafka does not fence a
+// broker for being behind (BrokerHeartbeatManager.calculateNextBrokerState). If the executor derived its next assignment from
+// a stale answer, it would delete the replicas that were added since.
 
 // confirmedAssignment is a partition after a completed reassignment of its step, with the time at which Kafka first
 // showed it.
@@ -20,7 +20,8 @@ type confirmedAssignment struct {
 	at time.Time
 }
 
-// distance counts the changes between an assignment and the target assignment of a step; zero if they are equal.
+// distance measures how far an assignment is from the target assignment of a step. It is zero if they are equal, one if only
+// the order differs, and grows by one for each replica to add or remove.
 func distance(s *proposal.Step, replicas []int32) int {
 	if slices.Equal(replicas, s.To) {
 		return 0
@@ -28,8 +29,9 @@ func distance(s *proposal.Step, replicas []int32) int {
 	return 1 + len(brokerids.Without(s.To, replicas)) + len(brokerids.Without(replicas, s.To))
 }
 
-// furthestAssignment returns the confirmed assignment of a partition if the current answer is further from the target,
-// and so is stale. The current answer wins if a broker has since shown that it has lost the confirmed replica.
+// furthestAssignment returns the more advanced of two views of a partition: the current metadata, and the assignment that was
+// confirmed earlier. Metadata that has moved away from the target is taken to be stale. It is believed only if it has left
+// the step altogether, or if a broker has since reported that it really lacks a confirmed replica.
 func (d *decision) furthestAssignment(s *step) *observed.Partition {
 	r := d.history.confirmed[s.key()]
 	if r == nil || !isWithinStep(s.Step, s.current.Replicas) || distance(s.Step, s.current.Replicas) <= distance(s.Step, r.Replicas) {
@@ -62,12 +64,14 @@ func (d *decision) mayBeFurther(s *step) bool {
 	return slices.ContainsFunc(brokerids.Without(s.To, s.current.Replicas), func(id int32) bool { return d.isUp(id) && !d.lacksLog(s, id) })
 }
 
-// hasAdvanced reports whether a partition is closer to its target than at the start. A reassignment that was just
-// cancelled can look like that, but its new replicas are not in the ISR.
+// hasAdvanced reports whether a partition is closer to its target than at the start, with all new replicas in the ISR. The
+// ISR is checked because a reassignment that was just canceled can still show its new replicas, but not as in sync.
 func (s *step) hasAdvanced() bool {
 	return distance(s.Step, s.current.Replicas) < distance(s.Step, s.From) && containsAll(s.current.InSync, brokerids.Without(s.current.Replicas, s.From))
 }
 
+// rememberConfirmed stores in h.confirmed the assignment of each partition that has advanced toward its target, and forgets
+// assignments that no longer apply.
 func (h *history) rememberConfirmed(d *decision) {
 	for i := range d.steps {
 		s := &d.steps[i]
@@ -81,7 +85,7 @@ func (h *history) rememberConfirmed(d *decision) {
 			r.InSync = append(r.InSync[:0], s.current.InSync...)
 		case s.hasAdvanced():
 			r = &confirmedAssignment{Partition: *s.current, at: d.now.at}
-			// The slices of an answer share one array, which must not be kept alive.
+			// The slices of all partitions in a metadata response share one large array. Clone them, so that it can be freed.
 			r.Replicas = slices.Clone(r.Replicas)
 			r.InSync = slices.Clone(r.InSync)
 			h.confirmed[s.key()] = r

@@ -11,17 +11,18 @@ import (
 const (
 	// stallThreshold is how long the lag of a copy may fail to shrink before that is reported.
 	stallThreshold = 2 * time.Minute
-	// recoveryReadings is how many readings in a row have to show a smaller lag to make up for a burst of writes.
+	// recoveryReadings is how many readings in a row have to show a shrinking lag to count as progress without a new smallest
+	// lag. It is for a copy that catches up again after a burst of writes.
 	recoveryReadings = 6
 )
 
-// Gain tracks whether a copy catches up with its leader, for either engine. Only a new smallest lag counts as
-// progress, because even the lag of a copy that is too slow falls between bursts of writes.
+// Gain tracks whether a copy catches up with its leader, for this executor and for Cruise Control. Only a new smallest lag
+// counts as progress, because even the lag of a copy that is too slow falls between bursts of writes.
 type Gain struct {
 	// at is when the copy last made progress, or started.
 	at time.Time
-	// least is the smallest lag so far, and last the latest one, if known is set. falling counts the readings in a row in
-	// which it shrank.
+	// least is the smallest lag so far, and last is the latest lag. Both are valid only if known is set. falling counts the
+	// readings in a row in which the lag shrank.
 	known       bool
 	least, last int64
 	falling     int
@@ -30,13 +31,13 @@ type Gain struct {
 	fetched time.Time
 }
 
-// NewGain is that of a copy that is observed for the first time.
+// NewGain returns the Gain of a copy that is observed for the first time.
 func NewGain(at time.Time) Gain { return Gain{at: at, fetched: at} }
 
-// Stalled reports whether the copy has gained nothing for two minutes.
+// Stalled reports whether the copy has made no progress for stallThreshold.
 func (g Gain) Stalled(now time.Time) bool { return now.Sub(g.at) >= stallThreshold }
 
-// After takes a reading of the copy's lag and end offset.
+// After returns the Gain updated with a new reading of the copy's lag and end offset.
 func (g Gain) After(at time.Time, lag, end int64) Gain {
 	if !g.known {
 		return Gain{at: g.at, known: true, least: lag, last: lag, end: end, fetched: g.at}
@@ -57,7 +58,8 @@ func (g Gain) After(at time.Time, lag, end int64) Gain {
 	return g
 }
 
-// findStalls reports the copies that make no progress, unless their steps already have a reason to wait.
+// findStalls counts the copies that make no progress. It gives their steps the reason Stalled, unless they already have
+// another reason to wait.
 func (d *decision) findStalls() {
 	d.gains = map[replica]Gain{}
 	for i := range d.steps {
@@ -76,7 +78,8 @@ func (d *decision) findStalls() {
 	d.findStallsWithin()
 }
 
-// trackCopy takes a new reading of a copy, if this turn has one.
+// trackCopy returns the Gain of a copy, and stores it in d.gains. It updates the Gain with lag and end only if they are known
+// and were just read from the brokers.
 func (d *decision) trackCopy(s *step, broker int32, known bool, lag, end int64) Gain {
 	key := replica{s.key(), broker}
 	g, followed := d.history.gains[key]
@@ -113,8 +116,8 @@ func (d *decision) whyStalled(s *step, broker int32, g Gain) string {
 		copies, words.Size(int64(d.produceRate(s.current, leader))), leader)
 }
 
-// findStallsWithin judges the moves between the log directories of a broker together: Kafka copies one of
-// them at a time (LocalLeaderEndPoint.selectPartitionToFetch).
+// findStallsWithin finds stalled moves between the log directories of a broker. They count as stalled only if none of the
+// broker's moves makes progress, because Kafka copies one of them at a time (LocalLeaderEndPoint.selectPartitionToFetch).
 func (d *decision) findStallsWithin() {
 	var moving []*dirMove
 	last := map[int32]time.Time{}

@@ -16,8 +16,9 @@ func (d *decision) cancelReassignments() {
 	}
 }
 
-// leaveInFlight ends a stop: what could not be cancelled is left to Kafka, without a throttle. These
-// partitions lack replicas, and every other rebalance of the cluster waits for this one.
+// leaveInFlight ends a stop that has run out of time. It abandons the unfinished steps, and warns of the moves that could not
+// be canceled. Kafka completes the reassignments without a throttle. Waiting longer would do harm: these partitions are short
+// of in-sync replicas, and every other rebalance of the cluster waits for this one.
 func (d *decision) leaveInFlight() {
 	var reassigned, moved []string
 	for i := range d.steps {
@@ -47,8 +48,8 @@ func (d *decision) leaveInFlight() {
 	}
 }
 
-// warnOfFullDisks names the disks that an abandoned copy would fill. Its throttle cannot stay: that would slow down
-// the next rebalance, and the replica itself once it is complete.
+// warnOfFullDisks warns of the disks that an abandoned copy would fill. The copy cannot stay throttled to protect them,
+// because the throttle would slow down the next rebalance, and also the replica itself once it is complete.
 func (d *decision) warnOfFullDisks(s *step) {
 	for _, c := range s.copies {
 		if c.dir.tooFull(d.rate) && len(d.warnings) < maxNamed {
@@ -57,7 +58,8 @@ func (d *decision) warnOfFullDisks(s *step) {
 	}
 }
 
-// keepPaused leaves the one throttle without which a disk would fill up.
+// keepPaused keeps the moves between a broker's log directories throttled to a standstill if an abandoned move would fill its
+// target disk. It is the only throttle that a stop leaves behind on purpose.
 func (d *decision) keepPaused(p *dirMove) {
 	if p.to.tooFull(d.rate) && !p.broker.within.paused {
 		p.broker.within.paused = true
@@ -78,10 +80,11 @@ func (d *decision) restoreOrder() {
 		if containsAny(before, d.newlyDemoted) {
 			before = d.demotedLast(before)
 			if !d.isNewlyDemoted(s.current.Replicas[0]) || slices.Equal(before, s.current.Replicas) {
-				continue // the demotion may have chosen this order
+				continue // the current order may be the result of the demotion, so keep it
 			}
 		}
-		if !slices.ContainsFunc(before, func(id int32) bool { return !d.brokers[id].isAssignable() }) { // else Kafka refuses it
+		// Kafka would refuse an assignment that names a cordoned or unregistered broker.
+		if !slices.ContainsFunc(before, func(id int32) bool { return !d.brokers[id].isAssignable() }) {
 			s.nextAssignment = before
 			s.adding = nil
 			d.start(s)
@@ -89,8 +92,8 @@ func (d *decision) restoreOrder() {
 	}
 }
 
-// hasCancelledOrder reports whether the replicas are in an order that a cancelled
-// reassignment leaves.
+// hasCancelledOrder reports whether the order of the replicas looks like the result of a canceled reassignment: the last
+// replica is one that the step removes, and the order is not the original one.
 func (s *step) hasCancelledOrder() bool {
 	if s.current == nil || s.current.TopicID != s.TopicID || s.current.Reassigning() || len(s.current.Replicas) != len(s.From) || !isOnPath(s.Step, s.current.Replicas) {
 		return false

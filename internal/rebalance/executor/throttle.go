@@ -10,11 +10,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// The rate of copies if the user sets no throttle, in bytes per second for each broker: it increases by a
-// quarter with each observation of the brokers, as long as nothing else slows down.
+// The bounds of the adaptive throttle, which applies if the user sets none, in bytes per second for each broker. A run (the
+// execution of one proposal) begins at startRate. The rate rises by a quarter with each poll of the brokers, as long as
+// normal replication and the controllers keep up, and is halved when they fall behind.
 const (
 	startRate = 20_000_000
-	// MaxRate is also what estimates assume.
+	// MaxRate is the highest adaptive rate. Estimates of how long a rebalance takes assume this rate.
 	MaxRate = 100_000_000
 )
 
@@ -25,8 +26,8 @@ const (
 	pausedRate = 1
 )
 
-// LeastCopyTime returns how long some brokers need at least to fetch a number of bytes, and the rate of each broker. A throttle
-// of zero is the adaptive one.
+// LeastCopyTime returns the shortest time in which a number of brokers can fetch a number of bytes together, and the rate of
+// each broker that it assumes. A throttle of zero stands for the adaptive throttle.
 func LeastCopyTime(bytes int64, brokers int, throttle int64) (least time.Duration, rate int64) {
 	rate = max(cmp.Or(max(0, throttle), MaxRate), minRate)
 	return max(0, time.Duration(bytes/int64(brokers)/rate)*time.Second-quotaWindow), rate
@@ -56,7 +57,7 @@ func (d *decision) chooseRate() {
 	}
 }
 
-// slowdownWaits says why the rate is far below the one that a run begins with.
+// slowdownWaits returns a Wait that names the cause if the adaptive rate has dropped to a quarter of startRate or less.
 func (d *decision) slowdownWaits() []Wait {
 	if d.slowedBy == "" || d.rate > startRate/4 || d.progress.InFlight == 0 {
 		return nil
@@ -80,14 +81,14 @@ func (d *decision) rateInForce() int64 {
 	return least
 }
 
-// planThrottleRates finds the brokers whose throttle has to change: those that take part in moves
-// in flight or to come have the rate of this run, all others what they had before it.
+// planThrottleRates adds to d.rates the brokers whose throttle rates have to change. Brokers that take part in current or
+// upcoming moves get the rate of this run. All other brokers get back the rates that they had before the run.
 func (d *decision) planThrottleRates() {
 	across, within := d.involvedBrokers()
 	for _, id := range d.now.brokerIDs {
 		b := d.brokers[id]
 		if b == nil {
-			continue // what is set for a broker that is gone can only be changed once it is back
+			continue // the rates of an unregistered broker cannot be changed
 		}
 		present, known := d.now.rates[id].Get()
 		switch {
@@ -97,17 +98,21 @@ func (d *decision) planThrottleRates() {
 			}
 		case !b.Fenced:
 			d.throttleWaits = append(d.throttleWaits, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttle of broker %d cannot be read or set: %v", id, d.now.rates[id].Err())})
-		// It may still have the rate of this run, from a process before this one. Without
-		// the controllers' addresses that cannot be changed, and without throttled
-		// replicas it does no harm: the run does not wait for a broker that was removed.
+		// The broker is down, and an earlier process may have set this run's rate on it. Restoring its rates works only if
+		// the addresses of the controllers are known. So the run tries a few times, but does not wait for it: the broker may
+		// have been removed, and a rate does no harm without throttled replicas.
 		case !across[id] && !within[id] && d.restorable(id):
 			d.rates[id] = d.originalRates(id)
 		}
 	}
 }
 
-// mustRewriteRates reports whether the run may have set other rates last, whatever the broker shows so far. A process before
-// this one may just have removed them, so each process sets them itself before it begins a copy.
+// mustRewriteRates reports whether to write the rates of a broker although it already shows the wanted ones. Brokers show a
+// change with a delay, so a different write may still be on its way. There are two cases:
+//
+//   - The last write of this process had other rates, or its result is not known.
+//   - This process has not written the rates yet, and is about to start copies that involve the broker. An earlier process
+//     may just have removed the rates.
 func (d *decision) mustRewriteRates(id int32, want observed.ThrottleRates, copies bool) bool {
 	written, tried := d.history.writtenRates[id]
 	if !tried {
@@ -117,6 +122,8 @@ func (d *decision) mustRewriteRates(id int32, want observed.ThrottleRates, copie
 	return !known || !sameRates(rates, want)
 }
 
+// ratesOf returns the rates that a broker should have now. across and within say whether it takes part in moves between
+// brokers, and between its own log directories.
 func (d *decision) ratesOf(b *broker, present observed.ThrottleRates, across, within bool) observed.ThrottleRates {
 	want := d.originalRates(b.ID)
 	if across {
@@ -129,11 +136,12 @@ func (d *decision) ratesOf(b *broker, present observed.ThrottleRates, across, wi
 	return want
 }
 
-// rateOf is the rate of this run for one direction of a broker; nil for none.
+// rateOf returns the rate that one direction of a broker should have, or nil for no limit. present is the rate that the
+// broker has now, and original is the rate from before the run.
 func (d *decision) rateOf(b *broker, f *flow, present, original *int64) *int64 {
 	rate := f.withProduceRate(d.rate)
 	switch {
-	case f.paused: // a full disk would take all its replicas out of sync
+	case f.paused: // this comes first, because a full disk would take all its replicas out of sync
 		rate = pausedRate
 	case f.hasForeignCatchUp && original == nil:
 		return nil
@@ -193,16 +201,17 @@ func (d *decision) originalRates(id int32) observed.ThrottleRates {
 	return rates
 }
 
-// observeRates completes the original rates: a broker that did not answer when the proposal was made tells them
-// once it does. That is not stored, so what the broker shows may be the throttle of this very run, set by a
-// process before this one. Taken for the original, it would stay after the run; a user's rates that are taken
-// for the run's would be removed. The rates between brokers count as the run's in these cases:
+// observeRates fills in the original rates of brokers that did not answer when the proposal was made, as soon as they answer.
+// These rates are not stored, so after a restart of Sluice a broker may show a rate that this very run has set.
 //
-//   - The run has listed replicas on the broker. Then it has set the rates, too.
-//   - Both directions are set, as a run does it, and the run was under way before this process.
-//   - Both directions are set, and one has the rate that this run begins with.
+// Both mistakes do harm: a rate of the run that is taken for an original one stays forever, and a user's rate that is taken
+// for the run's is removed. The leader and follower rates count as set by the run in these cases:
 //
-// The last two are only likely.
+//   - The run has throttled replicas on the broker. Then it has certainly set the rates, too.
+//   - Both rates are set, as a run does it, and an earlier process has begun the run.
+//   - Both rates are set, and one of them is the rate that this run begins with.
+//
+// The last two cases are only likely, not certain.
 func (h *history) observeRates(v *observation, s Settings) {
 	if !h.hasObserved {
 		h.hasObserved = true
@@ -234,7 +243,7 @@ func (h *history) hasBegun(v *observation) bool {
 	})
 }
 
-// hasEntryOn reports whether the run has listed a replica on a broker.
+// hasEntryOn reports whether the run has added a replica of a broker to the throttled replicas config of some topic.
 func (h *history) hasEntryOn(v *observation, broker int32) bool {
 	for topic, list := range v.throttledReplicas {
 		lists, _ := list.Get()

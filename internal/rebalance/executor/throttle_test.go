@@ -45,7 +45,7 @@ func TestPreviousThrottleIsRestoredAfterTheRun(t *testing.T) {
 }
 
 // Nobody knows the throttle of a broker that is down when the proposal is made.
-func TestThrottleOfADeadBrokerStays(t *testing.T) {
+func TestUsersThrottleIsKeptOnABrokerThatWasDownDuringPlanning(t *testing.T) {
 	t.Parallel()
 	for back := range 12 {
 		t.Run(fmt.Sprintf("back after %d turns", back), func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestThrottleOfADeadBrokerStays(t *testing.T) {
 
 // A broker did not answer when the proposal was made, and nothing is copied from it yet: a
 // process that follows must not take the throttle of the run for one that somebody had set.
-func TestThrottleOfTheRunIsKnownAfterARestart(t *testing.T) {
+func TestRestartedExecutorDoesNotMistakeItsOwnThrottleForTheUsers(t *testing.T) {
 	t.Parallel()
 	for silent := range 2 {
 		w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})
@@ -206,7 +206,7 @@ func TestDefaultThrottleAdaptsToFollowerLag(t *testing.T) {
 }
 
 // The throttle of a broker that is down cannot be read, and is lifted all the same.
-func TestThrottleOfADeadBrokerIsLifted(t *testing.T) {
+func TestRebalanceThrottleIsRemovedFromABrokerThatDiesDuringTheRun(t *testing.T) {
 	t.Parallel()
 	for _, sharesDisk := range []bool{false, true} {
 		w, to := drained(t)

@@ -10,13 +10,15 @@ import (
 )
 
 const (
-	// maxThrottleListBytes bounds a list of throttled replicas: Kafka accepts 32,767 characters in a topic config.
+	// maxThrottleListBytes limits the length of a list, which in this file is the value of a topic's
+	// leader.replication.throttled.replicas or follower.replication.throttled.replicas. Kafka accepts 32,767 characters in a
+	// topic config.
 	maxThrottleListBytes = 32_000
-	// allReplicas stands for all replicas in a list. Only people write it: it is left alone.
+	// allReplicas is the entry that stands for all replicas of a topic. Sluice never writes it, and never removes it.
 	allReplicas = "*"
 )
 
-// formatEntry is how a list names a replica.
+// formatEntry returns the entry for a replica in a list, as in "3:1" for partition 3 on broker 1.
 func formatEntry(partition, broker int32) string {
 	return strconv.Itoa(int(partition)) + ":" + strconv.Itoa(int(broker))
 }
@@ -36,8 +38,8 @@ func (s *step) throttleEntries() (t observed.ThrottledReplicas) {
 	return t
 }
 
-// throttleKnown reports whether the throttles of a step's topic and running brokers were read. Otherwise they could
-// not be restored.
+// throttleKnown reports whether the current throttles of a step's topic and running brokers could be read. A copy must not
+// start otherwise, because the throttles could not be restored afterward.
 func (d *decision) throttleKnown(s *step) bool {
 	for _, ids := range [][]int32{s.existing, s.adding} {
 		for _, id := range ids {
@@ -50,8 +52,8 @@ func (d *decision) throttleKnown(s *step) bool {
 	return !asked || list.Known()
 }
 
-// hasListRoom reports whether the lists of a topic can take the entries of one more step,
-// and counts them.
+// hasListRoom reports whether the lists of a topic have room for the entries of one more step. If so, it reserves that room
+// in d.listBytes.
 func (d *decision) hasListRoom(s *step) bool {
 	used, counted := d.listBytes[s.Topic]
 	if !counted {
@@ -78,8 +80,8 @@ func listLength(list []string) int {
 	return n
 }
 
-// planThrottledReplicas finds what has to be added to the lists of topics, and what has to go from them: the run's
-// entries of replicas that are not being copied any more.
+// planThrottledReplicas decides which entries to add to the lists of topics, and which to remove. Replicas that are being
+// copied need an entry. The other entries that this rebalance has added are removed.
 func (d *decision) planThrottledReplicas() {
 	shown := d.observedEntries()
 	wanted := map[throttleEntry]bool{}
@@ -103,8 +105,9 @@ func (d *decision) planThrottledReplicas() {
 	d.planThrottleRemovals(shown, wanted)
 }
 
-// needsEntry reports whether an entry of a step has to be added. A step that starts adds its entries even if Kafka
-// shows them, because the run may just have removed them.
+// needsEntry reports whether an entry of a step has to be added. shown has the entries that Kafka reports. A step that starts
+// adds its entries even if they are in shown, because the executor may just have removed them, and brokers report config
+// changes with a delay.
 func (d *decision) needsEntry(s *step, l throttleEntry, shown map[throttleEntry]bool) bool {
 	switch {
 	case shown[throttleEntry{l.topic, l.side, allReplicas}]:
@@ -115,7 +118,8 @@ func (d *decision) needsEntry(s *step, l throttleEntry, shown map[throttleEntry]
 	return s.started || !d.isBackingOff(topicKey(l.topic))
 }
 
-// observedEntries returns the entries of all topics that were read. The other topics had none.
+// observedEntries returns the entries of all topics whose configs were just read. The other topics had no entries when they
+// were last read.
 func (d *decision) observedEntries() map[throttleEntry]bool {
 	out := map[throttleEntry]bool{}
 	for _, topic := range slices.Sorted(maps.Keys(d.now.throttledReplicas)) {
@@ -134,7 +138,7 @@ func (d *decision) observedEntries() map[throttleEntry]bool {
 
 func (d *decision) planThrottleRemovals(present, wanted map[throttleEntry]bool) {
 	for l := range present {
-		// The lists of a deleted topic have gone with it.
+		// Topics whose lists were not read are skipped. That includes deleted topics, whose lists are gone.
 		if d.now.throttledReplicas[l.topic].Known() && !wanted[l] && d.history.ownership.owns(l) && !d.isOfForeignReassignment(l) {
 			l.addTo(d.unthrottle)
 		}
@@ -162,8 +166,8 @@ func (l throttleEntry) addTo(topics map[string]observed.ThrottledReplicas) {
 	topics[l.topic] = lists
 }
 
-// isOfForeignReassignment reports whether an entry that the run has not added itself names a partition that somebody else
-// reassigns.
+// isOfForeignReassignment reports whether an entry probably belongs to a reassignment of somebody else: its partition is
+// being reassigned, but not by this rebalance, and this process has not added the entry.
 func (d *decision) isOfForeignReassignment(l throttleEntry) bool {
 	id, _, _ := observed.ParseThrottledReplica(l.entry)
 	p := observed.FindPartition(d.now.partitions, observed.TopicPartition{Topic: l.topic, Partition: id})

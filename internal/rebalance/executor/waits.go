@@ -11,31 +11,33 @@ type Reason = string
 
 // Reasons to wait.
 const (
-	BrokerDown        Reason = "BrokerDown"
-	Cordoned          Reason = "Cordoned"
-	DiskFull          Reason = "DiskFull"
-	DiskOffline       Reason = "DiskOffline"
-	DiskUnknown       Reason = "DiskUnknown"
-	NoLeader          Reason = "NoLeader"
+	BrokerDown  Reason = "BrokerDown"
+	Cordoned    Reason = "Cordoned"
+	DiskFull    Reason = "DiskFull"
+	DiskOffline Reason = "DiskOffline"
+	DiskUnknown Reason = "DiskUnknown"
+	NoLeader    Reason = "NoLeader"
+	// NotShown: the metadata lacks the partition, or may be stale.
 	NotShown          Reason = "NotShown"
 	OtherReassignment Reason = "OtherReassignment"
 	OutOfSync         Reason = "OutOfSync"
 	Refused           Reason = "Refused"
 	// Slowed: the rate is kept low, because a replica that is not being moved falls behind.
 	Slowed Reason = "Slowed"
-	// Stalled: a copy has gained nothing for two minutes, and none of the other reasons says why.
+	// Stalled: a copy has not reduced its lag for two minutes, and none of the other reasons explains that.
 	Stalled         Reason = "Stalled"
 	ThrottleUnknown Reason = "ThrottleUnknown"
 )
 
-// waits are those of the whole run.
+// waits returns what the steps and the throttles wait for. Waits that affect the most partitions come first, and at most
+// maxNamed are returned.
 func (d *decision) waits() []Wait {
 	out := slices.Concat(waitsOf(d.steps), d.slowdownWaits(), d.throttleWaits)
 	slices.SortStableFunc(out, mostFirst)
 	return out[:min(len(out), maxNamed)]
 }
 
-// topicWaits are those with the most partitions of each topic.
+// topicWaits returns, for each topic with waiting steps, the Wait that affects most of its partitions.
 func (d *decision) topicWaits() map[string]Wait {
 	out := map[string]Wait{}
 	for first, end := 0, 0; first < len(d.steps); first = end {
@@ -49,7 +51,8 @@ func (d *decision) topicWaits() map[string]Wait {
 	return out
 }
 
-// waitsOf groups steps by what they wait for, and names the first of each group.
+// waitsOf returns one Wait for each group of steps with the same reason and message. The Wait names the first partition of
+// its group as an example.
 func waitsOf(steps []step) []Wait {
 	var out []Wait
 	at := map[Wait]int{}

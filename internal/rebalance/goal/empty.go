@@ -10,8 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// grantDescribe is the remedy for hidden topics. Kafka leaves them out of the metadata without an error
-// (KafkaApis.handleTopicMetadataRequest), but lists their logs (handleDescribeLogDirsRequest).
+// grantDescribe is the remedy for hidden topics, which are topics that Sluice's Kafka user may not describe. Kafka leaves
+// them out of the metadata without an error (KafkaApis.handleTopicMetadataRequest), but lists their logs
+// (handleDescribeLogDirsRequest).
 const grantDescribe = "grant this user DESCRIBE on all topics"
 
 func (c *cluster) checkBrokersEmpty(f *findings, brokers []int32) {
@@ -21,15 +22,16 @@ func (c *cluster) checkBrokersEmpty(f *findings, brokers []int32) {
 			continue
 		}
 		noReplicaFindings := c.checkNoLogs(f, id, fmt.Sprintf("broker %d", id), dirs)
-		// A broker creates a log a moment after the controller has given it the replica.
+		// The metadata is checked too, because a broker creates a log only a moment after the controller has given it the
+		// replica.
 		if assigned := c.assignedTo(id); assigned.count > 0 && noReplicaFindings {
 			f.notMet(transient, "broker %d is still a replica of %s", id, assigned.describe("partition"))
 		}
 	}
 }
 
-// ignoreOfflineDirs drops the offline log directories of brokers from the observation, if no topic can be hidden
-// from the user. The metadata then shows every replica in these directories.
+// ignoreOfflineDirs drops the offline log directories of the given brokers from c.dirs, and warns of them. It does so only if
+// no topic can be hidden from the user, because only then does the metadata show every replica in these directories.
 func (c *cluster) ignoreOfflineDirs(ctx context.Context, kafka Kafka, f *findings, brokers []int32) {
 	isOffline := func(d observed.LogDir) bool { return d.Offline }
 	for _, id := range brokers {
@@ -128,13 +130,13 @@ func (c *cluster) assignedTo(id int32) (assigned tally) {
 	return assigned
 }
 
-// checkNoLogs records everything that keeps log directories from being empty. It returns true if none of these
-// findings is about an assigned replica.
+// checkNoLogs records a finding for each kind of log in the directories, and for each offline directory. It returns false if
+// a finding is about ordinary replicas, in or outside the scope, so that the caller does not report those replicas again.
 func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []observed.LogDir) (noReplicas bool) {
 	var l logsByKind
 	for i := range dirs {
 		if dirs[i].Offline {
-			// ReplicaManager.describeLogDirs lists nothing for it.
+			// ReplicaManager.describeLogDirs lists no logs for an offline directory.
 			f.unknown(needsUser, "log directory %s of broker %d is offline, so what it holds is not known; repair the disk and restart the broker%s",
 				dirs[i].Path, id, stopBrokerAdvice(len(dirs) > 1))
 		}
@@ -158,7 +160,13 @@ func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []obs
 	return l.replicas.count+l.excluded.count == 0
 }
 
-// logsByKind groups the logs of a broker by the reason why they exist.
+// logsByKind groups the logs of a broker by the reason why they exist:
+//
+//   - replicas are ordinary replicas, which the rebalance should have moved.
+//   - hidden logs belong to topics that the user may not describe.
+//   - future logs are being copied from another log directory of the broker.
+//   - stray logs belong to no replica that the metadata assigns to the broker.
+//   - excluded logs belong to topics outside the scope of the rebalance.
 type logsByKind struct{ replicas, hidden, future, stray, excluded tally }
 
 func (c *cluster) tallyFor(l *logsByKind, broker int32, log observed.Replica) *tally {

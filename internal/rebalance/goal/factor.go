@@ -7,12 +7,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Factor is Check for the replication factor of one topic, for a caller that has just read all partitions,
-// sorted by topic and ID.
+// Factor checks whether one topic has the given replication factor. Unlike Check, it does not ask Kafka: the caller passes
+// all partitions, freshly read and sorted by topic and ID.
 //
-// A broker with stale metadata shows a canceled copy as a replica outside the ISR, at the end of the assignment,
-// where new replicas are added. So the last replica has to be in sync. The others need not be: a dead broker
-// does not keep a topic from getting more replicas.
+// The last replica of each assignment has to be in sync. New replicas are added at the end, and a broker with stale metadata
+// still shows a canceled copy there, as a replica outside the ISR. The other replicas need not be in sync, because a dead
+// broker does not keep a topic from getting more replicas.
 func Factor(partitions []observed.Partition, topic string, factor int16) Verdict {
 	var f findings
 	checkFactor(&f, partitions, topic, factor)

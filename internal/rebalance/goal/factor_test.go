@@ -54,7 +54,7 @@ func TestFactorGoalIsMetOnlyIfTheTopicHasItsReplicationFactor(t *testing.T) {
 	}
 }
 
-func TestCancelledCopyThatBrokersStillShowIsNoReplica(t *testing.T) {
+func TestCanceledCopyInStaleMetadataDoesNotMeetTheReplicationFactor(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, 100*gb, 0, 1)
 	g := goal.Goal{

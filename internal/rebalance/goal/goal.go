@@ -1,5 +1,5 @@
-// Package goal checks whether a rebalance has reached what it was for. It is the only source of success: an
-// empty plan or a finished run says that nothing is left to do, not that the goal is met.
+// Package goal checks whether a rebalance has reached what it was for. It is the only source of success: an empty plan or a
+// finished execution says that nothing is left to do, not that the goal is met.
 package goal
 
 import (
@@ -19,20 +19,22 @@ type Goal struct {
 	Steps []proposal.Step
 	// Unmet are the disks that the plan leaves above the limit. They make the mode Relieve fail.
 	Unmet []placement.Unmet
-	// Cordons are brokers that get no replicas, besides those that report a cordon.
+	// Cordons are brokers that must get no replicas, in addition to the brokers that Kafka reports as cordoned.
 	Cordons map[int32]bool
-	// Demoted brokers cannot take over from others.
+	// Demoted are the brokers that were demoted when the plan was made. They must not take over the leadership of partitions.
 	Demoted []int32
-	// DemotedNow are the brokers that the annotation demotes at the time of the check, which the plan may not know of.
+	// DemotedNow are the brokers that the annotation sluice.dev/demote lists at the time of the check. They may have been
+	// demoted after the plan was made.
 	DemotedNow map[int32]bool
-	// WithTrafficShare are the brokers that the steps give their share of the traffic. A promotion does not ask them
-	// for a number of leaders as well.
+	// WithTrafficShare are the promoted brokers that get their share of the traffic from the steps. They need not also lead
+	// their share of the partitions, because a few busy partitions can make up that traffic.
 	WithTrafficShare []int32
-	// PossiblyCordoned are brokers whose partitions the plan may have been unable to reorder. Their log directories
-	// do not always show a cordon that is set in the broker's config file.
+	// PossiblyCordoned are brokers that may have been cordoned when the plan was made, which keeps a plan from reordering
+	// their partitions. Check cannot find them all itself: it reads cordons from the log directories, which do not always
+	// show a cordon that is set in the broker's config file.
 	PossiblyCordoned []int32
-	// AllowsOfflineDirs lets a removed broker count as empty although a log directory of it is offline. As for a broker
-	// that is down, the metadata then has to prove it.
+	// AllowsOfflineDirs lets a removed broker count as empty although one of its log directories is offline. The metadata
+	// then has to prove that the broker has no replicas, as it has to for a broker that is down.
 	AllowsOfflineDirs bool
 }
 
@@ -44,19 +46,20 @@ func Of(p *proposal.Proposal) Goal {
 	}
 }
 
-// Check asks Kafka afresh whether a goal is met. What cannot be read makes the answer Unknown.
+// Check reads the current state of Kafka, and says whether a goal is met. If something that it needs cannot be read, the
+// answer is Unknown. A topic is called hidden if Sluice's Kafka user may not describe it. The rules are:
 //
-//   - Brokers or log directories are empty if they themselves show no log, and no partition names the
-//     brokers. One that is down cannot be asked: it is empty if no partition names it, and no topic can be
-//     hidden from the user.
-//   - Brokers are filled if they run, take replicas, and hold at least half of their share.
-//   - Topics have their replication factor if each partition has that many replicas, the newest in sync, and
-//     none is moving.
-//   - Topics are moved if the approved steps show, and none of their partitions names another broker.
-//   - Brokers are demoted if they lead nothing, are preferred for nothing, and hold no hidden topic.
-//   - Leaders are balanced if the approved steps show, with their leaders. Promoted brokers also have to be
-//     in sync, and to lead their share of the partitions (see proposal.LeaderShare) or of the traffic.
-//   - Other goals are met if the approved steps show. Imbalance and hidden topics are warnings.
+//   - Brokers or log directories are empty if the brokers report no log in them, and no partition is assigned to a removed
+//     broker. A broker that is down cannot be asked: it is empty if no partition is assigned to it, and no topic can be
+//     hidden.
+//   - Brokers are filled if they run, accept replicas, and hold at least half of their share.
+//   - Topics have their replication factor if each partition has that many replicas, its newest replica is in sync, and it is
+//     not being reassigned.
+//   - Topics are moved if the approved steps have been carried out, and all their replicas are on the chosen brokers.
+//   - Brokers are demoted if they are neither leader nor preferred leader of any partition, and hold no hidden topic.
+//   - Leaders are balanced if the approved steps have been carried out, and the planned leaders lead. Promoted brokers also
+//     have to be in sync, and to lead their share of the partitions (see proposal.LeaderShare) or of the traffic.
+//   - Other goals are met if the approved steps have been carried out. Imbalance and hidden topics are only warnings.
 func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	c, err := observe(ctx, kafka, g)
 	var f findings

@@ -26,7 +26,9 @@ func (c *cluster) checkLeaders(f *findings, g Goal) {
 	c.warnOfHidden(f)
 }
 
-// checkDemoted finds the partitions that a broker leads, or that Kafka would give back to it.
+// checkDemoted records a finding for the partitions of which a demoted broker is still the leader or the preferred leader,
+// grouped by cause. Being the preferred leader counts because Kafka would elect the broker again. demoted lists all demoted
+// brokers.
 func (c *cluster) checkDemoted(f *findings, id int32, demoted []int32) {
 	var ledInFlight, preferredInFlight, onlyDemoted, noneInISR, onCordoned, other tally
 	cordoned := c.cordonedBrokers()
@@ -80,7 +82,8 @@ func (c *cluster) cordonedBrokers() (ids []int32) {
 	return ids
 }
 
-// checkNoHiddenLeaders finds topics that a broker may lead although Kafka does not show them.
+// checkNoHiddenLeaders makes the verdict Unknown if a broker may hold topics that the user may not describe. Such topics are
+// missing from the metadata, so the broker might still lead their partitions.
 func (c *cluster) checkNoHiddenLeaders(f *findings, id int32) {
 	dirs, answered := c.dirs[id].Get()
 	if pattern, known := c.hiddenPattern.Get(); !answered && (!known || pattern != "" || slices.ContainsFunc(c.unlisted, c.mayBeHidden)) {

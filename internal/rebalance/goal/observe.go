@@ -14,25 +14,28 @@ import (
 type Kafka interface {
 	metadata.Kafka
 	metadata.LogReader
-	// DefaultConfig reads what is set for all brokers, which includes the marks of demotions.
+	// DefaultConfig reads the cluster-wide default broker config, in which the sluice CLI records the brokers that it has
+	// demoted.
 	DefaultConfig(ctx context.Context) (observed.Config, error)
-	// HiddenPattern names topics that would be hidden from the user; empty if none would.
+	// HiddenPattern returns a pattern of topic names that the Kafka user may not describe, or "" if it may describe all
+	// topics. Kafka leaves such hidden topics out of the metadata.
 	HiddenPattern(ctx context.Context) (string, error)
 }
 
-// cluster is what a goal is judged by.
+// cluster is the state of Kafka against which a goal is checked.
 type cluster struct {
 	registration observed.Registration
 	partitions   []observed.Partition
-	// dirs are those of the brokers that run.
+	// dirs has the log directories of each running broker.
 	dirs map[int32]observed.Value[[]observed.LogDir]
-	// unlisted are topics that have logs or steps, and are not among the partitions, sorted. They are
-	// hidden, or were just deleted or created.
+	// unlisted are the topics, sorted, that have logs on a broker or steps in the goal, but are missing from partitions. They
+	// are hidden from the user, or were just deleted or created.
 	unlisted []string
-	hidden   observed.Value[[]string]
-	// hiddenPattern is only asked for if a broker that has to be empty or demoted is down.
+	// hidden are the topics, sorted, that are known to exist but that the user may not describe.
+	hidden observed.Value[[]string]
+	// hiddenPattern is the result of Kafka.HiddenPattern. It is only read if reliesOnMetadata is true.
 	hiddenPattern observed.Value[string]
-	// marks say which brokers the command has demoted.
+	// marks is the result of Kafka.DefaultConfig, which says which brokers the sluice CLI has demoted.
 	marks observed.Config
 	// includes reports whether a topic is in the scope of the operation.
 	includes func(topic string) bool
@@ -59,7 +62,7 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 	logs := view.ReadLogs(ctx, kafka, metadata.LogOptions{Expected: expected})
 	c.dirs, c.unlisted, c.hidden = logs.Dirs, logs.Unlisted, logs.Hidden
 	if len(g.Steps) > 0 {
-		c.marks, _ = kafka.DefaultConfig(ctx) // without them the check is stricter
+		c.marks, _ = kafka.DefaultConfig(ctx) // after an error no broker counts as demoted, which makes the check stricter
 	}
 	if c.reliesOnMetadata(g.Operation) {
 		c.hiddenPattern = observed.From(kafka.HiddenPattern(ctx))
@@ -67,7 +70,8 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 	return c, ctx.Err()
 }
 
-// reliesOnMetadata reports whether only the metadata can speak for a broker that has to hold or to lead nothing.
+// reliesOnMetadata reports whether a broker that has to be empty or demoted cannot be asked for its logs. The check then
+// depends on the metadata alone, which is complete only if no topic is hidden.
 func (c *cluster) reliesOnMetadata(op placement.Operation) bool {
 	if op.Mode == placement.DemoteBrokers {
 		return slices.ContainsFunc(op.Brokers, func(id int32) bool { return !c.dirs[id].Known() })

@@ -25,7 +25,7 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 		case replicas.notElected.count > 0:
 			f.notMet(transient, "broker %d has got no leadership back for %s whose preferred leader it is", id, replicas.notElected.describe("partition"))
 		case slices.Contains(g.WithTrafficShare, id):
-			// A few busy partitions are its share.
+			// The broker has its share of the traffic, so the number of partitions that it leads does not matter.
 		case share.FallsShortOf(share.Reachable):
 			f.notMet(transient, "broker %d leads %s, and its share is %d", id, leads, share.Reachable)
 		case share.FallsShortOf(share.AfterReassignments):
@@ -38,11 +38,14 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 	}
 }
 
-// promotedReplicas describes the replicas in scope on a promoted broker.
+// promotedReplicas describes the replicas of a promoted broker, for the topics that the operation covers.
 type promotedReplicas struct {
+	// lagging are the replicas that are out of sync. notElected are those that are the preferred leader, but do not lead.
 	lagging, notElected tally
-	leading             int
-	// leadsReplicated reports that the broker leads a partition with several replicas. It never gave up the others.
+	// leading counts the partitions that the broker leads.
+	leading int
+	// leadsReplicated reports that the broker leads a partition with several replicas. Only that is a sign of a promotion,
+	// because even a demoted broker keeps leading the partitions that have a single replica.
 	leadsReplicated bool
 }
 

@@ -244,7 +244,7 @@ func TestOnePlanMeetsTheGoalOfAPromotion(t *testing.T) {
 }
 
 // A cordon in a broker's config file can be missing from its log directories, which are all that the check reads.
-func TestAPromotionRespectsACordonThatOnlyThePlanKnows(t *testing.T) {
+func TestPromotionGoalAllowsForACordonThatLogDirsDoNotShow(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 12, gb, 0, 2, 1)
 	w.create("payments", 1, gb, 1, 0)

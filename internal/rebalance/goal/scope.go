@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// checkTopicsMoved finds the partitions of chosen topics that have a replica on another broker than the chosen ones.
+// checkTopicsMoved records a finding if a topic in the scope still has a replica on a broker outside the scope.
 func (c *cluster) checkTopicsMoved(f *findings, scope placement.Scope) {
 	var outside tally
 	for i := range c.partitions {
@@ -22,14 +22,15 @@ func (c *cluster) checkTopicsMoved(f *findings, scope placement.Scope) {
 	}
 }
 
-// reportExcluded reports the replicas that the scope keeps on a broker or in a log directory that has to be empty.
+// reportExcluded records a finding if a broker or a log directory that has to be empty keeps replicas because their topics
+// are excluded from the rebalance. location names the broker or the directory.
 func reportExcluded(f *findings, location string, excluded tally) {
 	if excluded.count > 0 {
 		f.notMet(needsUser, "%s keeps %s of topics that are excluded from this rebalance; to empty it, include them", location, excluded.describe("replica"))
 	}
 }
 
-// excludedOn counts the partitions outside the scope that have a replica on a broker.
+// excludedOn counts the partitions of excluded topics that have a replica on a broker.
 func (c *cluster) excludedOn(id int32) (excluded tally) {
 	for i := range c.partitions {
 		if p := &c.partitions[i]; !c.includes(p.Topic) && slices.Contains(p.Replicas, id) {

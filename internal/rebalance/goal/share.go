@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	// minShareRatio is the fraction of its share that a filled broker has to hold. Plans give it far more if they can.
-	// The threshold distinguishes a broker that any engine has filled from a broker that only got some new topics.
+	// minShareRatio is the fraction of its share that a broker has to hold to count as filled. Its share is what it would
+	// hold in a balanced cluster. Plans give it far more than this fraction if they can. The threshold only has to tell a
+	// broker that Sluice or Cruise Control has filled from a broker that merely got some new topics.
 	minShareRatio = 0.5
 	// negligibleDiskFraction is the fraction of a disk below which differences in bytes are ignored.
 	negligibleDiskFraction = 0.01
@@ -50,23 +51,23 @@ func (c *cluster) acceptsReplicas(id int32, g Goal) bool {
 	return known && !cordoned && !g.Cordons[id] && !g.Operation.Scope.ExcludesBroker(id)
 }
 
-// load counts replicas of topics that may move.
+// load is a number of replicas with their total size. Topics that are excluded from the rebalance are not counted.
 type load struct{ replicas, bytes float64 }
 
 // replicaShare compares what a broker holds with what it would hold in a balanced cluster.
 type replicaShare struct {
 	held, expected load
-	// capacity is the size of its disks, or zero if that is unknown. largest is the size of the largest partition in
+	// capacity is the size of the broker's disks, or zero if that is unknown. largest is the size of the largest partition in
 	// the cluster.
 	capacity, largest float64
-	// unweightedReplicas is the number of replicas that it should hold if its disks had the mean size.
+	// unweightedReplicas is the number of replicas that the broker should hold if its disks had the mean size.
 	unweightedReplicas float64
 }
 
 // describeDeficit compares what a broker holds with its share. It returns "" if the broker holds enough.
 func (s replicaShare) describeDeficit() string {
 	noise := negligibleDiskFraction * s.capacity
-	// A few large partitions can be a whole share.
+	// A broker with few replicas still has its share if these are large enough.
 	fullByBytes := s.expected.bytes > noise && s.held.bytes >= 0.9*s.expected.bytes
 	switch {
 	case s.held.replicas+1 <= minShareRatio*s.expected.replicas && !fullByBytes:
@@ -79,9 +80,8 @@ func (s replicaShare) describeDeficit() string {
 	return ""
 }
 
-// shares divides the replicas among the brokers that accept or hold replicas. A broker's share is below the mean
-// if its disks are smaller, or if its rack has more brokers than other racks, because each rack gets an equal part
-// of every partition.
+// shares returns the share of each broker that accepts or holds replicas. A broker's share is below the mean if its disks are
+// smaller, or if its rack has more brokers than other racks, because each rack gets an equal part of every partition.
 func (c *cluster) shares(g Goal) map[int32]replicaShare {
 	held, byFactor, largest := c.loads(g)
 	var brokers []observed.Broker

@@ -9,12 +9,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// isReassignedByOthers reports whether a partition gets or has got other brokers, although its step only reorders them.
+// isReassignedByOthers reports whether somebody else is moving a partition, or has moved it to other brokers. It can tell
+// that only for a step that just reorders replicas, and is false for all other steps.
 func isReassignedByOthers(s *proposal.Step, p *observed.Partition) bool {
 	return brokerids.Same(s.From, s.To) && (p.Reassigning() || !brokerids.Same(p.Replicas, s.To))
 }
 
-// checkSteps finds the approved steps that Kafka does not show. Those of deleted topics do not count.
+// checkSteps records findings for the approved steps that Kafka has not carried out. It ignores the steps of topics that were
+// deleted or recreated.
 func (c *cluster) checkSteps(f *findings, g Goal) {
 	var hidden, moving, other, unread, notElected, reassigned, reordered tally
 	for i := range g.Steps {
@@ -48,8 +50,13 @@ func (c *cluster) checkSteps(f *findings, g Goal) {
 	}
 }
 
-// wasReordered reports whether a partition has its planned replicas in the order of a later change of leaders, which the
-// executor keeps. The order from before the plan only counts if the planned one contradicts a later demotion.
+// wasReordered reports whether a partition is on its planned brokers, but in another order than planned because its leader
+// was changed after the plan was made. The executor keeps such an order, so the step counts as done. The cases are:
+//
+//   - An order that is neither the planned nor the original one is accepted, because somebody must have chosen it.
+//   - The original order may just mean that the step was never executed. It is accepted only if one of the planned brokers
+//     was demoted after the plan was made, and the first planned broker that is not demoted is now the preferred leader.
+//   - In the mode Assigned the user has specified the order, so any other order needs such a demotion, too.
 func (c *cluster) wasReordered(s *proposal.Step, p *observed.Partition, g Goal) bool {
 	if !brokerids.Same(p.Replicas, s.To) || slices.Equal(p.Replicas, s.To) {
 		return false
@@ -66,6 +73,8 @@ func (c *cluster) wasReordered(s *proposal.Step, p *observed.Partition, g Goal) 
 	return slices.ContainsFunc(brokerids.Without(s.To, g.Demoted), isDemoted) && len(eligible) > 0 && p.Replicas[0] == eligible[0]
 }
 
+// reportSteps records the findings for steps whose topic is hidden from the user, that are still being reassigned, whose
+// partition is in some other state than planned, or whose log directories could not be read.
 func reportSteps(f *findings, hidden, moving, other, unread tally) {
 	if moving.count > 0 {
 		f.notMet(needsMoves, "a reassignment is still in flight for %s", moving.describe("partition"))
@@ -100,8 +109,8 @@ func (c *cluster) logDirsAreKnown(s *proposal.Step) bool {
 	return !slices.ContainsFunc(s.To, func(id int32) bool { return changesLogDir(s, id) && !c.dirs[id].Known() })
 }
 
-// matchesStep reports whether a partition is as its step says. A step that changes neither replicas nor log
-// directories is an election.
+// matchesStep reports whether a partition has the replicas, the order and the log directories that its step plans. A step
+// that changes none of these is a leader election, and matches only if the preferred leader leads.
 func (c *cluster) matchesStep(s *proposal.Step, p *observed.Partition) bool {
 	if len(s.To) == 0 || !slices.Equal(p.Replicas, s.To) {
 		return false
@@ -112,6 +121,7 @@ func (c *cluster) matchesStep(s *proposal.Step, p *observed.Partition) bool {
 	return c.inPlannedDirs(s)
 }
 
+// inPlannedDirs reports whether each replica that a step moves within its broker is in its planned log directory.
 func (c *cluster) inPlannedDirs(s *proposal.Step) bool {
 	return !slices.ContainsFunc(s.To, func(id int32) bool {
 		dirs, _ := c.dirs[id].Get()

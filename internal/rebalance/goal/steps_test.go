@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestGoalIsMetOnlyIfKafkaShowsTheApprovedSteps(t *testing.T) {
+func TestGoalIsMetOnlyIfTheApprovedStepsWereCarriedOut(t *testing.T) {
 	var (
 		move     = proposal.Step{From: []int32{0, 3}, To: []int32{0, 1}}
 		reorder  = proposal.Step{From: []int32{0, 3}, To: []int32{3, 0}}
@@ -72,7 +72,7 @@ func TestGoalIsMetOnlyIfKafkaShowsTheApprovedSteps(t *testing.T) {
 }
 
 // Cruise Control lists its moves by the names of topics.
-func TestStepWithoutTopicIDIsForAnyTopicOfItsName(t *testing.T) {
+func TestStepWithoutTopicIDAppliesToAnyTopicWithItsName(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, gb, 0)
 	g := goal.Goal{Operation: placement.Operation{Mode: placement.Full}, Steps: []proposal.Step{{Topic: "orders", From: []int32{0}, To: []int32{1}}}}

@@ -29,8 +29,8 @@ type Verdict struct {
 	Obstacles []string
 	// Warnings do not change the answer.
 	Warnings []string
-	// Settling reports that the answer may become Met by itself within seconds: brokers learn of a
-	// change one after the other, and delete a log after that.
+	// Settling reports that the answer may become Met by itself within seconds. Brokers learn of a change one after the
+	// other, and each deletes the log of a removed replica only after that.
 	Settling bool
 }
 
@@ -41,10 +41,11 @@ const (
 	RecheckInterval = 2 * time.Second
 )
 
-// Watch bounds how long a settling verdict is waited for. The zero value is ready for use.
+// Watch limits how long a caller repeats a check whose verdict is Settling. The zero value is ready for use.
 type Watch struct{ since time.Time }
 
-// Final reports whether a verdict has to be acted on. If not, check once more after RecheckInterval.
+// Final reports whether the caller has to accept a verdict, because it is not Settling or SettleTimeout has passed. If Final
+// returns false, check again after RecheckInterval.
 func (w *Watch) Final(v Verdict, now time.Time) bool {
 	if w.since.IsZero() {
 		w.since = now
@@ -56,7 +57,7 @@ func (w *Watch) Final(v Verdict, now time.Time) bool {
 	return true
 }
 
-// persistence says what it takes for a finding to go away.
+// persistence says what it takes for a finding to go away. A finding is one reason why a goal is not met or not known.
 type persistence int
 
 const (
@@ -73,7 +74,8 @@ const (
 // findings collects the reasons why a goal is not met, or cannot be verified.
 type findings struct {
 	unmet, unverified, obstacles, warnings []string
-	final                                  bool
+	// final reports that some finding will not go away by itself, so the verdict is not Settling.
+	final bool
 }
 
 func (f *findings) notMet(d persistence, format string, args ...any) {
@@ -84,6 +86,7 @@ func (f *findings) unknown(d persistence, format string, args ...any) {
 	f.unverified = append(f.unverified, f.classify(d, fmt.Sprintf(format, args...)))
 }
 
+// classify updates final and obstacles for a new finding, and returns the finding's text unchanged.
 func (f *findings) classify(d persistence, text string) string {
 	f.final = f.final || d == needsMoves || d == needsUser
 	if d == needsUser || d == mayNeedUser {

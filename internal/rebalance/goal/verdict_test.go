@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestGoalWithoutAModeIsNotKnown(t *testing.T) {
+func TestGoalWithoutAModeHasTheAnswerUnknown(t *testing.T) {
 	newWorld(t).check(goal.Goal{}, want{answer: goal.Unknown, why: "has no goal that can be checked"})
 }
 
@@ -49,7 +49,7 @@ func TestVerdictListsOnlyAFewReasonsWithObstaclesFirst(t *testing.T) {
 	}
 }
 
-func TestWaitForASettlingVerdictIsLimited(t *testing.T) {
+func TestWatchAcceptsASettlingVerdictAfterSettleTimeout(t *testing.T) {
 	settling, lasting, met := goal.Verdict{Answer: goal.Unknown, Settling: true}, goal.Verdict{Answer: goal.NotMet}, goal.Verdict{Answer: goal.Met}
 	var watch goal.Watch
 	now := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)

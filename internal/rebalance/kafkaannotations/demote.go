@@ -7,10 +7,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// maxDemoted bounds what a range of IDs expands to.
+// maxDemoted limits the number of demoted brokers, so that a huge range of IDs cannot use up the memory.
 const maxDemoted = 1000
 
-// Demoted returns the brokers that the annotation of a Kafka demotes, whoever runs it.
+// Demoted returns the brokers that the annotation sluice.dev/demote of a Kafka lists. The annotation applies whether Sluice
+// or Strimzi runs the cluster.
 func Demoted(k *apiv1.Kafka) (map[int32]bool, error) {
 	demoted, err := ParseDemoted(k.Annotations[apiv1.AnnotationDemote])
 	if err != nil {
@@ -19,7 +20,7 @@ func Demoted(k *apiv1.Kafka) (map[int32]bool, error) {
 	return demoted, nil
 }
 
-// ParseDemoted reads IDs and ranges as they are written for a cordon.
+// ParseDemoted parses the value of sluice.dev/demote: broker IDs and ranges of IDs, in the same syntax as sluice.dev/cordon.
 func ParseDemoted(text string) (map[int32]bool, error) {
 	ids, err := nodepool.ParseCordon(text)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package kafkaannotations reads the annotations with which users direct the moves of replicas in a cluster
-// that Strimzi runs, and the demoted brokers of any cluster. Admission and the controller share it.
+// Package kafkaannotations reads the annotations with which users direct the moves of replicas in a cluster that Strimzi
+// runs, and the demoted brokers of any cluster. Both the admission rules and the controllers use it.
 package kafkaannotations
 
 import (
@@ -18,12 +18,12 @@ var Names = []string{
 	apiv1.AnnotationRebalanceRequest, apiv1.AnnotationRebalanceApprove, apiv1.AnnotationReplicationThrottle, apiv1.AnnotationPauseRebalance,
 }
 
-// Values of the annotations. Those that are missing, empty or invalid are zero.
+// Values are the parsed annotations. The field of a missing, empty or invalid annotation is zero.
 type Values struct {
-	// Request is the text of the request, even of an invalid one, and Operation is what it asks for.
+	// Request is the text of the annotation that requests a rebalance, even if it is invalid. Operation is what it asks for.
 	Request   string
 	Operation placement.Operation
-	// Approved is the ID of a proposal.
+	// Approved is the ID of the proposal that the user has approved.
 	Approved string
 	// Throttle in bytes per second for each broker.
 	Throttle int64
@@ -37,7 +37,7 @@ type Problem struct {
 	Message string
 }
 
-// String begins with the annotation.
+// String returns the message, prefixed with the name of the annotation.
 func (p Problem) String() string { return fmt.Sprintf("annotation %s: %s", p.Annotation, p.Message) }
 
 // Parse reads the annotations of a Kafka.
@@ -77,7 +77,7 @@ func (v *Values) set(name, text string) (err error) {
 	return err
 }
 
-// maxRequest bounds the length of a request, which messages repeat.
+// maxRequest limits the length of a rebalance request, because status messages quote it.
 const maxRequest = 100
 
 func parseRequest(text string) (none placement.Operation, err error) {

@@ -7,14 +7,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// InputOf returns what the policy of its cluster means for a KafkaRebalance. The policy has no Kafka if that does not
-// exist or is being deleted.
+// InputOf builds the Input for Decide from a KafkaRebalance and the policy of its cluster. policy.Kafka is nil if the Kafka
+// does not exist or is being deleted.
 func InputOf(r *apiv1.KafkaRebalance, policy moves.Policy, strimziIsInstalled bool) Input {
 	in := Input{Rebalance: r}
 	var blocker moves.Blocker
 	if policy.Kafka != nil {
 		blocker = policy.Blocker(moves.KafkaRebalance)
-		in.CruiseControl, _ = policy.CruiseControl() // planning reports the error
+		in.CruiseControl, _ = policy.CruiseControl() // an invalid annotation is reported later, when the proposal is made
 	}
 	switch name := KafkaOf(r); {
 	case name == "":
@@ -44,8 +44,9 @@ func Holder(r *apiv1.KafkaRebalance) moves.Holder {
 	return moves.Holder{Mover: moves.KafkaRebalance, Name: "KafkaRebalance " + r.Namespace + "/" + r.Name}
 }
 
-// CheckOthers returns moves.ErrBusy if a KafkaRebalance has to wait for another one of its cluster. The lock alone
-// cannot tell: after a restart, this process may not have continued the other one yet.
+// CheckOthers returns moves.ErrBusy if a KafkaRebalance has to wait for another one of its cluster that is in the state
+// Rebalancing. The cluster's lock is not enough for that, because it is kept in memory: after a restart of the operator, the
+// other KafkaRebalance may not have taken the lock again yet.
 func CheckOthers(r *apiv1.KafkaRebalance, all []*apiv1.KafkaRebalance) error {
 	mover := Holder(r).InMode(PlannedMode(r)).Mover
 	for _, other := range all {
@@ -53,7 +54,7 @@ func CheckOthers(r *apiv1.KafkaRebalance, all []*apiv1.KafkaRebalance) error {
 			continue
 		}
 		running := Holder(other)
-		if !specChanged(other) { // otherwise the mode of its plan is not known
+		if !specChanged(other) { // after an edit, the spec no longer shows the mode of the running plan
 			running = running.InMode(PlannedMode(other))
 		}
 		if mover.PriorityOver(running.Mover) != moves.RunsBeside {

@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Reasons of a state with Cruise Control.
+// Reasons of the state condition of a KafkaRebalance that Cruise Control plans and executes.
 const (
 	ReasonCruiseControlUnavailable = "CruiseControlUnavailable"
 	ReasonCruiseControlNotReady    = "CruiseControlNotReady"
@@ -26,7 +26,8 @@ const (
 	ReasonCruiseControlFailed      = "CruiseControlFailed"
 )
 
-// WaitReason is the reason for waiting after an error of Cruise Control; empty for other errors.
+// WaitReason returns the condition reason to show while waiting after an error of Cruise Control. It returns "" for other
+// errors.
 func WaitReason(err error) string {
 	switch class, _ := errors.AsType[cruisecontrol.Error](err); class {
 	case "":
@@ -74,12 +75,14 @@ func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error)
 	return request, err
 }
 
-// CruiseControlOperation returns the operation by which the result of a request is judged.
+// CruiseControlOperation returns the operation that corresponds to a request to Cruise Control. It is used to check afterward
+// whether the goal is met.
 func CruiseControlOperation(r *apiv1.KafkaRebalance, request cruisecontrol.Request) placement.Operation {
 	return placement.Operation{Mode: placement.Mode(mode(r)), Brokers: request.Brokers, Disks: request.LogDirs}
 }
 
-// ExcludedByCruiseControl returns the topics that match spec.excludedTopics; none if only Java knows its syntax.
+// ExcludedByCruiseControl returns the topics that match spec.excludedTopics. Cruise Control evaluates that expression in
+// Java. If it uses syntax that Go does not support, no topics are returned.
 func ExcludedByCruiseControl(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.Snapshot) []string {
 	topics, _ := excludedTopics(ctx, r.Spec.ExcludedTopics, snapshot)
 	return topics
@@ -87,8 +90,8 @@ func ExcludedByCruiseControl(ctx context.Context, r *apiv1.KafkaRebalance, snaps
 
 var brokerHost = regexp.MustCompile(`^[a-z0-9-]+\.([a-z0-9-]{1,63})-kafka-brokers\.([a-z0-9-]{1,63})\.svc`)
 
-// CheckCluster returns an error if a proposal is for the brokers of another Kafka. Cruise Control does not
-// report the ID of its cluster.
+// CheckCluster returns an error if the result of Cruise Control is for the brokers of another Kafka. It goes by the brokers'
+// host names, because Cruise Control does not report the ID of its cluster.
 func CheckCluster(k *apiv1.Kafka, result cruisecontrol.Result) error {
 	for _, b := range result.Brokers {
 		if m := brokerHost.FindStringSubmatch(b.Host); m != nil && (m[1] != k.Name || m[2] != k.Namespace) {
@@ -98,7 +101,8 @@ func CheckCluster(k *apiv1.Kafka, result cruisecontrol.Result) error {
 	return nil
 }
 
-// CruiseControlOffer describes the result of a dry run. p has the brokers as they are now.
+// CruiseControlOffer turns the result of a dry run of Cruise Control into an Offer. p supplies the current load of the
+// brokers.
 func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cruisecontrol.Result) (Offer, error) {
 	s := result.Summary
 	raw, err := json.Marshal(struct {
@@ -121,8 +125,9 @@ func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cr
 	return Offer{Proposal: p, Report: report, Data: map[string]string{keyLoad: string(load), KeyPercent: "0"}, Empty: empty}, err
 }
 
-// expectedLoad has Strimzi's keys. Cruise Control reports the load before only together with every single
-// move, so that is known only as far as Kafka shows it.
+// expectedLoad returns the content of brokerLoad.json, with the keys that Strimzi uses: the load of each broker before and
+// after the rebalance. Cruise Control reports the load before only in a verbose response, which lists every single move. So
+// the values before come from Kafka, and are missing for what Kafka does not show, such as CPU usage.
 func expectedLoad(p *proposal.Proposal, loads []cruisecontrol.BrokerLoad) map[string]map[string]any {
 	after := func(value float64) any { return map[string]float64{"after": value} }
 	brokers := map[string]map[string]any{}

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/gitops"
 )
 
-func TestFluxKnowsProgressAndFaultsOfARebalance(t *testing.T) {
+func TestFluxDerivesTheRightHealthFromEachRebalanceState(t *testing.T) {
 	for _, tc := range []struct {
 		state  apiv1.RebalanceState
 		reason string

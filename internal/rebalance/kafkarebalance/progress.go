@@ -29,7 +29,7 @@ const (
 	KeyState   = "executorState.json"
 )
 
-// Moving returns the report and the ConfigMap's data for a run in progress.
+// Moving returns the status report and the ConfigMap's data for a rebalance that is moving replicas.
 func Moving(p executor.Progress) (Report, map[string]string) {
 	shown := &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}
 	message := fmt.Sprintf("%s of %s copied, %d of %s done", shown.Moved, words.Size(p.Bytes), p.Finished, words.Count(p.Partitions, "partition"))
@@ -61,7 +61,8 @@ func Moving(p executor.Progress) (Report, map[string]string) {
 	return report, data
 }
 
-// stalledFirst keeps stalled copies from being hidden by the many partitions that wait behind them.
+// stalledFirst returns the waits with those of stalled copies first. Otherwise they would be hidden by the many partitions
+// that wait behind them.
 func stalledFirst(waits []executor.Wait) []executor.Wait {
 	stalled := func(w executor.Wait) bool { return w.Reason == executor.Stalled }
 	others := func(w executor.Wait) bool { return !stalled(w) }
@@ -78,7 +79,7 @@ func Waits(p executor.Progress) string {
 	return strings.Join(words.AtMost(texts, few), "; ")
 }
 
-// describeSkipped says what is left out of a run.
+// describeSkipped returns the end of a message that says how many partitions were skipped, or "" if none were.
 func describeSkipped(p executor.Progress) string {
 	if p.Skipped == 0 {
 		return ""
@@ -94,7 +95,8 @@ func describeSkipped(p executor.Progress) string {
 	return text
 }
 
-// Settings of a run, which can be changed while it is in progress.
+// Settings returns the throttle and the concurrency limits of a KafkaRebalance. Users may change them while replicas are
+// moving.
 func Settings(r *apiv1.KafkaRebalance) executor.Settings {
 	spec := r.Spec
 	return executor.Settings{
@@ -107,11 +109,11 @@ func Settings(r *apiv1.KafkaRebalance) executor.Settings {
 
 func count(n int64) int { return int(min(max(0, n), math.MaxInt32)) }
 
-// Reasons for which a KafkaRebalance is not Ready after a run.
+// Reasons for which a KafkaRebalance is not Ready after its proposal was executed.
 const (
-	// ReasonGoalNotMet: Kafka shows that something is left.
+	// ReasonGoalNotMet: Kafka shows that the goal is not met, for example because a removed broker still has replicas.
 	ReasonGoalNotMet = "GoalNotMet"
-	// ReasonGoalUnknown: it is not known whether something is left.
+	// ReasonGoalUnknown: whether the goal is met could not be checked.
 	ReasonGoalUnknown = "GoalUnknown"
 	// ReasonExecutionFailed: the builtin engine met something that retrying cannot fix.
 	ReasonExecutionFailed = "ExecutionFailed"
@@ -120,10 +122,10 @@ const (
 // ErrVerifying means that the goal is not met, but may be in some seconds.
 var ErrVerifying = errors.New("waiting for Kafka to show the result")
 
-// VerifyingMessage says what a run waits for after its moves.
+// VerifyingMessage returns the status message for when the moves have ended, but Kafka does not show the goal as met yet.
 func VerifyingMessage(v goal.Verdict) string { return fmt.Sprintf("%v (%s)", ErrVerifying, v.Why) }
 
-// complete is the progress of a KafkaRebalance that is Ready, and of no other.
+// complete is status.progress.moved of a KafkaRebalance that is Ready. No other state shows 100%.
 const complete = "100%"
 
 // Outcome returns the report and the ConfigMap's data for a plan of a KafkaRebalance that has ended without being stopped.
@@ -168,7 +170,8 @@ func ReportOf(result moves.Result, retry string) (report Report, data map[string
 	return report, data
 }
 
-// refreshHint is the last part of a remedy. An automatic rebalance is repeated without it.
+// refreshHint returns the end of a failure message, which tells the user how to try again. It is empty for a rebalance that
+// Sluice has created itself, because Sluice also retries it.
 func refreshHint(r *apiv1.KafkaRebalance) string {
 	if isAutomatic(r) {
 		return ""
@@ -181,8 +184,8 @@ func annotateCommand(r *apiv1.KafkaRebalance, action string) string {
 	return words.Kubectl("annotate", "kafkarebalance", []string{r.Name}, r.Namespace, apiv1.AnnotationRebalance+"="+action, "--overwrite")
 }
 
-// Ended returns the report and the ConfigMap's data for a run that has ended. The state may be Ready only if the
-// goal is met.
+// Ended returns the report and the ConfigMap's data for a proposal whose execution has ended. The caller may pass the state
+// Ready only if the goal is met.
 func Ended(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]string) {
 	message := cmp.Or(p.Note, fmt.Sprintf("%d of %s moved as proposed", p.Finished, words.Count(p.Partitions, "partition")))
 	report := Report{State: state, Message: message + describeSkipped(p), Progress: &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}}
@@ -194,10 +197,10 @@ func Ended(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]
 	return report, map[string]string{KeyPercent: "100", KeyMinutes: "0"}
 }
 
-// Halted returns the report and the ConfigMap's data for a run that was stopped as decided.
+// Halted returns the report and the ConfigMap's data after the execution was stopped because d has the verb Halt.
 func (d Decision) Halted(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
 	report, data := Ended(result.Progress, d.Next)
-	if result.State == moves.Abandoned { // how far it came is not known
+	if result.State == moves.Abandoned { // the stop got no answer, so the progress is not known
 		report.Progress = Waiting(r, "")
 		data = nil
 	}
@@ -214,8 +217,8 @@ func (d Decision) Halted(r *apiv1.KafkaRebalance, result moves.Result) (Report, 
 	return report, data
 }
 
-// Percent of the bytes that are copied, or of the partitions if there are no bytes. It stays below 100, which
-// says that the goal is met.
+// Percent returns the percentage of the bytes that are copied, or of the finished partitions if there are no bytes to copy.
+// It returns at most 99, because 100 is reserved for a rebalance whose goal is met.
 func Percent(p executor.Progress) int {
 	share := float64(p.Finished) / float64(max(1, p.Partitions))
 	if p.Bytes > 0 {
@@ -227,7 +230,8 @@ func Percent(p executor.Progress) int {
 // NoProgress is the ConfigMap's data while there is no proposal.
 func NoProgress() map[string]string { return map[string]string{KeyPercent: "0"} }
 
-// executorState has the names of Cruise Control's executor.
+// executorState returns the content of executorState.json. As in Strimzi, it has the field names of Cruise Control's executor
+// state.
 func executorState(p executor.Progress) string {
 	state := "INTER_BROKER_REPLICA_MOVEMENT_TASK_IN_PROGRESS"
 	if p.State != executor.Running {
@@ -242,12 +246,12 @@ func executorState(p executor.Progress) string {
 		"finishedDataMovement":            megabytes(p.Copied),
 	})
 	if err != nil {
-		panic(err) // numbers can be written
+		panic(err) // a map of numbers and strings always marshals
 	}
 	return string(text)
 }
 
-// Data is the ConfigMap's new data, which keeps the brokers' load.
+// Data returns the new data of the ConfigMap. That is now, plus the brokerLoad.json from before if now has none.
 func Data(before, now map[string]string) map[string]string {
 	next := maps.Clone(now)
 	if load, isSet := before[keyLoad]; isSet && next[keyLoad] == "" {

@@ -19,13 +19,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Offer is the proposal of an engine, with its description.
+// Offer is a proposal of the builtin engine or of Cruise Control, together with what is shown to the user who approves it.
 type Offer struct {
 	Proposal *proposal.Proposal
 	Report   Report
-	// Data of the ConfigMap.
+	// Data is the content of the ConfigMap with the details of the KafkaRebalance.
 	Data map[string]string
-	// Empty reports that it moves nothing, which does not mean that its goal is met.
+	// Empty reports that the proposal moves nothing. That does not mean that its goal is met.
 	Empty bool
 }
 
@@ -42,7 +42,8 @@ func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) 
 	return Offer{Proposal: p, Report: awaitApproval(r, report, estimatedDuration(p, r.Spec.ReplicationThrottle)), Data: data, Empty: len(p.Steps) == 0}, err
 }
 
-// Summary says what a proposal of the builtin engine copies, and warns of what it does not reach.
+// Summary says what a proposal of the builtin engine copies, and warns of its drawbacks and of the parts of the request that
+// it cannot fulfill.
 func Summary(p *proposal.Proposal, throttle int64) Report {
 	report := Report{Message: nothingToMove}
 	unreached := Obstacles(p)
@@ -82,21 +83,21 @@ func describeCopies(p *proposal.Proposal) string {
 	return fmt.Sprintf("%s of %s will be copied", words.Size(p.Bytes()), words.Count(len(p.Steps), "partition"))
 }
 
-// Obstacles say why a proposal does not move more.
+// Obstacles returns the reasons why a proposal falls short of the request: partitions that it cannot change, and brokers for
+// which it misses the goal.
 func Obstacles(p *proposal.Proposal) []string { return append(describeLeftOut(p), describeUnmet(p)...) }
 
 func estimatedDuration(p *proposal.Proposal, throttle int64) string {
 	return duration.HumanDuration(p.Duration(EffectiveRate(throttle)))
 }
 
-// Replanned returns the report of a proposal for what an earlier one has left.
+// Replanned returns the report with a note that the proposal follows an earlier one that did not reach the goal.
 func (r Report) Replanned() Report {
 	r.Message = "the last proposal has not reached the goal; " + r.Message
 	return r
 }
 
-// WithVerdict returns an Empty offer with the verdict on its goal. Only one whose goal is met can be approved, and
-// the rest of an approved request needs no approval.
+// WithVerdict updates an Empty offer with the result of checking its goal. EmptyProposalReport lists the cases.
 func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, isReplanning bool) Offer {
 	o.Report = EmptyProposalReport(o.Report, o.Proposal, v, isReplanning, refreshHint(r))
 	if o.Report.State == apiv1.RebalanceReady {
@@ -106,7 +107,13 @@ func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, isReplanning
 	return o
 }
 
-// EmptyProposalReport adds the verdict to the report of a proposal that moves nothing. retry says how to try again.
+// EmptyProposalReport adds the result of checking the goal to the report of a proposal that moves nothing:
+//
+//   - If the goal is not met or not known, the state is NotReady, and the message ends with retry, which says how to try
+//     again.
+//   - If the goal is met and isReplanning is set, the state is Ready. The user has already approved an earlier proposal for
+//     the same request.
+//   - Otherwise the state stays as it is, so the proposal can be approved as usual.
 func EmptyProposalReport(report Report, p *proposal.Proposal, v goal.Verdict, isReplanning bool, retry string) Report {
 	switch {
 	case v.Answer != goal.Met:
@@ -129,7 +136,7 @@ func EmptyProposalReport(report Report, p *proposal.Proposal, v goal.Verdict, is
 // explainUnmetGoal says what is left, and what keeps a proposal from moving it.
 func explainUnmetGoal(p *proposal.Proposal, v goal.Verdict) string {
 	causes := describeLeftOut(p)
-	if p.Operation.Mode != placement.Relieve { // its verdict has these
+	if p.Operation.Mode != placement.Relieve { // in the mode Relieve, v.Why already names the full disks
 		causes = append(causes, describeUnmet(p)...)
 	}
 	switch {
@@ -151,7 +158,8 @@ func awaitApproval(r *apiv1.KafkaRebalance, report Report, timeLeft string) Repo
 	return report
 }
 
-// EffectiveRate is the rate that estimates of time assume for a throttle, which is zero if the user has set none.
+// EffectiveRate returns the copy rate that time estimates assume: the user's throttle, or executor.MaxRate if throttle is
+// zero.
 func EffectiveRate(throttle int64) int64 {
 	if throttle > 0 {
 		return throttle
@@ -186,7 +194,8 @@ func describeUnmet(p *proposal.Proposal) (texts []string) {
 	return texts
 }
 
-// result summarizes a proposal with Cruise Control's names, and adds a readable description.
+// result returns status.optimizationResult for a proposal of the builtin engine. It uses the field names of Cruise Control,
+// and adds the proposal as readable text.
 func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSON, error) {
 	var moves, leaders, within int
 	var bytesWithin int64
@@ -256,7 +265,7 @@ func brokerLoad(p *proposal.Proposal) (map[string]string, error) {
 	return map[string]string{keyLoad: string(text), KeyPercent: "0"}, nil
 }
 
-// change of a number, as Strimzi writes it.
+// change is a value before and after the rebalance, in the format of Strimzi's brokerLoad.json.
 type change struct {
 	Before float64 `json:"before"`
 	After  float64 `json:"after"`

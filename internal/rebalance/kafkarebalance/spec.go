@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Operation returns the requested operation. The error says what is wrong with the specification, or that ctx
-// has ended: matching a regular expression may take long.
+// Operation returns the requested operation. The error says what is wrong with the spec. It also fails if ctx ends while the
+// topics are matched against spec.excludedTopics, which can take long.
 func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.Snapshot) (placement.Operation, error) {
 	op, err := modeOperation(r)
 	if err != nil {
@@ -62,8 +62,9 @@ func modeOperation(r *apiv1.KafkaRebalance) (op placement.Operation, err error) 
 	return op, err
 }
 
-// CheckBrokers refuses the removal of a broker that Kafka knows nothing of. It would count as empty, and its ID is
-// probably mistyped. The brokers of an automatic rebalance are those of the pools, which may never have started.
+// CheckBrokers refuses the removal of a broker that is not registered and has no replicas. Such a broker would count as
+// emptied, although its ID is probably mistyped. A rebalance that Sluice has created for a scale-down is exempt: its IDs come
+// from the node pools, and those brokers may never have started.
 func CheckBrokers(r *apiv1.KafkaRebalance, p *proposal.Proposal) error {
 	if p.Operation.Mode != placement.RemoveBrokers || isAutomatic(r) {
 		return nil
@@ -76,6 +77,7 @@ func CheckBrokers(r *apiv1.KafkaRebalance, p *proposal.Proposal) error {
 	return nil
 }
 
+// isAutomatic reports whether Sluice has created the KafkaRebalance itself, for example for a scale-down.
 func isAutomatic(r *apiv1.KafkaRebalance) bool {
 	return slices.Contains(r.Finalizers, apiv1.FinalizerAutoRebalance)
 }
@@ -172,14 +174,15 @@ func EmptiedDirs(r *apiv1.KafkaRebalance) map[int32][]string {
 	}
 	dirs, err := disks(r.Spec.MoveReplicasOffVolumes)
 	if err != nil {
-		return nil // there is no proposal for it
+		return nil // an invalid spec gets no proposal, so nothing is being emptied
 	}
 	return dirs
 }
 
 const reasonIgnored = "IgnoredFields"
 
-// ignoredFieldWarnings warns of fields that the engine of a proposal does not support.
+// ignoredFieldWarnings returns a warning, keyed by its reason, that lists the fields and annotations that have no effect with
+// the engine that made the proposal: the builtin engine or Cruise Control.
 func ignoredFieldWarnings(r *apiv1.KafkaRebalance, s Session) map[string]string {
 	builtin := s.CruiseControl.URL == ""
 	disks := !builtin && mode(r) == apiv1.ModeRemoveDisks

@@ -12,7 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 )
 
-// Decide is the state machine.
+// Decide is the state machine of a KafkaRebalance: it returns what the controller has to do next. A KafkaRebalance has
+// Sluice's finalizer for as long as it may have replicas in flight. An action is a value of the annotation
+// strimzi.io/rebalance: approve, refresh or stop.
 func Decide(in Input) Decision {
 	r := in.Rebalance
 	switch {
@@ -33,11 +35,11 @@ func Decide(in Input) Decision {
 // Decision is what to do next.
 type Decision struct {
 	Verb Verb
-	// Next is the state to enter afterwards; empty if the resource is released.
+	// Next is the state to enter afterward. It is empty if there is no such state, as for a resource that is being deleted.
 	Next apiv1.RebalanceState
 	// RemovesAction reports that the annotation strimzi.io/rebalance has been processed, and is removed.
 	RemovesAction bool
-	// Rejected says why the annotation has no effect.
+	// Rejected says why the action in strimzi.io/rebalance has no effect in the current state; empty if it is accepted.
 	Rejected string
 	// PausedBy says why an approved proposal does not start.
 	PausedBy string
@@ -74,7 +76,7 @@ type Input struct {
 	Missing string
 	// ClusterPaused reports that the reconciliation of the Kafka is paused.
 	ClusterPaused bool
-	// CruiseControl is the one that the Kafka selects now; zero for the builtin engine.
+	// CruiseControl is the Cruise Control that the Kafka selects now; zero for the builtin engine.
 	CruiseControl cruisecontrol.Location
 }
 
@@ -98,11 +100,11 @@ const (
 const (
 	// ReasonClusterMissing: the KafkaRebalance continues once the Kafka exists.
 	ReasonClusterMissing = "ClusterMissing"
-	// ReasonOutOfDate: the cluster changed so much that a run has to be planned again.
+	// ReasonOutOfDate: the cluster changed so much that the proposal has to be made again.
 	ReasonOutOfDate = "ProposalOutOfDate"
 	// ReasonProposalLost: the stored proposal is missing or was changed.
 	ReasonProposalLost = "ProposalLost"
-	// ReasonRecordUnreadable: the stored proposal is the one that was shown, but this version cannot read it.
+	// ReasonRecordUnreadable: the stored proposal is unchanged, but this version of Sluice cannot read it.
 	ReasonRecordUnreadable = "RecordUnreadable"
 )
 
@@ -112,7 +114,8 @@ func decideWithoutCluster(in Input) Decision {
 	case in.Cluster == TakenBack && r.State() == apiv1.RebalanceRebalancing:
 		return Decision{Verb: Halt, Why: "Sluice no longer runs its cluster"}
 	case in.Cluster == Missing && hasFinalizer(r) && r.State() == apiv1.RebalanceRebalancing && decideWhileMoving(r).Verb == Move:
-		// If the Kafka is recreated from its disks, its copies are still in flight and throttled.
+		// Keep the state and the finalizer: if the Kafka is recreated from its disks, the copies are still in flight and
+		// throttled.
 		return Decision{Verb: Enter, Next: apiv1.RebalanceRebalancing, Why: in.Missing}
 	case hasFinalizer(r):
 		return Decision{Verb: Release, Why: "Sluice no longer runs its cluster"}
@@ -187,8 +190,9 @@ func needsProposal(r *apiv1.KafkaRebalance) bool {
 	return false
 }
 
-// hasEnded reports whether only a refresh or an edit may start a KafkaRebalance again. Its state must not be
-// replaced by one that passes: the brokers that it emptied may be in use by then.
+// hasEnded reports whether a KafkaRebalance is in a final state, from which only a refresh or an edit may start it again.
+// Such a state must not be replaced by a temporary one, such as ReconciliationPaused. The rebalance would start over
+// afterward, and empty brokers that may be in use again.
 func hasEnded(r *apiv1.KafkaRebalance) bool {
 	state := r.State()
 	return state == apiv1.RebalanceReady || state == apiv1.RebalanceStopped || state == apiv1.RebalanceNotReady && reasonOf(r) != ReasonClusterMissing
@@ -222,9 +226,9 @@ var acceptedActions = map[apiv1.RebalanceState][]string{
 	apiv1.RebalanceRebalancing:     {apiv1.RebalanceRefresh, apiv1.RebalanceStop},
 }
 
-// discardAction handles an action without effect: one that was already processed, as after a crash, or one that is
-// not accepted. Both are removed: otherwise an approval would apply to the next proposal, which nobody has
-// read.
+// discardAction has the annotation strimzi.io/rebalance removed if its action has no effect in a state. If the action equals
+// done, it was already carried out, for example before a crash, and is removed silently. Any other action is reported as
+// Rejected. The annotation must not stay, because an approval would then apply to the next proposal, which nobody has read.
 func (d Decision) discardAction(r *apiv1.KafkaRebalance, state apiv1.RebalanceState, done string) Decision {
 	action, isSet := r.Annotations[apiv1.AnnotationRebalance]
 	if !isSet {
@@ -244,18 +248,19 @@ func (d Decision) discardAction(r *apiv1.KafkaRebalance, state apiv1.RebalanceSt
 // ReasonInvalidAnnotation is Strimzi's reason for an action that is not accepted in a state.
 const ReasonInvalidAnnotation = "InvalidAnnotation"
 
-// specChanged reports whether the specification has changed since the proposal. Throttles and limits do not
-// count: they apply to a run at once.
+// specChanged reports whether the specification has changed since the proposal. Throttles and limits do not count: a change
+// of them takes effect without a new proposal.
 func specChanged(r *apiv1.KafkaRebalance) bool {
 	s := ParseSession(r.Status.SessionID)
-	if s.Request == "" { // Sluice has made none: every edit counts, as in Strimzi
+	if s.Request == "" { // Sluice has made no proposal yet, so every edit counts, as in Strimzi
 		return r.Status.ObservedGeneration > 0 && r.Generation > r.Status.ObservedGeneration
 	}
 	return s.Request != Digest(r, s.CruiseControl)
 }
 
-// engineChanged reports whether the Kafka selects another engine than the one that made the proposal, or
-// found the specification invalid.
+// engineChanged reports whether a new proposal is needed because the Kafka has switched between the builtin engine and Cruise
+// Control, or to another Cruise Control. That matters in two cases: a proposal is waiting for approval, or the previous
+// engine has found the spec invalid.
 func engineChanged(in Input) bool {
 	r := in.Rebalance
 	open := r.State() == apiv1.RebalanceProposalReady || reasonOf(r) == apiv1.ReasonInvalidResourceException
@@ -274,7 +279,7 @@ func Digest(r *apiv1.KafkaRebalance, at cruisecontrol.Location) string {
 		spec.SkipHardGoalCheck = r.Spec.SkipHardGoalCheck
 	}
 	parts := []any{r.Labels[apiv1.LabelCluster], spec, r.Annotations[apiv1.AnnotationRelieve], r.Annotations[apiv1.AnnotationBalance]}
-	// These count only if they are set: the digests that releases have stored must stay the same.
+	// These annotations count only if they are set, so that the digests that earlier releases have stored stay valid.
 	for _, name := range []string{apiv1.AnnotationTraffic, apiv1.AnnotationLeadersOnly} {
 		if value, isSet := r.Annotations[name]; isSet {
 			parts = append(parts, name, value)
@@ -282,7 +287,7 @@ func Digest(r *apiv1.KafkaRebalance, at cruisecontrol.Location) string {
 	}
 	text, err := json.Marshal(parts)
 	if err != nil {
-		panic(err) // numbers and strings can be written
+		panic(err) // numbers and strings always marshal
 	}
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:8])
@@ -299,8 +304,9 @@ func decideWhilePaused(r *apiv1.KafkaRebalance) Decision {
 	return enter(apiv1.RebalancePaused, "")
 }
 
-// unlessClusterPaused replaces a decision to move replicas of a paused Kafka. The approval stays valid: a run is
-// stopped and gives up its finalizer, but keeps its state, from which it goes on after the pause.
+// unlessClusterPaused returns d, unless d would move replicas while the Kafka is paused. In that case a proposal that has not
+// started waits. A rebalance in progress is stopped and loses its finalizer, but stays in the state Rebalancing. Its approval
+// therefore stays valid, and it continues after the pause.
 func unlessClusterPaused(in Input, d Decision) Decision {
 	r := in.Rebalance
 	if !in.ClusterPaused || d.Verb != Move {

@@ -17,17 +17,19 @@ type Report struct {
 	State apiv1.RebalanceState
 	// Reason of the state; it may be empty.
 	Reason, Message string
-	// Warnings by reason. They are added to those in the status; an empty one removes its reason.
+	// Warnings has the messages of Warning conditions, by reason. They are added to the warnings in the status. An empty
+	// message removes the warning with that reason.
 	Warnings map[string]string
-	// Session and Result of the proposal; nil keeps those in the status.
+	// Session and Result are the new status.sessionId and status.optimizationResult. If one is nil, the status keeps its
+	// value.
 	Session *Session
 	Result  *apiextensionsv1.JSON
-	// Progress of the run; nil keeps only how much was moved.
+	// Progress is the new status.progress. If it is nil, the status keeps the old progress, or part of it: see progressOf.
 	Progress *apiv1.RebalanceProgress
 }
 
-// Status returns the status of a KafkaRebalance after a report. It need not be written if it is the Same as
-// before.
+// Status returns the new status of a KafkaRebalance: its current status, updated with a report. Use Same to find out whether
+// the result has to be written.
 func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRebalanceStatus {
 	next := *r.Status.DeepCopy()
 	next.ObservedGeneration = r.Generation
@@ -46,9 +48,10 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 	return next
 }
 
-// healthOf is the type of the condition by which Flux knows that a state is progress or a fault; empty for the
-// others. Ready=False cannot say so: Ready is a state, and Strimzi fails on a status with two states
-// (rebalanceStateCondition in its KafkaRebalanceUtils).
+// healthOf returns the type of the extra condition that tells Flux about a state: Reconciling while the rebalance is under
+// way, Stalled after a failure, and "" for Ready, Stopped and paused. The usual Ready=False cannot be used, because Ready is
+// itself a state of a KafkaRebalance, and Strimzi fails on a status with two state conditions (rebalanceStateCondition in its
+// KafkaRebalanceUtils).
 func healthOf(state apiv1.Condition) string {
 	switch s := apiv1.RebalanceState(state.Type); {
 	case s == apiv1.RebalanceReady, s == apiv1.RebalanceStopped, s == apiv1.RebalancePaused:
@@ -59,7 +62,9 @@ func healthOf(state apiv1.Condition) string {
 	return apiv1.ConditionReconciling
 }
 
-// sessionID lets a stop cover the edits before it: they would start the KafkaRebalance again at once.
+// sessionID returns the new status.sessionId. It includes a digest of the spec, and a spec that differs from that digest
+// causes a new proposal. So when a KafkaRebalance becomes Stopped, the digest is updated to the current spec. Otherwise an
+// edit from before the stop would start the KafkaRebalance again at once.
 func sessionID(r *apiv1.KafkaRebalance, report Report) string {
 	s := ParseSession(r.Status.SessionID)
 	switch {
@@ -72,7 +77,8 @@ func sessionID(r *apiv1.KafkaRebalance, report Report) string {
 	return r.Status.SessionID
 }
 
-// stateCondition keeps the condition of the same state if there is no new message.
+// stateCondition returns the condition whose type is the reported state. If the report has no message and the status already
+// has that condition, it is kept with its reason and message.
 func stateCondition(r *apiv1.KafkaRebalance, report Report) apiv1.Condition {
 	if report.Message == "" {
 		for _, c := range r.Status.Conditions {
@@ -84,6 +90,9 @@ func stateCondition(r *apiv1.KafkaRebalance, report Report) apiv1.Condition {
 	return conditions.True(string(report.State), report.Reason, report.Message)
 }
 
+// progressOf returns the new status.progress. If the report has no progress, the old one is kept while the state stays the
+// same. After a change of state only the ConfigMap's name and the percentage are kept, and 100% is dropped too, because only
+// Ready may show it.
 func progressOf(r *apiv1.KafkaRebalance, report Report) *apiv1.RebalanceProgress {
 	before := r.Status.Progress
 	switch {
@@ -101,7 +110,7 @@ func progressOf(r *apiv1.KafkaRebalance, report Report) *apiv1.RebalanceProgress
 	return &now
 }
 
-// Waiting is the progress of a KafkaRebalance that cannot go on.
+// Waiting returns the progress for a KafkaRebalance that has to wait: the reason, and the percentage moved so far.
 func Waiting(r *apiv1.KafkaRebalance, why string) *apiv1.RebalanceProgress {
 	progress := &apiv1.RebalanceProgress{WaitingFor: why}
 	if r.Status.Progress != nil {
@@ -110,8 +119,9 @@ func Waiting(r *apiv1.KafkaRebalance, why string) *apiv1.RebalanceProgress {
 	return progress
 }
 
-// Same reports whether two statuses are equal. Of the progress it compares only the field that Strimzi's CRD
-// has: the conditions include the rest.
+// Same reports whether two statuses are equal, so that no write is needed. Of status.progress it compares only the
+// ConfigMap's name. Strimzi's CRD prunes the other fields of the progress, so they would always seem to differ. A change in
+// them is still noticed, because the message of the state condition has the same figures.
 func Same(a, b apiv1.KafkaRebalanceStatus) bool {
 	return a.ObservedGeneration == b.ObservedGeneration && a.SessionID == b.SessionID &&
 		slices.Equal(a.Conditions, b.Conditions) && progressConfigMap(a) == progressConfigMap(b)

@@ -31,7 +31,7 @@ func TestStatusFieldsPrunedByStrimzisCRDAreNotWrittenAgain(t *testing.T) {
 	}
 }
 
-func TestProgressSaysWhatItWaitsFor(t *testing.T) {
+func TestProgressMessageNamesWhatPartitionsWaitFor(t *testing.T) {
 	report, data := Moving(executor.Progress{
 		Partitions: 340, Finished: 120, Skipped: 2, Bytes: 1200e9, Copied: 504e9, Rate: 95e6, Left: 2*time.Hour + 10*time.Minute,
 		Waits:        []executor.Wait{{Reason: "BrokerDown", Message: "orders-3: broker 4 is down; start it", Partitions: 1}},
@@ -47,7 +47,7 @@ func TestProgressSaysWhatItWaitsFor(t *testing.T) {
 	}
 }
 
-func TestStatusKeepsTheTimeOfItsState(t *testing.T) {
+func TestLastTransitionTimeChangesOnlyWithTheState(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
 	r.Status.Conditions[0].LastTransitionTime = "2026-01-01T00:00:00Z"
 	next := Status(r, Report{State: apiv1.RebalanceRebalancing, Message: "other"}, now)

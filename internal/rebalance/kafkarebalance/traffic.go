@@ -10,10 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// ReasonTrafficNotMeasured says that traffic was asked for, and is not known.
+// ReasonTrafficNotMeasured is the reason for when a plan should balance traffic, but no measurement of the traffic is
+// available.
 const ReasonTrafficNotMeasured = "TrafficNotMeasured"
 
-// WithoutTraffic warns of a plan that had to do without the traffic.
+// WithoutTraffic is the warning for a plan that had to be made without a measurement of the traffic.
 const WithoutTraffic = "The traffic was not measured in time, so this plan balances only sizes and counts. A full rebalance can balance it afterwards."
 
 // PlannedMode returns the mode in which the builtin engine plans a valid KafkaRebalance.
@@ -27,26 +28,26 @@ func PlannedMode(r *apiv1.KafkaRebalance) placement.Mode {
 	return placement.Mode(mode(r))
 }
 
-// BalancesTraffic reports whether a mode of the operator can use traffic.
+// BalancesTraffic reports whether the operator can take measured traffic into account when it plans in a mode.
 func BalancesTraffic(mode placement.Mode) bool {
 	return mode == placement.Full || mode == placement.Leaders || mode == placement.AddBrokers || mode == placement.RemoveBrokers
 }
 
-// WantsTraffic reports whether a KafkaRebalance asks for a plan with traffic. Its annotation overrides those of its
-// Kafka, which may be nil.
+// WantsTraffic reports whether the plan for a KafkaRebalance should balance traffic. The annotation sluice.dev/traffic of the
+// KafkaRebalance decides if it is set. Otherwise the annotations of the Kafka decide. k may be nil.
 func WantsTraffic(r *apiv1.KafkaRebalance, k *apiv1.Kafka) bool {
 	own := r.Annotations[apiv1.AnnotationTraffic]
 	return BalancesTraffic(PlannedMode(r)) && (own == "true" || own != "false" && k.MeasuresTraffic())
 }
 
-// AsksForSamples reports whether a KafkaRebalance has its cluster sampled. It does until it has ended: it may be
-// refreshed, or need a proposal for the rest.
+// AsksForSamples reports whether the traffic of the cluster has to be measured for a KafkaRebalance. That stays true after
+// the first proposal, until the rebalance has ended, because a refresh or a missed goal needs another proposal.
 func AsksForSamples(r *apiv1.KafkaRebalance) bool {
 	return WantsTraffic(r, nil) && !hasEnded(r) && !r.IsTemplate() && !apiv1.Paused(r) && r.DeletionTimestamp == nil
 }
 
-// LeadersOnly reports whether a KafkaRebalance may only change leaders. The error says what is wrong with that
-// annotation; nothing may be copied then.
+// LeadersOnly reports whether the annotation sluice.dev/leaders-only restricts a KafkaRebalance to changing leaders. It
+// returns an error if the annotation is invalid or cannot be honored, and the caller must then not copy any replica.
 func LeadersOnly(r *apiv1.KafkaRebalance, cruiseControl bool) (bool, error) {
 	text, isSet := r.Annotations[apiv1.AnnotationLeadersOnly]
 	_, relieves := r.Annotations[apiv1.AnnotationRelieve]
@@ -65,7 +66,8 @@ func LeadersOnly(r *apiv1.KafkaRebalance, cruiseControl bool) (bool, error) {
 	return true, nil
 }
 
-// trafficSummary continues the message of a proposal with traffic. Its table has all figures.
+// trafficSummary returns the part of a proposal's status message that is about traffic, or "" if the proposal was made
+// without traffic. It gives only the main figures, because the full proposal has a table with all of them.
 func trafficSummary(p *proposal.Proposal) string {
 	t := p.Traffic
 	if t == nil {

@@ -13,13 +13,13 @@ const (
 	reasonDrawbacks = "ProposalHasDrawbacks"
 	// reasonResultIncomplete: the goal is met, but imbalance remains or something could not be checked.
 	reasonResultIncomplete = "ResultIncomplete"
-	// reasonCleanupIncomplete: a run has left a reassignment or a throttle behind.
+	// reasonCleanupIncomplete: a rebalance has ended, but has left a reassignment or a throttle behind.
 	reasonCleanupIncomplete = "CleanupIncomplete"
-	// reasonStalled: copies gain nothing.
+	// reasonStalled: some new replicas are not catching up with their leaders.
 	reasonStalled = "CopiesStalled"
 )
 
-// Warn sets the warning with a reason. Without texts it removes it.
+// Warn sets the warning with the given reason to the joined texts. Without texts, that warning is removed from the status.
 func (r *Report) Warn(reason string, texts ...string) {
 	r.Warnings = maps.Clone(r.Warnings)
 	if r.Warnings == nil {
@@ -28,8 +28,9 @@ func (r *Report) Warn(reason string, texts ...string) {
 	r.Warnings[reason] = strings.Join(texts, "; ")
 }
 
-// warningsOf returns the warnings after a report. They last as long as their proposal, unless they are about
-// the present.
+// warningsOf returns the warnings for the new status, by reason: those of the report, plus the old warnings that still apply.
+// Most old warnings apply as long as the proposal stays the same. Those about ignored fields, stalled copies and a paused
+// cluster describe the current moment, so they are never carried over.
 func warningsOf(r *apiv1.KafkaRebalance, report Report, next Session) map[string]string {
 	warnings := ignoredFieldWarnings(r, next)
 	sameProposal := next.Plan.Hash != "" && next.Plan.Hash == ParseSession(r.Status.SessionID).Plan.Hash
@@ -38,7 +39,7 @@ func warningsOf(r *apiv1.KafkaRebalance, report Report, next Session) map[string
 		switch c.Reason {
 		case reasonIgnored, reasonStalled, ReasonClusterPaused:
 			lasts = false
-		case ReasonInvalidAnnotation: // the annotation is gone
+		case ReasonInvalidAnnotation: // the rejected annotation was removed, so keep its warning until the state changes
 			lasts = r.State() == report.State
 		}
 		if lasts && c.Type == apiv1.ConditionWarning {

@@ -14,9 +14,10 @@ const (
 	maxDailySwing = 2.0
 )
 
-// dailyMeans holds the mean bytes in of each topic over about the last day. A plan for the present traffic alone
-// would move the topics that peak now off a broker, and leave it with those that peak at night.
+// dailyMeans holds the mean incoming bytes per second of each topic over about the last day. A plan that looked only at the
+// present traffic would move the topics that peak now off a broker, and leave that broker with the topics that peak at night.
 type dailyMeans struct {
+	// covered is how much time the means cover so far, up to a day.
 	covered time.Duration
 	topics  map[string]float64
 }

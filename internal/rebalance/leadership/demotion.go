@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Demotion lists the brokers that have to be demoted or promoted to match the annotation.
+// Demotion lists the brokers that have to be demoted or promoted to match the Kafka's annotation sluice.dev/demote.
 type Demotion struct {
 	// Demote lists the brokers that must lead nothing, and Promote the brokers that get their share of leaders back.
 	Demote, Promote []int32
@@ -18,7 +18,8 @@ type Demotion struct {
 	Waits []string
 }
 
-// DecideDemotion compares the brokers in the annotation with those in the record.
+// DecideDemotion decides which brokers to demote and to promote. requested are the brokers that sluice.dev/demote lists now.
+// recorded is Demotion.Record of the previous decision. A recorded broker that is no longer requested is promoted.
 func DecideDemotion(s *proposal.Snapshot, requested, recorded []int32) (d Demotion) {
 	for _, id := range brokerids.Union(requested, recorded) {
 		i := slices.IndexFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id })
@@ -29,7 +30,7 @@ func DecideDemotion(s *proposal.Snapshot, requested, recorded []int32) (d Demoti
 			d.Demote = append(d.Demote, id)
 			d.Record = append(d.Record, id)
 		case i < 0: // The broker was removed.
-		case s.Brokers[i].Demoted: // The command has demoted the broker, and also has to promote it.
+		case s.Brokers[i].Demoted: // The sluice CLI has demoted the broker too, so only the CLI may promote it.
 		default:
 			d.Record = append(d.Record, id)
 			if why := promotionPrecondition(s, &s.Brokers[i]); why != "" {

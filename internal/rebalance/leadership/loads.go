@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// trafficKind is a field of placement.Traffic.
+// trafficKind selects one of the rates in placement.Traffic. The constant trafficKinds is the number of kinds.
 type trafficKind int
 
 const (
@@ -19,7 +19,8 @@ const (
 
 var kindNames = [trafficKinds]string{leaderBytesIn: "bytes from producers", bytesOut: "bytes out", bytesIn: "bytes in"}
 
-// brokerLoads holds each kind of traffic by broker, for the brokers that should have a share of it.
+// brokerLoads holds each kind of traffic by broker. It has only the brokers that should carry a share of that traffic:
+// cordoned and excluded brokers are left out, and demoted brokers have only bytesIn.
 type brokerLoads [trafficKinds]map[int32]float64
 
 func keyOf(p *proposal.PartitionSnapshot) observed.TopicPartition {
@@ -73,6 +74,7 @@ func (l brokerLoads) ratioToMean(o overload) float64 {
 	return l[o.kind][o.broker] / max(l.mean(o.kind), 1)
 }
 
+// peakToMean returns the traffic of the busiest broker as a multiple of the mean.
 func (l brokerLoads) peakToMean(k trafficKind) (times float64) {
 	mean := max(l.mean(k), 1)
 	for _, load := range l[k] {
@@ -81,7 +83,8 @@ func (l brokerLoads) peakToMean(k trafficKind) (times float64) {
 	return times
 }
 
-// excess returns the total traffic above placement.TrafficAim, as a multiple of the mean.
+// excess adds up by how much each broker exceeds placement.TrafficAim, which is the most traffic that a plan wants to leave
+// on a broker. Both are multiples of the mean traffic.
 func (l brokerLoads) excess(k trafficKind) (sum float64) {
 	mean := max(l.mean(k), 1)
 	for _, load := range l[k] {

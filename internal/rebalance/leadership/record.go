@@ -31,13 +31,15 @@ type Status struct {
 	Message string
 }
 
-// Record is the content of the ConfigMap: the status that users read, and the state that has to survive a restart.
+// Record is the content of the ConfigMap <kafka>-sluice-leaders: the status that users read, and the state that has to
+// survive a restart.
 type Record struct {
 	Balance, Demotion Status
-	// Demoted are the brokers that the annotation has demoted, until they have their share again.
+	// Demoted are the brokers that were demoted for the annotation sluice.dev/demote. A broker stays listed after it is
+	// removed from the annotation, until it has its share of the leaders back.
 	Demoted []int32
-	// ChangedAt is when leaders last began to change for the balance, and OfferedAt when the present proposal to copy
-	// replicas was asked for. Both may be zero.
+	// ChangedAt is when automatic balancing last began to change leaders. OfferedAt is when it asked for the current proposal
+	// to copy replicas, which it offers to the user if changing leaders is not enough. Both may be zero.
 	ChangedAt, OfferedAt time.Time
 	// BalanceSince and DemotionSince are when the two states began; zero if a release before 0.3.0 entered them.
 	BalanceSince, DemotionSince time.Time
@@ -75,8 +77,8 @@ func (r Record) Pause(now time.Time, minDuration time.Duration) string {
 	return ""
 }
 
-// Request returns the rebalance request that stands for the offered proposal beside Strimzi, or "" if nothing is
-// offered.
+// Request returns the text of a rebalance request for the proposal that OfferedAt refers to, or "" if nothing is offered. It
+// is for clusters that Strimzi runs, where a rebalance is requested by such a text instead of a KafkaRebalance.
 func (r Record) Request() string {
 	if r.OfferedAt.IsZero() {
 		return ""
@@ -84,7 +86,8 @@ func (r Record) Request() string {
 	return "full@uneven-traffic-" + formatTime(r.OfferedAt)
 }
 
-// NoteChanges sets the time of each state that differs from the ConfigMap's data.
+// NoteChanges sets BalanceSince and DemotionSince to now if their state differs from the one in before, the ConfigMap's old
+// data.
 func (r *Record) NoteChanges(before map[string]string, now time.Time) {
 	if string(r.Balance.State) != before[keyBalance] {
 		r.BalanceSince = now
@@ -94,7 +97,7 @@ func (r *Record) NoteChanges(before map[string]string, now time.Time) {
 	}
 }
 
-// Data returns the ConfigMap's data. Keys that it does not know stay as before.
+// Data returns the ConfigMap's new data. It keeps the keys of the old data, before, that do not belong to a Record.
 func (r Record) Data(before map[string]string) map[string]string {
 	data := map[string]string{}
 	maps.Copy(data, before)

@@ -21,15 +21,19 @@ const (
 
 // Remedy is what helps against an Imbalance.
 type Remedy struct {
-	// Status has no figures, so it stays the same for the same imbalance. Why has them, and is empty if nobody has to act.
+	// Status is the state to report. Its message has no measured figures, except while leaders change, so that it stays the
+	// same for the same imbalance. Why describes the overload with figures, and is empty if nobody has to act.
 	Status
 	Why string
 	// Proposal is only set in the state ChangingLeaders.
 	Proposal *proposal.Proposal
 }
 
-// Remedy plans with the mean traffic during the imbalance, which it writes into the snapshot. longTerm is the
-// measurement that a proposal to copy replicas would use, or nil if it would use the same traffic.
+// Remedy finds out what would end the imbalance. It tries a change of leaders first, and then a plan that copies replicas. It
+// plans with the mean traffic during the imbalance, which it writes into the snapshot s.
+//
+// Copying is suggested only if the broker is also overloaded in longTerm, the measurement that a proposal to copy replicas
+// would use. longTerm is nil if such a proposal would use the traffic during the imbalance.
 func (i *Imbalance) Remedy(s *proposal.Snapshot, longTerm *traffic.Measurement, diskLimit float64) (Remedy, error) {
 	if why := cmp.Or(unstableReason(s), underReplicatedReason(s)); why != "" {
 		return Remedy{Status: Status{Waiting, why}}, nil
@@ -66,9 +70,12 @@ func (i *Imbalance) Remedy(s *proposal.Snapshot, longTerm *traffic.Measurement, 
 	return Remedy{Status: status, Why: describe(overloads[0])}, nil
 }
 
-// confirmedOverloads returns the overloads that also show in the mean over time, the worst first. Plans balance
-// that mean, so a broker without bursts is expected to be busier between the bursts of others. An overload that
-// the daily cycle of topics explains counts only above severeRatio.
+// confirmedOverloads returns the overloads that are worth acting on, the worst first. mean is the mean traffic during the
+// imbalance, and smoothed is that traffic scaled toward each topic's daily mean. Two kinds of overload are dropped:
+//
+//   - One that does not show in mean. Plans balance the mean, so a broker with steady traffic is expected to be the busiest
+//     between the bursts of other brokers.
+//   - One that does not show in smoothed, and so is only a daily peak, unless it is above severeRatio.
 func (i *Imbalance) confirmedOverloads(mean, smoothed brokerLoads) []overload {
 	overloads := slices.DeleteFunc(i.overloads(), func(o overload) bool {
 		return mean.ratioToMean(o) <= triggerRatio || mean.ratioToMean(o) <= severeRatio && smoothed.ratioToMean(o) <= triggerRatio
@@ -79,7 +86,8 @@ func (i *Imbalance) confirmedOverloads(mean, smoothed brokerLoads) []overload {
 	return overloads
 }
 
-// planLeaders prefers a plan for the whole day, if that also ends the present imbalance.
+// planLeaders plans a change of leaders. It first plans for the daily mean traffic, because that plan suits the whole day. If
+// that plan does not end the present imbalance, it plans for the traffic during the imbalance instead.
 func (i *Imbalance) planLeaders(s *proposal.Snapshot, mean *traffic.Measurement, overloads []overload) (*proposal.Proposal, error) {
 	op := placement.Operation{Mode: placement.Leaders}
 	s.SetTraffic(i.daily.smooth(mean))

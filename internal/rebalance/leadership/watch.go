@@ -21,8 +21,8 @@ const (
 	triggerRatio = 1.3
 	// negligibleRate is the traffic in bytes per second that never overloads a broker, however little the others have.
 	negligibleRate = 100 << 10
-	// minWindows is the least number of measurement windows that make an imbalance. After a gap of more than maxGap,
-	// the earlier windows no longer count.
+	// minWindows is the least number of measurement windows that make an imbalance. A window is the period that one
+	// measurement of the traffic covers. After a gap of more than maxGap, the earlier windows no longer count.
 	minWindows = 3
 	maxGap     = 15 * time.Minute
 	// maxUnmeasured is the fraction of partitions that a measurement may lack, because some clusters always have new
@@ -30,10 +30,11 @@ const (
 	maxUnmeasured = 0.01
 )
 
-// Watch finds imbalances that last. It keeps a mean for each topic and, while a broker is too busy, a sum for each
-// partition. The zero value is ready for use.
+// Watch finds traffic imbalances that last. It keeps the daily mean traffic of each topic and, while a broker is overloaded,
+// the summed traffic of each partition. The zero value is ready for use.
 //
-// A broker is judged by its quietest window, so a burst of any size counts only if no window is without it.
+// A broker counts as overloaded only if it is overloaded even in its quietest window. So a burst, however large, is ignored
+// unless it shows in every window.
 type Watch struct {
 	// lastWindowEnd is the end of the last measurement window, and status is the result for that window.
 	lastWindowEnd time.Time
@@ -49,21 +50,25 @@ func (w *Watch) Reset() { *w = Watch{daily: w.daily} }
 
 // Imbalance is a period during which some broker was overloaded in every measurement window.
 type Imbalance struct {
+	// window is the whole period, from the start of its first measurement window to the end of its last.
 	window traffic.Window
-	// since is the end of the first window: the imbalance may have begun only just before.
+	// since is the end of the first window. The duration is counted from there, because the imbalance may have begun just
+	// before.
 	since time.Time
 	// quietest holds each broker's traffic in its quietest window, and means holds the mean of all brokers in each
 	// window.
 	quietest brokerLoads
 	means    [trafficKinds][]float64
-	sums     map[observed.TopicPartition]rateSum
-	daily    dailyMeans
+	// sums adds up the traffic of each partition over the windows.
+	sums  map[observed.TopicPartition]rateSum
+	daily dailyMeans
 }
 
 type rateSum struct{ in, out, windows float32 }
 
-// Add takes the latest measurement, which may be nil or the same as before. It returns an Imbalance each time one
-// has lasted for minDuration. Between two such reports, the Status is zero because nothing has changed.
+// Add takes the latest measurement, which may be nil or the same as before. It returns an Imbalance each time one has lasted
+// for minDuration. While an imbalance continues after such a report, the returned Status is zero, which means that the caller
+// should keep the status that it has.
 func (w *Watch) Add(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (Status, *Imbalance) {
 	if why := unstableReason(s); why != "" {
 		w.Reset()
@@ -142,8 +147,9 @@ type overload struct {
 	kind   trafficKind
 }
 
-// overloads returns the brokers that were overloaded in every window. It compares them with the lower quartile of
-// the windows' means, so that bursts on other brokers hide nothing.
+// overloads returns the brokers that were overloaded in every window. It compares each broker's quietest window with the
+// usual mean of all brokers, which is the lower quartile of the windows' means. A plain average would be raised by bursts on
+// other brokers, and could hide the overload.
 func (i *Imbalance) overloads() (all []overload) {
 	for k := range trafficKinds {
 		usual := slices.Sorted(slices.Values(i.means[k]))[len(i.means[k])/4]

@@ -232,7 +232,7 @@ func TestDemotedBrokersDoNotMakeTheOthersLookBusy(t *testing.T) {
 	}
 }
 
-func TestCopyingIsNotProposedWhileTheLastHoursAreEven(t *testing.T) {
+func TestCopyingIsNotProposedWhileLongTermTrafficIsEven(t *testing.T) {
 	s := newCluster(5, 1)
 	var w Watch
 	var lasting *Imbalance

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// expression is a cron expression of Quartz. The library go-quartz is not used, because it refuses ranges that
-// wrap around, such as 22-2 and SAT-SUN, which are usual for maintenance.
+// expression is a parsed cron expression in the syntax of the Quartz scheduler, which Strimzi uses. The library go-quartz is
+// not used, because it refuses ranges that wrap around, such as 22-2 and SAT-SUN, which are usual for maintenance.
 type expression struct {
 	// Each field is a list of alternatives, one of which has to match.
 	minute, hour, day, month, year []matcher
@@ -95,7 +95,7 @@ var (
 	year     = field{"year", 1970, 2199, nil, time.Time.Year}
 )
 
-// parseList parses comma-separated ranges. If special is set, it parses the items that are not ranges.
+// parseList parses comma-separated ranges. An item that is not a range is passed to the function special, if that is set.
 func (f field) parseList(text string, special func(string) matcher) (alternatives []matcher, err error) {
 	for item := range strings.SplitSeq(text, ",") {
 		match := f.parseRange(item)

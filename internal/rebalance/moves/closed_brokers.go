@@ -24,7 +24,8 @@ const (
 	Draining
 )
 
-// Describe says what closes a broker, and how that ends. Both are empty if no more is known than that it is cordoned.
+// Describe returns two parts of a message: what closes the broker, and what ends that state. Both are empty for Open, and for
+// Cordoned, whose cause is not known.
 func (c Closure) Describe() (what, remedy string) {
 	switch c {
 	case Draining:
@@ -39,7 +40,7 @@ func (c Closure) Describe() (what, remedy string) {
 // Closed are the brokers that get no new replicas, by ID.
 type Closed = map[int32]Closure
 
-// WithoutReasons returns which brokers are closed.
+// WithoutReasons turns Closed into a plain set of broker IDs, which is the form that the executor takes.
 func WithoutReasons(closed Closed) map[int32]bool {
 	set := make(map[int32]bool, len(closed))
 	for id, closure := range closed {
@@ -48,11 +49,12 @@ func WithoutReasons(closed Closed) map[int32]bool {
 	return set
 }
 
-// Closed returns the brokers that Kubernetes closes for new replicas. Kafka itself reports cordons only from
-// version 4.3 on, and only some time after a scale-down has begun.
+// Closed returns the brokers that must get no new replicas according to the Kubernetes resources. Asking Kafka is not enough:
+// it reports cordons only from version 4.3 on, and only some time after a scale-down has begun.
 //
-// The pools decide for a cluster that Strimzi runs. For one that Sluice runs, the facts that the cluster controller
-// has published decide, together with the annotation sluice.dev/cordon.
+// If Strimzi runs the cluster, the closed brokers are those that its node pools are removing. If Sluice runs it, they come
+// from p.Facts, the ConfigMap in which the cluster controller publishes the state of each broker, and from the annotation
+// sluice.dev/cordon.
 func (p Policy) Closed() (Closed, error) {
 	closed := Closed{}
 	if p.Owner() != SluiceAlone {

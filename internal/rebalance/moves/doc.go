@@ -5,6 +5,6 @@
 //   - The table in priorities.go says who waits for whom and who interrupts whom. Locks enforces it.
 //   - Run takes one request from planning to its verified end.
 //
-// The reconcilers and the command are the drivers of a Run. They say what they want, store the plan, and translate
+// The reconcilers and the sluice CLI are the drivers of a Run. They say what they want, store the plan, and translate
 // each Result into their own states and messages.
 package moves

@@ -11,16 +11,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// ErrBusy means that a mover has to wait for another one.
+// ErrBusy means that a mover, which is an operation that reassigns partitions, has to wait for another mover.
 var ErrBusy = errors.New("waiting")
 
-// Holder is a mover with the name that it has in the messages of others. The name identifies it.
+// Holder identifies a mover that holds the lock of a cluster, or asks for it. Name must be unique. It also appears in the
+// messages of the movers that wait for this holder.
 type Holder struct {
 	Mover Mover
 	Name  string
 }
 
-// InMode returns the holder of a plan in some mode: a rebalance that only changes leaders has other priorities.
+// InMode returns the holder adjusted to the mode of its plan. A rebalance whose mode only reorders replicas becomes a
+// LeaderRebalance, which has its own priorities.
 func (h Holder) InMode(mode placement.Mode) Holder {
 	if mode.OnlyReorders() && !h.Mover.OnlyChangesLeaders() {
 		h.Mover = LeaderRebalance
@@ -28,7 +30,7 @@ func (h Holder) InMode(mode placement.Mode) Holder {
 	return h
 }
 
-// Busy returns the ErrBusy of a mover that waits for this one.
+// Busy returns the error for a mover that has to wait for h. The error wraps ErrBusy, and names h.
 func (h Holder) Busy() error {
 	if h.Mover.OnlyChangesLeaders() {
 		return fmt.Errorf("%w for %s, which changes leaders in this Kafka cluster", ErrBusy, h.Name)
@@ -36,16 +38,20 @@ func (h Holder) Busy() error {
 	return fmt.Errorf("%w for %s, which moves replicas of this Kafka cluster", ErrBusy, h.Name)
 }
 
-// Locks enforce the priorities among the movers of this process, by Kafka's cluster ID. The zero value is ready for use.
+// Locks decide which movers of this process may work on a Kafka cluster at the same time, by the table in priorities.go.
+// Clusters are identified by Kafka's cluster ID. The zero value is ready for use.
 type Locks struct {
 	mu       sync.Mutex
 	clusters map[string]*clusterLock
 }
 
 type clusterLock struct {
-	leases      []lease
+	// leases has an entry for each mover that is admitted to the cluster.
+	leases []lease
+	// lastRefused is the name of the last holder that Lock has turned away.
 	lastRefused string
-	// turn has an element while a holder is between reading partitions and reassigning them.
+	// turn is a mutex that can be waited for with a context. It has an element while a holder is between reading partitions
+	// and reassigning them: see BeginTurn.
 	turn chan struct{}
 }
 
@@ -95,7 +101,7 @@ func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 	return Holder{}, true
 }
 
-// index returns -1 if there is no such holder, or c is nil.
+// index returns the position of a holder in c.leases. It returns -1 if there is no such holder, or if c is nil.
 func (c *clusterLock) index(name string) int {
 	if c == nil {
 		return -1
@@ -127,8 +133,11 @@ func (l *Locks) Release(cluster, name string) {
 	}
 }
 
-// BeginTurn makes the holders of a cluster take turns. Kafka has no conditional reassignment, so a change of leaders
-// would replace a reassignment that another holder had started between its read and its write.
+// BeginTurn blocks until no other holder of the cluster is in a turn, which is one round of reading partitions and then
+// reassigning them. The caller must call endTurn after its own round.
+//
+// Turns must not overlap, because Kafka has no conditional reassignment: a change of leaders would overwrite a reassignment
+// that another holder had started between the read and the write.
 func (l *Locks) BeginTurn(ctx context.Context, cluster string) (endTurn func(), err error) {
 	l.mu.Lock()
 	c := l.clusters[cluster]
@@ -144,14 +153,15 @@ func (l *Locks) BeginTurn(ctx context.Context, cluster string) (endTurn func(), 
 	}
 }
 
-// Acquire is Lock with the priority of a KafkaRebalance, for programs that embed the controllers and cannot name a
-// Mover. It returns who holds the lock, and whether that is the caller.
+// Acquire is Lock with the priority of a KafkaRebalance. It is for programs that embed the controllers, and cannot import the
+// type Mover. It returns the name of the lock's holder, and whether that holder is the caller.
 func (l *Locks) Acquire(cluster, name string) (current string, ok bool) {
 	blocker, ok := l.Lock(cluster, Holder{Mover: KafkaRebalance, Name: name})
 	return cmp.Or(blocker.Name, name), ok
 }
 
-// Waiting returns the last mover that was refused the lock of a cluster, for such programs; empty if there is none.
+// Waiting returns the name of the last mover that was refused the lock of a cluster, or "" if there is none. Like Acquire, it
+// is for programs that embed the controllers.
 func (l *Locks) Waiting(cluster string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -61,7 +61,7 @@ func TestLocksFollowThePriorities(t *testing.T) {
 	}
 }
 
-func TestHoldersOfOneClusterTakeTurns(t *testing.T) {
+func TestBeginTurnBlocksUntilThePreviousTurnHasEnded(t *testing.T) {
 	var l moves.Locks
 	l.Acquire("a", "one")
 	endTurn, err := l.BeginTurn(t.Context(), "a")

@@ -17,13 +17,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// Policy says what the Kubernetes resources of a cluster allow. Every answer is a pure function of its fields. An
-// invalid annotation spoils only the answers that depend on it, so that a run can always be stopped.
+// Policy says which movers (operations that reassign partitions) the Kubernetes resources of a cluster allow. Every method is
+// a pure function of the fields. An invalid annotation affects only the methods that depend on it, so that a running
+// rebalance can always be stopped.
 //
-// Only Kafka is required. Admission has nothing else, and gets the answers that the manifest asks for.
+// Only the field Kafka is required. Admission rules have only that manifest, so the checks that need other fields pass.
 type Policy struct {
 	Kafka *apiv1.Kafka
-	// Pools and Facts say which brokers are closed. Facts is the ConfigMap of the cluster controller; nil without one.
+	// Pools and Facts say which brokers must get no new replicas. Facts is the ConfigMap in which the cluster controller
+	// publishes the state of the brokers, or nil if that ConfigMap does not exist.
 	Pools []*apiv1.KafkaNodePool
 	Facts *corev1.ConfigMap
 	// PodSets are the names of the cluster's StrimziPodSets, which show that Strimzi really runs it.
@@ -48,7 +50,8 @@ const (
 	SluiceAlone
 )
 
-// Owner returns whom the annotations put in charge. Blocker says whether that takes effect.
+// Owner returns who is in charge according to the annotations of the Kafka. Use Blocker to find out whether Sluice may really
+// move replicas now.
 func (p Policy) Owner() Owner {
 	switch {
 	case p.Kafka.HandedOver():
@@ -82,8 +85,8 @@ func (p Policy) StrimziRunsCruiseControl() bool {
 	return p.Owner() != SluiceAlone && p.Kafka.Spec.CruiseControl != nil
 }
 
-// CruiseControl returns the Cruise Control that Sluice uses as its engine; the zero value for the builtin engine.
-// After an error neither engine may be used.
+// CruiseControl returns the location of the Cruise Control that Sluice uses to move replicas, or the zero value if Sluice
+// uses its builtin engine. An error means that an annotation is invalid, and then neither engine may be used.
 func (p Policy) CruiseControl() (cruisecontrol.Location, error) {
 	k := p.Kafka
 	at := cruisecontrol.Location{URL: k.Annotations[apiv1.AnnotationCruiseControlURL], Secret: k.Annotations[apiv1.AnnotationCruiseControlCredentials]}
@@ -102,17 +105,19 @@ func (p Policy) CruiseControl() (cruisecontrol.Location, error) {
 	return at, nil
 }
 
-// Demoted returns the brokers that the annotation demotes. Those that the command has demoted are marked in Kafka.
+// Demoted returns the brokers that the annotation sluice.dev/demote lists. It does not include brokers that were demoted with
+// the sluice CLI, which records its demotions in Kafka.
 func (p Policy) Demoted() (map[int32]bool, error) { return kafkaannotations.Demoted(p.Kafka) }
 
-// Restrict adds the brokers that are closed and demoted now to the settings of a turn. It never fails for a stop.
+// Restrict adds to the executor's settings the brokers that must get no new replicas, and those that must not lead. If
+// settings.Stop is set, it returns no error, so that a rebalance can always be stopped.
 func (p Policy) Restrict(settings executor.Settings) (executor.Settings, error) {
 	closed, err := p.Closed()
 	if err != nil && !settings.Stop {
 		return settings, err
 	}
 	settings.Cordons = WithoutReasons(closed)
-	settings.Demoted, _ = p.Demoted() // an invalid list holds up the next plan, but a plan that has begun must be able to end
+	settings.Demoted, _ = p.Demoted() // an invalid annotation blocks the next plan, but must not keep this one from ending
 	return settings, nil
 }
 
@@ -145,7 +150,7 @@ const (
 	NotBlocked Cause = iota
 	// NotEnabled means that the Kafka does not ask Sluice for these moves.
 	NotEnabled
-	// OtherOperator means that another operator runs the cluster than the annotations assume.
+	// OtherOperator means that the annotations are wrong about which operator runs the cluster, Sluice or Strimzi.
 	OtherOperator
 	// OtherEngine means that Cruise Control and the builtin engine would undo each other's moves.
 	OtherEngine
@@ -176,7 +181,7 @@ func (p Policy) Blocker(m Mover) Blocker {
 	var checks []func() Blocker
 	switch {
 	case m == ReplicationFactor:
-		// KafkaTopics have their own strimzi.io/pause-reconciliation.
+		// A paused Kafka does not block this mover, because KafkaTopics have their own strimzi.io/pause-reconciliation.
 		checks = append(checks, p.needsTopicsEngine)
 		if p.Owner() == SluiceBesideStrimzi {
 			checks = append(checks, p.needsMovesUnpaused)
@@ -184,7 +189,7 @@ func (p Policy) Blocker(m Mover) Blocker {
 	case m == KeepBalanced, m == Demotion:
 		checks = append(checks, p.needsBuiltinEngine, p.needsSluice, p.needsValidDemotion, p.needsMovesUnpaused, p.needsReconciliation, p.needsClusterID)
 	case m == KafkaRebalance, m == LeaderRebalance && p.Owner() == SluiceAlone:
-		// A KafkaRebalance has its own throttle and pause.
+		// A KafkaRebalance has its own throttle and pause, so the Kafka's annotations for those are not checked.
 		checks = append(checks, p.needsSluiceAlone, p.needsReconciliation)
 	default:
 		checks = append(checks, p.needsSluiceBesideStrimzi, p.needsBuiltinEngine, p.needsReconciliation, p.needsPodSets,
@@ -209,8 +214,11 @@ func (p Policy) Draining() Blocker {
 		blockedIf(!autorebalance.Enabled(p.Kafka, mode), ModeOff, "%s: add it, or move the replicas yourself", autorebalance.WhyOff(p.Kafka, mode)))
 }
 
-// StrimziScaling returns how Strimzi is scaling the cluster, and what of that is left to users. known is as for
-// autorebalance.ScalingOf. Invalid modes turn nothing off, so that brokers that are added meanwhile are not forgotten.
+// StrimziScaling returns which brokers Strimzi is adding and removing, and in which auto-rebalance modes users move the
+// replicas themselves. known lists the brokers that already have their share of the replicas; nil means all brokers.
+//
+// If the annotation sluice.dev/auto-rebalance is invalid, all modes count as on, so that brokers that are added before it is
+// corrected are not forgotten.
 func (p Policy) StrimziScaling(known []int32) autorebalance.Scaling {
 	s := autorebalance.ScalingOf(p.Pools, known)
 	if p.needsValidModes().Blocks() {
@@ -219,6 +227,8 @@ func (p Policy) StrimziScaling(known []int32) autorebalance.Scaling {
 	return s.Under(p.Kafka)
 }
 
+// needsSluice requires that Sluice is in charge of rebalances, alone or beside Strimzi. Like the other methods whose names
+// begin with "needs", it checks one requirement, and returns the zero Blocker if the requirement is met.
 func (p Policy) needsSluice() Blocker {
 	if p.Owner() == SluiceAlone {
 		return p.needsSluiceAlone()
@@ -246,6 +256,7 @@ func (p Policy) needsSluiceBesideStrimzi() Blocker {
 // podSetCreationTime is how long Strimzi may take to create the StrimziPodSets of a new Kafka.
 const podSetCreationTime = 5 * time.Minute
 
+// needsPodSets requires that Strimzi really runs the cluster, which its StrimziPodSets show. A new Kafka may lack them.
 func (p Policy) needsPodSets() Blocker {
 	isNew := p.Kafka.Status.ClusterID == "" && p.ObservedAt.Sub(p.Kafka.CreationTimestamp.Time) < podSetCreationTime
 	return blockedIf(!p.ObservedAt.IsZero() && len(p.PodSets) == 0 && !isNew, OtherOperator,
@@ -280,19 +291,21 @@ func (p Policy) needsMovesUnpaused() Blocker {
 	return blockedIf(values.Paused, MovesPaused, "the Kafka has the annotation %s: remove it to continue", apiv1.AnnotationPauseRebalance)
 }
 
-// needsValidThrottle keeps copies from taking more bandwidth than the user wants to give them.
+// needsValidThrottle blocks while the throttle annotation is invalid. Without its value, copies could take more bandwidth
+// than the user wants to give them.
 func (p Policy) needsValidThrottle() Blocker {
 	_, invalid := p.parse(apiv1.AnnotationReplicationThrottle)
 	return invalid
 }
 
-// needsValidModes keeps a mistyped mode from being taken for one that is off.
+// needsValidModes blocks while sluice.dev/auto-rebalance is invalid. Otherwise a mistyped mode would count as turned off.
 func (p Policy) needsValidModes() Blocker {
 	err := autorebalance.CheckModes(p.Kafka)
 	return blockedIf(err != nil, InvalidAnnotation, "annotation %s: %v", apiv1.AnnotationAutoRebalance, err)
 }
 
-// needsValidDemotion keeps an unreadable list from being taken for an empty one, which would promote its brokers.
+// needsValidDemotion blocks while sluice.dev/demote is invalid. Otherwise it would count as empty, and the demoted brokers
+// would be promoted.
 func (p Policy) needsValidDemotion() Blocker {
 	_, err := p.Demoted()
 	return blockedIf(err != nil, InvalidAnnotation, "%v", err)

@@ -62,7 +62,7 @@ func TestPolicySaysWhatBlocksEachMover(t *testing.T) {
 	}
 }
 
-func TestFactsFromBeforeStrimziTookOverCloseNoBroker(t *testing.T) {
+func TestOldDrainingStateIsIgnoredOnceStrimziRunsTheCluster(t *testing.T) {
 	cm, err := facts.Encode("ns", "k", facts.Cluster{ObservedAt: time.Unix(1, 0), Brokers: []facts.Broker{{ID: 2, Draining: true}}})
 	if err != nil {
 		t.Fatal(err)

@@ -18,7 +18,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Run takes one request, such as "empty broker 3", from planning to its verified end:
+// Run takes one request, such as "empty broker 3", from planning to its verified end. Its driver, a reconciler or the
+// sluice CLI, calls these methods and gets these states:
 //
 //	Plan ──> (the driver stores the plan, and waits for an approval) ──> Move ──> Verify
 //
@@ -30,9 +31,9 @@ import (
 // A plan without steps goes straight to Verify: nothing left to do does not mean that the goal is met.
 //
 // No call sleeps. The driver calls again after Result.Again, and calls EndPlan once it has recorded how a plan has ended.
-// Until then it gets the same end again, so it can retry a write that has failed.
+// Until EndPlan, each call returns the same final state, so the driver can retry a write that has failed.
 //
-// A Run is not stored. After a restart, a new Run continues the stored plan, and its limits count from the start. It is
+// A Run is not stored. After a restart, a new Run continues the stored plan, with fresh limits on time and attempts. A Run is
 // not safe for concurrent use.
 type Run struct {
 	limits limits
@@ -40,10 +41,12 @@ type Run struct {
 
 	// current is nil unless a plan is being executed.
 	current *execution
-	// executedPlans have ended without meeting the goal, and unmetSteps are the steps of the last one.
+	// executedPlans counts the plans that have ended without meeting the goal. unmetSteps are the steps of the last such
+	// plan.
 	executedPlans int
 	unmetSteps    []proposal.Step
-	// brokerWait bounds the wait for brokers that do not answer, and goalWait that for brokers whose metadata is behind.
+	// brokerWait limits how long Plan waits for brokers that do not answer. goalWait limits how long Verify waits for brokers
+	// whose metadata is behind.
 	brokerWait, goalWait goal.Watch
 	// failures counts the failed attempts in a row, and retryAt is when the next attempt is due.
 	failures int
@@ -58,31 +61,34 @@ type execution struct {
 	outOfDate bool
 	// stopFailingSince is zero unless the last attempt to stop has failed.
 	stopFailingSince time.Time
-	// missedGoal reports that Verify has asked for another plan, and steps are those that it has checked.
+	// missedGoal reports that Verify has asked for another plan. steps are the steps that were part of the missed goal.
 	missedGoal bool
 	steps      []proposal.Step
 }
 
 // The time limits of all runs.
 const (
-	// UnansweredStopLimit is how long a stop waits for a Kafka or a Cruise Control that does not answer. The run then
-	// ends, and reports what it leaves behind, so that it does not block the cluster. The engines bound a stop that
-	// gets answers.
+	// UnansweredStopLimit is how long a stop waits for a Kafka or a Cruise Control that does not answer. The run then ends,
+	// and reports what it leaves behind, so that it does not block the cluster. For a stop that does get answers, each engine
+	// has its own time limit.
 	UnansweredStopLimit = 5 * time.Minute
-	// leaderChangeLimit is how long a change of leaders that nobody has approved may take.
+	// leaderChangeLimit is how long an automatic change of leaders (KeepBalanced or Demotion) may take.
 	leaderChangeLimit = 10 * time.Minute
-	// noProgressPause is the pause before a new plan, if none of the last one could be executed.
+	// noProgressPause is the pause before a new plan, if no step of the last plan could be executed.
 	noProgressPause = time.Minute
 )
 
-// limits say how long a mover keeps trying.
+// limits say how long an operation keeps trying to reach its goal.
 type limits struct {
-	// plans is the most that are executed for one request: Kafka may create replicas on a broker as fast as it is
-	// emptied, or refuse the same reassignment each time. It is zero for movers that keep a declared state. These never
-	// give up, but report each miss, and try again after retryPause.
+	// plans is the maximum number of plans that are executed for one request. A limit is needed because Kafka may create
+	// replicas on a broker as fast as it is emptied, or refuse the same reassignment each time.
+	//
+	// It is zero for operations that maintain a declared state, such as a replication factor. These never give up: they
+	// report each missed goal, and try again after retryPause.
 	plans      int
 	retryPause func(failures int) time.Duration
-	// duration, if set, bounds the execution of one plan. It is only for movers that leave nothing in flight.
+	// duration, if set, limits how long one plan is executed. When it is over, the plan ends without a cleanup, so it is only
+	// set for operations that copy no replicas.
 	duration time.Duration
 }
 
@@ -113,7 +119,7 @@ const (
 	Moving State = "Moving"
 	// Stopping means that reassignments are being cancelled, and throttles restored.
 	Stopping State = "Stopping"
-	// Blocked means that the turn has failed with Result.Err, and should be repeated.
+	// Blocked means that the call to the engine has failed with Result.Err, and that Move should be called again.
 	Blocked State = "Blocked"
 	// Moved means that the engine has done what it could. That is no success yet: call Verify.
 	Moved State = "Moved"
@@ -145,9 +151,9 @@ type Result struct {
 	// Again is the pause before the next call while Moving, Stopping or Verifying, and before the next plan when Replanning.
 	Again    time.Duration
 	Progress executor.Progress
-	// Verdict is what Kafka showed of the goal. Kafka is not asked before Replanning a plan that is out of date.
+	// Verdict says whether the goal is met in Kafka. It is empty if the state is Replanning because the plan is out of date.
 	Verdict goal.Verdict
-	// Plans counts those that were executed for the request, the current one included. Only Verify sets it.
+	// Plans counts the plans that were executed for the request, including the current one. Only Verify sets it.
 	Plans int
 	// NothingMoved reports that Replanning follows a plan of which no step could be executed.
 	NothingMoved bool
@@ -185,8 +191,8 @@ var (
 // Invalid marks an error as ErrInvalid.
 func Invalid(err error) error { return fmt.Errorf("%w: %w", ErrInvalid, err) }
 
-// Plan plans an operation. For a limited time it returns ErrUnanswered instead of taking a broker that is only slow for
-// one that is down.
+// Plan makes the proposal for an operation. If a running broker has not reported its disks, Plan returns ErrUnanswered for up
+// to goal.SettleTimeout, so that a slow broker is not mistaken for one that is down. After that it plans without the answer.
 func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*proposal.Proposal, error) {
 	silent := snapshot.Unanswered()
 	if !r.brokerWait.Final(goal.Verdict{Settling: len(silent) > 0}, r.clock.Now()) {
@@ -207,7 +213,8 @@ type Engine struct {
 	IsCruiseControl bool
 }
 
-// Move has the engine make one turn. Settings.Stop asks it to end the plan early.
+// Move calls engine.Turn once, and translates its progress into a State. Set settings.Stop to end the plan early. Move also
+// stops a plan that is out of date.
 func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Settings) Result {
 	if r.current == nil {
 		r.current = &execution{startedAt: r.clock.Now()}
@@ -245,8 +252,12 @@ func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Setting
 	return result
 }
 
-// failedTurn decides whether to keep trying. Only a stop is ever given up: somebody is waiting for it, whereas a run
-// that should continue loses nothing by waiting for Kafka.
+// failedTurn returns the result after the engine has returned an error:
+//
+//   - If no stop was requested, the state is Lost if the stored plan is gone or for another cluster, and otherwise Blocked.
+//     Such a run loses nothing by waiting for Kafka, so it never gives up.
+//   - A stop is Blocked for up to UnansweredStopLimit, and then Abandoned, because somebody is waiting for it. It is
+//     Abandoned at once if the stored plan cannot be loaded.
 func (r *Run) failedTurn(engine Engine, stopRequested bool, err error) Result {
 	const removeThrottles = "remove their throttles with `sluice rebalance --stop`"
 	isLost := errors.Is(err, ErrPlanLost) || errors.Is(err, ErrOtherCluster)
@@ -285,7 +296,8 @@ func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 		result.Progress = e.progress
 		result.Plans++
 	} else if len(g.Steps) == 0 {
-		// The steps that were approved are still owed, even if the planner no longer finds a way to them.
+		// The new plan is empty. The goal still includes the approved steps of the last plan, even if the planner no longer
+		// finds a way to carry them out.
 		g.Steps = r.unmetSteps
 	}
 	hasPlansLeft := e != nil && result.Plans < r.limits.plans
@@ -332,10 +344,11 @@ func (r *Run) EndPlan() {
 	r.goalWait = goal.Watch{}
 }
 
-// IsReplanning reports whether the next plan is for what an earlier plan of the request has left.
+// IsReplanning reports whether an earlier plan of this request has missed the goal, so that the next plan is for the rest.
 func (r *Run) IsReplanning() bool { return r.executedPlans > 0 }
 
-// Restart makes the next plan the first one of a new request. A plan that is being stopped keeps its time limit.
+// Restart resets the counts of plans and failures, so that the next plan is the first one of a new request. It keeps the plan
+// that is being executed, so the time limit of a stop in progress does not start again.
 func (r *Run) Restart() { *r = Run{limits: r.limits, clock: r.clock, current: r.current} }
 
 // Postpone counts a failed attempt, and returns the pause before the next one.
