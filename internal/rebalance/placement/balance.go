@@ -5,6 +5,13 @@ import (
 	"slices"
 )
 
+// This file balances disk usage and replica counts. The planner lowers a cost that measures imbalance. In a sweep, it
+// visits all replicas and moves each one whose move lowers the cost by more than a fee. The fee is mostly a price times the
+// replica's size, so a high price allows only the moves that gain most per byte.
+//
+// A broker's share is what the broker would hold in a perfectly balanced cluster. The desired deviation is the standard
+// deviation of disk usage that counts as balanced.
+
 // DefaultDeviation is the default of Operation.Deviation.
 const DefaultDeviation = 0.042
 
@@ -12,12 +19,13 @@ const (
 	infinite = math.MaxFloat64
 	// priceDecay is the factor by which the price of copying falls after each sweep.
 	priceDecay = 0.75
-	// usualPrice and lowestPrice are multiples of the desired deviation. Below the usual price, much data moves for a
-	// small gain. Such a plan is kept only if it reaches the desired balance, which the racks may prevent.
+	// usualPrice and lowestPrice are prices of copying, as multiples of the desired deviation. Below the usual price, much
+	// data moves for a small gain. A plan at such a low price is therefore kept only if it reaches the desired balance.
+	// Rack awareness can make that balance unreachable.
 	usualPrice, lowestPrice = 2, 0.5
 	// priceCorrections is the number of sweeps that search for a cheaper plan that is still balanced.
 	priceCorrections = 8
-	// These sweeps aim at correctionAim times the desired deviation, and stop between closeEnough and 1 times that
+	// The correcting sweeps aim at correctionAim times the desired deviation, and stop between closeEnough and 1 times that
 	// deviation.
 	correctionAim, closeEnough = 0.985, 0.97
 	// A broker should hold between minReplicaRatio and maxReplicaRatio times its share of the replicas.
@@ -30,8 +38,8 @@ const (
 	maxRounds = 100
 )
 
-// balance restores rack awareness and balances the brokers. It repeats until planning again on the result would
-// change nothing.
+// balance restores rack awareness and balances the brokers. It repeats its steps in rounds until a round changes nothing,
+// so that planning again on the result yields an empty plan.
 func (p *planner) balance() {
 	for range maxRounds {
 		p.markBrokersToFill()
@@ -56,8 +64,8 @@ func (p *planner) balance() {
 	}
 }
 
-// commitRound makes the target assignments the baseline of the next round, and reports whether any replica had
-// moved.
+// commitRound ends a round of planning. The target assignments become the baseline, which is the state against which the
+// next round counts moves and charges fees. It reports whether any replica moved in the round.
 func (p *planner) commitRound() bool {
 	changed := false
 	for i := range p.partitions {
@@ -91,8 +99,8 @@ func (p *planner) balanceReplicas() {
 	}
 }
 
-// lowerPrice sweeps with a falling price until the brokers are balanced. If they never are, it keeps the moves
-// that are worthwhile at the usual price.
+// lowerPrice sweeps with a falling price until the brokers are balanced. If they never are, it keeps the moves that are
+// worthwhile at the usual price. It reports whether the brokers ended up balanced.
 func (p *planner) lowerPrice(balanced func() bool) (reached bool) {
 	usual := usualPrice * p.desiredDeviation
 	lowest := lowestPrice * p.desiredDeviation
@@ -137,7 +145,7 @@ func (p *planner) raisePrice(price float64, balanced func() bool) {
 			break
 		}
 		change := correctionAim / max(ratio, 0.25)
-		if change < correctionAim { // The balance is lost, and the deviation follows the price only slowly.
+		if change < correctionAim { // The disks are out of balance again. They react slowly, so cut the price further.
 			change *= math.Sqrt(change)
 		}
 		price *= change
@@ -158,8 +166,8 @@ func (p *planner) raisePrice(price float64, balanced func() bool) {
 
 func (p *planner) isBalanced() bool { return p.replicasAreBalanced() && p.disksAreBalanced() }
 
-// replicasAreBalanced reports whether no broker has far too few or too many replicas. Disk usage does not show
-// that for empty topics.
+// replicasAreBalanced reports whether no broker has far too few or too many replicas. This needs its own check, because the
+// replicas of empty topics do not show in disk usage.
 func (p *planner) replicasAreBalanced() bool {
 	for i := range p.brokers {
 		b := &p.brokers[i]
@@ -188,7 +196,8 @@ func (p *planner) replicaDeficit(b *broker) float64 {
 
 func (p *planner) disksAreBalanced() bool { return p.diskImbalance() <= 1 }
 
-// diskImbalance is at most 1 if disk usage is within the desired deviation and all added brokers are filled.
+// diskImbalance returns how uneven disk usage is, as a multiple of what is tolerated. The result is at most 1 if disk usage
+// is within the desired deviation and all added brokers hold nearly their share of bytes.
 func (p *planner) diskImbalance() float64 {
 	reached, _, _ := p.diskDeviation()
 	ratio := reached / p.desiredDeviation

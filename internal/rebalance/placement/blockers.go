@@ -8,6 +8,10 @@ import (
 	"strings"
 )
 
+// This file explains to the user why a plan misses part of its goal. A broker is "leaving" if the operation moves all
+// replicas off it. A partition is "pinned" if its assignment cannot change, mostly because it has a replica on a cordoned
+// or unregistered broker, and Kafka refuses assignments that include such a broker.
+
 // leftOutReason explains why a partition cannot be changed as requested. It returns "" if it can.
 func (p *planner) leftOutReason(part *partition) string {
 	if p.op.Mode == ChangeReplicas {
@@ -34,7 +38,7 @@ func (p *planner) leftOutReason(part *partition) string {
 	return ""
 }
 
-// moveBlockers explains what keeps a replica from moving to a suitable broker.
+// moveBlockers explains what keeps a replica from moving to a broker in a rack that rack awareness allows.
 func (p *planner) moveBlockers(part *partition, replica int) string {
 	if p.topics[part.topic].outOfScope {
 		return topicOutOfScope
@@ -59,9 +63,11 @@ func (p *planner) moveBlockers(part *partition, replica int) string {
 	return "brokers in suitable racks: " + formatReasonCounts(reasons) + p.describeDiskLimit(reasons)
 }
 
+// tooFull is the reason given for a broker or log directory on which a replica would exceed the disk limit.
 const tooFull = "too full"
 
-// describeDiskLimit names the limit and its settings, if it is among the reasons why a replica cannot be placed.
+// describeDiskLimit returns the end of a message that names the disk limit and the settings that change it. It returns ""
+// unless tooFull is among the reasons why a replica cannot be placed.
 func (p *planner) describeDiskLimit(reasons map[string]int) string {
 	if reasons[tooFull] == 0 {
 		return ""
@@ -148,8 +154,8 @@ func (p *planner) fullDiskRemedy() string {
 	return "include more topics or brokers, or add disk space"
 }
 
-// fillBlocker explains what keeps an added broker from its share. It returns "" if there is no cause that the user
-// could fix.
+// fillBlocker explains what keeps an added broker from getting its share, which is the replicas and bytes that it would
+// hold in a balanced cluster. It returns "" if there is no cause that the user could fix.
 func (p *planner) fillBlocker(added *broker) string {
 	if added.rack == p.noRack && added.replicas == 0 && p.replicas > 0 {
 		return "it gets no replicas, as it has no rack, and partitions would lose one; set its broker.rack"
@@ -159,7 +165,8 @@ func (p *planner) fillBlocker(added *broker) string {
 	if replicas+bytes == 0 {
 		return ""
 	}
-	// Pinned partitions are the cause if the broker's share of them is at least half of its deficit.
+	// Blame the pinned partitions only if the broker's share of them would make up at least half of the replicas or bytes
+	// that the broker lacks.
 	f := p.sumPinned()
 	ofReplicas := replicas > 0 && f.replicas/float64(p.replicas)*added.minShare*p.meanReplicas >= replicas/2
 	ofBytes := bytes > 0 && f.bytes/p.bytes*p.meanUsage/added.usagePerByte >= bytes/2
@@ -204,7 +211,8 @@ func (b *broker) unblockRemedy() string {
 	return cmp.Or(b.Remedy, "end the cordon, or remove that broker first")
 }
 
-// unmetDisks returns the log directories of the operation that cannot be emptied, whatever they hold.
+// unmetDisks returns an entry for each log directory that the operation should empty but cannot, regardless of its
+// replicas: the broker is not registered, has only one log directory, or has none with that path.
 func (p *planner) unmetDisks() []Unmet {
 	var out []Unmet
 	for _, id := range slices.Sorted(maps.Keys(p.op.Disks)) {

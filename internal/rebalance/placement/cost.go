@@ -2,8 +2,12 @@ package placement
 
 import "slices"
 
-// feePerMove, divided by the mean number of replicas per broker, is the part of a move's fee that does not depend
-// on its bytes. The package comment explains the cost model.
+// The planner lowers a cost that measures how unevenly bytes and replicas are spread over the brokers. In a sweep, it
+// visits all replicas and moves each one whose move lowers the cost by more than a fee for the copy. This file computes
+// what adding or removing one replica does to that cost. The package comment has the whole model.
+
+// feePerMove sets the fixed part of a move's fee, which even an empty replica pays. The fixed part is feePerMove divided by
+// the mean number of replicas per broker.
 const feePerMove = 0.006
 
 // costCurve is the cost of adding a replica to a broker, as a function of the replica's size: (square·bytes +
@@ -12,13 +16,14 @@ type costCurve struct{ square, slope, base float64 }
 
 func (l *costCurve) at(bytes float64) float64 { return (l.square*bytes+l.slope)*bytes + l.base }
 
-// brokerCost holds what a sweep needs to know about a broker.
+// brokerCost is a broker's cost curve, together with the index of its rack and whether the operation empties the broker.
 type brokerCost struct {
 	costCurve
 	rack    int32
 	leaving bool
 }
 
+// updateCost recomputes the cost curve of the broker with index i from the bytes and replicas that it now holds.
 func (p *planner) updateCost(i int32) {
 	b := &p.brokers[i]
 	e := &p.costs[i]
@@ -35,7 +40,9 @@ func (p *planner) balanceGain(part *partition, from int32) float64 {
 	return bytes*(e.slope-e.square*bytes) + e.base - p.replicaCostStep
 }
 
-// fits reports whether a broker can hold one more replica of the partition.
+// fits reports whether a broker can take a replica of the partition. The broker must stay within its disk limit, must not
+// hold a replica of the partition yet, and must have a log directory with room. A demoted broker qualifies only if another
+// replica can lead the partition.
 func (p *planner) fits(part *partition, to int32) bool {
 	b := &p.brokers[to]
 	if b.bytes+part.bytes > b.limit || slices.Contains(part.target, to) || b.Demoted && !p.hasOtherEligibleLeader(part) {
@@ -48,14 +55,14 @@ func (p *planner) fits(part *partition, to int32) bool {
 	return fits
 }
 
-// cheapestInRack returns the destination in a rack where a new replica costs least, or -1 if none costs less than
-// best.
+// cheapestInRack returns the broker of rack r on which a new replica of the partition fits and costs least, and that cost.
+// It returns -1 if no broker costs less than best.
 func (p *planner) cheapestInRack(part *partition, r int, best float64) (to int32, cost float64) {
 	return p.cheapestWithoutSkew(part, -1, r, best)
 }
 
-// cheapestWithoutSkew is like cheapestInRack, but skips the destinations where the given replica would add leader
-// skew to its topic.
+// cheapestWithoutSkew is like cheapestInRack for moving the replica at the given position of the assignment. If that
+// replica is the preferred leader, it skips the brokers that would then lead too many partitions of the topic.
 func (p *planner) cheapestWithoutSkew(part *partition, replica, r int, best float64) (to int32, cost float64) {
 	to = -1
 	cost = best

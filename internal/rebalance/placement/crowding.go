@@ -5,29 +5,37 @@ import (
 	"slices"
 )
 
-// Crowding is the cost of spreading a topic's replicas unevenly. It is zero within a range around a broker's share,
-// so disk usage decides there. Outside the range, each replica costs more than the previous one. For a new replica,
-// the cost also grows with the size of the topic's partitions. Otherwise their bytes would outweigh it, and an
-// empty broker would be filled with one large topic. Existing replicas do not have this surcharge, because avoiding
-// it would take large copies.
+// The planner chooses the placement with the lowest cost. Crowding is the part of that cost that penalizes spreading a
+// topic's replicas unevenly. A broker's share of a topic is the number of its replicas that the broker would hold if they
+// were spread evenly.
+//
+// Crowding is zero within a range around that share, so there disk usage alone decides where a replica goes. Outside the
+// range, each replica costs more than the previous one.
+//
+// For a replica that has to be copied, crowding also grows with the size of the topic's partitions. Otherwise the gain in
+// disk balance would outweigh crowding, and an empty broker would be filled with one large topic. Existing replicas do not
+// pay this surcharge, because it would make the planner copy large replicas only to avoid it.
 const (
 	// baseCrowdingCost is charged for each replica of a topic above the mean per broker plus topicReplicaSlack.
 	baseCrowdingCost  = 0.02
 	topicReplicaSlack = 2
-	// maxTopicRatio is the upper end of the range, as a multiple of a broker's share. Only brokers that are being
-	// filled have a lower end, which is their share.
+	// maxTopicRatio is the upper end of the range, as a multiple of a broker's share. The range has a lower end only for
+	// added or nearly empty brokers, which are being filled. That lower end is their share.
 	maxTopicRatio = 1.1
-	// sizedTopicRatio is the fraction of that share up to which the size of replicas counts. Disk usage decides the
+	// sizedTopicRatio applies to a broker that is being filled. Until the broker has this fraction of its share of a topic,
+	// the reward for another replica grows with the size of the topic's partitions. Beyond that, disk usage decides on the
 	// remaining copies, which therefore come from the fullest brokers.
 	sizedTopicRatio = 0.85
-	// A replica that is a whole share outside the range costs crowdingPerReplica times the replica weight, plus
-	// crowdingPerSize times its relative size.
+	// crowdingPerReplica and crowdingPerSize set how steeply crowding rises. On a broker that is a whole share outside the
+	// range, a replica costs crowdingPerReplica times the weight of uneven replica counts, plus crowdingPerSize times the
+	// replica's size. Both terms are relative to what the mean broker holds.
 	crowdingPerReplica, crowdingPerSize = 3, 4
 	// nearlyEmptyRatio is the fraction of its share of replicas below which a broker is filled even if the operation
 	// does not name it.
 	nearlyEmptyRatio = 0.1
 )
 
+// topic is the planner's state of one topic.
 type topic struct {
 	// replicasOn counts the replicas on each broker. It is nil if the topic cannot move, or is too small to crowd a
 	// broker.
@@ -39,7 +47,7 @@ type topic struct {
 	// mean is the number of replicas per broker. Each further replica outside the range raises the cost by slope, or
 	// by copySlope if it has to be copied.
 	mean, slope, copySlope float64
-	// maxLeaders is how many of its partitions one broker should lead at most.
+	// maxLeaders is how many partitions of the topic one broker should lead at most.
 	maxLeaders int32
 	// leadersOn counts the partitions that each broker leads. It is nil for small topics.
 	leadersOn []int32
@@ -47,9 +55,11 @@ type topic struct {
 	partitions []*partition
 	replicas   int
 	bytes      float64
-	// excluded reports that only replicas on leaving brokers may move, and movable that some replica may move.
+	// excluded reports that only replicas on brokers that are being emptied may move, and movable that some replica may
+	// move.
 	excluded, movable bool
-	// outOfScope reports that the scope excludes the topic. Its replicas stay even on leaving brokers and disks.
+	// outOfScope reports that Operation.Scope excludes the topic. Its replicas stay even on brokers and disks that are
+	// being emptied.
 	outOfScope bool
 }
 
@@ -95,7 +105,9 @@ func (p *planner) markBrokersToFill() {
 	p.updateMinCrowding()
 }
 
-// topicCrowding returns the cost of one more replica of a topic on a broker that already has held replicas of it.
+// topicCrowding returns the cost of one more replica of topic t on the broker with index on. The argument held is how many
+// replicas of the topic the broker has so far. The cost is negative, a reward, while a broker that is being filled is below
+// its share.
 func (p *planner) topicCrowding(t *topic, on, held int32, slope float64) float64 {
 	b := &p.brokers[on]
 	next := float64(held + 1)
@@ -146,8 +158,8 @@ func (p *planner) countTopicReplicas(t *topic, b, replicas int32) {
 	}
 }
 
-// updateMinCrowding recomputes minCrowding for each topic. Moves only lower that bound, so it gets less tight over
-// time.
+// updateMinCrowding recomputes minCrowding for each topic. Between two calls, moves only ever lower minCrowding, so it
+// remains a valid lower bound but drifts away from the real minimum.
 func (p *planner) updateMinCrowding() {
 	for i := range p.topics {
 		t := &p.topics[i]

@@ -6,9 +6,12 @@ import (
 	"slices"
 )
 
-// markDemotedLeaders marks the partitions that a demoted broker leads and that another replica can take over.
-// Balancing modes do this too, because Kafka does not know of a demotion and gives the broker leaders of each new
-// topic.
+// A demoted broker keeps its replicas but should lead no partitions. Sluice achieves that by changing the order of the
+// replicas, so that another broker becomes the preferred leader.
+
+// markDemotedLeaders marks the partitions that a demoted broker leads and that another replica can take over. It does so
+// not only in the mode DemoteBrokers but also in Leaders and Full, because Kafka does not know of a demotion and gives the
+// broker leaders of each new topic.
 func (p *planner) markDemotedLeaders() {
 	if !p.hasDemoted || p.op.Mode != DemoteBrokers && p.op.Mode != Leaders && p.op.Mode != Full {
 		return
@@ -23,9 +26,9 @@ func (p *planner) markDemotedLeaders() {
 	}
 }
 
-// demotedLeader returns the demoted broker that would lead a partition, or nil. A broker that is not the preferred
-// leader keeps leading while the preferred leader is out of sync. A demotion considers only the brokers that it
-// names.
+// demotedLeader returns the demoted broker that would lead a partition, or nil. That broker is either the preferred leader,
+// or the current leader while the preferred leader is out of sync and cannot take over. In the mode DemoteBrokers, only the
+// brokers that the operation names count.
 func (p *planner) demotedLeader(part *partition) *broker {
 	for i, id := range part.target {
 		b := &p.brokers[id]
@@ -36,8 +39,8 @@ func (p *planner) demotedLeader(part *partition) *broker {
 	return nil
 }
 
-// promotedLeadsNothing reports whether a promoted broker has no leaders. That justifies a plan even in a large
-// cluster, where the other brokers are hardly busier for it.
+// promotedLeadsNothing reports whether a broker that the operation promotes leads no partitions. That alone justifies a
+// plan. In a large cluster, one idle broker hardly adds to the load of the others, so the cluster would look balanced.
 func (p *planner) promotedLeadsNothing() bool {
 	return p.op.Mode == PromoteBrokers && slices.ContainsFunc(p.brokers, func(b broker) bool { return b.inOperation && b.leaders == 0 })
 }
@@ -86,7 +89,8 @@ func (part *partition) sortFollowers(compare func(a, b int32) int) {
 	}
 }
 
-// demotionBlocker explains why a demoted broker keeps leading a partition. It returns "" if none does.
+// demotionBlocker explains why a demoted broker keeps leading a partition. It returns "" if no demoted broker leads the
+// partition.
 func (p *planner) demotionBlocker(part *partition) string {
 	b := p.demotedLeader(part)
 	if b == nil {

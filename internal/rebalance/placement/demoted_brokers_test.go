@@ -53,7 +53,7 @@ func TestNoPlanMakesADemotedBrokerALeader(t *testing.T) {
 	})
 }
 
-func TestModesForLeadersCopyNothingAndChooseReplicasInSync(t *testing.T) {
+func TestLeaderOnlyModesCopyNothingAndChooseInSyncReplicas(t *testing.T) {
 	forWorldsFrom(t, firstBusy, func(t *testing.T, w world, made placement.Plan) {
 		if !w.op.Mode.OnlyReorders() {
 			return
@@ -75,7 +75,7 @@ func TestModesForLeadersCopyNothingAndChooseReplicasInSync(t *testing.T) {
 	})
 }
 
-func TestADemotionIsRespectedAndUndone(t *testing.T) {
+func TestDemotedBrokerLeadsNothingUntilItIsPromoted(t *testing.T) {
 	for _, rate := range []float64{0, mb} {
 		w := busyWorld(3, 3, 12, placement.DemoteBrokers)
 		for i := range w.partitions {
@@ -141,7 +141,7 @@ func TestDemotionReportsPartitionsWhoseLeaderCannotChange(t *testing.T) {
 	}
 }
 
-func TestADemotedBrokerGetsOnlyReplicasThatAnotherLeads(t *testing.T) {
+func TestDemotedBrokerGetsAReplicaOnlyIfAnotherBrokerCanLeadThePartition(t *testing.T) {
 	w := world{
 		brokers:    brokers(3, func(b []placement.Broker) { b[2].Demoted = true }),
 		partitions: []placement.Partition{partition(0, 1, 0, 1), partition(1, 1, 1)},

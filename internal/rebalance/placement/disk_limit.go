@@ -5,7 +5,9 @@ import "math"
 // DefaultDiskLimit is the fraction of a disk up to which a plan fills it by default.
 const DefaultDiskLimit = 0.8
 
-// setDiskLimits computes how many bytes of replicas each broker and log directory may hold.
+// setDiskLimits computes how many bytes of replicas each broker and log directory may hold. That is what it holds now, plus
+// the space that is free below the disk limit, or minus the bytes above the limit. Log directories that share a disk split
+// this difference equally.
 func (p *planner) setDiskLimits() {
 	limit := func(capacity, other, bytes int64, sharing int) int64 {
 		free := int64(float64(capacity)*p.op.DiskLimit) - other - bytes

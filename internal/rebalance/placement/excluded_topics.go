@@ -34,8 +34,8 @@ func ParseTopics(text string) (matches func(topic string) bool, err error) {
 	return expression.MatchString, nil
 }
 
-// Limits for a regular expression. Matching a topic may take its length times the number of
-// instructions.
+// These constants limit the length of a regular expression and the number of instructions that it compiles to. The time to
+// match a topic can grow with the length of the topic's name times the number of instructions.
 const (
 	maxExpression   = 4096
 	maxInstructions = 20_000

@@ -6,6 +6,9 @@ import (
 	"sort"
 )
 
+// This file relieves disks that are fuller than Operation.DiskLimit allows, by moving replicas off them. The excess of a
+// disk is the number of bytes above its limit.
+
 // maxOvershoot is how many more bytes than necessary may leave a disk if that saves moves, as a fraction of the
 // bytes above its limit.
 const maxOvershoot = 0.05
@@ -20,13 +23,14 @@ type diskReplica struct {
 
 // fullDisk is a broker, or one of its log directories, that exceeds the disk limit.
 type fullDisk struct {
+	// broker and dir are indexes. dir is noDir if the broker as a whole exceeds the limit.
 	broker, dir int32
-	used        float64
+	// used is the fraction of the disk that is in use.
+	used float64
 }
 
-// relieveFullDisks moves replicas off disks above the limit, the fullest first, until all are
-// below it or nothing more can move. Each move lowers the bytes above the limits, so
-// this ends.
+// relieveFullDisks moves replicas off disks above the limit, the fullest first, until all are below it or nothing more can
+// move. Each move lowers the bytes above the limits, so the loop terminates.
 func (p *planner) relieveFullDisks() {
 	for moved := true; moved; {
 		moved = false
@@ -98,12 +102,14 @@ func (p *planner) movableReplicasOn(disk fullDisk) []diskReplica {
 	return replicas
 }
 
-// relieveDisk moves the largest replicas that are smaller than the remaining excess, and finally the smallest
-// replica that covers the rest.
+// relieveDisk moves replicas off one disk until it is within its limit or nothing fits elsewhere, and reports whether it
+// moved any. To copy few bytes, it moves the largest replicas that are smaller than the remaining excess, and finally the
+// smallest replica that covers the rest. The function to finds the destinations.
 func (p *planner) relieveDisk(full fullDisk, to relocateFunc) (moved bool) {
 	replicas := p.movableReplicasOn(full)
 	spare := int64(maxOvershoot * float64(p.excessBytes(full)))
 	for excess := p.excessBytes(full); excess > 0; excess = p.excessBytes(full) {
+		// last is the smallest replica that would remove the whole excess, and next is the largest one that would not.
 		last := firstThatFits(replicas, smallestAtLeast(replicas, excess), -1, -1, to)
 		next := firstThatFits(replicas, smallestAtLeast(replicas, excess)+1, len(replicas), 1, to)
 		if next < 0 || last >= 0 && replicas[last].part.bytes <= max(excess+spare, bytesMovedWith(replicas, next, excess)) {
@@ -167,7 +173,8 @@ func (p *planner) toOtherBroker(h *diskReplica, move bool) bool {
 	return to >= 0
 }
 
-// firstThatFits returns the index of the first replica that can be relocated, or -1.
+// firstThatFits walks over the replicas from the index from up to, but not including, the index end, in the direction of
+// step. It returns the index of the first replica for which the function to finds a destination, or -1.
 func firstThatFits(replicas []diskReplica, from, end, step int, to relocateFunc) int {
 	for i := from; i != end; i += step {
 		if h := &replicas[i]; !h.fitsNowhere {
@@ -180,7 +187,8 @@ func firstThatFits(replicas []diskReplica, from, end, step int, to relocateFunc)
 	return -1
 }
 
-// cheapestDestination returns the cheapest broker for a replica that does not reduce rack awareness, or -1.
+// cheapestDestination returns the broker on which a replica adds the least imbalance, among the brokers where it fits
+// without reducing rack awareness. It returns -1 if there is no such broker.
 func (p *planner) cheapestDestination(part *partition, replica int) int32 {
 	to := int32(-1)
 	best := infinite

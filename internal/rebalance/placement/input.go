@@ -7,12 +7,14 @@ import (
 	"slices"
 )
 
+// newPlanner validates the input of Make and converts it to the planner's state.
 func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planner, error) {
 	if err := op.validateAndDefault(); err != nil {
 		return nil, err
 	}
 	p := &planner{op: op, diskWeight: 1, replicaWeight: 0.1, noRack: -1}
-	// These modes copy about the same bytes in any case, so balanced replica counts are nearly free.
+	// Removing or adding brokers copies about the same bytes whichever replicas go where. Even replica counts then take
+	// hardly any extra copying, so these modes give them more weight.
 	switch op.Mode {
 	case RemoveBrokers:
 		p.replicaWeight = 1
@@ -74,6 +76,7 @@ func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int3
 	return index, nil
 }
 
+// addBroker appends a broker to the planner, and derives its role from the operation.
 func (p *planner) addBroker(b broker) {
 	named := slices.Contains(p.op.Brokers, b.ID)
 	if p.op.Scope.ExcludesBroker(b.ID) {
@@ -92,6 +95,8 @@ func (p *planner) addBroker(b broker) {
 	p.brokers = append(p.brokers, b)
 }
 
+// setLeadership applies a requested demotion or promotion to the broker, and decides whether the broker may become the
+// preferred leader of more partitions.
 func (b *broker) setLeadership(mode Mode) {
 	if b.inOperation && mode.OnlyReorders() {
 		b.Demoted = mode == DemoteBrokers
@@ -99,7 +104,7 @@ func (b *broker) setLeadership(mode Mode) {
 	b.noNewLeaders = b.Fenced || b.outOfScope || b.Demoted || mode == PromoteBrokers && !b.inOperation
 }
 
-// sortByRack groups the brokers by rack, with the destinations first in each rack.
+// sortByRack groups the brokers by rack and builds p.racks. In each rack, the brokers that can get replicas come first.
 func (p *planner) sortByRack() {
 	slices.SortFunc(p.brokers, func(a, b broker) int {
 		return cmp.Or(cmp.Compare(a.Rack, b.Rack), compareBools(b.isDestination, a.isDestination), cmp.Compare(a.ID, b.ID))
@@ -121,6 +126,7 @@ func (p *planner) sortByRack() {
 	p.countRemaining()
 }
 
+// countRemaining counts the brokers that stay in each rack after the operation, and the racks that keep a broker.
 func (p *planner) countRemaining() {
 	p.remainingRacks = 0
 	for r := range p.racks {
@@ -142,6 +148,7 @@ func (p *planner) countRemaining() {
 	}
 }
 
+// compareBools orders false before true.
 func compareBools(a, b bool) int {
 	switch {
 	case a == b:
@@ -159,12 +166,12 @@ type indexedPartition struct {
 	bytes           int64
 	index, topic    int32
 	underReplicated bool
-	// first and end delimit its brokers in the slice of all replicas.
+	// first and end locate the partition's brokers in the slice that addPartitions builds for the replicas of all
+	// partitions: they are replicas[first:end].
 	first, end int32
 }
 
-// addPartitions numbers the topics, and puts the partitions in the order in which they
-// are planned.
+// addPartitions numbers the topics, and puts the partitions in the order in which they are planned, the largest first.
 func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) error {
 	byName := make([]*Partition, len(partitions))
 	for i := range partitions {
@@ -197,7 +204,8 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 		order[i] = indexedPartition{in.Bytes, int32(i), int32(len(p.topics) - 1), in.isUnderReplicated(), int32(first), int32(len(replicas))}
 	}
 	order = sortBySizeDescending(order)
-	// All assignments share one array, which the sweeps read sequentially.
+	// All assignments share one array, because the planner passes over them in this order many times, and sequential reads
+	// are fast.
 	size := 2 * p.replicas
 	if p.hasJBOD {
 		size *= 2
@@ -273,8 +281,13 @@ func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]in
 	return replicas, nil
 }
 
+// isRate reports whether a number is a valid rate of bytes: not negative, not NaN, and not absurdly large.
 func isRate(bytes float64) bool { return bytes >= 0 && bytes <= math.MaxInt64 }
 
+// initAssignments appends two copies of a partition's assignment to the shared array assignments, and returns the array.
+// One copy becomes the target, which planning changes. The other becomes the baseline, against which moves are counted. If
+// any broker has several log directories, each copy is followed by the log directories of its replicas. The partition is
+// also added to p.movable if any of its replicas may move.
 func (p *planner) initAssignments(part *partition, assignments, replicas []int32) []int32 {
 	start := len(assignments)
 	n := len(replicas)

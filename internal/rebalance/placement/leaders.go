@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// This file chooses preferred leaders by reordering the target assignments. A broker "leads" a partition here if it is the
+// first replica. A topic has leader skew if one broker leads too many of its partitions.
+
 // leaderTolerance is the fraction by which the number of leaders on a broker may differ from the mean.
 const leaderTolerance = 0.03
 
@@ -27,8 +30,8 @@ func (p *planner) chooseLeaders() (changed, moved bool) {
 	return p.leaderChanges > leads, p.moves > moves
 }
 
-// replaceLeaders chooses a preferred leader for each partition that needs one. It prefers an existing replica,
-// which can lead without waiting for a copy.
+// replaceLeaders chooses a new preferred leader for each partition whose preferred leader was moved or demoted. It prefers
+// an existing replica, which can lead without waiting for a copy.
 func (p *planner) replaceLeaders() {
 	var pending []*partition
 	for i := range p.partitions {
@@ -52,15 +55,16 @@ func (p *planner) replaceLeaders() {
 	}
 }
 
-// canKeepLeader reports whether the first replica is on a broker of the current assignment that may be the
-// preferred leader.
+// canKeepLeader reports whether the first replica of the target assignment can stay first: its broker already holds the
+// partition in Kafka, and is allowed to be the preferred leader.
 func (p *planner) canKeepLeader(part *partition) bool {
 	b := part.target[0]
 	return p.isCurrentReplica(part, b) && (!p.brokers[b].outOfScope && !p.hasDemoted || p.mayLead(part, b))
 }
 
-// replicaWithFewestLeaders returns the replica whose broker leads the fewest partitions of the topic, with ties
-// broken by the broker's total. It returns -1 if no replica may lead.
+// replicaWithFewestLeaders returns the position of the replica whose broker leads the fewest partitions of the topic. On a
+// tie, the broker with the fewest leaders overall wins. With existingOnly, replicas that still have to be copied are
+// skipped. It returns -1 if no replica may lead.
 func (p *planner) replicaWithFewestLeaders(part *partition, existingOnly bool) int {
 	least := -1
 	fewest := int32(0)
@@ -100,7 +104,8 @@ func (p *planner) balanceLeaders() (changed bool) {
 	return p.leaderChanges > before
 }
 
-// leaderRange returns how many partitions a broker should lead. A promotion allows no tolerance.
+// leaderRange returns how many partitions a broker should lead at least and at most. The mode PromoteBrokers does not apply
+// leaderTolerance, so that the promoted brokers get their full share.
 func (p *planner) leaderRange() (fewest, most int) {
 	off := leaderTolerance
 	if p.op.Mode == PromoteBrokers {
@@ -118,13 +123,15 @@ func (p *planner) anyLeaderCountOutside(fewest, most int) bool {
 	return false
 }
 
-// transferLeaders changes a preferred leader if worthwhile accepts the leader counts of the old and the new
-// broker, and the old broker leads at least minTopicGap more partitions of the topic.
+// transferLeaders passes over all partitions once, and hands leadership to a follower whose broker leads fewer partitions.
+// It does so only if worthwhile accepts the leader counts of the old and the new broker, and the old broker leads at least
+// minTopicGap more partitions of the topic than the new broker.
 func (p *planner) transferLeaders(worthwhile func(from, to int) bool, minTopicGap int32) (changed bool) {
 	for i := range p.partitions {
 		part := &p.partitions[i]
 		from := p.brokers[part.target[0]].leaders
-		// Each change reduces a difference of at least two, so repeated passes terminate.
+		// The new broker has to lead at least two partitions fewer than the old one. Each change therefore evens out the
+		// counts, and repeated passes terminate.
 		to := -1
 		least := from - 1
 		for j, b := range part.target[1:] {
@@ -142,16 +149,18 @@ func (p *planner) transferLeaders(worthwhile func(from, to int) bool, minTopicGa
 	return changed
 }
 
-// mayReorder reports whether a partition may get another preferred leader. A partition of an excluded topic may
-// only if it is reassigned anyway.
+// mayReorder reports whether a partition may get another preferred leader. It may not if its assignment cannot change, or
+// if it still has a replica on a broker that is being emptied. A partition of an excluded topic may be reordered only if
+// one of its replicas moves anyway.
 func (p *planner) mayReorder(part *partition) bool {
 	return !part.pinned && !p.hasLeavingReplica(part) && (!part.excluded || part.moved)
 }
 
 func (b *broker) acceptsLeaders() bool { return !b.noNewLeaders }
 
-// mayLead reports whether a broker may be the preferred leader of a partition. Brokers that are fenced, out of
-// scope or demoted may not become one. If the leader has to change at once, the replica also has to be in the ISR.
+// mayLead reports whether a broker may be the preferred leader of a partition. The current preferred leader may stay unless
+// it is demoted. Other brokers must not be fenced, out of scope or demoted. When leadership is taken from a demoted broker,
+// or the mode only reorders replicas, the new leader has to take over at once, so it also has to be in the ISR.
 func (p *planner) mayLead(part *partition, b int32) bool {
 	if !part.leaderDemoted && !p.brokers[b].Demoted && p.brokers[b].ID == part.current.Replicas[0] {
 		return true
@@ -175,7 +184,8 @@ func (p *planner) setPreferredLeader(part *partition, replica int) {
 	p.countLeader(part, 1)
 }
 
-// swap exchanges two positions in both target and baseline, so that they still show which replica has moved.
+// swap exchanges two positions in the target assignment. It does the same in the baseline, the assignment from before the
+// latest moves, so that comparing the two position by position still shows which replica has moved.
 func (part *partition) swap(i, j int) {
 	for _, list := range [][]int32{part.target, part.baseline, part.targetDirs(), part.baselineDirs()} {
 		if len(list) > 0 {

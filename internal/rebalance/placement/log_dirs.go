@@ -5,20 +5,24 @@ import (
 	"slices"
 )
 
-// noDir stands for the log directory of a replica on a broker that has only one, or
-// where it is not known.
+// noDir takes the place of the index of a replica's log directory if the broker has only one directory, or if the replica's
+// directory is unknown.
 const noDir = -1
 
 // logDir is the planned state of a log directory on a broker that has several.
 type logDir struct {
 	LogDir
+	// bytes is the size of the replicas that are planned for the directory, and limit is the most that the disk limit
+	// allows.
 	limit, bytes int64
 	replicas     int64
 	// leaving directories are being emptied.
 	leaving bool
-	// New replicas are distributed in proportion to weight. Only what a directory gains over start counts.
+	// weight is the proportion in which the directory gets new replicas, relative to the broker's other directories.
 	weight float64
-	start  struct{ bytes, replicas int64 }
+	// start is subtracted from bytes and replicas when directories are compared. It is zero, except while disks are
+	// emptied. Then it is what the directory held at first, so that only the moved replicas are spread evenly.
+	start struct{ bytes, replicas int64 }
 }
 
 // closedReason explains why a log directory cannot get replicas. It returns "" if it can.
@@ -99,8 +103,8 @@ func (p *planner) dirFor(part *partition, to int32) (dir int32, fits bool) {
 	return d, d != noDir
 }
 
-// bestDir returns the log directory in which a new replica keeps the directories most balanced, or noDir if it
-// fits in none. Bytes and replica counts are weighted as they are between brokers.
+// bestDir returns the log directory in which a new replica keeps the directories most balanced, or noDir if it fits in
+// none. Both bytes and replica counts matter, with the same weights as when the planner balances brokers.
 func (p *planner) bestDir(dirs []logDir, bytes int64) int32 {
 	best := int32(noDir)
 	least := infinite

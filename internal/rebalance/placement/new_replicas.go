@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// brokerForNewReplica returns the cheapest destination in the racks with the fewest replicas of the partition, or
-// -1.
+// brokerForNewReplica chooses the broker for an additional replica of a partition. Among the brokers that can take the
+// replica, it prefers the racks with the fewest replicas of the partition, and then the broker on which the replica adds
+// the least imbalance. It returns the broker's index, or -1 if no broker can take the replica.
 func (p *planner) brokerForNewReplica(part *partition) int32 {
 	to := int32(-1)
 	fewest := len(part.target) + 1
@@ -27,10 +28,11 @@ func (p *planner) brokerForNewReplica(part *partition) int32 {
 	return to
 }
 
-// maxNamed bounds how many brokers a reason names.
+// maxNamed is how many brokers the message of describeBrokerShortage lists at most.
 const maxNamed = 8
 
-// describeBrokerShortage says which brokers could not take one more replica.
+// describeBrokerShortage explains that too few brokers are available for the replication factor. It lists the brokers that
+// cannot take a replica of the partition, each with its reason.
 func (p *planner) describeBrokerShortage(part *partition, factor int) string {
 	var held []int32
 	for _, b := range part.target {

@@ -2,17 +2,28 @@ package placement
 
 import "slices"
 
+// This file implements the sweep, one pass over all replicas that may move. The planner has a cost that measures imbalance,
+// and a sweep moves a replica if that lowers the cost by more than a fee for the copy. Moves are counted against the
+// baseline, the assignment at the start of the current round of planning. A replica that returns to a broker of the
+// baseline needs no copy, so its fee is refunded.
+//
+// Trying every broker for every replica would be too slow. A sweep therefore keeps a lower bound for the cost in each rack,
+// and skips the racks that cannot be cheap enough.
+
 const (
 	// blockSize is the number of partitions of similar size for which a sweep computes the cost bounds once.
 	blockSize = 128
-	// epsilon exceeds the rounding error of a cost.
+	// epsilon is larger than the rounding error of a cost. A gain has to exceed it, so that rounding never causes a move.
 	epsilon = 1e-11
 )
 
-// rackBound is a lower bound for the cost of adding a replica to a rack, for a range of sizes. Apart from its
-// square term, a broker's cost is linear in the size, and the minimum of linear functions is concave. It is
-// therefore never below the straight line between its values at both ends of the range.
+// rackBound is a lower bound for the cost of adding a replica to any broker of a rack, for a range of replica sizes.
+//
+// A broker's cost is a linear function of the size plus a square term. The minimum of the brokers' linear functions is
+// concave, so it is never below the straight line between its values at both ends of the range. The bound is that line plus
+// the smallest square term.
 type rackBound struct {
+	// atSmall and atLarge are the ends of the line, and square is the smallest factor of a square term.
 	atSmall, atLarge, square float64
 	// lowest is a lower bound for all sizes in the range.
 	lowest float64
@@ -20,6 +31,7 @@ type rackBound struct {
 
 // costBounds lets a sweep skip the racks in which no broker can be cheap enough.
 type costBounds struct {
+	// small and large are the ends of the range of replica sizes for which the bounds hold, in bytes.
 	small, large float64
 	racks        []rackBound
 	// lowest is a lower bound for all racks.
@@ -32,6 +44,7 @@ func (p *planner) newBounds() costBounds {
 	return costBounds{racks: make([]rackBound, len(p.racks)), forSize: make([]float64, len(p.racks))}
 }
 
+// reset recomputes the bounds for replicas with sizes from small to large.
 func (b *costBounds) reset(p *planner, small, large int64) {
 	b.small = float64(small)
 	b.large = float64(large)
@@ -94,7 +107,8 @@ func (p *planner) sweep(price float64) int {
 	return moved
 }
 
-// improve moves each replica of a partition whose gain exceeds the fee.
+// improve moves each replica of a partition whose move lowers the cost by more than the fee. It returns the number of
+// moves.
 func (p *planner) improve(part *partition, fee float64, b *costBounds) (moved int) {
 	p.evaluations += len(part.target)
 	var elsewhere float64
@@ -127,8 +141,9 @@ func (p *planner) improve(part *partition, fee float64, b *costBounds) (moved in
 	return moved
 }
 
-// minCostElsewhere returns a lower bound for the cost of a replica on another broker. If spread is true, each
-// replica has a rack of its own, and the bound does not cover moves within these racks.
+// minCostElsewhere returns a lower bound for the cost of a replica on another broker. The result spread reports that the
+// partition's replicas are all in different racks. In that case the bound covers only the unused racks and moves back to
+// the baseline, and the caller has to consider the replica's own rack.
 func (p *planner) minCostElsewhere(part *partition, fee float64, b *costBounds) (lowest float64, spread bool) {
 	racks, spread := p.distinctRacks(part)
 	lowest = b.lowest
@@ -151,8 +166,9 @@ func (p *planner) minUndoCost(part *partition, fee float64) float64 {
 	return least
 }
 
-// removalGain returns the cost that is saved if a replica leaves a broker, less the fee unless that is already
-// paid. A move can be worthwhile only if the gain exceeds lowest, the least cost elsewhere.
+// removalGain returns how much the cost falls if a replica leaves the broker from, minus the fee. A replica that has
+// already moved does not pay the fee again. The argument lowest is a lower bound for the replica's cost on another broker,
+// and worthwhile reports whether the gain exceeds it.
 func (p *planner) removalGain(part *partition, from int32, fee, lowest float64) (gain float64, worthwhile bool) {
 	gain = p.balanceGain(part, from) - epsilon
 	if !part.moved || slices.Contains(part.baseline, from) {

@@ -16,8 +16,7 @@ type Mode string
 const (
 	// Full balances the whole cluster.
 	Full Mode = "full"
-	// AddBrokers moves replicas only to the brokers of the operation, until these hold
-	// their share.
+	// AddBrokers moves replicas only to the brokers of the operation, until these brokers are as full as the others.
 	AddBrokers Mode = "add-brokers"
 	// RemoveBrokers moves the replicas on the brokers of the operation, and no others.
 	RemoveBrokers Mode = "remove-brokers"
@@ -34,11 +33,12 @@ const (
 	ChangeReplicas Mode = "change-replicas"
 	// Leaders balances the cluster by the order of replicas alone, which copies nothing.
 	Leaders Mode = "leaders"
-	// DemoteBrokers hands all leadership of the brokers of the operation to other replicas, and
-	// PromoteBrokers gives them their share of it again. Neither copies anything.
+	// DemoteBrokers hands all leadership of the brokers of the operation to other replicas, and PromoteBrokers makes such
+	// brokers lead as many partitions as the others again. Neither copies anything.
 	DemoteBrokers  Mode = "demote-brokers"
 	PromoteBrokers Mode = "promote-brokers"
-	// Assigned is never planned: the target assignments come from a file in Kafka's format.
+	// Assigned labels a proposal whose target assignments the user supplied in a reassignment file in Kafka's format. Make
+	// does not accept this mode.
 	Assigned Mode = "assignment"
 )
 
@@ -71,29 +71,30 @@ type Broker struct {
 	Rack string
 	// Capacity is the size of its disks in bytes. If it is unknown, the broker gets no replicas.
 	Capacity int64
-	// Reassigned is the size of its replicas of the partitions that are left out of the plan because they are being
-	// reassigned.
+	// Reassigned is the size in bytes of the broker's replicas that belong to partitions with a reassignment in progress.
+	// Those partitions are not planned, but they take up disk space.
 	Reassigned int64
-	// Other is the size of everything else on its disks: the metadata log, indexes, deleted files, and the data of
-	// other programs or brokers. It counts for the disk limit, but does not reduce the broker's share of replicas.
+	// Other is the size of everything else on its disks: the metadata log, indexes, deleted files, and the data of other
+	// programs or brokers. These bytes count toward the disk limit, but are ignored when the brokers are balanced.
 	Other int64
-	// Sharing is the number of log directories on its disk, including those of other brokers. Each gets an equal part
-	// of the free space, or frees an equal part of the excess.
+	// Sharing is the number of log directories on the broker's disk, if other brokers use the same disk. Each of these
+	// directories may fill an equal part of the free space. If the disk is above the disk limit, each has to give up an
+	// equal part of the bytes above the limit.
 	Sharing int `json:",omitempty"`
 	// LogDirs is set for a broker with several log directories. The broker's sizes are then the sums over them.
 	LogDirs []LogDir `json:",omitempty"`
 	// Cordoned and Fenced brokers get no replicas. Since 4.3.2, Kafka refuses an assignment that includes a cordoned
 	// broker, so the partitions on such a broker stay unchanged unless the broker is being removed.
 	Cordoned, Fenced bool
-	// Excluded brokers get no replicas either, but Kafka does not know that: their partitions
-	// may change.
+	// Excluded brokers get no replicas either. Unlike a cordon, an exclusion is unknown to Kafka, so the partitions on an
+	// excluded broker can still be reassigned.
 	Excluded bool
-	// Why explains a cordon, an exclusion or an unknown capacity, such as "cordoned by annotation". Remedy says what to
-	// do, such as "remove the annotation". Both may be empty.
+	// Why explains a cordon, an exclusion or an unknown capacity, such as "cordoned by annotation". Remedy tells the user
+	// how to end that state. Both are used only in messages, and may be empty.
 	Why, Remedy string
 	// Demoted brokers keep their replicas, but do not become preferred leaders.
 	Demoted bool `json:",omitempty"`
-	// Unplanned is its traffic from the partitions that are left out of the plan.
+	// Unplanned is the broker's traffic from the partitions that are not passed to Make, such as those being reassigned.
 	Unplanned Traffic `json:",omitzero"`
 }
 
@@ -102,7 +103,7 @@ type LogDir struct {
 	Path string
 	// Capacity is the size of its disk in bytes. If it is unknown, the directory gets no replicas.
 	Capacity int64
-	// Reassigned and Other are the bytes on its disk, as for a Broker.
+	// Reassigned and Other mean the same as in Broker, for this directory alone.
 	Reassigned, Other int64
 	// Sharing is how many log directories are on its disk, as for a Broker.
 	Sharing int `json:",omitempty"`
@@ -119,10 +120,11 @@ type Partition struct {
 	Replicas []int32
 	// Bytes is the size of one replica.
 	Bytes int64
-	// BytesIn from producers and BytesOut to consumers, in bytes a second; zero if they were not measured.
+	// BytesIn is the traffic from producers and BytesOut the traffic to consumers, in bytes per second. Both are zero if
+	// traffic was not measured.
 	BytesIn, BytesOut float64 `json:",omitempty"`
-	// LogDirs are the paths where the replicas are, in the order of Replicas: empty where
-	// that is not known, and nil if none of the brokers has several.
+	// LogDirs holds the path of each replica's log directory, in the order of Replicas. A path is empty if it is unknown.
+	// LogDirs is nil if no broker has several log directories.
 	LogDirs []string `json:",omitempty"`
 	// Leader is the current leader, or -1, and InSync is the ISR. They decide which replicas a lower replication factor
 	// removes, and which can take over as leader.
@@ -140,14 +142,14 @@ type Assignment struct {
 	LogDirs map[int32]string
 }
 
-// LeftOut is a partition that cannot be changed as requested, and Why.
+// LeftOut is a partition that cannot be changed as requested, with the reason.
 type LeftOut struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Why       string `json:"why"`
 }
 
-// Unmet is a broker for which the operation does not reach its goal, and Why.
+// Unmet is a broker for which the operation does not reach its goal, with the reason.
 type Unmet struct {
 	Broker int32  `json:"broker"`
 	Why    string `json:"why"`
@@ -158,8 +160,7 @@ type Unmet struct {
 type Plan struct {
 	Assignments []Assignment
 	LeftOut     []LeftOut
-	// Unmet are brokers whose disks stay above the limit, and added ones that can get no
-	// replicas, sorted by ID.
+	// Unmet are brokers whose disks stay above the limit, and added brokers that cannot be filled, sorted by ID.
 	Unmet []Unmet
 	// Hot are the partitions that are too busy for any broker, the busiest first.
 	Hot []Hot

@@ -31,7 +31,7 @@ func assigned(id int32, replicas ...int32) placement.Assignment {
 	return placement.Assignment{Topic: "t", Partition: id, Replicas: replicas}
 }
 
-func TestMakeProducesTheExpectedPlans(t *testing.T) {
+func TestSmallClustersGetTheNecessaryMovesOrAReasonWhyNot(t *testing.T) {
 	remove := func(ids ...int32) placement.Operation {
 		return placement.Operation{Mode: placement.RemoveBrokers, Brokers: ids}
 	}
@@ -164,7 +164,7 @@ func TestMakeProducesTheExpectedPlans(t *testing.T) {
 	}
 }
 
-func TestMakeRefusesContradictions(t *testing.T) {
+func TestInvalidOperationOrInconsistentClusterIsRefused(t *testing.T) {
 	full := placement.Operation{Mode: placement.Full}
 	for name, c := range map[string]struct {
 		brokers    []placement.Broker

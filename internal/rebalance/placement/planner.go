@@ -5,12 +5,17 @@ import (
 	"slices"
 )
 
+// The planner lowers a cost that measures imbalance. It works in rounds, and within a round in sweeps, which are passes
+// over all replicas that may move. A broker's share is what it would hold in a perfectly balanced cluster. The scope is
+// Operation.Scope, the topics and brokers that the user lets the plan use. The package comment has the details.
+
 // planner holds the state of the cluster as planned so far. It refers to brokers, racks and topics by their index
 // in its slices, not by ID or name.
 type planner struct {
 	op      Operation
 	brokers []broker
-	// costs is parallel to brokers. It is a separate slice because sweeps read little else.
+	// costs holds the cost of adding a replica to each broker, in the order of brokers. It is a separate, compact slice for
+	// speed, because sweeps read little else.
 	costs  []brokerCost
 	racks  []rack
 	topics []topic
@@ -24,23 +29,23 @@ type planner struct {
 	// replicas and bytes are the totals of all partitions.
 	replicas int
 	bytes    float64
-	// These are the means of the brokers that remain in the cluster.
+	// meanBytes, meanReplicas and meanLeaders are the means over the brokers that remain in the cluster. In a nearly empty
+	// cluster, meanBytes is raised to a minimum, so that a few kilobytes do not look like a large imbalance.
 	meanBytes, meanReplicas, meanLeaders float64
-	// meanUsage is the real mean of the brokers' bytes divided by meanBytes. It is 1 unless the cluster is nearly
-	// empty.
+	// meanUsage is the real mean of the brokers' bytes divided by meanBytes. It is 1 unless meanBytes was raised.
 	meanUsage float64
 	// desiredDeviation is the standard deviation of disk usage that counts as balanced.
 	desiredDeviation float64
-	// noRack is the index of the pseudo rack of the brokers without a rack, or -1 unless other brokers have one.
-	// remainingRacks counts the real racks that keep a broker.
+	// noRack is the index of the entry in racks that groups the brokers without a rack. It is -1 if all brokers have a
+	// rack, or if no broker has one. remainingRacks counts the real racks that keep a broker.
 	noRack         int32
 	remainingRacks int
 	// moves and leaderChanges count all changes so far, including those that were undone.
 	moves, leaderChanges int
 	// diskWeight and replicaWeight are the weights of uneven disk usage and of uneven replica counts in the cost.
 	diskWeight, replicaWeight float64
-	// crowdingCost is the cost of one replica too many of a topic on a broker. replicaCostStep is how much the base of
-	// a broker's cost curve grows with each replica.
+	// crowdingCost is the cost of one replica too many of a topic on a broker. replicaCostStep is how much each replica on
+	// a broker raises the cost of adding the next one, regardless of size.
 	crowdingCost, replicaCostStep float64
 	// evaluations counts the replicas and brokers that were considered. Tests use it to check how the effort grows.
 	evaluations int
@@ -52,6 +57,7 @@ type planner struct {
 	topicInScope func(topic string) bool
 }
 
+// broker is the planner's state of one broker.
 type broker struct {
 	Broker
 	rack int32
@@ -73,10 +79,11 @@ type broker struct {
 	inOperation bool
 	// noNewLeaders reports that the broker must not become the preferred leader of more partitions.
 	noNewLeaders bool
-	// bytes is the size of its replicas, and limit is the size that they may reach in the current phase.
+	// bytes is the size of its replicas, and limit is the size that they may reach for now. A broker removal first tries a
+	// limit below hardLimit.
 	bytes int64
 	limit int64
-	// hardLimit is the size that the disk limit allows. No phase exceeds it.
+	// hardLimit is the size that the disk limit allows. The field limit is never higher.
 	hardLimit int64
 	replicas  int
 	leaders   int
@@ -89,6 +96,7 @@ type broker struct {
 	dirs []logDir
 }
 
+// remains reports whether the broker is part of the cluster after the operation, and so counts for the means.
 func (b *broker) remains() bool { return !b.leaving && !b.unregistered && !b.ignored }
 
 // diskUsage returns the fraction of the disks that is used, including data other than replicas.
@@ -117,7 +125,7 @@ func (b *broker) closedReason() string {
 // cannot change.
 func (b *broker) blocksReassignments() bool { return !b.leaving && (b.Cordoned || b.unregistered) }
 
-// rack groups the brokers with the same broker.rack. Its destinations are brokers[first:end].
+// rack groups the brokers with the same broker.rack. Those that can get replicas are planner.brokers[first:end].
 type rack struct {
 	first, end int32
 	// remaining counts the brokers that are not being removed, and outOfScope those among them that the scope
@@ -125,6 +133,7 @@ type rack struct {
 	remaining, outOfScope int
 }
 
+// partition is the planner's state of one partition.
 type partition struct {
 	// current is the partition as Kafka shows it, with broker IDs. It never changes.
 	current *Partition
@@ -148,7 +157,8 @@ type partition struct {
 	// baselineLeader is the preferred leader at the start of the round.
 	baselineLeader int32
 	bytes          int64
-	// target is the target assignment as planned so far. Its spare capacity holds the log directories; see targetDirs.
+	// target is the target assignment as planned so far. It holds indexes of brokers. The part of the slice between its
+	// length and its capacity holds the replicas' log directories; see targetDirs.
 	target []int32
 	// baseline is the assignment at the start of the round, which in the first round is the current assignment. It is
 	// reordered together with target, so baseline[i] is the broker that target[i] replaces.
@@ -235,7 +245,7 @@ func (p *planner) moveReplica(part *partition, replica int, to int32) {
 // mayMove reports whether a replica may go to another broker.
 func (p *planner) mayMove(part *partition, replica int) bool {
 	if p.op.Mode == MoveTopics && p.hasLeavingReplica(part) {
-		return false // Only evacuate moves its replicas.
+		return false // Such a partition is left to evacuate, which moves all replicas off leaving brokers at once.
 	}
 	if p.op.Mode == RemoveBrokers || part.excluded {
 		return !part.pinned && p.brokers[part.baseline[replica]].leaving

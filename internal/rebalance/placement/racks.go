@@ -1,7 +1,15 @@
 package placement
 
-// rackPeers counts the other replicas of a partition that remain in a rack. A broker without a rack could be in
-// the rack of any replica, so it never ranks better than a rack that already holds one.
+// This file keeps partitions rack-aware. The argument replica is a position in a partition's target assignment, and racks
+// and brokers are indexes into the planner's slices. The cheapest broker or move is the one that leaves the cluster best
+// balanced.
+
+// rackPeers returns with how many other replicas of the partition the given replica would share rack r. Replicas on brokers
+// that are being emptied do not count.
+//
+// The rack p.noRack groups the brokers without a rack. Such a broker could physically be in the rack of any other replica,
+// so the result for p.noRack is 1, as for a rack that already holds a replica. It is 0 only if all other replicas are on
+// remaining brokers without a rack too.
 func (p *planner) rackPeers(part *partition, replica int, r int32) int {
 	n := 0
 	for i, b := range part.target {
@@ -19,8 +27,8 @@ func (p *planner) rackPeers(part *partition, replica int, r int32) int {
 	return n
 }
 
-// distinctRacks returns the racks of a partition as a bit set if each replica has a rack of its own. A replica can
-// then move only within its rack, or to a rack outside the set.
+// distinctRacks reports as spread whether the replicas of a partition are all in different racks, and if so returns these
+// racks as a bit set. A replica of such a partition can move only within its rack, or to a rack outside the set.
 func (p *planner) distinctRacks(part *partition) (racks uint64, spread bool) {
 	for _, b := range part.target {
 		e := &p.costs[b]
@@ -53,8 +61,8 @@ func (p *planner) violatesRackAwareness(part *partition, replica int) bool {
 	return ownRackPeers > 0 && r != p.noRack && ownRackPeers > p.minRackPeers(part, replica)
 }
 
-// rackAwareDestination returns the cheapest destination in the racks with the fewest replicas of the partition, or
-// -1.
+// rackAwareDestination returns the cheapest broker for a replica in the racks with the fewest replicas of the partition,
+// and the cost there. It returns -1 if no broker in these racks can take the replica.
 func (p *planner) rackAwareDestination(part *partition, replica int) (to int32, cost float64) {
 	fewest := p.minRackPeers(part, replica)
 	to = -1

@@ -1,15 +1,18 @@
 package placement
 
-// drainHeadroom is the fraction of a disk by which a removal may fill a broker beyond the fullest remaining
-// broker, as long as the replicas fit that way.
+// This file empties the leaving brokers, which are the brokers that the operation moves all replicas off. A sweep is a pass
+// over the replicas that may move, which puts each on the broker where it balances the cluster best.
+
+// drainHeadroom is how much fuller than the fullest remaining broker the first pass of drain may make a broker, as a
+// fraction of the disk.
 const drainHeadroom = 0.003
 
 // drainSweeps limits the sweeps of a removal. Further sweeps gain almost nothing.
 const drainSweeps = 6
 
-// drain moves all replicas off the leaving brokers. The first pass fills no broker beyond the fullest remaining
-// one, and the second pass goes up to the disk limit. Sweeps then revise the early choices, once all moves are
-// known.
+// drain moves all replicas off the leaving brokers, in two passes. The first pass makes no broker noticeably fuller than
+// the fullest remaining broker already is. The second pass places the replicas that did not fit, up to the disk limit. In
+// each pass, sweeps revise the early choices once all moves are known.
 func (p *planner) drain() {
 	for _, fill := range []float64{p.highestDiskUsage() + drainHeadroom, 1} {
 		for i := range p.brokers {
@@ -27,6 +30,7 @@ func (p *planner) drain() {
 	}
 }
 
+// highestDiskUsage returns the largest fraction of its disks that any remaining broker fills with replicas.
 func (p *planner) highestDiskUsage() float64 {
 	most := 0.0
 	for i := range p.brokers {
@@ -58,8 +62,8 @@ func (p *planner) hasLeavingReplica(part *partition) bool {
 	return false
 }
 
-// evacuate moves all replicas of a partition off the leaving brokers, or none. These brokers are cordoned, so
-// Kafka refuses an assignment that still includes one.
+// evacuate moves all replicas of a partition off the leaving brokers, or none. These brokers are cordoned, so Kafka refuses
+// an assignment that still includes one. It reports whether it moved them.
 func (p *planner) evacuate(part *partition) bool {
 	moves := p.moves
 	for i := range part.target {

@@ -1,7 +1,7 @@
 package placement
 
-// emptyDisks moves replicas off the log directories of the operation, to others of the
-// same broker in proportion to their free space.
+// emptyDisks moves the replicas out of the log directories in Operation.Disks. They go to the other log directories of the
+// same broker, in proportion to the space that each of those has free below the disk limit.
 func (p *planner) emptyDisks() {
 	for i := range p.brokers {
 		for j := range p.brokers[i].dirs {

@@ -2,8 +2,8 @@ package placement
 
 import "cmp"
 
-// replicaToRemove returns the replica that a lower replication factor removes first. It never returns the last
-// replica in the ISR.
+// replicaToRemove returns the position of the replica that a lower replication factor removes first. It never returns the
+// last replica in the ISR.
 func (p *planner) replicaToRemove(part *partition) int {
 	inSync := 0
 	for _, b := range part.target {
@@ -34,15 +34,18 @@ func (p *planner) replicaToRemove(part *partition) int {
 
 // keepPriority ranks the replicas of a partition when its replication factor is lowered.
 type keepPriority struct {
+	// healthRank is the result of broker.healthRank. A lower value means a less healthy broker.
 	healthRank int
 	// inRack is the number of replicas in its rack, itself included.
 	inRack                  int
 	inSync, demoted, leader bool
-	// gain is the cost that removing the replica saves.
+	// gain is how much removing the replica improves the balance of the cluster.
 	gain float64
 }
 
-// compare returns a negative number if n should be removed before other.
+// compare returns a negative number if n should be removed before other. The criteria, in order, remove the replica that is
+// on the less healthy broker, in the rack with more replicas, out of sync, on a demoted broker, not the leader, and finally
+// the one whose removal improves the balance more.
 func (n keepPriority) compare(other keepPriority) int {
 	return cmp.Or(
 		cmp.Compare(n.healthRank, other.healthRank),
@@ -54,14 +57,15 @@ func (n keepPriority) compare(other keepPriority) int {
 	)
 }
 
-// isLogMissing reports whether a broker has several log directories, and shows a replica in none of them.
+// isLogMissing reports whether a broker has several log directories, and reported the given replica in none of them, as
+// happens when a disk has failed.
 func isLogMissing(part *partition, b *broker, replica int) bool {
 	return b.dirs != nil && len(part.current.LogDirs) > 0 && part.targetDirs()[replica] == noDir
 }
 
-// healthRank orders brokers by which loses its replica first: unregistered brokers, then cordoned or excluded
-// brokers, then brokers that are down or lack the log. A broker that has just died is not fenced yet, but has not
-// reported its disks.
+// healthRank orders brokers by which loses its replica first: unregistered brokers, then cordoned or excluded brokers, then
+// brokers that are down or lack the log. A broker of unknown capacity counts as down: a broker that has just died is not
+// fenced yet, but no longer reports its disks.
 func (b *broker) healthRank(logMissing bool) int {
 	switch {
 	case b.unregistered:
@@ -75,8 +79,8 @@ func (b *broker) healthRank(logMissing bool) int {
 	}
 }
 
-// replicasInRack counts the replicas in a rack on brokers that are registered. A broker without a rack, beside others
-// that have one, may be in any of them.
+// replicasInRack counts the replicas in a rack on brokers that are registered. If only some brokers have a rack, a broker
+// without one could share a rack with any replica, so for such brokers all replicas count.
 func (p *planner) replicasInRack(part *partition, r int32) int {
 	if r == p.noRack {
 		return len(part.target)

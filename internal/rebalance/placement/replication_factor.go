@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// changeReplicas gives topics their replication factors. The replicas that stay keep their
-// order, and so does the preferred leader. Partitions that cannot be changed stay as they
-// are.
+// changeReplicas adds or removes replicas until the topics in Operation.Factors have the requested replication factors. The
+// replicas that stay keep their order, so the preferred leader changes only if it is removed. A partition that cannot be
+// changed keeps its assignment, and the reason is recorded in p.factorBlockers.
 func (p *planner) changeReplicas() {
 	p.factorBlockers = map[*partition]string{}
 	// Removed replicas free disk space, so partitions that did not fit are tried again.
@@ -45,7 +45,8 @@ func (p *planner) changeFactor(part *partition, factor int) (why string) {
 		p.removeReplica(part, p.replicaToRemove(part))
 	}
 	// Kafka refuses an assignment that includes an unregistered broker
-	// (ReplicationControlManager.validateManualPartitionAssignment).
+	// (ReplicationControlManager.validateManualPartitionAssignment), so replicas on such brokers are replaced. When the
+	// factor is lowered, that is tried only if a registered broker has an in-sync replica to copy from.
 	if raised || slices.ContainsFunc(part.target, func(b int32) bool { return !p.brokers[b].unregistered && p.inISR(part, b) }) {
 		for i := len(part.target) - 1; i >= 0; i-- {
 			if p.brokers[part.target[i]].unregistered {
@@ -67,12 +68,12 @@ func (p *planner) changeFactor(part *partition, factor int) (why string) {
 	return p.invalidAssignmentReason(part)
 }
 
-// maxEffort corresponds to about ten seconds of planning. 100,000 partitions with three replicas on 300 brokers
-// need less than a tenth of it.
+// maxEffort is the limit for the number of computation steps that checkFactors estimates. It corresponds to about ten
+// seconds of planning. 100,000 partitions with three replicas on 300 brokers need less than a tenth of it.
 const maxEffort = 3e9
 
-// checkFactors refuses plans that would take minutes: a plan cannot be interrupted, and users choose the
-// replication factors.
+// checkFactors returns an error if planning the requested replication factors would take too long. Users can request
+// factors that would take minutes to plan, and planning cannot be interrupted.
 func (p *planner) checkFactors() error {
 	effort := 0.0
 	count := 0

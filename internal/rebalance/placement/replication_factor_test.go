@@ -232,7 +232,7 @@ func TestChangeReplicasChoosesBrokersOrExplainsWhyNot(t *testing.T) {
 	}
 }
 
-func TestAddedReplicasAreSpread(t *testing.T) {
+func TestHigherReplicationFactorSpreadsNewReplicasOverTheBrokers(t *testing.T) {
 	brokers := []placement.Broker{on(0, "", 0), on(1, "", 0), on(2, "", 0), on(3, "", 200)}
 	var partitions []placement.Partition
 	for _, topic := range []string{"b", "a", "left-alone"} {

@@ -7,14 +7,15 @@ import (
 	"slices"
 )
 
-// Scope limits an operation to some topics and destinations. The zero value is no limit.
+// Scope limits an operation to some topics, and to some brokers as destinations. The zero value is no limit.
 type Scope struct {
-	// Topics may change, or all if there are none; ExcludedTopics never do, not even on a removed broker.
-	// Each is a name or a regular expression, so it also holds for topics that are created later.
+	// Topics lists the topics that may change. If it is empty, all topics may. ExcludedTopics lists topics that never
+	// change, not even if they have replicas on a removed broker. Each entry is a name or a regular expression, and also
+	// applies to matching topics that are created later.
 	Topics         []string `json:"topics,omitempty"`
 	ExcludedTopics []string `json:"excludedTopics,omitempty"`
-	// Brokers may get replicas and become preferred leaders, or all if there are none; ExcludedBrokers
-	// never do. Those that may not can still lose both.
+	// Brokers lists the brokers that may get replicas and become preferred leaders. If it is empty, all brokers may.
+	// ExcludedBrokers lists brokers that never may. A broker outside the scope can still lose replicas and leadership.
 	Brokers         []int32 `json:"brokers,omitempty"`
 	ExcludedBrokers []int32 `json:"excludedBrokers,omitempty"`
 }
@@ -53,8 +54,8 @@ func (s Scope) TopicFilter() (includes func(topic string) bool, err error) {
 // topicName matches the names that Kafka allows for topics (Topic.containsValidPattern).
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
 
-// IsTopicName reports whether an entry of a Scope stands only for the topic of that name. Its dots are
-// no wildcards.
+// IsTopicName reports whether an entry of a Scope is a plain topic name rather than a regular expression. A dot in such an
+// entry matches only a dot.
 func IsTopicName(entry string) bool { return topicName.MatchString(entry) }
 
 // maxExpressions limits the time that it takes to match a topic. Plain names need no limit.
@@ -96,8 +97,9 @@ func (op *Operation) balancesReplicas() bool {
 	return op.Mode == Full || op.Mode == AddBrokers || op.Mode == MoveTopics
 }
 
-// narrowToScope treats the topics outside the scope as other data on the disks, so that the topics in scope are
-// spread as if they were alone. Otherwise they would pile up on the emptiest broker to compensate for the rest.
+// narrowToScope treats the topics outside the scope as other data on the disks, so that the topics in scope are spread as
+// if they were alone. Otherwise the topics in scope would pile up on the emptiest broker, to make up for the imbalance of
+// the other topics. This applies only if Scope.Topics is set and the mode balances replicas.
 func (p *planner) narrowToScope(brokers []Broker, partitions []Partition) ([]Broker, []Partition) {
 	if len(p.op.Scope.Topics) == 0 || !p.op.balancesReplicas() {
 		return brokers, partitions
@@ -144,8 +146,8 @@ func (b *broker) markOutOfScope() {
 	}
 }
 
-// markIgnoredBrokers marks the brokers outside the scope that hold no replicas, and reports whether it found a new
-// one.
+// markIgnoredBrokers marks the brokers outside the scope that hold no replicas, so that they do not count when the means of
+// the brokers are computed. It reports whether it marked a broker that was not marked before.
 func (p *planner) markIgnoredBrokers() (found bool) {
 	if len(p.op.Scope.Brokers)+len(p.op.Scope.ExcludedBrokers) == 0 {
 		return false

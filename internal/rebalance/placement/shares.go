@@ -1,12 +1,14 @@
 package placement
 
-// Brokers may always differ by negligibleBytes, unless that is more than negligibleDiskFraction of a disk.
+// A difference in disk usage between brokers is ignored if it is at most negligibleBytes and also at most
+// negligibleDiskFraction of the mean disk.
 const (
 	negligibleBytes        = 1 << 20
 	negligibleDiskFraction = 0.001
 )
 
-// setShares computes what each broker would hold in a perfectly balanced cluster.
+// setShares computes each broker's share, which is what the broker would hold in a perfectly balanced cluster. It also sets
+// the means from which the planner measures imbalance.
 func (p *planner) setShares() {
 	var capacity, disks, bytes, remaining, leading float64
 	for i := range p.brokers {
@@ -33,7 +35,8 @@ func (p *planner) setShares() {
 	p.bytes = bytes
 	n := max(1, remaining)
 	meanDisk := max(1, capacity) / max(1, disks)
-	// Nearly empty brokers are measured against a higher mean. Otherwise a few kilobytes would dominate the cost.
+	// Imbalance is relative to meanBytes, so in a nearly empty cluster a few kilobytes would look like a large imbalance.
+	// meanBytes therefore has a minimum.
 	ignored := min(negligibleBytes, negligibleDiskFraction*meanDisk)
 	p.meanBytes = max(bytes/n, ignored/DefaultDeviation)
 	p.meanUsage = bytes / n / p.meanBytes
@@ -52,7 +55,8 @@ func (p *planner) setShares() {
 		fewest, most := p.replicaRangeInRack(b.rack, factors)
 		b.minShare = min(1, size, most/p.meanReplicas)
 		b.maxShare = max(1, size, fewest/p.meanReplicas)
-		// Replicas that are being reassigned to the broker are not counted, so their bytes reduce its share.
+		// Partitions with a reassignment in progress are missing from the broker's replica count, but use its disk. Expect
+		// fewer replicas on the broker, in proportion to the space that those partitions take.
 		b.minShare *= max(0, 1-float64(b.Reassigned)*b.usagePerByte)
 	}
 	p.setTopicLimits(n, max(1, leading))

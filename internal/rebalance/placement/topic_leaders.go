@@ -5,11 +5,15 @@ import (
 	"slices"
 )
 
+// This file spreads the preferred leaders of each topic over the brokers. A topic has leader skew if a broker leads more
+// than topic.maxLeaders of its partitions, which is the mean per broker, rounded up, plus topicLeaderSlack.
+
 const (
 	// topicLeaderSlack is how many partitions of a topic a broker may lead above the mean, rounded up. The partitions
 	// of a topic are usually about equally busy, so this limit spreads traffic without measuring it.
 	topicLeaderSlack = 1
-	// smallTopicPartitions is the size up to which counting a topic's leaders is faster than keeping a table of them.
+	// smallTopicPartitions is the number of partitions up to which counting a topic's leaders is faster than keeping a
+	// table of them.
 	smallTopicPartitions = 8
 )
 
@@ -28,8 +32,8 @@ func (p *planner) topicLeaders(of *partition, b int32) int32 {
 	return n
 }
 
-// addsLeaderSkew reports whether a move makes the destination lead too much of a topic, and more than the source.
-// Balancing the disks must avoid such moves, or it would undo the work of spreadLeaders.
+// addsLeaderSkew reports whether moving a replica makes the destination lead too many partitions of the topic, and more
+// than the source leads now. Balancing the disks must avoid such moves, or it would undo the work of spreadLeaders.
 func (p *planner) addsLeaderSkew(part *partition, replica int, to int32) bool {
 	t := &p.topics[part.topic]
 	if replica != 0 || len(t.partitions) <= int(t.maxLeaders) || t.replicasOn != nil && t.replicasOn[to] < t.maxLeaders {
@@ -76,8 +80,9 @@ func (p *planner) spreadLeaders(t *topic) (spread bool) {
 	return false
 }
 
-// shareLeadersWithNewBrokers lowers each broker to the mean number of leaders in the topics that new brokers get
-// replicas of. Brokers are often added to take traffic off the busiest one.
+// shareLeadersWithNewBrokers applies a stricter limit while added or nearly empty brokers are being filled. In each topic
+// with moved replicas, brokers hand over the leaders that they have above the mean, without topicLeaderSlack. The reason is
+// that brokers are often added to take traffic off the busiest broker.
 func (p *planner) shareLeadersWithNewBrokers() {
 	for i := range p.topics {
 		if t := &p.topics[i]; t.minPerBroker > 0 && t.maxLeaders > 1+topicLeaderSlack && t.hasMoves() {
@@ -94,9 +99,9 @@ func (p *planner) reorderablePartitions(t *topic) []*partition {
 	return slices.DeleteFunc(slices.Clone(t.partitions), func(part *partition) bool { return !p.mayReorder(part) })
 }
 
-// transferExcessLeaders moves leaders from brokers that lead more than most partitions of a topic to replicas that
-// lead fewer. It continues down to the mean, so that the topic ends up balanced instead of barely within the
-// limit.
+// transferExcessLeaders takes the brokers whose number of leaders in a topic exceeds the argument most, and hands their
+// partitions to replicas on brokers that lead fewer. It continues down to the mean, so that the topic ends up balanced
+// instead of barely within the limit.
 func (p *planner) transferExcessLeaders(t *topic, parts []*partition, most int32) (changed bool) {
 	var excess []*partition
 	for _, part := range parts {
@@ -104,7 +109,8 @@ func (p *planner) transferExcessLeaders(t *topic, parts []*partition, most int32
 			excess = append(excess, part)
 		}
 	}
-	// Receivers are filled up to the mean first, as a later partition may have no other.
+	// The first pass fills receiving brokers only up to the mean. That saves their remaining room for partitions that have
+	// no other replica to go to.
 	mean := t.maxLeaders - topicLeaderSlack
 	for _, toMean := range []bool{true, false} {
 		for _, part := range excess {
@@ -122,8 +128,8 @@ func (p *planner) transferExcessLeaders(t *topic, parts []*partition, most int32
 	return changed
 }
 
-// handoverChains finds paths from brokers that lead too much of a topic to brokers that can lead more. Each broker
-// on a path hands one partition to the next. This is one phase of Dinic's maximum flow algorithm, so when no path
+// handoverChains finds chains from brokers that lead too many partitions of a topic to brokers that can lead more. Each
+// broker in a chain hands one partition to the next. This is one phase of Dinic's maximum flow algorithm, so when no chain
 // is left, no other choice of leaders does better.
 type handoverChains struct {
 	*planner
@@ -132,11 +138,14 @@ type handoverChains struct {
 	allowCopies bool
 	// untried holds, for each broker, the partitions that it leads and has not yet tried to hand over.
 	untried map[int32][]*partition
-	// depth is the length of the shortest chain to each broker, from 1; zero if there is none.
-	depth   []int32
+	// depth holds each broker's position in the shortest chain that reaches it. It is 1 for the sources, and 0 for a broker
+	// that no chain reaches.
+	depth []int32
+	// sources are the brokers that lead too many partitions of the topic. Chains start there.
 	sources []int32
 }
 
+// newChains computes the depth of each broker with a breadth-first search from the brokers that lead too many partitions.
 func (p *planner) newChains(t *topic, parts []*partition, allowCopies bool) *handoverChains {
 	c := &handoverChains{planner: p, topic: t, allowCopies: allowCopies, untried: map[int32][]*partition{}, depth: make([]int32, len(p.brokers))}
 	if allowCopies {
@@ -166,12 +175,14 @@ func (p *planner) newChains(t *topic, parts []*partition, allowCopies bool) *han
 	return c
 }
 
-// spareLeaders returns how many more partitions of the topic a broker may lead.
+// spareLeaders returns how many more partitions of the topic a broker may lead. The result is negative if the broker leads
+// too many.
 func (c *handoverChains) spareLeaders(b int32) int32 {
 	return c.topic.maxLeaders - c.topicLeaders(c.topic.partitions[0], b)
 }
 
-// successors returns the brokers at the given depth that could lead a partition, starting with its replicas.
+// successors returns the brokers at the given depth that could take over as leader of a partition. Brokers that hold a
+// replica come first. The others are included only if copies are allowed.
 func (c *handoverChains) successors(part *partition, depth int32) []int32 {
 	var out []int32
 	for _, b := range part.target {
@@ -226,8 +237,8 @@ func (c *handoverChains) handOverOne(from int32) bool {
 	return false
 }
 
-// bestSuccessor returns a broker that may lead more of the topic, or -1. It prefers a replica, and otherwise the
-// broker where a copy costs least.
+// bestSuccessor picks one of the given brokers that may lead more partitions of the topic, or returns -1. It prefers a
+// broker that holds a replica of the partition, and otherwise the broker where a copy adds the least imbalance.
 func (c *handoverChains) bestSuccessor(part *partition, brokers []int32) int32 {
 	best := int32(-1)
 	least := infinite

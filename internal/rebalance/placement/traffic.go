@@ -1,19 +1,22 @@
 package placement
 
-// TrafficAim is how many times the mean traffic a plan leaves on the busiest broker, where that is possible.
+// TrafficAim is the most traffic that a plan tries to leave on any broker, as a multiple of the mean of all brokers.
 const TrafficAim = 1.05
 
 // Traffic is the traffic of a broker in bytes per second.
 type Traffic struct {
-	// In is what all its replicas receive, from producers or from leaders. Only copying changes it.
+	// In is what all replicas on the broker receive, from producers or from leaders. A leader change does not affect it;
+	// only moving replicas does.
 	In float64 `json:"in"`
-	// LeaderIn is what producers send to it.
+	// LeaderIn is what producers send to the broker.
 	LeaderIn float64 `json:"leaderIn"`
-	// Out is what it sends to consumers and followers.
+	// Out is what the broker sends to consumers and followers.
 	Out float64 `json:"out"`
 }
 
-// ReplicaTraffic is what one of the replicas of a partition adds to its broker.
+// ReplicaTraffic returns the traffic that one replica of a partition causes on its broker. bytesIn and bytesOut are the
+// partition's traffic from producers and to consumers, replicas is its replication factor, and leads says whether this
+// replica is the leader.
 func ReplicaTraffic(bytesIn, bytesOut float64, replicas int, leads bool) Traffic {
 	if !leads {
 		return Traffic{In: bytesIn}

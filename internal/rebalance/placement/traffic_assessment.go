@@ -5,27 +5,33 @@ import (
 	"slices"
 )
 
+// This file rates the placements that the traffic search finds. The search has four aims: no broker exceeds its traffic
+// limits, and disk usage, replica counts and leader counts are each within a desired deviation. A partition is hot if its
+// traffic alone takes its leader close to a limit.
+
 const (
-	// measurementNoise is the fraction by which a broker's traffic may differ between two measurements. Together with
-	// TrafficAim, it leaves brokers alone up to 1.1 times the mean.
+	// measurementNoise is the fraction by which a broker's traffic may differ between two measurements. Traffic justifies a
+	// plan only if it exceeds TrafficAim by more than this fraction, which is at about 1.1 times the mean.
 	measurementNoise = 0.045
 	// countDeviation is the desired standard deviation of the numbers of replicas and leaders, as a fraction of the
 	// mean. A deviation of up to countTolerance times as much does not justify a plan.
 	countDeviation, countTolerance = 0.05, 3
-	// These factors rank plans that miss an aim. They say how many percent of the cluster are worth copying for one
-	// percent less traffic on the busiest broker, or one percent less deviation of disk usage or of a count.
+	// These factors weigh a missed aim against the data that a plan copies. Each is the percentage of the cluster's data
+	// that is worth copying for an improvement of one percent: in the traffic of the busiest broker, in the deviation of
+	// disk usage, and in the deviation of replica or leader counts.
 	trafficWorth, diskWorth, countWorth = 2, 3, 0.5
 )
 
-// assessment is how far a placement is from the aims. Each figure is a multiple of its aim, and 1 where that is met.
+// assessment is how far a placement is from the aims. The fields traffic, disks, replicas and leaders hold the actual value
+// divided by the most that the aim allows. They are never below 1, so 1 means that the aim is met.
 type assessment struct {
-	// traffic has a figure for each broker, in rising order.
+	// traffic holds, for each kind of traffic, one value per broker, in ascending order.
 	traffic                  [trafficKinds][]float64
 	disks, replicas, leaders float64
 	// replicaSkew reports that a broker has very few or very many replicas.
 	replicaSkew bool
-	// shortfall is the value of meeting all aims, and fees is the price of the changes so far. Both are fractions of
-	// the cluster's data.
+	// shortfall is how much copying it would be worth to meet all missed aims. fees is what the copies and leader changes
+	// so far cost. Both are expressed as fractions of the cluster's data, so they can be added.
 	shortfall, fees float64
 }
 
@@ -93,8 +99,9 @@ func (s *trafficSearch) leaderImbalance() float64 {
 	})
 }
 
-// countImbalance returns the deviation of a count as a multiple of the desired deviation. A difference of one
-// counts as balanced.
+// countImbalance returns the deviation of the replica or leader counts as a multiple of the desired deviation, and at least
+// 1. offBy returns how far a broker is from its ideal count, and whether to include the broker. A deviation of one replica
+// or leader always counts as balanced.
 func (s *trafficSearch) countImbalance(mean float64, offBy func(*broker, *brokerLoad) (off float64, counts bool)) float64 {
 	var n, squares float64
 	for i := range s.brokers {
@@ -106,13 +113,16 @@ func (s *trafficSearch) countImbalance(mean float64, offBy func(*broker, *broker
 	return max(1, math.Sqrt(squares/max(1, n))/max(1, countDeviation*mean))
 }
 
+// worst returns the highest ratio of traffic to limit that any broker has for one kind of traffic.
 func (a *assessment) worst(kind int) float64 { return a.traffic[kind][len(a.traffic[kind])-1] }
 
+// busiest returns the highest ratio of traffic to limit over all brokers and kinds of traffic.
 func (a *assessment) busiest() float64 {
 	return max(a.worst(bytesIn), a.worst(leaderBytesIn), a.worst(bytesOut))
 }
 
-// meetsAims ignores the deviation of the counts, because traffic and disk usage take priority.
+// meetsAims reports whether traffic and disk usage meet their aims, and no broker has very few or very many replicas. It
+// ignores the deviation of the replica and leader counts, because traffic and disk usage take priority.
 func (a *assessment) meetsAims() bool { return a.busiest() <= 1 && a.disks <= 1 && !a.replicaSkew }
 
 // isTolerable reports whether a placement is good enough to be left alone.

@@ -2,17 +2,20 @@ package placement
 
 import "slices"
 
-// A sweep changes one partition at a time, so a busy partition stays if no other broker has room for its traffic.
-// Its broker then gives up dozens of quiet partitions instead, or stays overloaded. An exchange moves the busy
-// partition although that raises the cost, and then improves the other partitions of both brokers. It is rolled
-// back unless the total cost has fallen.
+// The traffic search lowers a cost that measures imbalance. Its sweeps pass over the partitions and change one at a time,
+// so a busy partition stays if no other broker has room for its traffic. The busy partition's broker then gives up dozens
+// of quiet partitions instead, or stays overloaded. An exchange solves that. It moves the busy partition although that
+// raises the cost, and then looks for better leaders and brokers for the other busy partitions of both brokers. The
+// exchange is rolled back unless the total cost has fallen.
 const (
 	// exchangePartitions is how many of a broker's busiest partitions take part in exchanges. The broker tries to give
 	// away exchangeAttempts of them.
 	exchangePartitions, exchangeAttempts = 24, 4
 	// minExchangeTraffic is the fraction of the mean broker's traffic below which a partition is left to the sweeps.
 	minExchangeTraffic = 2 * limitMargin
-	// copyExchangeWeight is the traffic weight above which a broker also tries exchanges that copy replicas.
+	// copyExchangeWeight decides when exchanges may copy replicas and not only change leaders. The weight of a broker's
+	// traffic in the cost grows with each sweep that leaves the broker above its limit. Copies are tried once that weight
+	// exceeds this value.
 	copyExchangeWeight = 10
 )
 
@@ -29,6 +32,7 @@ func (s *trafficSearch) tryExchanges(allowCopies bool) {
 	}
 }
 
+// findBusiest refreshes each broker's list of its busiest partitions.
 func (s *trafficSearch) findBusiest() {
 	for b := range s.brokerLoads {
 		s.brokerLoads[b].busiest = s.brokerLoads[b].busiest[:0]
@@ -63,6 +67,7 @@ func (s *trafficSearch) reduceTraffic(from int32, kind int, allowCopies bool) {
 	}
 }
 
+// exchangeLeader tries exchanges that start by making another replica the leader. It reports whether one was kept.
 func (s *trafficSearch) exchangeLeader(part *partitionLoad) bool {
 	from := part.target[0]
 	for i := 1; i < len(part.target); i++ {
@@ -77,8 +82,9 @@ func (s *trafficSearch) exchangeLeader(part *partitionLoad) bool {
 	return false
 }
 
-// exchangeReplica starts an exchange by moving a replica. A moved leader stays the leader, because exchangeLeader
-// has already tried the other replicas.
+// exchangeReplica tries an exchange that starts by moving a replica to another broker, and reports whether it was kept. If
+// the replica is the leader, it stays the leader on its new broker, because exchangeLeader has already tried the other
+// replicas as leaders.
 func (s *trafficSearch) exchangeReplica(part *partitionLoad, replica int) bool {
 	from := part.target[replica]
 	best := candidateMove{to: -1, costChange: forbiddenCost / 2}
@@ -97,7 +103,8 @@ type undoLog struct {
 	active bool
 	// costChange is the sum of all changes so far.
 	costChange float64
-	// partitions has an entry for each change, and assignments has the target and baseline from before that change.
+	// partitions has an entry for each change, and assignments has that partition's slices target and baseline from before
+	// the change, one after the other.
 	partitions  []*partitionLoad
 	assignments []int32
 }
@@ -106,7 +113,8 @@ func (s *trafficSearch) beginExchange() {
 	s.undo = undoLog{active: true, partitions: s.undo.partitions[:0], assignments: s.undo.assignments[:0]}
 }
 
-// record must be called before a partition changes.
+// record saves a partition's assignments, and adds change to the exchange's total change in cost. It must be called before
+// the partition changes. Outside an exchange it does nothing.
 func (t *undoLog) record(part *partitionLoad, change float64) {
 	if t.active {
 		t.costChange += change

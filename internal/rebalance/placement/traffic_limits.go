@@ -5,15 +5,19 @@ import (
 	"slices"
 )
 
+// This file sets the traffic limits, which the traffic search tries to keep each broker below. A partition is hot if its
+// traffic alone takes its leader close to the limit or above it.
+
 const (
-	// NegligibleTraffic is what the mean broker has to receive and send, in bytes a second, for traffic to count.
-	// The offsets of idle consumers are no reason to move anything.
+	// NegligibleTraffic is the threshold below which a plan ignores traffic. It applies to the sum of what the mean broker
+	// receives and sends, in bytes per second. The offset commits of idle consumers are no reason to move anything.
 	NegligibleTraffic = 10 << 10
 	// unavoidableSlack is the fraction by which a broker may exceed the traffic that it cannot avoid.
 	unavoidableSlack = 0.02
 )
 
-// Kinds of traffic, as in Traffic.
+// These are the kinds of traffic, which index a rates value. They correspond to Traffic.In, Traffic.LeaderIn and
+// Traffic.Out. trafficKinds is their number.
 const (
 	bytesIn = iota
 	leaderBytesIn
@@ -90,8 +94,9 @@ func (p *planner) hotPartitions() (out []Hot) {
 	return out
 }
 
-// setTrafficLimits converts all traffic to multiples of the mean, and sets the limit of each broker. The limit is
-// TrafficAim unless that is clearly unreachable, because chasing it would copy much data for nothing.
+// setTrafficLimits converts all traffic to multiples of the mean, and sets the limit of each broker. The limit is normally
+// TrafficAim. Where TrafficAim is clearly unreachable, the limit is higher, because chasing an unreachable limit would copy
+// much data for nothing.
 func (s *trafficSearch) setTrafficLimits() {
 	sum, mean := s.clusterTraffic()
 	shares := func(f rates) rates { return rates{f[0] / mean[0], f[1] / mean[1], f[2] / mean[2]} }
@@ -105,7 +110,8 @@ func (s *trafficSearch) setTrafficLimits() {
 	most := s.maxPossibleTraffic()
 	for k := range common {
 		common[k] = max(TrafficAim, common[k], (1+unavoidableSlack)*lowestPossiblePeak(most, k, sum[k]/mean[k]))
-		// A hot partition is capped just below the limit, so that it does not raise the limits of other brokers.
+		// Count a hot partition as if its traffic were just below the limit, so that it does not raise the limits of other
+		// brokers.
 		for i := range s.partitionLoads {
 			f := &s.partitionLoads[i].rates[k]
 			*f = min(*f, common[k]-unavoidableSlack*min(*f, 2*common[k]))
@@ -118,9 +124,12 @@ func (s *trafficSearch) setTrafficLimits() {
 	}
 }
 
-// limitBesideHotPartitions marks the hot partitions, and returns the limit for the brokers that share the
-// remaining traffic once each hot partition has its own leader. A partition with many consumers leaves its leader
-// no room for producer traffic, which the other brokers have to take.
+// limitBesideHotPartitions marks the hot partitions. It assumes that each of them gets a leader that leads nothing else,
+// and returns the limit for the other brokers, which share the remaining traffic. The argument rest starts as the cluster's
+// total traffic.
+//
+// This limit can exceed TrafficAim. For example, a partition with many consumers uses up its leader's outgoing traffic, so
+// that broker can lead nothing else, and the other brokers have to take its part of the producer traffic.
 func (s *trafficSearch) limitBesideHotPartitions(rest rates) (limit rates) {
 	var hottest rates
 	brokers := max(rest[leaderBytesIn], rest[bytesOut]) // The sum of multiples of the mean is the number of brokers.
@@ -166,7 +175,9 @@ func (s *trafficSearch) maxPossibleTraffic() []rates {
 	return most
 }
 
-// limitToRacks caps the bytes in of each broker at its part of what rack awareness allows into its rack.
+// limitToRacks lowers the incoming traffic in most, the result of maxPossibleTraffic. Rack awareness limits how many
+// replicas of a partition one rack can hold, and so how much traffic the rack can receive. Each broker gets an equal part
+// of that traffic.
 func (s *trafficSearch) limitToRacks(most []rates) {
 	inRack := 0.0
 	for i := range s.partitionLoads {
@@ -179,8 +190,8 @@ func (s *trafficSearch) limitToRacks(most []rates) {
 	}
 }
 
-// lowestPossiblePeak returns the least traffic that the busiest broker can have if all brokers share a sum and
-// none exceeds its entry in most.
+// lowestPossiblePeak spreads sum, the total of one kind of traffic, as evenly as possible over the brokers, giving no
+// broker more than its entry in most. It returns the traffic that the busiest broker then has.
 func lowestPossiblePeak(most []rates, kind int, sum float64) (level float64) {
 	sorted := slices.SortedFunc(slices.Values(most), func(a, b rates) int { return cmp.Compare(a[kind], b[kind]) })
 	for i := range sorted {

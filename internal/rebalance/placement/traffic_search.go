@@ -5,6 +5,11 @@ import (
 	"slices"
 )
 
+// This file drives the search that plans with measured traffic. The search lowers a cost that has one weighted term for
+// each aim: traffic within each broker's limit, and even disk usage, replica counts and leader counts. A sweep is one pass
+// over the partitions. It makes each change that lowers the cost by more than a fee, which is charged for every copy and
+// every leader change.
+
 // weightSchedule controls the weight of one term of the cost. The weight starts low, so that the changes that gain
 // most for their fee come first. It grows after each sweep that misses the term's aim. Its maximum limits what is
 // paid for a small gain.
@@ -17,8 +22,8 @@ var (
 	leaderWeightSchedule  = weightSchedule{0.02, 1.3, 2}
 )
 
-// next returns the weight after a sweep that ended at the given multiple of the aim. The weight grows slowly near
-// the aim, so that the plan moves no more than necessary.
+// next returns the weight for the next sweep. now is the current weight, and times is the imbalance after the last sweep as
+// a multiple of what the aim allows. The weight grows slowly near the aim, so that the plan moves no more than necessary.
 func (w weightSchedule) next(now, times float64) float64 {
 	if times <= 1 {
 		return now
@@ -32,9 +37,9 @@ const maxSearchSweeps = 80
 // trafficSearch balances traffic together with disk usage and the numbers of replicas and leaders.
 type trafficSearch struct {
 	*planner
-	// partitionLoads and loads are in the order of the partitions and the brokers.
+	// partitionLoads holds the traffic of each partition, in the order of planner.partitions.
 	partitionLoads []partitionLoad
-	// partitionLoads and brokerLoads are parallel to the planner's partitions and brokers.
+	// brokerLoads holds the traffic of each broker, in the order of planner.brokers.
 	brokerLoads []brokerLoad
 	// byTraffic holds the busy partitions that may change, the busiest first.
 	byTraffic []*partitionLoad
@@ -43,14 +48,14 @@ type trafficSearch struct {
 	// leaderCostStep more.
 	leaderWeight, leaderCostStep   float64
 	feePerCopy, feePerLeaderChange float64
-	// bounds and fewestLeaders, the lowest leader count of any destination, rule out most moves without checking each
-	// broker.
+	// bounds holds lower bounds for the cost of a new replica in each rack. fewestLeaders is the lowest leader count of any
+	// broker that can get replicas. Together they rule out most moves without checking each broker.
 	bounds        costBounds
 	fewestLeaders int
 }
 
-// balanceTraffic does what the operation requires and then evens out the brokers, until a plan on the result would be
-// empty.
+// balanceTraffic does what the operation requires and then evens out the brokers. It repeats both until nothing changes, so
+// that planning again on the result yields an empty plan.
 func (p *planner) balanceTraffic() {
 	for range maxRounds {
 		before := p.moves + p.leaderChanges
@@ -129,9 +134,9 @@ func (s *trafficSearch) recountTraffic() {
 	}
 }
 
-// run searches for a better placement, and reports whether it changed anything. Unless the plan already changes
-// the cluster, it accepts only a clear gain: no two measurements are equal, and a second plan must not chase the
-// difference.
+// run searches for a better placement, and reports whether it changed anything. If the plan has no changes yet
+// (alreadyChanged is false), run accepts only a clear gain. No two traffic measurements are equal, and a balanced cluster
+// must not get a new plan for that noise alone.
 func (s *trafficSearch) run(alreadyChanged bool) (changed bool) {
 	start := s.saveCheckpoint(s.assess())
 	if !alreadyChanged && start.isTolerable() {
@@ -146,12 +151,12 @@ func (s *trafficSearch) run(alreadyChanged bool) (changed bool) {
 	return best != start
 }
 
-// smallCopyFraction is the fraction of the cluster that may be copied even for a gain within the measurement
-// noise.
+// smallCopyFraction is the fraction of the cluster's data that may be copied even for a gain within the measurement noise.
 const smallCopyFraction = 0.02
 
-// optimizeLeadersFirst copies replicas only if leader changes are not enough. A removal copies the same bytes in
-// any case.
+// optimizeLeadersFirst searches with leader changes alone first, and copies replicas only if that is not enough. It allows
+// copies from the start in two cases: a broker removal copies the same bytes anyway, and a broker whose replicas receive
+// too much traffic is not helped by leader changes.
 func (s *trafficSearch) optimizeLeadersFirst(start *checkpoint) *checkpoint {
 	if s.op.Mode.OnlyReorders() {
 		return s.optimize(start, false)
@@ -191,12 +196,13 @@ func (s *trafficSearch) optimize(best *checkpoint, allowCopies bool) *checkpoint
 	return s.undoNeedlessChanges(best, allowCopies)
 }
 
-// undoNeedlessChanges reverts the changes that the limits do not require. They exist because limitMargin pushes
-// brokers lower than necessary.
+// undoNeedlessChanges reverts the changes that the limits do not require. Such changes exist because the search aims at
+// limitMargin below each limit, and so takes more traffic off a broker than necessary.
 func (s *trafficSearch) undoNeedlessChanges(best *checkpoint, allowCopies bool) *checkpoint {
 	if !best.meetsAims() {
 		return best
 	}
+	// With this weight, no saved fee makes up for exceeding a limit.
 	const wall = 1e6
 	s.restoreCheckpoint(best)
 	s.setTrafficWeights(wall, limitMargin/20)
@@ -213,7 +219,8 @@ func (s *trafficSearch) undoNeedlessChanges(best *checkpoint, allowCopies bool) 
 	return best
 }
 
-// setTrafficWeights gives all brokers the same weight for the traffic above their limit minus a margin.
+// setTrafficWeights resets the traffic term of all brokers: traffic starts to cost at margin below the broker's limit, with
+// the given weight.
 func (s *trafficSearch) setTrafficWeights(weight, margin float64) {
 	for b := range s.brokerLoads {
 		l := &s.brokerLoads[b]
@@ -224,9 +231,9 @@ func (s *trafficSearch) setTrafficWeights(weight, margin float64) {
 	}
 }
 
-// raiseWeights raises the weights of the aims that are missed, and reports whether any could still grow. Each
-// broker has its own traffic weights, so a broker that stays above its limit eventually pushes a partition to
-// another broker, which then gives up a quieter one.
+// raiseWeights raises the weights of the aims that are missed, and reports whether any could still grow. Each broker has
+// its own traffic weights, so a broker that stays above its limit eventually pushes a partition to another broker, which in
+// turn gives up a partition with less traffic.
 func (s *trafficSearch) raiseWeights(now *assessment, allowCopies bool) (raised bool) {
 	for b := range s.brokerLoads {
 		l := &s.brokerLoads[b]
@@ -249,6 +256,8 @@ func (s *trafficSearch) raiseWeights(now *assessment, allowCopies bool) (raised 
 	return raised
 }
 
+// setWeights sets the weights of uneven disk usage (fill), replica counts and leader counts, and updates the costs that
+// depend on them.
 func (s *trafficSearch) setWeights(fill, replicas, leaders float64) {
 	s.diskWeight = fill
 	s.replicaWeight = replicas

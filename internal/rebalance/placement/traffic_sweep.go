@@ -2,6 +2,10 @@ package placement
 
 import "slices"
 
+// This file implements the sweep of the traffic search: one pass over the partitions that changes leaders and moves
+// replicas. It makes each change that lowers the cost, a measure of imbalance, by more than the change's fee. Changes are
+// counted against the baseline, the assignment at the start of the current round of planning.
+
 // These constants belong to the cost model with traffic, which the package comment explains. The fee for a copy is
 // its size relative to the mean broker, plus copyFee divided by the mean replica count. The fee for a leader change
 // is leaderFee divided by the mean leader count.
@@ -16,12 +20,14 @@ const (
 
 // brokerLoad is the traffic of a broker, as multiples of the mean of all brokers.
 type brokerLoad struct {
+	// traffic is the broker's traffic as planned so far. It includes unplanned, the traffic of partitions that are not part
+	// of the plan. limit is the traffic to stay below, and weight is the factor in the cost of exceeding threshold.
 	traffic, unplanned, limit, weight rates
 	// threshold is the traffic above which more traffic has a cost.
 	threshold rates
-	// busiest are its busiest partitions that may change.
+	// busiest are the broker's busiest partitions that may change.
 	busiest []*partitionLoad
-	// hotLeaders counts the hot partitions that it leads.
+	// hotLeaders counts the partitions that the broker leads and that have partitionLoad.hot set.
 	hotLeaders int
 }
 
@@ -41,7 +47,8 @@ func (l *brokerLoad) costOfAdding(kind int, existing, more float64) float64 {
 // partitionLoad is a partition with its traffic, as multiples of the mean of all brokers.
 type partitionLoad struct {
 	*partition
-	rates       rates
+	rates rates
+	// reorderable reports that the search may change the partition's assignment.
 	reorderable bool
 	// hot reports that the partition alone takes its leader close to the limit.
 	hot bool
@@ -81,7 +88,9 @@ func (s *trafficSearch) leaderCost(part *partitionLoad, b int32) float64 {
 		out -= part.rates[bytesOut]
 		leaders--
 	}
-	// Idle partitions, such as those of coordinators, must not gather on the busiest broker to fill its count.
+	// A broker that leads a hot partition leads few others. Idle partitions, such as those of __consumer_offsets, would
+	// gather on this busiest broker to even out the leader counts. Prevent that by treating it as if it had far too many
+	// leaders.
 	if l.hotLeaders > 0 && !part.hot && b != part.baselineLeader {
 		leaders = max(leaders, int(2*s.meanLeaders)+1)
 	}
@@ -92,12 +101,13 @@ func (s *trafficSearch) leaderCost(part *partitionLoad, b int32) float64 {
 	return cost
 }
 
+// nextLeaderCost returns how the cost of uneven leader counts changes if a broker with this many leaders gets one more.
 func (s *trafficSearch) nextLeaderCost(leaders int) float64 {
 	return s.leaderCostStep * (float64(leaders) - s.meanLeaders + 0.5)
 }
 
-// skewCost returns the cost of the leader skew if a broker leads a partition, or forbiddenCost if it is not
-// eligible. It is never negative.
+// skewCost returns the cost of the leader skew if a broker leads a partition, or forbiddenCost if the broker may not lead
+// it. Leader skew means that a broker leads too many partitions of one topic. The result is never negative.
 func (s *trafficSearch) skewCost(part *partitionLoad, b int32) float64 {
 	if !s.isEligibleLeader(part, b) {
 		return forbiddenCost
@@ -113,8 +123,8 @@ func (s *trafficSearch) skewCost(part *partitionLoad, b int32) float64 {
 	return skewFee * s.feePerLeaderChange * float64(max(0, excess))
 }
 
-// sweep tries to improve each partition. It starts with the leaders of the busiest partitions, where one change
-// achieves as much as many others.
+// sweep tries to improve each partition. It starts with the leaders of the busiest partitions, because one change there
+// shifts as much traffic as many changes of quiet partitions.
 func (s *trafficSearch) sweep(allowCopies bool) {
 	for _, part := range s.byTraffic {
 		s.chooseLeader(part)
@@ -244,8 +254,8 @@ func (s *trafficSearch) applyMove(part *partitionLoad, o candidateMove) {
 	}
 }
 
-// tryDestinations evaluates the brokers to which a move may be worthwhile. Traffic only adds to the cost of a new
-// replica, so the bounds that are based on size still hold.
+// tryDestinations evaluates the brokers to which a move may be worthwhile. It skips racks by means of s.bounds, lower
+// bounds for the cost that ignore traffic. They are valid here too, because traffic only adds to the cost of a new replica.
 func (s *trafficSearch) tryDestinations(part *partitionLoad, removed *removal, best *candidateMove) {
 	least := min(removed.otherLeader, s.nextLeaderCost(s.fewestLeaders)+s.feePerLeaderChange) + s.topics[part.topic].minCrowding - removed.saved
 	if s.bounds.lowest+least >= best.costChange {
@@ -280,8 +290,9 @@ func (s *trafficSearch) tryBaselineBrokers(part *partitionLoad, removed *removal
 	}
 }
 
-// tryBroker adds the costs of traffic, crowding and leadership to the given disk cost, and updates best if the
-// move is better.
+// tryBroker completes the cost of moving a replica to a broker, and updates best if the move is better. The given cost
+// covers disk usage and replica counts. tryBroker adds the costs of traffic, of leadership, and of crowding, which is too
+// many replicas of one topic on the broker.
 func (s *trafficSearch) tryBroker(part *partitionLoad, removed *removal, to int32, cost float64, best *candidateMove) {
 	l := &s.brokerLoads[to]
 	cost += l.costOfAdding(bytesIn, l.traffic[bytesIn], part.rates[bytesIn]) + s.addedCrowding(part.partition, to) - removed.saved

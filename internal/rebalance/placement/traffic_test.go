@@ -80,7 +80,7 @@ func TestABusyBrokerIsRelieved(t *testing.T) {
 }
 
 // Most of these numbers of partitions cannot be shared evenly, and so the aim stays out of reach.
-func TestNewSamplesOfTheSameTrafficChangeNothing(t *testing.T) {
+func TestMeasurementNoiseCausesNoMovesInABalancedCluster(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 150 {
 		count, factor, each := 3+r.IntN(4), 1+r.IntN(3), 1+r.IntN(20)
@@ -142,7 +142,7 @@ func TestNegligibleTrafficCausesNoMoves(t *testing.T) {
 	}
 }
 
-func TestTrafficOfPartitionsThatAreNotPlannedCounts(t *testing.T) {
+func TestBrokerBusyWithUnplannedPartitionsGetsNoBusyLeaders(t *testing.T) {
 	w := busyWorld(3, 3, 12, placement.Leaders)
 	w.brokers[1].Unplanned = placement.ReplicaTraffic(6*mb, 6*mb, 3, true)
 	_, after := w.planned(t)
@@ -151,7 +151,7 @@ func TestTrafficOfPartitionsThatAreNotPlannedCounts(t *testing.T) {
 	}
 }
 
-func TestImpossibleTrafficIsRefused(t *testing.T) {
+func TestNegativeOrNonFiniteTrafficIsRefused(t *testing.T) {
 	for _, rate := range []float64{-1, math.NaN(), math.Inf(1)} {
 		w := busyWorld(3, 1, 1, placement.Full)
 		w.partitions[1].BytesOut = rate

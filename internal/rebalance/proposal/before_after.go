@@ -7,7 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// brokerLoads holds, by ID, what each broker has before and after the steps, and what it has to copy.
+// brokerLoads holds, by broker ID, what each broker holds before and after the steps of a proposal, and how much it has to
+// copy.
 type brokerLoads map[int32]*Broker
 
 // initialLoads returns the loads before any step. It includes unregistered brokers that still appear in
@@ -22,7 +23,8 @@ func initialLoads(s *Snapshot, disks *diskUsage, op placement.Operation) brokerL
 		b.Rack = s.Brokers[i].Rack
 		b.Closed = s.Brokers[i].closedReason()
 		b.Demoted = s.Brokers[i].demotedAfter(op)
-		// How full a shared disk is says nothing of a broker, and hardly changes.
+		// If brokers share a disk, its usage says nothing about one broker, and moves between these brokers do not change
+		// it. Such a broker keeps the size of its replicas as its bytes.
 		if total, used, known := s.Brokers[i].Capacity(); known && !disks.isShared(&s.Brokers[i]) {
 			b.Capacity = total
 			b.Before.Bytes = used
@@ -48,7 +50,7 @@ func partitionLoads(s *Snapshot) brokerLoads {
 	return all
 }
 
-// Empty returns a proposal without steps, which has only the partitions that brokers hold now.
+// Empty returns a proposal without steps. It only shows, in Broker.Before, what each broker holds and leads now.
 func Empty(s *Snapshot) *Proposal {
 	return &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Brokers: partitionLoads(s).sorted()}
 }
@@ -88,7 +90,8 @@ func (l brokerLoads) apply(step *Step, p *PartitionSnapshot) {
 func (l brokerLoads) sorted() []Broker {
 	out := make([]Broker, 0, len(l))
 	for _, b := range l {
-		// Replicas differ a little in size.
+		// All replicas of a partition are counted with one size, but really differ a little. An emptied broker can
+		// therefore end up below zero.
 		b.After.Bytes = max(0, b.After.Bytes)
 		out = append(out, *b)
 	}

@@ -14,7 +14,9 @@ import (
 	"time"
 )
 
-// codec either encodes or decodes values, so that one list of fields defines the format for both directions.
+// codec either encodes or decodes values, so that one list of fields defines the format for both directions. It encodes if
+// w is set, and decodes if r is set. Its methods take a pointer to the value, which they read when encoding and fill when
+// decoding. The first error is kept in err.
 type codec struct {
 	w *bufio.Writer
 	r *bufio.Reader
@@ -43,7 +45,8 @@ func (c *codec) fail(err error) {
 	c.err = cmp.Or(c.err, err)
 }
 
-// reserve accounts for memory before it is allocated.
+// reserve subtracts the memory for count values of the given size from memoryLeft, before the decoder allocates them. It
+// reports false if the memory is used up or an error has occurred.
 func (c *codec) reserve(count uint64, size uintptr) bool {
 	if c.err == nil && count > uint64(c.memoryLeft)/uint64(size) {
 		c.fail(fmt.Errorf("it takes more than %d MiB of memory", maxMemory>>20))
@@ -55,6 +58,7 @@ func (c *codec) reserve(count uint64, size uintptr) bool {
 	return true
 }
 
+// uvarint writes n when encoding. When decoding, it ignores n and returns the number that it reads.
 func (c *codec) uvarint(n uint64) uint64 {
 	if c.err != nil {
 		return 0
@@ -72,8 +76,9 @@ func (c *codec) uvarint(n uint64) uint64 {
 	return n
 }
 
+// number encodes or decodes a signed integer.
 func number[T int16 | int32 | int64](c *codec, n *T) {
-	// Zigzag, so that -1 is short too.
+	// Use zigzag encoding, so that small negative numbers such as -1 take one byte too.
 	u := c.uvarint(uint64(int64(*n)<<1 ^ int64(*n)>>63))
 	if c.w != nil {
 		return // Encoding must not write to the proposal, which others may be reading.
@@ -133,8 +138,8 @@ func (c *codec) time(t *time.Time) {
 	}
 }
 
-// text encodes or decodes a string as its index in the string table. The first occurrence has index 0, followed by
-// the string itself.
+// text encodes or decodes a string as its index in the string table. Indexes start at 1. A string that is not in the table
+// yet is written as a 0, followed by its length and its bytes.
 func (c *codec) text(s *string) {
 	if c.w != nil {
 		known := c.index[*s]
@@ -189,7 +194,7 @@ func slice[T any](c *codec, items *[]T, item func(*T)) {
 	*items = read
 }
 
-// entryOverhead is what a map needs beside keys and values, roughly.
+// entryOverhead is roughly how many bytes a map needs for each entry, in addition to the key and the value.
 const entryOverhead = 16
 
 func dictionary[K cmp.Ordered, V any](c *codec, entries *map[K]V, key func(*K), value func(*V)) {

@@ -11,9 +11,10 @@ import (
 type diskUsage struct {
 	// dirs holds the log directories of each broker that has several.
 	dirs map[int32][]LogDir
-	// replicaBytes is the size of the replicas that no reassignment is adding or removing.
+	// replicaBytes holds the size of the replicas on each disk, without those that a reassignment is adding or removing.
 	replicaBytes map[diskID]int64
-	// sharing is the number of log directories on a disk that several brokers share.
+	// sharing has an entry for each log directory on a disk that several brokers use. The value is the number of log
+	// directories on that disk.
 	sharing map[diskID]int
 }
 
@@ -23,6 +24,7 @@ type diskID struct {
 	dir    int
 }
 
+// wholeBroker is the value of diskID.dir that stands for all log directories of the broker together.
 const wholeBroker = -1
 
 func newDiskUsage(s *Snapshot) *diskUsage {
@@ -113,8 +115,8 @@ func plannerBrokers(s *Snapshot, disks *diskUsage, op placement.Operation) []pla
 	return out
 }
 
-// unplannedLoad returns the bytes and the traffic of the partitions that cannot be planned. It counts them for the
-// brokers of their target assignments.
+// unplannedLoad returns the bytes and the traffic of the partitions that cannot be planned, such as those that are already
+// being reassigned. It counts them for the brokers that will hold them once the reassignment is done.
 func unplannedLoad(s *Snapshot, disks *diskUsage, op placement.Operation) (map[diskID]int64, map[int32]placement.Traffic) {
 	bytes := map[diskID]int64{}
 	traffic := map[int32]placement.Traffic{}

@@ -10,16 +10,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
-// FileKind is what a file seems to be, even if it has mistakes. It explains a file that was given to the wrong flag.
+// FileKind is what a file seems to be, even if it has mistakes. The sluice CLI uses it to tell a user who passed a file to
+// the wrong flag which flag to use.
 type FileKind int
 
 // Kinds of files.
 const (
 	UnknownFile FileKind = iota
 	SnapshotFile
-	// PlanFile is for ReadGiven: the output of -o json, or a reassignment in Kafka's format.
+	// PlanFile is a plan that ReadGiven accepts: the output of the CLI with -o json, or a reassignment in Kafka's format.
 	PlanFile
-	// StoredPlanFile is what Encode writes.
+	// StoredPlanFile is a proposal in the binary format of Encode, which the CLI saves so that it can resume a rebalance.
 	StoredPlanFile
 	// StreamFile is the output of -o jsonl.
 	StreamFile
@@ -41,9 +42,9 @@ func (k FileKind) Advice() string {
 	}
 }
 
-// KindOf returns the kind of a file in any encoding.
+// KindOf guesses the kind of a file from its content. Text may be in UTF-8 or UTF-16.
 func KindOf(data []byte) FileKind {
-	// The format is followed by the first byte of gzip.
+	// A stored plan starts with a small format number, followed by gzip data, whose first byte is 0x1f.
 	if len(data) > 1 && data[0] < '\t' && data[1] == 0x1f {
 		return StoredPlanFile
 	}
@@ -65,7 +66,8 @@ func KindOf(data []byte) FileKind {
 	return UnknownFile
 }
 
-// topKeys returns the first keys of the first object in lower case, as far as they can be read.
+// topKeys returns the first keys of the JSON object at the start of the text, in lower case. At a syntax error, it returns
+// the keys that it has read so far.
 func topKeys(text []byte) (keys []string) {
 	const enough = 20
 	in := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))

@@ -8,8 +8,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// countBytes adds a step to addedBytes. A new replica without a log directory counts only for its broker, and the
-// executor watches the disk that Kafka chooses.
+// This file checks what a plan from a file does to the disks, before the plan is executed.
+
+// countBytes records in addedBytes how many bytes a step adds to or removes from each broker and log directory. If the step
+// names no log directory for a new replica, the replica counts only for its broker. Kafka then chooses the directory, and
+// the executor watches that disk during the copy.
 func (f *planCheck) countBytes(step *Step, p *PartitionSnapshot) {
 	for i, id := range p.Replicas {
 		leaves := !slices.Contains(step.To, id)
@@ -30,10 +33,11 @@ func (f *planCheck) countBytes(step *Step, p *PartitionSnapshot) {
 	}
 }
 
-// fullDisk is a broker or log directory that is above the limit after the steps.
+// fullDisk is a broker or log directory that is above the disk limit after the steps.
 type fullDisk struct {
-	broker       int32
-	name         string
+	broker int32
+	name   string
+	// after is the fraction of the disk that is used after the steps, and limit is the fraction that may be used.
 	after, limit float64
 	addedBytes   int64
 }
@@ -42,7 +46,8 @@ func (d fullDisk) String() string {
 	return fmt.Sprintf("%s would be %.1f%% full, and the limit is %.3g%%", d.name, 100*d.after, 100*d.limit)
 }
 
-// checkDisks rejects a disk above the limit only if the steps add data to it.
+// checkDisks adds a problem to found for each disk that ends up above the limit because the steps add data to it. A disk
+// that is above the limit but gets no data is no reason to refuse the plan.
 func (f *planCheck) checkDisks(found *problems) {
 	for _, over := range f.overLimit() {
 		if over.addedBytes > 0 {
@@ -53,7 +58,8 @@ func (f *planCheck) checkDisks(found *problems) {
 
 func (f *planCheck) overLimit() (out []fullDisk) {
 	check := func(at diskID, name string, total, used int64) {
-		// As in the planner, log directories on one disk get equal parts of its free space.
+		// Log directories that share a disk may each use only an equal part of its free space, as in the planner.
+		// Multiplying the added bytes by the number of directories has that effect.
 		gain := f.addedBytes[at]
 		if after := float64(used+gain*int64(max(1, f.disks.sharing[at]))) / float64(total); after > f.limits.Disk {
 			out = append(out, fullDisk{broker: at.broker, name: name, after: after, limit: f.limits.Disk, addedBytes: gain})
@@ -75,8 +81,9 @@ func (f *planCheck) overLimit() (out []fullDisk) {
 	return out
 }
 
-// unmet returns the unmet goals of the reviewed plan. A plan that relieves disks is also checked against the
-// current sizes, unless all its steps are done: deleted replicas occupy the disks for another minute
+// unmet returns the brokers for which a reviewed plan, one that Sluice printed earlier, misses its goal. It starts from the
+// list in the plan. For a plan that relieves full disks, it adds the disks that would stay above the limit at their current
+// sizes. It skips that check if all steps are done, because deleted replicas occupy the disks for another minute
 // (file.delete.delay.ms).
 func (f *planCheck) unmet(stepsLeft int) []placement.Unmet {
 	out := slices.Clone(f.Reviewed.Unmet)

@@ -10,9 +10,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// leftOut returns the partitions for which a reviewed plan misses its goal. It checks the final assignments,
-// because the file may have been edited and the cluster may have new partitions. A balancing plan has no goal
-// beyond its steps, so it keeps the reviewed list.
+// This file checks whether a reviewed plan still reaches the goal of its operation. A reviewed plan is one that Sluice
+// printed as JSON, and that the user passes back for execution, possibly after editing it.
+
+// leftOut returns the partitions for which a reviewed plan misses its goal. It checks the final assignments, because the
+// file may have been edited and the cluster may have new partitions. That applies to the modes that remove brokers or
+// disks, move topics or demote brokers. For the other modes, it returns the list LeftOut from the file unchanged.
 func (f *planCheck) leftOut(steps []Step, includes func(topic string) bool) (out []placement.LeftOut) {
 	op := f.Operation()
 	if !slices.Contains([]placement.Mode{placement.RemoveBrokers, placement.RemoveDisks, placement.MoveTopics, placement.DemoteBrokers}, op.Mode) {
@@ -71,21 +74,21 @@ func (f *planCheck) remainsAfter(p *PartitionSnapshot, step *Step, includes func
 	return ""
 }
 
-// mayEndIn reports whether the replica on a broker may end in one of some log directories.
+// mayEndIn reports whether the replica on a broker may be in one of the given log directories after the step.
 func (f *planCheck) mayEndIn(paths []string, p *PartitionSnapshot, step *Step, broker int32) bool {
 	if step != nil && step.LogDirs[broker] != "" {
 		return slices.Contains(paths, step.LogDirs[broker])
 	}
 	i := slices.Index(p.Replicas, broker)
 	if i < 0 {
-		return len(paths) > 0 // the broker chooses for a new replica
+		return len(paths) > 0 // The step names no directory for this new replica, so the broker may choose any.
 	}
 	at := f.disks.dirIndex(p, i)
 	return at >= 0 && slices.Contains(paths, f.disks.dirs[broker][at].Path)
 }
 
-// shortOfShare names the added or promoted brokers that end with less than half of what the table of the reviewed
-// plan shows for them. Such a plan would not meet its goal.
+// shortOfShare returns the added brokers that end up with less than half of the replicas that the reviewed plan shows for
+// them, and likewise the promoted brokers with less than half of the leaders. Such a plan would not meet its goal.
 func (f *planCheck) shortOfShare(after brokerLoads) (out []placement.Unmet) {
 	op := f.Operation()
 	for _, planned := range f.Reviewed.Brokers {
@@ -104,8 +107,8 @@ func (f *planCheck) shortOfShare(after brokerLoads) (out []placement.Unmet) {
 	return out
 }
 
-// lostReplicasWarning warns of steps that lower the replication factor in a plan that is not for that. The planner makes
-// none, so the file was edited, or has lost a line.
+// lostReplicasWarning warns of steps that lower the replication factor although the operation does not ask for that. The
+// planner creates no such steps, so the file was edited or has lost a line.
 func (p *Proposal) lostReplicasWarning() string {
 	if p.Operation.Mode == placement.Assigned || p.Operation.Mode == placement.ChangeReplicas {
 		return ""

@@ -92,7 +92,7 @@ func TestAnEditedPlanIsJudgedByTheAssignmentThatItEndsWith(t *testing.T) {
 	}
 }
 
-func TestAPartitionThatAnEditMovesIsNoLongerLeftOut(t *testing.T) {
+func TestPartitionMovedByAnEditedPlanIsNoLongerReportedAsLeftOut(t *testing.T) {
 	p := afterEdit(t, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}, func(p *proposal.Proposal) {
 		p.LeftOut = []placement.LeftOut{{Topic: "t", Partition: 0, Why: "no broker had room"}}
 	})

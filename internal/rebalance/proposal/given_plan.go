@@ -18,7 +18,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Bounds of a given plan. Its proposal has to stay within those of Decode.
+// These constants limit the size of a plan file. They are chosen so that the resulting proposal can be stored, and is not
+// too large for Decode to read back.
 const (
 	maxGivenBytes   = 128 << 20
 	maxEntries      = 200_000
@@ -30,12 +31,13 @@ const (
 type Given struct {
 	// Targets are the target assignments in the order of the file.
 	Targets []Target
-	// Reviewed is the plan that Sluice printed, with a step for each target; nil for Kafka's format.
+	// Reviewed is set if the file is a plan that Sluice printed for review. It has a step for each entry of Targets. It is
+	// nil for a file in Kafka's format.
 	Reviewed *Proposal
-	// Generated reports that the targets are the second half of what kafka-reassign-partitions --generate
-	// printed.
+	// Generated reports that the file is the output of kafka-reassign-partitions --generate. That output has the current
+	// and the proposed assignment, and Targets holds the proposed one.
 	Generated bool
-	// Lines are where the targets begin in the file.
+	// Lines holds, for each entry of Targets, the line of the file on which it begins.
 	Lines []int
 }
 
@@ -67,7 +69,7 @@ var planRules = &jsonRules{
 	maxEntries: maxEntries,
 }
 
-// ReadGiven reads a plan, and refuses one that is wrong whatever the cluster is like.
+// ReadGiven reads a plan file, and refuses it if it has mistakes that can be found without looking at a cluster.
 func ReadGiven(r io.Reader) (*Given, error) {
 	text, err := readText(r, maxGivenBytes)
 	if err != nil {
@@ -101,7 +103,8 @@ func ReadGiven(r io.Reader) (*Given, error) {
 
 const formatAdvice = "give the output of --dry-run -o json, or the JSON of a reassignment in Kafka's format"
 
-// findJSON returns the part of a file that has the plan. Lines keep their numbers.
+// findJSON returns the part of a file that has the plan, and whether the file is the output of kafka-reassign-partitions
+// --generate. Text before the plan is replaced with empty lines, so that errors name the right line.
 func findJSON(text []byte) (plan []byte, generated bool, err error) {
 	start := bytes.TrimSpace(text)
 	before, after, generated := bytes.Cut(text, []byte(proposedHeading))
@@ -119,7 +122,7 @@ func findJSON(text []byte) (plan []byte, generated bool, err error) {
 }
 
 func (g *Given) readAssignment(o *jsonObject) error {
-	// Kafka takes a file without a version, too, and ignores other keys.
+	// Like Kafka's own tool, accept a file without a version, and ignore unknown keys.
 	file := struct {
 		Version    int            `json:"version"`
 		Partitions []kafkaEntry   `json:"partitions"`
@@ -160,7 +163,8 @@ func (g *Given) readReviewed(o *jsonObject) error {
 	return g.checkTargets()
 }
 
-// checkTraffic bounds the figures and messages that are taken over from a reviewed plan.
+// checkTraffic refuses a reviewed plan whose traffic section is too large, or whose brokers have impossible rates. These
+// values are copied from the file into the proposal.
 func (p *Proposal) checkTraffic() error {
 	if p.Traffic == nil {
 		return nil
@@ -180,8 +184,8 @@ func (p *Proposal) checkTraffic() error {
 	return nil
 }
 
-// checkOperation rejects operations that the command never prints. For example, a removal without brokers would
-// always count as complete.
+// checkOperation rejects operations that the sluice CLI never prints, and that can only come from editing the file. For
+// example, a removal without brokers would always count as complete.
 func checkOperation(op placement.Operation) error {
 	var complete bool
 	switch op.Mode {
@@ -264,13 +268,13 @@ func (t *Target) problem() string {
 	return ""
 }
 
-// describeEntry names a target as the user finds it in the file.
+// describeEntry names the target with index i by its line, its position and its partition, so that the user can find it.
 func (g *Given) describeEntry(i int) string {
 	t := &g.Targets[i]
 	return fmt.Sprintf("line %d, entry %d (%s)", g.Lines[i], i+1, partitionName(t.Topic, t.Partition))
 }
 
-// Origin says where the plan comes from.
+// Origin says where the plan comes from. The result is a phrase to be inserted into a sentence.
 func (g *Given) Origin() string {
 	switch {
 	case g.Reviewed != nil:

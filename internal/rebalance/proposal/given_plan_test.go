@@ -177,7 +177,7 @@ func crowded(r *rand.Rand) *proposal.Snapshot {
 	return s
 }
 
-func TestEveryPlanFitsTheClusterThatItWasMadeFor(t *testing.T) {
+func TestPrintedPlanIsAcceptedForTheUnchangedCluster(t *testing.T) {
 	for seed := range uint64(100) {
 		s := crowded(rand.New(rand.NewPCG(seed, 1)))
 		for _, op := range []placement.Operation{

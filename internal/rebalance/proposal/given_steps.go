@@ -12,16 +12,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file turns a plan from a file (a Given) into the steps that are still to be executed. The file is either an
+// assignment in Kafka's format, or a reviewed plan: one that Sluice printed earlier, and that the user passes back.
+
 // Limits are the limits that a plan from a file has to respect.
 type Limits struct {
-	// Disk is the share of a disk that may be used; that of the plan if zero.
+	// Disk is the fraction of a disk that may be used. If it is zero, the plan's own limit or the default applies.
 	Disk float64
-	// MinInSync is min.insync.replicas by topic. Only the topics of Given.Shrinks are needed.
+	// MinInSync is min.insync.replicas by topic. It has to cover only the topics that Given.Shrinks returns.
 	MinInSync map[string]int
 }
 
-// Propose returns the steps that are left of a given plan, with the sizes and throttles of an observed cluster.
-// It is pure, and chooses nothing: if a step cannot be done as it is given, the error says why.
+// Propose returns a proposal with the steps of the plan that are not done yet, with the current sizes and throttles from
+// the snapshot. It is pure, and never picks other brokers: if a step cannot be done as the file describes it, the error
+// says why.
 func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	if g.Reviewed != nil && g.Reviewed.ClusterID != s.ClusterID {
 		return nil, fmt.Errorf("it is the plan of cluster %s, and this is cluster %s", words.Quote(g.Reviewed.ClusterID), words.Printable(s.ClusterID))
@@ -65,7 +69,7 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	return out, nil
 }
 
-// Shrinks returns the topics of which a partition gets fewer replicas.
+// Shrinks returns the topics in which the plan lowers the replication factor of a partition.
 func (g *Given) Shrinks(s *Snapshot) []string {
 	topics := map[string]bool{}
 	for _, t := range g.Targets {
@@ -76,7 +80,8 @@ func (g *Given) Shrinks(s *Snapshot) []string {
 	return slices.Sorted(maps.Keys(topics))
 }
 
-// Steps returns the steps that Kafka has to show when the whole plan is done, regardless of who executed them.
+// Steps returns all steps of the plan, including those that are already done. Callers compare them with the cluster to
+// check that the whole plan has been carried out, regardless of who executed it.
 func (g *Given) Steps() []Step {
 	if g.Reviewed != nil {
 		return g.Reviewed.Steps
@@ -84,7 +89,8 @@ func (g *Given) Steps() []Step {
 	out := make([]Step, len(g.Targets))
 	for i, t := range g.Targets {
 		out[i] = Step{Topic: t.Topic, Partition: t.Partition, To: t.Replicas, LogDirs: t.LogDirs}
-		// A log directory only counts for a replica that stays on its broker.
+		// The check of a step compares log directories only for brokers that are in From. Kafka's format has no current
+		// assignment, so list all target brokers there.
 		if len(t.LogDirs) > 0 {
 			out[i].From = t.Replicas
 		}
@@ -92,7 +98,8 @@ func (g *Given) Steps() []Step {
 	return out
 }
 
-// Covers reports whether a proposal does nothing but what the plan asks for.
+// Covers reports whether a proposal has the plan's mode, and each of its steps leads to an assignment that the plan asks
+// for.
 func (g *Given) Covers(p *Proposal) bool {
 	targets := slices.SortedFunc(slices.Values(g.Targets), compareTargets)
 	return p.Operation.Mode == g.Operation().Mode && !slices.ContainsFunc(p.Targets(), func(t Target) bool {
@@ -182,8 +189,9 @@ func (f *planCheck) missingPartitionReason(t *Target) string {
 	return "there is no such topic, or this user may not describe it; correct the name, or remove the entry"
 }
 
-// changedSince says how a partition differs from what its step expects. A step that is done, or was stopped
-// between two of its copies, is no change.
+// changedSince describes how a partition has changed since its step was planned, or returns "" if the step still applies.
+// The step applies if the partition has the assignment from before the step, the target assignment, or an assignment in
+// between, which remains when a step is stopped after only some of its copies.
 func changedSince(planned *Step, p *PartitionSnapshot) string {
 	switch current := p.Replicas; {
 	case planned.TopicID != p.TopicID:
@@ -205,8 +213,8 @@ func isIntermediateAssignment(s *Step, replicas []int32) bool {
 		len(replicas) >= len(s.From) && len(replicas) <= max(len(s.From), len(s.To))
 }
 
-// remainingLogDirs returns the log directories of a reviewed step, except for new replicas that already exist.
-// Moving those again would go beyond what was reviewed.
+// remainingLogDirs returns the log directories of a reviewed step, except for new replicas that already exist. If such a
+// replica has landed in another directory, moving it would be a copy that the user did not review.
 func remainingLogDirs(planned *Step, p *PartitionSnapshot) map[int32]string {
 	dirs := maps.Clone(planned.LogDirs)
 	for _, id := range brokerids.Without(p.Replicas, planned.From) {
@@ -232,6 +240,8 @@ func (f *planCheck) setLogDirs(step *Step, p *PartitionSnapshot, dirs map[int32]
 	return ""
 }
 
+// needsDir reports whether a step has to name the log directory path for the replica on broker id. It does not if the
+// broker has only one directory, or if the replica is already there. why is set if the directory cannot be used.
 func (f *planCheck) needsDir(p *PartitionSnapshot, id int32, path string) (needed bool, why string) {
 	b := f.brokers[id]
 	switch {
@@ -271,7 +281,7 @@ func (f *planCheck) unknownBrokerReason(id int32) string {
 	return fmt.Sprintf("there is no broker %d; the cluster has %s", id, known)
 }
 
-// checkBrokers says why the brokers do not allow a step.
+// checkBrokers says why the state of the target brokers does not allow a step. It returns "" if it does.
 func (f *planCheck) checkBrokers(step *Step) string {
 	if slices.Equal(step.From, step.To) {
 		return "" // The step needs no reassignment.
@@ -293,8 +303,8 @@ func (f *planCheck) checkBrokers(step *Step) string {
 	return ""
 }
 
-// checkLeader refuses a reviewed step that would undo a later demotion. An assignment only gets a warning: it may
-// be the rollback of that demotion.
+// checkLeader refuses a step of a reviewed plan that gives leadership to a broker that was demoted after the plan was made.
+// An assignment in Kafka's format only gets a warning for that, because it may be the rollback of the demotion.
 func (f *planCheck) checkLeader(step *Step) string {
 	b := f.brokers[step.To[0]]
 	if f.Reviewed == nil || b == nil || !b.demotedAfter(f.Operation()) || !step.Elects() || slices.Contains(f.Reviewed.Demoted(), b.ID) {

@@ -16,7 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// explain says what is wrong in the terms of the file, not in those of Go. The offsets of the error count from base.
+// explain turns an error of the JSON decoder into one that names the line, and speaks of keys and values instead of Go
+// types. base is the offset in the file at which the decoder started, and is added to the offset in the error.
 func (o *jsonObject) explain(err error, base int) error {
 	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 		offset := base + int(syntax.ByteOffset)
@@ -104,7 +105,7 @@ func expectedValue(t reflect.Type) string {
 	}
 }
 
-// lastKey returns the last token of a pointer that is no index, in quotes.
+// lastKey returns the last object key in a JSON pointer, in quotes. It skips list indexes.
 func lastKey(pointer jsontext.Pointer) string {
 	key := ""
 	for token := range pointer.Tokens() {
@@ -120,7 +121,7 @@ func indexOf(token string) (index int, ok bool) {
 	return index, err == nil
 }
 
-// problems keeps the first reasons to refuse a file, and counts the others.
+// problems collects the reasons to refuse a file. It keeps the first maxProblems of them, and only counts the rest.
 type problems struct {
 	named []string
 	more  int

@@ -17,13 +17,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
-// readText reads a file in any encoding, up to a limit.
+// readText reads a file of at most limit bytes, and converts it to plain UTF-8.
 func readText(r io.Reader, limit int64) ([]byte, error) {
 	data, err := readUpTo(r, limit)
 	return textfile.Plain(data), err
 }
 
-// readUpTo refuses a file by its size where that is known, without reading it.
+// readUpTo reads all of r, and fails if there are more than limit bytes. If r is a file whose size is known to be too
+// large, it fails without reading.
 func readUpTo(r io.Reader, limit int64) ([]byte, error) {
 	tooLarge := fmt.Errorf("it is larger than the limit of %d MiB", limit>>20)
 	if file, ok := r.(fs.File); ok {
@@ -31,7 +32,8 @@ func readUpTo(r io.Reader, limit int64) ([]byte, error) {
 			return nil, tooLarge
 		}
 	}
-	// Chunks are only joined if they fit, so an endless input takes no more memory than the limit.
+	// Read in chunks, and join them only if the input ends within the limit. An endless input then takes hardly more memory
+	// than the limit.
 	var chunks [][]byte
 	for size := int64(0); size <= limit; {
 		chunk, err := io.ReadAll(io.LimitReader(r, 1<<20))
@@ -44,17 +46,20 @@ func readUpTo(r io.Reader, limit int64) ([]byte, error) {
 	return nil, tooLarge
 }
 
-// jsonRules reject input that decoding would silently accept. Decoding reads a missing or null number as zero,
-// which is a valid broker or partition ID. A path consists of lowercase keys, each after a dot, with brackets for
-// the entries of a list: ".brokers[].logdirs".
+// jsonRules reject input that decoding would silently accept. Decoding reads a missing or null number as zero, which is a
+// valid broker or partition ID.
+//
+// The rules name places in a file by paths. A path consists of lowercase keys, each after a dot, with brackets for the
+// entries of a list: ".brokers[].logdirs".
 type jsonRules struct {
 	// required are the keys that the objects at a path must have.
 	required map[string][]string
 	// nullable are the paths at and below which null means that nothing is set.
 	nullable []string
-	// usedKeys are the top-level keys that are decoded, if a file may also have others. The others may contain null.
+	// usedKeys is set for files that may have top-level keys which Sluice ignores. It lists the keys that Sluice does read.
+	// Below any other key, null is allowed.
 	usedKeys []string
-	// maxEntries bounds each list, and so the memory that it is decoded into.
+	// maxEntries limits the entries of each list and the keys of each object, and with that the memory for decoding.
 	maxEntries int
 }
 
@@ -78,7 +83,7 @@ func newJSONFile(text []byte) *jsonFile {
 type jsonObject struct {
 	file       *jsonFile
 	start, end int
-	// keys are in lower case.
+	// keys are the object's own keys, in lower case.
 	keys []string
 	// entries holds the offsets of the entries of each list, by the path of the list.
 	entries map[string][]int
@@ -202,7 +207,7 @@ func (o *jsonObject) checkList(rules *jsonRules, path string) error {
 	return err
 }
 
-// maxEntryBytes bounds a step, a partition or a broker.
+// maxEntryBytes limits the size of one object in a top-level list, such as a step, a partition or a broker.
 const maxEntryBytes = 32 << 10
 
 func (o *jsonObject) checkEntry(rules *jsonRules, path string) error {
@@ -226,7 +231,8 @@ func (o *jsonObject) checkEntry(rules *jsonRules, path string) error {
 
 func (o *jsonObject) has(key string) bool { return slices.Contains(o.keys, strings.ToLower(key)) }
 
-// require checks for keys that only some kinds of files need.
+// require returns an error if the object lacks one of the keys. It is for keys that only some kinds of files need, and that
+// therefore cannot be in jsonRules.required.
 func (o *jsonObject) require(keys ...string) error {
 	for _, key := range keys {
 		if !o.has(key) {
@@ -265,7 +271,8 @@ func (o *jsonObject) ruleError(format string, args ...any) error {
 	return o.errorAt(int(o.file.in.InputOffset()), o.file.in.StackPointer(), fmt.Sprintf(format, args...))
 }
 
-// errorAt adds the line, and the entry if the pointer leads into one: a whole plan can be on one line.
+// errorAt returns an error that names the line of the offset. If the pointer leads into an entry of a top-level list, the
+// error also names the number of that entry, because a whole plan can be on one line.
 func (o *jsonObject) errorAt(offset int, pointer jsontext.Pointer, cause string) error {
 	where := fmt.Sprintf("line %d", o.file.line(offset))
 	if tokens := slices.Collect(pointer.Tokens()); len(tokens) > 1 && o.entries["."+strings.ToLower(tokens[0])] != nil {

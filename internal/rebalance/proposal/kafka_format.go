@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// anyDir stands for a log directory that the broker chooses, or in which a replica stays.
+// anyDir is the entry of "log_dirs" in Kafka's format that names no directory. The broker then chooses one for a new
+// replica, and an existing replica stays where it is.
 const anyDir = "any"
 
 // Target is the target assignment of a partition.
@@ -20,7 +21,7 @@ type Target struct {
 	Partition int32
 	// Replicas is the assignment, with the preferred leader first.
 	Replicas []int32
-	// LogDirs by broker, of the replicas for which one is named.
+	// LogDirs holds the target log directory by broker ID. A replica without a specific directory has no entry.
 	LogDirs map[int32]string
 }
 
@@ -38,7 +39,8 @@ func (p *Proposal) Targets() []Target {
 	return out
 }
 
-// OnlyElects reports whether a step changes neither replicas nor log directories.
+// OnlyElects reports whether a step changes neither replicas nor log directories. Such a step only elects the preferred
+// leader.
 func (s *Step) OnlyElects() bool { return slices.Equal(s.From, s.To) && len(s.LogDirs) == 0 }
 
 // kafkaEntry is a partition in the JSON of kafka-reassign-partitions.

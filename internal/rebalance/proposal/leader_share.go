@@ -6,16 +6,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// LeaderShare compares the number of partitions that a promoted broker leads with the number that it could lead.
-// Plans and the goal check both use it, so the goal asks only for what a plan can reach.
+// LeaderShare compares the number of partitions that a promoted broker leads with the number that it could lead. Planning
+// and the later check of the result both use it, so that the check asks only for what a plan can reach.
 //
-// The even share is the number of partitions in scope, divided among the brokers that hold replicas and are not
-// demoted. A broker reaches less if it is in the ISR of too few partitions whose leaders can spare one.
+// Ideally, the broker leads the even share: the number of partitions in scope, divided among the brokers that hold replicas
+// and are not demoted. That may be out of reach. The broker can take over only partitions of which it has an in-sync
+// replica, and only from brokers that afterward still lead at least as many partitions as it does.
 type LeaderShare struct {
-	// Current counts the partitions whose preferred leader the broker is. A partition that is being reassigned
+	// Current counts the partitions that have the broker as their preferred leader. A partition that is being reassigned
 	// counts for its current leader instead.
 	Current int
-	// Reachable is the part of the even share that reordering can give the broker now. It is at least Current.
+	// Reachable is how many partitions the broker could lead if replicas were reordered now, up to the even share. It is
+	// never less than Current.
 	Reachable int
 	// AfterReassignments is what Reachable would be if the reassignments in flight had ended.
 	AfterReassignments int
@@ -23,13 +25,15 @@ type LeaderShare struct {
 	WithoutCordons int
 }
 
-// FallsShortOf reports whether the broker leads clearly fewer partitions than a share.
+// FallsShortOf reports whether Current is clearly less than the given number of partitions.
 func (s LeaderShare) FallsShortOf(share int) bool { return s.Current < minLeaders(share) }
 
-// minLeaders is nine tenths of a share, so that a topic that is created during a promotion does not make it fail.
+// minLeaders returns how many leaders count as having reached a share. That is nine tenths of the share, so that a topic
+// that is created during a promotion, and raises the share, does not make the promotion fail.
 func minLeaders(share int) int { return min(share, max(1, share*9/10)) }
 
-// LeaderShares returns the share of each broker of a promotion. includes is the topic filter of its scope.
+// LeaderShares returns the LeaderShare of each broker that the operation promotes. The function includes reports whether a
+// topic is in the operation's scope.
 func LeaderShares(s *Snapshot, op placement.Operation, includes func(topic string) bool) map[int32]LeaderShare {
 	counts := countLeaders(s, op, includes, nil)
 	shares := map[int32]LeaderShare{}
@@ -51,7 +55,8 @@ const (
 // countedPartition is a partition in the scope of a promotion.
 type countedPartition struct {
 	*PartitionSnapshot
-	// countsFor is the planned preferred leader, or the current leader during a reassignment.
+	// countsFor is the broker that is counted as the partition's leader: the planned preferred leader, or the current
+	// leader during a reassignment.
 	countsFor int32
 	obstacle  reorderObstacle
 }
@@ -119,8 +124,9 @@ func (c *leaderCounts) shareOf(id int32) LeaderShare {
 	}
 }
 
-// reachable returns how many partitions a broker can lead, up to the even share, if one obstacle is ignored.
-// No other broker gives up so many that it would lead fewer than this broker.
+// reachable returns how many partitions a broker can lead, up to the even share. It considers the partitions that have no
+// obstacle, or only the obstacle ignored. Another broker hands over partitions only as long as it keeps at least as many as
+// this broker ends up with.
 func (c *leaderCounts) reachable(id int32, ignored reorderObstacle) int {
 	available := map[int32]int{}
 	for i := range c.partitions {

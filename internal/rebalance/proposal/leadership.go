@@ -38,8 +38,9 @@ func (p *Proposal) Demoted() (ids []int32) {
 	return ids
 }
 
-// needsElection reports whether the operation should elect the partition's preferred leader. The planner only
-// chooses preferred leaders, and without auto.leader.rebalance.enable Kafka may never elect them.
+// needsElection reports whether the partition needs a step that only elects its preferred leader, because another replica
+// leads it now. The planner balances preferred leaders, not actual leaders, and without auto.leader.rebalance.enable Kafka
+// may never elect them.
 func (p *PartitionSnapshot) needsElection(op placement.Operation, includes func(string) bool, mayLead map[int32]bool) bool {
 	return slices.Index(p.Replicas, p.Leader) > 0 && p.electionIsPartOf(op) && mayLead[p.Replicas[0]] &&
 		!slices.Contains(p.OutOfSync, p.Replicas[0]) && p.isAffectedBy(op, includes) && p.unplannableReason(op) == ""
@@ -59,7 +60,8 @@ func (p *PartitionSnapshot) electionIsPartOf(op placement.Operation) bool {
 // Elects reports whether a step is meant to give the partition another leader.
 func (s *Step) Elects() bool { return s.From[0] != s.To[0] || s.OnlyElects() }
 
-// OnlyChangesLeaders reports whether a plan for leaders has no step that moves a replica, as an edited one could.
+// OnlyChangesLeaders reports whether the operation only changes leaders, and no step moves a replica either. The steps have
+// to be checked too, because a user may have edited the plan file.
 func (p *Proposal) OnlyChangesLeaders() bool {
 	return p.Operation.Mode.OnlyReorders() && !slices.ContainsFunc(p.Steps, func(s Step) bool {
 		return len(s.LogDirs) > 0 || len(s.From) != len(s.To) || len(brokerids.Without(s.To, s.From)) > 0

@@ -16,34 +16,35 @@ import (
 // Kafka has the calls that Observe makes.
 type Kafka interface {
 	metadata.Kafka
-	// Features reads those that are finalized.
+	// Features reads the cluster's finalized feature levels, such as metadata.version.
 	Features(ctx context.Context) (observed.Features, error)
 	// Replicas asks a broker for its log directories with each replica in them.
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
 	// BrokerConfig asks a broker for its configuration.
 	BrokerConfig(ctx context.Context, broker int32) (observed.Config, error)
-	// ThrottleRates asks a broker for what is set for it: a stopped one's are not known.
+	// ThrottleRates asks a broker for its replication throttle rates. Only the broker itself reports them, so the rates of
+	// a stopped broker are unknown.
 	ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error)
-	// ThrottledReplicas reads the lists of topics; one that does not exist is not in the
-	// answer.
+	// ThrottledReplicas reads the configs leader.replication.throttled.replicas and follower.replication.throttled.replicas
+	// of topics. A topic that does not exist is not in the answer.
 	ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error)
 }
 
 // ObserveOptions are the options of Observe.
 type ObserveOptions struct {
-	// Clock is the system's if nil.
+	// Clock defaults to the system clock.
 	Clock clock.PassiveClock
 	// Cordons are brokers that get no new replicas, besides those that report a cordon.
 	Cordons map[int32]bool
-	// Demoted are brokers that get no leadership, besides those that are marked in Kafka.
+	// Demoted are brokers that get no leadership, besides those whose broker config in Kafka marks them as demoted.
 	Demoted map[int32]bool
-	// WithoutThrottles reads none, for a plan that only changes leaders.
+	// WithoutThrottles skips reading the replication throttles. A plan that only changes leaders does not need them.
 	WithoutThrottles bool
 }
 
-// Observe reads everything that a rebalance is planned from. The number of calls does not depend on the
-// number of topics; three are made for each broker that is up. A broker that does not answer is no error:
-// it is marked as Unread. A missing permission is one.
+// Observe reads everything that a rebalance is planned from. The number of calls does not depend on the number of topics;
+// up to three are made for each running broker. If a broker does not answer, Observe still succeeds, and sets
+// BrokerSnapshot.Unread for that broker. If a permission is missing, Observe fails.
 func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, error) {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
@@ -81,7 +82,8 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 	}
 	for _, b := range registration.Brokers {
 		asked := answers[b]
-		// No broker would get replicas, and an empty plan would hide the cause.
+		// A missing permission affects all brokers. None of them would get replicas, and the empty plan would hide the
+		// cause, so fail instead.
 		if errors.Is(asked.err, observed.ErrAuthorization) {
 			return nil, asked.err
 		}
@@ -115,21 +117,21 @@ type brokerAnswers struct {
 
 func askBroker(ctx context.Context, kafka Kafka, b observed.Broker, opts ObserveOptions) (a brokerAnswers) {
 	if b.Fenced {
-		return a // it would not answer
+		return a // A fenced broker would not answer.
 	}
 	if a.dirs, a.err = kafka.Replicas(ctx, b.ID); a.err != nil {
 		return a
 	}
 	if opts.WithoutThrottles {
 		a.config = observed.From(kafka.BrokerConfig(ctx, b.ID))
-		a.err = a.config.Err() // it has the marks of demotions, without which no leader may be chosen
+		a.err = a.config.Err() // The config shows whether the broker is demoted, which choosing leaders depends on.
 		return a
 	}
 	if a.rates, a.err = kafka.ThrottleRates(ctx, b.ID); a.err != nil {
 		return a
 	}
-	// The configuration shows a cordon in the broker's file, which its directories may not show.
-	// Without the permission to read it, all other cordons are still observed.
+	// The broker config shows a cordon that is set in the broker's properties file, which its log directories may not
+	// report. A failure to read the config is not an error here, because all other cordons are still observed.
 	a.config = observed.From(kafka.BrokerConfig(ctx, b.ID))
 	return a
 }
@@ -148,7 +150,7 @@ func throttledReplicas(ctx context.Context, kafka Kafka, topics []string) (map[s
 		if !ok {
 			continue // deleted meanwhile
 		}
-		// An unknown throttle could not be restored.
+		// A rebalance overwrites these configs and restores them at its end. It cannot do that without their values.
 		replicas, known := answer.Get()
 		if !known {
 			return nil, fmt.Errorf("read the throttled replicas of topic %s: %w", topic, answer.Err())
@@ -180,14 +182,15 @@ func brokerSnapshot(cluster observed.Cluster, b observed.Broker, unread error, e
 // replicaLocations collects the sizes and log directories of replicas from the brokers.
 type replicaLocations struct {
 	partitions []observed.Partition
-	// first is the index of a topic's first partition.
+	// first holds the index in partitions of each topic's first partition.
 	first map[string]int
-	// sizes of the leaders' replicas, else of the largest; -1 where none was observed.
+	// sizes holds the size of each partition: that of the leader's replica, or that of the largest replica if the leader
+	// did not report one. It is -1 if no broker reported the partition.
 	sizes []int64
-	// fromLeader reports whose size it is.
+	// fromLeader reports for each partition whether its entry in sizes comes from the leader.
 	fromLeader []bool
-	// dirs are indexes of the log directories by partition and replica; nil as long as no
-	// broker has several.
+	// dirs holds, by partition and replica, the index of the replica's log directory. It is nil as long as no broker has
+	// reported several log directories.
 	dirs [][]int32
 }
 
@@ -212,7 +215,8 @@ func (p *replicaLocations) topics() []string {
 	return out
 }
 
-// find returns the index of a partition. IDs mostly have no gaps.
+// find returns the index of a partition. Partition IDs usually have no gaps, so it tries the topic's first index plus the
+// ID before it searches.
 func (p *replicaLocations) find(of observed.TopicPartition) (int, bool) {
 	first, known := p.first[of.Topic]
 	if !known || of.Partition < 0 {
@@ -228,7 +232,8 @@ func (p *replicaLocations) add(broker int32, dirs []observed.LogDir) {
 	for d := range dirs {
 		for _, replica := range dirs[d].Held {
 			i, known := p.find(replica.TopicPartition)
-			// The copy that is in use counts, not the one that is to replace it.
+			// While a replica moves between log directories, the broker also reports the future replica. Count only the
+			// current one.
 			if !known || replica.Future {
 				continue
 			}

@@ -20,7 +20,7 @@ import (
 // Width is the number of columns of a printed proposal.
 const Width = 80
 
-// maxExamples bounds the partitions that are named for one reason.
+// maxExamples is how many partitions a message names at most for one reason.
 const maxExamples = 3
 
 // Duration returns the minimum time for the copies if each broker transfers rate bytes per second.
@@ -32,8 +32,8 @@ func (p *Proposal) Duration(rate int64) time.Duration {
 	return took
 }
 
-// Write prints the proposal: brokers before and after, what is copied and how long that takes, and what
-// cannot be changed. The rate is in bytes a second.
+// Write prints the proposal: brokers before and after, what is copied and how long that takes, and what cannot be changed.
+// The duration is estimated from rate, which is how many bytes per second each broker may copy.
 func (p *Proposal) Write(w io.Writer, rate int64) error {
 	var out strings.Builder
 	for _, warning := range p.Warnings() {
@@ -97,7 +97,7 @@ func Title(op placement.Operation) string {
 	return title
 }
 
-// maxTopics bounds the names and patterns in a title.
+// maxTopics is how many topic names and patterns a title lists at most.
 const maxTopics = 20
 
 func describeTopics(entries []string) string {
@@ -179,8 +179,8 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 	_ = table.Flush() // Writing to a strings.Builder cannot fail.
 }
 
-// writeClosed lists the brokers that get no replicas, except for those that are being removed, and those
-// that the table shows as excluded.
+// writeClosed lists the brokers that cannot get replicas, each with its reason. It skips the brokers that are being
+// removed, and the brokers that the table already shows as excluded.
 func (p *Proposal) writeClosed(out *strings.Builder) {
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
@@ -190,7 +190,8 @@ func (p *Proposal) writeClosed(out *strings.Builder) {
 	}
 }
 
-// Reasons lists each reason once, with examples, the most frequent first.
+// Reasons formats the partitions that a plan leaves out. It lists each reason once, with a few of the affected partitions,
+// and the most frequent reason first.
 func Reasons(left []placement.LeftOut) string {
 	var out strings.Builder
 	byWhy := map[string][]string{}
@@ -218,7 +219,7 @@ func paragraph(out *strings.Builder, indent, text string) {
 	out.WriteString(words.Wrap(indent, indent+"  ", text, Width))
 }
 
-// maxRack keeps the table narrow.
+// maxRack is how many characters of a rack name the table shows, which keeps the table narrow.
 const maxRack = 12
 
 func shortenRack(rack string) string {

@@ -9,27 +9,33 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
+// A promotion gives leadership back to brokers that were demoted. Each should then lead its share of the partitions,
+// ideally the even share: the number of partitions divided by the number of brokers that hold replicas and may lead. A
+// partition is "in flight" while it is being reassigned.
+
 const (
-	// A few busy partitions can be a broker's whole share. The goal check accepts acceptedTraffic times the mean
-	// traffic in place of a number of leaders. Plans go a little further, so that rounding cannot decide.
+	// acceptedTraffic and plannedTraffic are multiples of the mean broker's traffic. A few busy partitions can be all that
+	// a broker should lead, so the check after a promotion also accepts a broker with too few leaders if it has
+	// acceptedTraffic. Plans aim at the slightly higher plannedTraffic, so that rounding cannot make that check fail.
 	acceptedTraffic = 0.8
 	plannedTraffic  = 0.81
 	// idleTraffic is the traffic below which a partition counts as idle, as a fraction of that of the mean partition.
 	idleTraffic = 0.01
 )
 
-// promotion adds to the planner's assignments until each promoted broker has its LeaderShare.
+// promotion adds leader changes to the planner's assignments until each promoted broker leads its share.
 //
-// The planner alone does not ensure that. It gives no idle partitions to a broker with a hot one, leaves a tolerable
+// The planner alone does not ensure that. It gives no idle partitions to a broker that leads a very busy one, leaves a small
 // imbalance alone, and does not count partitions that are being reassigned. Its means also include empty brokers,
-// such as one that was just drained, which makes shares look smaller and busy partitions look hot.
+// such as one that was just drained, which makes shares look smaller and ordinary partitions look too busy for one broker.
 type promotion struct {
 	*leaderCounts
 	brokers []int32
 	demoted []int32
 	// targets are the target assignments of the partitions that have a step.
 	targets map[*PartitionSnapshot][]int32
-	// loads follow the targets, and mean is the traffic of the mean leader.
+	// loads are the brokers' loads, which are updated whenever targets changes. mean is the mean traffic of the brokers
+	// that may lead.
 	loads brokerLoads
 	mean  placement.Traffic
 }
@@ -47,7 +53,7 @@ func completePromotion(s *Snapshot, op placement.Operation, includes func(string
 	draft := Proposal{Brokers: loads.sorted()}
 	pr.demoted = draft.Demoted()
 	pr.mean = draft.meanLeaderTraffic()
-	// Promoted brokers can take leaders from each other. Each change makes the counts more even, so this ends.
+	// Promoted brokers can take leaders from each other. Each change makes the counts more even, so the loop terminates.
 	for changed := true; changed; {
 		changed = false
 		for _, id := range pr.brokers {
@@ -76,8 +82,8 @@ func (pr *promotion) fill(id int32) (changed bool) {
 	return changed
 }
 
-// candidates returns the partitions that a broker can take over, the quietest first. Equally quiet ones are ordered
-// so that the broker gets a similar part of each topic.
+// candidates returns the partitions that a broker can take over, the quietest first. Partitions with equal traffic are
+// ordered so that the broker gets a similar part of each topic.
 func (pr *promotion) candidates(id int32) []*countedPartition {
 	var candidates []*countedPartition
 	size := map[string]float64{}
@@ -107,8 +113,9 @@ func (pr *promotion) relativeTraffic(p *countedPartition) float64 {
 	return max(idleTraffic, timesMean(p.replicaTraffic(len(p.Replicas), true), pr.mean)*float64(pr.evenShare))
 }
 
-// trafficAllows reports whether a broker can take the traffic of one more partition. As a last resort, it goes above
-// the planner's aim if it would otherwise have neither its share of the leaders nor its share of the traffic.
+// trafficAllows reports whether a broker can take the traffic of one more partition. It can if the partition is idle, or if
+// the broker stays within placement.TrafficAim. With lastResort, the broker may also exceed that aim if it would otherwise
+// have neither its share of the leaders nor its share of the traffic.
 func (pr *promotion) trafficAllows(p *countedPartition, id int32, lastResort bool) bool {
 	after := pr.loads.broker(id).After.Traffic
 	after.Add(p.replicaTraffic(len(p.Replicas), true), 1)
@@ -152,7 +159,8 @@ func (pr *promotion) assignments() (out []placement.Assignment) {
 	return out
 }
 
-// neededInFlight names the partitions in flight that a broker could lead, if it lacks its share without them.
+// neededInFlight returns the partitions in flight that a promoted broker could lead, for each broker that cannot reach its
+// share until these reassignments have ended.
 func (pr *promotion) neededInFlight(op placement.Operation) (out []placement.LeftOut) {
 	var waiting []int32
 	for _, id := range pr.brokers {
@@ -187,7 +195,8 @@ func (p *Proposal) meanLeaderTraffic() (mean placement.Traffic) {
 	return mean
 }
 
-// timesMean compares the two kinds of traffic that follow the leader with their means, and returns the higher ratio.
+// timesMean compares the traffic from producers and the outgoing traffic, both of which move with leadership, with their
+// means, and returns the higher ratio.
 func timesMean(traffic, mean placement.Traffic) float64 {
 	if mean == (placement.Traffic{}) {
 		return 0
@@ -195,7 +204,7 @@ func timesMean(traffic, mean placement.Traffic) float64 {
 	return max(traffic.LeaderIn/max(1, mean.LeaderIn), traffic.Out/max(1, mean.Out))
 }
 
-// WithTrafficShare returns the brokers that lead their share of the traffic once the proposal is done.
+// WithTrafficShare returns the brokers that have at least acceptedTraffic times the mean traffic once the proposal is done.
 func (p *Proposal) WithTrafficShare() (ids []int32) {
 	mean := p.meanLeaderTraffic()
 	for i := range p.Brokers {
@@ -206,8 +215,9 @@ func (p *Proposal) WithTrafficShare() (ids []int32) {
 	return ids
 }
 
-// PossiblyCordoned returns the brokers that were closed to new replicas although they ran and were in scope.
-// A stored proposal does not say which of them Kafka itself had cordoned.
+// PossiblyCordoned returns the brokers that could not get replicas when the proposal was made, although they were running
+// and in scope. Some of them may be cordoned in Kafka, and others only excluded by Sluice. A stored proposal does not
+// record which.
 func (p *Proposal) PossiblyCordoned() (ids []int32) {
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Closed != "" && b.Closed != closedDown && b.Closed != closedOutOfScope {

@@ -26,17 +26,18 @@ type Proposal struct {
 	Operation placement.Operation `json:"operation"`
 	// Steps has at most one step for each partition, sorted by topic and partition.
 	Steps []Step `json:"steps"`
-	// Replaces are the reassignments in flight that the command cancels before the steps. Encode leaves them out,
-	// because they have ended when a proposal is stored.
+	// Replaces are the reassignments in progress that the sluice CLI cancels before it executes the steps. Encode leaves
+	// them out, because they are already canceled when a proposal is stored.
 	Replaces []Step `json:"replaces,omitempty"`
-	// LeftOut and Unmet say what the plan does not reach, and why.
+	// LeftOut lists the partitions that cannot be changed as requested, and Unmet the brokers for which the plan misses its
+	// goal, each with the reason.
 	LeftOut []placement.LeftOut `json:"leftOut,omitempty"`
 	Unmet   []placement.Unmet   `json:"unmet,omitempty"`
 	// Brokers has the load of each broker before and after the steps, sorted by ID.
 	Brokers []Broker `json:"brokers"`
 	// Throttles are the replication throttles from before the rebalance, which restores them at its end.
 	Throttles Throttles `json:"throttles"`
-	// Traffic is nil if the plan was made without a measurement.
+	// Traffic describes the measured traffic that the plan is based on. It is nil if traffic was not measured.
 	Traffic *Traffic `json:"traffic,omitempty"`
 }
 
@@ -65,24 +66,24 @@ type Broker struct {
 	Capacity int64 `json:"capacity,omitempty"`
 	Before   Load  `json:"before"`
 	After    Load  `json:"after"`
-	// Incoming are the bytes that are copied to it, Outgoing those that are copied from
-	// partitions that it leads. The larger of the two is what its network has to carry.
+	// Incoming is the number of bytes that are copied to the broker. Outgoing is the number of bytes that are copied from
+	// it, as the leader of partitions that get new replicas. The larger of the two is what its network has to carry.
 	Incoming int64 `json:"incoming"`
 	Outgoing int64 `json:"outgoing"`
-	// Closed is why it gets no replicas; empty if it can.
+	// Closed says why the broker cannot get new replicas. It is empty if the broker can.
 	Closed string `json:"closed,omitempty"`
-	// Demoted reports that it is demoted afterwards.
+	// Demoted reports that the broker is demoted once the rebalance is done, so it should lead no partitions.
 	Demoted bool `json:"demoted,omitempty"`
 }
 
 // Load is what a broker holds and leads at one point in time.
 type Load struct {
-	// Bytes is the used space of its disks. If the Capacity is unknown, it is only the size of its replicas.
+	// Bytes is the used space of its disks. If Broker.Capacity is zero, it is only the size of its replicas.
 	Bytes    int64 `json:"bytes"`
 	Replicas int64 `json:"replicas"`
-	// Leaders are the partitions that the broker leads.
+	// Leaders is the number of partitions that the broker leads.
 	Leaders int64 `json:"leaders"`
-	// Traffic is zero in a plan without it.
+	// Traffic is the broker's traffic. It is zero if traffic was not measured.
 	Traffic placement.Traffic `json:"traffic,omitzero"`
 }
 
@@ -217,9 +218,9 @@ func buildSteps(s *Snapshot, op placement.Operation, includes func(string) bool,
 	return out
 }
 
-// throttlesBefore returns the replication throttles to restore afterwards. It drops the rates of added brokers,
-// which were left by earlier brokers with the same IDs: Kafka keeps the configs of removed brokers, and a broker
-// that is stopped as soon as it is empty still has the throttle of its own removal.
+// throttlesBefore returns the replication throttles to restore afterwards. It drops the rates of added brokers, so that
+// these rates are removed instead of restored. They were left by earlier brokers with the same IDs: Kafka keeps the configs
+// of removed brokers, and a broker that is stopped as soon as it is empty still has the throttle of its own removal.
 func throttlesBefore(s *Snapshot, op placement.Operation) Throttles {
 	if op.Mode != placement.AddBrokers {
 		return s.Throttles
@@ -234,7 +235,8 @@ func throttlesBefore(s *Snapshot, op placement.Operation) Throttles {
 	return out
 }
 
-// isRequiredBy reports whether an operation is incomplete without a partition that cannot be planned.
+// isRequiredBy is called for a partition that cannot be planned. It reports whether the operation needs to change the
+// partition, in which case the partition has to be reported as left out.
 func (p *PartitionSnapshot) isRequiredBy(op placement.Operation, includes func(topic string) bool) bool {
 	switch op.Mode {
 	case placement.DemoteBrokers:
@@ -256,7 +258,8 @@ func (p *PartitionSnapshot) isAffectedBy(op placement.Operation, includes func(t
 	case placement.MoveTopics:
 		return includes(p.Topic) && slices.ContainsFunc(p.Replicas, op.Scope.ExcludesBroker)
 	case placement.ChangeReplicas:
-		// A reassignment in flight may lead to the factor already.
+		// A reassignment in progress may already lead to the requested factor, so the replicas that it removes do not
+		// count.
 		factor, requested := op.Factors[p.Topic]
 		return requested && len(p.Replicas)-len(p.Removing) != int(factor)
 	default:

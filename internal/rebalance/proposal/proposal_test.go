@@ -60,7 +60,7 @@ func TestMakeBuildsAProposalFromASnapshot(t *testing.T) {
 	}
 }
 
-func TestMakeRestoresNoThrottleOfABrokerThatWasRemoved(t *testing.T) {
+func TestLeftoverThrottleOnAnAddedBrokerIsNotRestored(t *testing.T) {
 	rate := int64(1000)
 	s := &proposal.Snapshot{
 		Brokers: []proposal.BrokerSnapshot{{ID: 0, LogDirs: disk(1000, 500)}, {ID: 1, LogDirs: disk(1000, 1000)}},
@@ -204,7 +204,7 @@ func TestMakeChangesReplicationFactors(t *testing.T) {
 	}
 }
 
-func TestPartitionThatCannotBePlannedIsOnlyReportedWhereItMatters(t *testing.T) {
+func TestOfflinePartitionIsReportedOnlyIfTheOperationAffectsIt(t *testing.T) {
 	s := &proposal.Snapshot{
 		Brokers:    []proposal.BrokerSnapshot{{ID: 1, LogDirs: disk(1000, 900)}, {ID: 2, LogDirs: disk(1000, 900)}, {ID: 3, Fenced: true}},
 		Partitions: []proposal.PartitionSnapshot{{Topic: "offline", Leader: -1, Replicas: []int32{3}, Bytes: -1}},

@@ -34,7 +34,8 @@ func (p *Proposal) racks() brokerRacks {
 	return out
 }
 
-// of returns the distinct racks of the replicas. A broker without a rack could be in any of them, so it adds none.
+// of returns the distinct racks of the replicas. A broker without a rack could be in any of them, so it does not count as a
+// further rack.
 func (r brokerRacks) of(replicas []int32) []string {
 	var out []string
 	for _, id := range replicas {
@@ -45,8 +46,8 @@ func (r brokerRacks) of(replicas []int32) []string {
 	return out
 }
 
-// gained returns how many racks a partition gains by a step. A lower replication factor does not count as a loss
-// if each remaining replica has its own rack.
+// gained returns by how many racks a step widens the spread of a partition. The result is negative if the partition ends up
+// in fewer racks. A lower replication factor does not count as a loss if each remaining replica has its own rack.
 func (r brokerRacks) gained(s *Step) int {
 	return max(1, len(r.of(s.To))) - max(1, min(len(r.of(s.From)), len(s.To)))
 }
@@ -88,7 +89,8 @@ func (p *Proposal) lostRacksWarning() string {
 		words.Count(count, "partition"), first.Topic, first.Partition, len(racks.of(first.From)), len(racks.of(first.To)), remedy, where)
 }
 
-// missingRacksWarning names the brokers that can get replicas and have no rack, where others have one.
+// missingRacksWarning names the brokers that can get replicas but have no rack. It returns "" if there are none, or if no
+// broker has a rack at all.
 func (p *Proposal) missingRacksWarning() string {
 	var without []int32
 	for i := range p.Brokers {
@@ -102,7 +104,7 @@ func (p *Proposal) missingRacksWarning() string {
 	return fmt.Sprintf("Other brokers have a rack, but not %s. A replica there does not count as one in another rack. Set broker.rack on all brokers.", words.Brokers(without, words.All))
 }
 
-// countRackRepairs counts the partitions whose replicas shared a rack, and get another one.
+// countRackRepairs counts the partitions that have several replicas in one rack, and that the plan spreads over more racks.
 func (p *Proposal) countRackRepairs() int {
 	racks := p.racks()
 	count := 0

@@ -55,7 +55,7 @@ func TestTrafficSnapshotFromAnEarlierReleaseIsReadCompletely(t *testing.T) {
 	}
 }
 
-func TestCountedSnapshotFromAnEarlierReleaseIsReadOnlyIfComplete(t *testing.T) {
+func TestSnapshotWithPartitionCountFromAnEarlierReleaseIsRefusedIfIncomplete(t *testing.T) {
 	file, want := stored.Fourth.File(t, "snapshot.jsonl"), releasedTrafficSnapshot()
 	want.Counted = true
 	got, err := proposal.ReadSnapshot(bytes.NewReader(file))

@@ -10,13 +10,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// A removal of brokers replaces the reassignments in flight that add a replica to one of them. It cancels these, and
-// plans from the assignments that they began with. Sending another assignment instead does not work: Kafka keeps the
-// old list of added replicas unless the new assignment adds one, too, and then waits for the removed broker forever
+// When brokers are removed, a reassignment in flight may be adding a replica to one of these brokers. The removal replaces
+// such a reassignment: it cancels the reassignment, and plans from the assignment that the partition had before.
+//
+// Sending a new assignment without canceling does not work. Unless the new assignment adds a replica too, Kafka keeps the
+// old list of added replicas, and then waits for the removed broker forever
 // (ReplicationControlManager.changePartitionReassignment).
 
-// AddsToRemovedBroker reports whether an operation removes a broker to which a reassignment adds a replica of a
-// topic in its scope.
+// AddsToRemovedBroker reports whether a reassignment adds a replica to a broker that the operation removes. adding lists
+// the brokers that the reassignment adds. Topics outside the operation's scope do not count.
 func AddsToRemovedBroker(op placement.Operation, topic string, adding []int32) bool {
 	if op.Mode != placement.RemoveBrokers || len(brokerids.Both(adding, op.Brokers)) == 0 {
 		return false
@@ -42,15 +44,16 @@ func (s *Snapshot) Replaceable(op placement.Operation, minInSync map[string]int)
 	return out
 }
 
-// Down returns those of some brokers that are fenced or not registered.
+// Down returns those of the given brokers that are fenced or not registered.
 func (s *Snapshot) Down(brokers []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool {
 		return slices.ContainsFunc(s.Brokers, func(b BrokerSnapshot) bool { return b.ID == id && !b.Fenced })
 	})
 }
 
-// canSpare reports whether a partition stays writable without its added replicas and without brokers that are lost.
-// Waiting for these brokers would never end.
+// canSpare reports whether a partition stays writable without the replicas that are being added, and without those on the
+// lost brokers, which are down and being removed. Its reassignment can then be canceled even if cancelBlocker objects.
+// Waiting for the lost brokers to catch up would never end.
 func (p *PartitionSnapshot) canSpare(lost []int32, minInSync int) bool {
 	staying := brokerids.Without(p.Replicas, slices.Concat(p.Adding, lost))
 	return p.Leader >= 0 && len(staying) >= max(1, minInSync) && len(brokerids.Both(staying, p.OutOfSync)) == 0
@@ -77,7 +80,7 @@ func (p *PartitionSnapshot) cancelBlocker() string {
 	return ""
 }
 
-// AfterCanceling returns the cluster as it will be once some of the reassignments of Replaceable are canceled.
+// AfterCanceling returns the cluster as it will be once the given reassignments, which come from Replaceable, are canceled.
 func (s *Snapshot) AfterCanceling(reassignments []Step) *Snapshot {
 	if len(reassignments) == 0 {
 		return s
@@ -103,7 +106,8 @@ func (s *Snapshot) AfterCanceling(reassignments []Step) *Snapshot {
 	return &out
 }
 
-// Lists reports whether a reviewed plan shows that it replaces a reassignment.
+// Lists reports whether a plan file that Sluice printed for review has the reassignment in its list Replaces. If so, the
+// user has seen that the reassignment will be canceled.
 func (g *Given) Lists(reassignment Step) bool {
 	return g.Reviewed != nil && slices.ContainsFunc(g.Reviewed.Replaces, func(s Step) bool {
 		return s.TopicID == reassignment.TopicID && s.Partition == reassignment.Partition && slices.Equal(s.To, reassignment.To)

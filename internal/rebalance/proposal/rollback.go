@@ -5,9 +5,14 @@ import (
 	"slices"
 )
 
-// Rollback returns the target assignments that undo the steps, merged with those that undo earlier steps of the
-// same run. If a partition is in both, the earlier assignment wins. The log directories come from the snapshot
-// that the proposal was made from. Without a snapshot, Kafka chooses them.
+// Rollback returns the target assignments that undo the steps of the proposal.
+//
+// One rebalance can take several proposals. The argument earlier is the rollback of the previous proposals, and is merged
+// into the result. If a partition is in both, the earlier assignment wins, because that is the one from before the
+// rebalance.
+//
+// The original log directories come from s, the snapshot that the proposal was made from. If s is nil, the new entries name
+// no directories, and Kafka chooses them.
 func (p *Proposal) Rollback(s *Snapshot, earlier []Target) []Target {
 	if s == nil {
 		s = &Snapshot{}
@@ -38,7 +43,8 @@ func (p *Proposal) Rollback(s *Snapshot, earlier []Target) []Target {
 	return slices.SortedFunc(slices.Values(append(earlier, added...)), compareTargets)
 }
 
-// recordSourceDirs records the log directories that a step moves replicas out of.
+// recordSourceDirs records the log directories that a step moves replicas out of, so that a rollback puts the replicas back
+// there. paths holds the current directory of each replica of p.
 func (t *Target) recordSourceDirs(step *Step, p *PartitionSnapshot, paths []string) {
 	for i, path := range paths {
 		id := p.Replicas[i]

@@ -6,11 +6,12 @@ import (
 )
 
 const (
-	// usageTolerance is the fraction of their size by which two reports of the same disk may differ, because the
-	// brokers are not asked at the same moment.
+	// usageTolerance is by how much two brokers' reports of the used space of one disk may differ, as a fraction of the
+	// disk's size. The reports differ because the brokers are not asked at the same moment.
 	usageTolerance = 0.001
-	// maxDedicatedOverhead is the fraction of a dedicated disk that data other than replicas usually stays below,
-	// including the file system's reserve.
+	// maxDedicatedOverhead is how much of a disk is usually taken at most by data other than the broker's replicas,
+	// including the file system's reserve, if the broker has the disk to itself. More than this fraction suggests a shared
+	// disk.
 	maxDedicatedOverhead = 0.1
 )
 
@@ -20,9 +21,9 @@ type reportedDisk struct {
 	total, used, replicaBytes int64
 }
 
-// findShared detects log directories of several brokers on one disk, as in kind, in minikube or with hostPath.
-// Kafka reports only the size and the free space of a disk. Directories therefore count as shared if both figures
-// match and much of the used space is not their own.
+// findShared detects log directories of several brokers on one disk, as happens in local clusters (kind, minikube) or with
+// hostPath volumes. Kafka reports only the size and the free space of a disk. Directories therefore count as shared if both
+// figures match and much of the used space is not explained by their own replicas.
 func (d *diskUsage) findShared(s *Snapshot) {
 	d.sharing = map[diskID]int{}
 	var all []reportedDisk
@@ -66,7 +67,9 @@ func onOneDisk(dirs []reportedDisk) bool {
 		}
 		held += d.replicaBytes
 	}
-	// Replicas differ a little in size. Empty new brokers can report equal figures without sharing a disk.
+	// Three more conditions have to hold. The directories hold some data, because empty new brokers can report equal
+	// figures without sharing a disk. The used space is enough for all their replicas together, with a tolerance because
+	// replica sizes are approximate. And the directories belong to more than one broker.
 	return held > 0 && float64(dirs[0].used) >= 0.9*float64(held) &&
 		slices.ContainsFunc(dirs, func(d reportedDisk) bool { return d.id.broker != dirs[0].id.broker })
 }

@@ -15,8 +15,8 @@ type Snapshot struct {
 	ClusterID string `json:"clusterID"`
 	// MetadataVersion is the finalized metadata.version, such as "4.3-IV0". It is empty with ZooKeeper.
 	MetadataVersion string `json:"metadataVersion"`
-	// OnlyRunning reports that Kafka lists no stopped brokers, as before 4.0. Those with replicas are
-	// among Brokers all the same, without their racks.
+	// OnlyRunning reports that Kafka does not list stopped brokers, which is the case before 4.0. Stopped brokers that hold
+	// replicas are still included in Brokers, but their racks are unknown.
 	OnlyRunning bool `json:"onlyRunning,omitempty"`
 	// Brokers are the registered brokers, sorted by ID.
 	Brokers []BrokerSnapshot `json:"brokers"`
@@ -24,9 +24,11 @@ type Snapshot struct {
 	Partitions []PartitionSnapshot `json:"partitions,omitempty"`
 	// Throttles are the replication throttles that are set.
 	Throttles Throttles `json:"throttles"`
-	// Traffic is nil if nothing was measured. Rates of partitions count without it, too.
+	// Traffic describes the measurement that the partitions' BytesIn and BytesOut come from. It is nil if nothing was
+	// measured. Plans use these rates even then, because a user may have added them to a snapshot file.
 	Traffic *Measured `json:"traffic,omitempty"`
-	// Counted reports that it comes from a file that states its number of partitions, so that none can be missing.
+	// Counted reports that the snapshot was read from a file that states its number of partitions, so no partition can have
+	// been lost from the file unnoticed.
 	Counted bool `json:"-"`
 }
 
@@ -36,8 +38,8 @@ type BrokerSnapshot struct {
 	Rack string `json:"rack,omitempty"`
 	// Fenced brokers are stopped, starting or cut off.
 	Fenced bool `json:"fenced,omitempty"`
-	// Cordoned brokers report that they get no new replicas; Excluded ones get none because of
-	// ObserveOptions.Cordons.
+	// Cordoned and Excluded brokers get no new replicas. Cordoned means that the broker itself reports a cordon in Kafka.
+	// Excluded means that the caller listed the broker in ObserveOptions.Cordons.
 	Cordoned bool `json:"cordoned,omitempty"`
 	Excluded bool `json:"excluded,omitempty"`
 	// Why explains the cordon or the exclusion, and Remedy says how to end it. Both may be empty.
@@ -45,16 +47,17 @@ type BrokerSnapshot struct {
 	Remedy string `json:"remedy,omitempty"`
 	// Demoted brokers keep their replicas, and get no leadership.
 	Demoted bool `json:"demoted,omitempty"`
-	// Unread is why the broker could not be asked about its disks; it gets no replicas.
+	// Unread says why the broker's disks could not be read, and is empty if they could. Such a broker gets no replicas.
 	Unread string `json:"unread,omitempty"`
-	// LogDirs are sorted by path; none where Unread.
+	// LogDirs are the broker's log directories, sorted by path. The list is empty if the broker did not answer.
 	LogDirs []LogDir `json:"logDirs,omitempty"`
 }
 
 // LogDir is a log directory of a broker.
 type LogDir struct {
 	Path string `json:"path"`
-	// Total and Usable bytes of its file system; -1 where they are not known.
+	// Total is the size of the directory's file system, and Usable is its free space, in bytes. Each is -1 if it is
+	// unknown.
 	Total  int64 `json:"total"`
 	Usable int64 `json:"usable"`
 	// Cordoned directories take no new replicas.
@@ -71,12 +74,12 @@ type PartitionSnapshot struct {
 	// Replicas is the current assignment, with the preferred leader first. During a reassignment, it includes the
 	// replicas that are being added and removed.
 	Replicas []int32 `json:"replicas"`
-	// Leader is the leading broker; -1 without one.
+	// Leader is the ID of the current leader, or -1 if the partition has no leader.
 	Leader int32 `json:"leader"`
 	// Bytes is the size of the leader's log, or of the largest log if the leader did not answer. It is -1 if no replica
 	// answered.
 	Bytes int64 `json:"bytes"`
-	// BytesIn from producers and BytesOut to consumers, in bytes a second.
+	// BytesIn is the traffic from producers and BytesOut the traffic to consumers, in bytes per second.
 	BytesIn  float64 `json:"bytesIn,omitempty"`
 	BytesOut float64 `json:"bytesOut,omitempty"`
 	// Adding and Removing are replicas that a reassignment in flight adds and removes.
@@ -84,8 +87,9 @@ type PartitionSnapshot struct {
 	Removing []int32 `json:"removing,omitempty"`
 	// OutOfSync are the replicas that are not in the ISR.
 	OutOfSync []int32 `json:"outOfSync,omitempty"`
-	// LogDirs are where the replicas are: for each an index into the LogDirs of its broker,
-	// or -1 where that is not known. Empty where no broker has several.
+	// LogDirs holds the log directory of each replica, in the order of Replicas. An entry is an index into the LogDirs of
+	// the replica's broker, or -1 if the directory is unknown. The list is empty if none of these brokers has several log
+	// directories.
 	LogDirs []int32 `json:"logDirs,omitempty"`
 }
 
@@ -119,8 +123,8 @@ func (p *PartitionSnapshot) Lags(broker int32) bool {
 	return slices.Contains(p.OutOfSync, broker) && !slices.Contains(p.Adding, broker) && !slices.Contains(p.Removing, broker)
 }
 
-// Capacity returns the size of all disks of the broker that are online, and the bytes on
-// them; known is false where a size is missing.
+// Capacity returns the total size and the used bytes of the broker's log directories that are online. known is false if the
+// size of any of them is unknown, or if none is online.
 func (b *BrokerSnapshot) Capacity() (total, used int64, known bool) {
 	for _, d := range b.LogDirs {
 		switch {

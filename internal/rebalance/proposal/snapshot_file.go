@@ -16,12 +16,13 @@ import (
 // snapshotHead is the first line of a snapshot file.
 type snapshotHead struct {
 	Snapshot
-	// PartitionCount reveals lines that were lost. Sluice 0.2.0 and older did not write it.
+	// PartitionCount is the number of partitions in the file, which lets ReadSnapshot notice lost lines. Sluice 0.2.0 and
+	// older did not write it.
 	PartitionCount *int `json:"partitionCount"`
 }
 
-// Write writes the snapshot as lines of JSON: one with all but the partitions, then one
-// for each partition, so that it can be compared line by line.
+// Write writes the snapshot as lines of JSON. The first line has everything except the partitions, and each partition
+// follows on its own line, so that two snapshots can be compared with diff.
 func (s *Snapshot) Write(w io.Writer) error {
 	head := snapshotHead{Snapshot: *s, PartitionCount: new(len(s.Partitions))}
 	head.Partitions = nil
@@ -57,8 +58,8 @@ var (
 	}
 )
 
-// ReadSnapshot reads what Write wrote, also after Windows or an editor has saved it. Users may edit the file, so
-// it refuses everything that no cluster could show, and those who use the snapshot need not check it again.
+// ReadSnapshot reads what Write wrote, even if Windows or an editor has changed the encoding. Users may edit the file, so
+// ReadSnapshot refuses every state that is impossible in a real cluster. Callers need not validate the snapshot again.
 func ReadSnapshot(r io.Reader) (*Snapshot, error) {
 	text, err := readText(r, maxSnapshotBytes)
 	if err != nil {
@@ -137,7 +138,8 @@ func (h *snapshotHead) problem() string {
 }
 
 func (f *snapshotReader) readPartitions() error {
-	// A partition has one opening brace, so too many are refused before they take any memory.
+	// Each partition is an object with one opening brace. Counting the braces refuses a file with too many partitions
+	// before they take any memory.
 	most := bytes.Count(f.text[f.nextOffset(jsonSpace):], []byte("{"))
 	if len(f.head.Partitions)+most > maxSnapshotPartitions {
 		return fmt.Errorf("it has more than %d partitions, which is the limit", maxSnapshotPartitions)
@@ -232,7 +234,8 @@ func (p *PartitionSnapshot) problem() string {
 		return `"id" is negative`
 	case p.Bytes < -1 || p.Bytes > maxPartitionBytes:
 		return fmt.Sprintf(`"bytes" is %d; write a size from 0 to %g, or -1 if it is not known`, p.Bytes, maxPartitionBytes)
-	// The leader and the reassignments come from two requests, so the leader may just have been removed.
+	// During a reassignment, the leader need not be among the replicas. The leader and the reassignment come from two
+	// requests, and the leader may have been removed between them.
 	case p.Leader < -1 || p.Leader >= 0 && !slices.Contains(p.Replicas, p.Leader) && !p.Reassigning():
 		return fmt.Sprintf(`"leader" is %d, which is not among its replicas; write one of them, or -1 if it has no leader`, p.Leader)
 	}
@@ -252,7 +255,8 @@ func (f *snapshotReader) logDirsProblem(p *PartitionSnapshot) string {
 		return fmt.Sprintf(`"replicas" has %d items and "logDirs" has %d; give each replica an index, or -1`, len(p.Replicas), len(p.LogDirs))
 	}
 	for i, index := range p.LogDirs {
-		// A broker may have listed its replicas, and then failed to answer another request.
+		// Any index is accepted for a broker with Unread set. Such a broker may have listed its replicas and then failed
+		// another request, which leaves it without log directories in the snapshot.
 		b := f.brokers[p.Replicas[i]]
 		if index < -1 || index >= 0 && (b == nil || b.Unread == "" && int(index) >= len(b.LogDirs)) {
 			return fmt.Sprintf(`"logDirs" has the index %d, and broker %d has no such log directory; count from 0, or write -1 if it is not known`, index, p.Replicas[i])
@@ -261,7 +265,8 @@ func (f *snapshotReader) logDirsProblem(p *PartitionSnapshot) string {
 	return ""
 }
 
-// sequenceProblem compares a partition with the previous one of its topic, whose index is -1 if there is none.
+// sequenceProblem checks a partition against the previous partition of its topic, to find duplicates, gaps and differing
+// topic IDs. previous is the index of that partition, or -1 if p is the topic's first.
 func (f *snapshotReader) sequenceProblem(p *PartitionSnapshot, previous int) string {
 	before := &PartitionSnapshot{ID: -1}
 	if previous >= 0 {
@@ -270,7 +275,8 @@ func (f *snapshotReader) sequenceProblem(p *PartitionSnapshot, previous int) str
 	switch {
 	case p.ID == before.ID && previous >= 0:
 		return fmt.Sprintf("line %d has the same partition; remove one of them", f.partitionLines[previous])
-	// Kafka also lists the reassignments of a topic that the user may not describe, but not its other partitions.
+	// A gap is allowed before a partition that is being reassigned. Kafka also lists the reassignments of a topic that the
+	// user may not describe, but not its other partitions.
 	case p.ID > before.ID+1 && !p.Reassigning():
 		return fmt.Sprintf("partition %d of its topic is missing, so a line was lost; write the snapshot again", p.ID-1)
 	case p.TopicID != "" && before.TopicID != "" && p.TopicID != before.TopicID:

@@ -18,23 +18,24 @@ import (
 // ErrInvalid is returned by Decode for data that is not a valid proposal.
 var ErrInvalid = errors.New("the stored proposal cannot be read")
 
-// Bounds of what Decode takes. A plan for 200,000 partitions stays well below them.
+// These constants limit the input that Decode accepts. A plan for 200,000 partitions stays well below them.
 const (
 	// maxEncoded bounds the compressed bytes.
 	maxEncoded = 16 << 20
-	// maxMemory bounds what a decoded proposal takes.
+	// maxMemory bounds the bytes of memory that a decoded proposal takes.
 	maxMemory = 64 << 20
 )
 
-// The format is the first byte. It counts up with every change of the fields below, and those
-// of earlier formats stay readable: an operator is upgraded while it moves replicas.
+// These are the versions of the binary format. The first byte of an encoded proposal is its version, and every change to
+// the encoded fields needs a new version. Proposals in earlier versions must stay readable, because the operator may be
+// upgraded in the middle of a rebalance.
 const (
 	plainFormat = 1
-	// scopedFormat appends the scope. It is used only for proposals with a scope, so that an older version refuses
-	// these instead of ignoring the scope, and still reads all others.
+	// scopedFormat appends the scope. It is used only for proposals with a scope, so that an older release of Sluice
+	// refuses these instead of ignoring the scope, and still reads all others.
 	scopedFormat = 2
-	// trafficFormat adds demoted brokers and traffic. The modes that only change leaders need it too: earlier
-	// versions have no goal for them.
+	// trafficFormat adds demoted brokers and traffic. It is also used for the modes that only change leaders, so that older
+	// releases refuse such proposals. Those releases cannot check whether these modes have reached their goal.
 	trafficFormat = 3
 )
 
@@ -66,8 +67,8 @@ func Encode(p *Proposal) ([]byte, error) {
 // ReadEncoded reads a file for Decode, and refuses one that is too large for it.
 func ReadEncoded(r io.Reader) ([]byte, error) { return readUpTo(r, maxEncoded) }
 
-// Decode reads what Encode wrote. Whatever it is given, it is bounded in time and memory,
-// and returns ErrInvalid for what is not a proposal.
+// Decode reads what Encode wrote. Its time and memory are bounded for any input. It returns ErrInvalid if the data is not a
+// valid proposal.
 func Decode(data []byte) (*Proposal, error) {
 	p, err := decode(data)
 	if err == nil {
@@ -105,7 +106,8 @@ func decode(data []byte) (*Proposal, error) {
 	return p, nil
 }
 
-// proposal reads or writes all fields in turn.
+// proposal encodes or decodes all fields of a proposal, depending on the direction of the codec. Their order defines the
+// format.
 func (c *codec) proposal(p *Proposal, format byte) {
 	c.time(&p.MadeAt)
 	c.text(&p.ClusterID)
@@ -222,7 +224,7 @@ func (c *codec) broker(b *Broker) {
 
 func (c *codec) ids(ids *[]int32) { slice(c, ids, func(id *int32) { number(c, id) }) }
 
-// check refuses steps that contradict themselves.
+// check refuses a decoded proposal whose steps are out of order or have impossible values.
 func (p *Proposal) check() error {
 	for i := range p.Steps {
 		s := &p.Steps[i]

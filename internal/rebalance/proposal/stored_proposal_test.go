@@ -130,7 +130,7 @@ func compressed(raw []byte) []byte {
 	return out.Bytes()
 }
 
-func TestDecodeRefusesNonsense(t *testing.T) {
+func TestDecodeRefusesCorruptOrForgedData(t *testing.T) {
 	valid, err := proposal.Encode(example())
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 
 // Measured describes the measurement that the rates of the partitions come from.
 type Measured struct {
-	// Window is zero for rates that somebody added to a snapshot.
+	// Window is the time span of the measurement. It is zero if a user added the rates to a snapshot file by hand.
 	Window     traffic.Window      `json:"window,omitzero"`
 	BlindSpots []traffic.BlindSpot `json:"blindSpots,omitempty"`
 }
@@ -23,12 +23,13 @@ type Traffic struct {
 	Measured
 	// Hot partitions are too busy for any broker, the busiest first.
 	Hot []placement.Hot `json:"hot,omitempty"`
-	// Before and After are how many times the mean the busiest broker has; zero without such traffic.
+	// Before and After hold, for each kind of traffic, the traffic of the busiest broker divided by the mean of the
+	// brokers, before and after the plan. A ratio is zero if there is no traffic of that kind.
 	Before placement.Traffic `json:"busiestToMeanBefore"`
 	After  placement.Traffic `json:"busiestToMeanAfter"`
 }
 
-// blindSpotWithoutRates is about partitions that the measurement lacks.
+// blindSpotWithoutRates is the reason of the blind spot that reports partitions for which the measurement has no rate.
 const blindSpotWithoutRates = "PartitionsWithoutRates"
 
 // SetTraffic gives the partitions their measured rates. A nil measurement changes nothing.
@@ -57,7 +58,8 @@ func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
 // HasTraffic reports whether plans from the snapshot use traffic.
 func (s *Snapshot) HasTraffic() bool { return s.measurement() != nil }
 
-// measurement returns nil for a snapshot without traffic.
+// measurement describes where the snapshot's traffic comes from. It returns an empty description if partitions have rates
+// that were not measured by Sluice, and nil if the snapshot has no traffic at all.
 func (s *Snapshot) measurement() *Measured {
 	if s.Traffic == nil && slices.ContainsFunc(s.Partitions, func(p PartitionSnapshot) bool { return p.BytesIn+p.BytesOut > 0 }) {
 		return &Measured{}
@@ -90,7 +92,8 @@ func (p *PartitionSnapshot) replicaTraffic(replicas int, leads bool) placement.T
 	return placement.ReplicaTraffic(p.BytesIn, p.BytesOut, replicas, leads)
 }
 
-// trafficKind is one of the three figures of a broker.
+// trafficKind describes one of the three fields of placement.Traffic: its column heading, its name in messages, and how to
+// access it.
 type trafficKind struct {
 	heading, name string
 	field         func(*placement.Traffic) *float64
@@ -104,7 +107,7 @@ var trafficKinds = []trafficKind{
 	{"OUT", "out", func(t *placement.Traffic) *float64 { return &t.Out }, true},
 }
 
-// setTraffic completes a proposal whose brokers have their loads.
+// setTraffic fills in p.Traffic from the loads of p.Brokers, which must already be computed. It does nothing if m is nil.
 func (p *Proposal) setTraffic(m *Measured, hot []placement.Hot) {
 	if m == nil {
 		return
@@ -158,8 +161,11 @@ func (p *Proposal) spreadOf(kind trafficKind, after bool) (s trafficSpread) {
 	return s
 }
 
-// countsForMean reports whether a broker counts for the mean. One that the plan removes or demotes counts before it,
-// and also after it if nothing changes.
+// countsForMean reports whether a broker is included in the mean of one kind of traffic, before or after the plan.
+//   - A broker that is down or unregistered is not included, nor is an empty broker that cannot get replicas.
+//   - A broker that the plan removes is included before the plan, if it leads partitions. It is included after the plan
+//     only if the plan has no steps. The same holds for a demoted broker and the kinds of traffic that only leaders have.
+//   - All other brokers are included.
 func (p *Proposal) countsForMean(b *Broker, kind trafficKind, after bool) bool {
 	switch {
 	case b.Closed == closedDown, b.Closed == closedUnregistered, b.Closed != "" && b.Before.Replicas == 0:
@@ -170,8 +176,9 @@ func (p *Proposal) countsForMean(b *Broker, kind trafficKind, after bool) bool {
 	return true
 }
 
-// copyReviewedTraffic copies the traffic figures of a reviewed plan, because executing a plan measures nothing.
-// The figures are valid only if all its steps remain, and rates in the snapshot take priority.
+// copyReviewedTraffic copies the traffic figures from a reviewed plan, one that Sluice printed earlier and now executes,
+// because executing a plan measures nothing. The figures are valid only if none of the plan's steps is done yet. If the
+// snapshot has rates of its own, these are kept, and only the list of hot partitions is copied.
 func (p *Proposal) copyReviewedTraffic(reviewed *Proposal) {
 	switch {
 	case reviewed.Traffic == nil, len(p.Steps) != len(reviewed.Steps):

@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// maxTrafficRatio is how many times the mean the busiest broker may have without a warning.
+	// maxTrafficRatio is the most traffic that the busiest broker may have without a warning, as a multiple of the mean.
 	maxTrafficRatio = 1.1
-	// maxBlindSpot bounds a message, which may come from a file.
+	// maxBlindSpot is the length at which the message of a blind spot is cut. The message may come from a file that a user
+	// edited.
 	maxBlindSpot = 1000
 )
 
@@ -143,7 +144,8 @@ func (p *Proposal) everyBrokerHasAllTraffic() bool {
 	return least >= 0.99*written
 }
 
-// unevenDisksWarning warns of a balance with traffic that leaves the disks twice as uneven as was asked for.
+// unevenDisksWarning warns if a full rebalance with traffic leaves the deviation of disk usage more than twice as high as
+// requested.
 func (p *Proposal) unevenDisksWarning() string {
 	if p.Traffic == nil || p.Operation.Mode != placement.Full || p.hasNegligibleTraffic() {
 		return ""
@@ -156,8 +158,9 @@ func (p *Proposal) unevenDisksWarning() string {
 	return fmt.Sprintf("Disks end up uneven: their deviation is %.0f%% of the mean, and was %.0f%%. Where traffic and disks cannot both be even, the plan trades one for the other, within the disk limit.", 100*after, 100*before)
 }
 
-// diskDeviation returns the standard deviation of disk usage on the brokers that accept replicas, as a fraction of
-// the mean. It is zero if only some of them share a disk, because they cannot be compared then.
+// diskDeviation returns the standard deviation of disk usage on the brokers that accept replicas, as a fraction of the
+// mean. A broker on a shared disk has no Capacity, so its usage is measured in bytes instead of as a fraction. If only some
+// brokers are on shared disks, the two measures cannot be compared, and the result is zero.
 func (p *Proposal) diskDeviation(bytes func(*Broker) int64) float64 {
 	var n, shared, sum, squares float64
 	for i := range p.Brokers {

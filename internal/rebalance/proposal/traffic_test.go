@@ -100,7 +100,7 @@ func TestFullPlansHandleTrafficRecordedFromRealBrokers(t *testing.T) {
 	}
 }
 
-func TestAPlanWithoutStepsPromisesNoGain(t *testing.T) {
+func TestPlanWithoutStepsShowsTheSameTrafficBeforeAndAfter(t *testing.T) {
 	s, err := withRates(`"bytesIn":1e6,"replicas":[0]`)
 	if err != nil {
 		t.Fatal(err)

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// unknownRacksWarning names the stopped brokers whose rack is unknown and whose partitions change, if other
-// brokers have a rack.
+// unknownRacksWarning warns if the plan changes partitions that have a replica on a stopped broker whose rack is unknown.
+// The planner cannot keep such partitions rack-aware. It returns "" if no broker has a rack at all.
 func (p *Proposal) unknownRacksWarning() string {
 	var unknown []int32
 	for i := range p.Brokers {

@@ -11,10 +11,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// ChangeReplicas starts to change topics to the given replication factors. It observes the cluster once
-// for all of them. It writes nothing: Turn removes and copies replicas. Topics that have their factor,
-// or are being changed to it, are skipped without asking the brokers. The result has an entry for every
-// topic; the error is only set if all failed.
+// ChangeReplicas requests new replication factors for topics. It observes the cluster once for all topics, and records the
+// changes that are possible. It does not change any replicas itself; later calls of Engine.Turn do that.
+//
+// A topic that already has its factor, or is already being changed to it, needs no planning, so the brokers' disks are not
+// read for it. The result has an entry for every topic. The error is set only if the call failed for all topics.
 func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (map[string]Started, error) {
 	topics, err := e.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(factors)))
 	if err != nil {
@@ -44,7 +45,8 @@ func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (
 	return c.started, nil
 }
 
-// addTopic finds out whether something has to be planned for a topic.
+// addTopic adds a topic to the change. Its partitions are marked for planning, unless the topic could not be read, or the
+// same change is already in progress or has just failed.
 func (e *Engine) addTopic(c *change, name string, observation observed.Value[observed.Topic]) {
 	topic, known := observation.Get()
 	if !known {
@@ -59,7 +61,8 @@ func (e *Engine) addTopic(c *change, name string, observation observed.Value[obs
 	}
 }
 
-// acceptRequests remembers the changes that are possible.
+// acceptRequests plans the change to find out what is possible, and records a request for each topic that has something to
+// do. The plan itself is discarded; Engine.Turn plans again when it executes the requests.
 func (e *Engine) acceptRequests(ctx context.Context, c *change) error {
 	observed.SortPartitions(c.partitions)
 	v, err := e.observe(ctx, topicSubset{e.kafka, c.partitions})
@@ -98,8 +101,9 @@ func (e *Engine) acceptRequests(ctx context.Context, c *change) error {
 	return nil
 }
 
-// topicSubset shows only some topics to a planner, which leaves everything else in place. Throttles only
-// matter once replicas are copied.
+// topicSubset is a Kafka client that reports only the given partitions, so that a plan covers only their topics. It also
+// reports no replication throttles, which saves requests: throttles matter only for a plan that is executed and copies
+// replicas.
 type topicSubset struct {
 	Kafka
 	partitions []observed.Partition
@@ -122,15 +126,16 @@ var _ proposal.Kafka = topicSubset{}
 // change is the state of one call of ChangeReplicas.
 type change struct {
 	factors map[string]int16
-	// topics are the observed ones.
+	// topics holds the requested topics that could be read from Kafka.
 	topics map[string]observed.Topic
-	// partitions of the topics that need a plan.
+	// partitions are all partitions of the topics that need a plan.
 	partitions []observed.Partition
 	// inProgress counts the partitions, by topic, that are being changed.
 	inProgress map[string]int
 	// leftOut has the reasons why partitions are not changed, by topic.
 	leftOut map[string][]reason
 
+	// started is the result of the call, by topic.
 	started map[string]Started
 }
 

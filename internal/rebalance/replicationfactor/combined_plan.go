@@ -15,11 +15,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// maxRecordBytes is what a Store can save: a ConfigMap can have 1 MiB.
+// All topics that need more replicas are combined into one plan, which a single executor carries out. That execution is
+// called a run. A request is the desired change of one topic, and a session identifies it by topic ID and replication
+// factor.
+
+// maxRecordBytes is the size limit for a stored plan. The operator stores the plan in a ConfigMap, which can hold 1 MiB.
 const maxRecordBytes = 900 << 10
 
-// plan plans a run for all requests, and stores it. Steps of the current run are kept: Kafka may have begun
-// them without showing it yet, and a new plan might copy the replicas elsewhere.
+// plan plans a run for all requests, and stores it. The steps of the current run are kept, because Kafka may have begun
+// them although the brokers' metadata does not list that yet, and a new plan might copy the replicas elsewhere.
 func (e *Engine) plan(ctx context.Context) error {
 	v, err := e.observe(ctx, e.kafka)
 	if err != nil || e.selectEngine(v.ClusterID, v.limits) {
@@ -58,8 +62,9 @@ func (e *Engine) plan(ctx context.Context) error {
 	return nil
 }
 
-// confirmCopies keeps the steps that add replicas to an assignment that a recheck confirms. Planned from a
-// stale assignment, a higher factor would delete the replicas that were added since.
+// confirmCopies reduces a plan to the steps that add replicas, and reads Kafka again to confirm the assignment that each
+// step starts from. Steps that are not confirmed are left out. A step that was planned from a stale assignment would delete
+// the replicas that were added since.
 func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot, result *factorsPlan) error {
 	result.steps = slices.DeleteFunc(result.steps, onlyRemoves)
 	if len(result.steps) == 0 {
@@ -79,8 +84,9 @@ func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot,
 	return nil
 }
 
-// desiredFactors returns the factors of topics that need a plan, and the sessions of those whose steps are
-// kept.
+// desiredFactors divides the requests that need copies into two groups. unplanned has the factors of the topics that need
+// new steps. planned has the sessions of the topics that keep their steps from the current run. Requests for topics that
+// were deleted or recreated are dropped.
 func (e *Engine) desiredFactors(snapshot *proposal.Snapshot) (unplanned map[string]int16, planned map[string]session) {
 	ids := map[string]string{}
 	for i := range snapshot.Partitions {
@@ -132,8 +138,9 @@ func (e *Engine) recordPlan(p *proposal.Proposal, result factorsPlan) {
 	}
 }
 
-// originalThrottles returns the throttles from before the run, with all topics and brokers that it may have
-// throttled: a plan without their steps would not restore them.
+// originalThrottles returns the replication throttles from before the run, for the plan that replaces it. The result has an
+// entry, if only an empty one, for every topic and broker that the run may have throttled. The new plan may have no steps
+// for them, and would otherwise not remove their throttles.
 func (r *runningPlan) originalThrottles() proposal.Throttles {
 	before := r.proposal.Throttles
 	out := proposal.Throttles{Rates: map[int32]observed.ThrottleRates{}, Replicas: map[string]observed.ThrottledReplicas{}}
@@ -151,8 +158,11 @@ func (r *runningPlan) originalThrottles() proposal.Throttles {
 	return out
 }
 
-// remainingSteps returns the steps that continue, and those parts of others that are in flight. It adds their new
-// replicas to the snapshot.
+// remainingSteps returns the steps of the run that the next plan has to keep:
+//   - all steps of the topics in planned;
+//   - for other topics, the reassignments that the run has started and that are still in flight.
+//
+// It also adds the new replicas of these steps to the snapshot, so that the planner accounts for them.
 func (r *runningPlan) remainingSteps(snapshot *proposal.Snapshot, planned map[string]session) []proposal.Step {
 	var out []proposal.Step
 	for i := range r.proposal.Steps {
@@ -181,7 +191,8 @@ func (r *runningPlan) remainingSteps(snapshot *proposal.Snapshot, planned map[st
 	return out
 }
 
-// encode adds as many steps to a proposal as can be stored; the others are planned later.
+// encode adds steps to a proposal and returns its encoding. If the encoding is too large to be stored, it adds fewer steps.
+// A later plan picks up the rest.
 func encode(p *proposal.Proposal, steps []proposal.Step) ([]byte, error) {
 	kept := p.Steps
 	for {
@@ -206,7 +217,7 @@ type factorsPlan struct {
 	// steps are sorted by topic and partition.
 	steps   []proposal.Step
 	leftOut []placement.LeftOut
-	// failed topics cannot be planned at all.
+	// failed holds the error of each topic that cannot be planned at all.
 	failed map[string]error
 }
 

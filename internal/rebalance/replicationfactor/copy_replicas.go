@@ -16,16 +16,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
+// The Engine does its work in turns: its owner calls Turn repeatedly, and each call takes the changes a little further. A
+// request is the desired change of one topic. A run executes many requests together, either as a plan of the builtin
+// engine, or as a delegation, which is a task that Cruise Control executes. A mover is anything in this process that moves
+// replicas of the cluster, such as a rebalance. Movers share one lock per cluster.
+
 const (
-	// replanInterval is the minimum time between plans: with each plan the executor forgets how fast it may copy.
+	// replanInterval is how long new requests wait before the running plan is replaced to include them. Each new plan gets
+	// a new executor, which has to find out again how fast it may copy.
 	replanInterval = time.Minute
 )
 
-// Turn continues the changes, and returns how long to wait before the next turn; zero if nothing is left to
-// do. With stop it ends them: reassignments in flight are cancelled if that is safe, and throttles are
+// Turn continues the requested changes. It returns how long to wait before the next call, or zero if nothing is left to
+// do. If stop is true, it ends the changes: reassignments in flight are canceled if that is safe, and throttles are
 // restored.
 //
-// The copies also stop for a mover that interrupts them and during a pause, and start again afterwards.
+// The copies also stop when a mover with a higher priority needs the lock, or when moves are paused. They restart afterward.
 func (e *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 	defer e.reportStalled()
 	if err := e.resume(ctx); err != nil {
@@ -80,7 +86,7 @@ type runningPlan struct {
 	isStuck bool
 }
 
-// hasStep reports whether a run, which may be nil, has a step for a partition.
+// hasStep reports whether the plan has a step for a partition. The receiver may be nil.
 func (r *runningPlan) hasStep(p *observed.Partition) bool {
 	if r == nil {
 		return false
@@ -91,7 +97,7 @@ func (r *runningPlan) hasStep(p *observed.Partition) bool {
 	return found
 }
 
-// nextDue returns the cluster's ID, whether something is left to do, and how long until the first of it is due.
+// nextDue returns the cluster's ID, how long it is until the next request needs attention, and whether any request is open.
 func (e *Engine) nextDue(now time.Time) (cluster string, pause time.Duration, open bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -124,7 +130,7 @@ func (e *Engine) setWaitMessage(why string) {
 	e.waitMessage = why
 }
 
-// advance makes a turn while holding the lock.
+// advance does the work of one turn. The caller holds the cluster's lock for movers.
 func (e *Engine) advance(ctx context.Context, cluster string, stop bool) (time.Duration, error) {
 	e.refreshLimits(ctx)
 	endTurn, err := e.opts.Locks.BeginTurn(ctx, cluster)
@@ -156,7 +162,7 @@ func (e *Engine) advance(ctx context.Context, cluster string, stop bool) (time.D
 	return 0, nil
 }
 
-// removeAndPlan removes replicas, which makes room, and then plans the copies.
+// removeAndPlan first removes replicas, which frees disk space, and then plans the copies if a new plan is needed.
 func (e *Engine) removeAndPlan(ctx context.Context) error {
 	if e.isIdle() {
 		e.setWaitMessage("")
@@ -174,7 +180,9 @@ func (e *Engine) usesCruiseControl() bool { return e.engineOr("") == apiv1.Engin
 func (e *Engine) advanceBuiltin(ctx context.Context, stop bool) (time.Duration, error) {
 	result := e.move(ctx, stop, moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
 		p, err := e.current.executor.Turn(ctx, settings)
-		// A plan that is out of date is amended: a stop would cancel the copies of all topics because one of them was deleted.
+		// The executor reports the plan as out of date if a tenth of its steps no longer apply, for example because a topic
+		// was deleted. That would stop the run and cancel the copies of all topics. Hide it, and let the next plan drop the
+		// obsolete steps instead.
 		p.OutOfDate = false
 		if err != nil || p.State == executor.Running {
 			return p, err
@@ -204,8 +212,10 @@ func (e *Engine) needsNewPlan(now time.Time) bool {
 	return e.current != nil && e.current.isStuck && now.Sub(e.current.plannedAt) >= replanInterval
 }
 
-// isOutdatedBy reports whether a request needs a new plan. Steps that are no longer needed should not begin;
-// new requests can wait a little.
+// isOutdatedBy reports whether the running plan has to be replaced because of a request:
+//   - The request is part of the plan, but has expired because nobody polls it. Its remaining steps should not begin.
+//   - The request is new, and the plan has a factor for the same topic, which it supersedes.
+//   - The request is new and needs copies, and the plan is at least replanInterval old.
 func (r *runningPlan) isOutdatedBy(topic string, request *request, now time.Time) bool {
 	if request.isPlanned {
 		return request.endedAt.IsZero() && !request.isOpen(now)
@@ -250,7 +260,9 @@ func (e *Engine) endPlan(p executor.Progress) {
 	}
 }
 
-// move makes a turn of either engine. No Verify follows: each topic has its own goal, which PollReplicas checks.
+// move runs one turn of the builtin engine or of Cruise Control, and reports throttles or reassignments that a run leaves
+// behind. Unlike a rebalance, it does not call moves.Run.Verify at the end, because PollReplicas checks the result of each
+// topic separately.
 func (e *Engine) move(ctx context.Context, stop bool, engine moves.Engine) moves.Result {
 	result := e.run.Move(ctx, engine, executor.Settings{Stop: stop, Cordons: moves.WithoutReasons(e.limits.Cordons), Demoted: e.limits.Demoted})
 	e.stopAbandoned = result.State == moves.Abandoned

@@ -382,7 +382,7 @@ func TestSkippedPartitionsAreReported(t *testing.T) {
 	e.wantProgress("t", session, replicationfactor.Done)
 }
 
-func TestClosedBrokersGetNoReplicasAndAreReported(t *testing.T) {
+func TestCordonedDownOrFullBrokersGetNoReplicasAndAreReported(t *testing.T) {
 	for name, tc := range map[string]struct {
 		set  func(*engine)
 		want string
@@ -410,7 +410,7 @@ func TestClosedBrokersGetNoReplicasAndAreReported(t *testing.T) {
 	}
 }
 
-func TestAFencedBrokerIsNotEvenAsked(t *testing.T) {
+func TestFencedBrokerIsNotAskedForItsLogDirsOrConfig(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	e.kafka.Kill(1)
@@ -447,7 +447,7 @@ func TestFailedKafkaCallFailsTheWholeBatch(t *testing.T) {
 	e.begin("t", 2)
 }
 
-func TestALongListOfPartitionsIsCut(t *testing.T) {
+func TestErrorAboutManyPartitionsNamesOnlyTheFirstTen(t *testing.T) {
 	e := newEngine(t, 2)
 	e.topic("t", gb, slices.Repeat([][]int32{{0}}, 13)...)
 	started := e.change("t", 3)
@@ -512,7 +512,7 @@ func TestAnOfflinePartitionDoesNotKeepTheLock(t *testing.T) {
 	e.wantLockWithin(20 * time.Minute)
 }
 
-func TestEachTopicSaysWhatItWaitsFor(t *testing.T) {
+func TestProgressOfEachTopicNamesItsOwnReasonForWaiting(t *testing.T) {
 	e := newEngine(t, 2)
 	for _, topic := range []string{"first", "second-1"} {
 		e.topic(topic, 100*gb, []int32{0})
@@ -594,7 +594,7 @@ func TestStalledCopyIsReported(t *testing.T) {
 }
 
 // A topic's controller ends a change that no engine knows, if the numbers of replicas are right.
-func TestAChangeThatCannotBeConfirmedSaysWhy(t *testing.T) {
+func TestChangeWaitsAfterARestartUntilTheNewReplicaIsInSync(t *testing.T) {
 	e := newEngine(t, 2)
 	e.topic("t", gb, []int32{0})
 	session := e.begin("t", 2)

@@ -21,12 +21,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
+// If a cluster uses Cruise Control, the Engine delegates changes of replication factors to it. The Engine keeps a request
+// for each topic that should change, and combines several requests into a run, which is one task of Cruise Control. Each
+// call of Engine.Turn, a turn, starts or polls that task.
+
 const (
-	// maxDelegated limits the topics of one request to Cruise Control.
+	// maxDelegated is the most topics that one run may have.
 	maxDelegated = 1000
 )
 
-// delegation is a run that Cruise Control executes. Its exported fields are stored.
+// delegation is a run that Cruise Control executes. Its exported fields are stored as JSON, so that the run survives a
+// restart.
 type delegation struct {
 	ClusterID string
 	At        cruisecontrol.Location
@@ -36,13 +41,14 @@ type delegation struct {
 	// Adds reports that the topics get replicas; otherwise they only lose some.
 	Adds bool
 
-	// reverted reports that a topic should no longer lose its replicas. The mutex guards it.
+	// reverted reports that the change of one of the run's topics was withdrawn, so that topic must keep its replicas.
+	// Engine.mu guards it.
 	reverted  bool
 	execution *ccexecutor.Execution
 	// answeredAt is the time of the last turn without an error.
 	answeredAt time.Time
-	// sameCluster reports that a dry run showed the brokers of this cluster; dryRunTask is its task while it is
-	// being calculated.
+	// sameCluster reports that a dry run has confirmed that Cruise Control serves this Kafka cluster. dryRunTask is the ID
+	// of the dry run's task while Cruise Control is still computing it.
 	sameCluster bool
 	dryRunTask  string
 }
@@ -51,7 +57,8 @@ func (d *delegation) request() cruisecontrol.Request {
 	return cruisecontrol.Request{Endpoint: cruisecontrol.TopicConfiguration, Factors: d.Factors, RackAware: d.RackAware}
 }
 
-// useDelegation makes a delegation the current run. The caller holds the mutex.
+// useDelegation makes a delegation the current run. begun says whether Cruise Control may already have received it. The
+// caller holds e.mu.
 func (e *Engine) useDelegation(d *delegation, begun bool) {
 	d.execution = &ccexecutor.Execution{CruiseControl: e.opts.CruiseControl(d.At), Kafka: e.kafka, Clock: e.opts.Clock, ID: d.ID, Begun: begun}
 	d.answeredAt = e.opts.Clock.Now()
@@ -59,7 +66,8 @@ func (e *Engine) useDelegation(d *delegation, begun bool) {
 	e.engineName = apiv1.EngineCruiseControl
 }
 
-// enqueue is acceptRequests for Cruise Control, which removes replicas, too.
+// enqueue records a request for each topic of the change that Cruise Control can take now, and fails the other topics. It
+// needs no plan, because Cruise Control chooses the replicas to add and to remove.
 func (e *Engine) enqueue(c *change, v planInput) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -70,7 +78,8 @@ func (e *Engine) enqueue(c *change, v planInput) {
 			c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
 			continue
 		}
-		// The removal is for the builtin engine, if that takes the request over.
+		// Cruise Control does not use the field removal. It is set in case the cluster switches to the builtin engine while
+		// the request is open.
 		e.requests[name] = &request{session: session{c.topics[name].ID, factor}, addsReplicas: grows(c.topics[name], factor), removal: newRemoval(), requestedAt: now, polledAt: now}
 	}
 }
@@ -79,7 +88,8 @@ func grows(topic observed.Topic, factor int16) bool {
 	return slices.ContainsFunc(topic.Partitions, func(p observed.Partition) bool { return len(targetAssignment(&p)) < int(factor) })
 }
 
-// cruiseControlObstacle says why Cruise Control must not be asked for a factor now; empty if it can be.
+// cruiseControlObstacle says why Cruise Control must not be asked to change a topic to the given factor now. It returns ""
+// if nothing prevents that.
 func (v planInput) cruiseControlObstacle(topic observed.Topic, factor int16) string {
 	adds := grows(topic, factor)
 	running := 0
@@ -102,9 +112,10 @@ func (v planInput) cruiseControlObstacle(topic observed.Topic, factor int16) str
 	return ""
 }
 
-// keepsCordoned names a cordoned broker on which Cruise Control would keep a replica: it keeps the leader and
-// then the first replicas of the assignment (ClusterModel.createOrDeleteReplicas). It takes Kafka's refusal for a dead broker,
-// and stops the whole task (Executor.handleDeadInterBrokerReplicaTasks).
+// keepsCordoned returns a message if Cruise Control would keep a replica on a cordoned broker when it lowers the factor,
+// and "" otherwise. Cruise Control keeps the leader and then the first replicas of the assignment
+// (ClusterModel.createOrDeleteReplicas). Kafka refuses an assignment with a cordoned broker. Cruise Control mistakes that
+// refusal for a dead broker, and stops the whole task (Executor.handleDeadInterBrokerReplicaTasks).
 func (v planInput) keepsCordoned(p *observed.Partition, factor int) string {
 	if len(targetAssignment(p)) <= factor {
 		return ""
@@ -120,8 +131,8 @@ func (v planInput) keepsCordoned(p *observed.Partition, factor int) string {
 	return ""
 }
 
-// whyUnsafeToDelegate says why Cruise Control must not get a topic now. It chooses the replicas that stay, so every
-// replica must be in the ISR.
+// whyUnsafeToDelegate says why Cruise Control must not lower a topic's factor now, or returns "". Cruise Control chooses
+// which replicas stay, so every replica must be in the ISR.
 func (l *recheck) whyUnsafeToDelegate(name string, topic observed.Topic, factor int16) string {
 	var reasons []reason
 	for i := range topic.Partitions {
@@ -137,8 +148,8 @@ func (l *recheck) whyUnsafeToDelegate(name string, topic observed.Topic, factor 
 	return "Cruise Control could keep any of the replicas; " + describeReasons(reasons)
 }
 
-// nextDelegation returns a run of the oldest requests that Cruise Control can execute now, and ends those that it
-// cannot: it refuses all topics of a request because of one.
+// nextDelegation returns a run of the oldest requests that Cruise Control can execute now. It ends the requests that Cruise
+// Control cannot execute, because one such topic would make Cruise Control refuse the whole run.
 func (e *Engine) nextDelegation(ctx context.Context) (*delegation, error) {
 	v, err := e.observe(ctx, topicSubset{Kafka: e.kafka})
 	if err != nil {
@@ -170,7 +181,7 @@ func (e *Engine) addTopics(d *delegation, names []string, topics map[string]obse
 		switch {
 		case r == nil || !r.isOpen(now):
 		case !known || topic.ID != r.topicID:
-			delete(e.requests, name) // it is requested again if it still applies
+			delete(e.requests, name) // The topic is unreadable or was recreated. The caller requests the change again if needed.
 		case r.goalIsMet(name, topic):
 			r.end("", now)
 		default:
@@ -184,8 +195,9 @@ func (e *Engine) addTopics(d *delegation, names []string, topics map[string]obse
 	}
 }
 
-// nextTopics returns the topics for the next request. Those of a request that failed are tried in halves, until
-// the topic that causes it is found. Topics that lose replicas are not mixed with others, whose copies a revert would cancel.
+// nextTopics returns the topics for the next run, the oldest requests first. After a run has failed, its topics are tried
+// in halves until the topic that causes the failure is found. Topics that lose replicas never share a run with topics that
+// gain replicas. Withdrawing a removal stops its whole run, which would cancel the copies of the other topics.
 func (e *Engine) nextTopics() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -202,7 +214,8 @@ func (e *Engine) nextTopics() []string {
 	return names[:min(len(names), cmp.Or(first.batchSize, maxDelegated))]
 }
 
-// delegate stores a new run, or replaces one that has not begun if other factors are requested now.
+// delegate builds the next run from the open requests, stores it, and makes it current. It replaces a run that has not
+// begun if the requested factors have changed since.
 func (e *Engine) delegate(ctx context.Context) error {
 	d, err := e.nextDelegation(ctx)
 	if err != nil {
@@ -228,7 +241,7 @@ func (e *Engine) delegate(ctx context.Context) error {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for name, factor := range d.Factors { // Withdraw did not know of this run while it was being stored
+	for name, factor := range d.Factors { // Catch calls of Withdraw that came while the run was being stored.
 		if r := e.requests[name]; r == nil || r.factor != factor {
 			d.reverted = true
 		}
@@ -237,8 +250,8 @@ func (e *Engine) delegate(ctx context.Context) error {
 	return nil
 }
 
-// prepareDelegation makes a run ready to start. The dry run may take long, so the replicas are checked again
-// after it.
+// prepareDelegation builds the next run, and confirms with a dry run that Cruise Control serves this cluster. The dry run
+// may take long, so the loop then builds the run again, which checks the replicas once more.
 func (e *Engine) prepareDelegation(ctx context.Context) error {
 	for {
 		if err := e.delegate(ctx); err != nil {
@@ -261,7 +274,8 @@ func (e *Engine) prepareDelegation(ctx context.Context) error {
 	}
 }
 
-// refuseAll ends the requests of a run for a cause that no topic has by itself.
+// refuseAll ends all requests of a run with the same reason. It is for failures that no single topic causes, so that trying
+// the topics in halves would not help.
 func (e *Engine) refuseAll(d *delegation, why string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -272,8 +286,9 @@ func (e *Engine) refuseAll(d *delegation, why string) {
 	}
 }
 
-// advanceDelegation is the turn of Cruise Control. A task that it forgot is not sent again as it was: users
-// may have changed their topics since.
+// advanceDelegation does one turn with Cruise Control: it starts the next run, or polls or stops the current one. If Cruise
+// Control has forgotten a task, for example after a restart, the same run is not sent again, because users may have changed
+// their topics since. A new run is built instead.
 func (e *Engine) advanceDelegation(ctx context.Context, stop bool) (time.Duration, error) {
 	if !stop && (e.delegation == nil || !e.delegation.execution.Begun) {
 		if err := e.prepareDelegation(ctx); err != nil {
@@ -326,7 +341,9 @@ func noteOf(p executor.Progress) string {
 	return p.Note
 }
 
-// delegationFailed waits for Cruise Control, unless it was taken out of use and does not come back.
+// delegationFailed handles an error of a turn. If the error comes from Cruise Control, the run is kept and tried again. The
+// run is given up only if Cruise Control has not answered for moves.UnansweredStopLimit, and the cluster no longer uses
+// that Cruise Control. Other errors are returned.
 func (e *Engine) delegationFailed(ctx context.Context, err error) (time.Duration, error) {
 	if _, remote := errors.AsType[cruisecontrol.Error](err); !remote || e.delegation == nil {
 		return 0, err

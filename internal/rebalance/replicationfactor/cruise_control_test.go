@@ -277,7 +277,7 @@ func TestCruiseControlOfAnotherClusterChangesNothing(t *testing.T) {
 	}
 }
 
-func TestCruiseControlIsNotAskedToKeepACordonedBroker(t *testing.T) {
+func TestLowerFactorIsRefusedIfCruiseControlWouldKeepAReplicaOnACordonedBroker(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()
 	e.topic("t", gb, []int32{0, 1, 2})

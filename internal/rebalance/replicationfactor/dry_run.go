@@ -15,8 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// errOtherCluster is found by a dry run. Cruise Control knows topics only by their names
-// (RunnableUtils.topicsForReplicationFactorChange), and does not report the ID of its cluster.
+// errOtherCluster means that the result of a dry run does not match this Kafka cluster. The check is needed because Cruise
+// Control knows topics only by their names (RunnableUtils.topicsForReplicationFactorChange), and does not report the ID of
+// its cluster. A misconfigured Cruise Control would change topics of the same name in another cluster.
 var errOtherCluster = errors.New("no replicas are changed, because Cruise Control may serve another Kafka cluster")
 
 // dryRun finds out whether Cruise Control serves this cluster, before it executes anything.
@@ -49,7 +50,8 @@ func (e *Engine) dryRun(ctx context.Context, d *delegation) error {
 	return nil
 }
 
-// sameHosts compares the host names of a dry run with the Kafka resource, if there is one.
+// sameHosts returns an error if the brokers' host names in the result of a dry run do not belong to the Kafka resource. It
+// checks nothing for a cluster without a Kafka resource.
 func sameHosts(limits Limits, result cruisecontrol.Result) error {
 	if limits.Name == "" {
 		return nil
@@ -57,8 +59,8 @@ func sameHosts(limits Limits, result cruisecontrol.Result) error {
 	return kafkarebalance.CheckCluster(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: limits.Namespace, Name: limits.Name}}, result)
 }
 
-// sameBrokers compares the IDs of a dry run with those in Kafka. Only brokers with replicas count: Cruise
-// Control learns late of those that come or go.
+// sameBrokers returns an error if the broker IDs in the result of a dry run differ from those in Kafka. Only brokers with
+// replicas are compared, because Cruise Control notices added and removed brokers only after a delay.
 func sameBrokers(registration observed.Registration, partitions []observed.Partition, result cruisecontrol.Result) error {
 	used := map[int32]bool{}
 	for i := range partitions {

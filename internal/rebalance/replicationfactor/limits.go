@@ -12,27 +12,28 @@ import (
 
 // Limits are the limits that the Kubernetes resources of a cluster set.
 type Limits struct {
-	// Namespace and Name of the Kafka resource; empty without one.
+	// Namespace and Name identify the Kafka resource. They are empty if the cluster has no such resource.
 	Namespace, Name string
 	// Cordons are the brokers that take no new replicas.
 	Cordons moves.Closed
-	// Demoted brokers become no preferred leaders.
+	// Demoted are the brokers that must not become preferred leaders.
 	Demoted map[int32]bool
-	// DiskLimit is the share of a disk that may be used; the planner's default if zero.
+	// DiskLimit is the fraction of a disk that may be used. Zero means the planner's default.
 	DiskLimit float64
-	// CruiseControl, if set, executes the next run. With RackAware a factor needs as many racks.
+	// CruiseControl is the address of the Cruise Control that executes new changes. If it is not set, Sluice executes them
+	// itself. RackAware makes Cruise Control refuse a replication factor that exceeds the number of racks.
 	CruiseControl cruisecontrol.Location
 	RackAware     bool
 	// Paused says why no replica may be copied or removed now; empty if they may.
 	Paused string
 }
 
-// LimitsOf returns what a policy means for changes of replication factors.
+// LimitsOf returns the limits that a cluster's policy for moving replicas sets for changes of replication factors.
 func LimitsOf(policy moves.Policy) (limits Limits, err error) {
 	k := policy.Kafka
 	limits = Limits{Namespace: k.Namespace, Name: k.Name, RackAware: k.Spec.Kafka.Rack != nil}
 	blocker := policy.Blocker(moves.ReplicationFactor)
-	if blocker.Cause == moves.OtherEngine { // the connection has not been replaced yet
+	if blocker.Cause == moves.OtherEngine { // The Kafka's settings have changed, but the connection with this Engine is not replaced yet.
 		return limits, errors.New(blocker.Explain("no replica is moved"))
 	}
 	limits.Paused = blocker.Explain("no replica is moved")
@@ -52,8 +53,9 @@ func LimitsOf(policy moves.Policy) (limits Limits, err error) {
 // limitsInterval is how often the limits are read while replicas are being copied.
 const limitsInterval = 10 * time.Second
 
-// refreshLimits reads the limits for a turn. After an error the last ones stay in effect, but a pause still begins: an
-// invalid annotation must not keep a user from stopping the copies.
+// refreshLimits updates e.limits for a call of Engine.Turn. If reading them fails, the previous limits stay in effect,
+// except that Paused is still updated. One invalid annotation on the Kafka resource must not keep a user from pausing the
+// copies.
 func (e *Engine) refreshLimits(ctx context.Context) {
 	if !e.isIdle() && e.opts.Clock.Since(e.limitsReadAt) < limitsInterval {
 		return
@@ -62,13 +64,13 @@ func (e *Engine) refreshLimits(ctx context.Context) {
 	switch limits, err := e.opts.Limits(ctx); {
 	case err == nil:
 		e.limits = limits
-	case limits.Name != "": // the Kafka itself was read
+	case limits.Name != "": // The Kafka resource was read, so Paused is valid.
 		e.limits.Paused = limits.Paused
 	}
 }
 
-// addCordons adds these cordons to a snapshot as if Kafka had reported them, so that topics behave the same
-// on every version.
+// addCordons marks the given brokers as cordoned in a snapshot, as if Kafka had reported that. Changes of replication
+// factors then avoid these brokers even on Kafka versions that have no cordons.
 func addCordons(s *proposal.Snapshot, cordons moves.Closed) {
 	for i := range s.Brokers {
 		b := &s.Brokers[i]

@@ -7,7 +7,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// outcome is the result for an observed topic.
+// outcome returns what ChangeReplicas reports for a topic that could be read. That is an error if partitions were left out
+// and no partition is being changed. Otherwise it is the ID under which the caller can poll the change, with a message
+// about any partitions that were left out.
 func (c *change) outcome(name, engine string) Started {
 	message := describeReasons(c.leftOut[name])
 	if message == "" || c.inProgress[name] > 0 {
@@ -50,7 +52,7 @@ func addReason(list []reason, partition int32, why string) []reason {
 	return append(list, reason{partitions: []int32{partition}, why: why})
 }
 
-// maxReasons limits the reasons in a message, and maxListed the partitions or brokers for each.
+// maxReasons is how many reasons a message lists at most. maxListed is how many partitions or brokers it names for each.
 const maxReasons, maxListed = 4, 10
 
 func describeReasons(reasons []reason) string {

@@ -14,8 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// PollReplicas returns the progress of the sessions of topics, with one observation of their partitions. The
-// result has an entry for every topic; the error is only set if all failed.
+// PollReplicas returns the progress of changes of replication factors. sessions maps each topic to its session, which is
+// the ID of the change that ChangeReplicas returned. All topics are read from Kafka together. The result has an entry for
+// every topic. The error is set only if the call failed for all topics.
 func (e *Engine) PollReplicas(ctx context.Context, sessions map[string]string) (map[string]Progress, error) {
 	topics, err := e.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(sessions)))
 	if err != nil {
@@ -78,12 +79,13 @@ func (e *Engine) progress(name string, s session, topic observed.Topic) Progress
 	return Progress{State: Waiting, Message: message + "; " + cmp.Or(e.waitsFor(name, request), "the others wait for their turn")}
 }
 
-// goalIsMet reports whether a topic, just read, has the factor. Nothing else ends a change with success.
+// goalIsMet reports whether a topic, as just read from Kafka, has the requested replication factor. This is the only way in
+// which a change counts as successful.
 func (s session) goalIsMet(name string, topic observed.Topic) bool {
 	return goal.Factor(topic.Partitions, name, s.factor).Answer == goal.Met
 }
 
-// waitsFor says what holds a topic up; empty if nothing does. The caller holds the mutex.
+// waitsFor says why the change of a topic is waiting, or returns "" if no reason is known. The caller holds e.mu.
 func (e *Engine) waitsFor(name string, r *request) string {
 	var removal, failure string
 	if r != nil && r.removal != nil {
@@ -119,11 +121,11 @@ func (s session) countPartitions(topic observed.Topic) partitionCounts {
 	return t
 }
 
-// brokersAwaitedInISR returns the brokers whose replicas a reassignment in flight waits for. Every version
-// of Kafka waits for all replicas that are added. Up to 4.2 it waits for those that stay,
-// too, and from 4.3 on only if there will be fewer replicas than before
-// (maybeCompleteReassignment in Kafka's PartitionReassignmentReplicas). The version need not be known: if
-// all added replicas are in sync and the reassignment is not complete, it waits for the others.
+// brokersAwaitedInISR returns the brokers whose replicas a reassignment in flight waits for. Every version of Kafka waits
+// for all replicas that are added. Up to 4.2, Kafka also waits for the replicas that stay. From 4.3 on, it waits for those
+// only if there will be fewer replicas than before (maybeCompleteReassignment in Kafka's PartitionReassignmentReplicas).
+// The version need not be known: if all added replicas are in sync and the reassignment is not complete, Kafka must be
+// waiting for the replicas that stay.
 func brokersAwaitedInISR(p *observed.Partition) []int32 {
 	if added := brokerids.Without(p.Adding, p.InSync); len(added) > 0 && len(p.Adding) >= len(p.Removing) {
 		return added

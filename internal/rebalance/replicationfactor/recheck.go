@@ -12,24 +12,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// recheckTimeout limits the wait for brokers, so that one that hangs does not make the answers of the others old.
+// recheckTimeout limits how long a recheck waits for the brokers. Otherwise the answers of the other brokers would go stale
+// while it waits for one that hangs.
 const recheckTimeout = 10 * time.Second
 
-// recheck is what Kafka shows immediately before a target assignment is sent, by either engine. An assignment
-// deletes every replica that it does not name, and the metadata that it was planned from may be stale: each
-// broker answers from its own copy of the metadata (KRaftMetadataCache), and one that has died counts as
-// running and in sync until its session ends.
+// recheck is a second reading of the cluster, taken immediately before Sluice or Cruise Control changes assignments.
+//
+// An assignment deletes every replica that it does not name, and the metadata that it was planned from may be stale. Each
+// broker answers from its own copy of the metadata (KRaftMetadataCache). A broker that has died also counts as running and
+// in sync until its session with the controller times out.
 type recheck struct {
 	// snapshot is what the plan was made from.
 	snapshot *proposal.Snapshot
-	// partitions of all topics, sorted by topic and ID.
+	// partitions are the partitions of all topics from the second reading, sorted by topic and ID.
 	partitions []observed.Partition
 	// dirs are the log directories of the brokers that answered, and answered are their sorted IDs.
 	dirs     map[int32][]observed.LogDir
 	answered []int32
 }
 
-// recheck reads the metadata again, and then the disks of the brokers that answered the first time.
+// recheck reads the metadata again, and then the disks of the brokers that answered when the given snapshot was taken.
 func (e *Engine) recheck(ctx context.Context, first *proposal.Snapshot) (*recheck, error) {
 	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
@@ -54,12 +56,12 @@ func (e *Engine) recheck(ctx context.Context, first *proposal.Snapshot) (*rechec
 	return l, ctx.Err()
 }
 
-// partition returns nil if Kafka does not show the partition.
+// partition returns the partition of a step from the second reading, or nil if it is missing there.
 func (l *recheck) partition(s *proposal.Step) *observed.Partition {
 	return observed.FindPartition(l.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
 }
 
-// broker treats an unregistered broker as fenced.
+// broker returns a broker from the snapshot. A broker that is not registered is returned as fenced.
 func (l *recheck) broker(id int32) proposal.BrokerSnapshot {
 	if i := slices.IndexFunc(l.snapshot.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id }); i >= 0 {
 		return l.snapshot.Brokers[i]
@@ -67,14 +69,15 @@ func (l *recheck) broker(id int32) proposal.BrokerSnapshot {
 	return proposal.BrokerSnapshot{ID: id, Fenced: true}
 }
 
-// hasLog reports whether a broker has just shown a log of the partition. An offline directory shows none.
+// hasLog reports whether a broker listed a log of the partition during the recheck. Logs in offline directories are not
+// listed.
 func (l *recheck) hasLog(broker int32, p *observed.Partition) bool {
 	_, dir := observed.FindReplica(l.dirs[broker], p.Key(), false)
 	return dir >= 0
 }
 
-// whyStale says why a step may not start from the current assignment; empty if the second
-// reading and the disks confirm them.
+// whyStale says why the assignment that a step starts from may be out of date. It returns "" if the second reading has the
+// same assignment, and no other broker has a log of the partition on its disks.
 func (l *recheck) whyStale(s *proposal.Step) string {
 	p := l.partition(s)
 	if p == nil || p.TopicID != s.TopicID || p.Reassigning() || !slices.Equal(p.Replicas, s.From) {
@@ -88,9 +91,12 @@ func (l *recheck) whyStale(s *proposal.Step) string {
 	return ""
 }
 
-// whyUnsafeToRemove says why a step must not delete replicas now; empty if all that stay are in the ISR, and their brokers
-// have just shown them. Fewer would not do: Kafka completes a removal only when all of them are in sync
-// (PartitionReassignmentReplicas.maybeCompleteReassignment), which would be later, when Sluice no longer checks them.
+// whyUnsafeToRemove says why a step must not delete replicas now. It returns "" if all replicas that stay are in the ISR,
+// and their brokers have just listed their logs.
+//
+// Checking only some of them would not be enough. Kafka completes a removal only when all remaining replicas are in sync
+// (PartitionReassignmentReplicas.maybeCompleteReassignment). It would then delete the others at some later time, when
+// Sluice no longer checks that this is safe.
 func (l *recheck) whyUnsafeToRemove(s *proposal.Step) string {
 	if why := l.whyStale(s); why != "" {
 		return why
@@ -110,16 +116,19 @@ func (l *recheck) whyUnsafeToRemove(s *proposal.Step) string {
 	return ""
 }
 
-// mayBeMoveEnding reports whether a step deletes what may be the new replica of a move. When the controller
-// stops listing a reassignment, brokers can still show the old and the new replicas together, on their disks
-// too, and a new one as out of sync.
+// mayBeMoveEnding reports whether a step deletes a replica that may be the new replica of a reassignment that has just
+// ended. After the controller stops listing a reassignment, brokers can still report the old and the new replicas together,
+// on their disks too, with the new replica out of sync. The partition then looks as if it had too many replicas. The sign
+// of this is a replica to delete that is out of sync although its broker runs.
 func (l *recheck) mayBeMoveEnding(s *proposal.Step) bool {
 	p := l.partition(s)
 	return slices.ContainsFunc(brokerids.Without(s.From, s.To), func(id int32) bool { return !l.broker(id).Fenced && !slices.Contains(p.InSync, id) })
 }
 
-// foreignReassignment names a reassignment of somebody else, whose next ones may be for any partition; empty if there
-// is none. One that waits for a broker that is down may stay for days, and is no sign of an active mover.
+// foreignReassignment returns a message if somebody else is reassigning partitions, and "" otherwise. That tool's next
+// reassignment could be for any partition, so removing replicas is unsafe meanwhile. Reassignments of the plan own do not
+// count. Neither do those of offline partitions or those that wait for a broker that is down: they may stay for days, and
+// are no sign of an active tool.
 func (l *recheck) foreignReassignment(own *runningPlan) string {
 	for i := range l.partitions {
 		p := &l.partitions[i]

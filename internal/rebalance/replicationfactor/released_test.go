@@ -20,7 +20,7 @@ func releasedEngine(t *testing.T) *engine {
 	return e
 }
 
-func TestSessionsFromEarlierReleasesCanBePolled(t *testing.T) {
+func TestChangeIDsFromEarlierReleasesCanBePolled(t *testing.T) {
 	for _, session := range [][]byte{
 		stored.First.File(t, "session-builtin"), stored.Second.File(t, "session-builtin"), stored.Second.File(t, "session-cruise-control"),
 	} {

@@ -12,22 +12,28 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
+// This file lowers replication factors. Removing a replica copies nothing but destroys data, so the Engine checks each
+// removal against Kafka right before it sends the new assignment. A request is the desired change of one topic.
+
 // maxRemovalRetry is the longest time between two checks of a removal that is held back.
 const maxRemovalRetry = time.Minute
 
-// removal is the part of a request that only deletes replicas. It is neither stored nor given to the executor:
-// each target assignment is chosen again and sent in the same turn, so none outlasts a revert or the death of a broker.
+// removal is the state of the part of a request that only deletes replicas. Unlike copies, removals are neither stored nor
+// given to the executor. Each target assignment is chosen and sent within one call of Engine.Turn, so no old choice is sent
+// after the user has reverted the change or a broker has died.
 type removal struct {
 	// dueAt is the time of the next check, and waitMessage says what the last one found.
 	dueAt       time.Time
 	waitMessage string
-	// sent are the partitions that Kafka has changed. An older reading must not change them again.
+	// sent are the partitions whose new assignment Kafka has accepted. A broker with stale metadata may still report the
+	// old assignment, which must not cause a second change.
 	sent map[int32]bool
-	// suspectedMoveEnds are the partitions that look like the end of a move.
+	// suspectedMoveEnds are the partitions whose extra replicas may only be stale metadata from a reassignment that has
+	// just ended. Their removal waits until the assignment has been the same for maxMetadataLag.
 	suspectedMoveEnds map[int32]stableAssignment
 }
 
-// stableAssignment is an assignment with the time since which Kafka has shown no other.
+// stableAssignment is an assignment, with the time since which Kafka has reported it unchanged.
 type stableAssignment struct {
 	replicas []int32
 	since    time.Time
@@ -64,8 +70,8 @@ type removalBatch struct {
 	postponed, leftOut map[string][]reason
 }
 
-// removeReplicas sends the removals that are due. The caller holds the lock. An error only
-// concerns their topics: copies have to go on.
+// removeReplicas sends the removals that are due. The caller holds the cluster's lock for moving replicas. An error is
+// recorded in the affected requests instead of being returned, because the copies of other topics have to go on.
 func (e *Engine) removeReplicas(ctx context.Context) {
 	o := &removalBatch{requests: e.dueRemovals(), assignments: map[string]map[int32][]int32{}, postponed: map[string][]reason{}, leftOut: map[string][]reason{}}
 	if len(o.requests) == 0 {
@@ -107,7 +113,8 @@ func (e *Engine) dueRemovals() map[string]*request {
 	return due
 }
 
-// chooseRemovals plans, and checks again what would stay.
+// chooseRemovals plans which replicas to remove, and then reads Kafka again to check that the replicas that stay are
+// healthy. It records the result in the batch.
 func (e *Engine) chooseRemovals(ctx context.Context, o *removalBatch) error {
 	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
@@ -131,7 +138,7 @@ func (e *Engine) chooseRemovals(ctx context.Context, o *removalBatch) error {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	// What was withdrawn, replaced or completed while Kafka was being asked is not sent.
+	// Skip the requests that were withdrawn, replaced or completed while Kafka was being read.
 	maps.DeleteFunc(o.requests, func(name string, r *request) bool { return e.requests[name] != r || r.removal == nil })
 	o.decide(result, check, check.foreignReassignment(e.current), e.opts.Clock.Now())
 	return nil

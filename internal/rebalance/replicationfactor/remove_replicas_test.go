@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestALowerFactorKeepsNoLeaderThatHasJustDied(t *testing.T) {
+func TestLowerFactorRemovesTheReplicaOfALeaderThatHasJustDied(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.kafka.Kill(0)
@@ -22,7 +22,7 @@ func TestALowerFactorKeepsNoLeaderThatHasJustDied(t *testing.T) {
 }
 
 // It answers for the request and for the plan, but not just before the replicas are deleted.
-func TestALowerFactorKeepsNoBrokerThatDiesAfterThePlan(t *testing.T) {
+func TestLowerFactorIsPlannedAgainIfTheRemainingBrokerDies(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
 	session := e.begin("t", 1)
@@ -53,7 +53,7 @@ func TestCruiseControlRemovesNoReplicasJustAfterABrokerDied(t *testing.T) {
 }
 
 // Kafka would keep such a reassignment in flight, and delete the replica when nobody looks.
-func TestALowerFactorWaitsForTheReplicasThatStay(t *testing.T) {
+func TestLowerFactorWaitsUntilTheRemainingReplicasAreInSync(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2}, []int32{0, 1, 2})
 	e.topic("other", gb, []int32{2, 0})
@@ -148,7 +148,7 @@ func TestStaleReplicaAssignmentIsNotUsedForAChange(t *testing.T) {
 	}
 }
 
-func TestNoReplicasAreRemovedBesideAnotherMover(t *testing.T) {
+func TestNoReplicasAreRemovedDuringARebalanceOrAnExternalReassignment(t *testing.T) {
 	for says, begin := range map[string]func(*engine) (end func()){
 		"waiting for " + aRebalance: func(e *engine) func() {
 			e.locks.Acquire(e.clusterID(), aRebalance)
@@ -171,7 +171,7 @@ func TestNoReplicasAreRemovedBesideAnotherMover(t *testing.T) {
 	}
 }
 
-func TestOwnCopiesAndStuckMovesDoNotHoldUpALowerFactor(t *testing.T) {
+func TestLowerFactorDoesNotWaitForOwnCopiesOrStuckReassignments(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("stuck", gb, []int32{0})
 	e.topic("large", 300*gb, []int32{0})
@@ -186,7 +186,7 @@ func TestOwnCopiesAndStuckMovesDoNotHoldUpALowerFactor(t *testing.T) {
 	e.wantFactor("t", 1)
 }
 
-func TestARevertWhileKafkaIsAskedRemovesNothing(t *testing.T) {
+func TestLowerFactorWithdrawnDuringPlanningRemovesNoReplicas(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.begin("t", 1)

@@ -24,13 +24,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Engine changes the replication factors of one cluster, in calls of Turn. It removes replicas itself, and has
-// new ones copied by a single executor, with throttles and limits. If the cluster has a Cruise Control, that
-// does both instead.
+// Engine changes the replication factors of one cluster. ChangeReplicas requests the change of a topic, called a
+// session, and PollReplicas reports its progress. The work happens in turns, which are repeated calls of Turn.
 //
-// The state of a run is stored before it writes to Kafka, like the proposal of a KafkaRebalance: Kafka does
+// There are two ways to execute changes, which are also called engines. The builtin engine removes replicas itself, and has
+// new ones copied by a single executor, with throttles and limits. If the cluster uses Cruise Control, Cruise Control
+// does both instead. With either engine, a run is one batch of topics that are changed together.
+//
+// A run is stored before it writes to Kafka, like the proposal of a KafkaRebalance. That is needed because Kafka does
 // not show whether a throttle is left over from a run or was set by a user before. Everything else can be
-// lost: an unknown change is started again from the observed state.
+// lost in a restart: the caller requests a forgotten change again, and it is planned from the observed state.
 //
 // ChangeReplicas and PollReplicas can be called concurrently, but not for the same topic. Turn and Release
 // must not be called concurrently.
@@ -60,10 +63,11 @@ type Engine struct {
 	yieldsUntil time.Time
 	// stalledCopies are the copies that made no progress in the last turn.
 	stalledCopies int
-	// run bounds the stops of both engines. stopAbandoned reports that it has given up in this turn.
+	// run drives the turns of both engines, and limits how long stopping them may take. stopAbandoned reports that it gave
+	// up on a stop in this turn, and abandonmentReported that this has already been logged.
 	run                                *moves.Run
 	stopAbandoned, abandonmentReported bool
-	// limits are those that Turn has read last.
+	// limits are the limits that Turn last read, at limitsReadAt.
 	limits       Limits
 	limitsReadAt time.Time
 }
@@ -89,36 +93,38 @@ func New(kafka Kafka, opts Options) *Engine {
 type Kafka interface {
 	proposal.Kafka
 	executor.Kafka
-	// TopicPartitions reads partitions with what is in flight. A topic that does not
-	// exist is not in the answer, one that could not be read is Unknown.
+	// TopicPartitions reads the partitions of topics, including their reassignments in flight. A topic that does not exist
+	// is not in the answer. A topic that could not be read has an unknown value.
 	TopicPartitions(ctx context.Context, topics []string) (map[string]observed.Value[observed.Topic], error)
 }
 
 // Store saves the state of a run, so that another process can continue it after a crash.
 type Store interface {
-	// Load returns what was saved last; nil if that was nil, or nothing.
+	// Load returns the data that was saved last. It returns nil if nothing was saved, or if the last call of Save passed
+	// nil.
 	Load(ctx context.Context) ([]byte, error)
 	Save(ctx context.Context, data []byte) error
 }
 
-// Options of Engine; all are optional.
+// Options configure an Engine. All fields are optional.
 type Options struct {
-	// Name of the cluster, for the messages of rebalances that wait for this one.
+	// Name is the name of the cluster. It appears in the messages of rebalances that wait for this Engine.
 	Name string
 	// Limits, if set, is called before each plan. No change begins if it fails.
 	Limits func(context.Context) (Limits, error)
 	// CruiseControl returns the client of the Cruise Control that Limits selects.
 	CruiseControl func(cruisecontrol.Location) ccexecutor.CruiseControl
-	// Store of the cluster. Without one, throttles stay set if the process crashes.
+	// Store saves the current run. Without a Store, throttles stay set if the process crashes.
 	Store Store
-	// Locks that are shared with the rebalances of this process; its own if nil.
+	// Locks keeps this Engine and the rebalances of this process from moving replicas at the same time. If it is nil, the
+	// Engine uses locks that it shares with nobody.
 	Locks *moves.Locks
 	// Stalled, if set, is called after each turn with the number of copies that make no progress.
 	Stalled func(copies int)
-	// LeftBehind, if set, is called with the throttles or reassignments that remain after a run: its topics may have no status that
-	// could say it.
+	// LeftBehind, if set, is called with a message about throttles or reassignments that a run could not clean up. The
+	// status of a KafkaTopic is no place for that message, because the run's topics may no longer have one.
 	LeftBehind func(ctx context.Context, message string)
-	// Clock is the system's if nil.
+	// Clock defaults to the system clock.
 	Clock clock.PassiveClock
 }
 
@@ -128,7 +134,7 @@ func (noStore) Load(context.Context) ([]byte, error) { return nil, nil }
 
 func (noStore) Save(context.Context, []byte) error { return nil }
 
-// Errors of single topics.
+// These errors concern one topic, not the whole call.
 var (
 	// ErrNoTopic means that a topic does not exist, as far as the broker knows.
 	ErrNoTopic = errors.New("the topic does not exist")
@@ -143,7 +149,8 @@ var (
 type planInput struct {
 	*proposal.Snapshot
 	limits Limits
-	// cordonedInKafka are the brokers whose cordon Kafka knows of. From 4.3.2 on it refuses every assignment that names such a broker.
+	// cordonedInKafka are the brokers that are cordoned in Kafka itself, not only by limits.Cordons. From 4.3.2 on, Kafka
+	// refuses every assignment that names such a broker.
 	cordonedInKafka map[int32]bool
 }
 
@@ -175,7 +182,7 @@ type Started struct {
 	Err error
 }
 
-// Progress of a session.
+// Progress describes how far a session, the change of one topic, has come.
 type Progress struct {
 	State State
 	// Message describes the progress, or what went wrong.
@@ -191,12 +198,12 @@ const (
 	Unknown State = iota
 	// Running sessions have replicas in flight.
 	Running
-	// Done sessions have met their goal, as Kafka shows it.
+	// Done sessions are complete: Kafka reports the requested replication factor.
 	Done
 	// Failed sessions did not change anything.
 	Failed
-	// Waiting sessions have nothing in flight at the moment: another factor can still be
-	// requested. They are dropped if nobody asks for their progress for a while.
+	// Waiting sessions have no reassignment in flight at the moment, so the caller can still request another factor for the
+	// topic. They are dropped if nobody asks for their progress for a while.
 	Waiting
 )
 
@@ -207,12 +214,12 @@ type session struct {
 	factor  int16
 }
 
-// id names a session in the status of a topic, with its engine.
+// id returns the session as a string that includes the name of the engine. It is stored in the status of the KafkaTopic.
 func (s session) id(engine string) string {
 	return fmt.Sprintf("%s:%s:%d", engine, s.topicID, s.factor)
 }
 
-// parseSession reads what id wrote; false for anything else.
+// parseSession parses a string from session.id. ok is false for any other string.
 func parseSession(text string) (s session, engine string, ok bool) {
 	engine, rest, _ := strings.Cut(text, ":")
 	id, factor, both := strings.Cut(rest, ":")

@@ -290,7 +290,7 @@ func (e *engine) wantWrites(want int, do func()) {
 	}
 }
 
-func TestAChangeRunsFromItsBeginningToItsEnd(t *testing.T) {
+func TestHigherFactorIsCopiedWithThrottlesAndReportsItsProgress(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 10*gb, []int32{0}, []int32{1}, []int32{2, 0, 1})
 	var started replicationfactor.Started
@@ -366,7 +366,7 @@ func TestChangeRequestedTwiceIsStartedOnce(t *testing.T) {
 	e.wantWrites(0, func() { e.begin("t", 2); e.turns(0) })
 }
 
-func TestAnotherProcessFindsTheSessionAgain(t *testing.T) {
+func TestChangeContinuesAfterARestartWithoutCopyingTwice(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 100*gb, []int32{0})
 	session := e.begin("t", 3)
@@ -385,7 +385,7 @@ func TestAnotherProcessFindsTheSessionAgain(t *testing.T) {
 	}
 }
 
-func TestInvalidOrOutdatedSessionsMustBeRestarted(t *testing.T) {
+func TestPollingAnInvalidOrOutdatedChangeReportsItAsUnknown(t *testing.T) {
 	for name, tc := range map[string]struct {
 		session string
 		// then is what somebody does after the change was done.

@@ -7,39 +7,41 @@ import (
 )
 
 const (
-	// maxMetadataLag is how long a broker's metadata may be behind the controller's. With 5,000 new
-	// topics it was more than half a second.
+	// maxMetadataLag is how long a broker's metadata may be behind the controller's. It is a generous bound: a lag of more
+	// than half a second was measured after 5,000 topics were created.
 	maxMetadataLag = 30 * time.Second
-	// requestLifetime is how long after the last poll of a change that change is dropped: its KafkaTopic
-	// was deleted, or has the old factor again.
+	// requestLifetime is how long after the last poll of a change that change is dropped. If nobody polls a change, its
+	// KafkaTopic was deleted, or has the old factor again.
 	requestLifetime = 5 * time.Minute
 )
 
-// requests are the topics whose replication factor is being changed. They need not outlast the process: an
-// unknown change is requested again.
+// requests holds the requested changes of replication factors, by topic. They are kept only in memory: after a restart, the
+// caller finds that its change is unknown, and requests it again.
 type requests map[string]*request
 
-// request is a requested change of one topic.
+// request is the requested change of one topic. It can have two parts: copies, which add replicas, and a removal.
 type request struct {
 	session
-	// requestedAt is when it was first requested.
+	// requestedAt is when the change was first requested.
 	requestedAt time.Time
 	// addsReplicas reports that partitions have to get replicas.
 	addsReplicas bool
 	// removal is set while partitions may have to lose replicas.
 	removal *removal
-	// batchSize, if set, limits how many topics are sent to Cruise Control with it.
+	// batchSize, if set, limits how many topics are sent to Cruise Control together with this one. It is halved after each
+	// failed batch, to isolate the topic that causes the failure.
 	batchSize int
 	// polledAt is when somebody last asked for the change or for its progress.
 	polledAt time.Time
-	// isPlanned reports that it is part of the running plan, and leftOutReason says why some partitions are not.
+	// isPlanned reports that the request's copies are part of the running plan. leftOutReason says why the plan leaves out
+	// some of its partitions.
 	isPlanned     bool
 	leftOutReason string
-	// failure says why its last run has failed; nothing is copied for it before retryAt.
+	// failure says why the last plan with this request failed. No replicas are copied for the request before retryAt.
 	failure string
 	retryAt time.Time
-	// endedAt is when everything possible was done; zero before. endReason, if set, says why the rest
-	// could not be done.
+	// endedAt is when the work on the request ended, and is zero until then. endReason is empty if the work was completed,
+	// and otherwise says why some partitions could not be changed.
 	endedAt   time.Time
 	endReason string
 }
@@ -49,7 +51,7 @@ func (r *request) isOpen(now time.Time) bool {
 	return r.endedAt.IsZero() && now.Sub(r.polledAt) < requestLifetime
 }
 
-// needsCopies reports whether replicas have to be copied for it now.
+// needsCopies reports whether replicas have to be copied for the request now.
 func (r *request) needsCopies(now time.Time) bool {
 	return r.addsReplicas && r.isOpen(now) && !now.Before(r.retryAt)
 }
@@ -79,7 +81,8 @@ func (r *request) endRemoval(why string, now time.Time) {
 	}
 }
 
-// lookUp returns the request of a session, and records that somebody asked for it; nil if it is not known.
+// lookUp returns the request for a topic, and records that it was polled. It returns nil if there is no request with the
+// topic ID and factor of s, or if the request ended at least maxMetadataLag ago.
 func (r requests) lookUp(topic string, s session, now time.Time) *request {
 	request := r[topic]
 	if request == nil || request.session != s || !request.endedAt.IsZero() && now.Sub(request.endedAt) >= maxMetadataLag {
@@ -89,14 +92,16 @@ func (r requests) lookUp(topic string, s session, now time.Time) *request {
 	return request
 }
 
-// dropExpired removes old requests, except for those that are still part of the run.
+// dropExpired removes the requests that are no longer polled or ended a while ago, unless they are part of the running
+// plan.
 func (r requests) dropExpired(now time.Time) {
 	maps.DeleteFunc(r, func(_ string, request *request) bool {
 		return !request.isPlanned && !request.isOpen(now) && (request.endedAt.IsZero() || now.Sub(request.endedAt) >= maxMetadataLag)
 	})
 }
 
-// Withdraw drops a change that is no longer desired, except for copies that are part of the builtin engine's run.
+// Withdraw drops the change of a topic that is no longer desired. Copies that are already part of Sluice's own running plan
+// continue, but no more replicas are removed. If Cruise Control is removing replicas of the topic, its task is stopped.
 func (e *Engine) Withdraw(topic string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -112,7 +117,8 @@ func (e *Engine) Withdraw(topic string) {
 	}
 }
 
-// isInProgress reports whether a change is in progress, or else why its last attempt has just failed.
+// isInProgress reports whether the given change of a topic is already known and has not failed. If it has failed recently,
+// why has the reason.
 func (e *Engine) isInProgress(topic string, s session) (yes bool, why string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

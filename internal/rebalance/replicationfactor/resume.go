@@ -11,12 +11,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// ErrUnreadable means that the stored run cannot be continued, for example because a later version of Sluice
-// stored it. It is kept, and no change begins, which would overwrite it: nothing else says which throttles
-// the run has set.
+// A run is a batch of changes of replication factors that is being executed, by Sluice's builtin engine or by Cruise
+// Control. It is stored, so that the next process can continue it after a restart.
+
+// ErrUnreadable means that the stored run cannot be continued, for example because a later version of Sluice stored it. The
+// stored run is the only record of the throttles that it has set, so it is kept. No new change begins, because that would
+// overwrite it.
 var ErrUnreadable = errors.New("the record of an interrupted change cannot be read")
 
-// resume continues the run of an earlier process.
+// resume loads the run that an earlier process has stored, and makes it the current run. After it has succeeded once, it
+// does nothing.
 func (e *Engine) resume(ctx context.Context) error {
 	e.resuming.Lock()
 	defer e.resuming.Unlock()
@@ -55,8 +59,8 @@ func (e *Engine) resume(ctx context.Context) error {
 	return nil
 }
 
-// readRun returns the cluster ID of a stored run, and the function that continues it while the mutex is held.
-// A run of Cruise Control is a JSON object, and one of the builtin engine a proposal.
+// readRun decodes a stored run. It returns the run's cluster ID, and a function that makes the run current, which must be
+// called with e.mu held. A run of Cruise Control is stored as JSON, and a run of the builtin engine as an encoded proposal.
 func (e *Engine) readRun(data []byte) (cluster string, resume func(), err error) {
 	if !json.Valid(data) {
 		p, err := proposal.Decode(data)

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestARecordThatCannotBeReadIsKeptAndReported(t *testing.T) {
+func TestUnreadableStoredPlanIsKeptAndReported(t *testing.T) {
 	plan := stored.Second.File(t, "copying-builtin")
 	for name, data := range map[string][]byte{
 		"of a later format":     append([]byte{255}, plan[1:]...),

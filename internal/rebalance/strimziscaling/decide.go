@@ -17,26 +17,32 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// A scaling is the emptying or filling of brokers after the node pools have changed. A request is a rebalance that a user
+// asks for with the annotation sluice.dev/rebalance-request on the Kafka. The policy is the set of settings that allow,
+// pause or forbid moving replicas in the cluster.
+
 // Input is what is known of a cluster.
 type Input struct {
 	// Stored is the record in the ConfigMap.
 	Stored Record
-	// Blocker keeps replicas from being moved.
+	// Blocker is the reason why the policy forbids moving replicas now. The zero value means that moves are allowed.
 	Blocker moves.Blocker
 	// Pools has the brokers that are being removed, and the new ones.
 	Pools autorebalance.Scaling
-	// Request is the stored one, updated for the current annotations and pools.
+	// Request is the request from Stored, updated for the current annotations and node pools.
 	Request Request
-	// Approval is the value of the annotation that approves a proposal.
+	// Approval is the value of the annotation sluice.dev/rebalance-approve, with which a user approves a proposal by its
+	// ID.
 	Approval string
 	// IsExecuting reports that this process has begun to execute a plan.
 	IsExecuting bool
 
-	// Next is the step that the brokers need. It is required if IsScaling or IsFree.
+	// Next is the emptying or filling that the brokers need next. The caller has to set it only if IsScaling or IsFree is
+	// true.
 	Next autorebalance.Step
 	// CannotConnect says why Sluice has no access to Kafka; empty if it has.
 	CannotConnect string
-	// RecentFailure says why Next has failed, while the pause before the next attempt lasts.
+	// RecentFailure says why the last attempt at Next failed. It is set only during the pause before the next attempt.
 	RecentFailure string
 }
 
@@ -45,7 +51,7 @@ func (in Input) IsScaling() bool {
 	return in.Stored.Running() && !in.Stored.Request.HasPlan() && !in.Blocker.Blocks()
 }
 
-// IsFree reports whether something new may start.
+// IsFree reports whether a new scaling or request may start: nothing is being executed or verified, and moves are allowed.
 func (in Input) IsFree() bool {
 	return !in.Stored.Running() && !in.IsExecuting && !in.Blocker.Blocks() && in.Stored.Operation.Mode == ""
 }
@@ -55,15 +61,15 @@ type Action int
 
 // Values of Action.
 const (
-	// Wait writes State and Message, and moves nothing.
+	// Wait moves nothing, and only writes Decision.State and Decision.Message to the record.
 	Wait Action = iota
-	// StayBlocked is Wait while the policy forbids moves.
+	// StayBlocked is like Wait, for the case that the policy forbids moves.
 	StayBlocked
 	// PlanScaling plans Input.Next, and starts it.
 	PlanScaling
 	// MoveScaling continues the stored plan of a scaling, or stops it.
 	MoveScaling
-	// VerifyScaling checks the goal of the stored operation, whose moves are over.
+	// VerifyScaling checks that the brokers of the stored operation are really empty or filled, after its moves have ended.
 	VerifyScaling
 	// ProposeRequest makes the proposal of the request.
 	ProposeRequest
@@ -71,7 +77,8 @@ const (
 	StartRequest
 	// MoveRequest continues the approved proposal, or stops it.
 	MoveRequest
-	// StopUnrecorded stops a plan whose record was deleted, while this process still knows its throttles.
+	// StopUnrecorded stops a plan whose record was deleted during its execution. Only this process still knows the plan's
+	// replication throttles, so it has to remove them now.
 	StopUnrecorded
 )
 
@@ -79,7 +86,7 @@ const (
 type Decision struct {
 	Action         Action
 	State, Message string
-	// Reason is ReasonHeld or empty.
+	// Reason is ReasonHeld if a scale-down waits for the user to empty the brokers, and empty otherwise.
 	Reason string
 	// Stop says why the stored plan has to end; empty if it continues.
 	Stop string
@@ -90,7 +97,8 @@ type Decision struct {
 // PoolsChanged is why a scaling that was planned for other brokers is stopped.
 const PoolsChanged = "the brokers of the pools have changed"
 
-// WhyOutdated says why an operation that the pools outdate or cancel is stopped.
+// WhyOutdated returns the message for stopping an operation that is no longer wanted: either the user has turned off its
+// mode, or the brokers of the pools have changed.
 func WhyOutdated(op autorebalance.Operation, pools autorebalance.Scaling) string {
 	if pools.IsOff(op.Mode) {
 		return lacksMode(op.Mode)
@@ -98,7 +106,9 @@ func WhyOutdated(op autorebalance.Operation, pools autorebalance.Scaling) string
 	return PoolsChanged
 }
 
-// lacksMode names only the annotation, because Sluice moves nothing beside Strimzi if there is a spec.cruiseControl.
+// lacksMode says that the annotation sluice.dev/auto-rebalance does not enable a mode. A mode can also be enabled in
+// spec.cruiseControl of a Kafka, but the message does not suggest that: if a Kafka that Strimzi runs has that section,
+// Sluice moves no replicas at all.
 func lacksMode(mode string) string {
 	return "the annotation " + apiv1.AnnotationAutoRebalance + " lacks " + mode
 }
@@ -109,7 +119,8 @@ func heldMessage(leaving []int32) string {
 		words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--remove-brokers", autorebalance.JoinIDs(leaving)))
 }
 
-// Decide ends what is in flight before it starts anything, and serves a request only when no broker has to be emptied or filled.
+// Decide returns the next action for a cluster. A plan that is being executed is finished or stopped before anything new
+// starts. A request is served only when no broker has to be emptied or filled.
 func Decide(in Input) Decision {
 	blocked := in.Blocker.Explain("no replica is moved")
 	switch {
@@ -176,7 +187,7 @@ func blockedState(b moves.Blocker) string {
 	return Paused
 }
 
-// SuccessMessage is for an operation whose goal is met.
+// SuccessMessage returns the message for an operation that has emptied or filled its brokers.
 func SuccessMessage(op autorebalance.Operation) string {
 	if op.Mode == apiv1.ModeRemoveBrokers {
 		return describe(op, "it is empty, and Strimzi removes it with its next reconciliation", "they are empty, and Strimzi removes them with its next reconciliation")
@@ -184,8 +195,9 @@ func SuccessMessage(op autorebalance.Operation) string {
 	return describe(op, "it has its share", "they have their share")
 }
 
-// RemovedMessage replaces SuccessMessage if Strimzi has been quicker than the check of the goal; otherwise it is empty.
-// Strimzi first stops an empty broker, and then takes it out of the status of its pool.
+// RemovedMessage returns the message to use instead of SuccessMessage if Strimzi has already stopped or removed the emptied
+// brokers before Sluice verified that they are empty. Otherwise it returns "". Strimzi first stops an empty broker, and
+// then takes it out of the status of its pool.
 func RemovedMessage(op autorebalance.Operation, pools autorebalance.Scaling, seen observed.Cluster) string {
 	registration, isKnown := seen.Registration.Get()
 	isRunning := func(id int32) bool {
@@ -208,8 +220,9 @@ func describe(op autorebalance.Operation, oneBroker, severalBrokers string) stri
 	return op.String() + ": " + severalBrokers
 }
 
-// FillsClosedBroker reports whether a broker that a plan is to fill took no replicas when the plan was made. It may be open
-// again by now, with enough replicas for the goal but less than its share.
+// FillsClosedBroker reports whether a plan should fill a broker that could not take replicas when the plan was made, for
+// example because it was down. Such a plan gives the broker nothing. Checking the cluster afterward may not reveal that:
+// the broker may be back, with enough replicas to pass the check but fewer than its share.
 func FillsClosedBroker(p *proposal.Proposal) bool {
 	return p.Operation.Mode == placement.AddBrokers &&
 		slices.ContainsFunc(p.Brokers, func(b proposal.Broker) bool { return b.Closed != "" && slices.Contains(p.Operation.Brokers, b.ID) })

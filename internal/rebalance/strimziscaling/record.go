@@ -15,7 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// States of a Record. While there is no scaling, it has the state of its request, if any.
+// These are the values of Record.State that concern scaling, which is the emptying and filling of brokers. While no scaling
+// is needed and a user has requested a rebalance, Record.State holds the state of that request instead.
 const (
 	Idle          = "Idle"
 	Emptying      = "EmptyingBrokers"
@@ -46,24 +47,27 @@ const (
 	keyRequestAmong   = "proposalBrokers"
 	keyRequestID      = "proposalId"
 	keyRequestTable   = "proposal"
-	// keyRequestPlan has the location of a proposal that must not run now. After a rollback, the release
-	// db6c007b would execute one that keyPlan names.
+	// keyRequestPlan holds the location of a proposal that must not run now, for example because it is not approved yet. It
+	// is a separate key for the sake of downgrades: the release of Sluice built from commit db6c007b would execute any
+	// proposal that keyPlan names.
 	keyRequestPlan = "waitingPlan"
 )
 
 // Record is the progress of moving replicas in a cluster that Strimzi runs.
 type Record struct {
-	// State is one of the states above, and Message says more.
+	// State is one of the states above or the state of the request. Message explains the state to users.
 	State, Message string
 	// Reason is autorebalance.ReasonFailed or ReasonHeld if the state Waiting is unlikely to end without the user.
 	Reason string
-	// Since is when the state began; zero if a release before 0.3.0 entered it.
+	// Since is when the state began. It is zero if the state was written by a release before 0.3.0.
 	Since time.Time
-	// Operation that is running, or whose result is being checked; none in the other states.
+	// Operation is the emptying or filling that is running, or whose result is being checked. It is the zero value unless
+	// State is Emptying or Filling.
 	Operation autorebalance.Operation
-	// Known are the brokers that have been filled before; nil if that is not known.
+	// Known are the brokers that already have their share of replicas, so that any other broker counts as new. It is nil if
+	// this list has not been recorded.
 	Known []int32
-	// Plan is the location of the current proposal; without a Count there is none.
+	// Plan says in which ConfigMaps the current proposal is stored. If Plan.Count is zero, there is no proposal.
 	Plan kafkarebalance.Plan
 	// Request is the rebalance that a user has asked for.
 	Request Request
@@ -72,12 +76,13 @@ type Record struct {
 // ConfigMapName is the name of the ConfigMap with the Record of a Kafka.
 func ConfigMapName(kafka string) string { return kafka + "-sluice-rebalance" }
 
-// HolderName identifies the moves of a Kafka in the lock of its cluster.
+// HolderName returns the name under which the scaling or the requested rebalance of a Kafka holds the lock that keeps
+// others from moving replicas in the same cluster.
 func HolderName(kafka types.NamespacedName) string {
 	return "the scaling or requested rebalance of Kafka " + kafka.String()
 }
 
-// StateOf is the state of a mode.
+// StateOf returns the state of a Record while an operation of the given mode, remove-brokers or add-brokers, runs.
 func StateOf(mode string) string {
 	if mode == apiv1.ModeRemoveBrokers {
 		return Emptying
@@ -90,7 +95,8 @@ func (s Record) Running() bool {
 	return s.Plan.Count > 0 && (!s.Request.HasPlan() || s.State == string(apiv1.RebalanceRebalancing))
 }
 
-// Data returns the ConfigMap's data, with the progress of the run. Keys that it does not know stay as before.
+// Data returns the data of the ConfigMap that stores the record. before is the ConfigMap's current data, whose unknown keys
+// are kept. progress has the keys that show how far the executing plan has come.
 func (s Record) Data(before, progress map[string]string) map[string]string {
 	data := map[string]string{}
 	maps.Copy(data, before)
@@ -122,19 +128,19 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 	return data
 }
 
-// ParseRecord reads what Data wrote. The error names a value that it cannot read, which a user or a later
-// version may have written.
+// ParseRecord reads what Data wrote. It returns an error for an unknown value, which a user or a later version of Sluice
+// may have written.
 func ParseRecord(data map[string]string) (Record, error) {
 	s := Record{State: data[keyState], Message: data[keyMessage], Plan: kafkarebalance.ParsePlan(cmp.Or(data[keyRequestPlan], data[keyPlan]))}
 	s.Reason = data[keyReason]
-	s.Since, _ = time.Parse(time.RFC3339, data[keySince]) // it is only shown to users
+	s.Since, _ = time.Parse(time.RFC3339, data[keySince]) // The time is only shown to users, so an invalid one is ignored.
 	s.Request = Request{
 		Text: data[keyRequest], State: apiv1.RebalanceState(data[keyRequestState]), Message: data[keyRequestMessage],
 		ID: data[keyRequestID], Table: data[keyRequestTable], Among: autorebalance.ParseIDs(data[keyRequestAmong]),
 	}
 	s.Known = autorebalance.ParseIDs(data[keyKnown])
 	if text, isSet := data[keyKnown]; isSet && text == "" {
-		s.Known = []int32{} // all brokers are being replaced
+		s.Known = []int32{} // An empty list, unlike a missing one, means that all brokers are new.
 	}
 	s.Operation = s.parseOperation(data)
 	for _, v := range []struct {
@@ -153,7 +159,7 @@ func ParseRecord(data map[string]string) (Record, error) {
 		}
 	}
 	if s.Request.State == "" || s.Request.HasPlan() && s.Plan.Count == 0 {
-		s.Request = Request{} // it is proposed again
+		s.Request = Request{} // The request is incomplete. It is rebuilt from the Kafka's annotation, and proposed again.
 	}
 	return s, nil
 }

@@ -15,14 +15,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Request is a rebalance that an annotation asks for, of a cluster that Strimzi runs. The zero value is none.
+// Request is a rebalance that a user asks for with the annotation sluice.dev/rebalance-request, on a Kafka that Strimzi
+// runs. The zero value means that there is no request.
 type Request struct {
-	// Text of the annotation.
+	// Text is the value of that annotation.
 	Text string
-	// State is one of requestStates, and Message says more.
+	// State is one of requestStates, and Message explains the state to users.
 	State   apiv1.RebalanceState
 	Message string
-	// ID and Table show the proposal, which is planned Among some brokers.
+	// ID is the ID with which a user approves the proposal, and Table is the proposal as text for the user to review. Among
+	// are the brokers that the node pools asked for when the proposal was made.
 	ID, Table string
 	Among     []int32
 }
@@ -31,19 +33,22 @@ var requestStates = []apiv1.RebalanceState{
 	apiv1.RebalancePendingProposal, apiv1.RebalanceProposalReady, apiv1.RebalanceRebalancing, apiv1.RebalanceReady, apiv1.RebalanceNotReady,
 }
 
-// retryHint is the last part of a remedy.
+// retryHint is appended to the message of a failed request, and tells the user how to try again.
 const retryHint = "; to try again, change the annotation " + apiv1.AnnotationRebalanceRequest + ", for example by another text after an @"
 
-// String begins the Events of the request.
+// String names the request at the start of the messages of Kubernetes Events.
 func (r Request) String() string { return "Request " + words.Printable(r.Text) }
 
-// HasPlan reports whether the stored proposal is that of the request.
+// HasPlan reports whether the request has a proposal, which is then the one that is stored for the cluster.
 func (r Request) HasPlan() bool {
 	return r.State == apiv1.RebalanceProposalReady || r.State == apiv1.RebalanceRebalancing
 }
 
-// Update returns the request for the present annotation and brokers. A scaling and a request share one record and one
-// lock, so this is where a scaling interrupts a request, as the priorities say. A request that has ended stays so.
+// Update returns the request as it should be for text, the current value of the annotation, and for the current node pools.
+//
+// Emptying or filling brokers has priority over a request, and both share one Record and one lock. So if the brokers
+// change, a request loses its proposal here, and waits for a new one. A request that has ended stays ended until the text
+// changes.
 func (r Request) Update(text string, pools autorebalance.Scaling) Request {
 	switch {
 	case text == "":
@@ -66,13 +71,15 @@ func (r Request) Refused(why string) Request {
 	return Request{Text: r.Text, State: apiv1.RebalanceNotReady, Message: why + retryHint}
 }
 
-// Starts reports whether the proposal at a location is due: it is approved, or was interrupted by a pause.
+// Starts reports whether the proposal that is stored at the given location should be executed now. That is the case if
+// approved is its ID, or if it was already being executed when a pause interrupted it.
 func (r Request) Starts(at kafkarebalance.Plan, approved string) bool {
 	return r.State == apiv1.RebalanceRebalancing || r.State == apiv1.RebalanceProposalReady && approved == at.ID()
 }
 
-// Proposed returns the request with a proposal. The verdict is on the goal of one that moves nothing, and isReplanning
-// reports that it is for what an approved one has left. The proposal has to be stored only in state ProposalReady.
+// Proposed returns the request with the proposal p. The verdict v matters only if p has no steps, and says whether the
+// cluster already meets the goal. isReplanning means that an approved proposal has left work undone, and that p covers the
+// rest. The caller has to store p only if the returned state is ProposalReady.
 func (r Request) Proposed(p *proposal.Proposal, throttle int64, v goal.Verdict, isReplanning bool) (Request, error) {
 	report := kafkarebalance.Summary(p, throttle)
 	report.State = apiv1.RebalanceProposalReady
@@ -103,7 +110,8 @@ func (r Request) Ended(result moves.Result) Request {
 	return r.withReport(report)
 }
 
-// Status returns the state and the message of a Record that has nothing to show but this request.
+// Status returns the state and the message to show in the Record while no brokers are being emptied or filled. approval is
+// the value of the annotation sluice.dev/rebalance-approve.
 func (r Request) Status(approval string) (state, message string) {
 	switch {
 	case r.State == apiv1.RebalancePendingProposal:
@@ -114,7 +122,8 @@ func (r Request) Status(approval string) (state, message string) {
 	return string(r.State), r.Message
 }
 
-// withReport puts the warnings of a report into the message, because there are no conditions.
+// withReport takes the state and the message from a report. It appends the report's warnings to the message, because a
+// request, unlike a KafkaRebalance, has no status conditions for them.
 func (r Request) withReport(report kafkarebalance.Report) Request {
 	r.State = report.State
 	r.Message = report.Message

@@ -9,12 +9,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Activity is what the brokers really send and receive, with replays, replica copies and reads from followers. A
-// Measurement leaves those out, because they pass, or do not follow the leader. Rates are per second.
+// A blind spot is traffic that the Sampler misses or may have wrong. A "doubt" in this file is the reason of the blind spot
+// that affects a figure, such as RareCommits. It is empty if the figure is reliable.
+
+// Activity is what the brokers really send and receive, including consumers that replay old records, replicas that catch
+// up, and reads from followers. A Measurement, which plans use, leaves such traffic out, because it is temporary or would
+// not move with a partition's leader. Rates are per second.
 type Activity struct {
 	Window       Window
 	Registration observed.Registration
-	// Partitions are sorted.
+	// Partitions are sorted by topic and partition.
 	Partitions []PartitionActivity
 	// BrokerDoubts are the reasons of the blind spots that affect a broker as a whole.
 	BrokerDoubts map[int32][]string
@@ -24,7 +28,7 @@ type Activity struct {
 // PartitionActivity is the traffic of one partition.
 type PartitionActivity struct {
 	observed.TopicPartition
-	// Leader is -1 without one.
+	// Leader is the ID of the partition's leader, or -1 if it has no leader.
 	Leader int32
 	// Replicas is the assignment, InSync the ISR, and Size the bytes of the leader's log.
 	Replicas, InSync []int32
@@ -33,7 +37,8 @@ type PartitionActivity struct {
 	Measured bool
 	// Bytes and Records are what producers write.
 	Bytes, Records float64
-	// SteadyOut is what a Measurement, and therefore a plan, has as the bytes out.
+	// SteadyOut is the bytes out that a Measurement, and therefore a plan, assumes: Bytes times the number of consumer
+	// groups that read the partition regularly.
 	SteadyOut float64
 	Followers []Follower
 	Reads     []Read
@@ -51,22 +56,23 @@ type Follower struct {
 // Read is what a consumer group fetches.
 type Read struct {
 	Group string
-	// Member is nil for a consumer that only commits.
+	// Member is the group member that the partition is assigned to. It is nil for a consumer that commits offsets without
+	// joining the group.
 	Member *observed.Member
-	// Broker sends the records.
+	// Broker is the broker that the consumer fetches from.
 	Broker         int32
 	Bytes, Records float64
-	// Lag is negative if the group has committed nothing.
+	// Lag is the consumer lag in offsets. It is negative if the group has committed nothing.
 	Lag   int64
 	Doubt string
-	// MaxError is the most bytes by which the doubt can make the rate wrong.
+	// MaxError is by how many bytes per second Bytes can be wrong at most if Doubt is set.
 	MaxError float64
 	// Stalled reports that Member is behind and commits nothing, and Blocked that an open transaction is the cause.
 	Stalled, Blocked bool
 }
 
-// Activity computes the traffic up to the last sample. Until the samples cover a window, it uses those that there are.
-// It is nil before the second sample.
+// Activity computes the traffic up to the last sample. Until the samples cover a whole window, it uses the shorter time
+// that they do cover. It returns nil before the second sample, and if the last sample is too old.
 func (s *Sampler) Activity() *Activity {
 	if s.outdated() || s.lastSampleAt.Sub(s.firstSampleAt) < time.Millisecond {
 		return nil
@@ -128,7 +134,8 @@ func (s *Sampler) addRead(to *PartitionActivity, g *group, r *consumption, p *pa
 	if reading.steady {
 		to.SteadyOut += to.Bytes
 	}
-	// Without a commit so far, the group would be assumed to read what is written.
+	// A group that has not committed yet is normally assumed to read what is written. This group waits behind an open
+	// transaction, so it reads nothing.
 	if r.atStableOffset && reading.doubt == RareCommits && r.progress == nil {
 		reading.flow, reading.doubt = flow{}, StalledGroups
 	}
@@ -177,7 +184,7 @@ func (s *Sampler) retired(b observed.Broker) bool {
 func (s *Sampler) doubtBrokers(a *Activity, found blindSpotNames) {
 	running := slices.Collect(maps.Keys(s.byLeader))
 	a.doubt(UnmeasuredBrokers, slices.Collect(maps.Keys(s.logErrors))...)
-	// What is missing here could be on any broker.
+	// The traffic that these blind spots hide could be on any broker, so mark all running brokers.
 	for _, reason := range []string{UnmeasuredGroups, HiddenTopics, HiddenGroups, TooManyGroups, DeletedTopics} {
 		if len(found[reason]) > 0 || reason == UnmeasuredGroups && len(s.groupErrors) > 0 {
 			a.doubt(reason, running...)

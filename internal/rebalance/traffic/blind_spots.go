@@ -11,8 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// These are the reasons of blind spots. Those that begin with Unmeasured are caused by failures (see Incomplete). Every
-// measurement has ConsumersWithoutGroup.
+// A blind spot is traffic that a measurement misses or may have wrong. These are the values of BlindSpot.Reason, and
+// blindSpotMessages explains most of them. The reasons that begin with Unmeasured are caused by failed requests (see
+// Incomplete). Every measurement has the blind spot ConsumersWithoutGroup.
 const (
 	UnmeasuredBrokers     = "UnmeasuredBrokers"
 	UnmeasuredPartitions  = "UnmeasuredPartitions"
@@ -29,11 +30,11 @@ const (
 	StalledGroups         = "StalledGroups"
 	RareCommits           = "RareCommits"
 
-	// Only a Measurement has these.
+	// These reasons appear only in a Measurement, the steady traffic that plans use.
 	FollowerFetching = "FollowerFetching"
 	ReplicaCopies    = "ReplicaCopies"
 
-	// Only an Activity has these.
+	// These reasons appear only in an Activity, the actual traffic that sluice top shows.
 	GroupsWithoutCommits = "GroupsWithoutCommits"
 	BurstyGroups         = "BurstyGroups"
 	IdleGroups           = "IdleGroups"
@@ -58,7 +59,8 @@ func (m *Measurement) Incomplete() *BlindSpot {
 	return nil
 }
 
-// These limit the length of a message, and make each name fit on one line.
+// These constants keep a message short. They limit how many names it lists, the length of each name, so that the name fits
+// on one line, and the length of a quoted error.
 const maxNamesInMessage, maxNameLength, maxCauseLength = 3, 70, 300
 
 var blindSpotMessages = []struct{ reason, noun, text string }{
@@ -106,7 +108,7 @@ func (f blindSpotNames) addPartition(p *partition, busy, sizeUnknown bool) {
 	switch {
 	case sizeUnknown:
 		f.add(UnknownRecordSize, p.name.Topic)
-	case !busy || p.name.Topic == "__transaction_state": // Kafka sets its compression.type, and writes it itself
+	case !busy || p.name.Topic == "__transaction_state": // This topic has a compression.type, but no producers.
 	case !known:
 		f.add(UnknownTopicOptions, p.name.Topic)
 	case storage.Recompressed:
@@ -125,7 +127,8 @@ func (f blindSpotNames) addGroup(g *group, now timestamp) {
 	}
 }
 
-// blindSpots returns at most one blind spot for each reason, the most serious first. texts replaces some messages.
+// blindSpots returns at most one blind spot for each reason, the most serious first. texts overrides the messages of
+// blindSpotMessages, by reason.
 func (s *Sampler) blindSpots(found blindSpotNames, texts map[string]string) (spots []BlindSpot) {
 	for _, g := range s.groups {
 		found.addGroup(g, s.timestamp(s.lastSampleAt))

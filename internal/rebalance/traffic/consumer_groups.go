@@ -14,18 +14,21 @@ import (
 )
 
 // Kafka keeps the commits of an abandoned group for a week, so there can be very many idle groups: those without members
-// whose commits stand still. These limits bound what they, and all groups, cost.
+// whose commits stand still. These limits bound the memory and the requests that the Sampler spends on groups.
+//
+// A group is tracked if the Sampler keeps its committed offset for each partition. For an untracked group, it keeps only a
+// checksum of the offsets, which is enough to notice when the group commits again.
 const (
-	// maxTracked is the most pairs of a group and a partition that are kept, and maxGroups the most groups.
-	// There is room for as many groups again if they have members.
+	// maxTracked is the most pairs of a group and a partition that are tracked. maxGroups is the most groups that are kept
+	// at all. Groups with members are still added beyond that, up to twice maxGroups.
 	maxTracked = 500_000
 	maxGroups  = 100_000
-	// maxIdleGroups and maxIdleTracked limit the idle groups whose commits are kept, in case they only commit seldom.
-	// Of the others, only a checksum is kept.
+	// maxIdleGroups and maxIdleTracked limit how many idle groups are tracked, and how many partitions these have in total.
+	// Idle groups are tracked at all because a group may only look idle, and commit seldom.
 	maxIdleGroups  = 250
 	maxIdleTracked = 20_000
-	// idleChecksPerSecond is how many of those others each broker is asked for, and idleRecheck is the
-	// longest time between two checks of the former.
+	// idleChecksPerSecond is how many untracked idle groups each broker is asked about per second. idleRecheck is the
+	// longest time between two checks of a tracked idle group.
 	idleChecksPerSecond = 250
 	idleRecheck         = time.Minute
 )
@@ -37,11 +40,13 @@ type group struct {
 	// partitions is nil if only the checksum of the commits is kept.
 	partitions map[*partition]*consumption
 	checksum   int64
-	// describedAt has the last two times at which the group was described, newest first. askedAt includes failures.
+	// describedAt has the last two times at which the group was described, newest first. Only successful requests count.
 	describedAt [2]timestamp
-	// activeAt is when it last had members or new commits.
+	// firstListedAt and listedAt are when a broker first and last listed the group. askedAt is the time of the last attempt
+	// to describe it, even if that failed. activeAt is when the group last had members or new commits.
 	firstListedAt, listedAt, askedAt, activeAt timestamp
-	// behind reports that its reads are measured by its commits, which takes frequent samples.
+	// behind reports that the group may not be keeping up with the producers. Its read rate then has to be computed from
+	// the times of its commits, so it is described in every sample.
 	behind bool
 	// truncated reports that some of its partitions did not fit into maxTracked.
 	truncated bool
@@ -56,7 +61,7 @@ func (g *group) unchangedFor(now timestamp) time.Duration {
 	return now.since(max(g.activeAt, g.firstListedAt))
 }
 
-// due reports whether an idle group should be asked again. The longer it has been idle, the less often it is.
+// due reports whether an idle group should be described again. The longer the group has been idle, the longer the wait.
 func (g *group) due(now timestamp, window time.Duration) bool {
 	wait := min(g.unchangedFor(now)/periods, idleRecheck)
 	if g.partitions == nil {
@@ -66,7 +71,8 @@ func (g *group) due(now timestamp, window time.Duration) bool {
 	return g.askedAt == 0 || failed || now.since(g.askedAt) >= min(wait, longestCommitInterval)
 }
 
-// groupUpdate takes the answers of all coordinators in one sample.
+// groupUpdate collects the answers of all group coordinators during one sample. They answer concurrently, and mu guards the
+// state.
 type groupUpdate struct {
 	*Sampler
 	now timestamp
@@ -98,7 +104,8 @@ func (s *Sampler) refreshGroups(ctx context.Context) {
 		return err
 	})
 	maps.DeleteFunc(s.groupErrors, func(_ int32, err error) bool { return err == nil })
-	// A group may be missing once, while it moves to another coordinator.
+	// A group may be missing from one listing while it moves to another coordinator. It is therefore forgotten only if it
+	// was missing from the previous listing too.
 	before := s.timestamp(s.metadataReadAt)
 	for name, g := range s.groups {
 		tooMany := u.idleGroups > maxIdleGroups || u.idleTracked > maxIdleTracked
@@ -113,7 +120,8 @@ func (s *Sampler) refreshGroups(ctx context.Context) {
 	}
 }
 
-// followGroupsBehind asks only for the groups whose commits have to be timed closely.
+// followGroupsBehind describes only the groups that have group.behind set. It runs in the samples that do not list all
+// groups.
 func (s *Sampler) followGroupsBehind(ctx context.Context) {
 	u, behind := s.newGroupUpdate(), map[int32][]observed.ListedGroup{}
 	for _, g := range s.groups {
@@ -127,7 +135,7 @@ func (s *Sampler) followGroupsBehind(ctx context.Context) {
 	})
 }
 
-// choose records a broker's list, and returns the groups to describe.
+// choose records the groups that a broker has listed, and returns those that should be described in this sample.
 func (u *groupUpdate) choose(broker int32, listed []observed.ListedGroup) []observed.ListedGroup {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -221,7 +229,8 @@ func (u *groupUpdate) compareCommits(g *group, commits []observed.Commit) {
 	}
 }
 
-// consumptionOf returns nil for an unknown partition, and for one that there is no room for.
+// consumptionOf returns the state of a group's consumption of a partition, which it creates if needed. It returns nil if
+// the partition is unknown, or if maxTracked is reached.
 func (u *groupUpdate) consumptionOf(g *group, name observed.TopicPartition) (*consumption, *partition) {
 	p := u.partitions[name]
 	r := g.partitions[p]

@@ -43,7 +43,7 @@ func TestAGroupThatCommitsAtCheckpointsIsCountedUntilItStops(t *testing.T) {
 	}
 }
 
-func TestAbandonedGroupsCostLittle(t *testing.T) {
+func TestAbandonedGroupsTakeLittleMemoryAndFewRequests(t *testing.T) {
 	const groups = 2000
 	heap := func() int64 {
 		var stats runtime.MemStats
@@ -84,7 +84,7 @@ func TestGroupsAboveTheLimitAreReportedAsUnmeasured(t *testing.T) {
 	}
 }
 
-func TestAMemberThatCommitsRarelyIsARegularReader(t *testing.T) {
+func TestMemberThatCommitsRarelyStillCountsForBytesOut(t *testing.T) {
 	w := newWorld(nil)
 	w.kafka.Consume("billing", simulated.Group{Topics: topics, CommitsEvery: 10 * time.Minute})
 	s := traffic.NewSampler(w.kafka, traffic.Options{Clock: w})
@@ -108,7 +108,7 @@ func TestAnOffsetResetIsNotARead(t *testing.T) {
 	}
 }
 
-func TestAnIdleGroupIsNamedAndFoundSoonWhenItResumes(t *testing.T) {
+func TestIdleGroupIsReportedAndIsMeasuredAgainWhenItResumes(t *testing.T) {
 	w := newWorld(nil)
 	w.kafka.Consume("billing", simulated.Group{Topics: topics, WithoutMembers: true, CommitsEvery: 24 * time.Hour})
 	s := traffic.NewSampler(w.kafka, traffic.Options{Clock: w})

@@ -9,17 +9,20 @@ import (
 )
 
 const (
-	// autoCommitInterval is the default of Kafka's consumers. A commit that is younger than freshFor is no cause for doubt.
+	// autoCommitInterval is the default of auto.commit.interval.ms in Kafka's consumers. A commit counts as recent for
+	// freshFor, so a consumer that has committed within that time is assumed to be reading.
 	autoCommitInterval = 5 * time.Second
 	freshFor           = 12 * time.Second
 	// missedCommitAfter is the time after which a consumer with the default interval should have committed.
 	missedCommitAfter = autoCommitInterval + time.Second
-	// A group lags if it has committed twice and still has not reached the log end offset of slowAfter ago.
+	// slowAfter decides when a group counts as lagging: it has committed twice, and still has not reached the offset at
+	// which the log ended slowAfter ago.
 	slowAfter = 10 * time.Second
-	// stuckAfter is how long a member whose rhythm is unknown may go without a commit. Kafka Connect commits only once a
-	// minute (offset.flush.interval.ms).
+	// stuckAfter is how long a group member whose commit interval is not known yet may go without a commit before it counts
+	// as stopped. Kafka Connect commits only once a minute (offset.flush.interval.ms).
 	stuckAfter = 90 * time.Second
-	// longestCommitInterval is the same for a consumer that joins no group, such as Flink, which commits at each checkpoint.
+	// longestCommitInterval is how long a consumer that joins no group may go without a commit before it counts as stopped.
+	// Flink is such a consumer, and commits only at each checkpoint.
 	longestCommitInterval = 15 * time.Minute
 	// maxTransactionMarkers is how far a committed offset may stay behind without counting as consumer lag. Transaction
 	// markers have offsets, too, but are not delivered to consumers.
@@ -38,13 +41,16 @@ func (m timestamp) since(earlier timestamp) time.Duration {
 
 // consumption tracks how one consumer group consumes one partition.
 type consumption struct {
-	// member is the last one that the partition was assigned to.
-	member                 *observed.Member
+	// member is the group member that the partition was last assigned to.
+	member *observed.Member
+	// observedAt is when the group last had an assignment or a commit for the partition. assignedAt is when the partition
+	// was last seen assigned to a member.
 	observedAt, assignedAt timestamp
-	// joinedAt is when it was assigned after a time without a member.
+	// joinedAt is when the partition was assigned after a time without a member.
 	joinedAt timestamp
 
-	// committedOffset and endOffset were read at readAt, and for the first time at firstReadAt.
+	// committedOffset and endOffset are the group's offset and the log end offset, as last read at readAt. firstLag is
+	// their difference when they were first read, at firstReadAt.
 	committedOffset, endOffset int64
 	firstLag                   int64
 	firstReadAt, readAt        timestamp
@@ -56,19 +62,21 @@ type consumption struct {
 	progress *progress
 }
 
-// progress has the commits of a consumer. Its rate is measured from one commit to another, because a window may begin and
-// end anywhere between two.
+// progress records how the committed offset of a consumer advances. The consumer's rate is measured from one commit to
+// another, because the window of a measurement may begin and end anywhere between two commits.
 type progress struct {
-	// offsets has the advance of the commits in each period, newest first, and seconds the time that it took.
+	// offsets has how far the commits advanced in each period, newest first, and seconds has the time that they took for
+	// it. A period is one of the parts into which the window is divided.
 	offsets, seconds [periods + 1]float32
-	// lastAdvance is that of the last commit, and committedAt has the times of the last commits, newest first.
+	// lastAdvance is by how many offsets the last commit advanced. committedAt has the times of the last commits, newest
+	// first.
 	lastAdvance float32
 	committedAt [3]timestamp
-	// behind reports that the last commit was not near the end of the log. unsteadyAt is the last time at which that
-	// was true of a commit or the one before it.
+	// behind reports that the last commit was not near the end of the log. unsteadyAt is the time of the last commit that
+	// was behind in this way, or that directly followed such a commit.
 	behind     bool
 	unsteadyAt timestamp
-	// burstAt is when the pace last changed sharply.
+	// burstAt is when the consumer's rate last changed sharply.
 	burstAt timestamp
 	// targetOffset was the log end offset at targetSetAt. laggedAt is when the group last took too long to reach it.
 	targetOffset          int64
@@ -113,18 +121,20 @@ func (r *consumption) recordProgress(now timestamp, commit int64, log logState) 
 		took = now.since(r.progress.committedAt[0])
 	}
 	p := r.progress
-	// The second commit shows how much of the first covered reading from before the first sample.
+	// The first observed commit also covered records that were read before sampling began. The second commit reveals the
+	// commit interval, so now scale the first advance down to the part that falls into the sampled time.
 	if i := slices.IndexFunc(p.seconds[:], func(s float32) bool { return s > 0 }); i >= 0 && p.committedAt[1] == 0 {
 		p.seconds[i] = float32(p.committedAt[0].since(r.firstReadAt).Seconds())
 		p.offsets[i] *= min(1, p.seconds[i]/float32(took.Seconds()))
 	}
 	previous := r.committedOffset
-	if commit >= log.startOffset { // it has skipped what retention deleted
+	if commit >= log.startOffset { // Records that retention has deleted were skipped, not read.
 		previous = max(previous, log.startOffset)
 	}
 	advance := float32(max(min(commit, max(log.endOffset+writtenIn(commitDelay), previous))-previous, 0))
 	if p.committedAt[1] != 0 {
-		// Samples alone can change the size or the rate of an advance, but not both.
+		// The timing of the samples distorts either the size of an advance or its rate, but not both. Only a sharp change
+		// in both means that the consumer has changed its pace.
 		slower := float32(took) / float32(p.committedAt[0].since(p.committedAt[1]))
 		if farApart(advance, p.lastAdvance) && farApart(advance, p.lastAdvance*slower) {
 			p.burstAt = now
@@ -149,8 +159,9 @@ func (r *consumption) recordProgress(now timestamp, commit int64, log logState) 
 
 func farApart(a, b float32) bool { return max(a, b) > 1.5*min(a, b) }
 
-// needsTiming reports whether the time of the next commit matters. It does for a while at first, until it is known
-// whether the consumer keeps up.
+// needsTiming reports whether the group should be sampled often, so that the time of its next commit is known precisely.
+// That is needed while the consumer has recently been behind, and for a short time after it is first seen with a lag, until
+// it is known whether it keeps up.
 func (r *consumption) needsTiming(now timestamp, window time.Duration) bool {
 	if r.progress == nil {
 		return r.lag() > maxTransactionMarkers && now.since(r.firstReadAt) < freshFor

@@ -12,20 +12,23 @@ type replica struct {
 	broker    int32
 }
 
-// replicaCopy measures a follower that has not kept pace with its leader: one that is new, or was out of sync lately.
-// Other followers fetch exactly what is written.
+// replicaCopy measures a follower that has not kept pace with its leader: one that is new, or was out of sync lately. Other
+// followers need no measuring, because they fetch exactly what producers write.
 type replicaCopy struct {
-	// size is negative until the broker has reported it.
+	// size is the last reported size of the replica's log in bytes. It is negative until the broker has reported it.
 	size int64
-	// fetched has the growth of the log in each period, newest first.
+	// fetched has the growth of the log in each period, newest first. A period is one of the parts into which the window of
+	// a measurement is divided.
 	fetched [periods + 1]float32
-	// inSyncUntil is when the watch of a replica that existed before began. behindAt is when it was last out of sync.
+	// inSyncUntil is when an existing replica was first seen out of sync. Until then, it is assumed to have fetched what
+	// was written. It is zero for a new replica. behindAt is when the replica was last seen out of sync.
 	inSyncUntil, behindAt timestamp
 	// missedAt is the last time at which the growth could not be observed.
 	missedAt timestamp
 }
 
-// watchFollowers gets the new state of a partition, while p has the previous one.
+// watchFollowers starts or continues to measure the followers of a partition that are new or out of sync. described is the
+// state that was just read from Kafka, and p must still have the previous state.
 func (s *Sampler) watchFollowers(p *partition, described *observed.Partition, now timestamp) {
 	for _, broker := range described.Replicas {
 		isNew := !slices.Contains(p.replicas, broker)
@@ -63,7 +66,7 @@ func (s *Sampler) addCopies(samples map[int32]brokerSample) {
 		switch {
 		case now.since(c.behindAt) > s.window+s.window/4:
 			delete(s.copies, r)
-		case !reported && c.size < 0: // a broker that returns begins to fetch before it is asked
+		case !reported && c.size < 0: // A restarted broker may already be fetching before it reports a size.
 			c.missedAt = now
 		case !reported:
 		case size < c.size: // retention or truncation hides the growth

@@ -7,7 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// With the selector rackAware, a consumer fetches from an in-sync replica in its own rack (KIP-392).
+// selectorConfig is the broker config that decides which replica a consumer fetches from. If it is set to rackAware, a
+// consumer fetches from an in-sync replica in its own rack (KIP-392).
 const (
 	selectorConfig = "replica.selector.class"
 	rackAware      = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
@@ -26,8 +27,9 @@ func (s *Sampler) refreshSelector(ctx context.Context) {
 	}
 }
 
-// sourceOf returns the broker from which a consumer fetches a partition, and whether that is certain. member is nil for
-// a consumer that only commits. If the brokers' configs cannot be read, a member's rack is taken as a sign of the selector.
+// sourceOf returns the broker from which a consumer fetches a partition, and whether that is certain. member is nil for a
+// consumer that commits offsets without joining its group. If the brokers' configs cannot be read and the member has a rack
+// (client.rack), the brokers are assumed to use the rack-aware selector.
 func (s *Sampler) sourceOf(p *partition, member *observed.Member) (broker int32, certain bool) {
 	selector, known := s.selector.Get()
 	switch {
@@ -42,6 +44,7 @@ func (s *Sampler) sourceOf(p *partition, member *observed.Member) (broker int32,
 	if len(near) == 0 {
 		return p.leader, true
 	}
-	// Of several, Kafka takes the one that is most up to date at that moment.
+	// If the rack has several in-sync replicas, Kafka takes the one that is most up to date at that moment. That cannot be
+	// observed, so pick one by the partition number, and report it as uncertain.
 	return near[int(p.name.Partition)%len(near)], known && len(near) == 1
 }

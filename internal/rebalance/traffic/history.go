@@ -6,7 +6,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// halfHistory is how often a History drops its older half.
+// halfHistory is the time that each half of a History covers. A History sums up traffic in an older and a newer half. When
+// the newer half is this long, the older half is dropped and a new half begins.
 const halfHistory = 3 * time.Hour
 
 // History keeps the mean traffic of the last three to six hours. Its size does not depend on the number of

@@ -26,17 +26,19 @@ type Kafka interface {
 	observed.GroupReader
 }
 
-// The length of a window.
+// These are the default and the limits for the window, the time span over which traffic is averaged.
 const (
 	DefaultWindow = 2 * time.Minute
 	MinWindow     = 5 * time.Second
 	MaxWindow     = 24 * time.Hour
 )
 
-// sampleGracePeriod is how long after the end of a window a sample may still complete it.
+// sampleGracePeriod is how long Measure keeps trying after the end of the window, if the sample that should complete the
+// window fails.
 const sampleGracePeriod = 2 * time.Minute
 
-// CheckWindow refuses a length that cannot be measured. The caller adds the name of its flag or field.
+// CheckWindow returns an error if a window is too short or too long. The caller prefixes the error with the name of its
+// flag or field.
 func CheckWindow(window time.Duration) error {
 	if window < MinWindow || window > MaxWindow {
 		return fmt.Errorf("%s is out of range: give a time from 5s to 24h, such as 2m", window)
@@ -46,7 +48,7 @@ func CheckWindow(window time.Duration) error {
 
 // Options configure Measure and a Sampler.
 type Options struct {
-	// Window is DefaultWindow if zero.
+	// Window is the time span over which traffic is averaged. Zero means DefaultWindow.
 	Window time.Duration
 	// Clock is used to read the time and to wait. The default is the system clock.
 	Clock clock.Clock
@@ -83,7 +85,8 @@ func Measure(ctx context.Context, kafka Kafka, opts Options) (*Measurement, erro
 	return s.Measurement(), nil
 }
 
-// SampleWindow is Measure for a caller that wants the Sampler.
+// SampleWindow samples a cluster for one window like Measure, but returns the Sampler, so that the caller can get an
+// Activity from it or continue to sample.
 func SampleWindow(ctx context.Context, kafka Kafka, opts Options) (*Sampler, error) {
 	if err := CheckWindow(cmp.Or(opts.Window, DefaultWindow)); err != nil {
 		return nil, fmt.Errorf("measure traffic: the window %w", err)

@@ -3,8 +3,8 @@
 // A sample reads the log start offset, log end offset and size of each partition from its leader. Bytes in are the
 // growth of the log between samples. Where retention or compaction also removed data, they are estimated from the
 // number of new offsets (meter.go). A consumer group that keeps up reads the same bytes, and one that does not is measured
-// by its commits (reading.go). A Measurement has the steady part of this traffic, for plans, and an Activity has all
-// of it. Traffic that these methods miss is reported as a BlindSpot.
+// by its commits (reading.go). A Measurement has the steady part of this traffic, which rebalance plans use. An Activity has all
+// of it, including temporary traffic such as catching up. Traffic that these methods miss is reported as a BlindSpot.
 package traffic
 
 import (
@@ -18,7 +18,7 @@ import (
 
 // Rate is the traffic of one partition in bytes a second.
 type Rate struct {
-	// In is what producers write. Out is what all consumer groups read, without the followers.
+	// In is what producers write. Out is what all consumer groups read. It does not include replication to followers.
 	In, Out float64
 }
 
@@ -39,7 +39,9 @@ type BlindSpot struct {
 	Message string `json:"message"`
 }
 
-// Measurement is the steady traffic of a cluster, in which each regular reader reads what is written. It is not changed once it is made.
+// Measurement is the steady traffic of a cluster. It assumes that each consumer group that reads a partition regularly
+// reads exactly what is written, even if the group is lagging or catching up right now. A Measurement is never modified
+// once it is made.
 type Measurement struct {
 	Window Window
 	// Rates has every partition that was measured, including idle ones. The traffic of a missing partition is unknown.
@@ -104,7 +106,8 @@ func (s *Sampler) addSteadyReads(rates map[observed.TopicPartition]Rate, g *grou
 	}
 }
 
-// exceeds reports whether the actual bytes per second are far enough above the steady ones to be mentioned.
+// exceeds reports whether an actual rate is so far above the steady rate that it should be reported as a blind spot. Both
+// are in bytes per second.
 func exceeds(actual, steady float64) bool { return actual-steady > max(steady/4, 10_000) }
 
 // ByBroker returns the traffic of each unfenced broker in whole bytes per second, for the current assignment and leader

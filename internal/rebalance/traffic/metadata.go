@@ -33,8 +33,8 @@ type partition struct {
 	movedAt      timestamp
 }
 
-// compacted reports whether the topic is compacted. If its configs cannot be read, that is inferred from a shrinking
-// log.
+// compacted reports whether the topic is compacted. If its configs cannot be read, the topic counts as compacted if its log
+// has shrunk although its start offset has not changed.
 func (p *partition) compacted() bool {
 	if storage, known := p.topic.storage.Get(); known {
 		return storage.Compacted
@@ -42,8 +42,8 @@ func (p *partition) compacted() bool {
 	return p.shrank
 }
 
-// refreshPartitions reads the partitions and their leaders. Not every sample needs that, because a leader that has
-// become a follower still reports its log.
+// refreshPartitions reads the partitions and their leaders. It is not called for every sample. An outdated leader does no
+// harm in between, because a broker that has become a follower still reports the offsets and the size of its log.
 func (s *Sampler) refreshPartitions(ctx context.Context) error {
 	registration, err := s.kafka.DescribeCluster(ctx)
 	if err != nil {
@@ -133,8 +133,9 @@ func (s *Sampler) refreshTopicConfigs(ctx context.Context) {
 	}
 }
 
-// refreshHiddenTopics distinguishes topics that the Kafka user may not describe from topics that were just created or
-// deleted.
+// refreshHiddenTopics updates the list of topics that the Kafka user may not describe. The candidates are the topics that
+// are in the brokers' log directories but not in the metadata. Such a topic may also have just been created or deleted, so
+// Kafka is asked which of them are really hidden.
 func (s *Sampler) refreshHiddenTopics(ctx context.Context, samples map[int32]brokerSample) {
 	var unlisted []string
 	for _, sample := range samples {

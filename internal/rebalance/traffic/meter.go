@@ -6,6 +6,10 @@ import (
 	"time"
 )
 
+// The growth of a log's size shows what producers wrote only in an append-only interval: one between two samples in which
+// neither retention nor compaction removed data. For other intervals, the bytes are estimated as the new offsets times the
+// record size from recent append-only intervals. Totals are kept by period, a part of the window of a measurement.
+
 // logState is the state of a partition's log on one broker at one time. The start offset and the size both refer to the
 // local log, without tiered storage.
 type logState struct {
@@ -24,8 +28,8 @@ type meter struct {
 	last logState
 	// appendOnly has the latest intervals in which the log only grew, newest first. They show the size of the records.
 	appendOnly [7]logGrowth
-	// written has the growth in each period, newest first. Its offsets count only the records that are not included in its
-	// bytes yet, because their size is still unknown.
+	// written has the growth in each period, newest first. In each entry, offsets counts only the records whose size is
+	// still unknown, and which are therefore not included in bytes yet.
 	written [periods + 1]logGrowth
 	// records has all new offsets in each period, newest first.
 	records [periods + 1]float32
@@ -44,7 +48,8 @@ func (m *meter) add(now logState, compacted bool) {
 		return
 	}
 	growth := logGrowth{float32(now.bytes - before.bytes), float32(now.endOffset - before.endOffset), float32(now.at.Sub(before.at).Seconds())}
-	// Replicas have the same offsets, but each deletes and compacts by itself.
+	// After a leader change, sizes come from another broker and cannot be compared. Replicas have the same offsets, but
+	// each deletes and compacts by itself.
 	appendOnly := now.broker == before.broker && now.startOffset == before.startOffset && m.learnRecordSize(growth)
 	size, _ := m.estimateBytesPerOffset(growth.offsets, false)
 	m.deletionPending = now.startOffset != before.startOffset && growth.bytes >= minGrowthRatio*size*growth.offsets
@@ -61,7 +66,8 @@ func (m *meter) addGrowth(growth logGrowth, appendOnly, compacted bool) {
 	} else {
 		m.written[0].offsets += growth.offsets
 	}
-	// The median of a few intervals is unreliable, so offsets are not converted until appendOnly is full.
+	// For a compacted log, the record size is based on a median, which is unreliable for a few intervals. Offsets are
+	// therefore not converted until m.appendOnly is full.
 	if compacted && m.appendOnly[len(m.appendOnly)-1].offsets == 0 {
 		return
 	}
@@ -92,8 +98,9 @@ func (m *meter) learnRecordSize(growth logGrowth) bool {
 	return growth.bytes >= 0
 }
 
-// minSampledShare is the least number of sampled offsets, as a fraction of the offsets whose size is estimated from
-// them. The few records between two bursts are not representative, because they are batched and compressed differently.
+// minSampledShare decides whether a record size is trusted. The append-only intervals that it comes from must contain at
+// least this fraction of the number of offsets that it is applied to. Otherwise the few records between two bursts could
+// stand for the bursts, although they are batched and compressed differently.
 const minSampledShare = 0.01
 
 // estimateBytesPerOffset estimates the mean record size for a number of offsets, and reports whether the append-only
@@ -113,9 +120,9 @@ func (m *meter) estimateBytesPerOffset(offsets float32, compacted bool) (float32
 	return sum.bytesPerOffset(), sum.offsets >= minSampledShare*offsets
 }
 
-// compactedBytesPerOffset estimates the mean record size of a compacted log. It ignores intervals that are well below
-// the weighted median, which only look append-only because compaction removed less than was written. Busy intervals
-// have more weight, and long intervals less.
+// compactedBytesPerOffset estimates the mean record size of a compacted log. It ignores intervals whose record size is well
+// below the weighted median. Those intervals only look append-only, because compaction removed less than was written. Busy
+// intervals have more weight, and long intervals less.
 func (m *meter) compactedBytesPerOffset() float32 {
 	all := m.appendOnly
 	intervals := slices.DeleteFunc(all[:], func(growth logGrowth) bool { return growth.offsets == 0 })
@@ -149,7 +156,8 @@ func (m *meter) total(latest int, compacted bool) (bytes, seconds float64, sizeU
 	size, known := m.estimateBytesPerOffset(offsets, compacted)
 	retained := m.last.endOffset - m.last.startOffset
 	if !known && retained > 0 {
-		// A compacted log has fewer records than offsets.
+		// Fall back to the mean record size of the whole log. For a compacted log that is too low, because the log has
+		// fewer records than offsets.
 		size = float32(m.last.bytes) / float32(retained)
 		known = !compacted
 	}

@@ -13,9 +13,11 @@ type StableOffsetReader interface {
 	StableOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 }
 
-// FindOpenTransactions lets the next Activity tell which members wait for an open transaction. A consumer with
-// isolation.level=read_committed receives nothing from the last stable offset on. Only the partitions of members that
-// have stopped committing are asked for. Where a leader does not answer, these members count as stalled without a cause.
+// FindOpenTransactions finds the consumers that are blocked by an open transaction, so that the next call of Activity can
+// report that cause. A consumer with isolation.level=read_committed receives nothing from the last stable offset on.
+//
+// It asks for the last stable offset only of partitions whose consumers have stopped committing. If a leader does not
+// answer, its consumers are reported as stalled without a cause.
 func (s *Sampler) FindOpenTransactions(ctx context.Context, kafka StableOffsetReader) {
 	waiting, byLeader := map[*consumption]observed.TopicPartition{}, map[int32][]observed.TopicPartition{}
 	for _, g := range s.groups {
@@ -35,7 +37,8 @@ func (s *Sampler) FindOpenTransactions(ctx context.Context, kafka StableOffsetRe
 		maps.Copy(stable, answer)
 	}
 	for r, name := range waiting {
-		// A commit beyond the last stable offset is that of a consumer that also reads uncommitted records.
+		// A commit beyond the last stable offset comes from a consumer with isolation.level=read_uncommitted, which
+		// transactions do not block.
 		offset, answered := stable[name]
 		r.atStableOffset = answered && offset < r.endOffset && offset >= r.committedOffset && offset-r.committedOffset <= maxTransactionMarkers
 	}

@@ -5,10 +5,15 @@ import (
 	"time"
 )
 
-// span is a window in the terms of the Sampler.
+// Kafka does not report how much a consumer group reads, so this file infers it from committed offsets. A group that keeps
+// up reads what producers write. For any other group, the rate comes from how fast its commits advance. A blind spot is a
+// note for the user that some traffic is missing or may be wrong.
+
+// span is the window of a measurement, expressed in the Sampler's timestamps.
 type span struct {
 	from, to timestamp
-	// periods is how many of the latest periods it covers.
+	// periods is how many of the latest periods the window covers. The Sampler keeps its totals by period, a part of the
+	// window.
 	periods int
 }
 
@@ -28,7 +33,8 @@ type reading struct {
 
 // readingOf decides how much a group reads of a partition, given what is written to it.
 func (g *group) readingOf(r *consumption, p *partition, w span, written flow) reading {
-	// Either of the last two assignments counts, because one may be missing during a group rebalance.
+	// The partition counts as assigned if a member had it in either of the group's last two descriptions, because
+	// assignments are missing during a group rebalance.
 	assigned := r.assignedAt != 0 && r.assignedAt >= max(g.describedAt[1], w.from)
 	// Some clients commit only the partitions from which they have got records.
 	nothingToCommit := g.checksum != 0 && written.records == 0
@@ -48,7 +54,9 @@ func (g *group) readingOf(r *consumption, p *partition, w span, written flow) re
 	return read
 }
 
-// beforeFirstCommit goes by the lag, which tells how long ago a consumer that keeps up would have committed.
+// beforeFirstCommit estimates the reading of a group whose committed offset has not changed since sampling began. It
+// estimates the age of the last commit from the consumer lag and the write rate. The older the commit, the less likely it
+// is that the group is reading. assigned says whether a member has the partition.
 func (r *consumption) beforeFirstCommit(assigned bool, written flow) reading {
 	waited := r.readAt.since(r.waitingSince)
 	olderThan := func(d time.Duration) bool {
@@ -70,6 +78,7 @@ func (r *consumption) beforeFirstCommit(assigned bool, written flow) reading {
 	return reading{steady: !olderThan(longestCommitInterval), doubt: StalledGroups}
 }
 
+// byCommits estimates the reading of a group whose committed offset has been seen to change.
 func (r *consumption) byCommits(assigned bool, p *partition, w span, written flow) reading {
 	commits := r.progress
 	interval, _ := r.intervals()
@@ -91,7 +100,8 @@ func (r *consumption) byCommits(assigned bool, p *partition, w span, written flo
 		return reading{written, true, ""}
 	}
 	read := p.readingAt(r.commitRate(w), written)
-	// Commits do not show what was read at the two ends of the window.
+	// Commits do not show what was read before the first and after the last commit in the window. The rate is therefore
+	// doubtful if commits are rare or the pace is uneven.
 	switch read.steady = true; {
 	case interval == 0 || interval.Seconds() > w.seconds()/4:
 		read.doubt = RareCommits
@@ -101,14 +111,16 @@ func (r *consumption) byCommits(assigned bool, p *partition, w span, written flo
 	return read
 }
 
-// resumed reports whether a consumer has just worked off a pause that began before the window.
+// resumed reports whether the consumer has committed again after a pause that began before the window. The time that its
+// commits cover is then clearly longer than the window.
 func (r *consumption) resumed(w span) bool {
 	interval, _ := r.intervals()
 	return interval > 0 && sum(r.progress.seconds[:w.periods]) > w.seconds()+max(3*interval, freshFor).Seconds()
 }
 
-// afterOneCommit is for a group without members. One commit may be an offset reset, so it counts only if the group
-// was near the end of the log when it was first seen, and so had committed just before.
+// afterOneCommit estimates the reading of a group without members that has been seen to commit once. A single commit may be
+// an offset reset. It counts as reading only if the group was near the end of the log when it was first seen, which shows
+// that it had also committed shortly before.
 func (r *consumption) afterOneCommit(overdue bool, w span, written flow) reading {
 	switch {
 	case overdue, w.to.since(r.progress.committedAt[0]) > longestCommitInterval:
@@ -119,7 +131,8 @@ func (r *consumption) afterOneCommit(overdue bool, w span, written flow) reading
 	return reading{written, true, RareCommits}
 }
 
-// commitRate returns the offsets per second of a consumer that does not follow the end of the log.
+// commitRate returns how many offsets per second a consumer reads, judging by its commits. It is for consumers that are not
+// keeping up with the end of the log.
 func (r *consumption) commitRate(w span) float64 {
 	commits := r.progress
 	offsets, seconds := sum(commits.offsets[:w.periods]), sum(commits.seconds[:w.periods])
@@ -134,10 +147,12 @@ func (r *consumption) commitRate(w span) float64 {
 	return offsets / seconds
 }
 
-// sizeTolerance is how much old and new records may differ in size before their mean says little about either.
+// sizeTolerance is the fraction by which the size of newly written records may differ from the mean record size of the log.
+// Beyond it, a byte rate that is computed from that mean is marked as doubtful.
 const sizeTolerance = 0.1
 
-// readingAt converts offsets per second with the mean size of the records on disk.
+// readingAt returns the reading of a consumer that reads the given number of records per second. It converts records to
+// bytes with the mean size of the records on disk.
 func (p *partition) readingAt(records float64, written flow) reading {
 	if records == 0 {
 		return reading{}

@@ -16,7 +16,7 @@ type brokerSample struct {
 	logs []logState
 	// unlistedTopics are topics that are in the broker's log directories, but not in the metadata.
 	unlistedTopics []string
-	// copySizes has the sizes of the broker's replicas among Sampler.copies.
+	// copySizes has the log sizes of the broker's followers that are new or catching up, which Sampler.copies lists.
 	copySizes map[*partition]int64
 	err       error
 }
@@ -74,7 +74,7 @@ func (s *Sampler) unlistedTopics(dirs []observed.LogDir) (topics []string) {
 	return topics
 }
 
-// sampleLogs asks all brokers, and fails if none answers.
+// sampleLogs calls readLogs for all running brokers concurrently. It fails if no broker answers.
 func (s *Sampler) sampleLogs(ctx context.Context) (map[int32]brokerSample, error) {
 	brokers := slices.Sorted(maps.Keys(s.byLeader))
 	samples := observed.AskEach(brokers, func(broker int32) brokerSample { return s.readLogs(ctx, broker) })

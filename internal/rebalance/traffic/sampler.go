@@ -12,6 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// Samples are taken in pairs: two samples in quick succession, and then a pause. The window is divided into periods, and
+// slides by one period at a time. A blind spot is a note in the result that some traffic is missing or may be wrong.
+
 // Sampler measures the traffic of one cluster over a sliding window. It has no timer, so call Sample at the time that
 // Next returns. It is not safe for concurrent use.
 type Sampler struct {
@@ -25,8 +28,8 @@ type Sampler struct {
 	firstSampleAt, lastSampleAt, metadataReadAt time.Time
 	periods                                     timeline
 	pause                                       time.Duration
-	// pairStarted reports that the next sample is the second of a pair (see pauseBetweenPairs). lastSampleIncomplete
-	// reports that the last sample failed or lacked a partition.
+	// pairStarted reports that the next sample is the second of a pair (pauseBetweenPairs explains the pairs).
+	// lastSampleIncomplete reports that the last sample failed or lacked a partition.
 	pairStarted, lastSampleIncomplete bool
 
 	topics     map[string]*topic
@@ -37,7 +40,8 @@ type Sampler struct {
 	hiddenTopics []string
 	// logErrors and groupErrors have the brokers whose last request for logs or for groups failed.
 	logErrors, groupErrors map[int32]error
-	// untrackedGroup is one that did not fit into maxGroups.
+	// untrackedGroup is the name of a group that was ignored because the limit maxGroups was reached. It is empty if none
+	// was.
 	untrackedGroup string
 
 	registration observed.Registration
@@ -85,8 +89,8 @@ func (s *Sampler) Sample(ctx context.Context) error {
 	if s.pairStarted {
 		wait = pairInterval(s.window)
 	}
-	// To limit the load on a slow cluster, wait at least as long as the sample took. The timeout of one broker says
-	// nothing about the others.
+	// To limit the load on a slow cluster, wait at least as long as the sample took. If a broker failed, the sample was
+	// probably slow because of that broker's timeout and not because of load, so the extra wait is capped.
 	took := s.clock.Since(began)
 	rest := took
 	if len(s.logErrors) > 0 {
@@ -115,7 +119,7 @@ func (s *Sampler) sample(ctx context.Context, now time.Time) error {
 		return err
 	}
 	if s.firstSampleAt.IsZero() {
-		at = s.clock.Now() // start the first window after the responses, so that slow ones still cover it
+		at = s.clock.Now() // Start the first window after the responses, so that even a slow broker's samples span it.
 	}
 	s.advance(at)
 	s.addLogs(samples)
@@ -202,8 +206,9 @@ func (s *Sampler) coversWindow() bool {
 	return s.periods.covering(s.window, s.lastSampleAt) > 0 && !s.outdated()
 }
 
-// currentWindow ends with the last sample. It slides by whole periods, so it can be somewhat longer than requested. It
-// is shorter until the samples cover a window.
+// currentWindow returns the window that ends with the last sample, both as times and as the Sampler's timestamps. The
+// window slides by whole periods, so it can be somewhat longer than requested. It is shorter until enough samples have been
+// taken.
 func (s *Sampler) currentWindow() (Window, span) {
 	latest := s.periods.covering(s.window, s.lastSampleAt)
 	if latest == 0 {

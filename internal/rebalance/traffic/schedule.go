@@ -3,7 +3,9 @@ package traffic
 import "time"
 
 const (
-	// samplesPerWindow determines the time between the samples of a pair, within the following bounds.
+	// The Sampler takes samples in pairs: two in quick succession, and then a pause. The time between the two samples of a
+	// pair is the window of the measurement divided by samplesPerWindow, but at least minPairInterval and at most
+	// maxPairInterval.
 	samplesPerWindow = 24
 	minPairInterval  = time.Second
 	maxPairInterval  = 5 * time.Second
@@ -20,9 +22,9 @@ func pairInterval(window time.Duration) time.Duration {
 	return min(max(window/samplesPerWindow, minPairInterval), maxPairInterval)
 }
 
-// pauseBetweenPairs returns the time between two pairs of samples. No writes are missed during the pause, because the
-// end offsets count them. The short interval within a pair shows the record size, which retention or compaction can
-// hide in a long interval.
+// pauseBetweenPairs returns the time between two pairs of samples. No writes are missed during the pause, because the end
+// offsets count them. The short interval within a pair serves to find the record size, from the growth of the log's size
+// and offsets. In a long interval, retention or compaction is more likely to remove data and distort that growth.
 func pauseBetweenPairs(window time.Duration, partitions, mostReplicas int) time.Duration {
 	scale := max(1, float64(partitions)/smallClusterPartitions, float64(mostReplicas)/smallBrokerReplicas)
 	cycle := time.Duration(scale * float64(2*pairInterval(window)))
