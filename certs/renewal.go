@@ -99,7 +99,7 @@ func hostsNotCovered(c *candidate) renewal {
 }
 
 // renewalTime returns the time at which two thirds of a certificate's validity have passed, counted from when it was issued.
-// Its NotBefore is earlier than that by backdating, a margin for clocks that are behind.
+// The time of issue is NotBefore plus the constant backdating, because certificates are backdated for clocks that are behind.
 func renewalTime(p *pair) time.Time {
 	life := p.leaf().NotAfter.Sub(p.leaf().NotBefore.Add(backdating))
 	return p.leaf().NotAfter.Add(-life / 3)

@@ -168,8 +168,8 @@ const (
 	// AnnotationPodTemplatedVolumes is template.pod.templatedVolumes as YAML or JSON, for CRDs
 	// without the field.
 	AnnotationPodTemplatedVolumes = "sluice.dev/pod-templated-volumes"
-	// AnnotationTemplatedVolumesHash on a pod is a hash of the pod's templated volumes. It only informs users; Sluice does
-	// not act on it.
+	// AnnotationTemplatedVolumesHash on a pod is a hash of the pod's templated volumes. It shows whether the webhook expanded the
+	// latest list, which decides whether Sluice restarts the pod a second time.
 	AnnotationTemplatedVolumesHash = "sluice.dev/templated-volumes"
 	// AnnotationRollVolumes set to "true" lets Sluice restart pods when their templated volumes change; any other value
 	// prevents it. On a KafkaNodePool it applies to the pods of that pool, and on a Kafka to all pools that do not have the

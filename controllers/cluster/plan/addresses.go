@@ -133,8 +133,8 @@ func serviceAddress(service *corev1.Service, l apiv1.KafkaListener) (a apiv1.Lis
 	return a
 }
 
-// resolveHost returns the host that a broker should advertise on the listener with a port. It returns "" if the host is the
-// address of the broker's Kubernetes node, and that address is not known yet.
+// resolveHost returns the host that a broker should advertise on the listener with the given port. It returns "" if the host is
+// the address of the broker's Kubernetes node, and that address is not known yet.
 func (s *State) resolveHost(n nodepool.Node, port int64, host string) string {
 	if !brokerconfig.HasNodePlaceholder(host) {
 		return host
@@ -266,8 +266,9 @@ func (n *Node) needsNodeAddress() bool {
 }
 
 // withNodeAddress returns the ConfigMap of a node. If the node advertises the address of its Kubernetes node, it adds the key
-// brokerpod.KeyAdvertised, which lets the container start, once that address is known and the certificate covers it or the wait
-// for the certificate is over. missing names the address or certificate that the pod still lacks.
+// brokerpod.KeyAdvertised, which lets the container start. The key is added once that address is known, but not while the pod
+// still waits, for a limited time, for a certificate that covers the address. missing names the address or certificate that the
+// pod still lacks.
 //
 // The key never changes while the pod exists, so it always shows what the broker advertises, even after the kubelet has
 // restarted the container.

@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Names of the status fields that Strimzi's CRD does not have. replicasChange is not among them: Strimzi added that field in
-// 0.41, before it added the API version v1 in 0.49 (Strimzi's CHANGELOG).
+// Names of the status fields that Strimzi's CRD does not have. Every CRD that Sluice can use has replicasChange: Sluice needs
+// the API version v1, which Strimzi added in 0.49, and that field dates from 0.41 (Strimzi's CHANGELOG).
 const (
 	fieldPartitions = "partitions"
 	fieldReplicas   = "replicas"

@@ -1,5 +1,5 @@
-// Package goal checks whether a rebalance has reached what it was for. It is the only source of success: an empty plan or a
-// finished execution says that nothing is left to do, not that the goal is met.
+// Package goal checks whether a rebalance has reached what it was for. Only this check may declare a rebalance
+// successful. An empty plan or a finished execution says that nothing is left to do, not that the goal is met.
 package goal
 
 import (
@@ -50,8 +50,8 @@ func Of(p *proposal.Proposal) Goal {
 // answer is Unknown. A topic is called hidden if Sluice's Kafka user may not describe it. The rules are:
 //
 //   - Brokers or log directories are empty if the brokers report no log in them, and no partition is assigned to a removed
-//     broker. A broker that is down cannot be asked: it is empty if no partition is assigned to it, and no topic can be
-//     hidden.
+//     broker. A broker that is down cannot be asked: it is empty if no partition is assigned to it, provided that Sluice
+//     is sure that no topic is hidden.
 //   - Brokers are filled if they run, accept replicas, and hold at least half of their share.
 //   - Topics have their replication factor if each partition has that many replicas, its newest replica is in sync, and it is
 //     not being reassigned.

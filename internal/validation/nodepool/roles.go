@@ -57,7 +57,7 @@ func checkBrokerRoleRemoved(in input) []rule.Finding {
 	if !in.losesRole() {
 		return nil
 	}
-	// atRemoval returns a warning without a message that points at the field that removes the brokers, here spec.roles.
+	// The warning from atRemoval points at the field that removes the brokers, here spec.roles. It has no message yet.
 	f := in.atRemoval()
 	f.Message = "the pool's nodes would stop being brokers"
 	// leave builds a message such as "broker 3 would stop being a broker; it holds 12 replicas, which have to move first".

@@ -32,8 +32,8 @@ func (s *state) session() kafkarebalance.Session {
 func (s *state) holder() moves.Holder   { return kafkarebalance.Holder(s.Rebalance) }
 func (s *state) record() records.Record { return records.OfRebalance(s.Rebalance) }
 
-// cluster returns the cluster to connect to, always as one that Sluice runs. That includes a Kafka that has just been handed
-// back to Strimzi, because the rebalance that Sluice began there still has to be stopped.
+// cluster returns the cluster to connect to. The connection always uses the internal listeners of Sluice's own pods, even if
+// the Kafka has just been handed back to Strimzi, because the rebalance that Sluice began there still has to be stopped.
 func (s *state) cluster() driver.Cluster {
 	c := driver.ClusterOf(s.policy.Kafka)
 	c.RunByStrimzi = false
@@ -57,7 +57,7 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*state, error) {
 		}
 	}
 	strimziIsInstalled := false
-	if s.policy.Kafka == nil || s.policy.Owner() != moves.SluiceAlone { // only then is the answer worth a request
+	if s.policy.Kafka == nil || s.policy.Owner() != moves.SluiceAlone { // for its own clusters, Sluice need not look for Strimzi
 		strimziIsInstalled, err = podsets.Served(r.env.Mapper)
 	}
 	s.Input = kafkarebalance.InputOf(rebalance, s.policy, strimziIsInstalled)
