@@ -85,7 +85,7 @@ func TestForcedResyncReportsProgress(t *testing.T) {
 	}
 }
 
-func TestForcedResyncBeginsWithUnreconciledChanges(t *testing.T) {
+func TestForcedResyncBeginsWithDeletedAndEditedKafkaTopics(t *testing.T) {
 	e := newEnv(t)
 	e.settled(2)
 	deleting := aTopic("z-deleting", func(kt *apiv1.KafkaTopic) { kt.DeletionTimestamp = &metav1.Time{Time: fake.Start} })
@@ -106,7 +106,7 @@ func TestForcedResyncBeginsWithUnreconciledChanges(t *testing.T) {
 	}
 }
 
-func TestChangeIsInTheNextBatchDuringAResync(t *testing.T) {
+func TestKafkaTopicEditedDuringAResyncIsReconciledInTheNextBatch(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.MaxBatchSize = 2 })
 	e.settled(9)
 	e.askResync(http.MethodPost)

@@ -136,7 +136,7 @@ func (e *kafkasEnv) wantEvents(reasons ...string) {
 
 const kServer = "k-kafka-bootstrap.ns.svc:9092"
 
-func TestTopicsAreReconciledWhileTheirKafkaIsAnnotated(t *testing.T) {
+func TestKafkaTopicsAreReconciledOnlyWhileTheirKafkaHasTheTopicsAnnotation(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")), aTopic("other", fake.InCluster("another")))
 	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = nil }))
@@ -214,7 +214,7 @@ func TestTopicsOfADeletedKafkaAreForgotten(t *testing.T) {
 	}
 }
 
-func TestRecreatedKafkaGetsANewLoop(t *testing.T) {
+func TestRecreatedKafkaGetsANewReconcileLoopThatUsesItsNewAddress(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")))
 	e.put(fake.Kafka("k"))
@@ -284,7 +284,7 @@ func TestFinalizersStayWhenTopicsReturnToStrimzi(t *testing.T) {
 	}
 }
 
-func TestTopicsAreNotLeftToAStrimziThatCannotRunTheCluster(t *testing.T) {
+func TestTopicsAreNotLeftToStrimzisTopicOperatorWhileSluiceRunsTheBrokerPods(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.podSets, e.sluicesPods = []string{"k-brokers"}, []string{"k-brokers-0"}
 	e.put(fake.Kafka("k", withStrimzisOperator, fake.Annotated(apiv1.AnnotationSluiceManaged, "true")))
@@ -308,7 +308,7 @@ func TestExternalClusterTakesPrecedenceOverAKafkaWithTheSameName(t *testing.T) {
 	e.wantEvents(reasonTopicsInExternalClusters)
 }
 
-func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
+func TestUnusableListenerOrSecretCausesOneEventAndKafkaTopicsWaitUntilItIsFixed(t *testing.T) {
 	named := func(k *apiv1.Kafka) {
 		fake.Annotated(apiv1.AnnotationTopicsCredentials, "login")(k)
 		fake.Annotated(apiv1.AnnotationTopicsListener, "plain")(k)
@@ -453,7 +453,7 @@ func TestMetricsOfAClusterAreRemovedWithIt(t *testing.T) {
 	}
 }
 
-func TestTopicIsKeptIfItsResourceIsRelabeledWhileClustersAreAddedAndRemoved(t *testing.T) {
+func TestKafkaTopicRelabeledFromARemovedToAnAddedClusterHasItsTopicInBoth(t *testing.T) {
 	for _, order := range [][]string{
 		{"relabel", "start", "stop"}, {"relabel", "stop", "start"}, {"start", "relabel", "stop"},
 		{"start", "stop", "relabel"}, {"stop", "relabel", "start"}, {"stop", "start", "relabel"},
@@ -491,7 +491,7 @@ func TestTopicIsKeptIfItsResourceIsRelabeledWhileClustersAreAddedAndRemoved(t *t
 	}
 }
 
-func TestRelabelledResourceIsReleasedAfterItsKafkaWasDeleted(t *testing.T) {
+func TestKafkaTopicWithoutItsClusterLabelLosesItsFinalizerEvenIfItsKafkaIsDeleted(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")))
 	k := fake.Kafka("k")
@@ -513,7 +513,7 @@ func TestRelabelledResourceIsReleasedAfterItsKafkaWasDeleted(t *testing.T) {
 	}
 }
 
-func TestRelabelledResourceIsReleasedThoughItsKafkaIsServedAgain(t *testing.T) {
+func TestKafkaTopicWithoutItsClusterLabelLosesItsFinalizerEvenIfTopicManagementRestarts(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")), aTopic("stays", fake.InCluster("k")))
 	e.put(fake.Kafka("k"))
@@ -536,7 +536,7 @@ func TestRelabelledResourceIsReleasedThoughItsKafkaIsServedAgain(t *testing.T) {
 	}
 }
 
-func TestLoopEndsThoughReleasedResourcesHaveOtherFinalizers(t *testing.T) {
+func TestDeletedKafkaTopicWithAForeignFinalizerIsForgottenWhenItsKafkaIsNoLongerManaged(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k"), func(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{"example.com/hold"} }))
 	e.put(fake.Kafka("k"))

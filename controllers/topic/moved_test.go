@@ -42,7 +42,7 @@ func TestSecondResourceForATopicTakesOverAsSoonAsTheFirstStopsManagingIt(t *test
 	}
 }
 
-func TestResourceThatLeavesAllClustersLosesItsFinalizer(t *testing.T) {
+func TestKafkaTopicRelabeledToAnUnknownClusterLosesItsFinalizerAndKeepsItsTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"), aTopic("stranger", func(kt *apiv1.KafkaTopic) {
 		kt.Labels = nil
@@ -215,7 +215,7 @@ func TestOlderResourceCannotTakeATopicFromTheResourceThatManagesIt(t *testing.T)
 	}
 }
 
-func TestResourceRenamedAndRelabeledDuringCreationDoesNotRecordTheOldClustersTopic(t *testing.T) {
+func TestStatusOmitsTheCreatedTopicIfTopicNameAndClusterLabelChangeDuringCreation(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", topicName("first")))
 	e.kafka.BeforeCall = func(call string, _ []string) {
@@ -262,7 +262,7 @@ func TestPausedResourceThatMovedDeletesNoTopicOfItsNewCluster(t *testing.T) {
 }
 
 // The resource keeps its topic ID through all changes, and a topic with the same name in another cluster has a different ID.
-func TestTopicOfTheSameNameInAnotherClusterIsKept(t *testing.T) {
+func TestDeletingAKafkaTopicThatSwitchedClustersKeepsASameNamedTopicThere(t *testing.T) {
 	paused, unmanaged := annotation(apiv1.AnnotationPauseReconciliation, "true"), annotation(apiv1.AnnotationManaged, "false")
 	for name, before := range map[string][]func(*apiv1.KafkaTopic){
 		"as it is":                           nil,
@@ -342,7 +342,7 @@ func TestTopicCreatedInANewClusterIsNotReportedAsRecreated(t *testing.T) {
 	}
 }
 
-func TestResourceKeepsItsWarningAfterAMistypedClusterLabelIsCorrected(t *testing.T) {
+func TestUnmanagedConfigWarningSurvivesMistypingAndCorrectingTheClusterLabel(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: map[string]string{"cleanup.policy": "compact"}})

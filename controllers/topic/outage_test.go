@@ -87,7 +87,7 @@ func TestInvalidResourceKeepsItsOwnErrorDuringALongOutage(t *testing.T) {
 }
 
 // Only an uninterrupted outage counts: Kafka may have been reachable while nothing was asked of it.
-func TestTopicsAreNotOrphanedIfTheOutageWasInterrupted(t *testing.T) {
+func TestDeletedKafkaTopicOrphansItsTopicOnlyAfterTenMinutesOfUninterruptedOutage(t *testing.T) {
 	unreachable := fmt.Errorf("%w: %w", kafka.ErrUnreachable, fake.ErrOutage)
 	for name, breakIt := range map[string]func(e *env){
 		"it answered": func(e *env) {
@@ -120,7 +120,7 @@ func TestTopicsAreNotOrphanedIfTheOutageWasInterrupted(t *testing.T) {
 	}
 }
 
-func TestDeletionWithoutFinalizersWaitsForKafka(t *testing.T) {
+func TestTopicDeletionIsRetriedUntilKafkaIsReachableWhenFinalizersAreDisabled(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("orders"))
 	e.turn()

@@ -170,7 +170,7 @@ func TestAuthenticationFailureCausesTheSecretToBeReadImmediately(t *testing.T) {
 	})
 }
 
-func TestLoopEndsAfterTheBatchInProgress(t *testing.T) {
+func TestRemovedClustersReconcileLoopFinishesItsBatchBeforeClosingTheConnection(t *testing.T) {
 	e := newEnv(t, fast)
 	began, goOn := make(chan struct{}), make(chan struct{})
 	e.kafka.BeforeCall = func(call string, _ []string) {
@@ -334,7 +334,7 @@ func (e *env) tryChange(name string, edit func(*apiv1.KafkaTopic)) {
 	})
 }
 
-func TestDisabledBrokerConfigReviewMakesNoCall(t *testing.T) {
+func TestSkipClusterConfigReviewOptionPreventsReadingBrokerConfigs(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.SkipClusterConfigReview = true })
 	e.loop.reviewBrokerOptions(e.ctx) // returns
 	if calls := e.kafka.Calls(); len(calls) > 0 {
@@ -342,7 +342,7 @@ func TestDisabledBrokerConfigReviewMakesNoCall(t *testing.T) {
 	}
 }
 
-func TestBrokerConfigReviewWithoutPermissionBlocksNoTopic(t *testing.T) {
+func TestTopicsAreReconciledWithoutPermissionToDescribeBrokerConfigs(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.BrokerOptionsErr = fake.ErrClusterNotAuthorized
 	ctx, cancel := context.WithCancel(e.ctx)

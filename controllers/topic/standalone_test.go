@@ -21,7 +21,7 @@ func unlabelled(selector string) func(*Options) {
 	}
 }
 
-func TestUnlabeledClusterManagesAllTopicsThatMatchTheSelector(t *testing.T) {
+func TestStandaloneOperatorSelectsKafkaTopicsByLabelSelectorInsteadOfTheClusterLabel(t *testing.T) {
 	e := newEnv(t, unlabelled("team=a"))
 	mine, theirs, elsewhere := aTopic("mine"), aTopic("theirs"), aTopic("elsewhere")
 	mine.Labels = map[string]string{"team": "a"}

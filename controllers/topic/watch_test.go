@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-func TestUnobservedDeletionIsConfirmedFirst(t *testing.T) {
+func TestKafkaTopicDeletionMissedByTheWatchIsVerifiedBeforeTheTopicIsDeleted(t *testing.T) {
 	for name, test := range map[string]struct {
 		there  bool
 		unsure error // of the first read
@@ -53,7 +53,7 @@ func TestUnobservedDeletionIsConfirmedFirst(t *testing.T) {
 	}
 }
 
-func TestObservedDeletionNeedsNoConfirmation(t *testing.T) {
+func TestKafkaTopicDeletionSeenByTheWatchDeletesTheTopicWithoutAnAPIServerRead(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -65,7 +65,7 @@ func TestObservedDeletionNeedsNoConfirmation(t *testing.T) {
 	}
 }
 
-func TestMissedDeletionsAreWarnedOfAtTheStart(t *testing.T) {
+func TestStartupLogWarnsThatDeletionsCanBeMissedIfFinalizersAreDisabled(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*Options)
 		want   int
@@ -88,7 +88,7 @@ func TestMissedDeletionsAreWarnedOfAtTheStart(t *testing.T) {
 	}
 }
 
-func TestUnreconciledChangesComeFirstAtTheStart(t *testing.T) {
+func TestKafkaTopicsWithAnUnobservedGenerationAreReconciledFirstAtStartup(t *testing.T) {
 	e := newEnv(t)
 	e.settled(3)
 	behind := e.Get("t2")
@@ -112,7 +112,7 @@ func TestUnreconciledChangesComeFirstAtTheStart(t *testing.T) {
 }
 
 // One of four workers is blocked in a Kafka call until all events have happened.
-func TestTwoResourcesShareATopicCorrectlyWithFourWorkers(t *testing.T) {
+func TestTopicOfTwoDeletedKafkaTopicsIsDeletedEvenIfOneOfFourWorkersStalls(t *testing.T) {
 	// "+" creates a resource, "-" deletes it.
 	for _, order := range []string{"+a +b -a -b", "+a +b -b -a", "+a -a +b -b", "+b +a -a -b", "+b +a -b -a", "+b -b +a -a"} {
 		for mode, change := range map[string]func(*Options){"finalizers": func(*Options) {}, "none": withoutFinalizers} {

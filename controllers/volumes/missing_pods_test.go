@@ -37,7 +37,7 @@ func (e *env) follow(t *testing.T) []time.Duration {
 	return nil
 }
 
-func TestStrimziIsRemindedOfAMissingPodAFewTimes(t *testing.T) {
+func TestStrimziPodSetIsPatchedFourTimesSoThatStrimziRetriesCreatingAMissingPod(t *testing.T) {
 	e := newEnv(t, cluster(ready("c-brokers-0", "creds-0"))...)
 	if times, want := e.follow(t), []time.Duration{10 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute}; !slices.Equal(times, want) {
 		t.Errorf("reminded after %v, want %v", times, want)
@@ -59,7 +59,7 @@ func TestStrimziIsRemindedOfAMissingPodAFewTimes(t *testing.T) {
 	}
 }
 
-func TestStrimziIsNotRemindedOfPodsThatTheWebhookDoesNotBlock(t *testing.T) {
+func TestStrimziPodSetIsNotPatchedForAMissingPodThatTheWebhookDoesNotBlock(t *testing.T) {
 	others := ready("c-brokers-1", "creds-1")
 	others.OwnerReferences = nil
 	withoutList := cluster(ready("c-brokers-0", "creds-0"))
@@ -74,7 +74,7 @@ func TestStrimziIsNotRemindedOfPodsThatTheWebhookDoesNotBlock(t *testing.T) {
 	}
 }
 
-func TestRestartWarningWaitsForStrimziToApplyAPoolsTemplatedVolumes(t *testing.T) {
+func TestWarningThatPodsNeedARestartForTemplatedVolumesIsDelayedByAMinute(t *testing.T) {
 	objects := cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))
 	objects[2].(*apiv1.KafkaNodePool).Spec.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: []apiv1.TemplatedVolume{
 		{Name: "creds", Secret: &corev1.SecretVolumeSource{SecretName: "creds-{nodeId}"}},

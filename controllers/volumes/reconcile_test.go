@@ -30,7 +30,7 @@ func TestAConvergedClusterIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestDriftedPodIsRecordedAndAnnotatedForARestart(t *testing.T) {
+func TestPodWithOutdatedVolumesIsAnnotatedForAManualRollingUpdateOnce(t *testing.T) {
 	e := newEnv(t, cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))...)
 	reconcile(t, e)
 	if diff := cmp.Diff([]string{"patch Kafka c", "patch Pod c-brokers-0"}, e.takeWrites()); diff != "" {
@@ -55,7 +55,7 @@ func TestDriftedPodIsRecordedAndAnnotatedForARestart(t *testing.T) {
 	}
 }
 
-func TestDriftedPodThatNeverStartedIsDeleted(t *testing.T) {
+func TestPodWithOutdatedVolumesThatNeverStartedIsDeleted(t *testing.T) {
 	e := newEnv(t, cluster(hanging("c-brokers-0", "old"), ready("c-brokers-1", "old"))...)
 	reconcile(t, e)
 	if diff := cmp.Diff([]string{"patch Kafka c", "delete Pod c-brokers-0"}, e.takeWrites()); diff != "" {
@@ -198,7 +198,7 @@ func TestConnectAndMirrorMaker2WorkerPodsAreReadLikeKafkaPods(t *testing.T) {
 }
 
 // The fields that the cache drops must not affect any decision.
-func TestStrippedPodSetIsReadLikeTheFullPodSet(t *testing.T) {
+func TestTrimmingAStrimziPodSetForTheCacheKeepsVolumesMountsAndRevision(t *testing.T) {
 	set := cluster()[3].(*unstructured.Unstructured)
 	whole, _, _ := unstructured.NestedSlice(set.Object, "spec", "pods")
 	if _, err := stripPodSet(set); err != nil {

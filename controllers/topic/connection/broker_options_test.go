@@ -67,7 +67,7 @@ func TestAutomaticTopicCreationCausesOneWarning(t *testing.T) {
 	}
 }
 
-func TestBrokerConfigWarningIsRepeatedWhenTheProblemReturns(t *testing.T) {
+func TestWarningIsRepeatedWhenAutoCreateTopicsIsEnabledAgain(t *testing.T) {
 	e := newConnectedEnv(t)
 	again := e.reviewing()
 	for _, value := range []string{"true", "false", "true"} {
@@ -79,7 +79,7 @@ func TestBrokerConfigWarningIsRepeatedWhenTheProblemReturns(t *testing.T) {
 	}
 }
 
-func TestBrokerConfigReviewReportsAMissingPermission(t *testing.T) {
+func TestMissingPermissionToDescribeBrokerConfigsCausesOneEvent(t *testing.T) {
 	e := newConnectedEnv(t)
 	e.kafka.BrokerOptionsErr = fmt.Errorf("describe the configuration of broker 0: %w (the principal needs DESCRIBE_CONFIGS on the cluster)", fake.ErrClusterNotAuthorized)
 	again := e.reviewing()
@@ -97,7 +97,7 @@ func TestBrokerConfigReviewReportsAMissingPermission(t *testing.T) {
 	}
 }
 
-func TestExternalClusterCanDisableTheBrokerConfigReview(t *testing.T) {
+func TestExternalClusterWithSkipClusterConfigReviewReadsNoBrokerConfigs(t *testing.T) {
 	e := newEnv(t, func(c *Cluster) { c.SkipReview = true })
 	e.east.ReviewBrokerOptions(e.ctx) // returns
 	if calls := e.kafka.Calls(); len(calls) > 0 {
@@ -113,7 +113,7 @@ func TestExternalClusterCanDisableTheBrokerConfigReview(t *testing.T) {
 	}
 }
 
-func TestUnsupportedBrokerConfigReviewIsNotRetriedEarly(t *testing.T) {
+func TestUnsupportedVersionErrorOnReadingBrokerConfigsCausesNoEventOrEarlyRetry(t *testing.T) {
 	e := newConnectedEnv(t)
 	e.kafka.BrokerOptionsErr = kafka.ErrUnsupportedVersion
 	e.reviewing()
@@ -124,7 +124,7 @@ func TestUnsupportedBrokerConfigReviewIsNotRetriedEarly(t *testing.T) {
 	}
 }
 
-func TestBrokerConfigReviewIsRetriedWhileKafkaIsUnreachable(t *testing.T) {
+func TestAutoCreateTopicsCheckIsRetriedWhileKafkaIsUnreachable(t *testing.T) {
 	e := newConnectedEnv(t)
 	e.kafka.SetBrokerOption("auto.create.topics.enable", "true")
 	e.kafka.Unreachable = fmt.Errorf("%w: %w", kafka.ErrUnreachable, fake.ErrOutage)

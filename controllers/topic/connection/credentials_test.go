@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-func TestUnsafeCredentialsOfAKafkaResourceAreRefused(t *testing.T) {
+func TestAmbientAWSKeysOAuthEndpointsAndUnencryptedPasswordsAreRefusedForAKafkaResource(t *testing.T) {
 	for name, test := range map[string]struct {
 		secret map[string]string
 		named  bool

@@ -48,7 +48,7 @@ func TestKafkaClusterWithTwoNamesIsConnectedOnce(t *testing.T) {
 	}
 }
 
-func TestTwoClustersWithOneIDAreServedIfOneIsDistinct(t *testing.T) {
+func TestTwoClustersWithTheSameIDAreBothConnectedOnlyIfOneSetsDistinctCluster(t *testing.T) {
 	for _, distinct := range []string{"", "east", "west"} {
 		e := newEnv(t, func(c *Cluster) { c.Distinct = c.Name == distinct })
 		e.westKafka.ID = e.kafka.ID
@@ -72,7 +72,7 @@ func drain(c chan struct{}) bool {
 }
 
 // A cluster's address may start to reach another Kafka, or the Kafka behind the address may be recreated.
-func TestSecondConnectionIsClosedWhenItStartsToReportTheSameClusterID(t *testing.T) {
+func TestConnectionIsClosedWhenItStartsToReportTheClusterIDOfAnotherConnection(t *testing.T) {
 	e := newEnv(t)
 	for _, c := range []*Connection{e.east, e.west} {
 		if err := c.Check(e.ctx); err != nil {

@@ -33,7 +33,7 @@ func scramSecret() *corev1.Secret {
 	}}
 }
 
-func TestTheSecretSelectsTheListener(t *testing.T) {
+func TestSCRAMCredentialsInTheSecretSelectTheSCRAMListener(t *testing.T) {
 	e := newEnv(t)
 	e.CreateObject(scramSecret())
 	want := []string{"scram-sha-512:9093"}

@@ -65,7 +65,7 @@ func TestAdoptedTopicKeepsItsConfigs(t *testing.T) {
 }
 
 // `kubectl replace` removes the annotation if the manifest lacks it.
-func TestAdoptedTopicKeepsItsConfigsIfTheAnnotationIsRemoved(t *testing.T) {
+func TestAdoptedTopicKeepsItsConfigsIfTheUnmanagedConfigAnnotationIsRemoved(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		t.Run(fmt.Sprintf("restarted %v", restarted), func(t *testing.T) {
 			e := newEnv(t)
@@ -96,7 +96,7 @@ func TestAdoptedTopicKeepsItsConfigsIfTheAnnotationIsRemoved(t *testing.T) {
 	}
 }
 
-func TestAdoptionListsExistingConfigsInTheAnnotation(t *testing.T) {
+func TestAdoptingATopicListsConfigsMissingFromTheSpecInTheUnmanagedConfigAnnotation(t *testing.T) {
 	retained := annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyRetain)
 	for name, test := range map[string]struct {
 		prepare func(e *env)
@@ -203,7 +203,7 @@ func TestInterruptedAdoptionLosesNoConfig(t *testing.T) {
 	}
 }
 
-func TestAdoptionFailsIfTheAnnotationWouldBeTooLong(t *testing.T) {
+func TestAdoptingATopicFailsIfTheKeptConfigAnnotationWouldBeTooLong(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, ""), annotation(apiv1.AnnotationKeptConfig, strings.Repeat("x", 4090))))
@@ -216,7 +216,7 @@ func TestAdoptionFailsIfTheAnnotationWouldBeTooLong(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyModeResetsConfigsAsStrimziDoes(t *testing.T) {
+func TestStandaloneTopicOperatorResetsConfigsMissingFromTheSpecAsStrimziDoes(t *testing.T) {
 	e := newEnv(t, func(e *env) { e.config.TopicOnly = true })
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("orders"))

@@ -88,7 +88,7 @@ func TestUnmanagedConfigsAreLeftAlone(t *testing.T) {
 	}
 }
 
-func TestMinInSyncReplicasOfTheClusterIsKnownAtCreation(t *testing.T) {
+func TestNewTopicWithFewerReplicasThanTheClustersMinISRGetsAWarningAtOnce(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.MinInSync = "2"
 	e.Create(aTopic("one", replicas(1)), aTopic("two", replicas(2)), aTopic("own", replicas(1), config("min.insync.replicas", "1")))
@@ -227,7 +227,7 @@ func TestConfigThatEqualsTheClusterDefaultIsSetOnce(t *testing.T) {
 	}
 }
 
-func TestRefusedWritesOfDefaultValuesAreRarelyRetried(t *testing.T) {
+func TestSettingAConfigThatEqualsTheClusterDefaultIsRarelyRetriedIfKafkaRefusesIt(t *testing.T) {
 	const topics = 20
 	for name, test := range map[string]struct {
 		refuse   func(topic, option string) error

@@ -104,7 +104,7 @@ func TestUnmanagedResourceIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestDeletedResourceIsNotProcessedAgainAfterItsRelease(t *testing.T) {
+func TestDeletedKafkaTopicIsNotProcessedAgainAfterItsFinalizerIsRemoved(t *testing.T) {
 	e := newEnv(t)
 	dying := aTopic("orders")
 	deleted := metav1.NewTime(fake.Start)
@@ -121,7 +121,7 @@ func TestDeletedResourceIsNotProcessedAgainAfterItsRelease(t *testing.T) {
 	}
 }
 
-func TestLateWriteResponseDoesNotHideARecreatedResource(t *testing.T) {
+func TestRecreatedKafkaTopicIsReconciledDespiteALateAPIResponseAboutItsPredecessor(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -160,7 +160,7 @@ func TestOldestResourceWinsWhileNoResourceManagesTheTopic(t *testing.T) {
 }
 
 // The user's change comes between the creation and the status that names the topic.
-func TestResourceRenamedDuringCreationManagesTheFirstTopic(t *testing.T) {
+func TestChangingSpecTopicNameDuringCreationIsRefusedAndCreatesNoSecondTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", topicName("first")))
 	e.kafka.BeforeCall = func(call string, _ []string) {

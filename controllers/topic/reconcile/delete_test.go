@@ -36,7 +36,7 @@ func TestTopicIsDeletedWithoutFinalizers(t *testing.T) {
 	e.wantNothingLeft()
 }
 
-func TestExemptTopicsSurviveTheDeletionOfTheirResourcesWithoutFinalizers(t *testing.T) {
+func TestRetainedOrUnmanagedTopicsOutliveTheirKafkaTopicsWhenFinalizersAreDisabled(t *testing.T) {
 	paused := annotation(apiv1.AnnotationPauseReconciliation, "true")
 	for name, test := range map[string]struct {
 		edit func(*apiv1.KafkaTopic)
@@ -76,7 +76,7 @@ func TestExemptTopicsSurviveTheDeletionOfTheirResourcesWithoutFinalizers(t *test
 	}
 }
 
-func TestDeletionPrecedesTheNextCreationWithoutFinalizers(t *testing.T) {
+func TestOldTopicIsDeletedBeforeARecreatedKafkaTopicIsReconciledWhenFinalizersAreDisabled(t *testing.T) {
 	for name, again := range map[string]*apiv1.KafkaTopic{
 		"of the same topic":  aTopic("orders", uid("second"), partitions(3)),
 		"of another topic":   aTopic("orders", uid("second"), topicName("payments")),
@@ -156,7 +156,7 @@ func TestTopicPassesToASecondResourceEvenIfTheDeletedResourceIsRecreated(t *test
 	e.WantReason("a", apiv1.ReasonResourceConflict)
 }
 
-func TestUnusedFinalizersAreRemoved(t *testing.T) {
+func TestDisablingFinalizersRemovesThemFromAllButUnmanagedKafkaTopics(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("ready"), aTopic("conflicting", topicName("ready"), createdAfter(time.Minute), fake.Finalized), aTopic("paused"), aTopic("unmanaged"), aTopic("dying", finalized2))
 	e.turn()

@@ -11,7 +11,7 @@ import (
 
 const month = "2592000000"
 
-func TestChangeRightAfterSluicesWriteIsCorrected(t *testing.T) {
+func TestTopicConfigChangedExternallyRightAfterSluiceSetItIsRestored(t *testing.T) {
 	for name, test := range map[string]struct {
 		after time.Duration
 		times int

@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 )
 
-func TestFactorRefusedDuringABrokerRestartIsNotReported(t *testing.T) {
+func TestInvalidReplicationFactorErrorDuringABrokerRestartIsNotReported(t *testing.T) {
 	for name, test := range map[string]struct {
 		brokers int
 		// refused is how long Kafka refuses the factor, and wrong is whether the status should report the refusal.

@@ -92,7 +92,7 @@ func eachPair(t *testing.T, test func(t *testing.T, p *pair, events []string)) {
 	}
 }
 
-func TestTwoResourcesShareATopicCorrectlyInEveryOrderOfEvents(t *testing.T) {
+func TestTopicOfTwoKafkaTopicsExistsUntilBothAreDeletedInAnyOrder(t *testing.T) {
 	eachPair(t, func(_ *testing.T, p *pair, events []string) {
 		id := ""
 		for i, event := range events {
@@ -107,7 +107,7 @@ func TestTwoResourcesShareATopicCorrectlyInEveryOrderOfEvents(t *testing.T) {
 	})
 }
 
-func TestTwoResourcesShareATopicCorrectlyWithinOneBatch(t *testing.T) {
+func TestTopicOfTwoKafkaTopicsExistsUntilBothAreDeletedWhenOneBatchSeesAllChanges(t *testing.T) {
 	eachPair(t, func(_ *testing.T, p *pair, events []string) {
 		for _, event := range events {
 			p.play(event)
@@ -118,7 +118,7 @@ func TestTwoResourcesShareATopicCorrectlyWithinOneBatch(t *testing.T) {
 }
 
 // The next event happens during a call to Kafka, of each kind and in each batch.
-func TestTwoResourcesShareATopicCorrectlyIfTheyChangeDuringABatch(t *testing.T) {
+func TestTopicOfTwoKafkaTopicsExistsUntilBothAreDeletedWhenTheyChangeDuringKafkaCalls(t *testing.T) {
 	for _, call := range []string{fake.DescribeTopics, fake.CreateTopics, fake.DescribeConfigs, fake.DeleteTopics} {
 		t.Run(call, func(t *testing.T) {
 			t.Parallel()
@@ -158,7 +158,7 @@ func (e *env) wantNothingHandedOut() {
 	}
 }
 
-func TestSuccessorGetsTheFinalizerBeforeTheDeletedResourceIsReleased(t *testing.T) {
+func TestSecondKafkaTopicForATopicGetsTheFinalizerBeforeTheDeletedFirstLosesIt(t *testing.T) {
 	for name, meanwhile := range map[string]func(e *env){
 		"nothing happens":      func(*env) {},
 		"the heir is deleted":  func(e *env) { e.Delete("heir") },

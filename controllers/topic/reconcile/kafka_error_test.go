@@ -77,7 +77,7 @@ func TestRefusedTopicDoesNotBlockTheBatch(t *testing.T) {
 	e.WantReady("bad") // Reset lifted the refusal; it is tried again at the next resync
 }
 
-func TestTemporaryRefusalIsRetriedAndNotReported(t *testing.T) {
+func TestThrottledTopicCreationIsRetriedAfterTheThrottleTimeAndNotReported(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.TopicErrs[fake.CreateTopics+" busy"] = fake.Throttled(7 * time.Second)
 	e.Create(aTopic("busy"), aTopic("good"))
@@ -95,7 +95,7 @@ func TestTemporaryRefusalIsRetriedAndNotReported(t *testing.T) {
 	e.WantReady("busy")
 }
 
-func TestLastingRefusalIsReported(t *testing.T) {
+func TestTopicCreationThatStaysThrottledForMinutesIsReportedInTheStatus(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("old"))
 	e.turn()
@@ -135,7 +135,7 @@ func TestAllProblemsOfATopicAreReported(t *testing.T) {
 	}
 }
 
-func TestInvalidValuesAreReportedWithoutACall(t *testing.T) {
+func TestNullOrObjectConfigValuesAreReportedWithoutCallingKafka(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("null", config("retention.ms", "")), aTopic("map", config("retention.ms", `{"a":1}`)))
 	e.turn()
@@ -144,7 +144,7 @@ func TestInvalidValuesAreReportedWithoutACall(t *testing.T) {
 	e.wantCalls(e.kafka.Calls())
 }
 
-func TestOutdatedDescriptionsAreReadAgain(t *testing.T) {
+func TestStaleTopicMetadataIsReadAgainAndNotWrittenToTheStatus(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*env)
 		late   func(before fake.Topic) kafka.TopicDescription
@@ -206,7 +206,7 @@ func TestPartitionIncreaseRefusedBecauseOfStaleMetadataIsNotReported(t *testing.
 	e.WantReady("orders")
 }
 
-func TestRefusedPartitionsBesideAnotherProblemAreReportedOnce(t *testing.T) {
+func TestRefusedPartitionIncreaseAndRefusedConfigAreBothReportedWithoutStatusChurn(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -242,7 +242,7 @@ func count(calls []string, call string) int {
 	return n
 }
 
-func TestConflictingWriteAffectsOnlyThatTopic(t *testing.T) {
+func TestUpdateConflictOnOneKafkaTopicDoesNotDelayOthersInTheBatch(t *testing.T) {
 	for name, failing := range map[string]string{"of the finalizer": "finalizer a", "of the status": "status a"} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
@@ -413,7 +413,7 @@ func TestTooLongNameBlocksNoOtherTopic(t *testing.T) {
 	}
 }
 
-func TestStatusOfAWaitingTopicDoesNotDependOnOtherTopicsInTheBatch(t *testing.T) {
+func TestStatusOfAFailingCreationIsNotRewrittenWhenAnotherKafkaTopicJoinsTheBatch(t *testing.T) {
 	for name, fail := range map[string]func(a *fake.Admin, call string){
 		"a creation": func(a *fake.Admin, call string) {
 			if call == fake.CreateTopics {

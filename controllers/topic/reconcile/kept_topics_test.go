@@ -13,7 +13,7 @@ import (
 )
 
 // A topic that a resource never managed is kept, whatever its name.
-func TestOnlyTheManagedTopicIsDeletedWithItsResource(t *testing.T) {
+func TestDeletingAKafkaTopicKeepsASameNamedTopicWithAnotherTopicID(t *testing.T) {
 	someTopic := fake.Topic{ID: "of-somebody-else", Partitions: 1, Replicas: 1}
 	for name, test := range map[string]func(e *env){
 		"created again by somebody else": func(e *env) {
@@ -48,7 +48,7 @@ func TestOnlyTheManagedTopicIsDeletedWithItsResource(t *testing.T) {
 	}
 }
 
-func TestNewTopicIsDeletedThoughTheStatusIsOutdated(t *testing.T) {
+func TestRecreatedTopicIsDeletedWithItsKafkaTopicEvenIfTheStatusWriteFailed(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -372,7 +372,7 @@ func TestDeletionAfterAnOperatorCrashKeepsTopicsOfUnprovenOwnership(t *testing.T
 }
 
 // A resource that was refused manages no topic, whoever created it since.
-func TestEmptyTopicIsKeptIfItsResourceWasRefused(t *testing.T) {
+func TestDeletingAKafkaTopicThatNeverBecameReadyKeepsSomebodyElsesEmptyTopic(t *testing.T) {
 	empty := fake.Topic{ID: "of-somebody-else", Partitions: 4, Replicas: 1, Unwritten: true}
 	for name, prepare := range map[string]func(e *env){
 		"its creation was refused, and somebody else created it": func(e *env) {

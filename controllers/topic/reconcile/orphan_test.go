@@ -30,7 +30,7 @@ func (e *env) deleteKafka() {
 	e.DeleteObject(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "east"}})
 }
 
-func TestResourceDoesNotWaitForADeletedKafka(t *testing.T) {
+func TestDeletedKafkaTopicSkipsTopicDeletionIfItsKafkaIsGoneOrTerminating(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*env)
 		setUp  func(e *env)
@@ -131,7 +131,7 @@ func TestKafkaResourceIsReadOncePerBatchAndOnlyForDeletions(t *testing.T) {
 	}
 }
 
-func TestTopicIsOrphanedAfterALongOutageOnlyIfThePolicyAllowsIt(t *testing.T) {
+func TestDeletedKafkaTopicStopsWaitingForAnUnreachableKafkaOnlyIfOrphaningIsEnabled(t *testing.T) {
 	orphan := func(e *env) { e.config.OrphanUnreachable = true }
 	forbidden := apierrors.NewForbidden(schema.GroupResource{Resource: "namespaces"}, "ns", errors.New("no right"))
 	for name, test := range map[string]struct {

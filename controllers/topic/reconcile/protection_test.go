@@ -57,7 +57,7 @@ func TestChangeThatDeletesRecordsIsHeldBackUntilProtectionIsLifted(t *testing.T)
 	}
 }
 
-func TestResetOfAProtectedTopicDependsOnTheDefaultsOfAllBrokers(t *testing.T) {
+func TestRetentionOfAProtectedTopicIsResetOnlyIfNoBrokersDefaultIsShorter(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare func(*fake.Admin)
 		held    bool
@@ -85,7 +85,7 @@ func TestResetOfAProtectedTopicDependsOnTheDefaultsOfAllBrokers(t *testing.T) {
 	}
 }
 
-func TestRetentionBelowTheDefaultOfAnyBrokerIsHeldBack(t *testing.T) {
+func TestRetentionBelowAnyBrokersDefaultIsNotSetOnAProtectedTopic(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.OptionsOfBroker = map[int32]map[string]string{2: {"log.retention.ms": "-1"}}
 	e.Create(aTopic("orders", protected))
@@ -108,7 +108,7 @@ func TestRetentionIsRaisedWithoutPermissionToReadTheDefaults(t *testing.T) {
 }
 
 // The shorter retention has no effect on a compacted topic, but the compaction is held back.
-func TestChangeIsHeldBackIfItIsHarmlessOnlyWithAnotherHeldBackChange(t *testing.T) {
+func TestProtectedTopicGetsNeitherCompactionNorShorterRetentionWhenBothAreRequested(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", protected))
 	e.settle()
@@ -121,7 +121,7 @@ func TestChangeIsHeldBackIfItIsHarmlessOnlyWithAnotherHeldBackChange(t *testing.
 	e.wantOptions("orders", nil)
 }
 
-func TestUnmanagedResourceProtectsTheTopicFromAnotherResource(t *testing.T) {
+func TestProtectedUnmanagedKafkaTopicStopsAnotherFromShorteningRetentionOrDeletingTheTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("manager", topicName("orders"), config("retention.ms", "-1")))
 	e.settle()
@@ -138,7 +138,7 @@ func TestUnmanagedResourceProtectsTheTopicFromAnotherResource(t *testing.T) {
 	}
 }
 
-func TestProtectedTopicIsReadyOnlyWhenInheritedValuesAreSetOnIt(t *testing.T) {
+func TestRetentionEqualToTheDefaultIsSetOnAProtectedTopicBeforeItsStatusIsWritten(t *testing.T) {
 	e := newEnv(t, func(e *env) { e.cluster.Kafka = &types.NamespacedName{Namespace: "ns", Name: "east"} })
 	e.Create(aTopic("orders", protected))
 	e.settle()
@@ -174,7 +174,7 @@ func TestDeletionOfATopicLeavesOneEvent(t *testing.T) {
 	}
 }
 
-func TestDeletionDuringAnOutageIsReportedWhenItHappens(t *testing.T) {
+func TestTopicDeletedEventIsEmittedOnlyAfterAnUnreachableKafkaReturns(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.settle()

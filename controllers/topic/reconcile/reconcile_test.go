@@ -123,7 +123,7 @@ func TestPartitionsGrowAndNeverShrink(t *testing.T) {
 	}
 }
 
-func TestReplicationFactorIsNotChangedWithoutAnEngine(t *testing.T) {
+func TestReplicationFactorChangeIsRefusedWithoutARebalanceEngineButConfigsAreApplied(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", partitions(2), replicas(1)))
 	e.turn()
@@ -168,7 +168,7 @@ func TestDeletionOfAMissingTopicSucceeds(t *testing.T) {
 	}
 }
 
-func TestDisabledDeletionIsReportedAndRetried(t *testing.T) {
+func TestTopicDeletionDisabledErrorIsReportedAndRetriedAfterTenMinutes(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()

@@ -226,7 +226,7 @@ func TestFactorChangeContinuesAfterARestart(t *testing.T) {
 }
 
 // Strimzi keeps the state of a change that failed and drops its session.
-func TestFactorChangeOfStrimziIsContinued(t *testing.T) {
+func TestReplicationFactorChangeLeftUnfinishedByStrimziIsContinued(t *testing.T) {
 	for name, left := range map[string]*apiv1.ReplicasChange{
 		"pending":           {TargetReplicas: 3, State: "pending"},
 		"failed":            {TargetReplicas: 3, State: "ongoing", Message: "Replicas change failed, Connection refused"},
@@ -251,7 +251,7 @@ func TestFactorChangeOfStrimziIsContinued(t *testing.T) {
 	}
 }
 
-func TestFactorChangeSessionIsKeptIfTheStatusWriteFails(t *testing.T) {
+func TestReplicationFactorChangeIsNotStartedTwiceIfTheStatusWriteFails(t *testing.T) {
 	e := changing(t, "orders")
 	e.FailWrite = func(string) error {
 		e.FailWrite = nil
@@ -264,7 +264,7 @@ func TestFactorChangeSessionIsKeptIfTheStatusWriteFails(t *testing.T) {
 	e.wantBegun(map[string]int16{"orders": 3})
 }
 
-func TestFactorChangeSessionIsWrittenWhileOtherChangesAreRetried(t *testing.T) {
+func TestStatusShowsAStartedReplicationFactorChangeWhileAPartitionIncreaseIsThrottled(t *testing.T) {
 	e := changing(t, "orders")
 	e.kafka.TopicErrs[fake.CreatePartitions+" orders"] = fake.Throttled(time.Minute)
 	e.Change("orders", partitions(2))
@@ -318,7 +318,7 @@ func TestReassignmentByAnotherToolIsNotTreatedAsDrift(t *testing.T) {
 	}
 }
 
-func TestReassignmentsThatCannotBeListedAffectOnlyReplicas(t *testing.T) {
+func TestFailureToListReassignmentsBlocksAReplicationFactorChangeButNotConfigChanges(t *testing.T) {
 	e := changing(t, "orders")
 	e.Change("orders", config("retention.ms", "5"))
 	e.kafka.NextReassignmentsErr = fmt.Errorf("list the reassignments in flight: %w", fake.ErrNotAuthorized)
@@ -382,7 +382,7 @@ func TestFactorChangeIsNotPolledForPausedOrUnmanagedResources(t *testing.T) {
 	e.wantChange("orders", nil)
 }
 
-func TestFirstTimeoutIsNotReportedJustBecauseAReplicationFactorChangeHasLongBeenPending(t *testing.T) {
+func TestSingleAlterConfigsTimeoutIsNotReportedDuringALongPendingReplicationFactorChange(t *testing.T) {
 	e := changing(t, "orders")
 	e.engine.Errs["orders"] = errors.New("a broker is cordoned")
 	for range 50 {
@@ -406,7 +406,7 @@ func TestFirstTimeoutIsNotReportedJustBecauseAReplicationFactorChangeHasLongBeen
 	}
 }
 
-func TestFactorChangeSessionIsKeptWhileConfigsCannotBeDescribed(t *testing.T) {
+func TestStatusKeepsTheReplicasChangeSessionIDWhileDescribeConfigsTimesOut(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()
 	e.move("orders", 3)

@@ -159,7 +159,7 @@ func TestConfigAddedByAHostedServiceBlocksNoChange(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyModeTakesOverATopicWithAConfigThatCannotBeReset(t *testing.T) {
+func TestStandaloneTopicOperatorAdoptsATopicAndWarnsOfAConfigItCannotReset(t *testing.T) {
 	e := newEnv(t, func(e *env) { e.config.TopicOnly = true })
 	e.hostedBy(&service{fixed: []string{"segment.bytes"}})
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: map[string]string{"segment.bytes": "134217728", "preallocate": "true"}})
@@ -190,7 +190,7 @@ func TestTieredStorageIsOnlyDisabledExplicitly(t *testing.T) {
 }
 
 // Redpanda shows a topic's copy of the default only after the default has changed.
-func TestNewDefaultOfRedpandaDoesNotStopUploads(t *testing.T) {
+func TestRedpandaRemoteWriteConfigThatAppearsLaterCausesAWarningAndIsNotReset(t *testing.T) {
 	const option = "redpanda.remote.write"
 	e := newEnv(t)
 	s := e.hostedBy(&service{added: map[string]string{option: "true"}, hidden: []string{option}})

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-func TestFieldMissingFromTheSchemaIsNotWritten(t *testing.T) {
+func TestStatusFieldMissingFromTheCRDSchemaIsNotWritten(t *testing.T) {
 	e := newEnv(t)
 	e.Schema.Fields = []string{"replicas"}
 	e.restart()
@@ -32,7 +32,7 @@ func TestFieldMissingFromTheSchemaIsNotWritten(t *testing.T) {
 	}
 }
 
-func TestOptionalFieldsStayWhileTheSchemaIsUnknown(t *testing.T) {
+func TestStatusPartitionsStayUnchangedWhileTheCRDSchemaCannotBeRead(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", partitions(3)))
 	e.turn()

@@ -75,7 +75,7 @@ func TestResourceThatCannotTakeATopicOverChangesNothing(t *testing.T) {
 	}
 }
 
-func TestTakeoverIsInTheStatusBeforeTheTopicIsChanged(t *testing.T) {
+func TestExistingTopicIsNotAlteredUntilItsAdoptionIsWrittenToTheStatus(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{ID: "old", Partitions: 1, Replicas: 1, Config: compacted()})
 	e.kafka.BeforeCall = func(call string, _ []string) {
@@ -106,7 +106,7 @@ func TestTakeoverIsInTheStatusBeforeTheTopicIsChanged(t *testing.T) {
 		fake.ValidateConfigs, fake.ValidatePartitions, fake.AlterConfigs, fake.CreatePartitions)
 }
 
-func TestKeptConfigsSurviveManifestsThatChangeTheAnnotations(t *testing.T) {
+func TestAdoptedTopicKeepsItsConfigsWhenManifestsOverwriteTheUnmanagedAndKeptConfigAnnotations(t *testing.T) {
 	const unmanaged, kept = apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig
 	for name, test := range map[string]struct {
 		// created are the annotations of the new resource, and applied those after each apply.
@@ -138,7 +138,7 @@ func TestKeptConfigsSurviveManifestsThatChangeTheAnnotations(t *testing.T) {
 	}
 }
 
-func TestKeptConfigCanBeSetInTheSpecOrResetByUnlistingIt(t *testing.T) {
+func TestAdoptedConfigCanBeSetInTheSpecOrResetByEditingTheKeptConfigAnnotation(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, "segment.ms")))
@@ -184,7 +184,7 @@ func TestRecreatedTopicIsReportedOnceEvenIfItHasMorePartitionsThanTheSpec(t *tes
 	wantReport()
 }
 
-func TestTopicOfTieredStorageIsNeitherGrownNorDeleted(t *testing.T) {
+func TestRemoteLogMetadataTopicIsNeverCreatedGivenMorePartitionsOrDeleted(t *testing.T) {
 	const name = "__remote_log_metadata"
 	e := newEnv(t)
 	e.Create(aTopic("metadata", topicName(name)))

@@ -22,7 +22,7 @@ func TestAddAllQueuesFullBatchesBehindWaitingKeys(t *testing.T) {
 	wantKeys(t, take(q))
 }
 
-func TestSecondAddAllKeepsTheRemainingKeysOfTheFirstInFront(t *testing.T) {
+func TestKeysLeftFromOneAddAllCallAreDequeuedBeforeThoseOfTheNext(t *testing.T) {
 	q, _ := newTestQueue()
 	q.AddAll([]string{"a", "b", "c", "d", "e"})
 	q.Done(mustTake(t, q))

@@ -171,7 +171,7 @@ func TestBatchWithChangesIncludesOnlyAFewResyncKeys(t *testing.T) {
 	}
 }
 
-func TestKeyIsSetAsideWhileItsLockIsInFlight(t *testing.T) {
+func TestQueuedKeyWaitsWhileARunningBatchHoldsAKeyWithTheSameLock(t *testing.T) {
 	q, _ := newTestQueue()
 	q.Add(Resync, "a1", "a2", "b1")
 	first, _, _ := q.tryTake(window)
@@ -198,7 +198,7 @@ func TestKeyIsSetAsideWhileItsLockIsInFlight(t *testing.T) {
 	}
 }
 
-func TestChangeRaisesThePriorityOfAKeyThatWasSetAside(t *testing.T) {
+func TestKeyWaitingForALockGetsTheHigherPriorityItIsQueuedWithAgain(t *testing.T) {
 	q, _ := newTestQueue()
 	q.Add(Resync, "a1")
 	first, _, _ := q.tryTake(window)

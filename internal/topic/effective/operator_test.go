@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-func TestOperatorOfTopicsFollowsFromTheKafkaResource(t *testing.T) {
+func TestKafkaResourceDeterminesWhetherStrimziSluiceOrNobodyManagesItsTopics(t *testing.T) {
 	t.Parallel()
 	const (
 		topics        = `metadata: {generation: 2, annotations: {sluice.dev/topics: "true"}}` + "\n"

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-func TestUnreadRecordsOfAGroupAreNeverUnderstated(t *testing.T) {
+func TestLossEstimateNeverUnderstatesAConsumerGroupsUnreadRecords(t *testing.T) {
 	t.Parallel()
 	limited := func(bytes string) []Change {
 		return []Change{{Cause: SmallerRetention, Topic: "a", RetentionBytes: effective.Value{Text: bytes, Known: true}}}

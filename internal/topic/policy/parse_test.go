@@ -24,7 +24,7 @@ var mistakes = []string{
 	"budget: 500", "budget: {partitions: -1}", "budget: {topics: 5}",
 }
 
-func TestMistakesAreReportedWithTheirLine(t *testing.T) {
+func TestPolicyFileErrorsNameTheFileLineAndPolicy(t *testing.T) {
 	t.Parallel()
 	for _, mistake := range mistakes {
 		_, err := Parse("values.yaml", strings.NewReader("replicas: 2\npolicies:\n  - name: a\n    "+mistake+"\n"))
@@ -47,7 +47,7 @@ func TestAFileWithoutOneListOfNamedPoliciesIsRefused(t *testing.T) {
 	}
 }
 
-func TestUnitsAreConverted(t *testing.T) {
+func TestDurationsAndSizesInPoliciesAreConvertedToMillisecondsAndBytes(t *testing.T) {
 	t.Parallel()
 	for written, want := range map[string]string{
 		"retention.ms: 30d": "2592000000", "retention.ms: 1.5h": "5400000", "retention.ms: 2.592e+09": "2592000000", "retention.ms: unlimited": "-1",

@@ -19,7 +19,7 @@ func claim(name string, edits ...func(*Claim)) Claim {
 	return c
 }
 
-func TestManagerChoosesAmongResourcesThatClaimATopic(t *testing.T) {
+func TestTopicNamedBySeveralKafkaTopicsStaysWithItsManagerOrGoesToTheOldest(t *testing.T) {
 	older := func(c *Claim) { c.Created = now.Add(-time.Hour) }
 	recorded := func(c *Claim) { c.Recorded = true }
 	proven := func(c *Claim) { c.Proven = true }
@@ -53,7 +53,7 @@ func TestManagerChoosesAmongResourcesThatClaimATopic(t *testing.T) {
 	}
 }
 
-func TestDecideActionChoosesWhatAResourceNeeds(t *testing.T) {
+func TestDecideActionChoosesWhetherToReconcilePauseRefuseOrDeleteAKafkaTopic(t *testing.T) {
 	deleted := func(kt *apiv1.KafkaTopic) { kt.DeletionTimestamp = &metav1.Time{Time: now} }
 	finalized := func(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{"other", apiv1.FinalizerTopic} }
 	annotated := func(name, value string) func(*apiv1.KafkaTopic) {

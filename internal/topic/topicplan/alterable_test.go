@@ -190,7 +190,7 @@ func TestValuesAreRenderedForKafka(t *testing.T) {
 	}
 }
 
-func TestNumbersOutOfRangeAreProblems(t *testing.T) {
+func TestOutOfRangePartitionAndReplicaCountsAreReportedAsProblems(t *testing.T) {
 	for _, n := range []int64{0, -1, 1 << 40} {
 		w, problems := DesiredOf(resource(nil, func(kt *apiv1.KafkaTopic) { kt.Spec.Partitions, kt.Spec.Replicas = &n, &n }), Alterable{})
 		if len(problems) != 2 || w.Partitions != BrokerDefault || w.Replicas != BrokerDefault {

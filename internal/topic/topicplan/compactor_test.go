@@ -34,7 +34,7 @@ func decoded(t *testing.T) *apiv1.KafkaTopic {
 	return kt
 }
 
-func TestCompactionPreservesTheContentOfAResource(t *testing.T) {
+func TestShrinkingACachedKafkaTopicPreservesEverythingButManagedFields(t *testing.T) {
 	kt, want := decoded(t), decoded(t)
 	new(Compactor).Compact(kt)
 	if !OwnsFinalizer(kt) {
@@ -49,7 +49,7 @@ func TestCompactionPreservesTheContentOfAResource(t *testing.T) {
 	}
 }
 
-func TestCompactionKeepsTheOwnerOfTheFinalizer(t *testing.T) {
+func TestShrinkingACachedKafkaTopicKeepsTheFieldManagerOfItsFinalizer(t *testing.T) {
 	kt := decoded(t)
 	kt.ManagedFields[1].Manager = "somebody"
 	new(Compactor).Compact(kt)
@@ -64,7 +64,7 @@ func TestCompactionKeepsTheOwnerOfTheFinalizer(t *testing.T) {
 	}
 }
 
-func TestCompactionAcceptsAnEmptyResource(t *testing.T) {
+func TestShrinkingAnEmptyCachedKafkaTopicLeavesItEmpty(t *testing.T) {
 	kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: []metav1.ManagedFieldsEntry{{Manager: apiv1.FieldManager}}}}
 	new(Compactor).Compact(kt)
 	if diff := cmp.Diff(&apiv1.KafkaTopic{}, kt); diff != "" {
@@ -72,7 +72,7 @@ func TestCompactionAcceptsAnEmptyResource(t *testing.T) {
 	}
 }
 
-func TestCompactResourcesShareEqualValues(t *testing.T) {
+func TestCachedKafkaTopicsShareTheMemoryOfEqualLabelsConfigsAndFinalizers(t *testing.T) {
 	c := new(Compactor)
 	a, b, other := decoded(t), decoded(t), decoded(t)
 	other.Labels["strimzi.io/cluster"] = "west"
@@ -92,7 +92,7 @@ func TestCompactResourcesShareEqualValues(t *testing.T) {
 	}
 }
 
-func TestCompactionRemovesTheLastAppliedAnnotation(t *testing.T) {
+func TestShrinkingACachedKafkaTopicDropsKubectlsLastAppliedAnnotation(t *testing.T) {
 	c := new(Compactor)
 	alone, beside := decoded(t), decoded(t)
 	alone.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: stored}
@@ -107,7 +107,7 @@ func TestCompactionRemovesTheLastAppliedAnnotation(t *testing.T) {
 	}
 }
 
-func TestCompactionDoesNotMixUpTheFinalizerOwnersOfTwoResources(t *testing.T) {
+func TestShrinkingTwoCachedKafkaTopicsDoesNotMixUpTheirFinalizersFieldManagers(t *testing.T) {
 	c := new(Compactor)
 	ours, foreign := decoded(t), decoded(t)
 	foreign.ManagedFields[1].Manager = "somebody"
@@ -118,7 +118,7 @@ func TestCompactionDoesNotMixUpTheFinalizerOwnersOfTwoResources(t *testing.T) {
 	}
 }
 
-func TestCacheOfSharedMapsIsBounded(t *testing.T) {
+func TestNumberOfLabelMapsSharedBetweenCachedKafkaTopicsIsBounded(t *testing.T) {
 	c := new(Compactor)
 	for i := range 3 * maxShared {
 		kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"n": strconv.Itoa(i)}}}
@@ -143,7 +143,7 @@ func TestDifferentMapsHaveDifferentCacheKeys(t *testing.T) {
 	}
 }
 
-func TestCompactionPreservesOverlappingAndEmptyNames(t *testing.T) {
+func TestShrinkingACachedKafkaTopicPreservesNamesAndIDsThatAreSubstringsOfEachOther(t *testing.T) {
 	for _, names := range [][5]string{
 		{"orders-1", "1", "orders", "s-11", "Orders_1"},
 		{"a", "", "aa", "", "aaa"},

@@ -117,7 +117,7 @@ func TestDecideReplicasPlansTheNextStepOfAFactorChange(t *testing.T) {
 	}
 }
 
-func TestFactorChangeWithoutAnEngineIsNotSupported(t *testing.T) {
+func TestReplicationFactorChangeWithoutARebalanceEngineIsNotSupported(t *testing.T) {
 	for name, test := range map[string]struct {
 		in   ReplicasInput
 		want []string
@@ -147,7 +147,7 @@ func TestFactorChangeWithoutAnEngineIsNotSupported(t *testing.T) {
 	}
 }
 
-func TestReplicasPlanRecordsWhetherTheEngineStartedTheChange(t *testing.T) {
+func TestReplicationFactorChangeIsOngoingOnceStartedAndOtherwiseStaysPending(t *testing.T) {
 	plan := DecideReplicas(ReplicasInput{Current: pending(3, "old"), Desired: 3, Observed: observedReplicas(nil, 2), Engine: true})
 	if begun := plan.Started("s", "most"); begun.Start || begun.Recheck != Soon || !cmp.Equal(begun.Next, ongoing(3, "most")) {
 		t.Errorf("begun: %+v", begun)

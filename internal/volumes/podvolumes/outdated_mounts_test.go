@@ -9,7 +9,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestPodOfAnOlderPodSetGetsTheCurrentMounts(t *testing.T) {
+func TestPodFromAStaleStrimziPodSetGetsTheVolumeMountsOfTheCurrentTemplate(t *testing.T) {
 	renamed := corev1.VolumeMount{Name: "keys", MountPath: "/mnt/creds", ReadOnly: true}
 	changed := func(o Owners, mounts ...corev1.VolumeMount) Owners {
 		o.Pool.Generation, o.Pool.Status.ObservedGeneration = 3, 2
@@ -74,7 +74,7 @@ func TestPodOfAnOlderPodSetGetsTheCurrentMounts(t *testing.T) {
 	}
 }
 
-func TestWorkerOfAnOlderPodSetGetsTheCurrentMounts(t *testing.T) {
+func TestConnectOrMirrorMaker2PodFromAStaleStrimziPodSetGetsTheCurrentVolumeMounts(t *testing.T) {
 	renamed := corev1.VolumeMount{Name: "keys", MountPath: "/mnt/creds"}
 	spec := apiv1.ConnectSpec{Template: &apiv1.ConnectTemplate{
 		Pod:              &apiv1.PodTemplate{TemplatedVolumes: []apiv1.TemplatedVolume{templatedSecret("keys", "k")}},

@@ -17,7 +17,7 @@ func secretVolume(name, secret string) apiv1.TemplatedVolume {
 	return apiv1.TemplatedVolume{Name: name, Secret: &corev1.SecretVolumeSource{SecretName: secret}}
 }
 
-func TestListReadsTheFieldOrElseTheAnnotation(t *testing.T) {
+func TestTemplatedVolumesAreReadFromTheSpecFieldOrElseFromTheirAnnotation(t *testing.T) {
 	tests := map[string]struct {
 		field          []apiv1.TemplatedVolume
 		annotation     string
@@ -119,7 +119,7 @@ const (
 	mostAtAll   = 256 << 10 // the allowance even for the shortest annotation
 )
 
-func TestListUsesMemoryInProportionToTheAnnotation(t *testing.T) {
+func TestParsingTheTemplatedVolumesAnnotationUsesMemoryProportionalToItsSize(t *testing.T) {
 	const size = 60 << 10
 	for name, annotation := range map[string]string{
 		"aliases of a long string":        "- &a " + strings.Repeat("x", size/2) + "\n- [" + strings.Repeat("*a,", size/2/3) + "]\n",

@@ -101,7 +101,7 @@ func TestPoolsTemplatedVolumesReplaceThoseOfTheKafka(t *testing.T) {
 	}
 }
 
-func TestWorkersGetTheTemplatedVolumesOfTheirResource(t *testing.T) {
+func TestConnectAndMirrorMaker2GetTemplatedVolumesFromTheirOwnPodTemplate(t *testing.T) {
 	v := secretVolume("a", "s")
 	template := &apiv1.ConnectTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: []apiv1.TemplatedVolume{v}}}
 	connect := &apiv1.KafkaConnect{ObjectMeta: metav1.ObjectMeta{Name: "c"}, Spec: apiv1.ConnectSpec{Template: template}}
@@ -118,7 +118,7 @@ func TestWorkersGetTheTemplatedVolumesOfTheirResource(t *testing.T) {
 	}
 }
 
-func TestEachPartOfATemplateIsReplacedOnItsOwn(t *testing.T) {
+func TestNodePoolOverridesTheKafkasPodAndContainerTemplatesIndependently(t *testing.T) {
 	mounts := func(name string) *apiv1.ContainerTemplate {
 		return &apiv1.ContainerTemplate{VolumeMounts: []corev1.VolumeMount{{Name: name}}}
 	}

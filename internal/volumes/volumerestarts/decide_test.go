@@ -35,7 +35,7 @@ func rollPool(value string) func(*Cluster) {
 	return func(c *Cluster) { annotate(c.Pools["brokers"], apiv1.AnnotationRollVolumes, value) }
 }
 
-func TestDriftedPodIsChosenForARestartOnlyWhenThatIsSafe(t *testing.T) {
+func TestPodWithOutdatedVolumesIsRestartedOnlyWhenThatIsAllowedAndSafe(t *testing.T) {
 	tests := map[string]struct {
 		cluster *Cluster
 		want    Action
@@ -241,7 +241,7 @@ func TestDriftedPodIsChosenForARestartOnlyWhenThatIsSafe(t *testing.T) {
 	}
 }
 
-func TestDriftedConnectAndMirrorMaker2WorkersAreRestarted(t *testing.T) {
+func TestConnectAndMirrorMaker2PodsWithOutdatedVolumesAreRestarted(t *testing.T) {
 	for component, name := range map[string]string{apiv1.ComponentKafkaConnect: "c-connect-1", apiv1.ComponentMirrorMaker2: "c-mirrormaker2-1"} {
 		t.Run(component, func(t *testing.T) {
 			meta := metav1.ObjectMeta{Name: "c", Annotations: map[string]string{apiv1.AnnotationPodTemplatedVolumes: list}}
@@ -261,7 +261,7 @@ func TestDriftedConnectAndMirrorMaker2WorkersAreRestarted(t *testing.T) {
 	}
 }
 
-func TestRestartRecordsAreKeptUntilTheRestartIsOver(t *testing.T) {
+func TestPodStaysInTheVolumeRestartsAnnotationUntilItNoLongerNeedsARestart(t *testing.T) {
 	none := []OwnerRecord{{Owner: kafkaC, Record: Record{}}}
 	tests := map[string]struct {
 		cluster *Cluster
