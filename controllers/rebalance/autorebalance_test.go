@@ -82,7 +82,7 @@ func TestOldBrokersOfAZoneAreNotEmptiedUntilOneOfItsNewBrokersStarts(t *testing.
 	}
 }
 
-func TestRemovalIsPlannedAgainForBrokersThatAreAddedMeanwhile(t *testing.T) {
+func TestScaleDownIsPlannedAgainToUseABrokerThatIsAddedMeanwhile(t *testing.T) {
 	t.Parallel()
 	e := newScaledEnv(t)
 	e.want(1, 2)
@@ -99,7 +99,7 @@ func TestRemovalIsPlannedAgainForBrokersThatAreAddedMeanwhile(t *testing.T) {
 	}
 }
 
-func TestBlockedScaleDownSaysWhy(t *testing.T) {
+func TestScaleDownBlockedByFullDisksOrACordonReportsTheCauseAndIsRetried(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		block, unblock func(*scaledEnv)

@@ -34,7 +34,7 @@ func (e *env) windowOf(r *apiv1.KafkaRebalance) time.Duration {
 	return result.Traffic.Window.Length()
 }
 
-func TestTrafficIsSampledUntilTheRebalanceEnds(t *testing.T) {
+func TestTrafficAwareRebalanceWaitsForSamplesAndSamplingStopsWhenItEnds(t *testing.T) {
 	e := newEnv(t, newRebalance("r", apiv1.AnnotationTraffic, "true"))
 	s := e.sampled()
 	for range 5 {
@@ -117,7 +117,7 @@ func TestReplicaMovesUseALongerTrafficAverageThanLeaderChanges(t *testing.T) {
 	}
 }
 
-func TestPlansGiveADemotedBrokerNoLeaders(t *testing.T) {
+func TestRebalanceMakesADemotedBrokerThePreferredLeaderOfNoPartition(t *testing.T) {
 	for name, proposedFirst := range map[string]bool{"demoted before the proposal": false, "demoted after it": true} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t, newRebalance("r", apiv1.AnnotationRebalanceAutoApproval, "true"))
@@ -138,7 +138,7 @@ func TestPlansGiveADemotedBrokerNoLeaders(t *testing.T) {
 	}
 }
 
-func TestRequestBesideStrimziWaitsForTrafficSamples(t *testing.T) {
+func TestRebalanceRequestOnAStrimziClusterWaitsForTrafficSamples(t *testing.T) {
 	e := newStrimziEnv(t)
 	s := e.sampled()
 	e.askForTraffic()

@@ -93,7 +93,7 @@ func TestSlowOrLostAnswerDoesNotRepeatTheCruiseControlRequest(t *testing.T) {
 }
 
 // The list of tasks shows such a refusal like an execution that failed.
-func TestLateRefusalForMissingMetricWindowsIsNotAFailedExecution(t *testing.T) {
+func TestRebalanceIsRetriedIfCruiseControlRefusesItLateForTooFewMetricWindows(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.until("it", apiv1.RebalanceRebalancing)
 	e.balancer.Fail(stub.Fault{Refusal: "not-enough-windows", Slow: true})
@@ -223,7 +223,7 @@ func TestCruiseControlRebalanceCanBeDeletedWhileAnotherReassignmentIsStuck(t *te
 	}
 }
 
-func TestOutcomeIsDeterminedAfterCruiseControlForgetsALongTask(t *testing.T) {
+func TestRebalanceEndsInTheRightStateAfterCruiseControlForgetsALongTask(t *testing.T) {
 	for stopped, want := range map[bool]apiv1.RebalanceState{false: apiv1.RebalanceReady, true: apiv1.RebalanceNotReady} {
 		e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it", approved, "true"))
 		e.untilInFlight("it")
@@ -237,7 +237,7 @@ func TestOutcomeIsDeterminedAfterCruiseControlForgetsALongTask(t *testing.T) {
 	}
 }
 
-func TestSlowCruiseControlsLeaveWorkersForOthers(t *testing.T) {
+func TestCruiseControlConcurrencyLimitDelaysOnlyRebalancesThatUseCruiseControl(t *testing.T) {
 	for _, busy := range [][]string{{namespace}, {"a", "b"}} {
 		for engine, want := range map[string]apiv1.RebalanceState{apiv1.EngineBuiltin: apiv1.RebalanceProposalReady, apiv1.EngineCruiseControl: apiv1.RebalancePendingProposal} {
 			e := newEnvWith(t, engine, newRebalance("it"))
@@ -272,7 +272,7 @@ func TestBrokerCordonedDuringACruiseControlRebalanceEndsUpWithoutReplicas(t *tes
 	}
 }
 
-func TestReplicasThatCruiseControlLeavesBehindAreMovedToo(t *testing.T) {
+func TestBrokerRemovalWithCruiseControlAlsoMovesATopicCreatedMeanwhile(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.untilInFlight("it")
 	e.kafka.Create("late", [][]int32{{0}}, 1)
@@ -315,7 +315,7 @@ func TestUnreachableCruiseControlDoesNotBlockAStop(t *testing.T) {
 	}
 }
 
-func TestGoalIsNotMetIfCruiseControlFinishesWithoutEmptyingTheDisk(t *testing.T) {
+func TestRebalanceIsNotReadyIfCruiseControlFinishesWithoutEmptyingTheDisk(t *testing.T) {
 	r := newRebalance("disk", approved, "true")
 	r.Spec.Mode, r.Spec.MoveReplicasOffVolumes = apiv1.ModeRemoveDisks, []apiv1.BrokerVolumes{{BrokerID: new(int64), VolumeIDs: []int64{1}}}
 	e := newEnvWith(t, apiv1.EngineCruiseControl, r)
@@ -350,7 +350,7 @@ func TestCruiseControlMovesAreVerifiedAfterARestartOrALostAnswer(t *testing.T) {
 	}
 }
 
-func TestGoalIsUnknownIfCruiseControlDoesNotListItsMoves(t *testing.T) {
+func TestRebalanceReportsGoalUnknownIfCruiseControlDoesNotListItsMoves(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it", approved, "true"))
 	e.until("it", apiv1.RebalanceRebalancing)
 	e.balancer.Fail(stub.Fault{LongList: true})
@@ -399,7 +399,7 @@ func TestCruiseControlContinuesIfAThrottledReplicaListCannotBeCleared(t *testing
 	}
 }
 
-func TestExistingThrottleSurvivesACruiseControlRun(t *testing.T) {
+func TestExistingThrottleSurvivesACruiseControlRebalance(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.kafka.Create("audit", [][]int32{{1}}, 1)
 	e.kafka.SetLists("audit", "0:1", "")

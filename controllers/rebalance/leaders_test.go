@@ -145,7 +145,7 @@ func (e *keeperEnv) told(want string) {
 	}
 }
 
-func TestLeaderControllerIgnoresClustersWithoutItsAnnotations(t *testing.T) {
+func TestLeaderControllerIgnoresAKafkaWithoutDemoteOrKeepBalancedAnnotation(t *testing.T) {
 	withEitherOperator(t, func(t *testing.T, e *keeperEnv) {
 		if after, err := e.once(); after != 0 || err != nil || len(e.writes)+len(e.kafka.Calls()) > 0 {
 			t.Errorf("again after %v, error %v, writes %q, calls %v", after, err, e.writes, e.kafka.Calls())
@@ -216,7 +216,7 @@ func TestInvalidDemoteAnnotationPromotesNoBroker(t *testing.T) {
 	}
 }
 
-func TestNoBrokerIsDemotedIfTheLeadersConfigMapCannotBeWritten(t *testing.T) {
+func TestNoBrokerIsDemotedIfTheDemotionCannotBeSavedInAConfigMap(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.set(apiv1.AnnotationDemote, "1")
 	e.beforeWrite = func(string) error { return errors.New("exceeded quota") }
@@ -230,7 +230,7 @@ func TestNoBrokerIsDemotedIfTheLeadersConfigMapCannotBeWritten(t *testing.T) {
 	}
 }
 
-func TestLeaderBalancingReportsHiddenConsumerGroups(t *testing.T) {
+func TestLeaderBalancingReportsConsumerGroupsThatItMayNotDescribe(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.blindSpots = []traffic.BlindSpot{{Reason: traffic.HiddenGroups}}
 	e.overload("events")
@@ -288,7 +288,7 @@ func TestLeaderChangeLeavesOtherReassignmentsAndThrottlesAlone(t *testing.T) {
 	}
 }
 
-func TestLeaderBalancingReportsWhyItCannotCreateAKafkaRebalance(t *testing.T) {
+func TestLeaderBalancingReportsAndKeepsAUsersKafkaRebalanceWithTheNameItNeeds(t *testing.T) {
 	e := newKeeperEnv(newEnv(t, newRebalance(offered)), nil)
 	e.createTopic("single", 1)
 	e.overload("single")
@@ -474,7 +474,7 @@ func TestADemotionDoesNotWaitForTheThrottleOfASlowBroker(t *testing.T) {
 	e.says("demotion", "Demoted: ")
 }
 
-func TestLeadersAreBalancedDespiteOccasionalLateAnswers(t *testing.T) {
+func TestLeadersAreBalancedAlthoughKafkaIsOccasionallyUnreachable(t *testing.T) {
 	for _, request := range []string{"Replicas", "Partitions"} {
 		t.Run(request, func(t *testing.T) {
 			e := newKeeperEnv(newEnv(t), nil)

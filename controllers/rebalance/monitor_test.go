@@ -74,7 +74,7 @@ func (m *monitored) want(state health.State, events ...string) health.Record {
 	return record
 }
 
-func TestUnchangedHealthIsWrittenOnceAlsoAcrossRestarts(t *testing.T) {
+func TestHealthConfigMapIsNotRewrittenAfterAnOperatorRestartIfNothingChanged(t *testing.T) {
 	for name, e := range map[string]*env{"own": newEnv(t), "beside Strimzi": newStrimziEnv(t).env} {
 		e.kafka.Create("scratch", [][]int32{{2}}, 1000)
 		e.kafka.Write("orders", 0, 1_000_000)
@@ -170,7 +170,7 @@ func TestThrottlesOfARunningRebalanceAreNotReportedAsLeftovers(t *testing.T) {
 	}
 }
 
-func TestHealthIsWithdrawnWhenSluiceIsNotInCharge(t *testing.T) {
+func TestHealthConfigMapAndMetricsAreRemovedWhenSluiceStopsMonitoringAStrimziCluster(t *testing.T) {
 	for _, annotations := range []map[string]string{nil, {apiv1.AnnotationSluiceManaged: "true"}} {
 		m := newStrimziEnv(t).monitored()
 		m.want(health.Healthy)
@@ -181,7 +181,7 @@ func TestHealthIsWithdrawnWhenSluiceIsNotInCharge(t *testing.T) {
 	}
 }
 
-func TestUnusableHealthConfigMapIsKeptAndAlertsStillWork(t *testing.T) {
+func TestForeignOrUnreadableHealthConfigMapIsKeptAndHealthMetricsAreStillExported(t *testing.T) {
 	for _, owners := range [][]metav1.OwnerReference{nil, {records.OwnerReference(apiv1.KindKafka, newKafka())}} {
 		m := newEnv(t, &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: healthConfigMap, OwnerReferences: owners}, Data: map[string]string{"state": "Splendid"},

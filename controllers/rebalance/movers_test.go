@@ -146,7 +146,7 @@ func TestEveryFeatureThatMovesReplicasOrLeadersPassesTheSharedScenarios(t *testi
 }
 
 // What the second mover does to the first is derived from their states alone, and compared with the table of priorities.
-func TestConcurrentReplicaMovesFollowThePriorityTable(t *testing.T) {
+func TestConcurrentRebalancingOperationsWaitInterruptOrRunTogetherByPriority(t *testing.T) {
 	for where, besideStrimzi := range map[string]bool{"alone": false, "beside Strimzi": true} {
 		// Cruise Control excludes the builtin engine, and the command is not part of the operator.
 		movers := slices.DeleteFunc(allMovers(), func(m mover) bool {
@@ -216,7 +216,7 @@ func (w *world) runPair(first, second mover, want moves.Priority) {
 	}
 }
 
-func TestADemotionDuringAScalingCoversNewTopicsAndLeavesThePlanValid(t *testing.T) {
+func TestBrokerDemotionDuringAScalingCoversNewTopicsAndDoesNotInterruptTheScaling(t *testing.T) {
 	w := newWorld(t, true, apiv1.EngineBuiltin)
 	w.begin(scaling())
 	plan := w.data(ownConfigMap)["plan"]

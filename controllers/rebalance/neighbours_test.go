@@ -18,7 +18,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-// These scenarios of TestRebalanceScenariosPassWithBothEngines involve other resources, brokers and tools.
+// These scenarios of TestKafkaRebalanceLifecycleIsTheSameWithTheBuiltinEngineAndCruiseControl involve
+// other resources, brokers and tools.
 
 // A KafkaRebalance may have the name of any ConfigMap of its namespace.
 func foreignConfigMapsAreLeftAlone(t *testing.T, engine string) {

@@ -33,7 +33,7 @@ func (e *env) wantWarning(name, reason, says string) {
 	}
 }
 
-func TestRemovalThatCannotBeCompletedSaysWhy(t *testing.T) {
+func TestBrokerRemovalBlockedByFullDisksOrACordonEndsNotReadyWithTheCause(t *testing.T) {
 	for cause, prepare := range map[string]func(*simulated.Cluster){
 		"too full": func(c *simulated.Cluster) {
 			c.Add(simulated.Broker{ID: 3, LogDirs: []simulated.LogDir{{Path: "/d", Total: 60e9}}})
@@ -163,7 +163,7 @@ func brokerIsRemovedAfterTheProposal(t *testing.T, engine string) {
 	}
 }
 
-func TestProgressOfAnEarlierRequestIsNotShown(t *testing.T) {
+func TestFinishedKafkaRebalanceEditedToAnInvalidModeDropsItsOldProgress(t *testing.T) {
 	e := newEnv(t, newRebalance("it", approved, "true"))
 	e.settle("it")
 	e.events = nil
@@ -171,7 +171,7 @@ func TestProgressOfAnEarlierRequestIsNotShown(t *testing.T) {
 	e.wantUnreached("it", apiv1.ReasonInvalidResourceException, "spec.mode")
 }
 
-func TestWarningsLastAsLongAsTheirProposal(t *testing.T) {
+func TestKafkaRebalanceKeepsTheWarningsOfItsProposalUntilARefresh(t *testing.T) {
 	r := newRemoval("it", 2)
 	delete(r.Annotations, approved)
 	e := newEnv(t, r)
@@ -196,7 +196,7 @@ func TestWarningsLastAsLongAsTheirProposal(t *testing.T) {
 	}
 }
 
-func TestLongMessagesFitIntoAnEvent(t *testing.T) {
+func TestLongKafkaRebalanceMessagesFitIntoAKubernetesEvent(t *testing.T) {
 	e := newEnv(t, newRemoval("it", 0, 1, 2))
 	e.kafka.Create(strings.Repeat("a", 249), [][]int32{{0, 1, 2}}, 1)
 	text, _ := message(e.settle("it"), apiv1.ConditionNotReady, "")
@@ -205,7 +205,7 @@ func TestLongMessagesFitIntoAnEvent(t *testing.T) {
 	}
 }
 
-func TestMissingPermissionEndsTheRun(t *testing.T) {
+func TestKafkaRebalanceFailsAndReleasesTheLockIfKafkaDeniesReassignments(t *testing.T) {
 	e := newEnv(t, newRemoval("it", 0))
 	e.kafka.Fail(func(c simulated.Call) (f simulated.Fault) {
 		if c.Name == "Reassign" {

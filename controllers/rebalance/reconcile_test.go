@@ -15,7 +15,7 @@ import (
 const approved = apiv1.AnnotationRebalanceAutoApproval
 
 // Only what was shown is ever carried out: a plan that somebody else put there is not.
-func TestForgedProposalIsRefused(t *testing.T) {
+func TestApprovedProposalIsNotExecutedIfItsConfigMapWasSwapped(t *testing.T) {
 	e := newEnv(t, newRebalance("even"), newRebalance("away"))
 	e.edit("away", func(r *apiv1.KafkaRebalance) { r.Spec.Mode, r.Spec.Brokers = apiv1.ModeRemoveBrokers, []int64{0} })
 	e.settle("even")
@@ -44,7 +44,7 @@ func TestBuiltinEngineIgnoresSpecGoalsWithAWarning(t *testing.T) {
 }
 
 // A tenth of the topics goes while it moves: the rest is planned again.
-func TestOutOfDateProposalIsReplaced(t *testing.T) {
+func TestRunningRebalanceIsPlannedAgainIfManyOfItsPartitionsAreDeleted(t *testing.T) {
 	e := newEnv(t, newRebalance("even", approved, "true"))
 	lists := make([][]int32, 30)
 	for i := range lists {
@@ -98,7 +98,7 @@ func TestEachRebalanceModeEndsInTheExpectedState(t *testing.T) {
 	}
 }
 
-func TestDiskLimitOfTheKafkaAppliesToProposals(t *testing.T) {
+func TestDiskLimitAnnotationOfTheKafkaAppliesToProposalsAndIsValidated(t *testing.T) {
 	for limit, want := range map[string]apiv1.RebalanceState{"99%": apiv1.RebalanceProposalReady, "full": apiv1.RebalanceNotReady} {
 		t.Run(limit, func(t *testing.T) {
 			e := newEnv(t, newRebalance("even"))

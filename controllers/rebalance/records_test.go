@@ -56,7 +56,7 @@ func (e *strimziEnv) editRecord(key, value string) {
 	e.must(e.store.Update(e.user(), cm))
 }
 
-func TestUnreadableProposalOfAScalingIsKept(t *testing.T) {
+func TestScalingProposalStoredByANewerSluiceVersionIsKeptAndReported(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.until("% of")

@@ -53,7 +53,7 @@ func (e *env) finishReleased(executions int) {
 	}
 }
 
-func TestRunningRebalanceFromAnEarlierReleaseIsFinished(t *testing.T) {
+func TestRunningRebalanceFromAnEarlierSluiceVersionIsFinished(t *testing.T) {
 	e := releasedEnv(t, apiv1.EngineBuiltin)
 	before := e.presetThrottles()
 	// Only the proposal says that broker 1 had other rates before the rebalance.
@@ -67,13 +67,13 @@ func TestRunningRebalanceFromAnEarlierReleaseIsFinished(t *testing.T) {
 	}
 }
 
-func TestCruiseControlProposalFromAnEarlierReleaseCanBeApproved(t *testing.T) {
+func TestCruiseControlProposalFromAnEarlierSluiceVersionCanBeApproved(t *testing.T) {
 	e := releasedEnv(t, apiv1.EngineCruiseControl)
 	e.annotate("it", apiv1.RebalanceApprove)
 	e.finishReleased(1)
 }
 
-func TestStrimziScalingFromAnEarlierReleaseIsFinished(t *testing.T) {
+func TestStrimziScalingFromAnEarlierSluiceVersionIsFinished(t *testing.T) {
 	e := newStrimziEnv(t)
 	for _, cm := range stored.Objects[corev1.ConfigMap](t, stored.Second, "strimzi-scaling.jsonl") {
 		cm.ResourceVersion = ""

@@ -16,7 +16,7 @@ import (
 
 // Release 0.3.0 stores when each state began. `sluice status` shows these times, so an upgrade must not reset them.
 
-func TestLeadershipRecordFromAnEarlierReleaseKeepsItsTimes(t *testing.T) {
+func TestDemotionAndLeaderBalancingStateFromAnEarlierSluiceVersionKeepsItsTimestamps(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.restoreConfigMapsOf(stored.Fourth, "leaders.jsonl")
 	want := leadership.Record{
@@ -31,7 +31,7 @@ func TestLeadershipRecordFromAnEarlierReleaseKeepsItsTimes(t *testing.T) {
 	}
 }
 
-func TestScalingFailureFromAnEarlierReleaseKeepsItsReasonAndTime(t *testing.T) {
+func TestScalingFailureFromAnEarlierSluiceVersionKeepsItsReasonAndTime(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.restoreConfigMapsOf(stored.Fourth, "strimzi-scaling-failed.jsonl")
 	s := e.releasedScaling()
@@ -43,7 +43,7 @@ func TestScalingFailureFromAnEarlierReleaseKeepsItsReasonAndTime(t *testing.T) {
 	}
 }
 
-func TestOutageFromAnEarlierReleaseKeepsItsTimeAndIsNotReportedAgain(t *testing.T) {
+func TestOutageFromAnEarlierSluiceVersionKeepsItsTimeAndIsNotReportedAgain(t *testing.T) {
 	m := newEnv(t).monitored()
 	m.restoreConfigMapsOf(stored.Fourth, "health.jsonl")
 	m.kafka.Create("scratch", [][]int32{{2}}, 1000)

@@ -78,7 +78,7 @@ func (e *keeperEnv) releasedRecord() leadership.Record {
 	return r
 }
 
-func TestRequestFromAnEarlierReleaseStillWaitsForApproval(t *testing.T) {
+func TestRebalanceRequestFromAnEarlierSluiceVersionStillWaitsForApproval(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.restoreConfigMaps("request-waiting.jsonl")
 	id := e.releasedScaling().Request.ID
@@ -93,7 +93,7 @@ func TestRequestFromAnEarlierReleaseStillWaitsForApproval(t *testing.T) {
 	}
 }
 
-func TestRunningRequestFromAnEarlierReleaseIsFinished(t *testing.T) {
+func TestRunningRebalanceRequestFromAnEarlierSluiceVersionIsFinished(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.restoreConfigMaps("request-running.jsonl")
 	s := e.releasedScaling()
@@ -108,7 +108,7 @@ func TestRunningRequestFromAnEarlierReleaseIsFinished(t *testing.T) {
 	e.settled("in the end")
 }
 
-func TestScalingFromAnEarlierReleaseKeepsItsPlannedBrokers(t *testing.T) {
+func TestScaleDownFromAnEarlierSluiceVersionKeepsItsTargetBrokersAndFinishes(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.restoreConfigMaps("strimzi-scaling.jsonl")
 	if diff := cmp.Diff([]int32{0, 2}, e.releasedScaling().Operation.Among); diff != "" {
@@ -120,7 +120,7 @@ func TestScalingFromAnEarlierReleaseKeepsItsPlannedBrokers(t *testing.T) {
 	}
 }
 
-func TestBrokerDemotedByAnEarlierReleaseGetsItsLeadersBack(t *testing.T) {
+func TestBrokerDemotedByAnEarlierSluiceVersionGetsItsLeadersBack(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.kafka.Delete("events")
 	e.kafka.Create("events", slices.Repeat([][]int32{{0, 1, 2}, {2, 0, 1}}, 15), 1<<30)
@@ -134,7 +134,7 @@ func TestBrokerDemotedByAnEarlierReleaseGetsItsLeadersBack(t *testing.T) {
 	}
 }
 
-func TestPauseAfterALeaderChangeByAnEarlierReleaseContinues(t *testing.T) {
+func TestLeaderBalancingCooldownStartedByAnEarlierSluiceVersionContinues(t *testing.T) {
 	e := newKeeperEnv(newEnvAt(t, afterRelease, apiv1.EngineBuiltin), nil)
 	e.restoreConfigMaps("leaders-changed.jsonl")
 	changed := e.releasedRecord().ChangedAt
@@ -143,7 +143,7 @@ func TestPauseAfterALeaderChangeByAnEarlierReleaseContinues(t *testing.T) {
 	e.says("balance", "pausing until "+changed.Add(lasts).Format(time.RFC3339))
 }
 
-func TestMoveProposedByAnEarlierReleaseIsNotRepeatedAndCanBeApproved(t *testing.T) {
+func TestLeaderBalancingProposalFromAnEarlierSluiceVersionIsNotRepeatedAndCanBeApproved(t *testing.T) {
 	e := newKeeperEnv(withReleasedRebalance(t, apiv1.EngineBuiltin, "leaders-offer.jsonl"), nil)
 	if offered := e.releasedRecord().OfferedAt; afterRelease.Sub(offered) != time.Minute {
 		t.Fatalf("the time of the offer is read as %s", offered)
@@ -158,7 +158,7 @@ func TestMoveProposedByAnEarlierReleaseIsNotRepeatedAndCanBeApproved(t *testing.
 
 func busyOnBrokerZero(p observed.Partition) bool { return p.ID%3 == 0 }
 
-func TestLeaderOnlyProposalFromAnEarlierReleaseCanBeApproved(t *testing.T) {
+func TestLeaderOnlyProposalFromAnEarlierSluiceVersionCanBeApproved(t *testing.T) {
 	e := newKeeperEnv(withReleasedRebalance(t, apiv1.EngineBuiltin, "rebalance-leaders-only.jsonl"), nil)
 	e.busy = busyOnBrokerZero
 	e.approveReleased("it")
@@ -168,14 +168,14 @@ func TestLeaderOnlyProposalFromAnEarlierReleaseCanBeApproved(t *testing.T) {
 }
 
 // Only the recorded moves can show that a full rebalance of Cruise Control has reached its goal.
-func TestFullCruiseControlRebalanceFromAnEarlierReleaseEndsReady(t *testing.T) {
+func TestFullCruiseControlRebalanceFromAnEarlierSluiceVersionEndsReady(t *testing.T) {
 	e := withReleasedRebalance(t, apiv1.EngineCruiseControl, "rebalance-cruise-control.jsonl")
 	if e.approveReleased("it"); e.held(2) == 0 {
 		t.Error("the empty broker has no replica")
 	}
 }
 
-func TestScaleDownFromAnEarlierReleaseIsNotPlannedAgain(t *testing.T) {
+func TestScaleDownFromAnEarlierSluiceVersionIsNotPlannedAgain(t *testing.T) {
 	const file = "scale-down.jsonl"
 	e := newScaledEnv(t, stored.Objects[apiv1.KafkaRebalance](t, stored.Third, file)[0])
 	e.restoreConfigMaps(file)

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestRebalanceScenariosPassWithBothEngines(t *testing.T) {
+func TestKafkaRebalanceLifecycleIsTheSameWithTheBuiltinEngineAndCruiseControl(t *testing.T) {
 	for name, scenario := range map[string]func(*testing.T, string){
 		"a proposal is shown, approved and carried out": proposalIsShownApprovedAndCarriedOut,
 		"progress is written rarely":                    progressIsWrittenRarely,

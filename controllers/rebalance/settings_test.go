@@ -34,7 +34,7 @@ func strimziEnvOf(t *testing.T, c settings.Case) *strimziEnv {
 	return e
 }
 
-func TestEachAnnotationHasAnObservableEffectWhileStrimziScalesDown(t *testing.T) {
+func TestEachScaleDownSettingChangesTheListenerThrottleOrAssignmentOnAStrimziCluster(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.StrimziScales, func(t *testing.T, c settings.Case) string {
 		e := strimziEnvOf(t, c)
@@ -65,7 +65,7 @@ func TestEachAnnotationHasAnObservableEffectWhileStrimziScalesDown(t *testing.T)
 	})
 }
 
-func TestAnnotationsRequestAndApproveARebalance(t *testing.T) {
+func TestRebalanceRequestAndApproveAnnotationsTakeEffectOnAStrimziCluster(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ProposalIsRequested, func(t *testing.T, c settings.Case) string {
 		e := strimziEnvOf(t, c)
@@ -79,7 +79,7 @@ func TestAnnotationsRequestAndApproveARebalance(t *testing.T) {
 	})
 }
 
-func TestEachAnnotationHasAnObservableEffectOnAKafkaRebalance(t *testing.T) {
+func TestEachRebalanceAnnotationChangesTheStateProposalOrResultOfAKafkaRebalance(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.RebalanceRuns, func(t *testing.T, c settings.Case) string {
 		e := newEnv(t, newRebalance("even"))
@@ -99,7 +99,7 @@ func TestEachAnnotationHasAnObservableEffectOnAKafkaRebalance(t *testing.T) {
 	})
 }
 
-func TestAnnotationsBalanceUnevenDisks(t *testing.T) {
+func TestAutoRebalanceAnnotationsChangeTheAssignmentWhenDiskUsageIsUneven(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.DisksAreUneven, func(t *testing.T, c settings.Case) string {
 		e := newScaledEnv(t)
@@ -126,7 +126,7 @@ func TestEachLeaderAnnotationHasAnObservableEffectWhenTrafficIsUneven(t *testing
 	})
 }
 
-func TestAnnotationsEnableTrafficSampling(t *testing.T) {
+func TestTrafficAnnotationOnAKafkaEnablesTrafficMetrics(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.TrafficIsSampled, func(t *testing.T, c settings.Case) string {
 		e := newEnv(t)

@@ -29,7 +29,7 @@ func (e *env) wantUnlocked() {
 	e.shared.Locks.Release(simulated.ClusterID, "another")
 }
 
-func TestEndedRebalanceStaysEnded(t *testing.T) {
+func TestEndedKafkaRebalanceDoesNotRunAgainAfterAPauseOrARecreatedKafka(t *testing.T) {
 	ends := map[apiv1.RebalanceState]func(*env){
 		apiv1.RebalanceReady: func(e *env) {
 			e.settle("it")

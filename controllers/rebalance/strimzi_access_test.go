@@ -29,7 +29,7 @@ func (e *strimziEnv) reconcileBlindly(d time.Duration) {
 	}
 }
 
-func TestMissingAccessCausesOneWarningWithTheFix(t *testing.T) {
+func TestFailureToAccessAStrimziClusterCausesOneWarningEventThatNamesTheFix(t *testing.T) {
 	for name, test := range map[string]struct {
 		secret string
 		fail   func(*strimziEnv)
@@ -62,7 +62,7 @@ func TestMissingAccessCausesOneWarningWithTheFix(t *testing.T) {
 	}
 }
 
-func TestSlowBrokersAreAwaitedForAMinuteBeforeAPlanFails(t *testing.T) {
+func TestScaleDownWaitsBrieflyForReplicaSizesBeforeItReportsAFailure(t *testing.T) {
 	for slow, want := range map[time.Duration]string{30 * time.Second: "RebalanceStarted", 3 * time.Minute: "RebalanceFailed"} {
 		e := newEvenEnv(t)
 		e.resize(3)
@@ -93,7 +93,7 @@ func TestShortOutageCausesNoWarning(t *testing.T) {
 	}
 }
 
-func TestAuthenticationFailureDuringARunIsReportedAndTheRunContinues(t *testing.T) {
+func TestMissingCredentialsDuringAScaleDownAreReportedAndItResumesWhenTheyReturn(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.until("% of")

@@ -86,7 +86,7 @@ func TestBrokerAddedWhileAddBrokersIsDisabledIsNotFilledLater(t *testing.T) {
 	e.wantSaid("Idle: no broker needs to be emptied")
 }
 
-func TestBrokerAddedWithTheFirstAnnotationsIsNotFilledIfAddBrokersIsDisabled(t *testing.T) {
+func TestBrokerBeingAddedWhenSluiceIsEnabledIsNotFilledIfAddBrokersIsDisabled(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.setModes("none")
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Spec.Replicas, p.Status.NodeIDs = new(int64(4)), []int64{0, 1, 2, 3} })
@@ -105,7 +105,7 @@ func TestNewBrokerOfStrimziIsFilledWhileAScaleDownWaitsForTheUser(t *testing.T) 
 	}
 }
 
-func TestDrainBesideStrimziPausesWhileRemoveBrokersIsDisabled(t *testing.T) {
+func TestStrimziScaleDownPausesWhileTheRemoveBrokersModeIsDisabled(t *testing.T) {
 	e := withModes(t, "remove-brokers")
 	e.scale(2)
 	e.until("% of")
@@ -120,7 +120,7 @@ func TestDrainBesideStrimziPausesWhileRemoveBrokersIsDisabled(t *testing.T) {
 	e.settled("after the drain")
 }
 
-func TestFillingBesideStrimziStopsWhenAddBrokersIsDisabled(t *testing.T) {
+func TestMovingReplicasToANewStrimziBrokerStopsWhenTheAddBrokersModeIsDisabled(t *testing.T) {
 	e := withModes(t, "add-brokers")
 	e.addBroker3()
 	e.until("% of")

@@ -121,7 +121,7 @@ func (e *strimziEnv) untilPartlyEmptied() {
 	e.t.Fatalf("nothing leaves broker 3: %s", e.message())
 }
 
-func TestBrokerEndsUpFilledWhateverTheOrderOfStrimzisUpdates(t *testing.T) {
+func TestAddedOrKeptBrokerGetsItsShareOfReplicasWhateverTheOrderOfStrimzisUpdates(t *testing.T) {
 	const emptied, cancelled, filled = "Started:Emptying Finished:Emptying ", "Started:Emptying Stopped:Emptying ", "Started:Filling Finished:Filling"
 	drain := func(e *strimziEnv, p pace) {
 		e.resize(3)
@@ -228,7 +228,7 @@ func TestRemovalOfABrokerWithReplicasIsReportedAsFailed(t *testing.T) {
 }
 
 // Strimzi's topic operator deletes the options of a topic that its KafkaTopic lacks.
-func TestThrottledReplicasThatStrimziDeletesAreWrittenAgain(t *testing.T) {
+func TestThrottledReplicasTopicConfigIsSetAgainAfterStrimziDeletesIt(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.until("% of")
@@ -253,7 +253,7 @@ func TestCordonWhileABrokerIsFilledCausesAWaitInsteadOfAFailure(t *testing.T) {
 	}
 }
 
-func TestBrokerAddedTogetherWithTheAnnotationIsFilled(t *testing.T) {
+func TestBrokerAddedAtTheMomentThatRebalancingIsEnabledGetsItsShareOfReplicas(t *testing.T) {
 	e := newEvenEnv(t)
 	e.must(e.store.Delete(e.user(), e.configMap(ownConfigMap)))
 	e.restart()
@@ -267,7 +267,7 @@ func TestBrokerAddedTogetherWithTheAnnotationIsFilled(t *testing.T) {
 	}
 }
 
-func TestNewKafkaIsAwaitedWithoutAWarning(t *testing.T) {
+func TestStrimziScalingWaitsWithoutAWarningUntilANewKafkaHasAClusterID(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.editKafka(func(k *apiv1.Kafka) { k.Status.ClusterID = "" })
 	e.reconcileFor(time.Minute)

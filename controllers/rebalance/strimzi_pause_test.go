@@ -14,7 +14,7 @@ func (e *strimziEnv) copiedIn(d time.Duration) int64 {
 	return (e.kafka.Copied() - before) / int64(e.clock.Since(began).Seconds())
 }
 
-func TestThrottleAppliesToARunningScaling(t *testing.T) {
+func TestChangedThrottleAnnotationAppliesToARunningScaleDown(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.set(apiv1.AnnotationReplicationThrottle, "5MB")
 	e.scale(2)

@@ -55,7 +55,7 @@ func (e *strimziEnv) wantRest() {
 	}
 }
 
-func TestRequestRunsOnceAfterItsApproval(t *testing.T) {
+func TestRebalanceRequestAnnotationRunsOneRebalanceAfterItsApproval(t *testing.T) {
 	e := newStrimziEnv(t)
 	id := e.request("full")
 	e.wantSaid("to start: kubectl annotate kafka my-cluster -n kafka sluice.dev/rebalance-approve=" + id + " --overwrite")
@@ -90,7 +90,7 @@ func TestRequestRunsOnceAfterItsApproval(t *testing.T) {
 	}
 }
 
-func TestRequestMadeDuringAPauseIsTreatedAsANewRequest(t *testing.T) {
+func TestRebalanceRequestChangedWhileRebalancingIsPausedIsPlannedAfterThePause(t *testing.T) {
 	e, _ := newRunningRequest(t)
 	e.untilReady()
 	e.set(apiv1.AnnotationPauseRebalance, "true")
@@ -101,7 +101,7 @@ func TestRequestMadeDuringAPauseIsTreatedAsANewRequest(t *testing.T) {
 	e.wantSaid("nothing needs to be moved")
 }
 
-func TestRequestRelievesAFullDisk(t *testing.T) {
+func TestRebalanceRequestInRelieveModeMovesReplicasOnlyOffDisksAboveTheLimit(t *testing.T) {
 	for request, want := range map[string]int{"relieve": 30, "relieve:5%": 16} {
 		t.Run(request, func(t *testing.T) {
 			e := newStrimziEnv(t)
@@ -115,7 +115,7 @@ func TestRequestRelievesAFullDisk(t *testing.T) {
 	}
 }
 
-func TestRequestThatCannotBeMetIsNotReadyAndStaysSo(t *testing.T) {
+func TestInvalidOrUnachievableRebalanceRequestStaysNotReadyAndBlocksNoScaleDown(t *testing.T) {
 	for request, test := range map[string]struct{ says, events string }{
 		"everything":    {`annotation sluice.dev/rebalance-request: "everything" is not a request`, "InvalidResource"},
 		"relieve:0.01%": {"to try again, change the annotation sluice.dev/rebalance-request", "RebalanceIncomplete"},
@@ -135,7 +135,7 @@ func TestRequestThatCannotBeMetIsNotReadyAndStaysSo(t *testing.T) {
 	}
 }
 
-func TestRequestThatKafkaRefusesIsNotReady(t *testing.T) {
+func TestRebalanceRequestIsNotReadyIfKafkaDeniesReassignments(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.kafka.Fail(func(c simulated.Call) (f simulated.Fault) {
 		if c.Name == "Reassign" {
@@ -153,7 +153,7 @@ func TestRequestThatKafkaRefusesIsNotReady(t *testing.T) {
 	e.settled("after the failure")
 }
 
-func TestWithdrawnRequestStopsAndLeavesNoThrottle(t *testing.T) {
+func TestWithdrawnRebalanceRequestStopsAndLeavesNoThrottle(t *testing.T) {
 	for name, test := range map[string]struct{ annotation, value, ends string }{
 		"it is removed":             {apiv1.AnnotationRebalanceRequest, "", "Idle: no broker"},
 		"it is changed":             {apiv1.AnnotationRebalanceRequest, "full@2", "ProposalReady: "},
@@ -172,7 +172,7 @@ func TestWithdrawnRequestStopsAndLeavesNoThrottle(t *testing.T) {
 	}
 }
 
-func TestPausedRequestGoesOnWithoutAnotherApproval(t *testing.T) {
+func TestPausedRebalanceRequestResumesWithoutAnotherApproval(t *testing.T) {
 	e, _ := newRunningRequest(t)
 	e.set(apiv1.AnnotationRebalanceApprove, "")
 	e.set(apiv1.AnnotationPauseRebalance, "true")
@@ -186,7 +186,7 @@ func TestPausedRequestGoesOnWithoutAnotherApproval(t *testing.T) {
 	}
 }
 
-func TestScalingInterruptsARequestWhichThenNeedsAnotherApproval(t *testing.T) {
+func TestScaleUpInterruptsARebalanceRequestWhichThenNeedsAnotherApproval(t *testing.T) {
 	e, id := newRunningRequest(t)
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Annotations = nil })
 	e.resize(4)
@@ -230,7 +230,7 @@ func TestStaleProposalIsReplacedByOneThatNeedsApproval(t *testing.T) {
 	}
 }
 
-func TestRequestCausesAWarningIfRebalancingIsNotEnabled(t *testing.T) {
+func TestRebalanceRequestAnnotationCausesAWarningIfRebalancingIsNotEnabled(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.set(apiv1.AnnotationRebalanceRequest, "full")
 	e.set(apiv1.AnnotationSluiceRebalance, "")
@@ -242,7 +242,7 @@ func TestRequestCausesAWarningIfRebalancingIsNotEnabled(t *testing.T) {
 }
 
 // Whatever write the operator dies at, the one approval leads to the end.
-func TestApprovedRequestFinishesAfterAnOperatorCrashAtAnyWrite(t *testing.T) {
+func TestApprovedRebalanceRequestFinishesAfterAnOperatorCrashAtAnyWrite(t *testing.T) {
 	for n, died := 1, true; died; n++ {
 		e := newStrimziEnv(t)
 		e.kafka.Delete("orders")
@@ -273,7 +273,7 @@ func TestApprovedRequestFinishesAfterAnOperatorCrashAtAnyWrite(t *testing.T) {
 }
 
 // The release db6c007b executes whatever proposal the key "plan" names.
-func TestAfterARollbackNoProposalRunsThatWasNotApproved(t *testing.T) {
+func TestUnapprovedProposalIsNotStoredWhereADowngradedOperatorWouldExecuteIt(t *testing.T) {
 	e := newStrimziEnv(t)
 	id := e.request("full")
 	if plan := e.configMap(ownConfigMap).Data["plan"]; kafkarebalance.ParsePlan(plan).Count > 0 {

@@ -260,7 +260,7 @@ func TestBrokerOfStrimziThatCannotBeEmptiedOrFilledIsReported(t *testing.T) {
 }
 
 // The ConfigMap of a run that an earlier release began does not say for which brokers it was planned.
-func TestScalingContinuesIfItsRecordLacksTheRemainingBrokers(t *testing.T) {
+func TestScaleDownContinuesIfItsStateConfigMapDoesNotListTheTargetBrokers(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 	e.scale(2)
@@ -362,7 +362,7 @@ func TestStrimziScalingIgnoresClustersThatSluiceDoesNotRebalance(t *testing.T) {
 	}
 }
 
-func TestPoolWithoutAClusterCausesNoReconciliation(t *testing.T) {
+func TestKafkaNodePoolWithoutAClusterLabelTriggersNoReconciliation(t *testing.T) {
 	pool := &apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "brokers"}}
 	if keys := kafkaOfPool(t.Context(), pool); len(keys) > 0 {
 		t.Errorf("it reads %v", keys)
@@ -370,7 +370,7 @@ func TestPoolWithoutAClusterCausesNoReconciliation(t *testing.T) {
 }
 
 // Whoever may write ConfigMaps can forge the proposal and its hash, but has no replica removed.
-func TestForgedProposalRemovesNoReplica(t *testing.T) {
+func TestScaleDownProposalForgedInItsConfigMapDoesNotLowerTheReplicationFactor(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 	e.scale(2)

@@ -215,7 +215,7 @@ func TestFailedRebalanceIsRetriedAfterGrowingPauses(t *testing.T) {
 
 // Replicas that came to brokers after the plan was made are moved, too. The first observation
 // after the end may be older than it.
-func TestReplicasAddedToALeavingBrokerAfterThePlanAreMovedToo(t *testing.T) {
+func TestFinishedRemoveBrokersRebalanceIsRefreshedIfALeavingBrokerStillHasReplicas(t *testing.T) {
 	t.Parallel()
 	in := input(was(down), going(3, 4), rebalance(removal, "Ready", []int64{3, 4}))
 	d := autorebalance.Decide(in)

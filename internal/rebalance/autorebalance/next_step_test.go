@@ -30,7 +30,7 @@ func shown(brokers string) observed.Cluster {
 	return seen
 }
 
-func TestNextChoosesTheNextStepOfAScaling(t *testing.T) {
+func TestScalingWaitsForNewBrokersThenEmptiesLeavingOnesThenFillsNewOnes(t *testing.T) {
 	t.Parallel()
 	type ids = []int32
 	replace := autorebalance.Scaling{Staying: ids{0, 1, 3, 4}, Gained: ids{3, 4}, Leaving: ids{2}}
@@ -89,7 +89,7 @@ func TestNextChoosesTheNextStepOfAScaling(t *testing.T) {
 	}
 }
 
-func TestUnknownBrokersNeitherStartNorStopAnything(t *testing.T) {
+func TestScaleDownWaitsAndKeepsItsPlanWhileBrokersCannotBeListed(t *testing.T) {
 	t.Parallel()
 	s := autorebalance.Scaling{Staying: []int32{0, 1}, Leaving: []int32{2}}
 	begun, waiting := s.Next(shown("- - -"), autorebalance.Waiting{})

@@ -147,7 +147,7 @@ func (w *world) disturb() {
 }
 
 // Whatever happened before, a scale-down ends once no one interferes any more.
-func TestNoSequenceOfStatesBlocksAScaleDown(t *testing.T) {
+func TestScaleDownFinishesAfterAnyRandomSequenceOfDisturbances(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3000) {
 		w := &world{random: rand.New(rand.NewPCG(seed, 0)), at: start, rebalances: map[string]*apiv1.KafkaRebalance{}, holds: map[int32]bool{}}

@@ -18,7 +18,7 @@ func strimzisPool(name string, replicas int64, ids ...int64) *apiv1.KafkaNodePoo
 	}
 }
 
-func TestBrokersAreUnconfirmedUntilStrimziHasActedOnTheirPool(t *testing.T) {
+func TestBrokersCountAsUnconfirmedWhileTheObservedGenerationOfTheirNodePoolIsBehind(t *testing.T) {
 	t.Parallel()
 	changed, other := strimzisPool("a", 2, 0, 1), strimzisPool("b", 1, 2)
 	changed.Generation, changed.Status.ObservedGeneration = 3, 2
@@ -28,7 +28,7 @@ func TestBrokersAreUnconfirmedUntilStrimziHasActedOnTheirPool(t *testing.T) {
 	}
 }
 
-func TestScalingOfDerivesTheScalingFromStrimziNodePools(t *testing.T) {
+func TestLeavingAndNewBrokersAreDerivedFromStrimziNodePools(t *testing.T) {
 	t.Parallel()
 	chosen := strimzisPool("a", 2, 0, 1, 2)
 	chosen.Annotations[apiv1.AnnotationRemoveNodeIDs] = "[0]"

@@ -47,7 +47,7 @@ func TestReorderingReplicasCopiesNoData(t *testing.T) {
 	}
 }
 
-func TestStepsCanChangeTheReplicaCount(t *testing.T) {
+func TestReassignmentCanRaiseOrLowerTheReplicaCountOfAPartition(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ from, to []int32 }{
 		"more":                  {[]int32{0}, []int32{0, 1, 2}},
@@ -69,7 +69,7 @@ func TestStepsCanChangeTheReplicaCount(t *testing.T) {
 	}
 }
 
-func TestStopLeavesEveryPartitionAsItWas(t *testing.T) {
+func TestStoppingARebalanceCancelsRunningCopiesAndRestoresTheirAssignments(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.Cordon(3)
@@ -109,7 +109,7 @@ func TestStopDoesNotCancelACopyWhileNoOldReplicaIsInSync(t *testing.T) {
 }
 
 // What others changed after the proposal is judged partition by partition.
-func TestStepsOutdatedByOtherChangesAreHandledPerPartition(t *testing.T) {
+func TestPartitionThatChangedSinceTheProposalIsSkippedOrWaitsWithAReason(t *testing.T) {
 	t.Parallel()
 	reassign := func(w *world, to ...int32) {
 		if _, err := w.Cluster.Reassign(context.Background(), map[string]map[int32][]int32{"t": {0: to}}); err != nil {
@@ -175,7 +175,7 @@ func TestMissingTopicCountsAsDeletedOnlyAfterAWait(t *testing.T) {
 	w.wantThrottled()
 }
 
-func TestRefusedStepsAreTriedAgain(t *testing.T) {
+func TestReassignmentWaitsAndIsRetriedIfSettingTheThrottleFails(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
 	w.Create("t", [][]int32{{0, 1}}, gb)

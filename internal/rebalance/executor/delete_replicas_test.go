@@ -64,7 +64,7 @@ func TestCopyThatCannotBeCancelledDoesNotFillADisk(t *testing.T) {
 }
 
 // With eligible leader replicas no replica is in sync then, and Kafka would refuse the cancellation.
-func TestStopEndsThoughThePartitionIsOffline(t *testing.T) {
+func TestStoppingARebalanceEndsWithAWarningIfAMovingPartitionIsOffline(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})
 	w.Create("t", [][]int32{{0}}, 50*gb)
@@ -94,7 +94,7 @@ func TestReplicaRemovalWaitsUntilTheRemainingReplicaIsInSync(t *testing.T) {
 	w.wantNoDamage()
 }
 
-func TestStaleMetadataDoesNotUndoAStep(t *testing.T) {
+func TestStaleMetadataDoesNotCauseAReplicaToBeDeletedAndCopiedAgain(t *testing.T) {
 	t.Parallel()
 	for name, restarts := range map[string]bool{"one process": false, "a new process for each turn": true} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestABrokerThatWasDemotedSinceIsNotElected(t *testing.T) {
+func TestBrokerDemotedAfterTheProposalIsNotElectedLeader(t *testing.T) {
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
 	w.Create("orders", [][]int32{{0, 1}, {0, 1}}, 1000)
 	// Broker 1 is preferred for partition 1 already, and does not lead it.

@@ -46,7 +46,7 @@ func (w *world) restarted(p *proposal.Proposal, s settings) time.Duration {
 	return 0
 }
 
-func TestRunFinishesIfTheExecutorRestartsAtEveryTurn(t *testing.T) {
+func TestRebalanceFinishesOnTimeIfTheExecutorRestartsAfterEveryIteration(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	_, took := w.run(w.executor(w.propose(to)), settings{Throttle: 100 * mb})
@@ -60,7 +60,7 @@ func TestRunFinishesIfTheExecutorRestartsAtEveryTurn(t *testing.T) {
 
 // In every other turn or so all calls of one kind fail, or have an effect and are not
 // answered.
-func TestRunFinishesDespiteFailingKafkaCalls(t *testing.T) {
+func TestRebalanceFinishesDespiteFailingKafkaCalls(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.run(w.executor(w.propose(to)), settings{})
@@ -145,7 +145,7 @@ func TestRecreatedTopicIsNotMoved(t *testing.T) {
 }
 
 // What somebody else moves is waited for, and stays as they want it.
-func TestRunWaitsForAnotherToolsReassignmentAndKeepsItsResult(t *testing.T) {
+func TestRebalanceWaitsForAnotherToolsReassignmentAndKeepsItsResult(t *testing.T) {
 	t.Parallel()
 	bandwidth := brokers(4, 100*gb)
 	bandwidth[3].Bandwidth = 10 * mb
@@ -171,7 +171,7 @@ func TestRunWaitsForAnotherToolsReassignmentAndKeepsItsResult(t *testing.T) {
 }
 
 // A cancelled reassignment of somebody else leaves the partition to the run.
-func TestRunContinuesAfterAnotherToolCancelsAReassignment(t *testing.T) {
+func TestRebalanceContinuesAfterAnotherToolCancelsAReassignment(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(4, 100*gb)})
 	w.Create("t", [][]int32{{0, 1}}, 10*gb)

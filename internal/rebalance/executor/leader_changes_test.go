@@ -54,7 +54,7 @@ func TestLeaderChangeDoesNotOverwriteAReassignmentThatHasJustBegun(t *testing.T)
 	}
 }
 
-func TestAChangeOfLeadersCopiesNothingBackAfterAReassignment(t *testing.T) {
+func TestLeaderChangeBasedOnStaleMetadataDoesNotUndoAnotherToolsReassignment(t *testing.T) {
 	// The brokers still show the old assignment of a small partition, and both assignments together of a large one.
 	for _, size := range []int64{1, 8 * gb} {
 		for _, release := range []simulated.Release{simulated.Kafka4, simulated.KRaft3} {
@@ -82,7 +82,7 @@ func TestAChangeOfLeadersCopiesNothingBackAfterAReassignment(t *testing.T) {
 	}
 }
 
-func TestAPlanThatCopiesKeepsTheLeadersThatAreChosenMeanwhile(t *testing.T) {
+func TestRebalanceKeepsPreferredLeadersThatWereChangedWhileItRuns(t *testing.T) {
 	for _, restarts := range []bool{false, true} {
 		w := newWorld(t, simulated.Options{Brokers: brokers(4, 1000*gb)})
 		w.Create("t", slices.Repeat([][]int32{{0, 1, 2}}, 3), gb)

@@ -77,7 +77,7 @@ func TestStalledMoveWithinABrokerIsReported(t *testing.T) {
 	w.wantWait(w.runFor(e, settings{Throttle: 10 * mb}, 3*time.Minute), executor.Stalled, "/b of broker 0", "2 GB/s")
 }
 
-func TestMoveThatWaitsForItsTurnInTheBrokerIsNotStalled(t *testing.T) {
+func TestLogDirMoveQueuedInsideTheBrokerIsNotReportedAsStalled(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	if p := w.runFor(w.executor(w.fromAToB("t", 2, 100*gb)), settings{Throttle: 10 * mb}, 10*time.Minute); p.InFlight != 2 || p.Stalled > 0 {
@@ -107,7 +107,7 @@ func TestRunningMoveCompletesAfterItsTargetLogDirIsCordoned(t *testing.T) {
 	w.wantDone(e, settings{Throttle: 100 * mb}, 5*time.Minute)
 }
 
-func TestMoveOutOfACordonedDirectoryDoesNotFillTheOther(t *testing.T) {
+func TestMoveOutOfACordonedLogDirPausesBeforeTheTargetLogDirFillsUp(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	e := w.executor(w.fromAToB("t", 1, 2000*gb))

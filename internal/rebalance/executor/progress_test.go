@@ -10,7 +10,7 @@ import (
 )
 
 // Each turn reads all partitions.
-func TestLargeClustersAreReadLessOften(t *testing.T) {
+func TestExecutorPollsLessOftenInClustersWithManyPartitions(t *testing.T) {
 	t.Parallel()
 	for partitions, want := range map[int]time.Duration{100: time.Second, 50_000: 5 * time.Second, 200_000: 10 * time.Second} {
 		w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})

@@ -16,7 +16,7 @@ import (
 
 // Whatever happens during a run, it ends well: nothing in flight is replaced, every copy is
 // throttled, all steps end where the proposal says or are skipped, and no throttle stays.
-func TestRunEndsCleanlyUnderRandomFaults(t *testing.T) {
+func TestRebalanceEndsCleanlyUnderRandomFaults(t *testing.T) {
 	t.Parallel()
 	runs := uint64(100)
 	if testing.Short() {

@@ -30,7 +30,7 @@ func (w *world) runThroughErrors(e *executor.Executor) (p progress) {
 	return p
 }
 
-func TestMissingPermissionEndsTheRun(t *testing.T) {
+func TestMissingACLFailsTheRebalanceAndLeavesNoThrottle(t *testing.T) {
 	t.Parallel()
 	for _, call := range []string{"AddThrottledReplicas", "SetThrottleRates", "Reassign", "Partitions", "ThrottleRates", "Replicas"} {
 		t.Run(call, func(t *testing.T) {
@@ -47,7 +47,7 @@ func TestMissingPermissionEndsTheRun(t *testing.T) {
 }
 
 // A tool that replaces ACLs leaves a user without any for a moment.
-func TestPermissionThatReturnsDoesNotEndTheRun(t *testing.T) {
+func TestBrieflyMissingACLDoesNotFailTheRebalance(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	e := w.executor(w.propose(to))
@@ -57,7 +57,7 @@ func TestPermissionThatReturnsDoesNotEndTheRun(t *testing.T) {
 	w.wantDone(e, settings{Throttle: 100 * mb}, 15*time.Minute)
 }
 
-func TestTopicThatCannotBeThrottledFailsAlone(t *testing.T) {
+func TestOtherTopicsStillMoveIfThrottlingOneTopicIsDenied(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(2, 1000*gb)})
 	w.Create("a", [][]int32{{0}}, gb)
@@ -71,7 +71,7 @@ func TestTopicThatCannotBeThrottledFailsAlone(t *testing.T) {
 	w.wantThrottled()
 }
 
-func TestRunEndsWithAWarningIfAThrottledReplicaListCannotBeCleared(t *testing.T) {
+func TestRebalanceEndsWithAWarningIfAThrottledReplicaListCannotBeCleared(t *testing.T) {
 	t.Parallel()
 	for _, stop := range []bool{false, true} {
 		w := newWorld(t, simulated.Options{Brokers: brokers(2, 1000*gb)})

@@ -68,7 +68,7 @@ func (k withoutControllers) SetThrottleRates(ctx context.Context, id int32, rate
 }
 
 // Strimzi stops a broker as soon as it is empty, before the run has restored its throttle.
-func TestRunDoesNotWaitForABrokerThatWasRemoved(t *testing.T) {
+func TestRebalanceDoesNotWaitForABrokerThatWasRemoved(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	e := executor.New(withoutControllers{w, 4}, w.propose(to), w.clock)
@@ -80,7 +80,7 @@ func TestRunDoesNotWaitForABrokerThatWasRemoved(t *testing.T) {
 	w.wantReplicas("orders", to["orders"])
 }
 
-func TestRepeatingAFinishedRunWritesNothing(t *testing.T) {
+func TestExecutingAFinishedProposalAgainWritesNothingToKafka(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	proposal := w.propose(to)
@@ -93,7 +93,7 @@ func TestRepeatingAFinishedRunWritesNothing(t *testing.T) {
 
 // Killed at every write in turn, or with its answer lost, a run goes on in another process
 // as if nothing had happened.
-func TestRunResumesAfterACrashAtAnyWrite(t *testing.T) {
+func TestRebalanceResumesAfterACrashAtAnyWrite(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.run(w.executor(w.propose(to)), settings{Throttle: 100 * mb})

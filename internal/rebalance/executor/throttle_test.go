@@ -28,7 +28,7 @@ func (w *world) throttleReplicas(topic string, leaders ...string) {
 }
 
 // What people set is there again after the run, also if that is stopped.
-func TestPreviousThrottleIsRestoredAfterTheRun(t *testing.T) {
+func TestPreviousThrottleIsRestoredAfterTheRebalance(t *testing.T) {
 	t.Parallel()
 	for _, stop := range []bool{false, true} {
 		w, to := drained(t)
@@ -87,7 +87,7 @@ func TestRestartedExecutorDoesNotMistakeItsOwnThrottleForTheUsers(t *testing.T) 
 }
 
 // Only the user knows whether entries that were there before are still needed.
-func TestThrottlesSetByOthersSurviveTheRun(t *testing.T) {
+func TestThrottlesSetByOthersSurviveTheRebalance(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.Create("other", [][]int32{{0, 1}}, gb)
@@ -114,7 +114,7 @@ func TestThrottleOfAnotherRunningReassignmentIsKept(t *testing.T) {
 	w.wantThrottled("broker 0: leader 1000000", "topic other: leaders 0:0")
 }
 
-func TestThrottleCanBeChangedDuringARun(t *testing.T) {
+func TestThrottleCanBeChangedDuringARebalance(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	e := w.executor(w.propose(to))
@@ -206,7 +206,7 @@ func TestDefaultThrottleAdaptsToFollowerLag(t *testing.T) {
 }
 
 // The throttle of a broker that is down cannot be read, and is lifted all the same.
-func TestRebalanceThrottleIsRemovedFromABrokerThatDiesDuringTheRun(t *testing.T) {
+func TestThrottleIsRemovedFromABrokerThatDiesDuringTheRebalance(t *testing.T) {
 	t.Parallel()
 	for _, sharesDisk := range []bool{false, true} {
 		w, to := drained(t)
@@ -225,7 +225,7 @@ func TestRebalanceThrottleIsRemovedFromABrokerThatDiesDuringTheRun(t *testing.T)
 }
 
 // A plan that is made right after a run would take a rate that a broker still shows for the user's own.
-func TestRunEndsOnlyWhenBrokersShowTheirPreviousThrottleRates(t *testing.T) {
+func TestRebalanceEndsOnlyWhenBrokersShowTheirPreviousThrottleRates(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.Delay(0, 5*time.Second)
@@ -237,7 +237,7 @@ func TestRunEndsOnlyWhenBrokersShowTheirPreviousThrottleRates(t *testing.T) {
 	}
 }
 
-func TestCopyDoesNotRelyOnAStaleThrottleRate(t *testing.T) {
+func TestThrottleIsSetEvenIfStaleBrokerConfigAlreadyShowsTheRate(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	p, rate := w.propose(to), 50*mb

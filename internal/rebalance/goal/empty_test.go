@@ -12,7 +12,7 @@ func removal(brokers ...int32) goal.Goal {
 	return goal.Goal{Operation: placement.Operation{Mode: placement.RemoveBrokers, Brokers: brokers}}
 }
 
-func TestRemovalGoalIsMetOnlyIfTheBrokerIsEmpty(t *testing.T) {
+func TestBrokerRemovalGoalIsMetOnlyIfTheBrokerIsEmpty(t *testing.T) {
 	for name, c := range map[string]struct {
 		given func(world)
 		want  want

@@ -40,7 +40,7 @@ func TestBrokerThatKafka3DoesNotListIsDown(t *testing.T) {
 	}
 }
 
-func TestRemovalVerdictExplainsAStrayLogInAZooKeeperCluster(t *testing.T) {
+func TestBrokerRemovalGoalExplainsAStrayLogThatAZooKeeperBrokerNeverDeletes(t *testing.T) {
 	w := kafka3World(t, simulated.ZooKeeper3)
 	w.create("payments", 1, gb, 0, 2)
 	w.fence(2)

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestGoalIsMetOnlyIfTheApprovedStepsWereCarriedOut(t *testing.T) {
+func TestGoalIsMetOnlyIfKafkaShowsEveryPlannedReassignmentAndElection(t *testing.T) {
 	var (
 		move     = proposal.Step{From: []int32{0, 3}, To: []int32{0, 1}}
 		reorder  = proposal.Step{From: []int32{0, 3}, To: []int32{3, 0}}
@@ -79,7 +79,7 @@ func TestStepWithoutTopicIDAppliesToAnyTopicWithItsName(t *testing.T) {
 	w.check(g, want{answer: goal.NotMet, why: "the plan does not show", settling: true})
 }
 
-func TestImbalanceThatRemainsIsAWarning(t *testing.T) {
+func TestFullRebalanceGoalIsMetWithAWarningIfABrokerStaysEmpty(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 20, gb, 0, 1, 2)
 	g := goal.Goal{Operation: placement.Operation{Mode: placement.Full}}
@@ -88,7 +88,7 @@ func TestImbalanceThatRemainsIsAWarning(t *testing.T) {
 	w.check(g, want{answer: goal.Met})
 }
 
-func TestFullDiskFailsTheGoalOnlyInRelieveMode(t *testing.T) {
+func TestDiskThatStaysFullFailsTheGoalOfARelieveRebalanceButNotOfAFullOne(t *testing.T) {
 	w := newWorld(t)
 	p := &proposal.Proposal{Operation: placement.Operation{Mode: placement.Relieve}, Unmet: []placement.Unmet{{Broker: 2, Why: "no other disk has room"}}}
 	w.check(goal.Of(p), want{answer: goal.NotMet, why: "broker 2: no other disk has room"})

@@ -10,11 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestGoalWithoutAModeHasTheAnswerUnknown(t *testing.T) {
+func TestCheckingAGoalWithoutARebalanceModeReturnsUnknown(t *testing.T) {
 	newWorld(t).check(goal.Goal{}, want{answer: goal.Unknown, why: "has no goal that can be checked"})
 }
 
-func TestCancelledCheckIsNoSuccess(t *testing.T) {
+func TestGoalCheckReturnsUnknownIfItsContextIsCanceled(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -27,14 +27,14 @@ func TestCancelledCheckIsNoSuccess(t *testing.T) {
 	want{answer: goal.Unknown, why: "Kafka could not be asked", settling: true}.compare(t, goal.Check(ctx, w, removal(3)))
 }
 
-func TestRemainingReplicasMakeAGoalUnmetEvenIfABrokerIsSilent(t *testing.T) {
+func TestBrokerRemovalGoalIsNotMetIfOneBrokerHasReplicasAndAnotherDoesNotAnswer(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, gb, 0)
 	w.Kill(3)
 	w.check(removal(0, 3), want{answer: goal.NotMet, why: "broker 3 does not say", obstacle: true})
 }
 
-func TestVerdictListsOnlyAFewReasonsWithObstaclesFirst(t *testing.T) {
+func TestUnmetGoalListsOnlyAFewReasonsStartingWithThoseThatNeedTheUser(t *testing.T) {
 	w := worldOf(t)
 	brokers := []int32{0, 1, 2, 3, 4, 5, 6, 7}
 	for _, id := range brokers {
@@ -49,7 +49,7 @@ func TestVerdictListsOnlyAFewReasonsWithObstaclesFirst(t *testing.T) {
 	}
 }
 
-func TestWatchAcceptsASettlingVerdictAfterSettleTimeout(t *testing.T) {
+func TestGoalResultThatMayStillChangeBecomesFinalOnlyAfterATimeout(t *testing.T) {
 	settling, lasting, met := goal.Verdict{Answer: goal.Unknown, Settling: true}, goal.Verdict{Answer: goal.NotMet}, goal.Verdict{Answer: goal.Met}
 	var watch goal.Watch
 	now := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)

@@ -153,7 +153,7 @@ func TestDecideChoosesTheNextStateOfAKafkaRebalance(t *testing.T) {
 	}
 }
 
-func TestSessionIDSurvivesARoundTrip(t *testing.T) {
+func TestStatusSessionIDIsParsedBackAndMalformedOnesAreIgnored(t *testing.T) {
 	for _, s := range []Session{
 		{Kafka: "my.cluster-1", Request: "0123456789abcdef", Plan: Plan{First: 12, Count: 3, Hash: digits}},
 		{Kafka: "k", Request: "0123456789abcdef"},

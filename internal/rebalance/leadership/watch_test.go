@@ -98,7 +98,7 @@ func when(is bool) float64 {
 
 // The topics swing by half of their mean, each with its own hour. Every measurement of a partition has an error of
 // 15 %. Two partitions have bursts, which exceed the traffic of the whole cluster or fall into two windows of three.
-func TestOnlyALastingShiftTriggersBalancingInAWeekOfNoisyTraffic(t *testing.T) {
+func TestAWeekOfNoisyTrafficChangesLeadersOnlyOnceWhenABrokerStaysOverloaded(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			const topics = 15
@@ -151,7 +151,7 @@ func TestOnlyALastingShiftTriggersBalancingInAWeekOfNoisyTraffic(t *testing.T) {
 
 func shifted(i int, _ time.Duration) float64 { return mib * (1 + when(i%6 == 0)) }
 
-func TestTrafficPatternDeterminesTheBalancingAction(t *testing.T) {
+func TestLastingOverloadCausesALeaderChangeOrAdviceButBurstsCauseNothing(t *testing.T) {
 	bursts := func(size float64, period time.Duration) rates {
 		return func(i int, at time.Duration) float64 { return mib * (1 + size*when(i%6 == 0)*burst(at, period)) }
 	}
@@ -232,7 +232,7 @@ func TestDemotedBrokersDoNotMakeTheOthersLookBusy(t *testing.T) {
 	}
 }
 
-func TestCopyingIsNotProposedWhileLongTermTrafficIsEven(t *testing.T) {
+func TestReplicaMovesAreNotProposedWhileLongTermTrafficIsEven(t *testing.T) {
 	s := newCluster(5, 1)
 	var w Watch
 	var lasting *Imbalance
@@ -244,7 +244,7 @@ func TestCopyingIsNotProposedWhileLongTermTrafficIsEven(t *testing.T) {
 	}
 }
 
-func TestReorderRefusesAPlanThatMovesReplicas(t *testing.T) {
+func TestLeaderOnlyPlanningRefusesAnOperationThatWouldMoveReplicas(t *testing.T) {
 	if p, err := Reorder(newCluster(5, 3), placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}); p != nil || !strings.Contains(fmt.Sprint(err), "would move a replica") {
 		t.Errorf("error: %v", err)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-func TestLocksReportWhoIsWaiting(t *testing.T) {
+func TestClusterLockHasOneHolderAndReportsWhoWaitsForIt(t *testing.T) {
 	var l moves.Locks
 	want := func(cluster, waiting string) {
 		t.Helper()
@@ -39,7 +39,7 @@ func TestLocksReportWhoIsWaiting(t *testing.T) {
 	}
 }
 
-func TestLocksFollowThePriorities(t *testing.T) {
+func TestClusterLockAdmitsBlocksOrInterruptsOperationsByTheirPriority(t *testing.T) {
 	for running := range moves.Command {
 		for starting := range moves.Command {
 			want, reverse := starting.PriorityOver(running), running.PriorityOver(starting)
@@ -61,7 +61,7 @@ func TestLocksFollowThePriorities(t *testing.T) {
 	}
 }
 
-func TestBeginTurnBlocksUntilThePreviousTurnHasEnded(t *testing.T) {
+func TestOnlyOneExecutorIterationRunsPerClusterAtATime(t *testing.T) {
 	var l moves.Locks
 	l.Acquire("a", "one")
 	endTurn, err := l.BeginTurn(t.Context(), "a")

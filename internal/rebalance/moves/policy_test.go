@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 )
 
-func TestPolicySaysWhatBlocksEachMover(t *testing.T) {
+func TestPolicySaysWhichKafkaSettingBlocksEachKindOfReplicaOrLeaderMove(t *testing.T) {
 	const alone, beside, ok = apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance, NotBlocked
 	annotate := func(name, value string) func(*Policy) {
 		return func(p *Policy) { p.Kafka.Annotations[name] = value }
@@ -62,7 +62,7 @@ func TestPolicySaysWhatBlocksEachMover(t *testing.T) {
 	}
 }
 
-func TestOldDrainingStateIsIgnoredOnceStrimziRunsTheCluster(t *testing.T) {
+func TestBrokerThatSluiceOnceMarkedAsDrainingAcceptsReplicasAfterStrimziTakesOver(t *testing.T) {
 	cm, err := facts.Encode("ns", "k", facts.Cluster{ObservedAt: time.Unix(1, 0), Brokers: []facts.Broker{{ID: 2, Draining: true}}})
 	if err != nil {
 		t.Fatal(err)

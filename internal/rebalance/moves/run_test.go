@@ -36,7 +36,7 @@ func wantState(t *testing.T, got Result, want State) {
 	}
 }
 
-func TestRunIsAbandonedOnlyIfAStopGetsNoAnswer(t *testing.T) {
+func TestRebalanceIsAbandonedOnlyIfKafkaStaysUnreachableWhileItIsBeingStopped(t *testing.T) {
 	clock := clocktesting.NewFakeClock(time.Now())
 	run := NewRun(Request, clock)
 	for i, turn := range []struct {
@@ -57,7 +57,7 @@ func TestRunIsAbandonedOnlyIfAStopGetsNoAnswer(t *testing.T) {
 	}
 }
 
-func TestFinishedPlanIsCountedOnlyOnce(t *testing.T) {
+func TestRetriedGoalCheckCountsOnlyOnceTowardTheReplanningLimit(t *testing.T) {
 	for mover, plans := range map[Mover]int{KafkaRebalance: 4, Request: 4, Command: 10, Scaling: 1, Demotion: 1} {
 		run := NewRun(mover, clocktesting.NewFakeClock(time.Now()))
 		for _, want := range append(slices.Repeat([]State{Replanning}, plans-1), Incomplete) {
@@ -70,7 +70,7 @@ func TestFinishedPlanIsCountedOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestOutdatedPlanIsStoppedAndItsStepsAreStillRequired(t *testing.T) {
+func TestOutdatedPlanIsStoppedAndDoesNotSucceedWhileItsReassignmentsAreMissing(t *testing.T) {
 	run := NewRun(KafkaRebalance, clocktesting.NewFakeClock(time.Now()))
 	engine := Engine{Turn: func(_ context.Context, s executor.Settings) (executor.Progress, error) {
 		if s.Stop {
@@ -90,7 +90,7 @@ func TestOutdatedPlanIsStoppedAndItsStepsAreStillRequired(t *testing.T) {
 	wantState(t, run.Verify(t.Context(), check, goal.Goal{}), Succeeded)
 }
 
-func TestLeaderChangeNeverWaitsForever(t *testing.T) {
+func TestBrokerDemotionThatNeverFinishesTimesOutAsIncomplete(t *testing.T) {
 	clock := clocktesting.NewFakeClock(time.Now())
 	run := NewRun(Demotion, clock)
 	wantState(t, run.Move(t.Context(), running, executor.Settings{}), Moving)

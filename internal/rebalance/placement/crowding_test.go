@@ -38,7 +38,7 @@ func TestEmptyBrokerGetsItsShareOfEachTopic(t *testing.T) {
 }
 
 // The deviation of so many brokers is small, even if one of them is empty.
-func TestOneBrokerAddedToManyIsFilled(t *testing.T) {
+func TestBrokerAddedToAClusterOf300GetsItsShareOfData(t *testing.T) {
 	w := world{brokers: inRacks(make([]string, 301)...), op: placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{301}}}
 	for id := range int32(300) {
 		w.partitions = slices.Concat(w.partitions, inTurn(fmt.Sprint("large", id), 1, 1, 10*gigabyte, id+1), inTurn(fmt.Sprint("other", id), 1, 1, 10*gigabyte, id+1))

@@ -103,7 +103,7 @@ func TestDemotedBrokerLeadsNothingUntilItIsPromoted(t *testing.T) {
 }
 
 // Without one of 25 brokers, the others are within the aim.
-func TestAPromotedBrokerGetsItsShareInALargeCluster(t *testing.T) {
+func TestPromotedBrokerGetsItsShareOfLeadersInALargeCluster(t *testing.T) {
 	for _, rate := range []float64{0, mb} {
 		w := world{brokers: brokers(25), op: placement.Operation{Mode: placement.PromoteBrokers, Brokers: []int32{24}}}
 		for i := range int32(75) {
@@ -153,7 +153,7 @@ func TestDemotedBrokerGetsAReplicaOnlyIfAnotherBrokerCanLeadThePartition(t *test
 	}
 }
 
-func TestALowerFactorDoesNotLeaveAPartitionToADemotedBroker(t *testing.T) {
+func TestLowerReplicationFactorDoesNotLeaveAPartitionOnlyOnADemotedBroker(t *testing.T) {
 	w := world{
 		brokers: brokers(3, func(b []placement.Broker) { b[0].Excluded, b[1].Reassigned, b[2].Demoted = true, 100, true }),
 		// By the disks alone, the fuller broker 1 would lose its replica, too.

@@ -42,7 +42,7 @@ func (w *world) addScope(r *rand.Rand) {
 	}
 }
 
-func TestPlanStaysInItsScope(t *testing.T) {
+func TestRandomPlansChangeNoExcludedTopicAndAddNothingToExcludedBrokers(t *testing.T) {
 	moved, left := 0, 0
 	forWorldsFrom(t, firstScoped, func(t *testing.T, w world, made placement.Plan) {
 		includes, err := w.op.Scope.TopicFilter()

@@ -59,7 +59,7 @@ func (w world) busiest() (most placement.Traffic) {
 	return most
 }
 
-func TestABusyBrokerIsRelieved(t *testing.T) {
+func TestBrokerTrafficIsEvenedOutByLeaderChangesAndOnlyIfNeededByReplicaMoves(t *testing.T) {
 	for name, c := range map[string]struct {
 		world  world
 		want   placement.Traffic
@@ -142,7 +142,7 @@ func TestNegligibleTrafficCausesNoMoves(t *testing.T) {
 	}
 }
 
-func TestBrokerBusyWithUnplannedPartitionsGetsNoBusyLeaders(t *testing.T) {
+func TestBrokerBusyWithPartitionsOutsideThePlanLeadsNoFurtherBusyPartitions(t *testing.T) {
 	w := busyWorld(3, 3, 12, placement.Leaders)
 	w.brokers[1].Unplanned = placement.ReplicaTraffic(6*mb, 6*mb, 3, true)
 	_, after := w.planned(t)

@@ -49,7 +49,7 @@ func afterEdit(t *testing.T, op placement.Operation, edit func(*proposal.Proposa
 	return p
 }
 
-func TestAnEditedPlanIsJudgedByTheAssignmentThatItEndsWith(t *testing.T) {
+func TestHandEditedPlanThatNoLongerAchievesItsOperationIsReportedAsIncomplete(t *testing.T) {
 	remove := placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}
 	demote := placement.Operation{Mode: placement.DemoteBrokers, Brokers: []int32{0}}
 	emptyDisk := placement.Operation{Mode: placement.RemoveDisks, Disks: map[int32][]string{0: {"/a"}}}
@@ -101,7 +101,7 @@ func TestPartitionMovedByAnEditedPlanIsNoLongerReportedAsLeftOut(t *testing.T) {
 	}
 }
 
-func TestAStepThatHasLostAReplicaCausesAWarning(t *testing.T) {
+func TestHandEditedPlanThatLowersTheReplicationFactorCausesAWarning(t *testing.T) {
 	p := afterEdit(t, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}, func(p *proposal.Proposal) {
 		p.Steps[0].To, p.Steps[0].LogDirs = []int32{2}, nil
 	})

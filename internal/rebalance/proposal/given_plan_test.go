@@ -38,7 +38,7 @@ func TestAssignmentIsReadInEverySupportedFormat(t *testing.T) {
 	}
 }
 
-func TestAFileWithAMistakeIsRefused(t *testing.T) {
+func TestMalformedPlanOrReassignmentFileIsRefusedWithTheCause(t *testing.T) {
 	second := func(entry string) string { return `{"partitions":[` + goodEntry + "," + entry + `]}` }
 	step := func(fields string) string {
 		return `{"clusterID":"c","operation":{"mode":"full"},"steps":[` + "\n" + `{"topic":"a","topicID":"",` + fields + `}]}`
@@ -112,13 +112,13 @@ type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
-func TestAnEndlessFileIsRefused(t *testing.T) {
+func TestPlanFileLargerThan128MiBIsRefused(t *testing.T) {
 	if _, err := proposal.ReadGiven(endless{}); err == nil || !strings.Contains(err.Error(), "128 MiB") {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestFilesWithWindowsEncodingsAreRead(t *testing.T) {
+func TestPlanFilesWithWindowsEncodingsAreRead(t *testing.T) {
 	given := func(data []byte) (any, error) { return proposal.ReadGiven(bytes.NewReader(data)) }
 	for name, c := range map[string]struct {
 		clean []byte

@@ -60,7 +60,7 @@ func TestMakeBuildsAProposalFromASnapshot(t *testing.T) {
 	}
 }
 
-func TestLeftoverThrottleOnAnAddedBrokerIsNotRestored(t *testing.T) {
+func TestProposalDoesNotRestoreALeftoverThrottleOnAnAddedBroker(t *testing.T) {
 	rate := int64(1000)
 	s := &proposal.Snapshot{
 		Brokers: []proposal.BrokerSnapshot{{ID: 0, LogDirs: disk(1000, 500)}, {ID: 1, LogDirs: disk(1000, 1000)}},
@@ -79,7 +79,7 @@ func TestLeftoverThrottleOnAnAddedBrokerIsNotRestored(t *testing.T) {
 }
 
 // Brokers on one disk, as in kind or minikube, all report what is on it.
-func TestMakeGivesANewBrokerItsShareOfASharedDisk(t *testing.T) {
+func TestNewBrokerGetsItsShareOfReplicasWithinTheLimitOfADiskThatAllBrokersUse(t *testing.T) {
 	for name, tc := range map[string]struct {
 		usable int64
 		bytes  int64 // of each of 80 replicas
@@ -131,7 +131,7 @@ func TestMakeTreatsIdenticalEmptyDisksAsSeparateDisks(t *testing.T) {
 	}
 }
 
-func TestMakeAssignsLogDirs(t *testing.T) {
+func TestProposalMovesReplicasToTheEmptiestUsableLogDir(t *testing.T) {
 	s := &proposal.Snapshot{
 		Brokers: []proposal.BrokerSnapshot{
 			{ID: 0, LogDirs: disk(1000, 850)},
@@ -168,7 +168,7 @@ func TestMakeAssignsLogDirs(t *testing.T) {
 	}
 }
 
-func TestMakeChangesReplicationFactors(t *testing.T) {
+func TestReplicationFactorProposalChangesEligiblePartitionsAndExplainsTheOthers(t *testing.T) {
 	s := &proposal.Snapshot{
 		Brokers: []proposal.BrokerSnapshot{
 			{ID: 0, LogDirs: disk(1000, 850)}, {ID: 1, LogDirs: disk(1000, 900)}, {ID: 2, Cordoned: true, Why: "being removed", Remedy: "wait", LogDirs: disk(1000, 900)},

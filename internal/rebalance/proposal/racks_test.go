@@ -83,7 +83,7 @@ func TestWarningsAboutRacksComeFirst(t *testing.T) {
 	}
 }
 
-func TestPlanSaysThatItRepairsRacks(t *testing.T) {
+func TestPrintedPlanSaysHowManyPartitionsItSpreadsOverMoreRacks(t *testing.T) {
 	made, err := proposal.Make(inRacks("a", "a", "b", "c"), placement.Operation{Mode: placement.Full})
 	if err != nil {
 		t.Fatal(err)

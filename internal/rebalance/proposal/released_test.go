@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestPlanFileFromAnEarlierReleaseIsReadCompletely(t *testing.T) {
+func TestPlanFileFromAnEarlierSluiceVersionIsReadCompletely(t *testing.T) {
 	got, err := proposal.Decode(stored.Second.File(t, "rebalance.plan"))
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +46,7 @@ func TestPlanWithoutAScopeIsStoredInTheEarlierFormat(t *testing.T) {
 	}
 }
 
-func TestSnapshotFromAnEarlierReleaseIsReadCompletely(t *testing.T) {
+func TestSnapshotFromAnEarlierSluiceVersionIsReadCompletely(t *testing.T) {
 	got, err := proposal.ReadSnapshot(bytes.NewReader(stored.Second.File(t, "snapshot.jsonl")))
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +69,7 @@ func TestSnapshotFromAnEarlierReleaseIsReadCompletely(t *testing.T) {
 	}
 }
 
-func TestPlanPrintedByAnEarlierReleaseCanBeRun(t *testing.T) {
+func TestPlanPrintedByAnEarlierSluiceVersionCanBeRun(t *testing.T) {
 	printed := stored.Second.File(t, "plan.json")
 	s, errSnapshot := proposal.ReadSnapshot(bytes.NewReader(stored.Second.File(t, "plan-snapshot.jsonl")))
 	given, err := proposal.ReadGiven(bytes.NewReader(printed))

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestScopedAndTrafficPlansFromAnEarlierReleaseAreReadCompletely(t *testing.T) {
+func TestScopedAndTrafficPlansFromAnEarlierSluiceVersionAreReadCompletely(t *testing.T) {
 	for file, want := range map[string]*proposal.Proposal{"scoped.plan": scopedExample(), "traffic.plan": trafficExample()} {
 		got, err := proposal.Decode(stored.Third.File(t, file))
 		if diff := cmp.Diff(want, got); err != nil || diff != "" {
@@ -48,14 +48,14 @@ func releasedTrafficSnapshot() *proposal.Snapshot {
 	}
 }
 
-func TestTrafficSnapshotFromAnEarlierReleaseIsReadCompletely(t *testing.T) {
+func TestTrafficSnapshotFromAnEarlierSluiceVersionIsReadCompletely(t *testing.T) {
 	got, err := proposal.ReadSnapshot(bytes.NewReader(stored.Third.File(t, "snapshot.jsonl")))
 	if diff := cmp.Diff(releasedTrafficSnapshot(), got); err != nil || diff != "" {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
 }
 
-func TestSnapshotWithPartitionCountFromAnEarlierReleaseIsRefusedIfIncomplete(t *testing.T) {
+func TestSnapshotWithPartitionCountFromAnEarlierSluiceVersionIsRefusedIfIncomplete(t *testing.T) {
 	file, want := stored.Fourth.File(t, "snapshot.jsonl"), releasedTrafficSnapshot()
 	want.Counted = true
 	got, err := proposal.ReadSnapshot(bytes.NewReader(file))
@@ -68,7 +68,7 @@ func TestSnapshotWithPartitionCountFromAnEarlierReleaseIsRefusedIfIncomplete(t *
 	}
 }
 
-func TestTrafficAndDemotionPlansFromAnEarlierReleaseFitTheirSnapshots(t *testing.T) {
+func TestTrafficAndDemotionPlansFromAnEarlierSluiceVersionAreAcceptedUnchanged(t *testing.T) {
 	for _, name := range []string{"traffic-plan", "demotion-plan"} {
 		t.Run(name, func(t *testing.T) {
 			printed := stored.Third.File(t, name+".json")

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestTableShowsTheScope(t *testing.T) {
+func TestPrintedPlanShowsTopicFiltersAndExcludedBrokers(t *testing.T) {
 	s := &proposal.Snapshot{
 		Brokers: []proposal.BrokerSnapshot{
 			{ID: 0, Rack: "a", LogDirs: disk(1000, 900)}, {ID: 1, Rack: "b", LogDirs: disk(1000, 900)},
@@ -36,7 +36,7 @@ func TestTableShowsTheScope(t *testing.T) {
 	}
 }
 
-func TestNoLeaderIsElectedOutOfScope(t *testing.T) {
+func TestNoLeaderIsElectedForAnExcludedTopicOrBroker(t *testing.T) {
 	s := &proposal.Snapshot{
 		Brokers:    []proposal.BrokerSnapshot{{ID: 0, LogDirs: disk(1000, 900)}, {ID: 1, LogDirs: disk(1000, 900)}},
 		Partitions: []proposal.PartitionSnapshot{{Topic: "t", Replicas: []int32{0, 1}, Leader: 1, Bytes: 100}},

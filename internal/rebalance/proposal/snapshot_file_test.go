@@ -103,7 +103,7 @@ func TestASnapshotThatIsCutAnywhereOrLosesAnyLineIsRefused(t *testing.T) {
 	}
 }
 
-func TestSnapshotAcceptsTransientStatesOfKafka(t *testing.T) {
+func TestSnapshotFileWithUnregisteredBrokersOrRunningReassignmentsIsAccepted(t *testing.T) {
 	for name, edits := range map[string][]string{
 		"a replica on a broker that is not registered":  {`[1,0]`, `[1,9]`},
 		"a hidden topic that is being reassigned":       {`"t","topicID":"x","id":2`, `"hidden","id":7,"adding":[1]`},

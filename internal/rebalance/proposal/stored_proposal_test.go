@@ -67,7 +67,7 @@ func trafficExample() *proposal.Proposal {
 	return p
 }
 
-func TestDecodeReturnsWhatWasEncoded(t *testing.T) {
+func TestProposalIsUnchangedByEncodingAndDecoding(t *testing.T) {
 	for name, want := range map[string]*proposal.Proposal{"full": example(), "scoped": scopedExample(), "traffic": trafficExample(), "unknown window": {Traffic: &proposal.Traffic{}}, "empty": {}} {
 		t.Run(name, func(t *testing.T) {
 			data, err := proposal.Encode(want)
@@ -91,7 +91,7 @@ func TestDecodeReturnsWhatWasEncoded(t *testing.T) {
 
 // A plan that was stored by an earlier version has to stay readable. Where a field is added,
 // count up the format, read the old one as before, and add another file.
-func TestDecodeReadsEachFormat(t *testing.T) {
+func TestStoredProposalsOfEveryFormatVersionCanBeDecoded(t *testing.T) {
 	readsFormat(t, "testdata/format-1", example())
 	readsFormat(t, "testdata/format-2", scopedExample())
 	readsFormat(t, "testdata/format-3", trafficExample())
@@ -130,7 +130,7 @@ func compressed(raw []byte) []byte {
 	return out.Bytes()
 }
 
-func TestDecodeRefusesCorruptOrForgedData(t *testing.T) {
+func TestCorruptOrForgedStoredProposalIsRefusedWithBoundedMemory(t *testing.T) {
 	valid, err := proposal.Encode(example())
 	if err != nil {
 		t.Fatal(err)

@@ -33,7 +33,7 @@ func TestImpossibleTrafficRatesAreRefused(t *testing.T) {
 	}
 }
 
-func TestPlansShowRatesThatWereAddedToASnapshot(t *testing.T) {
+func TestPrintedPlanShowsTrafficRatesThatAUserAddedToASnapshotFile(t *testing.T) {
 	for want, fields := range map[string][]string{
 		"over an unknown window":                     {`"bytesIn":100000`},
 		"0 247 MB -> 123 MB 247 MB 249 MB -> 124 MB": {`"bytesIn":123400000.5,"bytesOut":1e6`, `"bytesIn":123400000,"bytesOut":1e6`},
@@ -64,7 +64,7 @@ func TestPlansShowRatesThatWereAddedToASnapshot(t *testing.T) {
 }
 
 // The snapshots are of four real brokers with 34 partitions.
-func TestFullPlansHandleTrafficRecordedFromRealBrokers(t *testing.T) {
+func TestFullRebalanceOfRecordedRealClustersBalancesTrafficOrReportsTheObstacle(t *testing.T) {
 	for name, holds := range map[string]func(p *proposal.Proposal, text string) bool{
 		// Bytes in are at 1.06, and the last hundredth would cost a tenth of the cluster.
 		"leaders-suffice": func(p *proposal.Proposal, _ string) bool {

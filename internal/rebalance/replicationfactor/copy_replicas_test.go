@@ -18,7 +18,7 @@ import (
 
 const aRebalance = "KafkaRebalance kafka/remove-brokers"
 
-func TestAChangeWaitsForARebalanceAndSaysSo(t *testing.T) {
+func TestFactorChangeWaitsForARunningRebalanceAndReportsTheWait(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	e.locks.Acquire(e.clusterID(), aRebalance)
@@ -31,7 +31,7 @@ func TestAChangeWaitsForARebalanceAndSaysSo(t *testing.T) {
 }
 
 // The removal of a broker must not wait until terabytes were copied.
-func TestAChangeMakesWayForARebalance(t *testing.T) {
+func TestRunningFactorChangeCancelsItsCopiesForARebalanceAndResumesAfterwards(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 300*gb, []int32{0}, []int32{1})
 	session := e.begin("t", 2)
@@ -198,7 +198,7 @@ func TestFactorChangeFinishesIfTheOperatorRestartsEveryMinute(t *testing.T) {
 }
 
 // The KafkaTopic may be gone, or be as before, while the operator was down.
-func TestStartedChangeFinishesEvenIfItIsNoLongerPolled(t *testing.T) {
+func TestStartedFactorChangeCleansUpAfterARestartTopicDeletionOrKafkaOutage(t *testing.T) {
 	for name, then := range map[string]func(*engine){
 		"the process is another one": func(e *engine) { e.restart() },
 		"the topic was deleted":      func(e *engine) { e.kafka.Delete("a") },
@@ -258,7 +258,7 @@ func withOtherID(t *testing.T, data []byte) []byte {
 	return data
 }
 
-func TestChangeStopsWhenTheClusterIsNoLongerManaged(t *testing.T) {
+func TestFactorChangeRemovesThrottlesAndUnlocksWhenTheClusterIsNoLongerManaged(t *testing.T) {
 	e, before := changes(t)
 	e.begin("a", 3)
 	e.turns(4)
@@ -278,7 +278,7 @@ func TestChangeStopsWhenTheClusterIsNoLongerManaged(t *testing.T) {
 	}
 }
 
-func TestFailedCallDoesNotKeepTheClusterLocked(t *testing.T) {
+func TestFactorChangeReleasesTheClusterLockIfItsStateCannotBeStored(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	session := e.begin("t", 2)
@@ -295,7 +295,7 @@ func TestFailedCallDoesNotKeepTheClusterLocked(t *testing.T) {
 }
 
 // What somebody asks for no more is not begun; what is in flight ends.
-func TestChangeThatIsNoLongerRequestedIsNotStarted(t *testing.T) {
+func TestWaitingFactorChangeThatIsNoLongerRequestedIsNotStarted(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	e.locks.Acquire(e.clusterID(), aRebalance)
@@ -307,7 +307,7 @@ func TestChangeThatIsNoLongerRequestedIsNotStarted(t *testing.T) {
 	e.wantProgress("t", session, replicationfactor.Unknown)
 }
 
-func TestNewReplicationFactorReplacesAWaitingChange(t *testing.T) {
+func TestNewReplicationFactorReplacesOneThatStillWaitsForTheSameTopic(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.topic("large", 300*gb, []int32{0})
@@ -340,7 +340,7 @@ func TestRunningReassignmentIsNotReplaced(t *testing.T) {
 }
 
 // A topic that comes while another one is being copied for hours becomes part of the run.
-func TestASmallTopicDoesNotWaitForALargeOne(t *testing.T) {
+func TestFactorChangeOfASmallTopicDoesNotWaitForThatOfALargeOne(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("large", 300*gb, []int32{0}, []int32{1})
 	e.topic("small", gb, []int32{2})
@@ -360,7 +360,7 @@ func TestASmallTopicDoesNotWaitForALargeOne(t *testing.T) {
 	}
 }
 
-func TestSkippedPartitionsAreReported(t *testing.T) {
+func TestFactorChangeSkipsAndReportsPartitionsOnACordonedBroker(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0}, []int32{3}, []int32{3})
 	e.limits.Cordons = moves.Closed{3: moves.CordonedByAnnotation}
@@ -420,7 +420,7 @@ func TestFencedBrokerIsNotAskedForItsLogDirsOrConfig(t *testing.T) {
 	}
 }
 
-func TestFailedKafkaCallFailsTheWholeBatch(t *testing.T) {
+func TestFailedKafkaCallFailsTheFactorChangeRequestForAllItsTopics(t *testing.T) {
 	passing := errors.New("no answer")
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
@@ -474,7 +474,7 @@ func TestATopicThatTakesTooLongToPlanFailsAlone(t *testing.T) {
 	}
 }
 
-func TestTurnEndsWithItsContext(t *testing.T) {
+func TestFactorChangeReturnsTheErrorOfACanceledContext(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	e.begin("t", 2)
@@ -502,7 +502,7 @@ func (e *engine) wantLockWithin(limit time.Duration) {
 }
 
 // With eligible leader replicas none is in sync, and Kafka does not cancel the copy.
-func TestAnOfflinePartitionDoesNotKeepTheLock(t *testing.T) {
+func TestFactorChangeOfAnOfflinePartitionReleasesTheClusterLockForARebalance(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 100*gb, []int32{0})
 	e.begin("t", 2)
@@ -529,7 +529,7 @@ func TestProgressOfEachTopicNamesItsOwnReasonForWaiting(t *testing.T) {
 	}
 }
 
-func TestABrokerThatIsCordonedDuringARunGetsNoMoreReplicas(t *testing.T) {
+func TestBrokerCordonedDuringAFactorChangeGetsNoMoreReplicas(t *testing.T) {
 	e := newEngine(t, 2)
 	e.topic("t", 10*gb, slices.Repeat([][]int32{{0}}, 20)...)
 	e.begin("t", 2)
@@ -541,7 +541,7 @@ func TestABrokerThatIsCordonedDuringARunGetsNoMoreReplicas(t *testing.T) {
 	}
 }
 
-func TestAMissingPermissionEndsTheRunAndIsTriedAgainLater(t *testing.T) {
+func TestFactorChangeDeniedByAnACLReleasesTheClusterLockAndIsRetriedLater(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	e.topic("later", gb, []int32{0})
@@ -594,7 +594,7 @@ func TestStalledCopyIsReported(t *testing.T) {
 }
 
 // A topic's controller ends a change that no engine knows, if the numbers of replicas are right.
-func TestChangeWaitsAfterARestartUntilTheNewReplicaIsInSync(t *testing.T) {
+func TestFactorIncreaseWaitsAfterAnOperatorRestartUntilTheNewReplicaIsInSync(t *testing.T) {
 	e := newEngine(t, 2)
 	e.topic("t", gb, []int32{0})
 	session := e.begin("t", 2)

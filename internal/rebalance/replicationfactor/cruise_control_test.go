@@ -54,7 +54,7 @@ func TestCruiseControlChangesTopicsInBatches(t *testing.T) {
 	}
 }
 
-func TestAChangeWaitsForCruiseControlAndSaysSo(t *testing.T) {
+func TestFactorChangeWaitsForAnUnavailableOrBusyCruiseControlAndReportsWhy(t *testing.T) {
 	for says, fault := range map[string]stub.Fault{
 		"unavailable": {Down: true}, "HTTP 500": {Starting: true}, "load samples": {Refusal: "not-enough-windows"},
 		"another execution": {Refusal: "refused-execution-in-progress"}, "too many open requests": {Answer: "refused-too-many-active-tasks"},
@@ -120,7 +120,7 @@ func TestCruiseControlAddsNoReplicasDuringACordon(t *testing.T) {
 	}
 }
 
-func TestANewCordonStopsCruiseControl(t *testing.T) {
+func TestCordoningTheTargetBrokerStopsACruiseControlFactorIncrease(t *testing.T) {
 	e := newEngine(t, 2)
 	e.withCruiseControl()
 	e.topic("t", 30*gb, []int32{0})
@@ -132,7 +132,7 @@ func TestANewCordonStopsCruiseControl(t *testing.T) {
 	e.wantFactor("t", 1)
 }
 
-func TestARevertStopsCruiseControlFromRemovingReplicas(t *testing.T) {
+func TestWithdrawingAFactorDecreaseStopsCruiseControlFromRemovingReplicas(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()
 	e.topic("first", 1, slices.Repeat([][]int32{{0, 1, 2}}, 80)...)
@@ -146,7 +146,7 @@ func TestARevertStopsCruiseControlFromRemovingReplicas(t *testing.T) {
 	e.wantFactor("mistake", 3)
 }
 
-func TestRevertWhileTheCruiseControlRequestIsStoredRemovesNoReplica(t *testing.T) {
+func TestFactorDecreaseWithdrawnJustBeforeTheCruiseControlRequestRemovesNoReplica(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()
 	e.topic("mistake", gb, []int32{0, 1, 2})
@@ -196,7 +196,7 @@ func TestCruiseControlFactorChangeSurvivesRestarts(t *testing.T) {
 	}
 }
 
-func TestCruiseControlMakesWayForARebalance(t *testing.T) {
+func TestCruiseControlFactorChangeStopsForARebalanceAndResumesAfterwards(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()
 	e.topic("t", 30*gb, []int32{0})
@@ -216,7 +216,7 @@ func TestCruiseControlMakesWayForARebalance(t *testing.T) {
 	e.wantFactor("t", 2)
 }
 
-func TestTheBuiltinEngineWaitsForTheLastTaskOfCruiseControl(t *testing.T) {
+func TestAfterSwitchingToTheBuiltinEngineFactorChangesWaitForCruiseControlsRunningTask(t *testing.T) {
 	for _, fault := range []stub.Fault{{}, {Down: true}} {
 		e := newEngine(t, 3)
 		balancer := e.withCruiseControl()
@@ -254,7 +254,7 @@ func TestCruiseControlWaitsForTheBuiltinEngineToStop(t *testing.T) {
 	e.wantThrottled()
 }
 
-func TestCruiseControlOfAnotherClusterChangesNothing(t *testing.T) {
+func TestFactorChangeIsRefusedIfCruiseControlServesAnotherKafkaCluster(t *testing.T) {
 	for says, tc := range map[string]struct {
 		host         string
 		theirs, ours []int32
@@ -290,7 +290,7 @@ func TestLowerFactorIsRefusedIfCruiseControlWouldKeepAReplicaOnACordonedBroker(t
 	e.wantReplicas("t", []int32{0})
 }
 
-func TestACruiseControlThatIsDownDoesNotKeepTheLock(t *testing.T) {
+func TestFactorChangeReleasesTheClusterLockForARebalanceWhileCruiseControlIsDown(t *testing.T) {
 	e := newEngine(t, 3)
 	balancer := e.withCruiseControl()
 	e.topic("t", 30*gb, []int32{0})

@@ -8,7 +8,7 @@ import (
 )
 
 // The record has the names of the fields of delegation and of cruisecontrol.Location.
-func TestStoredCruiseControlRequestFromAnEarlierReleaseKeepsEveryField(t *testing.T) {
+func TestStoredCruiseControlRequestFromAnEarlierSluiceVersionKeepsEveryField(t *testing.T) {
 	data := stored.Second.File(t, "copying-cruise-control.json")
 	d := &delegation{}
 	if err := json.Unmarshal(data, d); err != nil {

@@ -20,7 +20,7 @@ func releasedEngine(t *testing.T) *engine {
 	return e
 }
 
-func TestChangeIDsFromEarlierReleasesCanBePolled(t *testing.T) {
+func TestProgressOfAFactorChangeStartedByAnEarlierSluiceVersionCanBePolled(t *testing.T) {
 	for _, session := range [][]byte{
 		stored.First.File(t, "session-builtin"), stored.Second.File(t, "session-builtin"), stored.Second.File(t, "session-cruise-control"),
 	} {
@@ -30,7 +30,7 @@ func TestChangeIDsFromEarlierReleasesCanBePolled(t *testing.T) {
 	}
 }
 
-func TestBuiltinRunFromAnEarlierReleaseIsFinished(t *testing.T) {
+func TestFactorChangeStartedByAnEarlierSluiceVersionFinishesAndRestoresThrottles(t *testing.T) {
 	e := releasedEngine(t)
 	// Only the record says that broker 1 had other rates before the run.
 	if err := e.kafka.SetThrottleRates(t.Context(), 1, observed.ThrottleRates{Leader: new(int64(1e7)), Follower: new(int64(1e7))}); err != nil {
@@ -50,7 +50,7 @@ func TestBuiltinRunFromAnEarlierReleaseIsFinished(t *testing.T) {
 	}
 }
 
-func TestCruiseControlRunFromAnEarlierReleaseIsStillTracked(t *testing.T) {
+func TestCruiseControlFactorChangeFromAnEarlierSluiceVersionIsStillTracked(t *testing.T) {
 	e := releasedEngine(t)
 	balancer := &stub.Server{Kafka: e.kafka.Cluster, Clock: e.clock}
 	server := httptest.NewServer(balancer)

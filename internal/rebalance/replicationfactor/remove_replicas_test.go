@@ -74,7 +74,7 @@ func TestLowerFactorWaitsUntilTheRemainingReplicasAreInSync(t *testing.T) {
 	e.wantReplicas("t", []int32{1, 2}, []int32{1, 2})
 }
 
-func TestFinishingReassignmentIsNotMistakenForAHigherFactor(t *testing.T) {
+func TestExtraReplicaOfAJustFinishedReassignmentInStaleMetadataCausesNoFactorChange(t *testing.T) {
 	for name, onDisk := range map[string]bool{"the old replica is deleted": false, "the old replica is still on its disk": true} {
 		t.Run(name, func(t *testing.T) {
 			all := brokers(4)
@@ -104,7 +104,7 @@ func TestFinishingReassignmentIsNotMistakenForAHigherFactor(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatStaysOutOfSyncIsRemovedAfterAWhile(t *testing.T) {
+func TestFactorDecreaseWaitsBrieflyForAnOutOfSyncReplicaAndThenRemovesIt(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.kafka.reading = func(all []observed.Partition) []observed.Partition {
@@ -118,7 +118,7 @@ func TestAReplicaThatStaysOutOfSyncIsRemovedAfterAWhile(t *testing.T) {
 	e.wantReplicas("t", []int32{0, 2})
 }
 
-func TestStaleReplicaAssignmentIsNotUsedForAChange(t *testing.T) {
+func TestFactorChangeWritesNothingWhileTheReplicaAssignmentInMetadataIsStale(t *testing.T) {
 	for name, tc := range map[string]struct {
 		shown  []int32
 		factor int16
@@ -171,7 +171,7 @@ func TestNoReplicasAreRemovedDuringARebalanceOrAnExternalReassignment(t *testing
 	}
 }
 
-func TestLowerFactorDoesNotWaitForOwnCopiesOrStuckReassignments(t *testing.T) {
+func TestFactorDecreaseDoesNotWaitForAnotherTopicsIncreaseOrAStuckReassignment(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("stuck", gb, []int32{0})
 	e.topic("large", 300*gb, []int32{0})
@@ -195,7 +195,7 @@ func TestLowerFactorWithdrawnDuringPlanningRemovesNoReplicas(t *testing.T) {
 	e.wantFactor("t", 3)
 }
 
-func TestOneTopicGainsAndLosesReplicas(t *testing.T) {
+func TestTopicWithTooManyReplicasInOnePartitionAndTooFewInAnotherReachesItsFactor(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2}, []int32{1})
 	session := e.begin("t", 2)
@@ -204,7 +204,7 @@ func TestOneTopicGainsAndLosesReplicas(t *testing.T) {
 	e.wantFactor("t", 2)
 }
 
-func TestARemovalThatFailsIsShownAndRepeated(t *testing.T) {
+func TestFailedReplicaRemovalIsReportedAndRetried(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.kafka.Fail(func(c simulated.Call) simulated.Fault {
@@ -222,7 +222,7 @@ func TestARemovalThatFailsIsShownAndRepeated(t *testing.T) {
 }
 
 // Running brokers answer in turn, so some readings are from before the first change.
-func TestABrokerWithOldMetadataUndoesNoChange(t *testing.T) {
+func TestStaleMetadataFromOneBrokerDoesNotUndoAFactorIncrease(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0})
 	e.kafka.Step(time.Minute)

@@ -326,7 +326,7 @@ func TestHigherFactorIsCopiedWithThrottlesAndReportsItsProgress(t *testing.T) {
 	}
 }
 
-func TestReplicasAreRemovedWithOneCall(t *testing.T) {
+func TestFactorDecreaseRemovesReplicasWithOneKafkaCall(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2}, []int32{1, 2, 0})
 	session := e.begin("t", 1)
@@ -347,7 +347,7 @@ func (e *engine) clusterID() string {
 	return r.ClusterID
 }
 
-func TestChangeRequestedTwiceIsStartedOnce(t *testing.T) {
+func TestFactorChangeRequestedTwiceIsStartedOnce(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 10*gb, []int32{0}, []int32{1})
 	first := e.change("t", 2)
@@ -366,7 +366,7 @@ func TestChangeRequestedTwiceIsStartedOnce(t *testing.T) {
 	e.wantWrites(0, func() { e.begin("t", 2); e.turns(0) })
 }
 
-func TestChangeContinuesAfterARestartWithoutCopyingTwice(t *testing.T) {
+func TestFactorChangeContinuesAfterARestartWithoutCopyingTwice(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 100*gb, []int32{0})
 	session := e.begin("t", 3)
@@ -385,7 +385,7 @@ func TestChangeContinuesAfterARestartWithoutCopyingTwice(t *testing.T) {
 	}
 }
 
-func TestPollingAnInvalidOrOutdatedChangeReportsItAsUnknown(t *testing.T) {
+func TestPollingAnInvalidOrOutdatedFactorChangeReportsItAsUnknown(t *testing.T) {
 	for name, tc := range map[string]struct {
 		session string
 		// then is what somebody does after the change was done.
@@ -436,7 +436,7 @@ func TestACancelledCopyIsBegunAnew(t *testing.T) {
 	e.wantProgress("t", session, replicationfactor.Done)
 }
 
-func TestChangeKeepsRunningWhileItsTopicCannotBeRead(t *testing.T) {
+func TestFactorChangeKeepsRunningWhileItsTopicCannotBeRead(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	session := e.begin("t", 3)
@@ -445,7 +445,7 @@ func TestChangeKeepsRunningWhileItsTopicCannotBeRead(t *testing.T) {
 }
 
 // What takes no time is never observed in flight, and a broker may not show it yet.
-func TestABrokerThatIsBehindCausesNoSecondChange(t *testing.T) {
+func TestFactorChangeIsNotRepeatedWhileBrokerMetadataDoesNotShowItYet(t *testing.T) {
 	e := newEngineOn(t, simulated.Options{Brokers: brokers(4), Behind: 5 * time.Second})
 	e.topic("down", gb, []int32{0, 1, 2})
 	e.topic("up", gb, []int32{0})

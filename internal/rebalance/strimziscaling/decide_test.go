@@ -46,7 +46,7 @@ func TestDecideChoosesTheNextActionOfAStrimziScaling(t *testing.T) {
 	}
 }
 
-func TestABrokerThatStrimziHasAlreadyRemovedIsNotAwaited(t *testing.T) {
+func TestScaleDownMessageSaysWhetherStrimziHasStoppedOrRemovedTheEmptyBroker(t *testing.T) {
 	op := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: []int32{3}}
 	for want, c := range map[string]struct {
 		leaving []int32

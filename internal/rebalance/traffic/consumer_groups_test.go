@@ -22,7 +22,7 @@ func (w *world) sampleFor(t *testing.T, s *traffic.Sampler, d time.Duration, eac
 	}
 }
 
-func TestAGroupThatCommitsAtCheckpointsIsCountedUntilItStops(t *testing.T) {
+func TestConsumerGroupWithoutMembersThatCommitsRarelyCountsAsTrafficUntilItStops(t *testing.T) {
 	for _, every := range []time.Duration{time.Minute, 90 * time.Second, 2 * time.Minute, 3 * time.Minute, 5 * time.Minute} {
 		w := newWorld(nil)
 		w.kafka.Consume("billing", simulated.Group{Topics: topics, WithoutMembers: true, CommitsEvery: every})
@@ -94,7 +94,7 @@ func TestMemberThatCommitsRarelyStillCountsForBytesOut(t *testing.T) {
 	}
 }
 
-func TestAnOffsetResetIsNotARead(t *testing.T) {
+func TestConsumerOffsetResetIsNotCountedAsBytesRead(t *testing.T) {
 	w := newWorld(nil)
 	s := traffic.NewSampler(w.kafka, traffic.Options{Clock: w})
 	for _, g := range []simulated.Group{{Behind: 1}, {Behind: 1, WithoutMembers: true}, {WithoutMembers: true, CommitsEvery: time.Hour}} {

@@ -111,7 +111,7 @@ func retaining(c *simulated.Cluster) {
 	c.Configure("orders", simulated.TopicConfig{RecordBytes: 100, RetentionBytes: 5 * mb})
 }
 
-func TestMeasureEstimatesRatesDuringClusterEvents(t *testing.T) {
+func TestTrafficRatesStayAccurateOrAreFlaggedDuringOutagesReassignmentsAndConsumerLag(t *testing.T) {
 	moving := func(replicas ...int32) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {
 			_, err := c.Reassign(t.Context(), map[string]map[int32][]int32{"orders": {0: replicas}})

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestOnlyRestoredConfigMapsGetANewOwnerReference(t *testing.T) {
+func TestOwnerlessConfigMapIsAdoptedOnlyIfItIsRestoredRebalanceState(t *testing.T) {
 	r := Record{Key: driver.Key{Namespace: "kafka", Name: "it"}, cluster: "c", owner: metav1.OwnerReference{Name: "it", UID: "restored", Controller: new(true)}}
 	for name, tc := range map[string]struct {
 		manager, label, value string
