@@ -88,7 +88,7 @@ func secretWith(data map[string][]byte) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "sluice", Name: "sluice-serving-cert"}, Data: data}
 }
 
-func TestCertManagerCertificateIsServedIfTrusted(t *testing.T) {
+func TestCertManagerCertificateIsServedOnlyIfItsChainAndHostsAreValid(t *testing.T) {
 	root := (*authority)(nil).ca(t, "root", 2*testValid)
 	between := root.ca(t, "between", 2*testValid)
 	other := (*authority)(nil).ca(t, "root", 2*testValid)
@@ -135,7 +135,7 @@ func TestCertManagerCertificateIsServedIfTrusted(t *testing.T) {
 }
 
 // If an issuer suddenly returns an untrusted certificate, the old one is still served.
-func TestUntrustedRenewalKeepsOldCertificate(t *testing.T) {
+func TestOldCertificateIsStillServedIfCertManagerIssuesAnUntrustedOne(t *testing.T) {
 	root, other := (*authority)(nil).ca(t, "root", 2*testValid), (*authority)(nil).ca(t, "other", 2*testValid)
 	w := newTestCluster(t, append(configurations(), secretWith(root.leaf(t, testHost).secretData(t, root)))...)
 	k := w.replica()
@@ -199,7 +199,7 @@ func TestCertificateOfAnIssuerWithoutCAIsTrustedBeforeItIsServed(t *testing.T) {
 
 // The CA may change while the certificate stays the same, for example if the CA is renewed with
 // the same key.
-func TestChangedCAIsPublished(t *testing.T) {
+func TestWebhookCABundlesAreUpdatedWhenOnlyTheCACertificateChanges(t *testing.T) {
 	root := (*authority)(nil).ca(t, "root", 2*testValid)
 	leaf := root.leaf(t, testHost)
 	der, err := x509.CreateCertificate(rand.Reader, root.certificate, root.certificate, root.key.Public(), root.key)

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-func TestReplicasShareOneCertificate(t *testing.T) {
+func TestOperatorReplicasServeTheSameWebhookCertificate(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
 	if err := a.source.Ready(nil); !errors.Is(err, ErrNotLoaded) {
@@ -69,7 +69,7 @@ func TestReplicasThatRaceToCreateTheSecretServeTheSameCertificate(t *testing.T) 
 	w.mustTrust(b)
 }
 
-func TestMissingConfigurationIsLoggedOnce(t *testing.T) {
+func TestMissingWebhookConfigurationIsLoggedOnce(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	k := w.replica()
 	var logged []string
@@ -136,7 +136,7 @@ func TestStaleReplicaCannotOverwriteANewerCABundle(t *testing.T) {
 	w.mustTrust(a)
 }
 
-func TestNoWritesOnceConverged(t *testing.T) {
+func TestSecretAndWebhookConfigurationsAreNotRewrittenOnceUpToDate(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
 	w.settle(time.Minute, a, b)
@@ -232,7 +232,7 @@ func (w *testCluster) checkLateAPIServers(replicas []*reconciler) {
 	}
 }
 
-func TestOverwrittenBundleIsRepaired(t *testing.T) {
+func TestOverwrittenWebhookCABundleIsRepaired(t *testing.T) {
 	foreign, err := issue(testStart, []string{"else"}, testValid)
 	if err != nil {
 		t.Fatal(err)
@@ -314,7 +314,7 @@ func TestExpiredCertificateIsReplacedImmediately(t *testing.T) {
 	w.mustTrust(a)
 }
 
-func TestReplicasWithDifferentHostsConverge(t *testing.T) {
+func TestOperatorReplicasWithDifferentHostnamesAgreeOnOneCertificateForAll(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
 	a.Hosts = []string{testHost, "10.0.0.7"}
@@ -384,7 +384,7 @@ func TestCertManagerModeServesTheCertificateThatCertManagerWrites(t *testing.T) 
 	}
 }
 
-func TestSourceRequiresTLS13(t *testing.T) {
+func TestServerTLSConfigRequiresTLS13(t *testing.T) {
 	c := &tls.Config{}
 	NewSource(clocktesting.NewFakeClock(testStart)).Configure(c)
 	if c.MinVersion != tls.VersionTLS13 {

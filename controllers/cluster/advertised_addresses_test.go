@@ -140,7 +140,7 @@ func (e *env) wantOnlyAdviceToRestart(host string) {
 	e.wantHost("c-brokers-0", host)
 }
 
-func TestABrokerIsRestartedOnceItsNewAddressHasLasted(t *testing.T) {
+func TestBrokerIsRestartedOnceItsNewExternalAddressIsStableForTwoMinutes(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(t *testing.T, e exposed) {
 		e.setAddress("192.0.2.2")
@@ -206,7 +206,7 @@ func TestAPodOnAMachineThatIsDownIsNotRestartedForItsAddress(t *testing.T) {
 	})
 }
 
-func TestAPodThatIsLostDuringAnAddressChangeEndsWithTheNewAddress(t *testing.T) {
+func TestBrokerPodLostWhileItsExternalAddressChangesAdvertisesTheNewAddress(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		e.setAddress("192.0.2.2")
@@ -218,7 +218,7 @@ func TestAPodThatIsLostDuringAnAddressChangeEndsWithTheNewAddress(t *testing.T) 
 	})
 }
 
-func TestANodeThatLosesItsExternalIPIsOnlyReported(t *testing.T) {
+func TestKubernetesNodeLosingItsExternalIPCausesAWarningButNoBrokerRestart(t *testing.T) {
 	t.Parallel()
 	e := expose(t, apiv1.ListenerNodePort, 1)
 	e.setNodeAddresses(append(internalIPs("192.0.2.1"), corev1.NodeAddress{Type: corev1.NodeExternalIP, Address: "198.51.100.1"})...)
@@ -228,7 +228,7 @@ func TestANodeThatLosesItsExternalIPIsOnlyReported(t *testing.T) {
 	e.wantOnlyAdviceToRestart("192.0.2.1")
 }
 
-func TestAnAddressThatChangedBeforeTheUpgradeIsOnlyReported(t *testing.T) {
+func TestExternalAddressChangedBeforeAnOperatorUpgradeCausesAWarningButNoRestart(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		e.asLeftByRelease030("192.0.2.1")
@@ -237,7 +237,7 @@ func TestAnAddressThatChangedBeforeTheUpgradeIsOnlyReported(t *testing.T) {
 	})
 }
 
-func TestAnOldAddressIsReportedAlthoughAnEarlierReleaseUpdatedTheConfigMap(t *testing.T) {
+func TestOutdatedAdvertisedAddressIsReportedAlthoughAnOlderOperatorUpdatedTheConfigMap(t *testing.T) {
 	t.Parallel()
 	e := expose(t, apiv1.ListenerNodePort, 1)
 	e.asLeftByRelease030("192.0.2.9")
@@ -279,7 +279,7 @@ func TestAnIPv6NodePortAdvertisesAnIPv6Address(t *testing.T) {
 	}
 }
 
-func TestTheWrongIPFamilyOfARunningBrokerIsOnlyReported(t *testing.T) {
+func TestAdvertisedAddressOfTheWrongIPFamilyCausesAWarningButNoRestart(t *testing.T) {
 	t.Parallel()
 	e := expose(t, apiv1.ListenerNodePort, 1)
 	// The API server fills in the cluster's own family.

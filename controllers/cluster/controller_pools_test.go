@@ -62,7 +62,7 @@ func (e *env) deletePoolByForce(name string) {
 }
 
 // The webhooks may be off, or the garbage collector may delete a pool.
-func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
+func TestNodePoolEditsThatWouldChangeTheKRaftVotersAreRefusedWithAWarning(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
 		change func(e *env)

@@ -162,7 +162,7 @@ func TestEmptyBrokerIsNotRemovedBeforeItsCordonIsInEffect(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestCordonWhoseAnswerIsLostIsReportedAnyway(t *testing.T) {
+func TestCordonRequestThatTimesOutButTakesEffectEmitsOneCordonedEvent(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)
@@ -265,7 +265,7 @@ func TestDeadBrokerDoesNotBlockTheCordonOfOtherBrokers(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestACordonWaitsForTheDemotionOfItsBroker(t *testing.T) {
+func TestBrokerAnnotatedForCordonAndDemotionIsNotCordonedWhileStillAPreferredLeader(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*env){
 		"until it is demoted": func(e *env) { e.kafka.Place("data", 4, 0, 4) },

@@ -127,7 +127,7 @@ func TestScaleDownCompletesThroughAnAutomaticRebalance(t *testing.T) {
 	}
 }
 
-func TestRevertedScaleDownStopsTheMoves(t *testing.T) {
+func TestRevertingAScaleDownDeletesItsRebalanceAndRefillsTheBrokers(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)
 	e.move()
@@ -157,7 +157,7 @@ func TestRevertedScaleDownStopsTheMoves(t *testing.T) {
 	e.settled()
 }
 
-func TestRemovalWaitsForThePodsOfANewPool(t *testing.T) {
+func TestScaleDownRebalanceWaitsUntilTheBrokersOfANewPoolAreRegistered(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)

@@ -80,7 +80,7 @@ func TestPDBRefusesEvictionsWhileReplicasAreOutOfSync(t *testing.T) {
 	}
 }
 
-func TestPDBStaysClosedUntilANewPodsAddressHasSettled(t *testing.T) {
+func TestPDBBlocksEvictionsForAWhileAfterAPodGetsANewIP(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.opts.SettleTime = time.Minute
@@ -92,7 +92,7 @@ func TestPDBStaysClosedUntilANewPodsAddressHasSettled(t *testing.T) {
 	e.evictable(e.podNames()...)
 }
 
-func TestMachineWithBoundVolumesCanBeDrained(t *testing.T) {
+func TestKubernetesNodeDrainContinuesWhileAnEvictedPodWithALocalVolumeIsUnschedulable(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.must(e.store.Create(e.byKubelet(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "drained"}, Spec: corev1.NodeSpec{Unschedulable: true}}))
@@ -119,7 +119,7 @@ func TestMachineWithBoundVolumesCanBeDrained(t *testing.T) {
 	e.evictable()
 }
 
-func TestGuardClosesThePDBWhenABrokerFailsBetweenReconciliations(t *testing.T) {
+func TestPDBBlocksEvictionsWhenABrokerFailsBetweenReconciliations(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		fault func(*env)
@@ -147,7 +147,7 @@ func TestGuardClosesThePDBWhenABrokerFailsBetweenReconciliations(t *testing.T) {
 	}
 }
 
-func TestGuardLeavesThePDBOfAnUnmanagedClusterAlone(t *testing.T) {
+func TestPDBOfAnUnmanagedClusterIsNotUpdatedWhenABrokerFails(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.annotate("c", apiv1.AnnotationSluiceManaged, "")
@@ -160,7 +160,7 @@ func TestGuardLeavesThePDBOfAnUnmanagedClusterAlone(t *testing.T) {
 	}
 }
 
-func TestPDBIsClosedWhenTheOperatorDiesAfterItRecreatedAPod(t *testing.T) {
+func TestPDBBlocksEvictionsIfTheOperatorDiesRightAfterRecreatingAPod(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.lose("c-brokers-0")
@@ -191,7 +191,7 @@ func TestPodsThatAreDownStayEvictableUntilTheyRecover(t *testing.T) {
 	e.evictable()
 }
 
-func TestPDBDoesNotOpenOnAStaleObservation(t *testing.T) {
+func TestPDBKeepsProtectingHealthyPodsIfABrokerStopsWhileKafkaIsBeingQueried(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.kafka.SetInSync("data", 0, 1, 2)
@@ -204,7 +204,7 @@ func TestPDBDoesNotOpenOnAStaleObservation(t *testing.T) {
 	e.evictable("c-brokers-2")
 }
 
-func TestClosedPDBDoesNotBlockASafeRestart(t *testing.T) {
+func TestOperatorRestartsABrokerThatIsSafeToStopWhileThePDBBlocksEvictions(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.kafka.Place("stale", 0, 0, 7) // broker 7 is gone, so broker 0 must stay

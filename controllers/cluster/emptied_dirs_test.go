@@ -108,7 +108,7 @@ func TestRebalanceThatIsNotRunningCordonsNoLogDirectory(t *testing.T) {
 	}
 }
 
-func TestLeavingBrokerIsCordonedAsAWhole(t *testing.T) {
+func TestCordonAnnotationTemporarilyCordonsAllLogDirsOfABrokerWhoseDiskIsBeingEmptied(t *testing.T) {
 	t.Parallel()
 	e := emptying(t, "4.3.1", "", volumesOf(1, 1))
 	e.turns(2)

@@ -93,7 +93,7 @@ func (k slowKafka) Partitions(ctx context.Context) ([]observed.Partition, error)
 
 // The cluster changes between the observation and the restart that follows from it. The operator reads everything again
 // after the dry run of the next pod, but does not read the pods again after Kafka's second answer.
-func TestRestartIsCanceledWhenTheClusterChangesAfterTheObservation(t *testing.T) {
+func TestRestartIsCanceledIfAnotherBrokerFailsJustBeforeThePodIsEvicted(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		// late is set if the change happens during Kafka's second answer rather than during the dry run.

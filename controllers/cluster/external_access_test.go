@@ -165,7 +165,7 @@ func TestUnscheduledBrokerIsNotReportedAsWaitingForAnAddress(t *testing.T) {
 	}
 }
 
-func TestAnExternalServiceNeverLeadsToAPortWithoutItsAuthentication(t *testing.T) {
+func TestExternalBootstrapServiceSelectsOnlyBrokersAlreadyRestartedWithAuthentication(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
 	edit(e, "c", func(k *apiv1.Kafka) {
@@ -186,7 +186,7 @@ func TestAnExternalServiceNeverLeadsToAPortWithoutItsAuthentication(t *testing.T
 	})
 }
 
-func TestSettingsThatAnEarlierReleaseIgnoredNeedAnOptIn(t *testing.T) {
+func TestExternalListenersAndMetricsNeedAnOptInAnnotationInClustersOfOlderOperators(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	forget := func() { edit(e, "c-kafka-brokers", func(s *corev1.Service) { s.Annotations = nil }) }

@@ -45,7 +45,7 @@ func (e *env) staysEmpty(pods ...string) {
 	}
 }
 
-func TestControllersThatLostTheirDisksWaitForTheMetadata(t *testing.T) {
+func TestControllersThatLostTheirDisksAreNotFormattedUntilAMajorityHasTheMetadataLog(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kill(100, "c-controllers-100")
@@ -112,7 +112,7 @@ func TestControllerThatIsStillCheckingItsMetadataLogIsNotTreatedAsEmpty(t *testi
 	}
 }
 
-func TestNothingIsFormattedWhileKafkaIsNotObserved(t *testing.T) {
+func TestEmptyControllerDiskIsNotFormattedWhileKafkaIsUnreachable(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Unreachable = errors.New("no broker answers")
@@ -123,7 +123,7 @@ func TestNothingIsFormattedWhileKafkaIsNotObserved(t *testing.T) {
 	e.until("the cluster is ready", e.isReady)
 }
 
-func TestRestoredClusterFormatsNoDiskBeforeItRuns(t *testing.T) {
+func TestClusterRecreatedOnRetainedPVCsFormatsNoDiskBeforeKafkaIsUp(t *testing.T) {
 	t.Parallel()
 	e, id := deletedWithKeptDisks(t)
 	e.deleteClaims("data-c-controllers-101")

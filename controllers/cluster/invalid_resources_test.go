@@ -43,7 +43,7 @@ func (e *env) deleteRevisions() {
 	e.must(e.store.DeleteAllOf(e.byKubelet(), &appsv1.ControllerRevision{}, client.InNamespace(theKey.Namespace)))
 }
 
-func TestMissingPodIsRecreatedWhileAResourceIsInvalid(t *testing.T) {
+func TestMissingPodIsRecreatedWhileTheKafkaOrANodePoolIsInvalid(t *testing.T) {
 	t.Parallel()
 	refuse := map[string]func(*env){
 		"a port twice": func(e *env) { edit(e, "c", addDuplicateListener) },
@@ -84,7 +84,7 @@ func TestMissingPodIsRecreatedWhileAResourceIsInvalid(t *testing.T) {
 	}
 }
 
-func TestInvalidResourceConditionNamesTheFaultAndSaysThatPodsKeepRunning(t *testing.T) {
+func TestNotReadyConditionOfAnInvalidKafkaNamesTheErrorAndNoBrokerRestarts(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -142,7 +142,7 @@ func TestTerminatingPodGetsAControllerRevisionIfItHasNone(t *testing.T) {
 	}
 }
 
-func TestMissingPVCAndConfigMapAreRecreatedWhileAResourceIsInvalid(t *testing.T) {
+func TestMissingPVCAndConfigMapAreRecreatedWhileTheKafkaSpecIsInvalid(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -154,7 +154,7 @@ func TestMissingPVCAndConfigMapAreRecreatedWhileAResourceIsInvalid(t *testing.T)
 	}
 }
 
-func TestDisksGrowWhileAResourceIsInvalid(t *testing.T) {
+func TestPVCsAreExpandedWhileTheKafkaSpecIsInvalid(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -261,7 +261,7 @@ func TestMissingPodIsRecreatedAlthoughItsPVCCannotGrow(t *testing.T) {
 }
 
 // A running pool may be older than a rule that refuses it.
-func TestPoolThatANewRuleRefusesIsStillManaged(t *testing.T) {
+func TestRunningClusterStaysReadyIfItsPoolSetsKRaftMetadataOnTwoVolumes(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0, 1)
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) {

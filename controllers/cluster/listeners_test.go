@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-func TestStatusListsOnlyListenersThatAreServed(t *testing.T) {
+func TestUnsupportedListenersAreLeftOutOfTheKafkaStatusAndNamedInAWarning(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Listeners = []apiv1.KafkaListener{

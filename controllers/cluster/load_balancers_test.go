@@ -82,7 +82,7 @@ func (e *env) wantAnnotation(key, want string, services ...string) {
 	}
 }
 
-func TestNewBrokersGetNoLoadBalancerWithoutTheAnnotationsOfTheOthers(t *testing.T) {
+func TestNewBrokerGetsNoLoadBalancerIfItLacksServiceAnnotationsThatOtherBrokersHave(t *testing.T) {
 	t.Parallel()
 	e := withPrivateEntries(t, newKafka())
 	e.scale("brokers", 4)
@@ -109,7 +109,7 @@ func TestNewBrokersGetNoLoadBalancerWithoutTheAnnotationsOfTheOthers(t *testing.
 	}
 }
 
-func TestAPoolWhoseTemplateReplacesThatOfTheKafkaGetsNoPublicLoadBalancer(t *testing.T) {
+func TestNewPoolGetsNoLoadBalancerIfItsServiceTemplateDropsTheInternalAnnotation(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Template = &apiv1.KafkaTemplate{PerPodService: rawJSON(`{"metadata": {` + privately + `}}`)}
@@ -128,7 +128,7 @@ func TestAPoolWhoseTemplateReplacesThatOfTheKafkaGetsNoPublicLoadBalancer(t *tes
 	}
 }
 
-func TestWithheldLoadBalancerDoesNotBlockUpgradesListenerChangesOrScaleDowns(t *testing.T) {
+func TestBrokerDeniedALoadBalancerDoesNotBlockUpgradesListenerChangesOrScaleDowns(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Version = "4.2.1"
@@ -154,7 +154,7 @@ func TestWithheldLoadBalancerDoesNotBlockUpgradesListenerChangesOrScaleDowns(t *
 	}
 }
 
-func TestARunningBrokerWhoseLoadBalancerIsHeldIsRestartedOnlyForOtherChanges(t *testing.T) {
+func TestRunningBrokerDeniedALoadBalancerIsRestartedOnlyForUnrelatedSpecChanges(t *testing.T) {
 	t.Parallel()
 	const onlyFirst = `{"brokers": [{"broker": 0, ` + privately + `}]}`
 	for name, prepare := range map[string]func(*testing.T) *env{
@@ -200,7 +200,7 @@ func TestARunningBrokerWhoseLoadBalancerIsHeldIsRestartedOnlyForOtherChanges(t *
 	}
 }
 
-func TestANodePortDoesNotBecomeALoadBalancerWithoutTheAnnotationsOfTheOthers(t *testing.T) {
+func TestNodePortServiceDoesNotBecomeALoadBalancerIfItLacksOtherBrokersAnnotations(t *testing.T) {
 	t.Parallel()
 	e := startedCluster(t, newKafka(), 1, 2)
 	e.addListener(apiv1.ListenerNodePort, `{"brokers": [{"broker": 0, `+privately+`}]}`)
@@ -250,7 +250,7 @@ func releasedLoadBalancers(t *testing.T) *env {
 	return e
 }
 
-func TestListenerAndTemplateKeepTheirPrecedenceForNewBrokersAndRecreatedServices(t *testing.T) {
+func TestNewAndRecreatedServicesResolveListenerAndTemplateAnnotationConflictsLikeExistingOnes(t *testing.T) {
 	t.Parallel()
 	for winner, tc := range map[string]struct {
 		cluster func(*testing.T) *env
@@ -295,7 +295,7 @@ func TestListenerAndTemplateKeepTheirPrecedenceForNewBrokersAndRecreatedServices
 	}
 }
 
-func TestServiceTemplateOverridesANewListenerInAClusterOfAnEarlierRelease(t *testing.T) {
+func TestServiceTemplateOverridesAnnotationsOnlyOfListenersAddedAfterAnOperatorUpgrade(t *testing.T) {
 	t.Parallel()
 	e := releasedLoadBalancers(t)
 	edit(e, "c", func(k *apiv1.Kafka) {

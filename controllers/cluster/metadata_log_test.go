@@ -9,7 +9,7 @@ import (
 )
 
 // Kafka does not start if it finds its metadata log outside metadata.log.dir.
-func TestMetadataLogIsNotMoved(t *testing.T) {
+func TestMetadataLogDirStaysTheSameWhenAPoolsVolumesChange(t *testing.T) {
 	t.Parallel()
 	shared := func(s *apiv1.Storage, id int) *apiv1.Storage {
 		s.Volumes[id].KraftMetadata = "shared"
@@ -56,7 +56,7 @@ func TestMetadataLogIsNotMoved(t *testing.T) {
 	}
 }
 
-func TestMetadataLogIsFoundOnKeptDisks(t *testing.T) {
+func TestClusterRecreatedOnRetainedPVCsKeepsItsMetadataLogDir(t *testing.T) {
 	t.Parallel()
 	mixed := keptPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker)
 	mixed.Spec.Storage = volumes(1)

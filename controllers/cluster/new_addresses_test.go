@@ -22,7 +22,7 @@ func (e *env) gotAddress(name string) {
 	e.must(e.store.Status().Update(e.byKubelet(), pod))
 }
 
-func TestRestartWaitsUntilThePreviousPodsAddressHasSettled(t *testing.T) {
+func TestBrokerRestartIsDelayedAfterAnotherPodGetsANewIP(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.opts.SettleTime = time.Minute

@@ -92,7 +92,7 @@ func restored(t *testing.T) *env {
 	return e
 }
 
-func TestRestoredObjectsGetTheirOwnerWithoutARestart(t *testing.T) {
+func TestObjectsRestoredFromABackupGetOwnerReferencesWithoutABrokerRestart(t *testing.T) {
 	t.Parallel()
 	for name, pending := range map[string]bool{"as they were": false, "while a restart waits": true} {
 		t.Run(name, func(t *testing.T) {
@@ -117,7 +117,7 @@ func TestRestoredObjectsGetTheirOwnerWithoutARestart(t *testing.T) {
 	}
 }
 
-func TestInitContainersOfARestoreDoNotRunAgain(t *testing.T) {
+func TestRecreatedPodDropsInitContainersThatABackupRestoreInjected(t *testing.T) {
 	t.Parallel()
 	for container, withRevisions := range map[string]bool{"a-hook-of-the-restore": true, "restore-wait": false} {
 		t.Run(container, func(t *testing.T) {

@@ -33,7 +33,7 @@ func (e *env) wantAvoided(pod string, want ...string) {
 }
 
 // The scheduler's own default stops working when each broker has a Service of its own.
-func TestBrokersAreSpreadAlsoWithAnExternalListener(t *testing.T) {
+func TestBrokersWithAnExternalListenerGetPodAntiAffinity(t *testing.T) {
 	t.Parallel()
 	for kind, configuration := range map[string]string{
 		apiv1.ListenerNodePort:     `{"bootstrap": {"nodePort": 32100}, "brokers": [{"broker": 0, "nodePort": 32000}, {"broker": 1, "nodePort": 32001}]}`,
@@ -57,7 +57,7 @@ func TestBrokersAreSpreadAlsoWithAnExternalListener(t *testing.T) {
 	}
 }
 
-func TestNodesAvoidTheNodesWithTheSameRoleInAllPools(t *testing.T) {
+func TestPodAntiAffinitySelectsPodsWithTheSameRoleInAllPools(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, newKafka(), newPool("brokers", 1, apiv1.RoleBroker), newPool("controllers", 2, apiv1.RoleController),
 		newPool("dual", 1, apiv1.RoleBroker, apiv1.RoleController))

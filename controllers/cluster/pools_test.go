@@ -117,7 +117,7 @@ func TestPausedKafkaIsLeftAsItIs(t *testing.T) {
 	e.until("five brokers run", func() bool { return len(e.kafka.Registered()) == 5 })
 }
 
-func TestInvalidResourcesChangeNoPodButBrokersAreStillCordoned(t *testing.T) {
+func TestScaleDownOfAnInvalidKafkaCordonsBrokersButRemovesNoPod(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)
@@ -251,7 +251,7 @@ func TestNodeIDOfABrokerWithoutPoolIsNotReusedWhileKafkaDoesNotAnswer(t *testing
 	}
 }
 
-func TestBrokersComeBackAfterTheLastOneWasRemoved(t *testing.T) {
+func TestClusterScaledToZeroBrokersCanBeScaledUpAgain(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
 	e.scale("brokers", 0)
@@ -264,7 +264,7 @@ func TestBrokersComeBackAfterTheLastOneWasRemoved(t *testing.T) {
 	}
 }
 
-func TestPoolThatCannotBeWrittenDoesNotBlockOtherPools(t *testing.T) {
+func TestForbiddenPatchOfOneKafkaNodePoolDoesNotBlockOtherPools(t *testing.T) {
 	t.Parallel()
 	for name, refused := range map[string]string{"its finalizer": "patch KafkaNodePool more", "its node IDs": "patch KafkaNodePool more/status"} {
 		t.Run(name, func(t *testing.T) {
@@ -305,7 +305,7 @@ func TestPoolThatCannotBeWrittenDoesNotBlockOtherPools(t *testing.T) {
 }
 
 // A removal that is not recorded in the pool's status would be forgotten when the operator restarts.
-func TestPoolThatCannotBeWrittenLosesNoNode(t *testing.T) {
+func TestPoolIsNotScaledDownWhileItsStatusCannotBePatched(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.addPool(newPool("more", 2, apiv1.RoleBroker))

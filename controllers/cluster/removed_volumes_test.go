@@ -25,7 +25,7 @@ func (e *env) volumesOf(pod string) []string {
 	return names
 }
 
-func TestVolumeStaysWhileItHoldsReplicas(t *testing.T) {
+func TestVolumeRemovedFromAPoolStaysMountedWhileItHoldsReplicas(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0, 1)
 	e.kafka.Place("single", 0, 1) // on the first volume

@@ -18,7 +18,7 @@ func (e *env) requestRestart(pods ...string) {
 	}
 }
 
-func TestAnnotatedPodsAreRestartedOnceAndOneByOne(t *testing.T) {
+func TestPodsWithTheManualRollingUpdateAnnotationAreRestartedOnceAndOneByOne(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.beforeWrite = func(write string) error {

@@ -80,7 +80,7 @@ func TestChangeOfVolumesRestartsOneNodeAtATime(t *testing.T) {
 	e.settled()
 }
 
-func TestBrokerIsNotRestartedWhileAPartitionNeedsIt(t *testing.T) {
+func TestBrokerIsNotRestartedIfAPartitionWouldFallBelowMinISR(t *testing.T) {
 	t.Parallel()
 	e := running(t, 4)
 	e.kafka.Place("data", 0, 0, 1, 2)
@@ -136,7 +136,7 @@ func TestNewNodeDoesNotReuseTheIDOfAStillRegisteredBroker(t *testing.T) {
 	}
 }
 
-func TestRackIsWrittenWhenThePodIsBoundAndRemovedBeforeTheNext(t *testing.T) {
+func TestRackIsWrittenToTheConfigMapAfterSchedulingAndClearedBeforeThePodIsRecreated(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Rack = &apiv1.Rack{TopologyKey: "zone"}
@@ -348,7 +348,7 @@ func withVolumes(t *testing.T, ids ...int64) *env {
 	return e
 }
 
-func TestPolicyThatForbidsTheNewPodStopsNoNode(t *testing.T) {
+func TestNoPodIsRestartedIfPodSecurityWouldRejectItsReplacement(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.refusePod = func(pod *corev1.Pod) error {

@@ -292,7 +292,7 @@ func TestPVCsOfARunningClusterAreAnnotatedWithItsClusterID(t *testing.T) {
 	}
 }
 
-func TestDiskOfAnotherClusterIsNamedAndStopsNoPod(t *testing.T) {
+func TestPVCWithAnotherClusterIDCausesAWarningButItsPodIsStillRecreated(t *testing.T) {
 	t.Parallel()
 	const other = "AAAAAAAAAAAAAAAAAAAAAA"
 	e := running(t, 3)
@@ -357,7 +357,7 @@ func TestPoolsThatAreAppliedAgainOneByOneKeepTheirDisks(t *testing.T) {
 	}
 }
 
-func TestNodeIDOfAKeptDiskIsNotTakenFromAnotherPool(t *testing.T) {
+func TestRecreatedPoolDoesNotReclaimNodeIDsOfItsPVCsThatAnotherPoolUses(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })

@@ -70,7 +70,7 @@ func TestEvictionsAndDeletionsAreSentOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestPostponedEvictionIsCheckedAgain(t *testing.T) {
+func TestISRIsCheckedAgainBeforeRetryingAnEvictionRejectedWith429(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Place("data", 0, 0, 1, 2)

@@ -79,7 +79,7 @@ func TestMissingPodKeepsItsOldImageDuringAStalledRollout(t *testing.T) {
 }
 
 // The node's new pod is refused only when it is really created, after the old pod was stopped.
-func TestStoppedNodeIsRecreatedAsItWasIfItsNewPodIsRefused(t *testing.T) {
+func TestStoppedPodIsRecreatedWithItsOldSpecIfTheAPIServerRejectsTheNewOne(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0)
 	was := e.mustConfigMap("c-brokers-0")[brokerpod.KeyServerConfig]
@@ -214,7 +214,7 @@ func TestUnschedulablePodKeepsItsOldImageDuringAStalledRollout(t *testing.T) {
 }
 
 // The operator restarts nothing while Kafka does not answer, but the change may be what repairs Kafka.
-func TestPodThatIsAnnotatedAndDeletedByHandComesBackWithTheNewImage(t *testing.T) {
+func TestPodAnnotatedForManualRollingUpdateAndDeletedGetsTheNewImageWhileKafkaIsUnreachable(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Unreachable = errors.New("no broker answers")
@@ -270,7 +270,7 @@ func TestPoolWhosePodsAreRefusedDoesNotBlockRestartsInOtherPools(t *testing.T) {
 	}
 }
 
-func TestRevertedChangeStopsNoNode(t *testing.T) {
+func TestImageChangeRevertedDuringAReconciliationRestartsNoPod(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.admins = connection.NewClients(func(connection.Endpoints) (connection.Admin, error) {
@@ -286,7 +286,7 @@ func TestRevertedChangeStopsNoNode(t *testing.T) {
 }
 
 // Somebody may be copying the metadata log to the disks meanwhile.
-func TestControllersThatAwaitTheMetadataAreNotRestarted(t *testing.T) {
+func TestControllersWithEmptyDisksAreNotRestartedWhileWaitingForTheMetadataLog(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kill(100, "c-controllers-100")

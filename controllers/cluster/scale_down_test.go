@@ -290,7 +290,7 @@ func TestPDBDoesNotCountThePodsOfRemovedBrokers(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestReplicaThatArrivesLateOnAStoppedBrokerBringsItBack(t *testing.T) {
+func TestScaledDownBrokerIsStartedAgainIfItGetsAReplicaWhileBeingStopped(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)
 	e.kafka.Drain(3, 4)

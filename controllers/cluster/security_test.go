@@ -64,7 +64,7 @@ func TestRunningPrivilegedPodsAreNotRestartedForThePodSecurityStandard(t *testin
 
 // Kafka without an authorizer ignores the ACLs on its disks. There is no admission here, as in a namespaced
 // installation, and no certificate can be issued.
-func TestKeptDisksAreNotServedWithoutTheSecurityThatTheKafkaAsksFor(t *testing.T) {
+func TestNoPodStartsOnRetainedPVCsIfTheKafkaNeedsCertificatesThatCannotBeIssued(t *testing.T) {
 	t.Parallel()
 	for name, ask := range asksForSecurity {
 		t.Run(name, func(t *testing.T) {

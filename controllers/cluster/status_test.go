@@ -27,7 +27,7 @@ func TestTransitionTimeStaysWhenOnlyTheReasonChanges(t *testing.T) {
 	}
 }
 
-func TestLongProblemsFitIntoAnEvent(t *testing.T) {
+func TestLongValidationErrorIsTruncatedToFitAKubernetesEvent(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	setWrongOptions(e)

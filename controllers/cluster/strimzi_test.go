@@ -40,7 +40,7 @@ func (e *env) createPodSet() *unstructured.Unstructured {
 	return set
 }
 
-func TestNewClusterWaitsInCaseStrimziCreatesIt(t *testing.T) {
+func TestNewClusterIsDelayedAMinuteInCaseAnInstalledStrimziOperatorCreatesIt(t *testing.T) {
 	t.Parallel()
 	both := newPool("both", 3, apiv1.RoleBroker, apiv1.RoleController)
 	t.Run("it does not", func(t *testing.T) {
@@ -311,7 +311,7 @@ func TestClusterIsTakenOverWhenAllPodsOfStrimziAreGone(t *testing.T) {
 	e.wantOwnNodes()
 }
 
-func TestTakeoverNamesWhatSluiceCannotRunBeforeTheOutage(t *testing.T) {
+func TestInvalidKafkaSpecIsReportedBeforeATakeoverWhileStrimziStillRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	e, _, _ := givenToStrimzi(t)
 	edit(e, "c", addDuplicateListener)

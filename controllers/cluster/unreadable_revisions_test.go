@@ -21,7 +21,7 @@ func (e *env) spoilRevision(pod string) *appsv1.ControllerRevision {
 	return r
 }
 
-func TestUnreadableRevisionIsReportedAndKept(t *testing.T) {
+func TestUnreadableControllerRevisionIsReportedAndNeverModifiedOrDeleted(t *testing.T) {
 	t.Parallel()
 	for name, meanwhile := range map[string]func(*env, *appsv1.ControllerRevision){
 		"nothing happens":      func(*env, *appsv1.ControllerRevision) {},
@@ -58,7 +58,7 @@ func TestUnreadableRevisionIsReportedAndKept(t *testing.T) {
 	}
 }
 
-func TestUnreadableRevisionIsNotMistakenForAPendingRestart(t *testing.T) {
+func TestMissingPodKeepsItsOldSpecAlthoughAnUnreadableControllerRevisionExists(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.spoilRevision("c-brokers-0")

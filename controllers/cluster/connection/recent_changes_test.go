@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestRecentConfigChangesAreAddedToAnObservationThatLacksThem(t *testing.T) {
+func TestJustAlteredBrokerConfigsOverrideStaleValuesReadFromKafka(t *testing.T) {
 	t.Parallel()
 	const option = "log.retention.ms"
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -75,7 +75,7 @@ func TestRecentConfigChangesAreAddedToAnObservationThatLacksThem(t *testing.T) {
 
 // The broker was started with a cordon in its file, was uncordoned, and is now cordoned again. It may get new replicas until
 // it has applied the new cordon.
-func TestCordonCountsOnlyOnceTheBrokerReportsIt(t *testing.T) {
+func TestBrokerCountsAsCordonedOnlyOnceItReportsTheNewCordonedLogDirs(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	shown := func(value string) observed.Cluster {
@@ -99,7 +99,7 @@ func TestCordonCountsOnlyOnceTheBrokerReportsIt(t *testing.T) {
 	}
 }
 
-func TestUnregisteredBrokerIsRemovedFromAnObservation(t *testing.T) {
+func TestJustUnregisteredBrokerIsIgnoredWhileKafkaStillListsIt(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for name, tc := range map[string]struct {

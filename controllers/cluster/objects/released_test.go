@@ -236,7 +236,7 @@ func isOnlyHashed(c plan.Change) bool {
 }
 
 // docs/guides/upgrade.md announces this restart.
-func TestTheClusterOfTheFirstReleaseRestartsOnItsDisks(t *testing.T) {
+func TestUpgradeFromTheFirstOperatorVersionRestartsNodesButKeepsTheirPVCs(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.First, "cluster.jsonl")
 	p, changes := decideReleased(t, s)

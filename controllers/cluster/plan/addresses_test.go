@@ -24,7 +24,7 @@ func uncertifiedNodePort() (*Plan, *State) {
 	}
 }
 
-func TestAPodWaitsOnlyForACertificateThatItsCAMaySign(t *testing.T) {
+func TestBrokerDoesNotWaitForACertificateForAnAddressThatNameConstraintsForbid(t *testing.T) {
 	t.Parallel()
 	for forbidden, want := range map[string]string{"192.0.2.2": "OUT-9095://192.0.2.2:32000", "192.0.2.3": ""} {
 		p, s := uncertifiedNodePort()
@@ -48,7 +48,7 @@ func TestARestartForANewAddressWaitsForItsCertificate(t *testing.T) {
 	}
 }
 
-func TestWithoutAccessToNodesAPodsOwnStatusHasTheAddressOfEachFamily(t *testing.T) {
+func TestIPv6NodePortAdvertisesThePodsHostIPIfKubernetesNodesCannotBeRead(t *testing.T) {
 	t.Parallel()
 	p, s := uncertifiedNodePort()
 	s.RacksUnreadable = true

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-func TestEncryptionAdvancesOneStageAtATime(t *testing.T) {
+func TestTLSBetweenNodesIsEnabledOrDisabledOneMigrationStageAtATime(t *testing.T) {
 	const plain, encrypted = brokerconfig.Plain, brokerconfig.Encrypted
 	for _, test := range []struct {
 		name          string

@@ -134,7 +134,7 @@ func TestCordonIsSentSeparatelyFromOtherConfigChanges(t *testing.T) {
 	}
 }
 
-func TestUnobservedBrokerGetsNoConfigChanges(t *testing.T) {
+func TestBrokerWhoseConfigsCannotBeReadGetsNoConfigChanges(t *testing.T) {
 	t.Parallel()
 	for name, liveConfig := range map[string]brokerconfig.LiveConfig{
 		"nobody asked": {},

@@ -292,7 +292,7 @@ func TestDiffDefaultSetsAndDeletesClusterWideConfigs(t *testing.T) {
 }
 
 // A broker that cannot be observed may have read any value from its file.
-func TestRemovedConfigIsResetToItsDefaultWhileABrokerIsUnobserved(t *testing.T) {
+func TestRemovedClusterWideConfigIsSetToItsDefaultWhileABrokerCannotBeQueried(t *testing.T) {
 	t.Parallel()
 	const ratio = "log.cleaner.min.cleanable.ratio"
 	other := func(pairs ...string) brokerconfig.File {
@@ -356,7 +356,7 @@ func TestOldestKafkaVersionDecidesWhichConfigsAreDynamic(t *testing.T) {
 	}
 }
 
-func TestLeftoversListTheDynamicConfigsOfARemovedBroker(t *testing.T) {
+func TestPerBrokerDynamicConfigsOfARemovedBrokerAreListedForDeletion(t *testing.T) {
 	t.Parallel()
 	in := input()
 	carried := observed.Config{
@@ -381,7 +381,7 @@ func TestLeftoversListTheDynamicConfigsOfARemovedBroker(t *testing.T) {
 	}
 }
 
-func TestLeftoversIncludeTheConfigsOfARenamedListener(t *testing.T) {
+func TestConfigsToDeleteForARemovedBrokerIncludeThoseOfARenamedListener(t *testing.T) {
 	t.Parallel()
 	others := observe(observed.Config{"listeners": {Value: "REPLICATION-9091://0.0.0.0:9091,FIRST-9092://0.0.0.0:9092"}})
 	if got := brokerconfig.Leftovers(kafka(), newest, 7, others); !slices.Contains(got, "listener.name.first-9092.max.connections") {
@@ -389,7 +389,7 @@ func TestLeftoversIncludeTheConfigsOfARenamedListener(t *testing.T) {
 	}
 }
 
-func TestLeftoversOfAnUnobservedBrokerIncludeEverySettableConfig(t *testing.T) {
+func TestAllPerBrokerConfigsAreListedForDeletionIfARemovedBrokerCannotBeQueried(t *testing.T) {
 	t.Parallel()
 	in := input()
 	got := map[string]bool{}
@@ -421,7 +421,7 @@ func TestLeftoversOfAnUnobservedBrokerIncludeEverySettableConfig(t *testing.T) {
 }
 
 // A broker that cannot follow the step would log an error, and would ignore all other changes too.
-func TestThreadPoolChangeIsHeldIfNoSizeSuitsAllBrokers(t *testing.T) {
+func TestThreadCountIsNotAlteredIfNoValueIsWithinEveryBrokersResizeLimit(t *testing.T) {
 	t.Parallel()
 	const threads = "num.io.threads"
 	in := input(threads, "8")

@@ -152,7 +152,7 @@ func TestCustomImageWithACustomSecurityContextNeedsANonRootUser(t *testing.T) {
 	}
 }
 
-func TestDefaultUserCanWriteToANewDisk(t *testing.T) {
+func TestFSGroupIsDefaultedUnlessTheTemplateSetsFSGroupOrRunAsUser(t *testing.T) {
 	for given, want := range map[string]int64{"{runAsNonRoot: true}": 1000, "{fsGroup: 7}": 7, "{runAsUser: 7}": 0} {
 		in, _ := read(t, "plain")
 		in = changed(t, in, `{spec: {kafka: {template: {pod: {securityContext: `+given+`}}}}}`, "")

@@ -138,7 +138,7 @@ func TestRestartReasonNamesTheChangedKafkaOrPoolField(t *testing.T) {
 	}
 }
 
-func TestRestartReasonNamesTheStepWhileEncryptionIsRemoved(t *testing.T) {
+func TestRestartReasonShowsTheProgressOfDisablingTLSBetweenNodes(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "encrypted")
 	was := pod(t, in)

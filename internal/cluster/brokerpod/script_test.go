@@ -134,7 +134,7 @@ func (m *machine) start() (string, error) {
 
 const started = "server.config\n"
 
-func TestControllerWithoutMetadataLogWaitsForPermission(t *testing.T) {
+func TestControllerWithAnEmptyDiskWaitsForTheStartAnnotationBeforeFormattingIt(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, "controller")
 	if text, err := m.start(); err == nil || strings.Contains(text, "java") || !strings.Contains(text, "delete the pod") {
@@ -230,7 +230,7 @@ func TestKafkaDoesNotStartWhileTheStartAnnotationIsFalse(t *testing.T) {
 	}
 }
 
-func TestRecreatedPodDoesNotInheritThePermissionToFormat(t *testing.T) {
+func TestRecreatedPodDropsTheStartAnnotationThatAllowsFormattingItsDisk(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "controller")
 	running := pod(t, in)

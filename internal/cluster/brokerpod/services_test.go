@@ -24,7 +24,7 @@ func TestPDBAllowsOneEvictionAtATime(t *testing.T) {
 }
 
 // The PDB and the headless Service select all pods of the cluster, and the bootstrap Service selects only the brokers.
-func TestPDBAndServicesSelectTheRightPods(t *testing.T) {
+func TestPDBAndHeadlessServiceSelectAllPodsAndBootstrapServiceOnlyBrokers(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	services, err := brokerpod.Services(in.Kafka, false)

@@ -2,7 +2,7 @@ package brokerpod_test
 
 import "testing"
 
-func TestPodsAreSpreadUnlessTheirTemplateSpreadsThem(t *testing.T) {
+func TestPodsGetDefaultAntiAffinityUnlessTheirTemplateSetsAntiAffinityOrSpreadConstraints(t *testing.T) {
 	t.Parallel()
 	const (
 		constraints  = `{pod: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]}}`

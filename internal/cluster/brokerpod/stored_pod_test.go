@@ -26,7 +26,7 @@ func partsOf(t *testing.T) (brokerpod.Input, brokerpod.Parts) {
 	return in, brokerpod.Parts{ConfigMap: brokerpod.ConfigMap(in, "node.id=4\n", "4.3-IV0", ptr.To("a")), Claims: claims, Pod: pod}
 }
 
-func TestNodeObjectsSurviveARoundTripThroughAControllerRevision(t *testing.T) {
+func TestPodConfigMapAndPVCsSurviveARoundTripThroughAControllerRevision(t *testing.T) {
 	t.Parallel()
 	in, parts := partsOf(t)
 	stored, err := brokerpod.StoreAccepted(in.Kafka, parts, 7)
@@ -68,7 +68,7 @@ func TestPVCThatWasStoredWithAResourceVersionCanBeCreatedAgain(t *testing.T) {
 	}
 }
 
-func TestStoredNodeObjectsAreRestoredIntoTheControllerRevisionsNamespace(t *testing.T) {
+func TestPodConfigMapAndPVCsReadFromAControllerRevisionGetItsNamespace(t *testing.T) {
 	t.Parallel()
 	in, parts := partsOf(t)
 	parts.Pod.Namespace, parts.ConfigMap.Namespace, parts.Claims[0].Namespace = "kube-system", "kube-system", "kube-system"

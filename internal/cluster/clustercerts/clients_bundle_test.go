@@ -104,7 +104,7 @@ func TestEveryClientsCAOfABundleIsTrustedUntilItIsRemoved(t *testing.T) {
 	}
 }
 
-func TestRootNextToAnIncompleteChainIsNotTrustedForClients(t *testing.T) {
+func TestRootCAInAClientsCAChainWithAMissingIntermediateIsNotTrusted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 4)
 	root := w.below(nil, "root", newKey(), 20)

@@ -79,7 +79,7 @@ func faults() map[string]func(w *world) {
 }
 
 // After any single object is lost or damaged, the cluster recovers, and no node rejects another node in the meantime.
-func TestCertificatesRecoverFromEverySingleFault(t *testing.T) {
+func TestCertificatesRecoverAfterAnySingleObjectIsLostOrDamaged(t *testing.T) {
 	t.Parallel()
 	for name, fault := range faults() {
 		t.Run(name, func(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 )
 
 // Whatever users write into the Secrets, a decision takes little time, and the objects stay small.
-func TestDecisionStaysFastAndSmallWithMaliciousSecrets(t *testing.T) {
+func TestMaliciousSecretContentsCauseNeitherSlowReconciliationNorHugeSecrets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 15)
 	w.pass(10 * time.Minute)

@@ -49,7 +49,7 @@ func TestHostsForbiddenByNameConstraintsAreLeftOutOfCertificates(t *testing.T) {
 	}
 }
 
-func TestACAThatForbidsTheNodesAddressesDoesNotTakeOver(t *testing.T) {
+func TestOldCAStaysInUseIfTheNewCAsNameConstraintsForbidTheNodesHostnames(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 61)
 	w.kafka.Spec.ClusterCA = declared()
@@ -63,7 +63,7 @@ func TestACAThatForbidsTheNodesAddressesDoesNotTakeOver(t *testing.T) {
 	w.wantReasons("CertificateNamesForbidden")
 }
 
-func TestTheConstraintsOfAnIssuerAreLearnedFromItsCertificates(t *testing.T) {
+func TestListenerCertificatesRespectTheNameConstraintsOfACustomIssuersCA(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 62)
 	root := w.below(nil, "root", newKey(), 20)
@@ -92,7 +92,7 @@ func TestCertificateThatViolatesNameConstraintsIsNotRolledOut(t *testing.T) {
 }
 
 // Clients that trust the intermediate CA accept these names, and version 0.2.0 requested them.
-func TestForbiddenHostsThatAreAlreadyServedStayUntilTheUserRemovesThem(t *testing.T) {
+func TestExistingCertificateThatViolatesNameConstraintsIsKeptUntilTheUserDeletesIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 64)
 	w.mount("-tls")

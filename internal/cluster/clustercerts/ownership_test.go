@@ -94,7 +94,7 @@ func isPruned(s *corev1.Secret) bool {
 	return !strings.Contains(s.Annotations["argocd.argoproj.io/sync-options"], "Prune=false")
 }
 
-func TestACAThatOutlivesItsKafkaIsNotPruned(t *testing.T) {
+func TestCASecretsWithoutAnOwnerAreProtectedFromArgoCDPruning(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 25)
 	strimziCA(w, "cluster-ca", w.now)

@@ -44,7 +44,7 @@ func TestKafkaStopsOwningUserCASecretsThatAnEarlierReleaseAdopted(t *testing.T) 
 }
 
 // The entries that the release added stay in the Secret when its owner replaces the key.
-func TestOldKeyLeftInASecretByAnEarlierReleaseDoesNotSignForANewCluster(t *testing.T) {
+func TestNewClusterUsesTheUsersCAKeyRatherThanOneLeftByAnOlderOperator(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 46)
 	w.now = w.now.Add(time.Hour)

@@ -136,7 +136,7 @@ func TestLostCAKeyIsReportedAndReplaced(t *testing.T) {
 }
 
 // Anyone who has copied the old key can connect until the nodes have dropped its CA.
-func TestTheWarningStaysWhileAReplacedCAIsTrusted(t *testing.T) {
+func TestCAReplacementWarningStaysUntilNodesStopTrustingTheOldCA(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 34)
 	w.pass(10 * time.Minute)

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
-func TestCertificatesHaveTheNamesInTheDomainOfTheCluster(t *testing.T) {
+func TestCertificateDNSNamesCoverBothACustomClusterDomainAndClusterLocal(t *testing.T) {
 	t.Parallel()
 	in := newWorld(t, 1).input()
 	in.Domain, in.Kafka.Annotations = "corp.example", map[string]string{apiv1.AnnotationClusterIssuer: "corporate"}

@@ -132,7 +132,7 @@ func TestNewCAKeyIsTrustedBeforeItSigns(t *testing.T) {
 }
 
 // Someone who can write only ConfigMaps must not be able to make the nodes trust a CA.
-func TestCAAddedToTheTrustConfigMapIsNotKept(t *testing.T) {
+func TestForeignCAAddedToTheConfigMapOfTrustedCAsIsRemoved(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 23)
 	w.pass(10 * time.Minute)

@@ -85,7 +85,7 @@ func TestWarningsReportMissingExpiredAndOverdueCertificates(t *testing.T) {
 }
 
 // Warnings become due without any event, so the decision must ask to be requeued in time.
-func TestDecisionIsRequeuedWhenAWarningBecomesDue(t *testing.T) {
+func TestReconciliationIsRequeuedInTimeToWarnOfUnrenewedAndExpiredCertificates(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 8)
 	w.pass(10 * time.Minute)

@@ -38,7 +38,7 @@ func encode(t *testing.T, f facts.Cluster) *corev1.ConfigMap {
 	return cm
 }
 
-func TestFactsSurviveARoundTripThroughAConfigMap(t *testing.T) {
+func TestObservedBrokerStateSurvivesARoundTripThroughAConfigMap(t *testing.T) {
 	t.Parallel()
 	cm := encode(t, example())
 	if cm.Name != "my-cluster-sluice-facts" || cm.Namespace != "kafka" ||
@@ -56,7 +56,7 @@ func TestFactsSurviveARoundTripThroughAConfigMap(t *testing.T) {
 }
 
 // The text is written only on change, so equal facts need equal text.
-func TestEqualFactsGiveEqualText(t *testing.T) {
+func TestEquivalentBrokerStatesAreEncodedAsIdenticalConfigMapData(t *testing.T) {
 	t.Parallel()
 	want := encode(t, example()).Data[facts.Key]
 	for name, change := range map[string]func(*facts.Cluster){
@@ -97,7 +97,7 @@ func TestVolumeSizesAreRoundedToThreeSignificantDigits(t *testing.T) {
 }
 
 // Invalid content must be an error, and must never be read as a cluster without brokers.
-func TestInvalidFactsAreReportedAsUnreadable(t *testing.T) {
+func TestDecodingAMalformedBrokerStateConfigMapFails(t *testing.T) {
 	t.Parallel()
 	const at = `"observedAt":"2026-03-01T12:00:00Z"`
 	for name, text := range map[string]string{
@@ -150,7 +150,7 @@ func numbered(n int) string {
 	return strings.Join(all, ",")
 }
 
-func TestEncodeRejectsFactsWithoutBrokers(t *testing.T) {
+func TestEncodingClusterStateWithANilBrokerListFails(t *testing.T) {
 	t.Parallel()
 	_, err := facts.Encode("kafka", "my-cluster", facts.Cluster{ObservedAt: now})
 	if err == nil || !strings.Contains(err.Error(), "kafka/my-cluster") {

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestFactsFromEarlierReleasesAreDecodedCompletely(t *testing.T) {
+func TestBrokerStateConfigMapsOfOlderOperatorVersionsAreDecodedCompletely(t *testing.T) {
 	first := facts.Cluster{
 		ObservedAt: time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC), HighestFactor: &facts.TopicFactor{Topic: "orders", Factor: 3},
 		Brokers: []facts.Broker{

@@ -75,7 +75,7 @@ func kinds(found []Finding) (out []Kind) {
 	return out
 }
 
-func TestJudgeReportsProblemsRisksAndUnknowns(t *testing.T) {
+func TestPartitionBrokerAndDiskProblemsAreClassifiedAsBrokenRiskyOrUnknown(t *testing.T) {
 	failed := observed.Unknown[[]string](errors.New("timeout"))
 	for _, test := range []struct {
 		name    string
@@ -118,7 +118,7 @@ func TestJudgeReportsProblemsRisksAndUnknowns(t *testing.T) {
 	}
 }
 
-func TestWithoutPredictsTheOutageOfBrokersAndRacks(t *testing.T) {
+func TestSimulatedBrokerOrRackOutageListsOfflineAndUnderMinISRPartitions(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		changes []change

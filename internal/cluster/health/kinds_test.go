@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestEveryKindHasAStateARemedyAndALineInTheManual(t *testing.T) {
+func TestEveryKindOfHealthProblemHasASeverityARemedyAndDocumentation(t *testing.T) {
 	manual, err := os.ReadFile("../../../docs/reference/health.md")
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestHealthRecordFromAnEarlierReleaseIsParsedCompletely(t *testing.T) {
+func TestHealthConfigMapOfAnOlderOperatorVersionIsParsedCompletely(t *testing.T) {
 	cm := stored.Objects[corev1.ConfigMap](t, stored.Fourth, "health.jsonl")[0]
 	if name := health.ConfigMapName("my-cluster"); name != cm.Name {
 		t.Errorf("the record is looked up as %s, and was stored as %s", name, cm.Name)

@@ -96,7 +96,7 @@ func TestParseCordonAcceptsIDsWithOrWithoutBrackets(t *testing.T) {
 	}
 }
 
-func TestWithoutSkipsKnownIDsAndStopsAtTheLimit(t *testing.T) {
+func TestExpandingNodeIDRangesSkipsUsedIDsAndStopsAtTheRequestedCount(t *testing.T) {
 	t.Parallel()
 	got := ids(t, "[0-2147483647, 1]").Without(map[int32]bool{0: true, 2: true}, 3)
 	if !slices.Equal(got, []int32{1, 3, 4}) {

@@ -51,7 +51,7 @@ func TestEvictionIsAllowedOnlyIfARestartWouldBeSafe(t *testing.T) {
 	}
 }
 
-func TestDrainGoesOnWhileAnEvictedPodWaitsForItsMachine(t *testing.T) {
+func TestKubernetesNodeDrainMayEvictAnotherPodIfSafeWhileTheFirstIsUnschedulable(t *testing.T) {
 	t.Parallel()
 	draining := func(ids ...int32) change { return edit(ids, func(n *rolling.Node) { n.Draining = true }) }
 	evicted := func(id int32) change {
@@ -94,7 +94,7 @@ func ordersOn(brokers ...int32) change {
 	}
 }
 
-func TestEvictionsNeedMinISROnlyForUnderReplicatedTopics(t *testing.T) {
+func TestEvictionCheckLooksUpMinISROnlyForUnderReplicatedTopics(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in   rolling.Input

@@ -135,7 +135,7 @@ func TestConditionMessageListsOnlyAFewWaitingNodes(t *testing.T) {
 	}
 }
 
-func TestMinISRIsNeededOnlyForTopicsOnBrokersDueForARestart(t *testing.T) {
+func TestMinISRIsLookedUpOnlyForTopicsOnBrokersDueForARestart(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in   rolling.Input
@@ -158,7 +158,7 @@ func TestMinISRIsNeededOnlyForTopicsOnBrokersDueForARestart(t *testing.T) {
 	}
 }
 
-func TestNewPodAddressDelaysOnlyTheRestartsOfOtherRunningNodes(t *testing.T) {
+func TestNewPodIPDelaysNeitherThatPodsRestartNorThatOfADownNode(t *testing.T) {
 	t.Parallel()
 	for name, in := range map[string]rolling.Input{
 		"its own restart":     separate(old(3), settling(3)),

@@ -34,7 +34,7 @@ func noController(in *rolling.Input) {
 	in.Quorum = observed.Unknown[observed.Quorum](observed.ErrNoActiveController)
 }
 
-func TestUncertainMetadataRestartsOnlyNodesThatAreDown(t *testing.T) {
+func TestOnlyDownNodesAreRestartedIfMetadataIsStaleOrNoControllerIsActive(t *testing.T) {
 	t.Parallel()
 	run(t, cases{
 		"all brokers are caught up":               {in: separate(old(3), cutOff()), want: 3},
@@ -48,7 +48,7 @@ func TestUncertainMetadataRestartsOnlyNodesThatAreDown(t *testing.T) {
 	})
 }
 
-func TestUncertainMetadataAllowsNoEvictionOfANodeThatServes(t *testing.T) {
+func TestHealthyPodsAreNotEvictableIfMetadataIsStaleOrNoControllerIsActive(t *testing.T) {
 	t.Parallel()
 	for name, in := range map[string]rolling.Input{"stale": separate(stale), "no controller": separate(noController)} {
 		if e := rolling.Evictable(in); e.AllowsAny() {
@@ -63,7 +63,7 @@ func TestUncertainMetadataAllowsNoEvictionOfANodeThatServes(t *testing.T) {
 	}
 }
 
-func TestNoRestartOfABrokerIsAdvisedWithoutAController(t *testing.T) {
+func TestMessageDoesNotSuggestAManualBrokerRestartWhileNoControllerIsActive(t *testing.T) {
 	t.Parallel()
 	for _, in := range []rolling.Input{separate(old(3), noController), combined(old(0), noController)} {
 		if message := rolling.Next(in).Message(); message == "" || strings.Contains(message, "annotate") {

@@ -13,7 +13,7 @@ import (
 
 type verdict = scaledown.BrokerReason
 
-func TestStoppedBrokerIsRestoredIfAReplicaArrivesLate(t *testing.T) {
+func TestStoppedBrokerIsUnregisteredIfStillEmptyAndStartedAgainIfItGotAReplica(t *testing.T) {
 	t.Parallel()
 	const justFenced = "it has just been fenced; its partitions are checked again"
 	const notFenced = "it has stopped, but is not fenced yet"
@@ -135,7 +135,7 @@ func TestStoppedBrokerIsRestoredIfAReplicaArrivesLate(t *testing.T) {
 }
 
 // The evidence that was gathered about a dead broker before its removal was committed still counts afterward.
-func TestDeadBrokerIsUnregisteredRightAfterItsRemovalIsCommitted(t *testing.T) {
+func TestDeadBrokerAlreadyConfirmedEmptyIsUnregisteredWithoutASecondWait(t *testing.T) {
 	t.Parallel()
 	in := input(removing(3), dead(3))
 	in.Memory = scaledown.Decide(in).Memory
@@ -153,7 +153,7 @@ func TestDeadBrokerIsUnregisteredRightAfterItsRemovalIsCommitted(t *testing.T) {
 }
 
 // A broker is never unregistered if a replica arrives on it, even just before the last observation.
-func TestBrokerWithALateReplicaIsNeverUnregistered(t *testing.T) {
+func TestBrokerThatGetsAReplicaAfterItWasStoppedIsNotUnregistered(t *testing.T) {
 	t.Parallel()
 	var memory scaledown.Evidence
 	for i, see := range []change{noPod(3), dead(3), both(dead(3), holds(3))} {

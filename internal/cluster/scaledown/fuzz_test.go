@@ -180,7 +180,7 @@ func FuzzDecide(f *testing.F) {
 }
 
 // The evidence about a broker does not depend on the other brokers that are being removed.
-func TestEvidenceAboutABrokerDoesNotDependOnOtherBrokers(t *testing.T) {
+func TestConfirmingThatABrokerIsEmptyDoesNotDependOnOtherBrokersBeingRemoved(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	var alone, together scaledown.Evidence

@@ -57,7 +57,7 @@ func TestMessageSaysWhyABrokerCannotBeRemoved(t *testing.T) {
 	}
 }
 
-func TestMessageGivesOnlyTheAdviceThatFitsWhyARemovalWaits(t *testing.T) {
+func TestBlockedScaleDownMessageGivesOnlyTheAdviceThatFitsTheCause(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in       scaledown.Input
@@ -98,7 +98,7 @@ func TestMessageDoesNotAskForARebalanceIfSluiceMovesTheReplicas(t *testing.T) {
 	}
 }
 
-func TestMessageDescribesAtMostTenBrokers(t *testing.T) {
+func TestBlockedScaleDownMessageListsAtMostTenBrokers(t *testing.T) {
 	t.Parallel()
 	if message := scaledown.Decide(input(removing())).Message(scaledown.MovesUser); message != "" {
 		t.Errorf("nothing is held, and yet: %s", message)

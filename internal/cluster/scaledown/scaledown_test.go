@@ -24,7 +24,7 @@ type awaits map[int32]scaledown.Awaits
 func nothing(*scaledown.Input) {}
 
 // Sequences of observations of broker 3, the only one that is removed.
-func TestBrokerIsHeldUntilTwoObservationsShowItEmpty(t *testing.T) {
+func TestBrokerIsNotRemovedUntilTwoChecksInARowFindItEmpty(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	confirm := awaits{3: scaledown.AwaitsConfirmation}
@@ -306,7 +306,7 @@ func TestScaleDownOfSeveralBrokersWaitsUntilAllAreEmpty(t *testing.T) {
 	}
 }
 
-func TestDecideListsTheBrokersToCordonHoldAndDrain(t *testing.T) {
+func TestScaleDownDecidesWhichBrokersToCordonKeepRunningAndDrain(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in         scaledown.Input
@@ -340,7 +340,7 @@ func TestDecideListsTheBrokersToCordonHoldAndDrain(t *testing.T) {
 	}
 }
 
-func TestDecisionIsRequeuedWhenTheConfirmationIsDue(t *testing.T) {
+func TestScaleDownIsRequeuedWhenAnEmptyBrokerIsDueForItsSecondCheck(t *testing.T) {
 	t.Parallel()
 	in := input(cordoned(3), removing(3))
 	for _, tc := range []struct{ at, want time.Duration }{
@@ -355,7 +355,7 @@ func TestDecisionIsRequeuedWhenTheConfirmationIsDue(t *testing.T) {
 	}
 }
 
-func TestCustomIntervalsReplaceTheDefaults(t *testing.T) {
+func TestWaitBetweenChecksThatABrokerIsEmptyIsConfigurable(t *testing.T) {
 	t.Parallel()
 	short := func(in *scaledown.Input) { in.Interval, in.UncordonedInterval = time.Second, 3*time.Second }
 	confirm := awaits{3: scaledown.AwaitsConfirmation}
