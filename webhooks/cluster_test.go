@@ -36,7 +36,7 @@ func published(t *testing.T) *corev1.ConfigMap {
 	return cm
 }
 
-func TestObservedClusterStateIsReadFromItsCachedConfigMap(t *testing.T) {
+func TestValidationReadsAKafkasObservedBrokerStateFromAConfigMapInItsNamespace(t *testing.T) {
 	t.Parallel()
 	broken := published(t)
 	broken.Data[facts.Key] = "{}"

@@ -33,7 +33,7 @@ var listsFail = interceptor.Funcs{List: func(context.Context, client.WithWatch, 
 	return errors.New("no answer")
 }}
 
-func TestNamespaceDeletionReadsTheAPIServerAndFallsBackToTheCache(t *testing.T) {
+func TestNamespaceDeletionLooksForProtectedKafkasInTheAPIServerAndFallsBackToTheCache(t *testing.T) {
 	t.Parallel()
 	hangs := interceptor.Funcs{List: func(ctx context.Context, _ client.WithWatch, _ client.ObjectList, _ ...client.ListOption) error {
 		<-ctx.Done()
@@ -67,7 +67,7 @@ func TestKafkaWhosePoolsCannotBeListedCanBeDeletedUnlessItIsProtected(t *testing
 	}
 }
 
-func TestAProtectedResourceWhoseSpecCannotBeDecodedIsNotDeleted(t *testing.T) {
+func TestDeletingAProtectedKafkaOrKafkaTopicIsRefusedEvenIfItsSpecIsUndecodable(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{apiv1.KindKafka, apiv1.KindKafkaTopic} {
 		object := `{"metadata":{"name":"x","annotations":{"sluice.dev/deletion-policy":"protect"}},"spec":"unreadable"}`
@@ -77,7 +77,7 @@ func TestAProtectedResourceWhoseSpecCannotBeDecodedIsNotDeleted(t *testing.T) {
 	}
 }
 
-func TestADuplicateOfAProtectedTopicIsDeletedOnlyIfSluiceManagesIt(t *testing.T) {
+func TestSecondKafkaTopicForAProtectedTopicCanBeDeletedOnlyIfSluiceManagesTopics(t *testing.T) {
 	protected, duplicate := newTopic("kafka", "orders", ""), newTopic("kafka", "old-orders", "orders")
 	protected.Annotations = map[string]string{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect}
 	for _, bySluice := range []bool{false, true} {
@@ -91,7 +91,7 @@ func TestADuplicateOfAProtectedTopicIsDeletedOnlyIfSluiceManagesIt(t *testing.T)
 	}
 }
 
-func TestTheTopicsOfAKafkaIncludeThoseInTheNamespaceThatStrimziWatches(t *testing.T) {
+func TestKafkaTopicsOfAClusterAreFoundInTheTopicOperatorsWatchedNamespace(t *testing.T) {
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "my-cluster"}}
 	kafka.Spec.EntityOperator = &apiv1.EntityOperatorSpec{TopicOperator: &apiextensionsv1.JSON{Raw: []byte(`{"watchedNamespace": "shop"}`)}}
 	topics, err := cached(t, interceptor.Funcs{}, newTopic("shop", "orders", ""), newTopic("other", "invoices", "")).AllTopics(t.Context(), kafka)

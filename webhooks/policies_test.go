@@ -186,7 +186,7 @@ func validateFiles(t *testing.T, policies policy.Set, old, now []string) (said [
 	return slices.Sorted(slices.Values(said))
 }
 
-func TestPartitionBudgetUsageTracksTheStoredTopics(t *testing.T) {
+func TestPartitionCountForPolicyBudgetsFollowsKafkaTopicUpdatesAndDeletions(t *testing.T) {
 	t.Parallel()
 	policies, err := policy.Parse("f", strings.NewReader("policies: [{name: p, budget: {partitions: 10}}]"))
 	if err != nil {
@@ -211,7 +211,7 @@ func TestPartitionBudgetUsageTracksTheStoredTopics(t *testing.T) {
 	}
 }
 
-func TestATopicWithTwoResourcesCountsOnceTowardABudget(t *testing.T) {
+func TestTwoKafkaTopicsForOneTopicCountOnceTowardAPolicysPartitionLimit(t *testing.T) {
 	t.Parallel()
 	policies, err := policy.Parse("f", strings.NewReader("policies: [{name: p, budget: {partitions: 10}}]"))
 	if err != nil {

@@ -90,7 +90,7 @@ func TestScaleRequestIsValidatedAsAnUpdateOfThePool(t *testing.T) {
 	}
 }
 
-func TestFindingsOfAScaleRequestAreReportedAtSpecReplicas(t *testing.T) {
+func TestRefusalsOfAScaleSubresourceRequestAreReportedAtSpecReplicas(t *testing.T) {
 	t.Parallel()
 	p := nodePool(3)
 	result := validation.Validate(p, nil, rule.Related{}, rule.Options{})

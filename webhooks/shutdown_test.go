@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-func TestStoppingServerAnswersAndClosesConnections(t *testing.T) {
+func TestDuringShutdownTheServerKeepsAnsweringWithAConnectionCloseHeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stopping, stop := context.WithCancel(t.Context())
 		clock := clocktesting.NewFakeClock(time.Now())

@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-func TestTopicLookupIgnoresOtherNamesInTheSameIndexBucket(t *testing.T) {
+func TestLookupOfCollidingTopicNamesIgnoresUnrelatedTopicsWithTheSameHash(t *testing.T) {
 	validated, alike := newTopic("kafka", "validated", "a.b"), newTopic("kafka", "alike", "a_b")
 	other := newTopic("kafka", "other", "")
 	for n := 0; bucketOf(metricName(other)) != bucketOf(metricName(validated)); n++ {

@@ -56,7 +56,7 @@ func newTopic(namespace, name, topicName string) *apiv1.KafkaTopic {
 	return t
 }
 
-func TestTopicOfAnExternalClusterUsesThatClustersAlterableConfigs(t *testing.T) {
+func TestExternalClustersListOfAlterableTopicConfigsAppliesOnlyInItsNamespaces(t *testing.T) {
 	source, own := cached(t, interceptor.Funcs{}), &topicplan.Alterable{}
 	source.clusters = []Cluster{{Name: "my-cluster", Namespaces: []string{"kafka"}, Alterable: own}}
 	for namespace, want := range map[string]*topicplan.Alterable{"kafka": own, "elsewhere": nil} {
@@ -267,7 +267,7 @@ func TestNewTopicWhoseNameCollidesInKafkaMetricsIsRefused(t *testing.T) {
 	}
 }
 
-func TestPoolsAndTheirKafkaAreRelatedByNamespaceAndClusterLabel(t *testing.T) {
+func TestNodePoolsAreMatchedToTheirKafkaByNamespaceAndClusterLabel(t *testing.T) {
 	t.Parallel()
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "my-cluster"}}
 	pool := func(namespace, name, cluster string) *apiv1.KafkaNodePool {

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-func TestCacheDropsOnlyLastAppliedConfiguration(t *testing.T) {
+func TestInformerCacheDropsTheLastAppliedAnnotationAndKeepsOtherMetadata(t *testing.T) {
 	topic := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{
 		Annotations:   map[string]string{corev1.LastAppliedConfigAnnotation: "{}", "other": "kept"},
 		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "sluice"}},
@@ -34,7 +34,7 @@ func TestCacheDropsOnlyLastAppliedConfiguration(t *testing.T) {
 	}
 }
 
-func TestCachedTopicsAreCompacted(t *testing.T) {
+func TestInformerCacheDropsManagedFieldsAndTheLastAppliedAnnotationOfKafkaTopics(t *testing.T) {
 	for mode, transform := range map[string]cache.TransformFunc{
 		"operator":   managerOptions(options.Default(), nil, logr.Discard()).Cache.DefaultTransform,
 		"topic-only": topicOnlyManager(options.DefaultTopicOnly(), logr.Discard()).Cache.DefaultTransform,

@@ -38,7 +38,7 @@ func TestProbesHaveSamePathsAsInStrimzi(t *testing.T) {
 }
 
 // All missing and invalid variables are reported together.
-func TestTopicOnlyReportsAllInvalidVariables(t *testing.T) {
+func TestTopicOnlyCommandReportsAllMissingAndInvalidEnvironmentVariablesAtOnce(t *testing.T) {
 	t.Setenv("STRIMZI_NAMESPACE", "")
 	t.Setenv("STRIMZI_MAX_BATCH_SIZE", "-1")
 	root := newRoot()

@@ -59,7 +59,7 @@ func TestValidateWithOldFilesGivesTheExpectedResultForEachChangeCase(t *testing.
 	}
 }
 
-func TestTopicChangeIsCheckedTogetherWithTheChangeOfItsKafkaDefaults(t *testing.T) {
+func TestValidateDetectsRecordLossWhenTopicConfigAndBrokerDefaultsChangeTogether(t *testing.T) {
 	const protect = "sluice.dev/deletion-policy: protect"
 	for name, tc := range map[string]struct{ oldKafka, kafka, oldTopic, topic, want string }{
 		"the topic is pinned below the old default": {"", "log.retention.hours: 1", "", "retention.ms: 86400000", "kafka-default-deletes-records topic-retention-shorter"},
@@ -81,7 +81,7 @@ func TestTopicChangeIsCheckedTogetherWithTheChangeOfItsKafkaDefaults(t *testing.
 	}
 }
 
-func TestOnlyRemovedManifestsAreReportedAsRemoved(t *testing.T) {
+func TestValidateWarnsOfDeletedKafkaTopicManifestsButNotOfMovedOrExcludedOnes(t *testing.T) {
 	type files = map[string]string
 	topic := func(name, fields string) string { return cases.Short(fields).Topic(name) }
 	a, b := topic("a", ""), topic("b", "")
@@ -163,7 +163,7 @@ func TestOnlyRemovedManifestsAreReportedAsRemoved(t *testing.T) {
 	}
 }
 
-func TestGitHubAnnotatesTheRemovedFileOfThePullRequest(t *testing.T) {
+func TestGitHubOutputWarnsOfADeletedManifestAtItsPathInTheRepository(t *testing.T) {
 	inFolder(t, map[string]string{".old/topics/b.yaml": cases.Short("").Topic("b"), "topics/a.yaml": cases.Short("").Topic("a")})
 	out, _, code := run(t, "", strings.Fields("validate -o github -f topics --old .old/topics")...)
 	if code != 0 || !strings.HasPrefix(out, "::warning file=topics/b.yaml,title=") {

@@ -80,7 +80,7 @@ func TestPoliciesRefuseOnlyTheViolationsThatAnUpdateAdds(t *testing.T) {
 	}
 }
 
-func TestEachEnvironmentHasItsOwnPartitionBudget(t *testing.T) {
+func TestDevAndProdFoldersCountSeparatelyTowardAPolicysPartitionLimit(t *testing.T) {
 	six := cases.Short("partitions: 6")
 	inFolder(t, map[string]string{
 		"policies.yaml": "policies: [{name: p, budget: {partitions: 10}}]",
@@ -91,14 +91,14 @@ func TestEachEnvironmentHasItsOwnPartitionBudget(t *testing.T) {
 	}
 }
 
-func TestAPolicyThatNeedsTheNamespaceIsNotSkippedSilently(t *testing.T) {
+func TestNamespacedPolicyIsReportedAsNotCheckedForATopicWithoutANamespace(t *testing.T) {
 	inFolder(t, map[string]string{"policies.yaml": "policies: [{name: p, match: {namespaces: [shop]}, replicas: 3}]"})
 	if got := violations(t, cases.Short("replicas: 1").Topic("a"), "-f -"); got != "not-checked" {
 		t.Errorf("got %q", got)
 	}
 }
 
-func TestPolicyViolationInWarnOnlyModeDoesNotHideTheRetentionWarning(t *testing.T) {
+func TestWarnOnlyModeWarnsOfShorterRetentionEvenIfItAlsoViolatesAPolicy(t *testing.T) {
 	inFolder(t, map[string]string{"policies.yaml": "policies: [{name: p, config: {retention.ms: {min: 1h}}}]", "old.yaml": cases.Short("retention.ms: -1").Topic("a")})
 	messages, code := validateJSON(t, cases.Short("retention.ms: 1").Topic("a"), "-f - --old old.yaml --policies policies.yaml --warn-only")
 	if code != 0 || !slices.ContainsFunc(messages, func(m validate.Message) bool { return m.Rule == "topic-retention-shorter" }) {
@@ -120,7 +120,7 @@ func TestAddingPartitionsAboveThePolicyLimitSuggestsTheCurrentCount(t *testing.T
 	}
 }
 
-func TestNewPolicyViolationIsRefusedEvenIfItMatchesANewKafkaDefault(t *testing.T) {
+func TestTopicRetentionAboveThePolicyLimitIsRefusedEvenIfItEqualsTheNewBrokerDefault(t *testing.T) {
 	both := func(kafka, topic string) string {
 		return cases.Short(kafka).Kafka() + "\n---\n" + cases.Short(topic).Topic("a")
 	}

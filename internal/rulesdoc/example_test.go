@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// TestEachExampleBreaksItsRuleAndItsFixPasses validates the example of each rule, and its fix.
-func TestEachExampleBreaksItsRuleAndItsFixPasses(t *testing.T) {
+// TestDocumentedExampleOfEachValidationRuleViolatesItAndTheFixedExamplePasses validates the example of each rule, and its fix.
+func TestDocumentedExampleOfEachValidationRuleViolatesItAndTheFixedExamplePasses(t *testing.T) {
 	t.Parallel()
 	for _, d := range validation.Rules() {
 		t.Run(d.Name, func(t *testing.T) {

@@ -15,8 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// TestRulesApplyOnlyInTheirDocumentedScope validates each rule's example in both kinds of cluster, and as files.
-func TestRulesApplyOnlyInTheirDocumentedScope(t *testing.T) {
+// TestEachValidationRuleAppliesToSluiceClustersStrimziClustersAndFilesAsDocumented validates each rule's example in both kinds of
+// cluster, and as files.
+func TestEachValidationRuleAppliesToSluiceClustersStrimziClustersAndFilesAsDocumented(t *testing.T) {
 	t.Parallel()
 	for _, d := range validation.Rules() {
 		t.Run(d.Name, func(t *testing.T) {

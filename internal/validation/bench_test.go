@@ -74,9 +74,9 @@ func TestBenchmarkWorkloadIsValid(t *testing.T) {
 	wantFindings(t, validation.Validate(workload.Topic("bench", 7), nil, rule.Related{Kafka: k}, rule.Options{}))
 }
 
-// TestLargeObjectsTakeBoundedTime validates objects of about the largest size that the API server accepts, in the most expensive
-// forms. The time limit is generous, because quadratic work would take minutes.
-func TestLargeObjectsTakeBoundedTime(t *testing.T) {
+// TestValidatingTenThousandVolumesOrTopicConfigsTakesBoundedTime validates objects of about the largest size that the API server
+// accepts, in the most expensive forms. The time limit is generous, because quadratic work would take minutes.
+func TestValidatingTenThousandVolumesOrTopicConfigsTakesBoundedTime(t *testing.T) {
 	t.Parallel()
 	const n = 10_000
 	many := &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{}, KafkaContainer: &apiv1.ContainerTemplate{}}

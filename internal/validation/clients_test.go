@@ -419,7 +419,7 @@ func TestConnectorGetsAWarningIfItsKafkaConnectWouldNotRunIt(t *testing.T) {
 	}
 }
 
-func TestUpdateOfAConnectIsRefusedOnlyForNewFaults(t *testing.T) {
+func TestKafkaConnectUpdateIsRefusedOnlyForErrorsThatItIntroduces(t *testing.T) {
 	t.Parallel()
 	with := func(plugins string) validation.Object {
 		return manifestCase{spec: `{build: {plugins: [` + plugins + `]}}`}.object(t, apiv1.KindKafkaConnect)

@@ -13,7 +13,7 @@ import (
 
 const inKafka = "spec.kafka.template"
 
-func TestKafkaVolumesAreCheckedTogetherWithItsPools(t *testing.T) {
+func TestKafkaIsCheckedForVolumeAndMountConflictsWithItsNodePools(t *testing.T) {
 	t.Parallel()
 	creds := secret("creds", "creds-{nodeId}")
 	ownPod := &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{}}
@@ -111,7 +111,7 @@ func TestKafkaVolumesAreCheckedTogetherWithItsPools(t *testing.T) {
 	}
 }
 
-func TestPoolVolumesAreCheckedTogetherWithItsKafka(t *testing.T) {
+func TestNodePoolIsCheckedForVolumeAndMountConflictsWithItsKafka(t *testing.T) {
 	t.Parallel()
 	creds := secret("creds", "creds-{nodeId}")
 	byPod := secret("creds", strings.Repeat("a", 190)+"-{nodePodName}")

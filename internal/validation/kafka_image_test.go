@@ -58,7 +58,7 @@ func TestImageIsRefusedOnlyIfItsTagClearlyNamesAnOlderKafka(t *testing.T) {
 	}
 }
 
-func TestAnOlderImageIsRefusedOnlyWhenAChangeWouldStopTheNodes(t *testing.T) {
+func TestImageOlderThanTheKafkaVersionIsRefusedOnlyIfItCannotRunTheMetadataVersion(t *testing.T) {
 	t.Parallel()
 	at := func(version, metadata string, more ...mod[apiv1.Kafka]) *apiv1.Kafka {
 		return kafka(append(more, bySluice, runsImage("apache/kafka:4.3.2", version, metadata))...)

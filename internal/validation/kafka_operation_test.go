@@ -81,7 +81,7 @@ func TestUnknownValuesOfKafkaAnnotationsCauseAWarning(t *testing.T) {
 	}
 }
 
-func TestAutoRebalanceAnnotationAcceptsOnlyModesOrNone(t *testing.T) {
+func TestAutoRebalanceAnnotationAcceptsOnlyAddBrokersRemoveBrokersOrNone(t *testing.T) {
 	t.Parallel()
 	for value, wrong := range map[string]bool{
 		"none": false, "add-brokers": false, "remove-brokers,add-brokers": false, "add-brokers, remove-brokers": false,
@@ -413,7 +413,7 @@ func TestReplicationFactorChangeWarnsIfNothingCanMoveReplicas(t *testing.T) {
 	}
 }
 
-func TestAChangeCannotCloseAnOpenListener(t *testing.T) {
+func TestChangingAWorkingListenerToATypeThatSluiceWouldNotServeIsRefused(t *testing.T) {
 	t.Parallel()
 	withTypes := func(first, second, optIn string) *apiv1.Kafka {
 		k := kafka(bySluice)

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestBrokerConfigsThatTheOperatorSetsAreReported(t *testing.T) {
+func TestSettingABrokerConfigReservedForTheOperatorCausesAWarningOrRefusal(t *testing.T) {
 	t.Parallel()
 	listener := func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Listeners = []apiv1.KafkaListener{{Name: "plain", Port: 9092}}
@@ -76,7 +76,7 @@ func TestBrokerConfigsThatTheOperatorSetsAreReported(t *testing.T) {
 	}
 }
 
-func TestTemplatedVolumesOfPodsWithoutANodeIDAreRefused(t *testing.T) {
+func TestTemplatedVolumesAreRefusedForEntityOperatorCruiseControlAndKafkaExporter(t *testing.T) {
 	t.Parallel()
 	misplaced := &apiv1.OtherTemplate{Pod: &apiv1.OtherPodTemplate{TemplatedVolumes: &apiextensionsv1.JSON{Raw: []byte(`[]`)}}}
 	everywhere := kafka(func(k *apiv1.Kafka) {

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestNodesThatCannotStartAreReportedAtApply(t *testing.T) {
+func TestMemoryDNSAndFSGroupSettingsThatCanKeepKafkaFromStartingAreReported(t *testing.T) {
 	t.Parallel()
 	const (
 		limit   = " node-memory spec.resources.limits[memory]"

@@ -40,7 +40,7 @@ func relatedWith(k *apiv1.Kafka, published *facts.Cluster) rule.Related {
 	return rule.Related{Kafka: k, Monitored: published}
 }
 
-func TestScaleDownWarningEstimatesTheCostInSluiceAndStrimziClusters(t *testing.T) {
+func TestScaleDownWarningEstimatesDataToMoveDurationAndResultingDiskUsage(t *testing.T) {
 	t.Parallel()
 	six := pool("a", 6, nodeIDs(0, 1, 2, 3, 4, 5))
 	for name, tc := range map[string]struct {
@@ -133,7 +133,7 @@ func TestEstimatedScaleDownTimeUsesTheEffectiveThrottle(t *testing.T) {
 	}
 }
 
-func TestPoolChangesThatConflictWithObservedReplicasAreRefusedInStrimziClusters(t *testing.T) {
+func TestRemovingStrimziVolumesOrBrokersIsRefusedIfTheirReplicasWouldBeStranded(t *testing.T) {
 	t.Parallel()
 	old := pool("a", 4, jbod("0:1Gi", "1:1Gi"), nodeIDs(0, 1, 2, 3))
 	related := relatedWith(kafka(running, sluiceMovesReplicas), observe(3, 0, 1, 2, 3))
@@ -147,7 +147,7 @@ func TestPoolChangesThatConflictWithObservedReplicasAreRefusedInStrimziClusters(
 	wantText(t, validation.ValidateDeletion(old, related), "hold 80 replicas")
 }
 
-func TestStrimziBrokersObservedAsEmptyStillGetRefusalsAndWarnings(t *testing.T) {
+func TestRemovingAStrimziVolumeOrPoolIsStillReportedIfItsBrokersLookEmpty(t *testing.T) {
 	t.Parallel()
 	old := pool("a", 2, jbod("0:1Gi", "1:1Gi"), nodeIDs(0, 1))
 	empty := &facts.Cluster{}
@@ -183,7 +183,7 @@ func TestRemovingTheMetadataVolumeOfStrimziControllersWarnsEvenWithoutReplicas(t
 	wantText(t, r, "metadata log")
 }
 
-func TestNoRuleAdvisesReplacingAPoolWithControllers(t *testing.T) {
+func TestStorageAndDeletionMessagesAdviseScalingToZeroOnlyForPoolsWithoutControllers(t *testing.T) {
 	t.Parallel()
 	single := storage("persistent-claim", "2Gi")
 	for _, list := range [][]string{{apiv1.RoleBroker}, {apiv1.RoleController}, {apiv1.RoleBroker, apiv1.RoleController}} {

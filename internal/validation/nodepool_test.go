@@ -174,7 +174,7 @@ func TestInvalidPoolsAreReportedEvenIfTheirKafkaIsUnknown(t *testing.T) {
 	}
 }
 
-func TestStorageClassChangeWarningDependsOnTheOperator(t *testing.T) {
+func TestStorageClassChangeWarnsThatStrimziIgnoresItOrSluiceAppliesItOnlyToNewNodes(t *testing.T) {
 	t.Parallel()
 	old, changed := pool("a", 3, storage("persistent-claim", "1Gi")), pool("a", 3, storage("persistent-claim", "1Gi"), class("fast"))
 	for name, tc := range map[string]struct {
@@ -565,7 +565,7 @@ func TestDeletingAPoolWithControllersOrReplicasIsRefused(t *testing.T) {
 	wantFindings(t, validation.ValidateDeletion(voters, known), controllers...)
 }
 
-func TestRefusedPoolDeletionListsTheAlternatives(t *testing.T) {
+func TestRefusedPoolDeletionSuggestsScalingToZeroDeletingTheKafkaOrSkippingTheCheck(t *testing.T) {
 	t.Parallel()
 	r := validation.ValidateDeletion(pool("a", 2, nodeIDs(3, 4)), rule.Related{Kafka: kafka(running)})
 	for _, text := range []string{"brokers 3, 4 of this pool may hold replicas", "scale the pool to 0 first", "delete the Kafka first", apiv1.AnnotationSkipScaleDownCheck + "=true"} {
@@ -574,7 +574,7 @@ func TestRefusedPoolDeletionListsTheAlternatives(t *testing.T) {
 }
 
 // If all pools are known, placeholders are also expanded for the node IDs that a pool will get.
-func TestPlaceholdersAreAlsoCheckedForFutureNodeIDs(t *testing.T) {
+func TestSecretNameWithANodeIDPlaceholderIsAlsoCheckedForFutureNodeIDs(t *testing.T) {
 	t.Parallel()
 	// A name that is valid up to a node ID of two digits.
 	long := strings.Repeat("a", 251) + "{nodeId}"

@@ -277,7 +277,7 @@ func TestVolumeNamedLikeOneThatStrimziCreatesForASecretCausesAWarning(t *testing
 }
 
 // The rules check only a sample of the nodes, which must not change the node that the message names.
-func TestInvalidPlaceholderExpansionNamesTheFirstAffectedNode(t *testing.T) {
+func TestWarningNamesTheFirstNodeWhoseTemplatedSecretNameIsTooLong(t *testing.T) {
 	t.Parallel()
 	first := func(prefix int, text string) *apiv1.KafkaTemplate {
 		return template(secret("creds", strings.Repeat("a", prefix)+text))

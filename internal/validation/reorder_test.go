@@ -26,7 +26,7 @@ func reversed(t *apiv1.KafkaTemplate) *apiv1.KafkaTemplate {
 	return t
 }
 
-func TestReorderingAListDoesNotMakeExistingFaultsNew(t *testing.T) {
+func TestUpdateThatOnlyReordersAlreadyInvalidVolumesOrMountsIsAccepted(t *testing.T) {
 	t.Parallel()
 	items := func(paths ...string) apiv1.TemplatedVolume {
 		v := apiv1.TemplatedVolume{Name: "creds", Secret: &corev1.SecretVolumeSource{SecretName: "s"}}

@@ -54,7 +54,7 @@ func TestRuleNamesAreUnique(t *testing.T) {
 }
 
 // A rule with checks for several kinds would otherwise lose the properties that one of the other checks declares.
-func TestRulePropertiesAreDeclaredOnTheRuleWithTheSummary(t *testing.T) {
+func TestRuleWithSeveralDefinitionsSetsItsPropertiesOnlyInTheDocumentedOne(t *testing.T) {
 	t.Parallel()
 	for _, r := range slices.Concat(kafkarules.Rules(), nodepool.Rules(), topicrules.Rules(), rebalance.Rules(), volumes.Rules()) {
 		if r.Summary == "" && (r.StopsCluster || r.AlwaysEnforced != "" || r.Reads != rule.ReadsObject) {
@@ -64,7 +64,7 @@ func TestRulePropertiesAreDeclaredOnTheRuleWithTheSummary(t *testing.T) {
 }
 
 // After an upgrade of Sluice, an existing cluster that breaks such a rule stops being updated. Think twice before you add one.
-func TestOnlyTheListedRulesStopARunningCluster(t *testing.T) {
+func TestRulesWhoseViolationHaltsClusterReconciliationMatchAFixedList(t *testing.T) {
 	t.Parallel()
 	want := strings.Fields(`
 		join-mount-of-no-volume join-pools-rejected join-role-missing join-templated-volume-expansion kafka-authorization

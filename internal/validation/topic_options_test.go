@@ -23,7 +23,7 @@ func listing(unmanaged, kept string) mod[apiv1.KafkaTopic] {
 	}
 }
 
-func TestExternalClusterMayHaveItsOwnTopicConfigsAndValues(t *testing.T) {
+func TestVendorSpecificTopicConfigsAndValuesOnlyWarnOnAnExternalCluster(t *testing.T) {
 	t.Parallel()
 	const value, unknown = "warn topic-option-value", "warn topic-option-unknown"
 	for _, tc := range []struct{ option, value, want, says string }{
@@ -65,7 +65,7 @@ func TestVendorConfigsListedInAnnotationsGetNoWarning(t *testing.T) {
 		"warn topic-option-left-alone metadata.annotations[sluice.dev/unmanaged-config]")
 }
 
-func TestRemovingAConfigFromTheUnmanagedOrKeptListWarnsOfItsReset(t *testing.T) {
+func TestRemovingAKeyFromTheUnmanagedConfigOrKeptConfigAnnotationWarnsOfItsReset(t *testing.T) {
 	t.Parallel()
 	none, err := topicplan.ParseAlterable("NONE")
 	if err != nil {

@@ -43,7 +43,7 @@ const (
 		user-authentication user-quota volume-name-duplicate volume-name-illegal volume-name-reserved`
 )
 
-func TestOnlyTheListedRulesRefuseInWarnOnlyMode(t *testing.T) {
+func TestRulesThatStillRefuseInWarnOnlyModeMatchAFixedList(t *testing.T) {
 	t.Parallel()
 	var enforced, waived []string
 	for _, r := range validation.Rules() {
@@ -63,7 +63,7 @@ func TestOnlyTheListedRulesRefuseInWarnOnlyMode(t *testing.T) {
 	}
 }
 
-func TestManyWarningsDoNotHideAWaivedRefusal(t *testing.T) {
+func TestWarnOnlyModeListsWouldBeRefusalsBeforeOtherWarnings(t *testing.T) {
 	t.Parallel()
 	found := []rule.Finding{{Rule: "topic-partitions-range", Severity: rule.Refuse, Path: field.NewPath("z"), Message: "must be 1 or more"}}
 	for i := range 20 {

@@ -122,7 +122,7 @@ func ops(resp admission.Response) []string {
 	return out
 }
 
-func TestPodsOfEachKindGetTheirTemplatedVolumes(t *testing.T) {
+func TestBrokerConnectAndMirrorMakerPodsGetVolumesWithTheirNodeIDFilledIn(t *testing.T) {
 	list := []apiv1.TemplatedVolume{secretTemplate("creds", "creds-{nodeId}")}
 	template := &apiv1.ConnectTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: list}}
 	objects := append(cluster(list...),
@@ -208,7 +208,7 @@ func TestPodsWithNoVolumesToAddAreAdmittedUnchanged(t *testing.T) {
 	}
 }
 
-func TestAWarningNamesAPodWithoutANameByItsPrefix(t *testing.T) {
+func TestWarningIdentifiesAnUnnamedPodByItsGenerateName(t *testing.T) {
 	pod := broker("creds")
 	pod.Name, pod.GenerateName = "", "copy-"
 	req := request(t, pod)
@@ -281,7 +281,7 @@ func clusterAfterRename() []client.Object {
 	return objects
 }
 
-func TestOutdatedMountsArePatchedFromTheLastToTheFirst(t *testing.T) {
+func TestJSONPatchEditsOutdatedVolumeMountsInDescendingIndexOrder(t *testing.T) {
 	pod := broker("gone", "creds")
 	pod.Spec.InitContainers = broker("gone").Spec.Containers
 	resp := newHandler(reader(t), reader(t, clusterAfterRename()...)).Handle(t.Context(), request(t, pod))

@@ -38,7 +38,7 @@ func run(t *testing.T, c *simulated.Cluster, opts Options) (string, error) {
 	return out.String(), err
 }
 
-func TestVerdictMatchesTheStateOfTheCluster(t *testing.T) {
+func TestCheckPassesIfHealthyFailsOnRisksAndIsUnknownOnUnreadableClusterState(t *testing.T) {
 	failing := func(name string) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {
 			c.Fail(func(call simulated.Call) (f simulated.Fault) {
@@ -152,7 +152,7 @@ func TestRemedyForLostBrokersAsksForNewBrokersOnlyIfTooFewAreLeft(t *testing.T) 
 	}
 }
 
-func TestADiskBelowTheDiskLimitIsNoRisk(t *testing.T) {
+func TestCheckFailsOnlyIfDiskUsageExceedsTheConfiguredLimit(t *testing.T) {
 	c := newCluster(4, "a", "b", "c")
 	c.Fill(1, "/data", 91e9)
 	for limit, want := range map[float64]error{0: ErrFailed, 0.9: ErrFailed, 0.95: nil} {

@@ -81,7 +81,7 @@ func TestStoppingNodesIsRefusedIfTheQuorumWouldLoseItsMajority(t *testing.T) {
 	}
 }
 
-func TestWithoutBrokersFlagAcceptsTheIDOfADedicatedController(t *testing.T) {
+func TestCheckAdvisesAgainstStoppingADedicatedControllerNamedInTheWithoutBrokersFlag(t *testing.T) {
 	out, err := run(t, newFourBrokers(minimumOfTwo), without(1000))
 	if !errors.Is(err, ErrFailed) || !strings.Contains(out, "do not stop controller 1000") {
 		t.Errorf("%v\n%s", err, out)
@@ -148,7 +148,7 @@ func TestCheckAllowsStoppingABrokerThatIsCutOffFromTheCluster(t *testing.T) {
 	}
 }
 
-func TestAHiddenTopicThatIsBeingReassignedIsNotOffline(t *testing.T) {
+func TestReassigningTopicThatACLsHideIsReportedAsUnknownInsteadOfOffline(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	c.Create("payments", [][]int32{{0, 1, 2}}, 50e9)
 	reassign(t, c, "payments", 3, 1, 2)
@@ -250,7 +250,7 @@ func TestExcludedTopicsAreListedAndDoNotBlockStoppingABroker(t *testing.T) {
 	}
 }
 
-func TestADemotionIsShownAndDoesNotFailTheCheck(t *testing.T) {
+func TestCheckPassesWithADemotedBrokerAndSuggestsPromotingIt(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	if err := c.MarkDemoted(t.Context(), []int32{1}, true); err != nil {
 		t.Fatal(err)
@@ -283,7 +283,7 @@ func TestVerdictIsUnknownIfReadingTheQuorumTimesOut(t *testing.T) {
 	}
 }
 
-func TestReplicaMoveIsSuggestedOnlyIfADiskIsBelowTheDiskLimit(t *testing.T) {
+func TestNoRebalanceCommandIsSuggestedIfAllDisksAreAboveTheUsageLimit(t *testing.T) {
 	c := newCluster(4, "")
 	c.Create("single", [][]int32{{0}}, 0)
 	for id := range int32(4) {

@@ -36,7 +36,7 @@ func (k inheriting) BrokerConfig(ctx context.Context, broker int32) (observed.Co
 	return observed.Config{"log.retention.hours": {Value: k.hours[broker]}}, nil
 }
 
-func TestInheritedConfigsAreExportedOnlyIfAPolicyNeedsThem(t *testing.T) {
+func TestBrokerDefaultsAreExportedAsTopicConfigsOnlyIfATopicPolicyRequiresThem(t *testing.T) {
 	t.Parallel()
 	const month = "{name: p, config: {retention.ms: {max: 30d}}}"
 	same, week := []string{"168", "168"}, map[string]string{"retention.ms": "604800000"}

@@ -77,7 +77,7 @@ func TestWrongKubeconfigIsExplained(t *testing.T) {
 	}
 }
 
-func TestFailedRequestIsExplained(t *testing.T) {
+func TestFailedKubernetesAPIRequestGivesAnErrorThatNamesTheCause(t *testing.T) {
 	t.Parallel()
 	status := func(code int, reason string) *httptest.Server {
 		return serve(t, code, fmt.Sprintf(`{"apiVersion":"v1","kind":"Status","status":"Failure","code":%d,"reason":%q,"message":"not now"}`, code, reason))

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestRemovalMovesAllReplicasOffTheBroker(t *testing.T) {
+func TestBrokerRemovalMovesAllReplicasOffTheBroker(t *testing.T) {
 	w := newWorld(t)
 	if err := w.run(removal(1)); err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestEmptyPlanFileIsIgnored(t *testing.T) {
 }
 
 // What arrives in a log directory while it is emptied is moved too, since its disk will be removed.
-func TestDiskRemovalAlsoMovesReplicasThatArriveDuringTheRun(t *testing.T) {
+func TestDiskRemovalAlsoMovesReplicasThatArriveMidway(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Add(simulated.Broker{ID: 4, Rack: "4", LogDirs: []simulated.LogDir{{Path: "/a", Total: 1e12}, {Path: "/b", Total: 1e12}}})
 	lists := [][]int32{{4, 0}, {4, 1}, {4, 2}, {4, 0}}
@@ -72,7 +72,7 @@ func TestDryRunChangesNothing(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestStoppedRunContinuesWithTheSameCommand(t *testing.T) {
+func TestInterruptedRebalanceResumesWhenTheSameCommandIsRunAgain(t *testing.T) {
 	w := newWorld(t)
 	w.duringEveryWait = func() {
 		if w.on(1) < 15 {
@@ -107,7 +107,7 @@ func TestStoppedRunContinuesWithTheSameCommand(t *testing.T) {
 	}
 }
 
-func TestStopFlagCleansUpAfterARunThatWasAbortedByASecondCtrlC(t *testing.T) {
+func TestStopFlagCleansUpAfterARebalanceThatWasAbortedByASecondCtrlC(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Write("orders", 0, 1000)
 	w.waits, w.more = 3, 1
@@ -125,7 +125,7 @@ func TestStopFlagCleansUpAfterARunThatWasAbortedByASecondCtrlC(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestRunIsRefusedWhileAnotherReassignmentIsInFlight(t *testing.T) {
+func TestRebalanceIsRefusedWhileAnotherReassignmentIsInFlight(t *testing.T) {
 	w := newWorld(t)
 	if _, err := w.kafka.Reassign(t.Context(), map[string]map[int32][]int32{"orders": {7: {3, 2}}}); err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestRunIsRefusedWhileAnotherReassignmentIsInFlight(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestRemovalAlsoMovesReplicasThatAreCreatedDuringTheRun(t *testing.T) {
+func TestBrokerRemovalAlsoMovesReplicasThatAreCreatedMidway(t *testing.T) {
 	w := newWorld(t)
 	w.duringEveryWait = func() {
 		if w.duringEveryWait = nil; len(w.partitions()) == 30 {
@@ -155,7 +155,7 @@ func TestRemovalAlsoMovesReplicasThatAreCreatedDuringTheRun(t *testing.T) {
 	}
 }
 
-func TestRunPlansAgainIfATopicIsDeletedMidway(t *testing.T) {
+func TestRebalancePlansAgainIfATopicIsDeletedMidway(t *testing.T) {
 	w := newWorld(t)
 	w.create("short-lived", 30)
 	w.duringEveryWait = func() {
@@ -224,7 +224,7 @@ func TestProgressBarFitsTheTerminalWidth(t *testing.T) {
 	}
 }
 
-func TestRunFailsIfTheUserMayNotReadThrottles(t *testing.T) {
+func TestRebalanceFailsIfTheUserMayNotReadThrottles(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Fail(func(c simulated.Call) (f simulated.Fault) {
 		if c.Name == "ThrottleRates" {

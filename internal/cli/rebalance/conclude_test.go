@@ -11,7 +11,7 @@ import (
 
 const emptied = "No replica is left"
 
-func TestBrokerWithAHiddenTopicIsNotReportedAsEmpty(t *testing.T) {
+func TestBrokerRemovalIsIncompleteIfTheBrokerHoldsATopicThatACLsHide(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("payments", [][]int32{{2}}, gb)
 	w.kafka.Hide("payments", true)
@@ -36,7 +36,7 @@ func TestBrokerWithAHiddenTopicIsNotReportedAsEmpty(t *testing.T) {
 	}
 }
 
-func TestStoppedBrokerIsOnlyEmptyIfNoTopicIsHidden(t *testing.T) {
+func TestStoppedBrokerIsReportedAsEmptyOnlyIfACLsHideNoTopic(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Kill(3)
 	w.kafka.Step(time.Minute)
@@ -67,7 +67,7 @@ func TestLogDirectoryWithAFutureLogIsNotReportedAsEmpty(t *testing.T) {
 	})
 }
 
-func TestOfflinePartitionElsewhereDoesNotFailARemoval(t *testing.T) {
+func TestBrokerRemovalSucceedsDespiteAnOfflinePartitionOnAnotherBroker(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("scratch", [][]int32{{3}}, gb)
 	w.kafka.Kill(3)
@@ -78,7 +78,7 @@ func TestOfflinePartitionElsewhereDoesNotFailARemoval(t *testing.T) {
 	}
 }
 
-func TestRemovalWaitsUntilASlowBrokerHasDeletedItsReplicas(t *testing.T) {
+func TestBrokerRemovalWaitsUntilASlowBrokerHasDeletedItsReplicas(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Delay(1, 20*time.Second)
 	w.ends(removal(1), nil, emptied)
@@ -100,7 +100,7 @@ func TestAddedBrokerGetsItsShareOfReplicas(t *testing.T) {
 	w.atRest()
 }
 
-func TestRunIsIncompleteIfAnAddedBrokerCannotTakeReplicas(t *testing.T) {
+func TestRebalanceIsIncompleteIfAnAddedBrokerCannotTakeReplicas(t *testing.T) {
 	for name, c := range map[string]struct {
 		disk  simulated.LogDir
 		given func(*simulated.Cluster)
@@ -125,7 +125,7 @@ func TestRunIsIncompleteIfAnAddedBrokerCannotTakeReplicas(t *testing.T) {
 	}
 }
 
-func TestFullRebalanceOnlyWarnsOfHiddenTopics(t *testing.T) {
+func TestFullRebalanceSucceedsWithAWarningIfACLsHideATopic(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("payments", [][]int32{{2}}, gb)
 	w.kafka.Hide("payments", true)

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestMissingPermissionEndsTheCommand(t *testing.T) {
+func TestRebalanceFailsWithoutRetryingForeverIfTheUserLacksTheAlterACL(t *testing.T) {
 	for name, denied := range map[string]func(simulated.Call) bool{
 		"for every change": func(c simulated.Call) bool { return c.Write > 0 },
 		"for rates":        func(c simulated.Call) bool { return c.Name == "SetThrottleRates" },
@@ -43,7 +43,7 @@ func TestMissingPermissionEndsTheCommand(t *testing.T) {
 }
 
 // Kafka does not cancel a reassignment when none of the replicas that were there before is in sync.
-func TestStoppedRunReportsTheReassignmentsThatItCouldNotCancel(t *testing.T) {
+func TestStoppedRebalanceReportsTheReassignmentsThatItCouldNotCancel(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Delete("orders")
 	w.kafka.Create("payments", [][]int32{{2}}, 500*gb)

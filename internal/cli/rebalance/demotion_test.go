@@ -121,7 +121,7 @@ func TestLeaderBalancingPromotionAndDemotionElectThePreferredLeader(t *testing.T
 	}
 }
 
-func TestAReviewedDemotionResumesAndRollsBack(t *testing.T) {
+func TestBrokerDemotionFromASavedPlanCanBeResumedAndRolledBack(t *testing.T) {
 	w := newWorld(t)
 	before := w.partitions()
 	given := w.review(inMode(placement.DemoteBrokers, 1), rebalance.FormatJSON)
@@ -155,7 +155,7 @@ func TestBrokerThatIsDemotedAfterPlanningGetsNoLeaders(t *testing.T) {
 	w.leads(3, 0)
 }
 
-func TestReviewedPlanIsRefusedIfABrokerThatItGivesLeadersWasDemotedSince(t *testing.T) {
+func TestSavedPlanIsRefusedIfItMovesLeadersToABrokerDemotedAfterPlanning(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(inMode(placement.AddBrokers, 3), rebalance.FormatJSON)
 	w.ends(inMode(placement.DemoteBrokers, 3), nil)

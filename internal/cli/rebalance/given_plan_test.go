@@ -106,7 +106,7 @@ func (w *world) writesNothing(do func()) {
 	}
 }
 
-func TestPlanFromAFileRunsUnchangedAndIsNotRepeated(t *testing.T) {
+func TestSavedPlanRunsUnchangedAndExecutingItAgainWritesNothing(t *testing.T) {
 	for _, format := range []string{rebalance.FormatJSON, rebalance.FormatKafka} {
 		for name, opts := range map[string]rebalance.Options{
 			"remove":  removal(1),
@@ -135,7 +135,7 @@ func TestPlanFromAFileRunsUnchangedAndIsNotRepeated(t *testing.T) {
 	}
 }
 
-func TestReviewedPlanRunsUnchangedAfterABrokerIsAdded(t *testing.T) {
+func TestSavedPlanRunsUnchangedAfterABrokerIsAdded(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(removal(1), rebalance.FormatJSON)
 	w.kafka.Add(simulated.Broker{ID: 4, Rack: "4"})
@@ -143,7 +143,7 @@ func TestReviewedPlanRunsUnchangedAfterABrokerIsAdded(t *testing.T) {
 	w.shows(given)
 }
 
-func TestOutdatedReviewedPlanIsRefusedAndNamesTheChange(t *testing.T) {
+func TestSavedPlanIsRefusedWithTheReasonIfTopicsOrBrokersHaveChangedSince(t *testing.T) {
 	for want, change := range map[string]func(*world){
 		"entry 1 (orders-0): its replicas have changed from [0 1] to [2 1]": func(w *world) { w.reassign("orders", 2, 1) },
 		"entry 1 (orders-0): its replicas have changed from [0 1] to [1 0]": func(w *world) { w.reassign("orders", 1, 0) },
@@ -170,7 +170,7 @@ func TestOutdatedReviewedPlanIsRefusedAndNamesTheChange(t *testing.T) {
 	}
 }
 
-func TestReviewedPlanOnKafka3IsRefusedWhileItsTargetBrokerIsStopped(t *testing.T) {
+func TestSavedPlanOnKafka3IsRefusedWhileItsTargetBrokerIsStopped(t *testing.T) {
 	for mode, release := range simulated.Kafka3 {
 		t.Run(mode, func(t *testing.T) {
 			w := newWorld(t)
@@ -209,7 +209,7 @@ func TestPlanFromAFileIsCheckedAgainAfterConfirmation(t *testing.T) {
 	w.writesNothing(func() { w.fails(given, "it is cordoned") })
 }
 
-func TestReviewedPlanDoesNotMovePartitionsThatWereCreatedLater(t *testing.T) {
+func TestSavedPlanDoesNotMovePartitionsThatWereCreatedLater(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(removal(1), rebalance.FormatJSON)
 	w.kafka.Create("new", [][]int32{{1, 0}}, gb)
@@ -223,7 +223,7 @@ func TestReviewedPlanDoesNotMovePartitionsThatWereCreatedLater(t *testing.T) {
 	w.writesNothing(func() { w.ends(given, rebalance.ErrIncomplete, "new-0") })
 }
 
-func TestReviewedPlanToRelieveDisksIsIncompleteIfADiskHasFilledSince(t *testing.T) {
+func TestSavedPlanToFreeDiskSpaceEndsIncompleteIfADiskFilledAfterPlanning(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(rebalance.Options{Operation: placement.Operation{Mode: placement.Relieve}}, rebalance.FormatJSON)
 	w.kafka.Fill(0, w.onlyDir(0), 900*gb)
@@ -246,7 +246,7 @@ func TestPlanFromAFileIsNotReplannedWhenItBecomesOutdated(t *testing.T) {
 	w.atRest()
 }
 
-func TestReviewedPlanRestoresTheThrottlesThatWereSetWhenItStarted(t *testing.T) {
+func TestSavedPlanRestoresTheThrottleRatesFromExecutionTimeNotFromPlanningTime(t *testing.T) {
 	w := newWorld(t)
 	set := func(id int32, rate *int64) {
 		if err := w.kafka.SetThrottleRates(t.Context(), id, observed.ThrottleRates{Leader: rate}); err != nil {
@@ -262,7 +262,7 @@ func TestReviewedPlanRestoresTheThrottlesThatWereSetWhenItStarted(t *testing.T) 
 	w.throttled(today...)
 }
 
-func TestInterruptedExecuteContinuesOnlyWithTheSameFile(t *testing.T) {
+func TestInterruptedExecutionOfAPlanFileResumesOnlyWithTheSameFile(t *testing.T) {
 	for _, format := range []string{rebalance.FormatJSON, rebalance.FormatKafka} {
 		for _, lost := range []bool{false, true} {
 			t.Run(fmt.Sprint(format, ", stored plan lost: ", lost), func(t *testing.T) {

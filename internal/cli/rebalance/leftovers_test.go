@@ -57,7 +57,7 @@ func TestLeftoverThrottlesAreReportedAndRemovedWithoutAPlanFile(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestLeftoverThrottlesRemainAfterAnotherRunUntilStopRemovesThem(t *testing.T) {
+func TestThrottlesOfACrashedRebalanceSurviveTheNextRebalanceUntilTheStopFlagRemovesThem(t *testing.T) {
 	w := newWorld(t)
 	w.die(removal(2))
 	w.kafka.Step(time.Hour)
@@ -78,7 +78,7 @@ func TestLeftoverThrottleForLogDirectoryMovesIsRemoved(t *testing.T) {
 	w.throttled(standing...)
 }
 
-func TestPermanentThrottlesAreNotTreatedAsLeftovers(t *testing.T) {
+func TestPermanentReplicationThrottlesAreKeptAndNotBlamedOnACrashedRebalance(t *testing.T) {
 	w := newWorld(t)
 	standing := w.setStanding()
 	w.fails(stop, "nothing to stop")

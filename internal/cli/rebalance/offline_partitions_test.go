@@ -19,7 +19,7 @@ func withOfflinePartition(t *testing.T) *world {
 	return w
 }
 
-func TestCommandEndsWhenOnlyOfflinePartitionsAreLeft(t *testing.T) {
+func TestRebalanceEndsAsIncompleteWhenOnlyOfflinePartitionsAreLeftToMove(t *testing.T) {
 	for name, opts := range map[string]rebalance.Options{"a removal": removal(2), "a higher factor": factorChange(3, "events")} {
 		t.Run(name, func(t *testing.T) {
 			w := withOfflinePartition(t)
@@ -40,7 +40,7 @@ func TestCommandEndsWhenOnlyOfflinePartitionsAreLeft(t *testing.T) {
 	}
 }
 
-func TestRemovalWaitsBrieflyForALeader(t *testing.T) {
+func TestBrokerRemovalWaitsForABrieflyLeaderlessPartitionAndThenMovesIt(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("events", [][]int32{{3, 0}}, gb)
 	w.lose(0)
@@ -63,7 +63,7 @@ func TestDryRunSaysThatAnOfflinePartitionCannotMove(t *testing.T) {
 	w.ends(opts, rebalance.ErrIncomplete, "events-0", "cannot be moved without a leader")
 }
 
-func TestRemovalNamesTheOfflinePartitionsThatItSkips(t *testing.T) {
+func TestBrokerRemovalNamesTheOfflinePartitionsThatItSkips(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("single", [][]int32{{2}}, gb)
 	w.kafka.Create("big", [][]int32{{2}}, 300*gb)
@@ -84,7 +84,7 @@ func withFailedLogDir(t *testing.T) *world {
 	return w
 }
 
-func TestRemovalRepairsTheReplicasOfAFailedLogDir(t *testing.T) {
+func TestBrokerRemovalAlsoReassignsTheReplicasInAnOfflineLogDir(t *testing.T) {
 	w := withFailedLogDir(t)
 	w.ends(removal(9), nil, "log directory /b of broker 9 is still offline", emptied)
 	if n := w.on(9); n > 0 {
@@ -93,7 +93,7 @@ func TestRemovalRepairsTheReplicasOfAFailedLogDir(t *testing.T) {
 	w.atRest()
 }
 
-func TestFailedLogDirIsNotKnownToBeEmptyIfTopicsAreHidden(t *testing.T) {
+func TestRemovingABrokerWithAnOfflineLogDirIsIncompleteIfACLsHideTopics(t *testing.T) {
 	w := withFailedLogDir(t)
 	w.kafka.Hide("orders", true)
 	w.ends(removal(9), rebalance.ErrIncomplete, "Not known to be complete: log directory /b of broker 9 is offline")

@@ -25,7 +25,7 @@ func withOtherTopic(t *testing.T) *world {
 	return w
 }
 
-func TestRunIsRefusedIfAnotherToolStartsAReassignmentAfterPlanning(t *testing.T) {
+func TestRebalanceIsRefusedIfAnotherToolStartsAReassignmentAfterPlanning(t *testing.T) {
 	for name, yes := range map[string]bool{"during the question": false, "without a question": true} {
 		t.Run(name, func(t *testing.T) {
 			w := withOtherTopic(t)
@@ -46,7 +46,7 @@ func TestRunIsRefusedIfAnotherToolStartsAReassignmentAfterPlanning(t *testing.T)
 	}
 }
 
-func TestRunPlansAgainIfAnotherToolMovesReplicasDuringConfirmation(t *testing.T) {
+func TestRebalancePlansAgainIfAnotherToolMovesReplicasDuringConfirmation(t *testing.T) {
 	w := newWorld(t)
 	w.answers, w.canAnswer = "y\n", true
 	w.duringQuestion = func() {
@@ -62,7 +62,7 @@ func TestRunPlansAgainIfAnotherToolMovesReplicasDuringConfirmation(t *testing.T)
 	w.atRest()
 }
 
-func TestFollowUpPlanIsRefusedIfAnotherToolHasStartedAReassignment(t *testing.T) {
+func TestBrokerRemovalFailsInsteadOfReplanningIfAnotherToolHasStartedAReassignment(t *testing.T) {
 	w := withOtherTopic(t)
 	began := w.Now()
 	w.duringEveryWait = func() {
@@ -166,7 +166,7 @@ func (w *world) race(all ...rebalance.Options) []error {
 	return errs
 }
 
-func TestAtMostOneOfTwoSimultaneousRunsProceeds(t *testing.T) {
+func TestAtMostOneOfTwoSimultaneousRebalancesProceeds(t *testing.T) {
 	w := newWorld(t)
 	first, second := removal(1), removal(2)
 	first.Throttle, second.Throttle = gb/50, gb/100

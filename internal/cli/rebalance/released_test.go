@@ -41,7 +41,7 @@ func (w *world) givenByRelease(file string) rebalance.Options {
 	return w.given(string(stored.Third.File(w, file)))
 }
 
-func TestTrafficPlanFromAnEarlierReleaseRunsWithoutMeasuringAgain(t *testing.T) {
+func TestTrafficPlanFromAnOlderSluiceVersionRunsWithoutMeasuringAgain(t *testing.T) {
 	w := releasedWorld(t)
 	opts := w.givenByRelease("traffic-plan.json")
 	if w.ends(opts, nil); w.said(measuring) {
@@ -51,7 +51,7 @@ func TestTrafficPlanFromAnEarlierReleaseRunsWithoutMeasuringAgain(t *testing.T) 
 	w.shows(opts)
 }
 
-func TestDemotionPlanFromAnEarlierReleaseDemotesTheBroker(t *testing.T) {
+func TestDemotionPlanFromAnOlderSluiceVersionDemotesTheBroker(t *testing.T) {
 	w := releasedWorld(t)
 	w.ends(w.givenByRelease("demotion-plan.json"), nil)
 	w.leads(1, 0)
@@ -60,7 +60,7 @@ func TestDemotionPlanFromAnEarlierReleaseDemotesTheBroker(t *testing.T) {
 	}
 }
 
-func TestRunStartedByAnEarlierReleaseCanBeFinishedAndRolledBack(t *testing.T) {
+func TestRebalanceStartedByAnOlderSluiceVersionCanBeFinishedAndRolledBack(t *testing.T) {
 	w := releasedWorld(t)
 	before, rollback := w.layout(), filepath.Join(filepath.Dir(w.file), releasedRollback)
 	for path, file := range map[string]string{w.file: "interrupted.plan", rollback: releasedRollback} {
@@ -78,7 +78,7 @@ func TestRunStartedByAnEarlierReleaseCanBeFinishedAndRolledBack(t *testing.T) {
 	w.hasLayout(before)
 }
 
-func TestRollbackFileFromAnEarlierReleaseRestoresLogDirectories(t *testing.T) {
+func TestRollbackFileFromAnOlderSluiceVersionRestoresLogDirectories(t *testing.T) {
 	w := newWorld(t)
 	w.addTwoDisks()
 	before := w.layout()

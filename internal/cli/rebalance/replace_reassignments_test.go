@@ -36,7 +36,7 @@ func (w *world) printed(text string) bool {
 	return strings.Contains(strings.Join(strings.Fields(w.out.String()), " "), text)
 }
 
-func TestRemovalReplacesReassignmentsThatTargetTheRemovedBrokers(t *testing.T) {
+func TestBrokerRemovalCancelsInFlightReassignmentsToTheRemovedBrokers(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, to, removed []int32
 		// then happens while the reassignment is in flight.
@@ -102,7 +102,7 @@ func TestBrokerRemovalCancelsAReassignmentEvenIfItsAddedReplicaIsTheLeader(t *te
 	w.undamaged()
 }
 
-func TestReplacedReassignmentFinishesDespiteAnotherToolsThrottleAndKeepsIt(t *testing.T) {
+func TestBrokerRemovalFinishesDespiteAnotherToolsLowWildcardThrottleAndRestoresIt(t *testing.T) {
 	w := newWorld(t)
 	w.crawl([]int32{1, 0}, []int32{3, 0}, "*")
 	w.lose(3)
@@ -116,7 +116,7 @@ func TestReplacedReassignmentFinishesDespiteAnotherToolsThrottleAndKeepsIt(t *te
 	}
 }
 
-func TestReassignmentIsOnlyCanceledAfterConfirmation(t *testing.T) {
+func TestBrokerRemovalCancelsAnInFlightReassignmentOnlyAfterConfirmation(t *testing.T) {
 	w := newWorld(t)
 	w.crawl([]int32{0, 1}, []int32{0, 3}, "0:3")
 	writes := w.kafka.Writes()
@@ -134,7 +134,7 @@ func TestReassignmentIsOnlyCanceledAfterConfirmation(t *testing.T) {
 	w.atRest()
 }
 
-func TestReviewedPlanDoesNotCancelAReassignmentThatItDoesNotList(t *testing.T) {
+func TestSavedPlanDoesNotCancelAReassignmentThatItDoesNotList(t *testing.T) {
 	w := newWorld(t)
 	opts := removal(3)
 	opts.Yes, opts.DryRun, opts.Output = false, true, rebalance.FormatJSON
@@ -145,7 +145,7 @@ func TestReviewedPlanDoesNotCancelAReassignmentThatItDoesNotList(t *testing.T) {
 	w.hasAssignment("big", []int32{0, 3, 1})
 }
 
-func TestReassignmentIsNotCanceledIfItsAddedReplicaIsNeeded(t *testing.T) {
+func TestBrokerRemovalDoesNotCancelAReassignmentWhoseNewReplicaIsNeededForMinISR(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("small", [][]int32{{3, 0}}, gb)
 	w.crawl([]int32{0, 1}, []int32{2, 3}, "0:3")
@@ -187,7 +187,7 @@ func TestReassignmentIsNeverCanceledIfOnlyAnAddedReplicaIsInSync(t *testing.T) {
 	w.undamaged()
 }
 
-func TestRemovalEndsIfAnotherToolStartsTheReassignmentAgain(t *testing.T) {
+func TestBrokerRemovalGivesUpIfAnotherToolKeepsRestartingACanceledReassignment(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("big", [][]int32{{0, 1}}, 300*gb)
 	w.reassign("big", 0, 3)
@@ -218,7 +218,7 @@ func TestRefusalSuggestsRemovingTheDeadBrokerThatBlocksAReassignment(t *testing.
 	}
 }
 
-func TestRemovalCancelsNothingWhileAnUnrelatedReassignmentIsInFlight(t *testing.T) {
+func TestBrokerRemovalFailsAndCancelsNothingWhileAnUnrelatedReassignmentIsInFlight(t *testing.T) {
 	w := withOtherTopic(t)
 	w.crawl([]int32{0, 1}, []int32{0, 3}, "0:3")
 	w.reassign("other", 0, 2)

@@ -53,7 +53,7 @@ func (w *world) undamaged() {
 	}
 }
 
-func TestReplicationFactorChangesAndIsRolledBack(t *testing.T) {
+func TestReplicationFactorOfSelectedTopicsCanBeRaisedOrLoweredAndRolledBack(t *testing.T) {
 	for name, factor := range map[string]int16{"raised": 4, "lowered": 1} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -109,7 +109,7 @@ func TestInterruptedFactorChangeContinuesOnlyWithTheSameFactor(t *testing.T) {
 	w.throttled()
 }
 
-func TestReviewedPlanChangesTheReplicationFactor(t *testing.T) {
+func TestExecutingADryRunsPlanChangesTheReplicationFactor(t *testing.T) {
 	w := newWorld(t)
 	opts := factorChange(3, "orders")
 	opts.Yes, opts.DryRun, opts.Output = false, true, rebalance.FormatJSON

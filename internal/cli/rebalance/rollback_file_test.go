@@ -54,7 +54,7 @@ func TestRollbackFileCoversAllPlansOfAResumedRebalance(t *testing.T) {
 	w.hasLayout(before)
 }
 
-func TestInterruptedRunCanBeRolledBackAfterStop(t *testing.T) {
+func TestInterruptedRebalanceCanBeRolledBackAfterStop(t *testing.T) {
 	w := newWorld(t)
 	before := w.layout()
 	w.stopWhen(removal(1), func() bool { return w.on(1) < 15 })
@@ -64,7 +64,7 @@ func TestInterruptedRunCanBeRolledBackAfterStop(t *testing.T) {
 	w.hasLayout(before)
 }
 
-func TestRollbackFileOfAnotherRunIsNotOverwritten(t *testing.T) {
+func TestRollbackFileOfAnotherRebalanceIsNotOverwritten(t *testing.T) {
 	w := newWorld(t)
 	w.ends(removal(1), nil)
 	first := w.rollback()
@@ -93,7 +93,7 @@ func TestNothingMovesIfTheRollbackFileCannotBeWritten(t *testing.T) {
 }
 
 // Earlier releases wrote none.
-func TestResumedRunWritesARollbackFileIfItIsMissing(t *testing.T) {
+func TestResumedRebalanceWritesARollbackFileIfItIsMissing(t *testing.T) {
 	w := newWorld(t)
 	before := w.layout()
 	w.stopWhen(removal(1), func() bool { return w.on(1) < 15 })

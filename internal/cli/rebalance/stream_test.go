@@ -41,7 +41,7 @@ func (w *world) streams(opts rebalance.Options, types, outcome string, code int,
 	return lines
 }
 
-func TestJSONLOutputReportsARunThatIsStoppedAndResumed(t *testing.T) {
+func TestJSONLOutputReportsARebalanceThatIsStoppedAndResumed(t *testing.T) {
 	w := newWorld(t)
 	w.waits = 5
 	lines := w.streams(removal(1), "plan progress result", "stopped", 1, "Run the same command again")

@@ -58,7 +58,7 @@ func TestReplanningReusesTheTrafficMeasurement(t *testing.T) {
 	}
 }
 
-func TestReviewedTrafficPlanRunsWithoutMeasuringAgain(t *testing.T) {
+func TestSavedPlanToBalanceTrafficRunsWithoutMeasuringTrafficAgain(t *testing.T) {
 	w := hotWorld(t)
 	if w.ends(w.review(withTraffic(placement.Leaders), rebalance.FormatJSON), nil); w.said(measuring) || w.on(0) != 44 || w.on(1) != 44 {
 		t.Error("it has measured or copied")
@@ -87,7 +87,7 @@ func TestNothingMovesIfTheTrafficMeasurementIsInterruptedOrFails(t *testing.T) {
 }
 
 // Goals count replicas, bytes and leaders. Plans have to satisfy them however uneven the traffic is.
-func TestTrafficPlansMeetTheirGoalsHoweverUnevenTheTraffic(t *testing.T) {
+func TestRebalanceByTrafficWarnsOfNoImbalanceEvenWithVeryUnevenPartitionTraffic(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w, r := newWorld(t), rand.New(rand.NewPCG(seed, 1))

@@ -156,7 +156,7 @@ func TestPodsThatAreDownAreGroupedByCauseInTheReport(t *testing.T) {
 	}
 }
 
-func TestLostMachineDoesNotHideAnotherPodThatIsDown(t *testing.T) {
+func TestStatusShowsBothAFailedKubernetesNodeAndAnUnreadyPodOnAnotherNode(t *testing.T) {
 	r := scene(t, onWorker1("pod", `{status: `+podLostItsMachine+`}`), changes{"node": nodeIsSilent, "kafka": notReady, "pod2": `{status: ` + podIsStarting + `}`,
 		"node2": `{apiVersion: v1, kind: Node, metadata: {name: worker-2, namespace: ""}, status: {conditions: [{type: Ready, status: "True"}]}}`}).report(t)
 	expectText(t, r, "Node/worker-1", "these pods are not ready", "kubectl describe pod shop-brokers-2")
@@ -200,7 +200,7 @@ func TestKafkaIsNotReportedAsReadyWhileTheOperatorIsDown(t *testing.T) {
 	expectText(t, k.report(t), "not known to be ready", "list pods in namespace kafka", "!(missing)")
 }
 
-func TestNextStepNamesTheObjectThatBlocksTheKafka(t *testing.T) {
+func TestStatusSuggestsAKubectlCommandForTheObjectThatCausesEachProblem(t *testing.T) {
 	conditions := func(reason, message, warning string) string {
 		return `{status: {conditions: [{type: Ready, status: "False", reason: ` + reason + `, message: '` + message + `'},
 			{type: Warning, status: "True", reason: ` + warning + `, message: the warning}]}}`
@@ -266,7 +266,7 @@ func TestUserLimitedToOneNamespaceIsToldWhichRoleToRequest(t *testing.T) {
 	expectText(t, k.report(t), "Role sluice-status", "list deployments in namespace sluice", "!--operator-namespace", "!deployments in this Kubernetes cluster")
 }
 
-func TestManagedAnnotationIsSuggestedOnlyIfTheClusterControllerRuns(t *testing.T) {
+func TestSluiceManagedAnnotationIsSuggestedOnlyIfTheOperatorRunsItsClusterController(t *testing.T) {
 	unclaimed := changes{"podset": "", "kafka": `{metadata: {annotations: null}, status: null}`}
 	expectText(t, scene(t, unclaimed).report(t), "sluice.dev/managed=true")
 	expectText(t, newKubernetes(t, unclaimed).report(t), "!sluice.dev/managed=true", "cluster controller does not run")

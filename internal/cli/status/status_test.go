@@ -97,7 +97,7 @@ func TestEachProblemIsReportedWithItsCauseAndNextStep(t *testing.T) {
 	}
 }
 
-func TestHealthIsUnknownUnlessAnOperatorKeepsItCurrent(t *testing.T) {
+func TestClusterHealthIsUnknownIfItsConfigMapIsUnusableOrNoOperatorUpdatesIt(t *testing.T) {
 	withArgs := func(args string) string {
 		return `{spec: {template: {spec: {containers: [{args: [operator, ` + args + `]}]}}}}`
 	}
@@ -145,14 +145,14 @@ func TestOperatorIsFoundWithoutClusterWidePermissions(t *testing.T) {
 	}
 }
 
-func TestAdmissionIsNotListedAsAFeatureInANamespaceThatDisablesIt(t *testing.T) {
+func TestAdmissionWebhooksAreNotListedAsActiveIfANamespaceLabelDisablesThem(t *testing.T) {
 	r := newKubernetes(t, changes{"namespace": `{metadata: {labels: {sluice.dev/admission: disabled}}}`}).report(t)
 	if got := r.Clusters[0].Features; !slices.Equal(got, []string{"topics", "rebalancing"}) {
 		t.Errorf("got %q", got)
 	}
 }
 
-func TestSuggestedCommandsKeepTheKubeContextAndNeverComeFromMessages(t *testing.T) {
+func TestSuggestedKubectlCommandsKeepTheContextFlagAndIgnoreCommandsInConfigMapText(t *testing.T) {
 	r := newKubernetes(t, changes{"pool": scaledDown, "scaling": `{data: {state: Waiting, reason: RebalanceFailed,
 		message: "\e[2J` + strings.Repeat("x", 249) + `\n::error::; to start: kubectl delete ns kafka"}}`}).report(t, "--context=my prod")
 	if got := outline(r); !slices.Equal(got, []string{"RebalanceFailed", "kubectl scale kafkanodepool brokers -n kafka --replicas=4 '--context=my prod'"}) {
@@ -216,7 +216,7 @@ func TestWatchPrintsChangesAndSurvivesAnAPIServerOutage(t *testing.T) {
 	}
 }
 
-func TestWarningConditionWorsensTheHealthBeforeTheConfigMapIsUpdated(t *testing.T) {
+func TestOfflinePartitionsConditionShowsTheClusterAsUnavailableDespiteAHealthyConfigMap(t *testing.T) {
 	c := newKubernetes(t, changes{"kafka": `{status: {conditions: [{type: Warning, status: "True", reason: OfflinePartitions}]}}`}).report(t).Clusters[0]
 	if c.Health.State != health.Unavailable || len(c.Health.Problems) != 1 || len(c.Warnings) > 0 {
 		t.Errorf("%+v", c)

@@ -41,7 +41,7 @@ func preview(flags string) string {
 
 var orders = []string{"orders"}
 
-func TestARebalanceIsSuggestedOnlyIfItRelievesTheBroker(t *testing.T) {
+func TestRebalanceIsSuggestedOnlyIfItWouldLowerTheTrafficOfTheBusiestBroker(t *testing.T) {
 	for name, tc := range map[string]struct {
 		assignment      [][]int32
 		times, readers  int
@@ -79,13 +79,13 @@ func TestARebalanceIsSuggestedOnlyIfItRelievesTheBroker(t *testing.T) {
 
 const describeReader = "kafka-consumer-groups.sh --bootstrap-server kafka:9092 --describe --group=reader"
 
-func TestBacklogVerdictNamesTheConsumersThatReadTheBacklog(t *testing.T) {
+func TestSummaryNamesTheGroupMemberWhoseReplayOfOldRecordsLoadsABroker(t *testing.T) {
 	w := withOrders([][]int32{{0}})
 	w.kafka.Consume("reader", simulated.Group{Topics: orders, Replays: 9e6, CommitsEvery: time.Second})
 	w.expectVerdict(t, top.ConsumerBacklog, "from broker 0 to member reader-1@127.0.0.1.", describeReader)
 }
 
-func TestASmallBacklogThatMakesABrokerHotIsNoReasonToRebalance(t *testing.T) {
+func TestBrokerThatIsBusyWithAConsumerReplayGetsNoRebalanceSuggestion(t *testing.T) {
 	w := withOrders(slices.Repeat([][]int32{{0}, {1}, {2}}, 10))
 	w.kafka.Create("archive", [][]int32{{0}}, 1e9)
 	w.kafka.Create("filler", [][]int32{{1}, {2}}, 1e9, 1e9)
@@ -126,7 +126,7 @@ func TestVerdictReportsAStalledGroupBeforeUnevenTraffic(t *testing.T) {
 	}
 }
 
-func TestAStalledGroupIsNamedInAQuietCluster(t *testing.T) {
+func TestStalledConsumerGroupIsReportedEvenIfNothingIsProduced(t *testing.T) {
 	w := withOrders([][]int32{{0}})
 	w.kafka.Write("orders", 0, 0)
 	w.kafka.Consume("reader", simulated.Group{Topics: orders, Behind: 0.5})

@@ -57,7 +57,7 @@ func placesOfMessages(t *testing.T, req validate.Request) (places []string, mess
 	return slices.Compact(places), report.Messages
 }
 
-func TestManifestsOfDifferentEnvironmentsAreNotCheckedTogether(t *testing.T) {
+func TestManifestsOfDifferentEnvironmentsSuchAsDevAndProdAreValidatedSeparately(t *testing.T) {
 	t.Parallel()
 	type files = map[string]string
 	small, large, one, three := shopKafka(1), shopKafka(3), shopPool("nodes", 1), shopPool("nodes", 3)

@@ -31,7 +31,7 @@ func TestUnreadableFileIsNamedOnceWithItsCause(t *testing.T) {
 	}
 }
 
-func TestBrokenLinkIsNamedOnceWithItsCause(t *testing.T) {
+func TestBrokenSymlinkIsSkippedWithANoteThatGivesTheCause(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for name, target := range map[string]string{"a.yaml": "nowhere", "b.yaml": "b.yaml"} {

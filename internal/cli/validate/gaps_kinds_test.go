@@ -50,7 +50,7 @@ var gapSorts = map[string]struct {
 	"a template":              {file: "t/p.yaml", rest: "spec:\n  {{- toYaml .Values.spec | nindent 2 }}\n", countedAs: "template"},
 }
 
-func TestEveryKindCanBeCheckedAsAnIncompleteManifest(t *testing.T) {
+func TestPartialManifestsOfEveryKindGetErrorsForMistakesButNotForMissingFields(t *testing.T) {
 	t.Parallel()
 	whole := repository{}
 	for kind, text := range wholeObjects {
@@ -89,7 +89,7 @@ func wantNoErrorIn(t *testing.T, report *validate.Report, file string) {
 	}
 }
 
-func TestKuttlAssertionDoesNotHideTheObjectThatItDescribes(t *testing.T) {
+func TestKafkaAndPoolAreStillCrossCheckedIfKuttlAssertFilesRepeatTheirNames(t *testing.T) {
 	t.Parallel()
 	report := repository{
 		"kafka.yaml": wholeKafka, "pool.yaml": strings.Replace(wholePool, "replicas: 3", "replicas: 1", 1),

@@ -17,7 +17,7 @@ func wantIncomplete(t *testing.T, report *validate.Report, what string, n int) {
 	wantSaid(t, report, "checked only in part")
 }
 
-func TestPlaceholdersGetNoFindingAndTheRestIsChecked(t *testing.T) {
+func TestTemplateVariablesInAManifestAreSkippedAndItsLiteralValuesAreChecked(t *testing.T) {
 	t.Parallel()
 	for _, form := range []string{
 		"${N}", "${N:=6}", "${n:-6}", "${var.n}", "$NAME", "$name", "$(NAME)", "{name}", `"{name}"`, "{{ .Values.n | quote }}", `"{{ n }}"`,
@@ -72,7 +72,7 @@ func TestPlaceholdersCauseNoFalseFindingsInRelatedObjects(t *testing.T) {
 	})
 }
 
-func TestUnconditionalPartsOfTemplatesAreChecked(t *testing.T) {
+func TestUnconditionalPartsOfHelmAndJinjaTemplatesAreChecked(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"Helm": `{{- range .Values.pools }}
@@ -108,7 +108,7 @@ spec:
 	}
 }
 
-func TestTemplateSectionsAreSkippedLikeConditionalBlocks(t *testing.T) {
+func TestQuteHandlebarsAndMustacheBlocksAreSkippedAndTheRestIsChecked(t *testing.T) {
 	t.Parallel()
 	for name, section := range map[string]string{
 		"if and else":           "  {#if large}\n  partitions: 0\n  {#else if small}\n  partitions: -1\n  {#else}\n  partitions: none\n  {/if}\n",
@@ -138,7 +138,7 @@ func TestTemplateSectionsAreSkippedLikeConditionalBlocks(t *testing.T) {
 	})
 }
 
-func TestTemplatesThatCannotBeReadAreCounted(t *testing.T) {
+func TestUnparsableHelmTemplatesAreCountedAsUncheckedAndCauseNoError(t *testing.T) {
 	t.Parallel()
 	report := repository{
 		"a.yaml": strings.Replace(zeroPartitions, "kafka.strimzi.io/v1", `{{ include "api" . }}`, 1),

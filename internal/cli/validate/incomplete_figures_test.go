@@ -84,7 +84,7 @@ func countedChange(t *testing.T, live *validate.Kafka, old, now string) validate
 	return counted[0]
 }
 
-func TestRecordLossFromANewDefaultIsMarkedIncompleteUnlessAllTopicsWereChecked(t *testing.T) {
+func TestRecordLossEstimateForLowerBrokerRetentionIsMarkedIncompleteIfACLsMayHideTopics(t *testing.T) {
 	t.Parallel()
 	cluster, live := fakeKafka(t, 10*time.Minute, "a", "b", "empty")
 	writeOldRecords(t, cluster.ListenAddrs(), "a", "b")
@@ -124,7 +124,7 @@ func TestRecordLossFromANewDefaultIsMarkedIncompleteUnlessAllTopicsWereChecked(t
 	}
 }
 
-func TestConsumerGroupsAreUnknownIfABrokerIsDownAndTheOffsetsTopicIsHidden(t *testing.T) {
+func TestGroupsAffectedByShorterRetentionAreUnknownIfABrokerIsDownAndACLsHideConsumerOffsets(t *testing.T) {
 	t.Parallel()
 	_, live := fakeKafka(t, 10*time.Minute, "a")
 	live.Admin = partialView{Admin: live.Admin, unlisted: []string{"__consumer_offsets"}, fenced: true}

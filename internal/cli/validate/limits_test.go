@@ -32,7 +32,7 @@ func TestOversizedFileGetsOneMessageWithoutBeingReadInFull(t *testing.T) {
 	}
 }
 
-func TestStreamIsReadUpToTheLimit(t *testing.T) {
+func TestInputStreamIsReadInFullOnlyIfItFitsTheSizeLimit(t *testing.T) {
 	t.Parallel()
 	const limit = 2 * sample
 	for size, want := range map[int]bool{0: true, sample: true, limit: true, limit + 1: false} {
@@ -69,7 +69,7 @@ func fileWith(name, text string) []File {
 	return []File{OneFile(name, func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil })}
 }
 
-func TestLimitsAlsoApplyToListsThatCannotBeSplit(t *testing.T) {
+func TestJSONArrayOrYAMLListWithTooManyValuesGetsOneSizeError(t *testing.T) {
 	t.Parallel()
 	const topic = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaTopic"}`
 	for name, tc := range map[string]struct{ text, limit string }{
@@ -87,7 +87,7 @@ func TestLimitsAlsoApplyToListsThatCannotBeSplit(t *testing.T) {
 	}
 }
 
-func TestOversizedOldFileIsReportedInANote(t *testing.T) {
+func TestOversizedPreviousVersionOfAManifestCausesANoteInsteadOfAnError(t *testing.T) {
 	t.Parallel()
 	old := "apiVersion: kafka.strimzi.io/v1\n" + strings.Repeat("\n", maxValues)
 	report, err := Run(t.Context(), Request{Files: fileWith("new.yaml", ""), Old: fileWith("old.yaml", old)})

@@ -40,7 +40,7 @@ func fakeKafka(t *testing.T, timeout time.Duration, topics ...string) (*kfake.Cl
 	return cluster, &validate.Kafka{Admin: admin, Clock: clocktesting.NewFakeClock(time.Now())}
 }
 
-func TestCountingRecordLossForManyTopicsTakesFewReadOnlyRequests(t *testing.T) {
+func TestEstimatingRecordsLostToShorterRetentionOfManyTopicsTakesFewReadOnlyRequests(t *testing.T) {
 	t.Parallel()
 	const topics, brokers = 10_000, 3
 	var names, manifests []string
@@ -79,7 +79,7 @@ func TestCountingRecordLossForManyTopicsTakesFewReadOnlyRequests(t *testing.T) {
 	}
 }
 
-func TestUnreachableKafkaKeepsTheWarningsAndReportsTheRecordLossAsUnknown(t *testing.T) {
+func TestShorterRetentionStillWarnsWithoutARecordCountIfKafkaIsUnreachable(t *testing.T) {
 	t.Parallel()
 	cluster, live := fakeKafka(t, time.Second, "a")
 	cluster.Close()
@@ -94,7 +94,7 @@ func TestUnreachableKafkaKeepsTheWarningsAndReportsTheRecordLossAsUnknown(t *tes
 	}
 }
 
-func TestOnlyTheTopicsOfOneClusterAreComparedWithKafka(t *testing.T) {
+func TestOnlyKafkaTopicsOfTheNamedClusterAreComparedWithLiveKafka(t *testing.T) {
 	t.Parallel()
 	_, live := fakeKafka(t, 10*time.Minute, "a", "b")
 	short := cases.Short("retention.ms: 1")

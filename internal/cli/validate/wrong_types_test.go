@@ -77,7 +77,7 @@ func TestValuesOfTheWrongTypeAreRefused(t *testing.T) {
 	}
 }
 
-func TestFolderListsSubfoldersOnlyIfRecursive(t *testing.T) {
+func TestManifestsInSubfoldersAreFoundOnlyInRecursiveMode(t *testing.T) {
 	t.Parallel()
 	files := texts(map[string]string{"a.yaml": "", "b.yml": "", "c.json": "", "d.txt": "", "sub/e.yaml": "", "sub/sub/f.yaml": ""})
 	for recursive, want := range map[bool]int{false: 3, true: 5} {

@@ -97,7 +97,7 @@ func warningsAbout(t *testing.T, c settings.Case) (own, others []string) {
 	return own, others
 }
 
-func TestEveryAnnotationHasAnEffectOrAWarning(t *testing.T) {
+func TestEverySupportedAnnotationGetsAWarningExactlyWhereItHasNoEffect(t *testing.T) {
 	t.Parallel()
 	for _, s := range settings.All {
 		for _, kind := range checkedKinds {
@@ -123,7 +123,7 @@ func isDefaultPolicyOnTopic(c settings.Case) bool {
 	return c.Kind == apiv1.KindKafkaTopic && c.Key == apiv1.AnnotationDeletionPolicy && c.Value == apiv1.DeletionPolicyDelete
 }
 
-func TestEveryAnnotationAmongLabelsOrInATemplateGetsAWarning(t *testing.T) {
+func TestSupportedAnnotationsMisplacedInLabelsOrPodTemplatesAreReported(t *testing.T) {
 	t.Parallel()
 	for _, s := range settings.All {
 		entry := fmt.Sprintf("{%s: %q}", s.Key, s.Value)
@@ -151,7 +151,7 @@ func TestEveryAnnotationAmongLabelsOrInATemplateGetsAWarning(t *testing.T) {
 	}
 }
 
-func TestAnnotationsDecideWhetherADeletionIsRefused(t *testing.T) {
+func TestAnnotationsDeclaredToAffectDeletionChangeWhetherADeleteRequestIsRefused(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ObjectIsDeleted, func(t *testing.T, c settings.Case) string {
 		k := kafkaOf(t, c)

@@ -269,7 +269,7 @@ func TestFieldsOfANewerStrimziAreAccepted(t *testing.T) {
 
 // This test finds fields of package api/v1 that would be refused as unknown. Several kinds share Go types, and not every kind has
 // each field of such a type.
-func TestFieldTableContainsEveryFieldOfTheGoTypes(t *testing.T) {
+func TestBuiltInCRDSchemaKnowsEveryFieldOfTheGoAPITypes(t *testing.T) {
 	t.Parallel()
 	exists := map[string]bool{
 		// Other rules refuse these, and say why.

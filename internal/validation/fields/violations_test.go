@@ -215,7 +215,7 @@ func TestFastJSONScannerAgreesWithTheFullSchemaCheckOnEveryFieldType(t *testing.
 }
 
 // A new version of Strimzi can add a CEL rule or a pattern.
-func TestEveryCELRuleIsImplementedAndEveryPatternIsDescribed(t *testing.T) {
+func TestEveryCELRuleOfStrimzisCRDsIsImplementedAndEveryRegexHasADescription(t *testing.T) {
 	t.Parallel()
 	for line := range strings.Lines(data) {
 		for part := range strings.FieldsSeq(line) {
@@ -231,7 +231,7 @@ func TestEveryCELRuleIsImplementedAndEveryPatternIsDescribed(t *testing.T) {
 	})
 }
 
-func TestUpdateReportsOnlyNewViolations(t *testing.T) {
+func TestUpdateReportsOnlyTheCRDSchemaViolationsThatItIntroduces(t *testing.T) {
 	t.Parallel()
 	listeners := func(list string) string { return `{kind: Kafka, spec: {kafka: {listeners: [` + list + `]}}}` }
 	const good, bad = `{name: a, port: 9092, type: internal, tls: true}`, `{name: b, port: 9093, type: internal}`
@@ -256,7 +256,7 @@ func TestUpdateReportsOnlyNewViolations(t *testing.T) {
 	}
 }
 
-func TestServedSchemaOverridesTheBuiltInTable(t *testing.T) {
+func TestCRDSchemaFromTheAPIServerOverridesTheBuiltInSchema(t *testing.T) {
 	t.Parallel()
 	const newer = `{"type":"object","properties":{"spec":{"type":"object","properties":{
 		"quotas":{"type":"object","properties":{"producerByteRate":{"type":"integer","minimum":-1}}},

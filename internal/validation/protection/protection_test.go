@@ -115,7 +115,7 @@ func TestPoolWithNodesOfAProtectedKafkaCannotBeDeleted(t *testing.T) {
 	}
 }
 
-func TestDeletingARestoredControllerPoolIsRefusedWithoutAdvisingAScaleDown(t *testing.T) {
+func TestDeletingAProtectedControllerPoolWithoutStatusIsRefusedWithoutAdvisingAScaleDown(t *testing.T) {
 	t.Parallel()
 	for _, roles := range []string{"[controller]", "[controller, broker]"} {
 		restored := pool("", "replicas: 3, roles: "+roles, "")
@@ -224,7 +224,7 @@ func pvcs(owner, metadata string) map[string][]metav1.PartialObjectMetadata {
 	return map[string][]metav1.PartialObjectMetadata{"kafka": {pvc}}
 }
 
-func TestTheOwnersOfThePVCsDecideWhetherAKafkaWithKeptDisksCanBeDeleted(t *testing.T) {
+func TestDeletingAKafkaWithProtectedTopicsIsRefusedWhileBrokerPVCsWouldBeGarbageCollected(t *testing.T) {
 	t.Parallel()
 	const refused, ofSluice = "kafka-deletion-protected-topics", "annotations: {sluice.dev/managed: 'true'}"
 	const brokers = "replicas: 1, roles: [broker], " + keptDisk

@@ -22,7 +22,7 @@ func refusal(update bool) *apierrors.StatusError {
 	return &apierrors.StatusError{ErrStatus: result.Status(schema.GroupKind{Group: "kafka.strimzi.io", Kind: "KafkaTopic"}, "orders", update)}
 }
 
-func TestARefusedUpdateIsForbiddenAndHasTheCausesOfARefusedCreation(t *testing.T) {
+func TestRefusedCreateReturns422AndRefusedUpdateReturns403WithTheSameCauses(t *testing.T) {
 	t.Parallel()
 	creation, update := refusal(false).ErrStatus, refusal(true).ErrStatus
 	if creation.Code != http.StatusUnprocessableEntity || creation.Reason != metav1.StatusReasonInvalid || len(creation.Details.Causes) != 2 {
@@ -44,7 +44,7 @@ func TestARefusedUpdateIsForbiddenAndHasTheCausesOfARefusedCreation(t *testing.T
 	}
 }
 
-func TestAMissingPermissionIsNotARefusal(t *testing.T) {
+func TestRBACForbiddenErrorIsNotMistakenForAValidationRefusal(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		err  error

@@ -125,7 +125,7 @@ func TestMessagesEndWithTheRuleName(t *testing.T) {
 	}
 }
 
-func TestRefusalSilencesWarningOfTheSamePath(t *testing.T) {
+func TestWarningIsDroppedIfTheSameFieldIsAlsoRefused(t *testing.T) {
 	t.Parallel()
 	at := field.NewPath("spec", "a")
 	r := NewResult([]Finding{{Path: at, Message: "w"}, {Severity: Refuse, Path: at, Message: "r"}, {Path: at.Child("b"), Message: "w"}})
@@ -134,7 +134,7 @@ func TestRefusalSilencesWarningOfTheSamePath(t *testing.T) {
 	}
 }
 
-func TestOnlyFindingsThatTheOldObjectLacksAreNew(t *testing.T) {
+func TestUpdateReportsOnlyErrorsAndWarningsThatTheOldObjectDidNotHave(t *testing.T) {
 	t.Parallel()
 	f := func(rule, element, value string, s Severity) Finding {
 		return Finding{Rule: rule, Element: element, Value: value, Severity: s}
@@ -160,7 +160,7 @@ func TestOnlyFindingsThatTheOldObjectLacksAreNew(t *testing.T) {
 	}
 }
 
-func TestNumbersInPathsAreSortedByValue(t *testing.T) {
+func TestFieldPathsSortListIndexesNumerically(t *testing.T) {
 	t.Parallel()
 	sorted := []string{"", "a", "a[2]", "a[02]", "a[10]", "a[10].b", "a[10].c", "a[18446744073709551616]", "b"}
 	for i, a := range sorted {
