@@ -48,7 +48,7 @@ type edit struct {
 	breaks   []string
 }
 
-func TestBreaks(t *testing.T) {
+func TestRemovedOrChangedFlagsHelmValuesMetricsAndGoAPIsAreReportedAsBreakingChanges(t *testing.T) {
 	folder := t.TempDir()
 	if err := record(write(t, nil), folder); err != nil {
 		t.Fatal(err)
@@ -144,7 +144,7 @@ func write(t *testing.T, edits []edit) string {
 	return dir
 }
 
-func TestExceptions(t *testing.T) {
+func TestExceptionsFileExcusesABreakingChangeOnlyWithAReasonAndUnusedEntriesAreReported(t *testing.T) {
 	got := except([]string{"reason A: removed", "reason B: removed", "reason C: removed"}, "# Why.\nreason A\nreason D\n\nreason C\n")
 	want := []string{"reason B: removed", "reason C: exceptions.txt gives no reason", "reason D: not broken, so remove it from exceptions.txt"}
 	if !slices.Equal(got, want) {
@@ -152,7 +152,7 @@ func TestExceptions(t *testing.T) {
 	}
 }
 
-func TestAMissingRecordFails(t *testing.T) {
+func TestCompatibilityCheckFailsIfTheAPISnapshotOfAReleaseIsMissing(t *testing.T) {
 	if _, err := compare(".", t.TempDir(), surface{}); err == nil {
 		t.Error("an empty folder passes as a release")
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTopicsEngineFollowsTheAnnotationsAndTheCruiseControlSpec(t *testing.T) {
+func TestKafkaAnnotationsAndSpecChooseBetweenCruiseControlAndTheBuiltinEngineForTopicChanges(t *testing.T) {
 	t.Parallel()
 	deployed := &CruiseControlSpec{}
 	for name, tc := range map[string]struct {

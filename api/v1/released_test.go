@@ -9,7 +9,7 @@ import (
 )
 
 // The CRDs are generated from these types, so the API server keeps every field that the types keep.
-func TestResourcesFromEarlierReleasesDecodeWithoutLosingFields(t *testing.T) {
+func TestCustomResourcesStoredByEarlierSluiceReleasesDecodeWithoutLosingFields(t *testing.T) {
 	for _, release := range []stored.Release{stored.First, stored.Second, stored.Third, stored.Fourth} {
 		wantWhole[apiv1.Kafka](t, release, "cluster.jsonl")
 		wantWhole[apiv1.KafkaNodePool](t, release, "cluster.jsonl")

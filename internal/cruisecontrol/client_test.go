@@ -84,7 +84,7 @@ func TestServerThatNeverAnswersIsReportedAsUnavailable(t *testing.T) {
 	})
 }
 
-func TestAClosedConnectionAlwaysHasTheSameMessage(t *testing.T) {
+func TestClosedAndResetConnectionsGiveTheSameErrorMessage(t *testing.T) {
 	for name, linger := range map[string]int{"closed": -1, "reset": 0} {
 		c := clientOf(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			conn, _, _ := http.NewResponseController(w).Hijack()

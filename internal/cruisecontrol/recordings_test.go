@@ -121,7 +121,7 @@ func replay(t *testing.T, r stub.Recording) (any, error) {
 	}
 }
 
-func TestRequestsHaveTheRecordedParameters(t *testing.T) {
+func TestRequestParametersMatchThoseCapturedWithARealCruiseControl(t *testing.T) {
 	for name, request := range map[string]Request{
 		"remove-broker-dryrun":            {Endpoint: RemoveBroker, Brokers: []int32{5}, Destinations: []int32{1, 2, 3, 4}},
 		"remove-broker-start":             {Endpoint: RemoveBroker, Brokers: []int32{5}, Execute: true, Throttle: 2_000_000, MovesPerBroker: 2},
@@ -145,7 +145,7 @@ func TestRequestsHaveTheRecordedParameters(t *testing.T) {
 	}
 }
 
-func TestMovesAreDecodedFromARecordedProposal(t *testing.T) {
+func TestPartitionMovesAreDecodedFromARealCruiseControlProposal(t *testing.T) {
 	result, err := clientOf(t, stub.Recordings()["rebalance-dryrun"]).Submit(t.Context(), Request{Endpoint: Rebalance, Verbose: true}, "")
 	want := Move{OldReplicas: []int32{3}, NewReplicas: []int32{2}}
 	want.TopicPartition.Topic, want.TopicPartition.Partition = "t0-2", 2

@@ -28,7 +28,7 @@ func sizes(records ...int) []sized {
 	return out
 }
 
-func TestBatchIsSplitAtTheByteLimit(t *testing.T) {
+func TestBatchOfTopicChangesIsSplitAtTheRequestSizeLimit(t *testing.T) {
 	for name, test := range map[string]struct {
 		bytes []int
 		want  []int
@@ -54,7 +54,7 @@ func TestBatchIsSplitAtTheByteLimit(t *testing.T) {
 	}
 }
 
-func TestBatchIsSplitAtTheRecordLimit(t *testing.T) {
+func TestBatchOfTopicChangesIsSplitAtKafkasLimitOfMetadataRecordsPerRequest(t *testing.T) {
 	tests := map[string]struct {
 		records []int
 		want    string
@@ -122,7 +122,7 @@ func all(names []string, err error) map[string]error {
 	return out
 }
 
-func TestBatchReturnsAResultForEachItem(t *testing.T) {
+func TestBatchOfTopicChangesAttributesEachErrorToTheRightTopic(t *testing.T) {
 	violation := kerr.PolicyViolation.Code
 	tests := map[string]struct {
 		records []int
@@ -270,7 +270,7 @@ func TestBatchReturnsAResultForEachItem(t *testing.T) {
 	}
 }
 
-func TestAPolicyThatRefusesEveryTopicCostsFewRequests(t *testing.T) {
+func TestBatchTakesFewRequestsWhenEveryTopicGetsTheSamePolicyViolation(t *testing.T) {
 	for name, test := range map[string]struct{ limit, most int }{
 		"in one request":                 {limit: 100, most: 5},
 		"in a request that is too large": {limit: 50, most: 12},

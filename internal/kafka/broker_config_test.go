@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-func TestBrokerOptionsReturnsOnlyRequestedConfigsAndRecordsNoMetrics(t *testing.T) {
+func TestReadingBrokerConfigsByNameReturnsOnlyThoseAndRecordsNoMetrics(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	got, err := c.BrokerOptions(t.Context(), []string{"min.insync.replicas", "no.such.option"})
@@ -28,7 +28,7 @@ func TestBrokerOptionsReturnsOnlyRequestedConfigsAndRecordsNoMetrics(t *testing.
 	}
 }
 
-func TestBrokerOptionsFallsBackToTheNextReachableBroker(t *testing.T) {
+func TestReadingBrokerConfigsByNameFallsBackToTheNextReachableBroker(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	var asked []string
@@ -50,7 +50,7 @@ func TestBrokerOptionsFallsBackToTheNextReachableBroker(t *testing.T) {
 	}
 }
 
-func TestUnauthorizedBrokerOptionsNamesTheMissingPermission(t *testing.T) {
+func TestUnauthorizedReadOfBrokerConfigsNamesTheMissingPermission(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	asked := answered(embedded, func(q *kmsg.DescribeConfigsRequest, a *kmsg.DescribeConfigsResponse) {

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func TestClassicAssignmentDecodesNewerVersionsAndIgnoresInvalidBytes(t *testing.T) {
+func TestClassicConsumerGroupAssignmentIsDecodedInNewerVersionsAndIgnoredIfInvalid(t *testing.T) {
 	newer := kmsg.ConsumerMemberAssignment{Version: 99, Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "a", Partitions: []int32{3, 1}}}}
 	written := string(newer.AppendTo(nil))
 	for bytes, want := range map[string]string{

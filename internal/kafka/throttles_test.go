@@ -105,7 +105,7 @@ func TestThrottledReplicasAreReadFromTopicConfigs(t *testing.T) {
 	}
 }
 
-func TestAddThrottledReplicasAppendsTheEntriesThatFit(t *testing.T) {
+func TestAddThrottledReplicasAppendsOnlyAsManyEntriesAsFitInTheTopicConfig(t *testing.T) {
 	many := many(5_000)
 	for name, test := range map[string]struct {
 		shown   []string

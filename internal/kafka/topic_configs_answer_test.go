@@ -76,7 +76,7 @@ func TestOnlyTopicConfigsThatAreSetOrRequestedAreKept(t *testing.T) {
 	}
 }
 
-func TestTopicsShareDecodedEntriesOnlyIfTheirConfigsAreIdentical(t *testing.T) {
+func TestDecodedTopicConfigsShareMemoryOnlyIfTheyAreIdentical(t *testing.T) {
 	type option = kmsg.DescribeConfigsResponseResourceConfig
 	own := kmsg.ConfigSourceDynamicTopicConfig
 	answer := kmsg.DescribeConfigsResponse{Version: lastConfigsVersion}

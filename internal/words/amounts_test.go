@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-func TestAmountsAreFormattedExactlyOrRoundedConservatively(t *testing.T) {
+func TestCountsDurationsAndByteSizesAreFormattedExactlyOrRoundedConservatively(t *testing.T) {
 	t.Parallel()
 	for want, got := range map[string]string{
 		"-100,000":                              words.Number(-100_000),

@@ -3,7 +3,7 @@ package cases
 import "testing"
 
 // A check that cannot fail would make all of the cases worthless.
-func TestMissedReportsOutcomesThatDifferFromTheExpectation(t *testing.T) {
+func TestAdmissionTestCaseFailsIfRefusalsOrWarningsDifferFromThoseExpected(t *testing.T) {
 	t.Parallel()
 	said := []Said{{Path: "spec.a[0].name", Text: "spec.a[0].name: because"}}
 	for name, tc := range map[string]struct {
@@ -33,7 +33,7 @@ func TestMissedReportsOutcomesThatDifferFromTheExpectation(t *testing.T) {
 	}
 }
 
-func TestParseReadsTheExpectationAndManifestsOfACase(t *testing.T) {
+func TestAdmissionTestCaseFileIsParsedIntoItsExpectedOutcomeAndManifests(t *testing.T) {
 	t.Parallel()
 	c, err := parse("x", []byte("# expect: warn\n# at: spec.a\n# with: b\na: 1\n---\nb: 2\n---\nc: 3\n"))
 	if err != nil {

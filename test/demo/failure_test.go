@@ -20,7 +20,7 @@ func TestAFailedDemoPrintsTheCauseLast(t *testing.T) {
 	}
 }
 
-func TestAnErrorThatCannotBeSavedIsPrintedWhole(t *testing.T) {
+func TestDemoPrintsTheWholeErrorIfItCannotWriteTheLogFile(t *testing.T) {
 	var out strings.Builder
 	report(&out, filepath.Join(os.DevNull, "logs"), errors.New("the operator ended\nits last words"))
 	if !strings.HasSuffix(out.String(), "The demo failed: the operator ended\n") || !strings.Contains(out.String(), "its last words") {

@@ -75,7 +75,7 @@ func followReadme(t *testing.T) {
 }
 
 // prepareBesideImitation starts the fake Strimzi for a page that installs Sluice. The operator that Helm installs runs as a
-// process, because a pod could not reach the brokers on loopback. TestRealStrimziTutorial needs no such help.
+// process, because a pod could not reach the brokers on loopback. TestRealStrimziTutorialCommandsWorkAsWritten needs no such help.
 func prepareBesideImitation(t *testing.T, path string) (*beside, page) {
 	c := startPlaneForImitation(t)
 	var err error

@@ -19,9 +19,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestGitOpsDeletesWhatTheCasesList syncs the commits on which `sluice validate --old` is tested, all at once and without
-// Sluice. Each commit has a folder and a namespace of its own.
-func TestGitOpsDeletesWhatTheCasesList(t *testing.T) {
+// TestGitOpsSyncByArgoCDDeletesExactlyTheResourcesExpectedForEachSampleCommit syncs the commits on which `sluice validate --old` is
+// tested, all at once and without Sluice. Each commit has a folder and a namespace of its own.
+func TestGitOpsSyncByArgoCDDeletesExactlyTheResourcesExpectedForEachSampleCommit(t *testing.T) {
 	commits, err := cases.Repositories()
 	if err != nil {
 		t.Fatal(err)

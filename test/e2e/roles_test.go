@@ -11,9 +11,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestRoleLoss takes the broker role from nodes that have both, under load: they are emptied first, stay controllers, and stop
-// being brokers.
-func TestRoleLoss(t *testing.T) {
+// TestCombinedNodesThatLoseTheBrokerRoleAreDrainedAndStayControllers takes the broker role from nodes that have both, under load:
+// they are emptied first, stay controllers, and stop being brokers.
+func TestCombinedNodesThatLoseTheBrokerRoleAreDrainedAndStayControllers(t *testing.T) {
 	c := startCluster(t, clusterOptions{kafka: twoReplicas, pools: []client.Object{
 		newPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker), newPool("only", 2, apiv1.RoleBroker),
 	}})

@@ -10,8 +10,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestRealStrimziMovesToOtherDisks checks the figures of a scale-down against the drain, and follows the guide.
-func TestRealStrimziMovesToOtherDisks(t *testing.T) {
+// TestRealStrimziClusterMovesToOtherDisksWithSluiceDrainingTheOldBrokers checks the figures of a scale-down against the drain, and
+// follows the guide.
+func TestRealStrimziClusterMovesToOtherDisksWithSluiceDrainingTheOldBrokers(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	c.install()

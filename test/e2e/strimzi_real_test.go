@@ -39,8 +39,8 @@ func TestRealStrimziAfterSluice(t *testing.T) {
 	besideStrimzi(c, strimzi)
 }
 
-// TestRealStrimziBeforeSluice installs Sluice beside a secured cluster of Strimzi that is in use.
-func TestRealStrimziBeforeSluice(t *testing.T) {
+// TestRealStrimziKeepsItsPodsAndCRDsWhenSluiceIsInstalledBesideIt installs Sluice beside a secured cluster of Strimzi that is in use.
+func TestRealStrimziKeepsItsPodsAndCRDsWhenSluiceIsInstalledBesideIt(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
@@ -59,17 +59,17 @@ func TestRealStrimziBeforeSluice(t *testing.T) {
 	b.records.stopAndVerify()
 }
 
-// TestRealStrimziTutorial runs the commands of the tutorial as they are written.
-func TestRealStrimziTutorial(t *testing.T) {
+// TestRealStrimziTutorialCommandsWorkAsWritten runs the commands of the tutorial as they are written.
+func TestRealStrimziTutorialCommandsWorkAsWritten(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
 	(&beside{cluster: c, strimzi: strimzi}).followTutorial(page{path: strimziTutorial, after: "sluice status -n kafka"})
 }
 
-// TestRealStrimziIsReplaced has Sluice scale a small cluster of Strimzi and then take it over. Finally Strimzi
-// watches it again by mistake.
-func TestRealStrimziIsReplaced(t *testing.T) {
+// TestRealStrimziClusterIsTakenOverBySluiceWithoutLosingRecords has Sluice scale a small cluster of Strimzi and then take it over.
+// Finally Strimzi watches it again by mistake.
+func TestRealStrimziClusterIsTakenOverBySluiceWithoutLosingRecords(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()
@@ -104,8 +104,8 @@ func TestRealStrimziIsReplaced(t *testing.T) {
 	records.stopAndVerify()
 }
 
-// TestRealStrimziKeepsAProtectedTopic leaves the topics to Strimzi's topic operator.
-func TestRealStrimziKeepsAProtectedTopic(t *testing.T) {
+// TestRealStrimziDeletesAProtectedTopicOnlyAfterItsDeletionPolicyIsRemoved leaves the topics to Strimzi's topic operator.
+func TestRealStrimziDeletesAProtectedTopicOnlyAfterItsDeletionPolicyIsRemoved(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()

@@ -18,8 +18,9 @@ import (
 
 const replicaFetchers = "num.replica.fetchers"
 
-// TestRealStrimziResizesThreadPools shows what the rule kafka-thread-pool warns about, and follows its advice and the guide's.
-func TestRealStrimziResizesThreadPools(t *testing.T) {
+// TestRealStrimziResizesBrokerThreadPoolsWithoutRestartsOnlyInSmallSteps shows what the rule kafka-thread-pool warns about, and
+// follows its advice and the guide's.
+func TestRealStrimziResizesBrokerThreadPoolsWithoutRestartsOnlyInSmallSteps(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()

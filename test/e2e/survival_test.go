@@ -19,9 +19,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestRecordsSurviveDestructiveChangesWhileAdmissionIsOff makes changes that could destroy a cluster under load, and then counts
-// its records.
-func TestRecordsSurviveDestructiveChangesWhileAdmissionIsOff(t *testing.T) {
+// TestKafkaRecordsSurviveDestructiveSpecChangesWhileAdmissionWebhooksAreOff makes changes that could destroy a cluster under load,
+// and then counts its records.
+func TestKafkaRecordsSurviveDestructiveSpecChangesWhileAdmissionWebhooksAreOff(t *testing.T) {
 	c := startCluster(t, clusterOptions{pools: []client.Object{
 		withVolumes(newPool("controllers", 3, apiv1.RoleController), 1), withVolumes(newPool("brokers", 3, apiv1.RoleBroker), 1, 2),
 	}})

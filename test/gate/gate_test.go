@@ -77,7 +77,7 @@ func do(t *testing.T, a *gate.APIServer, method, path string) (string, error) {
 	return string(text), err
 }
 
-func TestPodAddressesAreRewrittenToPointAtTheGate(t *testing.T) {
+func TestAPIServerProxyRewritesPodIPsToLoopbackAddresses(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	a := open(t, &gate.Gate{}, s)
@@ -95,7 +95,7 @@ func TestPodAddressesAreRewrittenToPointAtTheGate(t *testing.T) {
 	}
 }
 
-func TestGateForwardsOrDropsEachWriteAsInstructed(t *testing.T) {
+func TestAPIServerProxyForwardsAWriteOrDropsItOrItsResponseAsInstructed(t *testing.T) {
 	t.Parallel()
 	const ours = "/api/v1/namespaces/kafka/pods/one"
 	tests := map[string]struct {

@@ -159,7 +159,7 @@ func (r *replicas) servesWhatIsIssued(t *testing.T, served string) (ca string) {
 	return ca
 }
 
-func TestCertManagerRenewsUnderLoadWithoutARefusedRequest(t *testing.T) {
+func TestCertManagerRenewsTheWebhookCertificateUnderLoadWithoutARefusedRequest(t *testing.T) {
 	cp := certManagerControlPlane(t)
 	r := runReplicas(t, cp, withCertManager(nil))
 	waitReady(t, cp, &certmanagerv1.Issuer{}, servingCert)
@@ -186,7 +186,7 @@ func TestCertManagerRenewsUnderLoadWithoutARefusedRequest(t *testing.T) {
 
 // A company's own CA stays the same when the serving certificate is renewed,
 // and is replaced itself some day.
-func TestCertManagerIssuesFromACompanysCA(t *testing.T) {
+func TestCertManagerIssuesAndRenewsWebhookAndKafkaCertificatesFromACompanyCA(t *testing.T) {
 	t.Parallel()
 	cp := certManagerControlPlane(t)
 	companyCA(t, cp)

@@ -342,7 +342,7 @@ func (l *load) connect(ctx context.Context, r *replicas, port int) {
 	}
 }
 
-func TestCertificatesRotateUnderLoadWithoutARefusedRequest(t *testing.T) {
+func TestWebhookCertificatesRotateUnderLoadWithoutARefusedRequest(t *testing.T) {
 	r := startReplicas(t, map[string]any{"certificates": shortRotation})
 	first := r.settled(t, "")
 

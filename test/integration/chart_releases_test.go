@@ -14,7 +14,7 @@ import (
 )
 
 // `make record-release` copies the values.yaml of each release, without the repository of the image.
-func TestChartAcceptsTheValuesOfEachRelease(t *testing.T) {
+func TestChartAcceptsTheValuesFileOfEveryEarlierSluiceRelease(t *testing.T) {
 	releases, err := os.ReadDir("../../.release/surface")
 	if err != nil || len(releases) == 0 {
 		t.Fatalf("found no releases: %v", err)

@@ -243,7 +243,7 @@ func TestChartLetsTheOperatorReadOnlyNamedSecrets(t *testing.T) {
 	}
 }
 
-func TestChartValuesFilesGrantNoAccessToPodsPVCsOrOtherSecrets(t *testing.T) {
+func TestAdmissionOnlyAndBesideStrimziHelmValuesCannotChangePodsPVCsOrReadOtherSecrets(t *testing.T) {
 	for _, file := range []string{"values-admission.yaml", "values-beside-strimzi.yaml"} {
 		raw, err := os.ReadFile(filepath.Join("../../charts/sluice", file))
 		var values map[string]any
@@ -267,7 +267,7 @@ func TestChartValuesFilesGrantNoAccessToPodsPVCsOrOtherSecrets(t *testing.T) {
 	}
 }
 
-func TestChartOmitsTheRoleForSecretsWhenItIsNotNeeded(t *testing.T) {
+func TestChartOmitsTheRoleForKafkaCredentialSecretsWhenItIsNotNeeded(t *testing.T) {
 	for _, name := range []string{"as it comes", "with any credentials"} {
 		objects := render(t, chartValues[name])
 		role := decode[rbacv1.Role](t, objects, "Role", "sluice-topics-credentials")
@@ -291,7 +291,7 @@ func rules(in []rbacv1.PolicyRule) []string {
 }
 
 // With any values, the operator accepts its arguments and the table of clusters.
-func TestChartPassesValidArguments(t *testing.T) {
+func TestOperatorAcceptsTheArgumentsAndExternalClustersFileThatTheChartRenders(t *testing.T) {
 	for name, values := range chartValues {
 		t.Run(name, func(t *testing.T) {
 			objects := render(t, values)
@@ -475,7 +475,7 @@ func TestChartRefusesUnknownValues(t *testing.T) {
 	}
 }
 
-func TestChartRestrictsAccessToProfiles(t *testing.T) {
+func TestChartRefusesToEnablePprofOnAnInsecureMetricsEndpoint(t *testing.T) {
 	values := map[string]any{"debug": map[string]any{"enabled": true}, "metrics": map[string]any{"secure": false}}
 	_, err := harness.RenderChart(t.Context(), io.Discard, values)
 	if err == nil || !strings.Contains(err.Error(), "set metrics.secure to true") {

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestRealKafkaMeetsTheContractOfTheClusterControllersFake checks that real Kafka behaves as the cluster controller's fake does.
-func TestRealKafkaMeetsTheContractOfTheClusterControllersFake(t *testing.T) {
+// TestRealKafkaBehavesLikeTheFakeUsedInClusterControllerTests checks that real Kafka behaves as the cluster controller's fake does.
+func TestRealKafkaBehavesLikeTheFakeUsedInClusterControllerTests(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Brokers: 3, MetadataVersion: kafkatest.ClusterContractMetadata, Config: kafkatest.ClusterContractConfig(),

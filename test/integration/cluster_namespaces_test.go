@@ -18,7 +18,7 @@ import (
 )
 
 // The namespace lost no longer has the operator's Role, as if it had been deleted.
-func TestClustersRunInSomeNamespacesWhileAdmissionCoversAll(t *testing.T) {
+func TestOperatorRunsKafkaOnlyInConfiguredNamespacesButWebhooksValidateAllNamespaces(t *testing.T) {
 	t.Parallel()
 	e := tenants{t, controlPlane(t, harness.ControlPlaneOptions{Audit: true})}
 	for _, ns := range []string{"allowed", "lost", "other"} {

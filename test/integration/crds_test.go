@@ -252,7 +252,7 @@ func earlierChart(t *testing.T) string {
 }
 
 // If the CRDs were deleted with the release's old templates, every Kafka and every topic would be deleted too.
-func TestHelmUpgradesAReleaseThatHadTheCRDs(t *testing.T) {
+func TestHelmUpgradeFromAChartThatContainedTheCRDsDoesNotDeleteThem(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	in := withHelm(t, cp, earlierChart(t), nil)

@@ -229,9 +229,9 @@ func (n *mutualNodes) noticesARefusal(t *testing.T) {
 // mutualController is the ID of the controller.
 const mutualController = 1000
 
-// TestCompiledEngineFactoryClassMatchesItsJavaSource compares the behavior of the two classes rather than their bytes, because
+// TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource compares the behavior of the two classes rather than their bytes, because
 // compilers order constants differently.
-func TestCompiledEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
+func TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
 	if err := policy.Available(); err != nil && os.Getenv("CI") != "true" {

@@ -15,9 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestRealKafkaMeetsTheAdminClientContract runs on the default version of Kafka, and on every known
+// TestAdminClientPassesTheSameChecksOnRealKafkaAsOnKfake runs on the default version of Kafka, and on every known
 // one with SLUICE_KAFKA_VERSIONS=all.
-func TestRealKafkaMeetsTheAdminClientContract(t *testing.T) {
+func TestAdminClientPassesTheSameChecksOnRealKafkaAsOnKfake(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
 	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {
@@ -187,7 +187,7 @@ func TestAdminCallsSucceedWhileOneBrokerIsDown(t *testing.T) {
 	}
 }
 
-func TestKafkaThatCannotStartSaysWhy(t *testing.T) {
+func TestStartingATestBrokerWithAnInvalidConfigFailsEarlyAndNamesTheConfig(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
 	dir := t.TempDir()

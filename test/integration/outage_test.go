@@ -19,7 +19,7 @@ import (
 )
 
 // A webhook that fails closed must not block unrelated requests, nor deletions.
-func TestDeletionsPassWhileTheOperatorIsStopped(t *testing.T) {
+func TestWebhooksDoNotBlockDeletingTopicsOrNamespacesWhileTheOperatorIsStopped(t *testing.T) {
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{ControllerManager: true}, nil)
 	ctx, c := t.Context(), in.Client

@@ -37,7 +37,7 @@ func installPruned(t *testing.T) *harness.Installation {
 	return in
 }
 
-func TestPodsGetTheirTemplatedVolumesByAnnotationWhereTheFieldIsPruned(t *testing.T) {
+func TestPodsGetTemplatedVolumesFromAnAnnotationWhenTheCRDLacksTheField(t *testing.T) {
 	t.Parallel()
 	in := installPruned(t)
 	list := []apiv1.TemplatedVolume{templatedSecret("creds", "field-{nodeId}")}

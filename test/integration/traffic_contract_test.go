@@ -20,9 +20,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestRealKafkaMeetsTheTrafficContract checks that real Kafka behaves as the simulator does, and measures traffic as a user who
-// gets DESCRIBE on more and more resources.
-func TestRealKafkaMeetsTheTrafficContract(t *testing.T) {
+// TestRealKafkaReportsTrafficAndConsumerGroupsLikeTheSimulator checks that real Kafka behaves as the simulator does, and measures
+// traffic as a user who gets DESCRIBE on more and more resources.
+func TestRealKafkaReportsTrafficAndConsumerGroupsLikeTheSimulator(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Authorize: true, Users: map[string]string{"sluice": "sluice-secret"},

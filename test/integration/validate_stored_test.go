@@ -46,7 +46,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: topics}
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: tenant}]
 `
 
-func TestValidateReportsStoredResources(t *testing.T) {
+func TestValidateCommandReportsMistakesInResourcesAlreadyInTheAPIServer(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	report := func(kubeconfig, args string) (string, int) {

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-func TestWarnOnlyModeWaivesMistakesButStillRefusesDangerousChanges(t *testing.T) {
+func TestWarnOnlyWebhookAdmitsInvalidSpecsButStillRefusesDangerousChanges(t *testing.T) {
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, map[string]any{"controllers": []any{}, "webhook": map[string]any{"warnOnly": true}})
 	a, ctx := newCluster(t, in, "live"), t.Context()

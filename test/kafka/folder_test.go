@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestOnlyFoldersOfProcessesThatEndedAreRemoved(t *testing.T) {
+func TestTempDirsOfTestClustersAreRemovedOnlyIfTheirProcessHasEnded(t *testing.T) {
 	ended := exec.Command("true")
 	if err := ended.Run(); err != nil {
 		t.Fatal(err)

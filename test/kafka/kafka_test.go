@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/port"
 )
 
-func TestNodeConfigMatchesTheRoleAndOverrides(t *testing.T) {
+func TestServerPropertiesOfATestNodeMatchItsKRaftRolesAndConfigOverrides(t *testing.T) {
 	tests := map[string]struct {
 		node node
 		want []string

@@ -14,15 +14,15 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-func TestKafka3MeetsTheTrafficContract(t *testing.T) {
+func TestRealKafka3ReportsTrafficAndConsumerGroupsLikeTheSimulator(t *testing.T) {
 	onBoth(t, kafka.Options{}, func(t *testing.T, c *cluster, _ bool) {
 		kafkatest.PrepareTraffic(t, c.nodes.Bootstrap())
 		kafkatest.TrafficContract(t, c)
 	})
 }
 
-// TestKafka3MeetsTheSameContractAsTheSimulator checks that real Kafka 3 behaves as the simulator does.
-func TestKafka3MeetsTheSameContractAsTheSimulator(t *testing.T) {
+// TestRealKafka3WithKRaftOrZooKeeperBehavesLikeTheSimulator checks that real Kafka 3 behaves as the simulator does.
+func TestRealKafka3WithKRaftOrZooKeeperBehavesLikeTheSimulator(t *testing.T) {
 	onBoth(t, kafka.Options{Brokers: 3, LogDirs: 3}, func(t *testing.T, c *cluster, zooKeeper bool) {
 		t.Run("the client of clusters with a Kafka resource refuses it", c.strictClientRefuses)
 		kafkatest.Kafka3Contract(t, kafkatest.Kafka3{Describer: c, ZooKeeper: zooKeeper, Movable: kafkatest.Movable{

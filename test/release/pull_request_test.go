@@ -93,7 +93,7 @@ func TestGitHubActionInstallsSluiceAndValidatesManifests(t *testing.T) {
 	}
 }
 
-func TestPreCommitHookHonorsThePinAndWorksOfflineAfterTheFirstRun(t *testing.T) {
+func TestPreCommitHookEnforcesAPinnedChecksumAndWorksOfflineOnceCached(t *testing.T) {
 	var hooks []struct {
 		Entry string
 		Args  []string

@@ -45,7 +45,7 @@ var sources = files{
 	"chart/values-east.yaml":           "topics: [clicks, views]\n",
 }
 
-func TestTheGuidesWorkflowComparesRenderedRevisions(t *testing.T) {
+func TestDocumentedGitHubWorkflowReportsRiskyTopicChangesInRenderedHelmAndKustomizeOutput(t *testing.T) {
 	useRenderers(t)
 	const shorter = "{op: replace, path: /spec/config/retention.ms, value: 7000}"
 	noSources := files{"overlays": "", "chart": ""}
@@ -132,7 +132,7 @@ func TestTheGuidesWorkflowComparesRenderedRevisions(t *testing.T) {
 	}
 }
 
-func TestTheSummaryListsMoreFindingsThanGitHubAnnotates(t *testing.T) {
+func TestGitHubJobSummaryListsMoreThanTenFindingsAndStaysUnderOneMiB(t *testing.T) {
 	for _, topics := range []int{11, 8000} {
 		var manifests strings.Builder
 		for i := range topics {

@@ -24,7 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-func TestAHotBrokerIsRelieved(t *testing.T) {
+func TestRebalanceByTrafficSpreadsTheLoadOfABrokerThatHasAllTraffic(t *testing.T) {
 	for name, factor := range map[string]int{"by other leaders": 3, "by copies": 1} {
 		t.Run(name, func(t *testing.T) {
 			s := startShell(t, kafka.DefaultVersion)
@@ -56,7 +56,7 @@ func TestAHotBrokerIsRelieved(t *testing.T) {
 	}
 }
 
-func TestADemotionOutlastsRestarts(t *testing.T) {
+func TestDemotedBrokerLeadsNoPartitionsAfterARestartUntilItIsPromoted(t *testing.T) {
 	for _, version := range []string{kafka.DefaultVersion, kafka.KRaft3, kafka.ZooKeeper3} {
 		t.Run(version, func(t *testing.T) {
 			s := startShell(t, version)

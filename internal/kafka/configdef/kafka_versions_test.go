@@ -2,7 +2,7 @@ package configdef
 
 import "testing"
 
-func TestReleaseOfMatchesByMinorVersion(t *testing.T) {
+func TestKafkaVersionMapsToTheKnownReleaseWithTheSameMinorVersion(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		version, want string

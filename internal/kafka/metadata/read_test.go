@@ -127,7 +127,7 @@ func (k ticking) Quorum(ctx context.Context) (observed.Quorum, error) {
 	return k.Cluster.Quorum(ctx)
 }
 
-func TestAControllerThatHasJustDiedIsNotCaughtUp(t *testing.T) {
+func TestKRaftControllerThatHasJustDiedCountsAsLaggingInTheQuorum(t *testing.T) {
 	c := newCluster(0, 1, 2)
 	c.Kill(2)
 	if quorum, known := confirmed(t, ticking{c}).Quorum.Get(); !known || !quorum.IsBehind(2) || quorum.IsBehind(1) {

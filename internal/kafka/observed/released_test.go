@@ -9,7 +9,7 @@ import (
 )
 
 // The file has only the name, because Kafka hides the value of a broker config that it does not know.
-func TestBrokerDemotedByAnEarlierReleaseStaysDemoted(t *testing.T) {
+func TestBrokerDemotedByAnEarlierSluiceReleaseStaysDemoted(t *testing.T) {
 	name := strings.TrimSpace(string(stored.Third.File(t, "demoted-broker-config")))
 	config := observed.Config{name: {Sensitive: true}}
 	if !config.Demotes(1) || config.Demotes(0) {

@@ -127,7 +127,7 @@ func signer(ctx context.Context, mechanism sasl.Mechanism) (string, error) {
 	return key + "," + sent["x-amz-security-token"], err
 }
 
-func TestCredentialsOfARoleAreRenewedAndCached(t *testing.T) {
+func TestCredentialsOfAnAWSRoleAreRenewedAndCached(t *testing.T) {
 	for role := range roles {
 		t.Run(role, func(t *testing.T) {
 			startIssuer(t, role)

@@ -22,7 +22,7 @@ func stage(e brokerconfig.Encryption) func(*corev1.Pod) {
 	}
 }
 
-func TestLookupReturnsThePortForEachEncryptionStage(t *testing.T) {
+func TestLookupReturnsABrokersCurrentPortAtEachStageOfTheMigrationToTLS(t *testing.T) {
 	cluster := newTestCluster(t, "k")
 	h := hostsOf(append(cluster.objects(),
 		aPod("k-brokers-0", "10.0.0.10"), aPod("k-brokers-1", "10.0.0.11", stage(brokerconfig.TemporaryOpened)),
@@ -53,7 +53,7 @@ func TestLookupReturnsThePortForEachEncryptionStage(t *testing.T) {
 }
 
 // A broker reports only brokers that have the listener through which it was asked.
-func TestNodesInAdjacentEncryptionStagesHaveTheListenerThatTheOperatorUses(t *testing.T) {
+func TestNodesOneStageApartInTheMigrationToTLSShareTheOperatorsListener(t *testing.T) {
 	options := func(e brokerconfig.Encryption) map[string]string {
 		return brokerconfig.Render(brokerconfig.Input{
 			Kafka: &apiv1.Kafka{}, Pool: &apiv1.KafkaNodePool{Spec: apiv1.KafkaNodePoolSpec{Storage: &apiv1.Storage{}}},

@@ -45,7 +45,7 @@ func wantResultOfKubernetes(t *testing.T, of reflect.Type, data []byte) {
 	}
 }
 
-func TestFastPathDecodesEveryFieldLikeTheKubernetesDecoder(t *testing.T) {
+func TestFastJSONDecoderDecodesEveryFieldLikeTheKubernetesDecoder(t *testing.T) {
 	const some = `{"a":[1,2.5,null]}`
 	fill := randfill.NewWithSeed(1).NilChance(0.1).NumElements(0, 2).Funcs(
 		func(j *apiextensionsv1.JSON, _ randfill.Continue) { j.Raw = []byte(some) },

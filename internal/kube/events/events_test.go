@@ -85,7 +85,7 @@ func TestLongEventNotesAreTruncatedWithoutSplittingACharacter(t *testing.T) {
 	}
 }
 
-func TestOnceReportsAStateAgainOnlyAfterItChangesOrEnds(t *testing.T) {
+func TestEventForAnOngoingProblemIsRepeatedOnlyAfterTheProblemChangesOrEnds(t *testing.T) {
 	var once events.Once[string]
 	for i, step := range []struct {
 		subject, state string

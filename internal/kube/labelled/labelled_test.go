@@ -18,7 +18,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestStubDropsAllFieldsOfUnboundedSize(t *testing.T) {
+func TestPodStrippedForTheCacheKeepsOnlyItsIdentityAndClusterLabel(t *testing.T) {
 	identity := metav1.ObjectMeta{Namespace: "n", Name: "p", UID: "u", ResourceVersion: "1", Labels: map[string]string{apiv1.LabelCluster: "c"}}
 	pod := &corev1.Pod{ObjectMeta: *identity.DeepCopy(), Spec: corev1.PodSpec{Volumes: []corev1.Volume{{Name: "v"}}}}
 	pod.Labels["other"], pod.Annotations, pod.Finalizers = "label", map[string]string{"a": "b"}, []string{"f"}

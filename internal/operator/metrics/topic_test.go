@@ -15,7 +15,7 @@ type queue struct{ length int }
 func (q *queue) Len() int                 { return q.length }
 func (q *queue) OldestAge() time.Duration { return 1500 * time.Millisecond }
 
-func TestTopicMetricsExportTheRecordedValues(t *testing.T) {
+func TestTopicControllerMetricsExportQueueBatchAndReconciliationCounts(t *testing.T) {
 	reg := prometheus.NewPedanticRegistry()
 	m := NewTopic(reg)
 	q := &queue{}

@@ -35,7 +35,7 @@ func TestDeprecatedFlagNameSetsTheSameOption(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyAcceptsTheDebugFlagAndServesNoProfiles(t *testing.T) {
+func TestTopicOnlyModeAcceptsButIgnoresTheDeprecatedEnableDebugFlag(t *testing.T) {
 	opts, fs := DefaultTopicOnly(), pflag.NewFlagSet("test", pflag.ContinueOnError)
 	opts.AddFlags(fs)
 	if err := fs.Parse([]string{"--enable-debug"}); err != nil || opts.Serving.EnableDebug {

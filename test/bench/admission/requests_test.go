@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestTheMixedPhaseSendsEachKindInProportion(t *testing.T) {
+func TestMixedLoadSendsEachKindOfAdmissionRequestInItsConfiguredShare(t *testing.T) {
 	t.Parallel()
 	sent := map[string]int{}
 	p := phase{name: mixed}
@@ -27,7 +27,7 @@ func TestTheMixedPhaseSendsEachKindInProportion(t *testing.T) {
 	}
 }
 
-func TestOnlyTheNamedPhasesRun(t *testing.T) {
+func TestBenchmarkRunsOnlyTheSelectedPhasesAndAllByDefault(t *testing.T) {
 	t.Parallel()
 	b := &bench{options: options{only: []string{"pod-create"}}}
 	if got := b.phases(); len(got) != 1 || got[0].name != "pod-create" || len(got[0].requests) != 1 {

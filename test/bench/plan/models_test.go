@@ -10,7 +10,7 @@ import (
 )
 
 // This test compares only the plans, which are deterministic, and not the planning time.
-func TestPlansAreNoWorseThanThoseOfCruiseControl(t *testing.T) {
+func TestRebalancePlansAreNoWorseThanThoseOfCruiseControl(t *testing.T) {
 	paths, err := files("models")
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +58,7 @@ func TestPlansAreNoWorseThanThoseOfCruiseControl(t *testing.T) {
 	}
 }
 
-func TestRemovalsTakeLittleMoreThanTheLeastTime(t *testing.T) {
+func TestDrainingBrokersTakesAtMost20PercentLongerThanTheTheoreticalMinimum(t *testing.T) {
 	var m model
 	if err := read("models/tiny-remove.json.gz", &m); err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func TestRemovalsTakeLittleMoreThanTheLeastTime(t *testing.T) {
 	}
 }
 
-func TestInvalidModelsAreRefused(t *testing.T) {
+func TestInvalidClusterModelFilesAreRefusedWithThePathAndReason(t *testing.T) {
 	const broker = `"brokers":[{"id":1,"capacity":100}]`
 	for content, want := range map[string]string{
 		`{"name":`: "unexpected EOF",

@@ -24,7 +24,7 @@ func missing(out string, names ...string) []string {
 	})
 }
 
-func TestARunMeasuresAndPrintsEveryFigure(t *testing.T) {
+func TestBenchmarkWith100TopicsPrintsAllLatencyMemoryAndCallCountResults(t *testing.T) {
 	opts := options{sizes: []int{100}, batch: 100, changes: 3, rounds: 1, memoryWait: time.Second}
 	var out strings.Builder
 	if err := run(t.Context(), opts, &out); err != nil {
@@ -45,7 +45,7 @@ func TestARunMeasuresAndPrintsEveryFigure(t *testing.T) {
 	}
 }
 
-func TestTheReportHasEveryFigureWithATarget(t *testing.T) {
+func TestBenchmarkReportComputesRatiosLatencyAndMemoryPerTopicFromTheMeasurements(t *testing.T) {
 	of := func(topics int, rss int64) size {
 		l := []lives{{create: 6 * time.Second, change: 4 * time.Second, remove: 3 * time.Second}}
 		half := []lives{{create: 4 * time.Second, change: 4 * time.Second, remove: 2 * time.Second}}
@@ -72,7 +72,7 @@ func TestTheReportHasEveryFigureWithATarget(t *testing.T) {
 	}
 }
 
-func TestSizesAreParsedAndInvalidFlagsAreRejected(t *testing.T) {
+func TestTopicCountsAreReadFromAFlagOrTheEnvironmentAndInvalidFlagsAreRejected(t *testing.T) {
 	for name, test := range map[string]struct {
 		args    []string
 		env     string
@@ -119,7 +119,7 @@ func TestQuantileReturnsTheDurationAtTheGivenRank(t *testing.T) {
 	}
 }
 
-func TestResourcesAreGroupedIntoFullBatchesAndARemainder(t *testing.T) {
+func TestItemsFromAChannelAreGroupedIntoFullBatchesAndARemainder(t *testing.T) {
 	in := make(chan int, 2*batchSize)
 	for n := range batchSize + 5 {
 		in <- n
@@ -134,7 +134,7 @@ func TestResourcesAreGroupedIntoFullBatchesAndARemainder(t *testing.T) {
 	}
 }
 
-func TestResultsAreFoundAfterAWatchHasEnded(t *testing.T) {
+func TestReadyAndDeletedKafkaTopicsAreCountedFromAListAfterAWatchEnds(t *testing.T) {
 	of := func(name string, generation, observed int64) apiv1.KafkaTopic {
 		kt := apiv1.KafkaTopic{}
 		kt.Name, kt.Generation, kt.Status.ObservedGeneration = name, generation, observed

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestARunFailsIfManyTopicsMissAGoal(t *testing.T) {
+func TestBenchmarkFailsIfMemoryOrCPUTimeExceedsItsLimitAt100000Topics(t *testing.T) {
 	of := func(topics int, mib int64, growth float64) size {
 		return size{topics: topics, rss: mib << 20, resyncGrowth: growth}
 	}

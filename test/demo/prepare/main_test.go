@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestOnlyTheCompilersErrorsAreKept(t *testing.T) {
+func TestGoBuildOutputIsReducedToCompilerErrorsAndAPackageCount(t *testing.T) {
 	const failure = "# example.com/b\nb.go:3:1: syntax error\n"
 	packages := 0
 	got := readBuild(strings.NewReader("go: downloading example.com/a v1.0.0\nruntime\nexample.com/b\n"+failure), func() { packages++ })

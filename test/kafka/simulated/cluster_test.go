@@ -36,7 +36,7 @@ func cluster(opts simulated.Options) *simulated.Cluster {
 	return simulated.New(testingclock.NewFakeClock(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)), opts)
 }
 
-func TestSimulatorMeetsTheReassignmentContract(t *testing.T) {
+func TestSimulatorReassignsPartitionsLikeRealKafka(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(3, 0)})
 	kafkatest.ReassignContract(t, kafkatest.Moved{
 		Reassigner: c,
@@ -85,12 +85,12 @@ func write(c *simulated.Cluster, p observed.TopicPartition, bytes int64) error {
 	return nil
 }
 
-func TestSimulatorMeetsTheReplicaMoveContract(t *testing.T) {
+func TestSimulatorMovesReplicasLikeRealKafka(t *testing.T) {
 	_, m := movable(simulated.Options{})
 	kafkatest.MoveContract(t, m)
 }
 
-func TestSimulatorMeetsTheKafka3Contract(t *testing.T) {
+func TestSimulatorBehavesLikeRealKafka3WithKRaftOrZooKeeper(t *testing.T) {
 	for name, release := range simulated.Kafka3 {
 		t.Run(name, func(t *testing.T) {
 			c, m := movable(simulated.Options{Release: release})
@@ -99,7 +99,7 @@ func TestSimulatorMeetsTheKafka3Contract(t *testing.T) {
 	}
 }
 
-func TestSimulatorMeetsTheFaultContract(t *testing.T) {
+func TestSimulatorReactsToBrokerAndDiskFailuresLikeRealKafka(t *testing.T) {
 	for version, waits := range map[string]bool{"4.2": true, "4.3": false} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
@@ -158,7 +158,7 @@ func want(t *testing.T, c *simulated.Cluster, replicas, inSync, adding, removing
 	}
 }
 
-func TestCopiesComeFromTheLeaderAtItsBandwidth(t *testing.T) {
+func TestNewReplicasShareTheBandwidthOfTheLeaderTheyCopyFrom(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(5, 10*mb)})
 	c.Create("t", [][]int32{{0, 1}, {0, 2}}, 100*mb)
 	for id := range int32(2) {
@@ -172,7 +172,7 @@ func TestCopiesComeFromTheLeaderAtItsBandwidth(t *testing.T) {
 	want(t, c, []int32{0, 3}, []int32{0, 3}, nil, nil)
 }
 
-func TestCancelLeavesTheReplacedReplicaLast(t *testing.T) {
+func TestCancelingAReassignmentPutsTheReplicaThatWasLeavingLastInTheReplicaList(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(4, 10*mb)})
 	c.Create("t", [][]int32{{0, 1, 2}}, 100*mb)
 	if err := reassign(t, c, "t", 0, 3, 1, 2); err != nil {
@@ -273,7 +273,7 @@ func TestAFullDiskGoesOffline(t *testing.T) {
 	want(t, c, []int32{0, 1}, []int32{0}, []int32{1}, nil)
 }
 
-func TestReplicasMoveWithinTheirBroker(t *testing.T) {
+func TestReplicaMovesBetweenLogDirsOfABrokerAtTheThrottledRate(t *testing.T) {
 	dirs := []simulated.LogDir{{Path: "/a", Total: 1000 * mb}, {Path: "/b", Total: 1000 * mb}}
 	c := cluster(simulated.Options{Brokers: []simulated.Broker{{ID: 0, LogDirs: dirs}}})
 	c.Create("t", [][]int32{{0}}, 100*mb)
@@ -301,7 +301,7 @@ func TestReplicasMoveWithinTheirBroker(t *testing.T) {
 	}
 }
 
-func TestBrokersMetadataLagsBehind(t *testing.T) {
+func TestBrokersShowARecreatedTopicOnlyAfterTheConfiguredMetadataDelay(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(2, 0), Behind: 2 * time.Second})
 	c.Create("t", [][]int32{{0}}, mb)
 	c.Step(2 * time.Second)

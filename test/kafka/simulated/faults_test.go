@@ -42,7 +42,7 @@ func replicasOn(t *testing.T, c *simulated.Cluster, id int32) []observed.Replica
 	return dirs[0].Held
 }
 
-func TestACancellationThatBlocksProducersIsRecordedAsDamage(t *testing.T) {
+func TestSimulatorReportsFailedWritesWhenCancelingAReassignmentDropsBelowMinISR(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(4, 0), Topics: simulated.TopicConfig{MinInSync: 2}})
 	c.Create("t", [][]int32{{0, 3}}, mb)
 	c.Kill(3)
@@ -60,7 +60,7 @@ func TestACancellationThatBlocksProducersIsRecordedAsDamage(t *testing.T) {
 	}
 }
 
-func TestLostRecordsAreCounted(t *testing.T) {
+func TestSimulatorCountsRecordsLostByUncleanElectionOrLossOfTheLastReplica(t *testing.T) {
 	for name, test := range map[string]struct {
 		happen func(*testing.T, *simulated.Cluster)
 		lost   int64
@@ -103,7 +103,7 @@ func TestWithoutELRTheLastReplicaStaysInSync(t *testing.T) {
 	want(t, c, []int32{0}, []int32{0}, nil, nil)
 }
 
-func TestAStuckBrokerTakesItsTurnAndAnswersWithStaleMetadata(t *testing.T) {
+func TestStuckBrokerAnswersItsShareOfRequestsWithStaleMetadata(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(3, 0)})
 	c.Create("t", [][]int32{{0, 2}}, mb)
 	c.Stick(2, true)
@@ -127,7 +127,7 @@ func TestAStuckBrokerTakesItsTurnAndAnswersWithStaleMetadata(t *testing.T) {
 	}
 }
 
-func TestARemovedReplicaIsListedUntilItsBrokerKnows(t *testing.T) {
+func TestRemovedReplicaStaysInTheLogDirUntilItsBrokersMetadataCatchesUp(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(2, 0)})
 	c.Create("t", [][]int32{{0, 1}}, mb)
 	c.Delay(1, 3*time.Second)
@@ -140,7 +140,7 @@ func TestARemovedReplicaIsListedUntilItsBrokerKnows(t *testing.T) {
 	}
 }
 
-func TestThrottledReplicaListsAppearLateAndChangesCanBeRefused(t *testing.T) {
+func TestThrottledReplicasConfigsShowUpAfterTheMetadataDelayAndUpdatesCanBeMadeToFail(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(2, 0), Behind: 3 * time.Second})
 	c.Create("t", [][]int32{{0}})
 	c.SetLists("t", "0:0, 0:1", "")

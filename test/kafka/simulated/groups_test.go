@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestSimulatorMeetsTheTrafficContract(t *testing.T) {
+func TestSimulatorReportsTrafficAndConsumerGroupsLikeRealKafka(t *testing.T) {
 	c := simulated.New(testingclock.NewFakeClock(time.Unix(0, 0)), simulated.Options{Brokers: []simulated.Broker{{ID: 0}}})
 	c.Create("busy", [][]int32{{0}})
 	c.Create("packed", [][]int32{{0}})
@@ -26,7 +26,7 @@ func TestSimulatorMeetsTheTrafficContract(t *testing.T) {
 	kafkatest.DeniedGroupContract(t, c)
 }
 
-func TestSimulatorMeetsTheShareGroupContract(t *testing.T) {
+func TestSimulatorReportsShareGroupsLikeRealKafka(t *testing.T) {
 	c := simulated.New(testingclock.NewFakeClock(time.Unix(0, 0)), simulated.Options{Brokers: []simulated.Broker{{ID: 0}}})
 	c.Create("jobs", [][]int32{{0}})
 	c.Write("jobs", 0, 10_000)
