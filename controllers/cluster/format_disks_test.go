@@ -96,8 +96,8 @@ func TestControllerThatIsStillCheckingItsMetadataLogIsNotTreatedAsEmpty(t *testi
 	t.Parallel()
 	e := running(t, 3)
 	pod := e.podOf("c-controllers-101")
-	e.busy = func(string) bool { return true }
 	e.lose(pod.Name)
+	e.busy = func(string) bool { return true }
 	e.turns(1)
 	e.await(e.podOf(pod.Name))
 	pod = e.podOf(pod.Name)
