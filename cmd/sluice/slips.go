@@ -3,11 +3,9 @@ package main
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/agnivade/levenshtein"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -80,8 +78,8 @@ func unknownFlag(cmd *cobra.Command, unknown *pflag.NotExistError) error {
 		written = "-" + name
 	}
 	problem := "unknown flag " + words.Printable(words.CutEnd(written, 80))
-	if nearest := nearestFlags(cmd.Flags(), name); len(nearest) > 0 {
-		return fmt.Errorf("%s: did you mean %s?", problem, words.OneOf(nearest))
+	if suggested := suggestedFlags(cmd.Flags(), name); len(suggested) > 0 {
+		return fmt.Errorf("%s: did you mean %s?", problem, words.OneOf(suggested))
 	}
 	var owners []string
 	for _, other := range cmd.Root().Commands() {
@@ -95,35 +93,27 @@ func unknownFlag(cmd *cobra.Command, unknown *pflag.NotExistError) error {
 	return errors.New(problem)
 }
 
-// nearestFlags returns the flag whose name is closest to a mistyped name, or several flags if they are equally close.
-func nearestFlags(flags *pflag.FlagSet, written string) (nearest []string) {
-	written = strings.ToLower(words.CutEnd(written, 80))
-	distances := map[string]int{}
+// suggestedFlags returns the flags that a user may have meant by an unknown name. A flag that has this name as its shorthand or
+// in another tool takes precedence over flags with a similar spelling.
+func suggestedFlags(flags *pflag.FlagSet, written string) []string {
+	var all, suggested []string
 	flags.VisitAll(func(f *pflag.Flag) {
-		if d, near := flagDistance(f, written); near && !f.Hidden {
-			distances["--"+f.Name] = d
+		if f.Hidden {
+			return
+		}
+		all = append(all, f.Name)
+		if slices.Contains(namesInOtherTools[f.Name], strings.ToLower(written)) || written != "" && strings.EqualFold(f.Shorthand, written) {
+			suggested = append(suggested, f.Name)
 		}
 	})
-	for _, name := range slices.Sorted(maps.Keys(distances)) {
-		if distances[name] == slices.Min(slices.Collect(maps.Values(distances))) {
-			nearest = append(nearest, name)
-		}
+	if len(suggested) == 0 {
+		suggested = words.Suggestions(written, all)
 	}
-	return nearest
-}
-
-// flagDistance returns how far a mistyped name is from a flag's name, and whether it is near enough to suggest the flag. The
-// flag's shorthand and its names in other tools rank first, then names with up to two typos, and then partial matches.
-func flagDistance(f *pflag.Flag, written string) (distance int, near bool) {
-	const maxEdits = 2
-	if slices.Contains(namesInOtherTools[f.Name], written) || written != "" && strings.EqualFold(f.Shorthand, written) {
-		return 0, true
+	slices.Sort(suggested)
+	for i, name := range suggested {
+		suggested[i] = "--" + name
 	}
-	if d := levenshtein.ComputeDistance(written, f.Name); d <= min(maxEdits, len(written)/3) {
-		return d, true
-	}
-	isPart := len(written) > 2 && (strings.HasPrefix(f.Name, written) || strings.HasSuffix(f.Name, "-"+written) || strings.HasPrefix(written, f.Name))
-	return maxEdits + 1, isPart
+	return suggested
 }
 
 func unknownCommand(root *cobra.Command, args []string, err error) error {

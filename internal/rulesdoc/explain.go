@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/agnivade/levenshtein"
-
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
@@ -56,20 +54,9 @@ func Explain(ctx context.Context, name string) (string, error) {
 		}
 		return forTerminal(e.section(scope(d)), addressOf(d)), nil
 	}
-	if similar := similarNames(name); len(similar) > 0 {
+	if similar := words.Suggestions(name, Names()); len(similar) > 0 {
+		similar = similar[:min(len(similar), words.Few)]
 		return "", fmt.Errorf("unknown rule %s: did you mean %s?", words.Quote(name), words.OneOf(similar))
 	}
 	return "", fmt.Errorf("unknown rule %s: run this command without an argument to list the rules of this Sluice version", words.Quote(name))
-}
-
-// similarNames returns the rule names that contain the written name or are a few edits away from it, closest first.
-func similarNames(written string) []string {
-	const maxEdits, maxNames = 3, 5
-	written = words.CutEnd(written, words.PageWidth)
-	distance := func(name string) int { return levenshtein.ComputeDistance(written, name) }
-	names := slices.DeleteFunc(Names(), func(name string) bool {
-		return distance(name) > maxEdits && (len(written) < maxEdits || !strings.Contains(name, written))
-	})
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(distance(a), distance(b)) })
-	return names[:min(len(names), maxNames)]
 }

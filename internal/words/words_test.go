@@ -1,6 +1,7 @@
 package words_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -28,6 +29,19 @@ func TestCountsListsAndShortenedStringsAreFormattedAsDocumented(t *testing.T) {
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: got %q, want %q", name, c.got, c.want)
+		}
+	}
+}
+
+func TestSuggestionsPreferANearSpellingToAPartialMatch(t *testing.T) {
+	t.Parallel()
+	names := []string{"bootstrap-server", "output", "remove-brokers", "remove-disks", "timeout"}
+	for written, want := range map[string]string{
+		"OUTPUT": "output", "ouptut": "output", "remove-disk": "remove-disks", "remove": "remove-brokers remove-disks",
+		"server": "bootstrap-server", "out": "output", "timeout-seconds": "timeout", "ou": "", "": "", "verbose": "",
+	} {
+		if got := strings.Join(words.Suggestions(written, names), " "); got != want {
+			t.Errorf("%q: got %q, want %q", written, got, want)
 		}
 	}
 }

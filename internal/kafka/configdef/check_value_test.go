@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 func TestCheckAcceptsValidValuesAndExplainsInvalidValues(t *testing.T) {
@@ -109,7 +111,7 @@ func TestNearestSuggestsTheClosestNameForATypo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got, ok := Nearest(tc.name, TopicNames())
+			got, ok := words.Nearest(tc.name, TopicNames())
 			if got != tc.want || ok != (tc.want != "") {
 				t.Errorf("got %q, %v", got, ok)
 			}
@@ -143,6 +145,6 @@ func FuzzCheck(f *testing.F) {
 				t.Fatalf("blanks around %q make it wrong", value)
 			}
 		}
-		Nearest(name, TopicNames())
+		words.Nearest(name, TopicNames())
 	})
 }

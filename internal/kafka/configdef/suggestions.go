@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/agnivade/levenshtein"
-
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -30,7 +28,7 @@ func (o Option) guesses(value string) []string {
 	case o.Type == Short || o.Type == Int || o.Type == Long:
 		return wholeNumbers(o.Name, value)
 	case len(o.Values) > 0:
-		if near, ok := Nearest(value, o.Values); ok {
+		if near, ok := words.Nearest(value, o.Values); ok {
 			return []string{near}
 		}
 	}
@@ -106,30 +104,8 @@ func (o Option) unit() string {
 	return ""
 }
 
-// Nearest returns the candidate that is closest to a mistyped name, the first of equally close ones.
-// It returns false if none is close.
-func Nearest(name string, candidates []string) (string, bool) {
-	if len(name) > maxCompared {
-		return "", false
-	}
-	lower := strings.ToLower(name)
-	best, limit := "", min(3, max(1, len(name)/4))+1
-	for _, c := range candidates {
-		if len(c) >= len(name)+limit || len(name) >= len(c)+limit {
-			continue
-		}
-		if d := levenshtein.ComputeDistance(lower, strings.ToLower(c)); d < limit {
-			best, limit = c, d
-		}
-	}
-	return best, best != ""
-}
-
-// maxCompared is the length in bytes above which Nearest does not compare a name, to bound its work.
-const maxCompared = 100
-
 func (o Option) nearest(item string) string {
-	if near, ok := Nearest(item, o.Values); ok {
+	if near, ok := words.Nearest(item, o.Values); ok {
 		return ": write " + near
 	}
 	return ""

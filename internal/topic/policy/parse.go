@@ -222,7 +222,7 @@ func readConfigs(n node) []*bound {
 			continue
 		}
 		synonym, _ := configdef.TopicOfSynonym(key.Value)
-		similar, _ := configdef.Nearest(key.Value, configdef.TopicNames())
+		similar, _ := words.Nearest(key.Value, configdef.TopicNames())
 		key.failf("Kafka has no such topic config: use %s", cmp.Or(synonym.Name, similar, "a name such as retention.ms"))
 	}
 	return all

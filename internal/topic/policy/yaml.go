@@ -10,7 +10,6 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -123,7 +122,7 @@ func (n node) read(known fields) {
 			continue
 		}
 		names := slices.Sorted(maps.Keys(known))
-		if similar, ok := configdef.Nearest(key.Value, names); ok {
+		if similar, ok := words.Nearest(key.Value, names); ok {
 			names = []string{similar}
 		}
 		key.failf("there is no such field: use %s", words.OneOf(names))

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -74,7 +73,7 @@ func (s *shape) hint() string {
 // such as "the cluster's CRD".
 func notListed(text string, allowed []string, by string) string {
 	all := fmt.Sprintf("%s allows only %s", by, words.OneOf(allowed))
-	if near, ok := configdef.Nearest(text, allowed); ok && len(allowed) > 1 {
+	if near, ok := words.Nearest(text, allowed); ok && len(allowed) > 1 {
 		return fmt.Sprintf("%s: did you mean %q?", all, near)
 	}
 	return all

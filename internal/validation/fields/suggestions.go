@@ -9,7 +9,6 @@ import (
 	"unicode"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -128,7 +127,7 @@ func (u unknown) related() []string {
 			names = append(names, strconv.Quote(c))
 		}
 	}
-	if near, ok := configdef.Nearest(u.name, candidates); ok && len(names) == 0 {
+	if near, ok := words.Nearest(u.name, candidates); ok && len(names) == 0 {
 		return []string{strconv.Quote(near)}
 	}
 	return names

@@ -55,7 +55,7 @@ func Meant(set, other set, name string) (like string, certain bool) {
 		}
 		return like, true
 	}
-	like, _ = configdef.Nearest(name, set.names())
+	like, _ = words.Nearest(name, set.names())
 	return like, false
 }
 
