@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
@@ -19,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/controllers/internal/movepolicy"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
@@ -94,22 +93,14 @@ func (e *Env) ReadPolicy(ctx context.Context, kafka *apiv1.Kafka) (policy moves.
 	if policy.PodSets, err = podsets.Of(ctx, e.Mapper, e.Live, client.ObjectKeyFromObject(kafka)); err != nil {
 		return policy, err
 	}
-	poolReader := e.Live
+	if err := movepolicy.ReadClosedBrokers(ctx, e.Live, &policy); err != nil {
+		return policy, err
+	}
 	if policy.Owner() == moves.SluiceAlone {
 		// Cached pools suffice here: the facts ConfigMap, which is read live, says which brokers must get no new replicas.
-		poolReader = e.Cached
-		if policy.Facts, err = Get[corev1.ConfigMap](ctx, e.Live, Key{Namespace: kafka.Namespace, Name: facts.Name(kafka.Name)}); err != nil {
-			return policy, err
-		}
+		policy.Pools, err = movepolicy.NodePools(ctx, e.Cached, kafka)
 	}
-	var pools apiv1.KafkaNodePoolList
-	if err := poolReader.List(ctx, &pools, client.InNamespace(kafka.Namespace), client.MatchingLabels{apiv1.LabelCluster: kafka.Name}); err != nil {
-		return policy, fmt.Errorf("listing the KafkaNodePools of Kafka %s: %w", kafka.Name, err)
-	}
-	for i := range pools.Items {
-		policy.Pools = append(policy.Pools, &pools.Items[i])
-	}
-	return policy, nil
+	return policy, err
 }
 
 // RebalancesOf returns the KafkaRebalances of a Kafka from the cache, sorted by name.

@@ -1,0 +1,50 @@
+// Package movepolicy reads the Kubernetes objects that say which brokers of a Kafka may get new replicas. The topic controller
+// and the rebalance controller share it, because both move replicas.
+package movepolicy
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+// ReadClosedBrokers adds the objects that moves.Policy.Closed needs to a policy that already has its Kafka. If Sluice runs the
+// cluster, that is the ConfigMap in which the cluster controller publishes the state of the brokers (see package facts).
+// Otherwise, these are the KafkaNodePools.
+//
+// The reader must bypass the cache, because a replica placed on a broker that was just cordoned would have to move again.
+func ReadClosedBrokers(ctx context.Context, live client.Reader, policy *moves.Policy) (err error) {
+	if policy.Owner() != moves.SluiceAlone {
+		policy.Pools, err = NodePools(ctx, live, policy.Kafka)
+		return err
+	}
+	key := types.NamespacedName{Namespace: policy.Kafka.Namespace, Name: facts.Name(policy.Kafka.Name)}
+	published := &corev1.ConfigMap{}
+	switch err := live.Get(ctx, key, published); {
+	case err == nil:
+		policy.Facts = published
+	case client.IgnoreNotFound(err) != nil:
+		return fmt.Errorf("reading ConfigMap %s: %w", key, err)
+	}
+	return nil
+}
+
+// NodePools lists the KafkaNodePools of a Kafka.
+func NodePools(ctx context.Context, from client.Reader, kafka *apiv1.Kafka) ([]*apiv1.KafkaNodePool, error) {
+	var list apiv1.KafkaNodePoolList
+	if err := from.List(ctx, &list, client.InNamespace(kafka.Namespace), client.MatchingLabels{apiv1.LabelCluster: kafka.Name}); err != nil {
+		return nil, fmt.Errorf("listing the KafkaNodePools of Kafka %s: %w", kafka.Name, err)
+	}
+	var pools []*apiv1.KafkaNodePool
+	for i := range list.Items {
+		pools = append(pools, &list.Items[i])
+	}
+	return pools, nil
+}
