@@ -49,6 +49,9 @@ func WithoutReasons(closed Closed) map[int32]bool {
 	return set
 }
 
+// maxAnnotatedBrokers bounds the IDs that Closed takes from an annotation, whose ranges can cover billions of IDs.
+const maxAnnotatedBrokers = 100_000
+
 // Closed returns the brokers that must get no new replicas according to the Kubernetes resources. Asking Kafka is not enough:
 // it reports cordons only from version 4.3 on, and only some time after a scale-down has begun.
 //
@@ -68,6 +71,10 @@ func (p Policy) Closed() (Closed, error) {
 		return nil, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, p.Kafka.Name, err)
 	}
 	if p.Facts == nil {
+		// The brokers are not known without the ConfigMap, so every ID in the annotation counts.
+		for _, id := range annotated.Without(nil, maxAnnotatedBrokers) {
+			closed[id] = CordonedByAnnotation
+		}
 		return closed, nil
 	}
 	published, err := facts.Decode(p.Facts)

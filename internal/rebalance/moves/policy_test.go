@@ -1,6 +1,7 @@
 package moves
 
 import (
+	"maps"
 	"testing"
 	"time"
 
@@ -69,6 +70,15 @@ func TestBrokerThatSluiceOnceMarkedAsDrainingAcceptsReplicasAfterStrimziTakesOve
 	}
 	if closed, err := (Policy{Kafka: &apiv1.Kafka{}, Facts: cm}).Closed(); len(closed) > 0 || err != nil {
 		t.Errorf("closed brokers %v, error %v", closed, err)
+	}
+}
+
+func TestCordonAnnotationClosesBrokersEvenIfTheFactsConfigMapIsMissing(t *testing.T) {
+	k := &apiv1.Kafka{}
+	k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true", apiv1.AnnotationCordon: "1, 4-5"}
+	closed, err := Policy{Kafka: k}.Closed()
+	if want := (Closed{1: CordonedByAnnotation, 4: CordonedByAnnotation, 5: CordonedByAnnotation}); !maps.Equal(closed, want) || err != nil {
+		t.Errorf("closed brokers %v, error %v; want %v", closed, err, want)
 	}
 }
 
