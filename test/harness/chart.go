@@ -2,6 +2,7 @@ package harness
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,6 +40,11 @@ func Helm(ctx context.Context, out io.Writer) (helm, chart string, err error) {
 
 // RenderChart renders charts/sluice with the given values, by Helm itself. Hooks are left out.
 func RenderChart(ctx context.Context, out io.Writer, values map[string]any) ([]*unstructured.Unstructured, error) {
+	return renderChartAt(ctx, out, "", values)
+}
+
+// renderChartAt renders the chart in a folder, or charts/sluice if the folder is empty.
+func renderChartAt(ctx context.Context, out io.Writer, folder string, values map[string]any) ([]*unstructured.Unstructured, error) {
 	helm, chart, err := Helm(ctx, out)
 	if err != nil {
 		return nil, err
@@ -47,7 +53,7 @@ func RenderChart(ctx context.Context, out io.Writer, values map[string]any) ([]*
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, helm, "template", "sluice", chart,
+	cmd := exec.CommandContext(ctx, helm, "template", "sluice", cmp.Or(folder, chart),
 		"--namespace", Namespace, "--no-hooks", "--values", "-")
 	cmd.Stdin = bytes.NewReader(raw)
 	var stdout, stderr bytes.Buffer

@@ -38,6 +38,8 @@ type Installation struct {
 	WebhookPort int
 	// Executable is the path of the operator's binary, as built by Binary.
 	Executable string
+	// Chart, if set, is the folder of the chart that Upgrade installs in place of charts/sluice.
+	Chart string
 	// APIServer, if set, has the address and the CA with which operators find the
 	// API server, in place of the control plane's own.
 	APIServer *rest.Config
@@ -103,7 +105,7 @@ func (in *Installation) reachable(values map[string]any) map[string]any {
 // Upgrade installs the chart again with other values, as `helm upgrade` would. Objects that are no longer rendered are deleted
 // last. Running operators keep their arguments, and operators that start later get the new arguments.
 func (in *Installation) Upgrade(ctx context.Context, out io.Writer, values map[string]any) error {
-	objects, err := RenderChart(ctx, out, in.reachable(values))
+	objects, err := renderChartAt(ctx, out, in.Chart, in.reachable(values))
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -31,6 +32,8 @@ const (
 // bench holds the running parts.
 type bench struct {
 	options
+	// release, if set, is a folder with the binary and the chart that run in place of this checkout's.
+	release   string
 	out       io.Writer
 	plane     *harness.ControlPlane
 	installed *harness.Installation
@@ -50,8 +53,13 @@ func (b *bench) start(ctx context.Context) error {
 		return err
 	}
 	err = harness.Step(b.out, "Installing the chart and starting the operator under its roles", func() error {
-		b.installed, err = b.plane.InstallChart(ctx, b.out, nil)
-		if err != nil {
+		if b.installed, err = b.plane.PrepareChart(ctx); err != nil {
+			return err
+		}
+		if b.release != "" {
+			b.installed.Executable, b.installed.Chart = filepath.Join(b.release, "sluice"), filepath.Join(b.release, "chart")
+		}
+		if err := b.installed.Upgrade(ctx, b.out, nil); err != nil {
 			return err
 		}
 		var extra []string

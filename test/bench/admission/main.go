@@ -54,6 +54,7 @@ func main() {
 	flag.DurationVar(&opts.duration, "duration", 30*time.Second, "how long each phase lasts")
 	flag.IntVar(&opts.calls, "calls", 2000, "calls of each webhook that are compared with one that does nothing")
 	flag.StringVar(&opts.profiles, "profiles", "", "folder to write profiles of the API server's and the operator's processor time to, which costs some of it")
+	release := flag.String("release", "", "only compare idle memory and the topic webhook with the release in this folder, which make previous fills")
 	only := flag.String("only", "", "phases to run, with commas between: mixed, topic-create, topic-update, kafka-create, kafka-update, pod-create, each of these with bare- before it, calls, policies and cel; all where empty")
 	flag.Parse()
 	if *serveBare {
@@ -67,7 +68,14 @@ func main() {
 		opts.only = strings.Split(*only, ",")
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, opts)
+	err := opts.valid()
+	switch {
+	case err != nil:
+	case *release != "":
+		err = compareWithRelease(ctx, opts, *release)
+	default:
+		err = run(ctx, opts)
+	}
 	stop()
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "bench-admission: %v\n", err)
@@ -76,9 +84,6 @@ func main() {
 }
 
 func run(ctx context.Context, opts options) (err error) {
-	if err := opts.valid(); err != nil {
-		return err
-	}
 	b := &bench{options: opts, out: os.Stdout}
 	defer func() { err = errors.Join(err, b.stop()) }()
 	if err := b.start(ctx); err != nil {

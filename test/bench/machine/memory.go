@@ -11,6 +11,10 @@ import (
 // RSS is the resident memory of a process in bytes.
 func RSS(pid int) (int64, error) { return memory(pid, "VmRSS:") }
 
+// AnonymousRSS is the resident memory without mapped files such as the binary, whose pages the kernel can evict. Only Linux
+// reports it; elsewhere it is all resident memory.
+func AnonymousRSS(pid int) (int64, error) { return memory(pid, "RssAnon:") }
+
 // PeakRSS is the highest resident memory that a process has had, in bytes. Only Linux records it;
 // elsewhere it is the current one.
 func PeakRSS(pid int) (int64, error) { return memory(pid, "VmHWM:") }
