@@ -80,16 +80,16 @@ func (r *reconciliation) warnOfUncordoned() {
 	}
 	if ids := in[brokerconfig.CordonAwaitsMetadataVersion]; len(ids) > 0 {
 		r.requeueSoon = true
-		r.warn(plan.ReasonCordonAwaitsMetadataVersion, "brokers %s cannot be cordoned below metadata version 4.3-IV0: "+
-			"until the version rises, new topics may be placed on them. They are drained anyway", words.Join(ids, ", "))
+		r.warn(plan.ReasonCordonAwaitsMetadataVersion, "%s cannot be cordoned below metadata version 4.3-IV0: "+
+			"until the version rises, new topics may be placed there. The drain runs anyway", words.Brokers(ids, words.All))
 	}
 	if ids := r.plan.AwaitDemotion; len(ids) > 0 {
 		r.requeueSoon = true
 		r.warn(plan.ReasonCordonAwaitsDemotion, "the cordon of %s waits up to two minutes for the demotion, which Kafka would refuse afterwards", words.Brokers(ids, words.Few))
 	}
 	if ids := in[brokerconfig.CordonUnsupported]; len(ids) > 0 {
-		r.warn(plan.ReasonCordonUnsupported, "brokers %s cannot be cordoned below Kafka 4.3: "+
-			"new topics may be placed on them. They are drained anyway", words.Join(ids, ", "))
+		r.warn(plan.ReasonCordonUnsupported, "%s cannot be cordoned below Kafka 4.3: "+
+			"new topics may be placed there. The drain runs anyway", words.Brokers(ids, words.All))
 	}
 	if len(in[brokerconfig.CordonUnobserved]) > 0 && r.admin != nil {
 		r.requeueSoon = true

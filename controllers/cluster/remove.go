@@ -62,7 +62,7 @@ func (r *reconciliation) reportDrained() {
 	}
 	// If the scale-down check is skipped, nothing is cordoned, and the brokers are not known to be empty.
 	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.history.reported.Lasts(reasonScaleDownHeld) {
-		r.event(nil, reasonDrained, "Brokers %s no longer hold replicas", words.Join(ids, ", "))
+		r.event(nil, reasonDrained, "No replicas are left on %s", words.Brokers(ids, words.All))
 	}
 }
 

@@ -30,11 +30,7 @@ func trust(bundle []byte) (roots *x509.CertPool, trustedCAs string, err error) {
 		roots.AddCert(c)
 		names = append(names, fmt.Sprintf("%q", c.Subject))
 	}
-	const most = 3
-	if more := len(names) - most; more > 0 {
-		names = append(names[:most], fmt.Sprintf("%d more", more))
-	}
-	return roots, "the configured CA (" + strings.Join(names, ", ") + ")", nil
+	return roots, "the configured CA (" + words.List(names, 3) + ")", nil
 }
 
 // encryption is the parsed form of a client's TLS settings.

@@ -133,7 +133,7 @@ func excludedTopics(ctx context.Context, text string, snapshot *proposal.Snapsho
 		}
 		last = topic
 		if ctx.Err() != nil {
-			return nil, fmt.Errorf("spec.excludedTopics: matching %d topics takes too long; write a simpler expression", len(snapshot.Partitions))
+			return nil, errors.New("spec.excludedTopics: matching the names of the topics takes too long; write a simpler expression")
 		}
 		if matches(topic) {
 			topics = append(topics, topic)

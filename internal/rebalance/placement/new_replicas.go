@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // brokerForNewReplica chooses the broker for an additional replica of a partition. Among the brokers that can take the
@@ -54,12 +55,9 @@ func (p *planner) describeBrokerShortage(part *partition, factor int) string {
 		return why + "; add brokers"
 	}
 	slices.Sort(ids)
-	var named []string
-	for _, id := range ids[:min(len(ids), maxNamed)] {
-		named = append(named, closed[id])
+	named := make([]string, len(ids))
+	for i, id := range ids {
+		named[i] = closed[id]
 	}
-	if more := len(ids) - len(named); more > 0 {
-		named = append(named, fmt.Sprintf("%d more", more))
-	}
-	return why + "; left out: " + strings.Join(named, ", ") + p.describeDiskLimit(reasons)
+	return why + "; left out: " + words.List(named, maxNamed) + p.describeDiskLimit(reasons)
 }

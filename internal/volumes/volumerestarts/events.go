@@ -49,15 +49,11 @@ func note(o Owner, reason, subject, text string) Note {
 
 // names lists some pods for a message.
 func names(states []*podState) string {
-	const most = 5
-	texts := make([]string, 0, most)
-	for i, v := range states {
-		if i == most {
-			return fmt.Sprintf("Pod %s (and %d more)", strings.Join(texts, ", "), len(states)-most)
-		}
-		texts = append(texts, v.Name)
+	pods := make([]string, len(states))
+	for i, state := range states {
+		pods[i] = state.Name
 	}
-	return "Pod " + strings.Join(texts, ", ")
+	return words.Named("Pod", pods, 5)
 }
 
 // describe shows the actual and the desired source of the first few volumes that differ.
@@ -156,7 +152,7 @@ func waiting(c *Cluster, o Owner, own []*podState) []Note {
 	var out []Note
 	if len(asked) > 0 {
 		n := note(o, ReasonVolumesWaitForRestart, "", fmt.Sprintf(
-			"%s must be restarted to get the templated volumes: restart it, or annotate this %s with %s: \"true\" to let Sluice do it. %s",
+			"%s must be restarted to get the templated volumes: restart each one, or annotate this %s with %s: \"true\" to let Sluice do it. %s",
 			names(asked), o.Kind, apiv1.AnnotationRollVolumes, describe(asked[0].drift)))
 		if o.Kind == apiv1.KindKafkaNodePool {
 			n.After = podSetDelay
@@ -165,7 +161,7 @@ func waiting(c *Cluster, o Owner, own []*podState) []Note {
 	}
 	if len(crashed) > 0 {
 		out = append(out, note(o, ReasonVolumesWaitForRestart, "unready", fmt.Sprintf(
-			"%s must be restarted to get the templated volumes, but is not ready: Sluice restarts it once it is ready; to restart it now, delete it. %s",
+			"%s must be restarted to get the templated volumes, but Sluice waits while a pod is not ready: to restart such a pod now, delete it. %s",
 			names(crashed), describe(crashed[0].drift))))
 	}
 	return out

@@ -22,7 +22,7 @@ func TestWarningsExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 		},
 		"pods that wait, with both versions": {
 			cluster(wrong(0), wrong(1), right(2)).edit(inField),
-			[][]string{{"Kafka c", ReasonVolumesWaitForRestart, "Pod c-brokers-0, c-brokers-1 must be restarted", `annotate this Kafka with sluice.dev/roll-volumes: "true"`,
+			[][]string{{"Kafka c", ReasonVolumesWaitForRestart, "Pods c-brokers-0, c-brokers-1 must be restarted", `annotate this Kafka with sluice.dev/roll-volumes: "true"`,
 				`Volume "creds" is {"secret":{"secretName":"old"}}, the template says {"secret":{"secretName":"creds-0"}}`}},
 		},
 		"a field that Strimzi has not read yet": {
@@ -105,7 +105,7 @@ func TestWarningsAboutVolumesFitIntoTheSizeLimitOfEvents(t *testing.T) {
 	if len(got) != 1 || len(got[0].Message) > 1024 || !utf8.ValidString(got[0].Message) {
 		t.Fatalf("%d bytes: %v", len(got[0].Message), got)
 	}
-	for _, part := range []string{"c-brokers-4 (and 35 more)", "the template says"} {
+	for _, part := range []string{"c-brokers-4 and 35 more", "the template says"} {
 		if !strings.Contains(got[0].Message, part) {
 			t.Errorf("%q does not say %q", got[0].Message, part)
 		}

@@ -153,12 +153,12 @@ func describeWait(leftOut []placement.LeftOut, verdict goal.Verdict) string {
 
 // describeLeftOut continues a message with the first partitions that a change has left out.
 func describeLeftOut(all []placement.LeftOut) (text string) {
-	const named = 3
-	for _, left := range all[:min(len(all), named)] {
-		text += fmt.Sprintf("; %s-%d: %s", words.Printable(left.Topic), left.Partition, left.Why)
+	var reasons []string
+	for _, left := range all {
+		reasons = append(reasons, fmt.Sprintf("%s-%d: %s", words.Printable(left.Topic), left.Partition, left.Why))
 	}
-	if more := len(all) - named; more > 0 {
-		text += fmt.Sprintf("; and %d more", more)
+	for _, reason := range words.AtMost(reasons, 3) {
+		text += "; " + reason
 	}
 	return text
 }
