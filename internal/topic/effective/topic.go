@@ -54,7 +54,7 @@ func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
 // default changes at the same time, an inherited config has the new default in both results, because that change is caused by
 // the Kafka resource and not by this update.
 func (c Cluster) Update(present Values, old, t *apiv1.KafkaTopic) (before, after Values) {
-	desired := c.Of(t)
+	present, desired := cached(present), cached(c.Of(t))
 	before = func(config string) Value {
 		was := present(config)
 		if v := desired(config); was.Source == Inherited && v.Source == Inherited && v.Known {
@@ -68,6 +68,20 @@ func (c Cluster) Update(present Values, old, t *apiv1.KafkaTopic) (before, after
 		kept := was.Source == Inherited || c.Operator == Sluice && topicplan.NeverReset(config) || c.Operator != Strimzi && topicplan.ListedAgain(old, t, config)
 		if v.Source == Unmanaged || invalid || v.Source == Inherited && kept {
 			return was
+		}
+		return v
+	}
+}
+
+// cached returns Values that look up each config only once, because a comparison of two sets of values asks for the same few
+// configs dozens of times. The result is not safe for concurrent use.
+func cached(values Values) Values {
+	known := make(map[string]Value)
+	return func(config string) Value {
+		v, found := known[config]
+		if !found {
+			v = values(config)
+			known[config] = v
 		}
 		return v
 	}

@@ -116,7 +116,7 @@ var causes = []struct {
 
 func lowers(limit string, applies func(effective.Values) bool) func(before, after effective.Values) bool {
 	return func(before, after effective.Values) bool {
-		return applies(after) && after(limit).Limit() < before(limit).Limit()
+		return after(limit).Limit() < before(limit).Limit() && applies(after)
 	}
 }
 
