@@ -203,15 +203,15 @@ ON_REAL_PARTS = $(TESTSUM) --format testname -- $(REAL_FLAGS)
 
 # make test has these of the tests on real parts. make test-long has all other integration tests and subtests
 # except the nightly ones below, so a new one starts there.
-QUICK_INTEGRATION := ^TestAdmissionThroughTheAPIServer$$|^TestTopics$$/^(conflicts|options)$$|^TestDrains$$/^by_the_command$$
-# make test-long has these end-to-end tests. The others are left to make test-e2e.
-LONG_E2E          := TestScaleDown|TestDocsAreRun|TestDocBlocks|TestBesideImitation|TestRolling|TestTLS|TestAutoRebalance|TestRollback|TestNodes|TestNodesEnd|TestKafkaPod
+QUICK_INTEGRATION := ^TestAdmissionWebhooksRefuse|^TestTopicsInKafkaFollow/^(conflicts|options)$$|^TestDrainingMoves/^by_the_command$$
+# make test-long has the end-to-end tests whose names are "Test" and one of these prefixes. The others are left to make test-e2e.
+LONG_E2E          := ScaleDownDrains|EveryDocumentedCommand|DocCodeBlock|ScalingAndRebalancing|Rolling|TLS|AutoRebalanceMoves|CancelingAScaleDown|FakeKubelet
 # So are these scenes of the tests above, which take minutes each.
-NIGHTLY_SCENES    := TestRolling/templated|TestAutoRebalance/(back_to_three|two_pools)|TestBesideImitation/demotion
+NIGHTLY_SCENES    := TestRolling/templated|TestAutoRebalance/(back_to_three|two_pools)|TestScalingAndRebalancing/demotion
 # These integration tests take minutes each, and are left to make test-integration and make test-versions.
-NIGHTLY_TOPICS    := TestTopicsThroughDeletionsAndFaults/(outage|crash)|TestTopicsOnThreeBrokers/rolling
-NIGHTLY_TLS       := TestNodesReloadCertificates|TestOneClientWhileAClusterIsEncrypted
-NIGHTLY_CHECK     := TestRemediesOfCheck|TestRemedyForAMinimumAboveTheFactor
+NIGHTLY_TOPICS    := TestTopicsAreCreatedAndDeleted/(outage|crash)|TestTopicChangesComplete/rolling
+NIGHTLY_TLS       := TestKafkaNodesReload|TestAdminClientKeepsWorking
+NIGHTLY_CHECK     := TestRemediesPrinted|TestRemedyForMinISR
 # The tests of the harness, the imitations of Kafka and the benchmarks.
 TEST_SUPPORT = $$(go list ./test/... | grep -v -E '/test/(integration|e2e|release)$$')
 
@@ -246,13 +246,13 @@ test-long-integration: test-assets
 
 # These run beside the integration tests, one at a time.
 test-long-clusters: test-assets
-	$(ON_REAL_PARTS) -run '^($(LONG_E2E))$$' -skip '$(NIGHTLY_SCENES)' ./test/e2e
+	$(ON_REAL_PARTS) -run '^Test($(LONG_E2E))' -skip '$(NIGHTLY_SCENES)' ./test/e2e
 	@for target in test-examples demo-embedded; do $(MAKE) --no-print-directory --output-sync=target $$target; done
 
 # The cluster tests of make test-long alone, without and with the examples and demos.
 .PHONY: test-e2e-few test-clusters
 test-e2e-few: test-assets
-	$(ON_REAL_PARTS) -run '^($(LONG_E2E))$$' -skip '$(NIGHTLY_SCENES)' ./test/e2e
+	$(ON_REAL_PARTS) -run '^Test($(LONG_E2E))' -skip '$(NIGHTLY_SCENES)' ./test/e2e
 test-clusters: test-e2e-few
 	@for target in test-examples demo demo-all demo-embedded; do $(MAKE) --no-print-directory $$target; done
 
@@ -276,7 +276,7 @@ test-assets: $(GOTESTSUM) build
 test-integration: test-assets ## Run all tests on a real API server and a real Kafka
 	$(ON_REAL_PARTS) ./test/integration $(TEST_SUPPORT)
 
-# The chart and the operator that TestHelmUpgrade starts from: the last release, 0.3.0. Those before it are e3a5ccdb, db6c007b and 9f52076c.
+# The chart and the operator that the test of helm upgrade starts from: the last release, 0.3.0. Those before it are e3a5ccdb, db6c007b and 9f52076c.
 UPGRADE_FROM ?= 6336a551
 .PHONY: previous
 previous:
@@ -287,7 +287,7 @@ previous:
 
 .PHONY: test-install
 test-install: test-assets previous ## Upgrade from UPGRADE_FROM (the last release) under load, stop replicas, uninstall, and fire all alerts
-	go test ./test/e2e -v -count=1 -timeout 40m -run '^Test(InstallationSucceedsOnceTheImageIsCorrected|HelmUpgrade|ReplicasStop|HelmUninstall|NamespacedUninstall|Monitoring)$$'
+	go test ./test/e2e -v -count=1 -timeout 40m -run '^Test(InstallationSucceeds|HelmUpgrade|AdmissionKeepsWorking|HelmUninstall|NamespacedUninstall|EveryAlert)'
 
 # CONTRIBUTING.md describes CONTEXT and IMAGE. The flags of the previous release's build are those of the image, whose
 # compiled libraries it so shares.
@@ -324,13 +324,13 @@ test-e2e: $(GOTESTSUM) build previous ## Run all tests of clusters that Sluice r
 # Part of make test-e2e, too.
 .PHONY: test-docs
 test-docs: build ## Run the commands of the README and of docs/; DOCS=readme, operator, brokers, tutorials, maintenance, disks, strimzi or tls selects pages
-	go test ./test/e2e -v -count=1 -timeout 90m -run '^(TestDocsAreRun|TestDocumentedCommands)$$/$(DOCS)'
+	go test ./test/e2e -v -count=1 -timeout 90m -run '^Test(EveryDocumentedCommand|DocumentedCommands)/$(DOCS)'
 
 # make test-e2e runs the same test with examples of its own.
 .PHONY: test-strimzi-examples
 test-strimzi-examples: $(if $(STRIMZI),build) ## Run Strimzi's examples for Cruise Control; STRIMZI=DIR is a clone of its repository
 	$(if $(STRIMZI),,$(error STRIMZI is missing: name a clone of Strimzi's repository, as in STRIMZI=../strimzi-kafka-operator))
-	go test ./test/e2e -v -count=1 -timeout 60m -run '^TestCruiseControlExamples$$' -strimzi '$(abspath $(STRIMZI))'
+	go test ./test/e2e -v -count=1 -timeout 60m -run '^TestCruiseControlExamples' -strimzi '$(abspath $(STRIMZI))'
 
 # CONTRIBUTING.md describes STRIMZI_HOME. RUN selects tests and scenes, as go test -run does.
 # The other tests are written for Strimzi 1.2 and newer: several of them wait for cordons.
@@ -350,17 +350,17 @@ test-gitops: build previous ## Follow the GitOps guide with the real Argo CD and
 test-protection: test-assets ## Search for steps that delete records of a protected topic; STRIMZI_HOME=DIR adds Strimzi's Topic Operator
 	go test ./test/sequences -v -count=1 $(LIMIT) -sequences 10000
 	go test -tags strimzi ./test/integration -v -count=1 $(LIMIT) $(KEEP_LOGS) -sequences 100 \
-	  -run '^TestProtection(OnRealParts$(if $(STRIMZI_HOME),|BesideTheRealTopicOperator))$$' $(if $(STRIMZI_HOME),-topic-operator '$(abspath $(STRIMZI_HOME))/strimzi/lib')
+	  -run '^TestProtectedTopicLosesNoRecords(OnAReal$(if $(STRIMZI_HOME),|BesideStrimzi))' $(if $(STRIMZI_HOME),-topic-operator '$(abspath $(STRIMZI_HOME))/strimzi/lib')
 
 # Each seed runs up to seven Kafka nodes, and three seeds run at a time.
 .PHONY: test-gate
 test-gate: build ## Search for a damaged cluster in which sluice check passes a stop that does harm; SEED= replays one seed
-	go test -tags gate ./test/integration -v -count=1 $(TEST_FLAGS) -parallel 3 -run '^TestGateNeverPassesBeforeAnOutage$$' $(if $(SEED),-gate-seed $(SEED))
+	go test -tags gate ./test/integration -v -count=1 $(TEST_FLAGS) -parallel 3 -run '^TestCheckCommandNeverApproves' $(if $(SEED),-gate-seed $(SEED))
 
 # As make test-e2e does for a few minutes only; it also replaces the key of a CA.
 .PHONY: test-renewal
 test-renewal: build ## Renew all certificates of a cluster every five minutes for half an hour, under load
-	go test ./test/e2e -v -count=1 -timeout 90m -run '^TestRenewal$$' -renewal 30m -renewal-interval 5m
+	go test ./test/e2e -v -count=1 -timeout 90m -run '^TestRenewal' -renewal 30m -renewal-interval 5m
 
 .PHONY: test-examples
 DIR ?= examples test/examples/valid
@@ -379,8 +379,8 @@ demo-embedded:
 
 .PHONY: pictures
 pictures: $(FREEZE) build ## Render the pictures in docs/images from the command's output on real brokers
-	go test ./test/integration -count=1 -run '^TestPictures$$' -render-with $(FREEZE)
-	go test ./test/traffic -tags traffic -count=1 -run '^TestLiveView$$' -render-with $(FREEZE)
+	go test ./test/integration -count=1 -run '^TestPictures' -render-with $(FREEZE)
+	go test ./test/traffic -tags traffic -count=1 -run '^TestLiveView' -render-with $(FREEZE)
 
 .PHONY: fuzz
 FUZZTIME ?= 60s

@@ -17,11 +17,13 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// TestAutoRebalance scales a cluster under load and moves no replicas by hand.
-func TestAutoRebalance(t *testing.T) { scalesByItself(t, kafka.DefaultVersion) }
+// TestAutoRebalanceMovesReplicasWhenAClusterIsScaled scales a cluster under load and moves no replicas by hand.
+func TestAutoRebalanceMovesReplicasWhenAClusterIsScaled(t *testing.T) {
+	scalesByItself(t, kafka.DefaultVersion)
+}
 
-// TestAutoRebalanceWorksOnOtherKafkaVersions repeats TestAutoRebalance on all other Kafka versions, one of which does not support
-// cordons.
+// TestAutoRebalanceWorksOnOtherKafkaVersions repeats TestAutoRebalanceMovesReplicasWhenAClusterIsScaled on all other Kafka
+// versions, one of which does not support cordons.
 func TestAutoRebalanceWorksOnOtherKafkaVersions(t *testing.T) {
 	if !allVersions() {
 		t.Skip("this takes long; SLUICE_KAFKA_VERSIONS=all runs it")

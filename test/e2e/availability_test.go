@@ -16,8 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestReplicasStop ends the replicas of the operator in turn, while resources are admitted.
-func TestReplicasStop(t *testing.T) {
+// TestAdmissionKeepsWorkingWhenOperatorReplicasStopInTurn ends the replicas of the operator in turn, while resources are
+// admitted.
+func TestAdmissionKeepsWorkingWhenOperatorReplicasStopInTurn(t *testing.T) {
 	// The API server then keeps its connections to a pod that has left the Service, as it does
 	// behind kube-proxy.
 	c := startKubernetes(t, harness.ControlPlaneOptions{WithoutFeature: "WebhookRoundTripLoadBalancing"}, nil)

@@ -81,7 +81,7 @@ var (
 		{path: "docs/guides/warn-only.md"},
 		{path: "docs/guides/prometheus.md", before: prometheusCRDs},
 		{path: "docs/reference/conditions.md"},
-		// TestGitOps runs these manifests with Argo CD itself.
+		// TestGitOpsWithArgoCDAndFluxWorksAsDocumented runs these manifests with Argo CD itself.
 		{path: "docs/guides/gitops.md", prepare: installGitOpsCRDs, before: "kubectl create namespace argocd; kubectl create namespace flux-system"},
 		{path: "docs/guides/troubleshooting.md"},
 		{path: "docs/guides/upgrade.md"},
@@ -157,7 +157,8 @@ var (
 		{path: "docs/guides/spreading.md", after: `
 			test "$(kubectl get pod my-cluster-brokers-100 -n kafka -o jsonpath='{.spec.nodeName}')" != "$NODE"`},
 	}
-	// TestExternalAccess in test/kubernetes runs these, because they need kube-proxy and Sluice's image.
+	// TestExternalAccessKeepsWorkingThroughUpgradesAndListenerChanges in test/kubernetes runs these, because they need kube-proxy
+	// and Sluice's image.
 	pagesOnARealNode     = []page{{path: "docs/guides/external-access.md"}, {path: "docs/guides/broker-metrics.md"}}
 	pagesWithCertManager = []page{
 		{path: "docs/guides/tls.md", after: `
@@ -223,8 +224,8 @@ END
 done
 kubectl wait crd --all --for=condition=Established`
 
-// TestDocumentedCommands runs the commands of all pages as they are written.
-func TestDocumentedCommands(t *testing.T) {
+// TestDocumentedCommandsWorkAsWrittenOnARunningCluster runs the commands of all pages as they are written.
+func TestDocumentedCommandsWorkAsWrittenOnARunningCluster(t *testing.T) {
 	t.Run("readme", followReadme)
 	t.Run("operator", func(t *testing.T) {
 		startKubernetes(t, harness.ControlPlaneOptions{}, nil).follow(pagesWithoutBrokers)
@@ -248,9 +249,10 @@ func TestDocumentedCommands(t *testing.T) {
 	})
 }
 
-// TestDocsAreRun fails if a page has a command that TestDocumentedCommands does not run, unless the
-// page gives a reason, or if GitHub would cut off a line of code in the README. It needs no cluster.
-func TestDocsAreRun(t *testing.T) {
+// TestEveryDocumentedCommandIsTestedUnlessItsPageExemptsIt fails if a page has a command that
+// TestDocumentedCommandsWorkAsWrittenOnARunningCluster does not run, unless the page gives a reason, or if GitHub would cut off a
+// line of code in the README. It needs no cluster.
+func TestEveryDocumentedCommandIsTestedUnlessItsPageExemptsIt(t *testing.T) {
 	paths := []string{readme}
 	if err := fs.WalkDir(os.DirFS(repositoryRoot(t)), "docs", func(path string, _ fs.DirEntry, err error) error {
 		if strings.HasSuffix(path, ".md") {

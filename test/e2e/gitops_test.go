@@ -27,8 +27,9 @@ import (
 
 const gitOpsGuide = "docs/guides/gitops.md"
 
-// TestGitOps follows the guide with the real Argo CD, and with Flux's library. Each scene continues where the previous one ended.
-func TestGitOps(t *testing.T) {
+// TestGitOpsWithArgoCDAndFluxWorksAsDocumented follows the guide with the real Argo CD, and with Flux's library. Each scene
+// continues where the previous one ended.
+func TestGitOpsWithArgoCDAndFluxWorksAsDocumented(t *testing.T) {
 	previous := previousRelease(t)
 	binary, err := harness.Binary(t.Context())
 	if err != nil {

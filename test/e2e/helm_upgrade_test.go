@@ -19,9 +19,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestHelmUpgrade upgrades from the chart, the values and the operator of a release, and rolls back,
-// while resources are admitted, records are written and replicas are moved.
-func TestHelmUpgrade(t *testing.T) {
+// TestHelmUpgradeAndRollbackDisruptNeitherAdmissionNorProducers upgrades from the chart, the values and the operator of a
+// release, and rolls back, while resources are admitted, records are written and replicas are moved.
+func TestHelmUpgradeAndRollbackDisruptNeitherAdmissionNorProducers(t *testing.T) {
 	from := previousRelease(t)
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, map[string]harness.Image{"sluice:previous": {Folder: from.binary, Path: "/sluice"}})
 	c.runRelease(from)

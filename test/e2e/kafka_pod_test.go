@@ -50,8 +50,8 @@ java -cp '/opt/kafka/libs/*' kafka.tools.StorageTool format --ignore-formatted -
 exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dlog4j2.configurationFile=/opt/kafka/config/log4j2.yaml -cp '/opt/kafka/libs/*' kafka.Kafka /opt/kafka/custom-config/server.config
 `
 
-// TestKafkaPod runs a broker in a pod that Sluice did not create.
-func TestKafkaPod(t *testing.T) {
+// TestFakeKubeletRunsARealKafkaBrokerInAPod runs a broker in a pod that Sluice did not create.
+func TestFakeKubeletRunsARealKafkaBrokerInAPod(t *testing.T) {
 	cp, nodes := startNodes(t, harness.NodesOptions{
 		Nodes:  map[string]map[string]string{"node-a": nil},
 		Images: kafkaImages(t, kafka.DefaultVersion),

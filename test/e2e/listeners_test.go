@@ -18,8 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// TestTLS has users with certificates and with passwords, who may use one topic each.
-func TestTLS(t *testing.T) {
+// TestTLSListenersAdmitOnlyAuthenticatedUsersAndEnforceACLs has users with certificates and with passwords, who may use one topic
+// each.
+func TestTLSListenersAdmitOnlyAuthenticatedUsersAndEnforceACLs(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 1, encrypted: true, kafka: func(k *apiv1.Kafka) {
 		oneReplica(k)
 		fromYAML(`

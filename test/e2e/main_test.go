@@ -39,19 +39,19 @@ func prepare() error {
 	ctx := context.Background()
 	errs := []error{harness.PrepareNodes(ctx, os.Stderr, harness.Kubectl)}
 	if _, err := harness.PrometheusBinary(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "e2e:", err) // only TestMonitoring fails without it
+		fmt.Fprintln(os.Stderr, "e2e:", err) // only TestEveryAlertOfTheChartFiresWhenItsFaultOccurs fails without it
 	}
 	// The modules with these CRDs are large, and only the pages need them.
 	flag.Parse()
 	top, _, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
-	if runsPages, _ := regexp.MatchString(top, "TestDocumentedCommands"); runsPages {
+	if runsPages, _ := regexp.MatchString(top, "TestDocumentedCommandsWorkAsWrittenOnARunningCluster"); runsPages {
 		if _, err := harness.GitOpsCRDs(ctx); err != nil {
 			fmt.Fprintln(os.Stderr, "e2e:", err) // only one page fails without them
 		}
 		_, err := kafka.Image(ctx, kafka.NextVersion, os.Stderr)
 		errs = append(errs, err)
 	}
-	if usesFlux, _ := regexp.MatchString(top, "TestProtectedCluster"); usesFlux || strings.Contains(top, "TestProtectedCluster") {
+	if usesFlux, _ := regexp.MatchString(top, "TestProtectedClusterRunBySluiceSurvivesDestructiveCommands"); usesFlux || strings.Contains(top, "TestProtectedCluster") {
 		_, err := harness.Program(ctx, os.Stderr, harness.FluxApply)
 		errs = append(errs, err)
 	}

@@ -46,9 +46,9 @@ type monitoring struct {
 // ofCluster selects series and alerts of the Kafka.
 const ofCluster = `job="sluice/sluice", namespace="kafka", cluster="my-cluster"`
 
-// TestMonitoring breaks one thing after the other until every alert of the chart has fired. Only the
-// durations in the rules are shorter.
-func TestMonitoring(t *testing.T) {
+// TestEveryAlertOfTheChartFiresWhenItsFaultOccurs breaks one thing after the other until every alert of the chart has fired. Only
+// the durations in the rules are shorter.
+func TestEveryAlertOfTheChartFiresWhenItsFaultOccurs(t *testing.T) {
 	if _, err := harness.PrometheusBinary(t.Context()); err != nil {
 		t.Fatal(err)
 	}

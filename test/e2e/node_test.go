@@ -185,7 +185,7 @@ func ended(pid int) error {
 	return nil
 }
 
-func TestNodes(t *testing.T) {
+func TestFakeKubeletRunsPodsLikeARealKubernetesNode(t *testing.T) {
 	cp, nodes := startNodes(t, harness.NodesOptions{Nodes: map[string]map[string]string{
 		"node-a": {corev1.LabelTopologyZone: "a"}, "node-b": {corev1.LabelTopologyZone: "b"},
 	}, Images: map[string]harness.Image{

@@ -170,8 +170,8 @@ func (n nodeTest) claimGrows(t *testing.T) {
 	has("2Gi")
 }
 
-// TestNodesEnd checks that no process outlives the agent, however that ends.
-func TestNodesEnd(t *testing.T) {
+// TestFakeKubeletLeavesNoProcessBehindWhenStoppedOrKilled checks that no process outlives the agent, however that ends.
+func TestFakeKubeletLeavesNoProcessBehindWhenStoppedOrKilled(t *testing.T) {
 	for name, end := range map[string]func(*harness.Nodes){
 		"stopped": (*harness.Nodes).Stop,
 		"killed":  (*harness.Nodes).Crash,

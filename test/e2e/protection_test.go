@@ -22,8 +22,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestProtectedCluster tries to destroy a cluster that Sluice runs with ordinary tools, under load.
-func TestProtectedCluster(t *testing.T) {
+// TestProtectedClusterRunBySluiceSurvivesDestructiveCommands tries to destroy a cluster that Sluice runs with ordinary tools,
+// under load.
+func TestProtectedClusterRunBySluiceSurvivesDestructiveCommands(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3})
 	topic := &apiv1.KafkaTopic{}
 	fromYAML("{metadata: {name: orders, namespace: kafka, labels: {strimzi.io/cluster: my-cluster}}, spec: {partitions: 6, replicas: 3}}", topic)
@@ -32,8 +33,8 @@ func TestProtectedCluster(t *testing.T) {
 	c.survivesOrdinaryTools(c.startLingeringLoad(time.Second, "orders"))
 }
 
-// TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands repeats TestProtectedCluster for a cluster that the
-// simulated Strimzi runs.
+// TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands repeats
+// TestProtectedClusterRunBySluiceSurvivesDestructiveCommands for a cluster that the simulated Strimzi runs.
 func TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands(t *testing.T) {
 	c, s := startImitation(t)
 	b := &beside{cluster: c, strimzi: s}

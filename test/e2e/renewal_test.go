@@ -24,17 +24,17 @@ import (
 )
 
 var (
-	renewalFor   = flag.Duration("renewal", 4*time.Minute, "how long TestRenewal puts load on the cluster; with at least 25m it also replaces the key of a CA")
-	renewalEvery = flag.Duration("renewal-interval", time.Minute, "how often each certificate is renewed in TestRenewal")
+	renewalFor   = flag.Duration("renewal", 4*time.Minute, "how long the renewal test puts load on the cluster; with at least 25m it also replaces the key of a CA")
+	renewalEvery = flag.Duration("renewal-interval", time.Minute, "how often each certificate is renewed in the renewal test")
 )
 
 // keyReplacement is how long it takes to replace the key of a CA: each of two phases waits until the nodes
 // have certainly updated their volumes.
 const keyReplacement = 25 * time.Minute
 
-// TestRenewal renews all certificates again and again, under load of clients that connect all the time. No client may see an
-// error.
-func TestRenewal(t *testing.T) {
+// TestRenewalOfAllCertificatesCausesNoClientErrors renews all certificates again and again, under load of clients that connect
+// all the time. No client may see an error.
+func TestRenewalOfAllCertificatesCausesNoClientErrors(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3, encrypted: true, kafka: func(k *apiv1.Kafka) {
 		fromYAML(`
 listeners:

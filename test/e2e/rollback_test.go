@@ -10,8 +10,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestRollback cancels a scale-down while replicas are moving.
-func TestRollback(t *testing.T) {
+// TestCancelingAScaleDownStopsTheDrainAndUncordonsTheBrokers cancels a scale-down while replicas are moving.
+func TestCancelingAScaleDownStopsTheDrainAndUncordonsTheBrokers(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 5})
 	c.createTopic("orders", 10, 3)
 	c.createTopic("bulk", 2, 2)

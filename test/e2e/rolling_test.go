@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-// TestRolling restarts the nodes of a cluster for several reasons, under load.
-func TestRolling(t *testing.T) {
+// TestRollingRestartsUnderLoadStopOneNodeAtATime restarts the nodes of a cluster for several reasons, under load.
+func TestRollingRestartsUnderLoadStopOneNodeAtATime(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3})
 	c.scene("a static option changes", underLoad("orders", (*cluster).staticOption))
 	c.scene("templated volumes change", underLoad("invoices", (*cluster).templatedVolumes))

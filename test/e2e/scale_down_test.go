@@ -12,9 +12,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestScaleDown removes two of five brokers of an encrypted cluster, while topics are created and
-// records are written all the time.
-func TestScaleDown(t *testing.T) {
+// TestScaleDownDrainsBrokersUnderLoadBeforeRemovingThem removes two of five brokers of an encrypted cluster, while topics are
+// created and records are written all the time.
+func TestScaleDownDrainsBrokersUnderLoadBeforeRemovingThem(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 5, encrypted: true})
 	c.createTopic("orders", 10, 3)
 	load := c.startLoad("orders")

@@ -24,7 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-var strimziClone = flag.String("strimzi", "", "clone of Strimzi's repository whose examples TestCruiseControlExamples applies in place of its own")
+var strimziClone = flag.String("strimzi", "", "clone of Strimzi's repository whose Cruise Control examples the test applies in place of its own")
 
 // The topic of the examples. Its 30 replicas can be spread evenly over three and over five brokers.
 const (
@@ -33,9 +33,9 @@ const (
 	examplePool       = "broker"
 )
 
-// TestCruiseControlExamples applies resources that were written for Strimzi with Cruise Control, and checks
-// in Kafka what they did: first with the builtin engine, then with the stub of Cruise Control.
-func TestCruiseControlExamples(t *testing.T) {
+// TestCruiseControlExamplesFromStrimziWorkWithBothRebalanceEngines applies resources that were written for Strimzi with Cruise
+// Control, and checks in Kafka what they did: first with the builtin engine, then with the stub of Cruise Control.
+func TestCruiseControlExamplesFromStrimziWorkWithBothRebalanceEngines(t *testing.T) {
 	// Strimzi's examples have a listener with TLS.
 	c := startCluster(t, clusterOptions{example: exampleFile(t, "kafka-cruise-control"), encrypted: *strimziClone != ""})
 	topic := kafkaTopicOf(exampleTopic, examplePartitions)

@@ -20,11 +20,11 @@ import (
 	"github.com/sluice-kafka/sluice/test/strimzi"
 )
 
-var previousOperator = flag.Bool("previous", false, "have TestBesideImitation run the operator that `make previous` has built, to see whether it finds the faults of db6c007b; build it with UPGRADE_FROM=db6c007b")
+var previousOperator = flag.Bool("previous", false, "have the test beside the simulated Strimzi run the operator that `make previous` has built, to see whether it finds the faults of db6c007b; build it with UPGRADE_FROM=db6c007b")
 
-// TestBesideImitation plays the scenes beside the simulated Strimzi. Sluice has only the controller for rebalances, and its
-// roles.
-func TestBesideImitation(t *testing.T) {
+// TestScalingAndRebalancingWorkBesideASimulatedStrimzi plays the scenes beside the simulated Strimzi. Sluice has only the
+// controller for rebalances, and its roles.
+func TestScalingAndRebalancingWorkBesideASimulatedStrimzi(t *testing.T) {
 	c, s := startImitation(t)
 	besideStrimzi(c, s, besideScene{"Cruise Control", (*beside).leavesReplicasToCruiseControl})
 }

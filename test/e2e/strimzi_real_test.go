@@ -25,8 +25,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
-// TestRealStrimziAfterSluice installs Sluice, then Strimzi, and plays the scenes that also run with the simulated Strimzi.
-func TestRealStrimziAfterSluice(t *testing.T) {
+// TestRealStrimziClusterIsScaledAndRebalancedWithSluiceInstalledFirst installs Sluice, then Strimzi, and plays the scenes that
+// also run with the simulated Strimzi.
+func TestRealStrimziClusterIsScaledAndRebalancedWithSluiceInstalledFirst(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
 	c.install()

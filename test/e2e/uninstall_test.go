@@ -17,9 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestHelmUninstall uninstalls beside a running cluster with 1,000 topics, installs again, uninstalls
-// again, and deletes the namespaces.
-func TestHelmUninstall(t *testing.T) {
+// TestHelmUninstallRemovesFinalizersAndLeavesKafkaRunning uninstalls beside a running cluster with 1,000 topics, installs again,
+// uninstalls again, and deletes the namespaces.
+func TestHelmUninstallRemovesFinalizersAndLeavesKafkaRunning(t *testing.T) {
 	const topics = 1000
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
 	c.install()
@@ -71,9 +71,9 @@ func TestHelmUninstall(t *testing.T) {
 	}
 }
 
-// TestNamespacedUninstall has the hook work with Roles alone, while Kafka is unreachable and a
-// deleted topic waits for it.
-func TestNamespacedUninstall(t *testing.T) {
+// TestNamespacedUninstallRemovesFinalizersOnlyInWatchedNamespaces has the hook work with Roles alone, while Kafka is unreachable
+// and a deleted topic waits for it.
+func TestNamespacedUninstallRemovesFinalizersOnlyInWatchedNamespaces(t *testing.T) {
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
 	if err := c.plane.InstallCRDs(t.Context()); err != nil {
 		t.Fatal(err)

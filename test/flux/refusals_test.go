@@ -21,7 +21,7 @@ func recreates(found []rule.Finding, kind string, update bool) bool {
 }
 
 // A rule whose example only causes a warning may refuse other values, so its message counts as a refusal too.
-func TestFluxRecreatesNothingAfterTheRefusalOfAnyRule(t *testing.T) {
+func TestFluxRecreatesNoResourceAfterAnyAdmissionRefusal(t *testing.T) {
 	t.Parallel()
 	for _, d := range validation.Rules() {
 		t.Run(d.Name, func(t *testing.T) {

@@ -95,7 +95,7 @@ func TestAPIServerProxyRewritesPodIPsToLoopbackAddresses(t *testing.T) {
 	}
 }
 
-func TestAPIServerProxyForwardsAWriteOrDropsItOrItsResponseAsInstructed(t *testing.T) {
+func TestAPIServerProxyCanDropAWriteOrItsResponse(t *testing.T) {
 	t.Parallel()
 	const ours = "/api/v1/namespaces/kafka/pods/one"
 	tests := map[string]struct {

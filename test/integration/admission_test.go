@@ -70,7 +70,7 @@ func (a *asker) ask(request func() error) (refusals, warnings []cases.Said, err 
 	return refusals, a.warnings, err
 }
 
-func TestAdmissionThroughTheAPIServer(t *testing.T) {
+func TestAdmissionWebhooksRefuseInvalidResourcesOnARealAPIServer(t *testing.T) {
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, nil, "--metrics-secure=true")
 	namespace(t, in.Client, "kafka", nil)

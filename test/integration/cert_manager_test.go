@@ -290,7 +290,7 @@ func TestWebhookCertificateCanSwitchToCertManagerAndBack(t *testing.T) {
 
 // An operator that starts before cert-manager is not ready, reports what it waits for,
 // and needs no restart.
-func TestOperatorWaitsForCertManager(t *testing.T) {
+func TestOperatorIsNotReadyUntilCertManagerIssuesItsCertificate(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	if err := cp.InstallCertManagerCRDs(t.Context()); err != nil {

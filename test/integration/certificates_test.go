@@ -359,7 +359,7 @@ func TestWebhookCertificatesRotateUnderLoadWithoutARefusedRequest(t *testing.T) 
 	l.end(t, r)
 }
 
-func TestOverwrittenCABundleIsRepairedAndLeadershipFailsOver(t *testing.T) {
+func TestOperatorReplicasRepairTheCABundleAndReplaceAStoppedLeader(t *testing.T) {
 	t.Parallel()
 	r := startReplicas(t, map[string]any{})
 	served := r.settled(t, "")

@@ -243,7 +243,7 @@ func TestChartLetsTheOperatorReadOnlyNamedSecrets(t *testing.T) {
 	}
 }
 
-func TestAdmissionOnlyAndBesideStrimziHelmValuesCannotChangePodsPVCsOrReadOtherSecrets(t *testing.T) {
+func TestValuesFilesForStrimziUsersGrantMinimalAccessToPodsPVCsAndSecrets(t *testing.T) {
 	for _, file := range []string{"values-admission.yaml", "values-beside-strimzi.yaml"} {
 		raw, err := os.ReadFile(filepath.Join("../../charts/sluice", file))
 		var values map[string]any

@@ -119,7 +119,7 @@ func TestChartAcceptsSubchartValuesAndNamesThatLookLikeNumbersOrBooleans(t *test
 	}
 }
 
-func TestChartRefusesATagOrDigestInTheRepository(t *testing.T) {
+func TestChartRefusesATagOrDigestInTheImageRepository(t *testing.T) {
 	t.Parallel()
 	digest := "@sha256:" + strings.Repeat("0", 64)
 	for repository, refused := range map[string]bool{

@@ -29,12 +29,13 @@ type onCall struct {
 	path, nodes string
 }
 
-// TestRemediesOfCheck stages each kind of finding on real brokers, runs the printed command or does what the remedy
-// says, and waits until the finding is gone. Nodes 0 to 2 are also the controllers, and each node has a small disk.
+// TestRemediesPrintedByTheCheckCommandResolveItsFindings stages each kind of finding on real brokers, runs the printed command or
+// does what the remedy says, and waits until the finding is gone. Nodes 0 to 2 are also the controllers, and each node has a
+// small disk.
 //
 // Real brokers cannot be made to show UnknownDiskUsage, UnknownQuorum or StaleMetadata at will, so only simulated ones do.
-// TestRemedyForAMinimumAboveTheFactor has the kind that needs Kafka 3.
-func TestRemediesOfCheck(t *testing.T) {
+// TestRemedyForMinISRAboveTheReplicationFactorWorksOnKafka3 has the kind that needs Kafka 3.
+func TestRemediesPrintedByTheCheckCommandResolveItsFindings(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
 	if !isolated(t) {
@@ -77,7 +78,7 @@ func TestRemediesOfCheck(t *testing.T) {
 	}
 }
 
-func TestRemedyForAMinimumAboveTheFactor(t *testing.T) {
+func TestRemedyForMinISRAboveTheReplicationFactorWorksOnKafka3(t *testing.T) {
 	t.Parallel()
 	c := startMovedOn(t, kafkatest.Start(t, kafka.Options{Version: kafka.KRaft3, Brokers: 3})).onCall(t, "")
 	succeeds(t, c.create(t.Context(), "strict", []int32{0}))

@@ -127,7 +127,7 @@ func TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode(t *testing.
 }
 
 // The cluster controller gives Sluice the permission to list PVCs.
-func TestTheDisksOfProtectedTopicsAreKept(t *testing.T) {
+func TestKafkaCannotBeDeletedWhileItOwnsPVCsWithProtectedTopics(t *testing.T) {
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, map[string]any{"controllers": []any{"cluster"}})
 	withProtectedTopic := func(ns string) cluster {

@@ -42,9 +42,9 @@ func (e *encryptedPorts) encrypt(t *testing.T, ca *kafka.Authority, brokers ...s
 	}
 }
 
-// TestOneClientWhileAClusterIsEncrypted has brokers move to TLS one after another on the same listener, and
+// TestAdminClientKeepsWorkingWhileBrokersSwitchToTLS has brokers move to TLS one after another on the same listener, and
 // then replaces their certificates with their CA. The same client is used all the time.
-func TestOneClientWhileAClusterIsEncrypted(t *testing.T) {
+func TestAdminClientKeepsWorkingWhileBrokersSwitchToTLS(t *testing.T) {
 	t.Parallel()
 	ca := authority(t, "first")
 	protocols := func(ofNodes string) map[string]string {

@@ -260,8 +260,8 @@ func TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
 	}
 }
 
-// TestNodesReloadCertificates replaces the CA and all certificates while a client writes.
-func TestNodesReloadCertificates(t *testing.T) {
+// TestKafkaNodesReloadReplacedCertificatesWhileAClientWrites replaces the CA and all certificates while a client writes.
+func TestKafkaNodesReloadReplacedCertificatesWhileAClientWrites(t *testing.T) {
 	t.Parallel()
 	old, next := authority(t, "old"), authority(t, "next")
 	for _, version := range topicVersions() {

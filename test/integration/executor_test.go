@@ -22,8 +22,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-// TestDrains has the executor and the command drain a broker of the same Kafka, one after the other.
-func TestDrains(t *testing.T) {
+// TestDrainingMovesReplicasOrLeadershipOffARealBroker has the executor and the command drain a broker of the same Kafka, one
+// after the other.
+func TestDrainingMovesReplicasOrLeadershipOffARealBroker(t *testing.T) {
 	t.Parallel()
 	r := startMoved(t, "")
 	t.Run("by the executor", r.executorDrains)

@@ -47,12 +47,12 @@ const (
 	gateUnknown
 )
 
-// TestGateNeverPassesBeforeAnOutage searches for a state in which `sluice check --without-brokers` passes, although the
-// stop blocks writes or leaves no active controller.
+// TestCheckCommandNeverApprovesANodeStopThatCausesAnOutage searches for a state in which `sluice check --without-brokers` passes,
+// although the stop blocks writes or leaves no active controller.
 //
 // Each round changes the damage, asks the gate about every node, and then kills one of them and writes to every partition.
 // The answers about the other nodes are compared with a prediction from the true state, which every kill must confirm.
-func TestGateNeverPassesBeforeAnOutage(t *testing.T) {
+func TestCheckCommandNeverApprovesANodeStopThatCausesAnOutage(t *testing.T) {
 	if err := kafka.Available(); err != nil {
 		t.Fatal(err)
 	}

@@ -77,7 +77,7 @@ func TestHelmInstallsStrimziAfterSluice(t *testing.T) {
 }
 
 // Helm 3 adds the CRDs that are missing, and leaves the others.
-func TestStrimziInstalledOnSluicesCRDsCausesAWarningEventUntilItsOwnAreApplied(t *testing.T) {
+func TestWarningEventIsEmittedWhileStrimziRunsOnSluicesCRDs(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	in := withHelm(t, cp, "", nil)

@@ -26,9 +26,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestLossFiguresOfValidateForRetentionChangesMatchTheRecordsRealBrokersDelete compares what `sluice validate --bootstrap-server`
+// TestDataLossPredictedByValidateMatchesWhatRealBrokersDelete compares what `sluice validate --bootstrap-server`
 // predicts with what real brokers delete.
-func TestLossFiguresOfValidateForRetentionChangesMatchTheRecordsRealBrokersDelete(t *testing.T) {
+func TestDataLossPredictedByValidateMatchesWhatRealBrokersDelete(t *testing.T) {
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
 		Brokers: 2,

@@ -17,8 +17,9 @@ import (
 
 var renderWith = flag.String("render-with", "", "render the pictures again with this binary of freeze; `make pictures` sets it")
 
-// TestPictures fails if a picture in docs/images differs from the command's output in more than its numbers.
-func TestPictures(t *testing.T) {
+// TestPicturesInTheDocsMatchTheRealCommandOutput fails if a picture in docs/images differs from the command's output in more than
+// its numbers.
+func TestPicturesInTheDocsMatchTheRealCommandOutput(t *testing.T) {
 	t.Parallel()
 	t.Run("refusal", pictureOfRefusal)
 	t.Run("check", pictureOfCheck)

@@ -21,7 +21,7 @@ import (
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 )
 
-func TestTopicsOnThreeBrokers(t *testing.T) {
+func TestTopicChangesCompleteDespiteACrashOrBrokerRestarts(t *testing.T) {
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Brokers: 3}, []topicTest{
 		{name: "copied", run: factorsChangeDespiteACrash},

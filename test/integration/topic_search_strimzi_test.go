@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/sequences"
 )
 
-// TestProtectionBesideTheRealTopicOperator is TestProtectionOnRealParts with Strimzi's own Topic Operator. Most scenarios
-// start with it, and the others may hand their topics over to it.
-func TestProtectionBesideTheRealTopicOperator(t *testing.T) {
+// TestProtectedTopicLosesNoRecordsBesideStrimzisTopicOperator is TestProtectedTopicLosesNoRecordsOnARealAPIServerAndBroker with
+// Strimzi's own Topic Operator. Most scenarios start with it, and the others may hand their topics over to it.
+func TestProtectedTopicLosesNoRecordsBesideStrimzisTopicOperator(t *testing.T) {
 	if *topicOperatorJars == "" {
 		t.Fatal("-topic-operator is missing: run make test-protection STRIMZI_HOME=DIR")
 	}

@@ -19,9 +19,9 @@ var (
 // sequencesAtOnce share a Kafka resource and the brokers' defaults. With more, some topic would refuse almost every change of these.
 const sequencesAtOnce = 5
 
-// TestProtectionOnRealParts plays the search of test/sequences with a real API server, the chart's webhooks and a real
-// broker. After a handover, the model of Strimzi's Topic Operator works on them.
-func TestProtectionOnRealParts(t *testing.T) {
+// TestProtectedTopicLosesNoRecordsOnARealAPIServerAndBroker plays the search of test/sequences with a real API server, the
+// chart's webhooks and a real broker. After a handover, the model of Strimzi's Topic Operator works on them.
+func TestProtectedTopicLosesNoRecordsOnARealAPIServerAndBroker(t *testing.T) {
 	t.Parallel()
 	search(t, newSearchStage(t, ""), sequences.Sluice, sequences.Sluice, sequences.External, sequences.Sluice)
 }

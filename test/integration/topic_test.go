@@ -19,9 +19,9 @@ type topicTest struct {
 	labels map[string]string
 }
 
-// TestTopics and TestTopicsThroughDeletionsAndFaults run the installed operator under the
-// chart's own roles.
-func TestTopics(t *testing.T) {
+// TestTopicsInKafkaFollowTheirKafkaTopicResources and TestTopicsAreCreatedAndDeletedDespiteOutagesAndCrashes run the installed
+// operator under the chart's own roles.
+func TestTopicsInKafkaFollowTheirKafkaTopicResources(t *testing.T) {
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
 		{name: "lifecycle", run: topicLifecycle},
@@ -32,7 +32,7 @@ func TestTopics(t *testing.T) {
 	})
 }
 
-func TestTopicsThroughDeletionsAndFaults(t *testing.T) {
+func TestTopicsAreCreatedAndDeletedDespiteOutagesAndCrashes(t *testing.T) {
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
 		// This test restarts Kafka, which is quick while Kafka has no topics.

@@ -15,9 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestCommitsToRepositoriesGetNoFalseAllClear validates the source files of each commit, and what the real kustomize and Helm
-// render from them. make test-gitops checks the lists of deleted resources against Argo CD.
-func TestCommitsToRepositoriesGetNoFalseAllClear(t *testing.T) {
+// TestValidateNeverReportsADestructiveCommitAsSafe validates the source files of each commit, and what the real kustomize and
+// Helm render from them. make test-gitops checks the lists of deleted resources against Argo CD.
+func TestValidateNeverReportsADestructiveCommitAsSafe(t *testing.T) {
 	t.Parallel()
 	all, err := cases.Repositories()
 	sluice, errSluice := harness.Binary(t.Context())

@@ -114,15 +114,15 @@ func validateReadsALiveCluster(t *testing.T, cp *harness.ControlPlane, _ string)
 	}
 }
 
-// TestValidateStaysSmall judges an annotation of 40 KiB whose aliases stand for more
+// TestValidateRefusesHugeYAMLAliasExpansionsUsingLittleMemory judges an annotation of 40 KiB whose aliases stand for more
 // than 100 MiB.
-func TestValidateStaysSmall(t *testing.T) {
+func TestValidateRefusesHugeYAMLAliasExpansionsUsingLittleMemory(t *testing.T) {
 	t.Parallel()
 	// A child shares its parent's memory until it executes its binary, and that memory counts toward its peak. The parent is
 	// therefore a new process, in which no other test has run.
 	const inside = "SLUICE_TEST_STAYS_SMALL"
 	if os.Getenv(inside) == "" {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestValidateStaysSmall$")
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestValidateRefusesHugeYAMLAliasExpansionsUsingLittleMemory$")
 		cmd.Env = append(os.Environ(), inside+"=true")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%v\n%s", err, out)

@@ -118,7 +118,7 @@ func TestAFailedDownloadLeavesNothingInTheCache(t *testing.T) {
 	}
 }
 
-func TestAnUnknownVersionIsAnError(t *testing.T) {
+func TestStartingAnUnknownKafkaVersionIsAnError(t *testing.T) {
 	_, err := Start(t.Context(), Options{Version: "0.8.2"})
 	if err == nil || !strings.Contains(err.Error(), DefaultVersion) {
 		t.Errorf("%v does not name the known versions", err)

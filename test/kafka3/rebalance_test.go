@@ -27,8 +27,8 @@ const bound = 10 * time.Minute
 
 var topics = []string{"orders", "events"}
 
-// TestReplicasMoveUnderLoad uses the built command, and the engine of the topic controller.
-func TestReplicasMoveUnderLoad(t *testing.T) {
+// TestReplicasMoveUnderLoadOnKafka3WithKRaftOrZooKeeper uses the built command, and the engine of the topic controller.
+func TestReplicasMoveUnderLoadOnKafka3WithKRaftOrZooKeeper(t *testing.T) {
 	options := kafka.Options{Brokers: 4, Racks: []string{"a", "b", "c", "c"}, Config: map[string]string{"min.insync.replicas": "2"}}
 	onBoth(t, options, func(t *testing.T, c *cluster, _ bool) {
 		c.fill(t, "orders", slices.Repeat([][]int32{{0, 1, 2}, {1, 3, 0}, {2, 0, 1}, {3, 1, 0}}, 2))

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// TestCluster has the last release create a cluster, upgrades Sluice, and then disrupts the brokers.
-func TestCluster(t *testing.T) {
+// TestClusterSurvivesAnOperatorUpgradeEvictionsAndRollingRestarts has the last release create a cluster, upgrades Sluice, and
+// then disrupts the brokers.
+func TestClusterSurvivesAnOperatorUpgradeEvictionsAndRollingRestarts(t *testing.T) {
 	useCluster(t)
 	installPrevious(t)
 	startKafka(t)

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestExternalAccess has the last release open external listeners, which an upgrade must keep. It then adds a listener and
-// metrics, and changes the cluster while clients outside the pods' network use it.
-func TestExternalAccess(t *testing.T) {
+// TestExternalAccessKeepsWorkingThroughUpgradesAndListenerChanges has the last release open external listeners, which an upgrade
+// must keep. It then adds a listener and metrics, and changes the cluster while clients outside the pods' network use it.
+func TestExternalAccessKeepsWorkingThroughUpgradesAndListenerChanges(t *testing.T) {
 	useCluster(t)
 	startCertManager(t)
 	installPrevious(t)

@@ -41,9 +41,9 @@ spec:
   storage: {type: persistent-claim, size: 2Gi, deleteClaim: true}
 `
 
-// TestExpiringIssuer lets the intermediate CA behind a cluster's issuer expire, and then renews only that CA.
-// Prometheus has the chart's rules with their real durations.
-func TestExpiringIssuer(t *testing.T) {
+// TestExpiringIssuerCAFiresAnAlertUntilItIsRenewed lets the intermediate CA behind a cluster's issuer expire, and then renews
+// only that CA. Prometheus has the chart's rules with their real durations.
+func TestExpiringIssuerCAFiresAnAlertUntilItIsRenewed(t *testing.T) {
 	const alert = `ALERTS{alertname="SluiceClusterCertificateExpiring", alertstate="firing", cluster="c"}`
 	useCluster(t)
 	startCertManager(t)

@@ -13,8 +13,9 @@ import (
 
 const upgradeGuide = "docs/guides/upgrade-kafka.md"
 
-// TestKafkaUpgrade follows the guide while a producer writes, and asks Kafka for its versions after each step.
-func TestKafkaUpgrade(t *testing.T) {
+// TestKafkaUpgradeWorksAsDocumentedWhileAProducerWrites follows the guide while a producer writes, and asks Kafka for its
+// versions after each step.
+func TestKafkaUpgradeWorksAsDocumentedWhileAProducerWrites(t *testing.T) {
 	steps := []struct {
 		version, metadata string
 		restarts          bool

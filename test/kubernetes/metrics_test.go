@@ -37,8 +37,8 @@ func startPrometheus(t *testing.T, job map[string]any, rules []byte) (hasSeries 
 	}
 }
 
-// TestNewClusterWithMetrics needs no opt-in, either for the metrics or for its node port.
-func TestNewClusterWithMetrics(t *testing.T) {
+// TestNewClusterServesMetricsAndANodePortWithoutAnOptIn needs no opt-in, either for the metrics or for its node port.
+func TestNewClusterServesMetricsAndANodePortWithoutAnOptIn(t *testing.T) {
 	useCluster(t)
 	startCertManager(t)
 	run(t, `helm install sluice charts/sluice -n sluice --create-namespace --wait --set image.repository="$IMAGE"`)

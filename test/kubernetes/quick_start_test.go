@@ -27,7 +27,7 @@ func quickStart(t *testing.T) (install, mistake, refusal string) {
 	return blocks[i][1], blocks[i+1][1], blocks[i+2][1]
 }
 
-func TestQuickStart(t *testing.T) {
+func TestQuickStartInstallsSluiceWhichThenRefusesAnInvalidResource(t *testing.T) {
 	install, mistake, refusal := quickStart(t)
 	for _, certificate := range []string{"self-signed", "cert-manager"} {
 		t.Run(certificate, func(t *testing.T) {

@@ -53,7 +53,7 @@ func makeArgs(dir string, args ...string) []string {
 }
 
 // The builds share only Go's cache of compiled packages.
-func TestTwoBuildsAreIdentical(t *testing.T) {
+func TestTwoReleaseBuildsOfTheSameSourceAreIdentical(t *testing.T) {
 	clone := t.TempDir()
 	// Uncommitted changes are copied, too. All files get new times and modes.
 	shell(t, repository, `umask 077 && git clone -q --no-checkout . "$1" && git -C "$1" reset -q &&

@@ -12,7 +12,7 @@ var (
 	firstSeed = flag.Uint64("first-seed", 0, "seed of the first sequence")
 )
 
-func TestProtectedTopicLosesNoRecords(t *testing.T) {
+func TestProtectedTopicLosesNoRecordsInRandomSequencesOfChanges(t *testing.T) {
 	const reported = 5
 	operators := []sequences.Operator{sequences.Sluice, sequences.Strimzi, sequences.Sluice, sequences.Strimzi, sequences.External}
 	var totals sequences.Totals

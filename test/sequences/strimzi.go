@@ -15,7 +15,7 @@ import (
 )
 
 // StrimziModel behaves like Strimzi's Topic Operator 1.2 with finalizers, as far as names, configs and deletions go
-// (BatchingTopicController). TestProtectionBesideTheRealTopicOperator compares the two after every step.
+// (BatchingTopicController). TestProtectedTopicLosesNoRecordsBesideStrimzisTopicOperator compares the two after every step.
 type StrimziModel struct {
 	Client    client.Client
 	Kafka     Admin

@@ -140,7 +140,7 @@ func TestRemovedReplicaStaysInTheLogDirUntilItsBrokersMetadataCatchesUp(t *testi
 	}
 }
 
-func TestThrottledReplicasConfigsShowUpAfterTheMetadataDelayAndUpdatesCanBeMadeToFail(t *testing.T) {
+func TestSimulatorCanDelayOrFailUpdatesOfThrottledReplicasConfigs(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(2, 0), Behind: 3 * time.Second})
 	c.Create("t", [][]int32{{0}})
 	c.SetLists("t", "0:0, 0:1", "")
