@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -121,10 +122,12 @@ func (cp *ControlPlane) StartNodes(ctx context.Context, opts NodesOptions) (*Nod
 		Log: filepath.Join(cp.Dir, "node-agent.log"), PodLogs: filepath.Join(cp.Dir, "pods"),
 		root: filepath.Join(cp.Dir, "nodes"),
 	}
+	// The socket is abstract, because the path of a socket is limited to 107 bytes, and cp.Dir may contain a long test name.
+	socket := "@node-agent-" + rand.Text()
 	n.client = &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", filepath.Join(n.root, "control.sock"))
+		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	}}}
-	cmd := exec.Command(path, n.arguments(cp, opts)...)
+	cmd := exec.Command(path, append(n.arguments(cp, opts), "--control="+socket)...)
 	if n.process, err = startProcess(cmd, n.Log); err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// SocketName is the file in Root that the agent takes commands of tests at:
+// ServeControl takes the commands of tests at a Unix socket, until the context is done. A request has the form
 // POST /COMMAND/NAMESPACE/POD, where the command is
 //
 //	kill        the pod's containers with SIGKILL; they are restarted
@@ -26,9 +26,6 @@ import (
 //	connect     put it back
 //
 // A command has been done when it is answered.
-const SocketName = "control.sock"
-
-// ServeControl takes commands until the context is done.
 func (a *Agent) ServeControl(ctx context.Context, socket string) error {
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "unix", socket)
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -46,6 +45,7 @@ func run(args []string) error {
 	flags := flag.NewFlagSet("node-agent", flag.ExitOnError)
 	kubeconfig := flags.String("kubeconfig", "", "path of the kubeconfig file")
 	network := flags.String("network", "10.200.0.1/16", "address and prefix of the pod network's bridge")
+	control := flags.String("control", "@node-agent", "Unix socket for the commands of tests; @NAME is an abstract socket")
 	flags.StringVar(&config.Root, "root", "", "folder of pods and claims")
 	flags.StringVar(&config.Logs, "logs", "", "folder of the containers' output")
 	flags.StringVar(&config.Hosts, "hosts", "", "file to keep the names of services and pods in")
@@ -74,10 +74,10 @@ func run(args []string) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	return serve(ctx, config, *kubeconfig, *network)
+	return serve(ctx, config, *kubeconfig, *network, *control)
 }
 
-func serve(ctx context.Context, config agent.Config, kubeconfig, network string) error {
+func serve(ctx context.Context, config agent.Config, kubeconfig, network, control string) error {
 	rest, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 	if err != nil {
 		return fmt.Errorf("reading the kubeconfig: %w", err)
@@ -95,7 +95,7 @@ func serve(ctx context.Context, config agent.Config, kubeconfig, network string)
 	}
 	a := agent.New(config)
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return a.ServeControl(ctx, filepath.Join(config.Root, agent.SocketName)) })
+	group.Go(func() error { return a.ServeControl(ctx, control) })
 	group.Go(func() error { return a.Run(ctx, func() { fmt.Println(ready) }) })
 	return group.Wait()
 }
