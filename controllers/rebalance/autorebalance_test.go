@@ -12,7 +12,7 @@ import (
 )
 
 // Brokers 4 and 5 are replaced in one apply, and the new ones start one after the other.
-func TestReplacedPoolIsCopiedOnceAndKeepsItsZone(t *testing.T) {
+func TestReplacingANodePoolCopiesEachReplicaOnceWithinItsZone(t *testing.T) {
 	t.Parallel()
 	zones, none := []string{"a", "b", "c"}, []string{"", "", ""}
 	for name, tc := range map[string]struct {
@@ -61,7 +61,7 @@ func TestReplacedPoolIsCopiedOnceAndKeepsItsZone(t *testing.T) {
 	}
 }
 
-func TestOldBrokersOfAZoneAreNotEmptiedUntilOneOfItsNewBrokersStarts(t *testing.T) {
+func TestReplacedBrokersAreNotEmptiedUntilANewBrokerStartsInTheirZone(t *testing.T) {
 	t.Parallel()
 	e := newScaledEnv(t)
 	e.spreadOver("a", "b", "c")
@@ -165,7 +165,7 @@ func TestBrokerThatDiesDuringARebalanceCanBeScaledAway(t *testing.T) {
 	}
 }
 
-func TestNewBrokerDoesNotCountAsFilledJustBecauseItGotANewTopic(t *testing.T) {
+func TestNewBrokerIsStillRebalancedAfterANewTopicPutsReplicasOnIt(t *testing.T) {
 	t.Parallel()
 	for name, hinder := range map[string]func(*scaledEnv){
 		"a broker of each partition is cordoned": func(e *scaledEnv) {

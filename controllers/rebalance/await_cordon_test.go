@@ -40,7 +40,7 @@ func (e *env) emptied() {
 	}
 }
 
-func TestDiskIsEmptiedOnceItIsCordoned(t *testing.T) {
+func TestDiskRemovalMovesNoReplicaUntilTheDiskIsCordoned(t *testing.T) {
 	e := emptying(t, 1)
 	e.until("disk", apiv1.RebalanceRebalancing)
 	for range 5 {
@@ -100,7 +100,7 @@ func TestDiskThatIsNotCordonedIsEmptiedWithAWarning(t *testing.T) {
 }
 
 // Kafka cancels no move out of a cordoned directory: the cordon is lifted first.
-func TestStoppingADiskRemovalLiftsTheCordonFirst(t *testing.T) {
+func TestStoppingADiskRemovalUncordonsTheDiskBeforeCancelingMoves(t *testing.T) {
 	e := emptying(t, 1)
 	e.kafka.Cordon(0, fullDir)
 	for e.kafka.Writes() == 0 {

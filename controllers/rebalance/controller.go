@@ -33,24 +33,24 @@ import (
 const (
 	// reconciliationTimeout bounds one reconciliation, which may make several calls to Kafka.
 	reconciliationTimeout = 5 * time.Minute
-	// firstRetry is the shortest pause after a failure.
-	firstRetry = time.Second
+	// minBackoff is the shortest pause after a failure.
+	minBackoff = time.Second
 )
 
 // Controller executes KafkaRebalances while this operator pod holds the leader lease. It also runs the other reconcilers of
 // this package.
 type Controller struct {
-	env          driver.Env
-	cached       cache.Cache
-	imbalanceFor time.Duration
-	onlyHealth   bool
+	env                  driver.Env
+	cached               cache.Cache
+	minImbalanceDuration time.Duration
+	onlyHealth           bool
 }
 
-// Add adds the rebalance controller to a manager. dial makes the clients of clusters that
-// Sluice runs, dialStrimzi those of clusters that Strimzi runs.
+// Add adds the rebalance controller to a manager. dial creates the Kafka clients for clusters that Sluice runs, and
+// dialStrimzi creates them for clusters that Strimzi runs.
 func Add(mgr ctrl.Manager, opts Options, dial, dialStrimzi Dial) error {
-	opts = opts.complete()
-	return mgr.Add(&Controller{cached: mgr.GetCache(), imbalanceFor: opts.ImbalanceFor, onlyHealth: opts.OnlyHealth, env: driver.Env{
+	opts = opts.withDefaults()
+	return mgr.Add(&Controller{cached: mgr.GetCache(), minImbalanceDuration: opts.ImbalanceFor, onlyHealth: opts.OnlyHealth, env: driver.Env{
 		Live: mgr.GetAPIReader(), Cached: mgr.GetCache(), Writer: mgr.GetClient(), Mapper: mgr.GetRESTMapper(), Recorder: events.For(mgr, "sluice-rebalance"),
 		Dial: dial, DialStrimzi: dialStrimzi, CruiseControl: opts.CruiseControl, Locks: opts.Locks, Metrics: opts.Metrics, Clock: opts.Clock,
 	}})
@@ -59,29 +59,35 @@ func Add(mgr ctrl.Manager, opts Options, dial, dialStrimzi Dial) error {
 // NeedLeaderElection implements manager.LeaderElectionRunnable: only one process may move replicas.
 func (c *Controller) NeedLeaderElection() bool { return true }
 
-// Start implements manager.Runnable. Nothing is watched until this replica leads. It
-// returns after all of its work has ended.
+// Start implements manager.Runnable. It is called once this operator pod is the leader, so nothing is watched before that. It
+// returns after all reconcilers have stopped.
 func (c *Controller) Start(ctx context.Context) error {
-	needed := func() error {
+	checkCRDsInstalled := func() error {
 		return served.Find(c.env.Mapper, apiv1.Group, apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance)
 	}
-	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.env.Clock, needed) {
-		return nil // stopped before it began
+	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.env.Clock, checkCRDsInstalled) {
+		return nil // ctx ended before the CRDs were installed
 	}
 	measurements := sampler.NewMeasurements(c.env.Clock)
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return c.work(ctx, "health", monitor.New(&c.env, !c.onlyHealth), c.healthSources()) })
+	group.Go(func() error {
+		return c.runReconciler(ctx, "health", monitor.New(&c.env, !c.onlyHealth), c.healthSources())
+	})
 	if c.onlyHealth {
 		return group.Wait()
 	}
 	group.Go(func() error {
-		return c.work(ctx, "leaders", leaders.New(&c.env, measurements, c.imbalanceFor), c.scalingSources())
+		return c.runReconciler(ctx, "leaders", leaders.New(&c.env, measurements, c.minImbalanceDuration), c.scalingSources())
 	})
-	group.Go(func() error { return c.work(ctx, "rebalance", rebalances.New(&c.env, measurements), c.sources()) })
 	group.Go(func() error {
-		return c.work(ctx, "strimzi-scaling", strimzi.New(&c.env, measurements), c.scalingSources())
+		return c.runReconciler(ctx, "rebalance", rebalances.New(&c.env, measurements), c.rebalanceSources())
 	})
-	group.Go(func() error { return c.work(ctx, "traffic", sampler.New(&c.env, measurements), c.samplingSources()) })
+	group.Go(func() error {
+		return c.runReconciler(ctx, "strimzi-scaling", strimzi.New(&c.env, measurements), c.scalingSources())
+	})
+	group.Go(func() error {
+		return c.runReconciler(ctx, "traffic", sampler.New(&c.env, measurements), c.samplingSources())
+	})
 	return group.Wait()
 }
 
@@ -91,13 +97,13 @@ type reconciler interface {
 	Close()
 }
 
-// work runs a reconciler as a controller with its own queue and workers, fed by the given sources, until ctx ends.
-func (c *Controller) work(ctx context.Context, name string, r reconciler, sources []source.TypedSource[key]) error {
+// runReconciler runs a reconciler as a controller with its own queue and workers, fed by the given sources, until ctx ends.
+func (c *Controller) runReconciler(ctx context.Context, name string, r reconciler, sources []source.TypedSource[key]) error {
 	defer r.Close()
-	work, err := controller.NewTypedUnmanaged(name, controller.TypedOptions[key]{
+	unmanaged, err := controller.NewTypedUnmanaged(name, controller.TypedOptions[key]{
 		Reconciler:              r,
 		MaxConcurrentReconciles: driver.Workers,
-		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, driver.MaxBackoff),
+		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](minBackoff, driver.MaxBackoff),
 		ReconciliationTimeout:   reconciliationTimeout,
 		Logger:                  ctrl.LoggerFrom(ctx),
 	})
@@ -105,22 +111,22 @@ func (c *Controller) work(ctx context.Context, name string, r reconciler, source
 		return fmt.Errorf("setting up the controller %s: %w", name, err)
 	}
 	for _, source := range sources {
-		if err := work.Watch(source); err != nil {
+		if err := unmanaged.Watch(source); err != nil {
 			return fmt.Errorf("setting up the controller %s: %w", name, err)
 		}
 	}
-	return work.Start(ctx)
+	return unmanaged.Start(ctx)
 }
 
-// sources returns the watches of the reconciler of KafkaRebalances. They ignore status changes, because this controller
+// rebalanceSources returns the watches for reconciling KafkaRebalances. They ignore status changes, because this controller
 // writes that status itself. All KafkaRebalances of a Kafka are also reconciled when a user creates, edits or deletes the
 // Kafka, or hands it over between Strimzi and Sluice.
-func (c *Controller) sources() []source.TypedSource[key] {
+func (c *Controller) rebalanceSources() []source.TypedSource[key] {
 	return []source.TypedSource[key]{
 		source.TypedKind(c.cached, &apiv1.KafkaRebalance{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, r *apiv1.KafkaRebalance) []key {
 			return []key{client.ObjectKeyFromObject(r)}
-		}), userChanges[*apiv1.KafkaRebalance]()),
-		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(c.rebalancesOf), userChanges[*apiv1.Kafka]()),
+		}), onUserChange[*apiv1.KafkaRebalance]()),
+		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(c.rebalancesOf), onUserChange[*apiv1.Kafka]()),
 	}
 }
 
@@ -128,7 +134,8 @@ func (c *Controller) sources() []source.TypedSource[key] {
 // reconcilers in the packages strimzi and leaders use them.
 func (c *Controller) scalingSources() []source.TypedSource[key] {
 	return []source.TypedSource[key]{
-		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaItself), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),
+		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(keyOfKafka),
+			predicate.Or(onUserChange[*apiv1.Kafka](), onClusterStart())),
 		source.TypedKind(c.cached, &apiv1.KafkaNodePool{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaOfPool)),
 	}
 }
@@ -136,22 +143,23 @@ func (c *Controller) scalingSources() []source.TypedSource[key] {
 // healthSources returns the watches of the health monitor. Besides the changes by users, they include changes of a Kafka's
 // conditions, because the health of its cluster has then probably changed, too.
 func (c *Controller) healthSources() []source.TypedSource[key] {
-	conditionsChange := predicate.TypedFuncs[*apiv1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.Kafka]) bool {
+	onConditionChange := predicate.TypedFuncs[*apiv1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.Kafka]) bool {
 		return !slices.EqualFunc(e.ObjectOld.Status.Conditions, e.ObjectNew.Status.Conditions, func(a, b apiv1.Condition) bool {
 			return a.Type == b.Type && a.Status == b.Status && a.Reason == b.Reason
 		})
 	}}
 	return []source.TypedSource[key]{
-		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaItself), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts(), conditionsChange)),
+		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(keyOfKafka),
+			predicate.Or(onUserChange[*apiv1.Kafka](), onClusterStart(), onConditionChange)),
 	}
 }
 
-func kafkaItself(_ context.Context, k *apiv1.Kafka) []key {
+func keyOfKafka(_ context.Context, k *apiv1.Kafka) []key {
 	return []key{client.ObjectKeyFromObject(k)}
 }
 
-// clusterStarts passes an update that changes status.clusterId, which is how a Kafka shows that its new cluster has started.
-func clusterStarts() predicate.TypedPredicate[*apiv1.Kafka] {
+// onClusterStart accepts an update of status.clusterId, which is how a Kafka shows that its new cluster has started.
+func onClusterStart() predicate.TypedPredicate[*apiv1.Kafka] {
 	return predicate.TypedFuncs[*apiv1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.Kafka]) bool {
 		return e.ObjectOld.Status.ClusterID != e.ObjectNew.Status.ClusterID
 	}}
@@ -166,9 +174,9 @@ func kafkaOfPool(_ context.Context, p *apiv1.KafkaNodePool) []key {
 	return []key{{Namespace: p.Namespace, Name: p.Labels[apiv1.LabelCluster]}}
 }
 
-// userChanges passes updates of the spec, the labels or the annotations, but not those of the status alone. Setting the
-// deletion timestamp passes, too, because it increases the generation.
-func userChanges[T client.Object]() predicate.TypedPredicate[T] {
+// onUserChange accepts updates of the spec, the labels or the annotations, but not updates of the status alone. It also
+// accepts the setting of the deletion timestamp, because that increases the generation.
+func onUserChange[T client.Object]() predicate.TypedPredicate[T] {
 	return predicate.Or[T](predicate.TypedGenerationChangedPredicate[T]{}, predicate.TypedAnnotationChangedPredicate[T]{}, predicate.TypedLabelChangedPredicate[T]{})
 }
 
@@ -189,7 +197,8 @@ func (c *Controller) rebalancesOf(ctx context.Context, kafka *apiv1.Kafka) []key
 // KafkaRebalances, because the state of a KafkaRebalance decides whether it needs samples of its cluster's traffic.
 func (c *Controller) samplingSources() []source.TypedSource[key] {
 	return []source.TypedSource[key]{
-		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaItself), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),
+		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(keyOfKafka),
+			predicate.Or(onUserChange[*apiv1.Kafka](), onClusterStart())),
 		source.TypedKind(c.cached, &apiv1.KafkaRebalance{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, r *apiv1.KafkaRebalance) []key {
 			if name := kafkarebalance.KafkaOf(r); name != "" && kafkarebalance.AsksForSamples(r) {
 				return []key{{Namespace: r.Namespace, Name: name}}

@@ -93,7 +93,7 @@ func TestSlowOrLostAnswerDoesNotRepeatTheCruiseControlRequest(t *testing.T) {
 }
 
 // The list of tasks shows such a refusal like an execution that failed.
-func TestRebalanceIsRetriedIfCruiseControlRefusesItLateForTooFewMetricWindows(t *testing.T) {
+func TestApprovedRebalanceIsRetriedIfCruiseControlLacksMetricWindows(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.until("it", apiv1.RebalanceRebalancing)
 	e.balancer.Fail(stub.Fault{Refusal: "not-enough-windows", Slow: true})
@@ -223,7 +223,7 @@ func TestCruiseControlRebalanceCanBeDeletedWhileAnotherReassignmentIsStuck(t *te
 	}
 }
 
-func TestRebalanceEndsInTheRightStateAfterCruiseControlForgetsALongTask(t *testing.T) {
+func TestRebalanceResultIsStillDeterminedAfterCruiseControlForgetsItsTask(t *testing.T) {
 	for stopped, want := range map[bool]apiv1.RebalanceState{false: apiv1.RebalanceReady, true: apiv1.RebalanceNotReady} {
 		e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it", approved, "true"))
 		e.untilInFlight("it")
@@ -252,7 +252,7 @@ func TestCruiseControlConcurrencyLimitDelaysOnlyRebalancesThatUseCruiseControl(t
 	}
 }
 
-func TestCruiseControlDoesNotBalanceACordonedBroker(t *testing.T) {
+func TestFullCruiseControlRebalanceIsRefusedWhileABrokerIsCordoned(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it"))
 	e.drain(1)
 	e.settle("it")
@@ -279,7 +279,7 @@ func TestBrokerRemovalWithCruiseControlAlsoMovesATopicCreatedMeanwhile(t *testin
 	e.wantEmptied("it", 2)
 }
 
-func TestCruiseControlOfAnotherKafkaIsRefused(t *testing.T) {
+func TestRebalanceIsRefusedIfCruiseControlBelongsToAnotherKafka(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.balancer.Host = "other-brokers-0.other-kafka-brokers.kafka.svc"
 	e.settle("it")
@@ -371,7 +371,7 @@ func TestCruiseControlScalingIsRefusedWhileAnotherBrokerIsCordoned(t *testing.T)
 	}
 }
 
-func TestCruiseControlStopsItsTaskAtANewCordon(t *testing.T) {
+func TestCruiseControlRebalanceFailsIfBrokersAreCordonedWhileItRuns(t *testing.T) {
 	r := newRemoval("it", 2)
 	r.Spec.Mode = apiv1.ModeAddBrokers
 	e := newEnvWith(t, apiv1.EngineCruiseControl, r)
@@ -382,7 +382,7 @@ func TestCruiseControlStopsItsTaskAtANewCordon(t *testing.T) {
 	e.wantUnreached("it", "CruiseControlFailed", "broker 0 is cordoned")
 }
 
-func TestCruiseControlContinuesIfAThrottledReplicaListCannotBeCleared(t *testing.T) {
+func TestCruiseControlRebalanceFinishesWithAWarningIfATopicThrottleCannotBeRemoved(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.fixedTopic = "audit"
 	list := observed.ThrottledReplicas{Followers: []string{"0:1"}}
@@ -413,7 +413,7 @@ func TestExistingThrottleSurvivesACruiseControlRebalance(t *testing.T) {
 }
 
 // Cruise Control counts nothing for minutes in all cases.
-func TestStalledCopiesOfCruiseControlAreReportedWithTheirCause(t *testing.T) {
+func TestCruiseControlRebalanceReportsWhyAReassignmentHasStalled(t *testing.T) {
 	for says, cause := range map[string]func(*simulated.Cluster){
 		"":                             func(*simulated.Cluster) {},
 		"written faster":               func(c *simulated.Cluster) { c.Write("large", 0, 150e6) },
@@ -445,7 +445,7 @@ func TestStalledCopiesOfCruiseControlAreReportedWithTheirCause(t *testing.T) {
 	}
 }
 
-func TestCruiseControlCopyThatFallsBehindInWriteBurstsIsReported(t *testing.T) {
+func TestCruiseControlRebalanceWarnsIfWriteBurstsOutpaceAReassignment(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.kafka.Delete("orders")
 	e.kafka.Create("large", [][]int32{{0, 1}}, 100e9)

@@ -288,7 +288,7 @@ func TestLeaderChangeLeavesOtherReassignmentsAndThrottlesAlone(t *testing.T) {
 	}
 }
 
-func TestLeaderBalancingReportsAndKeepsAUsersKafkaRebalanceWithTheNameItNeeds(t *testing.T) {
+func TestLeaderBalancingKeepsAUsersKafkaRebalanceOnANameConflict(t *testing.T) {
 	e := newKeeperEnv(newEnv(t, newRebalance(offered)), nil)
 	e.createTopic("single", 1)
 	e.overload("single")
@@ -461,7 +461,7 @@ func (s slowBroker) ThrottleRates(ctx context.Context, broker int32) (observed.T
 	return s.connection.ThrottleRates(ctx, broker)
 }
 
-func TestADemotionDoesNotWaitForTheThrottleOfASlowBroker(t *testing.T) {
+func TestBrokerDemotionFinishesAlthoughABrokerIsSlowToReportItsConfig(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	dial := func(context.Context, key, []string, []string) (Kafka, error) {
 		e.clients++

@@ -61,7 +61,7 @@ func (r withoutPods) List(ctx context.Context, list client.ObjectList, opts ...c
 	return r.Reader.List(ctx, list, opts...)
 }
 
-func TestRiskOfAllReplicasOnOneKubernetesNodeStaysReportedWhilePodsCannotBeListed(t *testing.T) {
+func TestHealthKeepsReportingASingleNodeRiskWhilePodsCannotBeListed(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.schedule("node-a", "node-a", "node-b")
 	e.monitored().want(health.Healthy)

@@ -130,7 +130,7 @@ var scenariosOfEveryMover = map[string]func(*world, mover){
 	},
 }
 
-func TestEveryFeatureThatMovesReplicasOrLeadersPassesTheSharedScenarios(t *testing.T) {
+func TestEveryKindOfRebalanceHandlesStopsPausesAndFailures(t *testing.T) {
 	for _, m := range allMovers() {
 		for name, scenario := range scenariosOfEveryMover {
 			t.Run(m.name+"/"+name, func(t *testing.T) {

@@ -2,8 +2,8 @@
 //
 //   - rebalances executes KafkaRebalances on the clusters that Sluice runs.
 //   - strimzi empties and fills brokers, and executes requested rebalances, on the clusters that Strimzi runs.
-//   - leaders demotes brokers and keeps leaders balanced.
-//   - sampler measures the traffic that the others plan with.
+//   - leaders moves partition leadership off demoted brokers, and keeps leaders balanced.
+//   - sampler measures the traffic that the other reconcilers plan with.
 //   - monitor reports the health of the clusters.
 package rebalance
 
@@ -43,15 +43,14 @@ type Options struct {
 // Kafka has the calls that the controller makes to a Kafka cluster. Every call has its own timeout.
 type Kafka = driver.Kafka
 
-// Dial makes the client of a Kafka's cluster; it should not connect. The addresses are
-// host:port pairs of the listeners between nodes; there are none for a cluster that Strimzi
-// runs.
+// Dial creates the client for the cluster of a Kafka; it should not connect yet. Its arguments brokers and controllers are
+// the host:port addresses of the nodes' internal listeners. Both are empty for a cluster that Strimzi runs.
 type Dial = driver.Dial
 
 // SettingsError is an error of Dial that lasts until a user corrects the connection settings. Its text says what to correct.
 type SettingsError = driver.SettingsError
 
-func (o Options) complete() Options {
+func (o Options) withDefaults() Options {
 	if o.Locks == nil {
 		o.Locks = &moves.Locks{}
 	}

@@ -43,7 +43,7 @@ func TestScalingFailureFromAnEarlierSluiceVersionKeepsItsReasonAndTime(t *testin
 	}
 }
 
-func TestOutageFromAnEarlierSluiceVersionKeepsItsTimeAndIsNotReportedAgain(t *testing.T) {
+func TestOutageRecordedByAnEarlierSluiceVersionIsNotReportedAgain(t *testing.T) {
 	m := newEnv(t).monitored()
 	m.restoreConfigMapsOf(stored.Fourth, "health.jsonl")
 	m.kafka.Create("scratch", [][]int32{{2}}, 1000)

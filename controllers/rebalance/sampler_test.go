@@ -90,7 +90,7 @@ func TestTrafficIsNotSampledForAPlainKafkaRebalanceOrATemplate(t *testing.T) {
 	}
 }
 
-func TestTrafficIsExportedWhileOthersMoveReplicas(t *testing.T) {
+func TestTrafficMetricsAreExportedWhileARebalanceLocksTheCluster(t *testing.T) {
 	e := newEnv(t)
 	s := e.sampled()
 	e.kafka.Write("orders", 28, 600_000)
@@ -117,7 +117,7 @@ func TestTrafficIsExportedWhileOthersMoveReplicas(t *testing.T) {
 	}
 }
 
-func TestSamplingStopsWhenItIsNoLongerRequested(t *testing.T) {
+func TestTrafficSamplingStopsWhenItIsNoLongerRequested(t *testing.T) {
 	for name, change := range map[string]func(*env){
 		"with the annotation":     func(e *env) { e.editKafka(func(k *apiv1.Kafka) { delete(k.Annotations, apiv1.AnnotationTraffic) }) },
 		"with the Kafka":          func(e *env) { e.must(e.store.Delete(e.user(), newKafka())) },

@@ -83,7 +83,7 @@ func TestScaleDownWaitsBrieflyForReplicaSizesBeforeItReportsAFailure(t *testing.
 	}
 }
 
-func TestShortOutageCausesNoWarning(t *testing.T) {
+func TestShortOutageOfAStrimziClusterCausesNoWarningEvent(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.failCalls(kafka.ErrUnreachable, "")
 	e.reconcileBlindly(15 * time.Second)
@@ -93,7 +93,7 @@ func TestShortOutageCausesNoWarning(t *testing.T) {
 	}
 }
 
-func TestMissingCredentialsDuringAScaleDownAreReportedAndItResumesWhenTheyReturn(t *testing.T) {
+func TestScaleDownReportsMissingCredentialsAndResumesWhenTheyReturn(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.until("% of")

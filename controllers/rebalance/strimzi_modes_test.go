@@ -76,7 +76,7 @@ func TestStrimziScaleDownThatNeverStartedIsCanceledWithoutMoves(t *testing.T) {
 	}
 }
 
-func TestBrokerAddedWhileAddBrokersIsDisabledIsNotFilledLater(t *testing.T) {
+func TestBrokerAddedWhileAddBrokersModeIsOffGetsNoReplicasLater(t *testing.T) {
 	e := withModes(t, "remove-brokers")
 	e.addBroker3()
 	e.wantNoMoves("without the mode")
@@ -86,7 +86,7 @@ func TestBrokerAddedWhileAddBrokersIsDisabledIsNotFilledLater(t *testing.T) {
 	e.wantSaid("Idle: no broker needs to be emptied")
 }
 
-func TestBrokerBeingAddedWhenSluiceIsEnabledIsNotFilledIfAddBrokersIsDisabled(t *testing.T) {
+func TestEnablingSluiceDuringAScaleUpMovesNothingIfAddBrokersModeIsOff(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.setModes("none")
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Spec.Replicas, p.Status.NodeIDs = new(int64(4)), []int64{0, 1, 2, 3} })
@@ -94,7 +94,7 @@ func TestBrokerBeingAddedWhenSluiceIsEnabledIsNotFilledIfAddBrokersIsDisabled(t 
 	e.wantSaid("Idle: no broker needs to be emptied")
 }
 
-func TestNewBrokerOfStrimziIsFilledWhileAScaleDownWaitsForTheUser(t *testing.T) {
+func TestNewStrimziBrokerGetsReplicasWhileAScaleDownWaitsForTheUser(t *testing.T) {
 	e := withModes(t, "add-brokers")
 	e.addBroker3()
 	e.scale(3)

@@ -121,7 +121,7 @@ func (e *strimziEnv) untilPartlyEmptied() {
 	e.t.Fatalf("nothing leaves broker 3: %s", e.message())
 }
 
-func TestAddedOrKeptBrokerGetsItsShareOfReplicasWhateverTheOrderOfStrimzisUpdates(t *testing.T) {
+func TestEmptyBrokerGetsReplicasRegardlessOfTheOrderOfStrimzisUpdates(t *testing.T) {
 	const emptied, cancelled, filled = "Started:Emptying Finished:Emptying ", "Started:Emptying Stopped:Emptying ", "Started:Filling Finished:Filling"
 	drain := func(e *strimziEnv, p pace) {
 		e.resize(3)
@@ -239,7 +239,7 @@ func TestThrottledReplicasTopicConfigIsSetAgainAfterStrimziDeletesIt(t *testing.
 	}
 }
 
-func TestCordonWhileABrokerIsFilledCausesAWaitInsteadOfAFailure(t *testing.T) {
+func TestScaleUpWaitsInsteadOfFailingIfTheNewBrokerIsCordoned(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(5)
 	e.apply(pace{}, e.strimzi())

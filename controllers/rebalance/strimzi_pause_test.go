@@ -53,7 +53,7 @@ func TestPausedScalingLeavesNoThrottleAndResumesLater(t *testing.T) {
 	}
 }
 
-func TestBrokerThatIsAddedDuringAPauseIsFilledAfterwards(t *testing.T) {
+func TestBrokerAddedWhileRebalancingIsPausedGetsReplicasAfterThePause(t *testing.T) {
 	e := newEvenEnv(t)
 	e.set(apiv1.AnnotationPauseRebalance, "true")
 	e.resize(5)

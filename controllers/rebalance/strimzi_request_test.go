@@ -101,7 +101,7 @@ func TestRebalanceRequestChangedWhileRebalancingIsPausedIsPlannedAfterThePause(t
 	e.wantSaid("nothing needs to be moved")
 }
 
-func TestRebalanceRequestInRelieveModeMovesReplicasOnlyOffDisksAboveTheLimit(t *testing.T) {
+func TestRebalanceRequestInRelieveModeMovesReplicasOnlyOffOverfullDisks(t *testing.T) {
 	for request, want := range map[string]int{"relieve": 30, "relieve:5%": 16} {
 		t.Run(request, func(t *testing.T) {
 			e := newStrimziEnv(t)

@@ -105,7 +105,7 @@ func (e *strimziEnv) settled(why string) {
 	}
 }
 
-func TestStrimziScalingNeedsNoManualStep(t *testing.T) {
+func TestScalingAStrimziClusterFillsAndEmptiesBrokersAutomatically(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 
@@ -195,7 +195,7 @@ func TestStrimziBrokerIsFilledOnceItAcceptsReplicas(t *testing.T) {
 	}
 }
 
-func TestPoolThatStrimziReplacesIsCopiedOnceAndKeepsItsZone(t *testing.T) {
+func TestReplacingAStrimziNodePoolCopiesEachReplicaOnceWithinItsZone(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.spreadOver("a", "b", "c")
 	e.editPool(func(p *apiv1.KafkaNodePool) {
@@ -233,7 +233,7 @@ func TestPoolThatStrimziReplacesIsCopiedOnceAndKeepsItsZone(t *testing.T) {
 }
 
 // An empty plan is no success.
-func TestBrokerOfStrimziThatCannotBeEmptiedOrFilledIsReported(t *testing.T) {
+func TestStrimziScalingReportsABrokerThatCannotBeEmptiedOrFilled(t *testing.T) {
 	for name, change := range map[string]func(*strimziEnv){
 		"Emptying broker 1": func(e *strimziEnv) { e.scale(2) },
 		"Filling broker 3": func(e *strimziEnv) {
@@ -418,7 +418,7 @@ func TestAdminCallMetricsAreKeptUntilTheirKafkaIsDeleted(t *testing.T) {
 	}
 }
 
-func TestLongMessagesOfAScalingFitIntoAnEvent(t *testing.T) {
+func TestLongMessagesAboutScalingAStrimziClusterFitIntoAKubernetesEvent(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.shared.Event(newKafka(), driver.ReasonRebalanceFailed, strings.Repeat("ü", 2000))
 	if _, note, _ := strings.Cut(e.events[len(e.events)-1], ": "); len(note) > 1024 || !strings.HasSuffix(note, "ü…") {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// Closure is why a broker gets no new replicas.
+// Closure is the reason why a broker is closed, which means that no new replicas may be assigned to it.
 type Closure int
 
 // Values of Closure.
@@ -24,9 +24,9 @@ const (
 	Draining
 )
 
-// Describe returns two parts of a message: what closes the broker, and what ends that state. Both are empty for Open, and for
+// Describe returns two parts of a message: why the broker is closed, and what reopens it. Both are empty for Open, and for
 // Cordoned, whose cause is not known.
-func (c Closure) Describe() (what, remedy string) {
+func (c Closure) Describe() (cause, remedy string) {
 	switch c {
 	case Draining:
 		return "being removed: a scale-down is in progress", "this continues when its replicas have been moved, or when the scale-down is reverted"
@@ -37,7 +37,7 @@ func (c Closure) Describe() (what, remedy string) {
 	}
 }
 
-// Closed are the brokers that get no new replicas, by ID.
+// Closed maps the ID of each broker that gets no new replicas to the reason.
 type Closed = map[int32]Closure
 
 // WithoutReasons turns Closed into a plain set of broker IDs, which is the form that the executor takes.
@@ -49,7 +49,7 @@ func WithoutReasons(closed Closed) map[int32]bool {
 	return set
 }
 
-// maxAnnotatedBrokers bounds the IDs that Closed takes from an annotation, whose ranges can cover billions of IDs.
+// maxAnnotatedBrokers bounds the IDs that Policy.Closed takes from an annotation, whose ranges can cover billions of IDs.
 const maxAnnotatedBrokers = 100_000
 
 // Closed returns the brokers that must get no new replicas according to the Kubernetes resources. Asking Kafka is not enough:

@@ -1,10 +1,11 @@
-// Package moves has the rules for everything that reassigns partitions of a cluster: rebalances, scalings, changes of
-// replication factors and changes of leaders.
+// Package moves has the rules for everything that reassigns partitions of a cluster: rebalances, the emptying and filling of
+// brokers, changes of replication factors and changes of leaders.
 //
-//   - Policy says who may move replicas now, with which engine, and which brokers are closed or demoted.
-//   - The table in priorities.go says who waits for whom and who interrupts whom. Locks enforces it.
-//   - Run takes one request from planning to its verified end.
+//   - Policy says which of these operations may run now, whether Sluice or Cruise Control executes them, and which brokers
+//     must get no new replicas or lead no partitions.
+//   - The table in priorities.go says which operation waits for another, and which interrupts another. Locks enforces it.
+//   - Run takes one request, such as "empty broker 3", from planning to its verified end.
 //
-// The reconcilers and the sluice CLI are the drivers of a Run. They say what they want, store the plan, and translate
-// each Result into their own states and messages.
+// The reconcilers and the sluice CLI call the methods of a Run. They say what they want, store the plan, and translate each
+// Result into their own states and messages.
 package moves

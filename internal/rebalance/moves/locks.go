@@ -14,15 +14,15 @@ import (
 // ErrBusy means that a mover, which is an operation that reassigns partitions, has to wait for another mover.
 var ErrBusy = errors.New("waiting")
 
-// Holder identifies a mover that holds the lock of a cluster, or asks for it. Name must be unique. It also appears in the
-// messages of the movers that wait for this holder.
+// Holder identifies an operation that holds the lock of a cluster, or asks for it. Mover is the kind of the operation. Name
+// must be unique, and appears in the messages of the operations that wait for this holder.
 type Holder struct {
 	Mover Mover
 	Name  string
 }
 
-// InMode returns the holder adjusted to the mode of its plan. A rebalance whose mode only reorders replicas becomes a
-// LeaderRebalance, which has its own priorities.
+// InMode returns the holder with the Mover that fits the mode of its plan. A rebalance whose mode only reorders replicas, and
+// so copies no data, becomes a LeaderRebalance, which has its own priorities.
 func (h Holder) InMode(mode placement.Mode) Holder {
 	if mode.OnlyReorders() && !h.Mover.OnlyChangesLeaders() {
 		h.Mover = LeaderRebalance
@@ -46,23 +46,26 @@ type Locks struct {
 }
 
 type clusterLock struct {
-	// leases has an entry for each mover that is admitted to the cluster.
-	leases []lease
+	// holders has an entry for each mover that is admitted to the cluster.
+	holders []admittedHolder
 	// lastRefused is the name of the last holder that Lock has turned away.
 	lastRefused string
-	// turn is a mutex that can be waited for with a context. It has an element while a holder is between reading partitions
-	// and reassigning them: see BeginTurn.
-	turn chan struct{}
+	// turnMutex is a mutex that can be waited for with a context. The channel has an element while a holder is between
+	// reading partitions and reassigning them: see BeginTurn.
+	turnMutex chan struct{}
 }
 
-type lease struct {
+type admittedHolder struct {
 	Holder
 	// interruptedBy is the mover for which the holder has to stop, if any.
 	interruptedBy Holder
 }
 
-// Lock admits a mover to a cluster, or returns the mover that it has to wait for. It does not block, and a holder
-// may call it again. Movers that the caller interrupts learn of that from InterruptedBy.
+// Lock admits a mover to a cluster, or returns the mover that it has to wait for. Lock does not block, and a holder may call
+// it again.
+//
+// A caller that has the priority to interrupt another mover still has to wait: that mover learns from InterruptedBy that it
+// has to stop and release the lock.
 func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -71,17 +74,17 @@ func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 	}
 	c := l.clusters[cluster]
 	if c == nil {
-		c = &clusterLock{turn: make(chan struct{}, 1)}
+		c = &clusterLock{turnMutex: make(chan struct{}, 1)}
 		l.clusters[cluster] = c
 	}
-	own := c.index(h.Name)
-	if own >= 0 && c.leases[own].Holder == h {
+	ownIndex := c.index(h.Name)
+	if ownIndex >= 0 && c.holders[ownIndex].Holder == h {
 		return Holder{}, true
 	}
-	for i := range c.leases {
-		other := &c.leases[i]
+	for i := range c.holders {
+		other := &c.holders[i]
 		priority := h.Mover.PriorityOver(other.Mover)
-		if i == own || priority == RunsBeside {
+		if i == ownIndex || priority == RunsBeside {
 			continue
 		}
 		if priority == Interrupts {
@@ -93,10 +96,10 @@ func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 		c.lastRefused = h.Name
 		return blocker, false
 	}
-	if own >= 0 {
-		c.leases[own].Holder = h
+	if ownIndex >= 0 {
+		c.holders[ownIndex].Holder = h
 	} else {
-		c.leases = append(c.leases, lease{Holder: h})
+		c.holders = append(c.holders, admittedHolder{Holder: h})
 	}
 	return Holder{}, true
 }
@@ -106,7 +109,7 @@ func (c *clusterLock) index(name string) int {
 	if c == nil {
 		return -1
 	}
-	return slices.IndexFunc(c.leases, func(l lease) bool { return l.Name == name })
+	return slices.IndexFunc(c.holders, func(l admittedHolder) bool { return l.Name == name })
 }
 
 // InterruptedBy returns the mover for which a holder has to stop and release its lock, if there is one.
@@ -115,7 +118,7 @@ func (l *Locks) InterruptedBy(cluster, name string) (other Holder, interrupted b
 	defer l.mu.Unlock()
 	c := l.clusters[cluster]
 	if i := c.index(name); i >= 0 {
-		other = c.leases[i].interruptedBy
+		other = c.holders[i].interruptedBy
 	}
 	return other, other != Holder{}
 }
@@ -126,8 +129,8 @@ func (l *Locks) Release(cluster, name string) {
 	defer l.mu.Unlock()
 	c := l.clusters[cluster]
 	if i := c.index(name); i >= 0 {
-		c.leases = slices.Delete(c.leases, i, i+1)
-		if len(c.leases) == 0 {
+		c.holders = slices.Delete(c.holders, i, i+1)
+		if len(c.holders) == 0 {
 			delete(l.clusters, cluster)
 		}
 	}
@@ -146,15 +149,15 @@ func (l *Locks) BeginTurn(ctx context.Context, cluster string) (endTurn func(), 
 		return nil, fmt.Errorf("cluster %s is not locked", cluster)
 	}
 	select {
-	case c.turn <- struct{}{}:
-		return func() { <-c.turn }, nil
+	case c.turnMutex <- struct{}{}:
+		return func() { <-c.turnMutex }, nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("waiting for the requests of another mover to Kafka: %w", ctx.Err())
 	}
 }
 
-// Acquire is Lock with the priority of a KafkaRebalance. It is for programs that embed the controllers, and cannot import the
-// type Mover. It returns the name of the lock's holder, and whether that holder is the caller.
+// Acquire calls Lock with the priority of a KafkaRebalance. It is for programs that embed the controllers, which cannot
+// import the type Mover. It returns the name of the lock's holder, and whether that holder is the caller.
 func (l *Locks) Acquire(cluster, name string) (current string, ok bool) {
 	blocker, ok := l.Lock(cluster, Holder{Mover: KafkaRebalance, Name: name})
 	return cmp.Or(blocker.Name, name), ok
@@ -176,5 +179,5 @@ func (l *Locks) IsLocked(cluster string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := l.clusters[cluster]
-	return c != nil && len(c.leases) > 0
+	return c != nil && len(c.holders) > 0
 }

@@ -21,7 +21,8 @@ import (
 // a pure function of the fields. An invalid annotation affects only the methods that depend on it, so that a running
 // rebalance can always be stopped.
 //
-// Only the field Kafka is required. Admission rules have only that manifest, so the checks that need other fields pass.
+// Only the field Kafka is required, because the admission webhook knows nothing but that manifest. A check that depends on
+// another field passes if that field is not set.
 type Policy struct {
 	Kafka *apiv1.Kafka
 	// Pools and Facts say which brokers must get no new replicas. Facts is the ConfigMap in which the cluster controller
@@ -42,11 +43,11 @@ type Owner int
 
 // Values of Owner.
 const (
-	// Strimzi is in charge: the Kafka does not ask Sluice to move replicas.
+	// Strimzi means that Strimzi is in charge: the Kafka does not ask Sluice to move replicas.
 	Strimzi Owner = iota
-	// SluiceBesideStrimzi moves the replicas of a cluster that Strimzi runs.
+	// SluiceBesideStrimzi means that Sluice moves the replicas of a cluster that Strimzi runs.
 	SluiceBesideStrimzi
-	// SluiceAlone runs the cluster.
+	// SluiceAlone means that Sluice runs the cluster.
 	SluiceAlone
 )
 
@@ -56,13 +57,13 @@ func (p Policy) Owner() Owner {
 	switch {
 	case p.Kafka.HandedOver():
 		return SluiceAlone
-	case p.asksBesideStrimzi():
+	case p.hasRebalanceAnnotation():
 		return SluiceBesideStrimzi
 	}
 	return Strimzi
 }
 
-func (p Policy) asksBesideStrimzi() bool {
+func (p Policy) hasRebalanceAnnotation() bool {
 	return p.Kafka.Annotations[apiv1.AnnotationSluiceRebalance] == "true"
 }
 
@@ -89,20 +90,20 @@ func (p Policy) StrimziRunsCruiseControl() bool {
 // uses its builtin engine. An error means that an annotation is invalid, and then neither engine may be used.
 func (p Policy) CruiseControl() (cruisecontrol.Location, error) {
 	k := p.Kafka
-	at := cruisecontrol.Location{URL: k.Annotations[apiv1.AnnotationCruiseControlURL], Secret: k.Annotations[apiv1.AnnotationCruiseControlCredentials]}
-	if at.URL == "" {
+	location := cruisecontrol.Location{URL: k.Annotations[apiv1.AnnotationCruiseControlURL], Secret: k.Annotations[apiv1.AnnotationCruiseControlCredentials]}
+	if location.URL == "" {
 		return cruisecontrol.Location{}, nil
 	}
 	annotation := apiv1.AnnotationCruiseControlURL
-	_, err := apiv1.ParseCruiseControlURL(at.URL, k.Namespace)
-	if at.Secret != "" && len(validation.IsDNS1123Subdomain(at.Secret)) > 0 {
+	_, err := apiv1.ParseCruiseControlURL(location.URL, k.Namespace)
+	if location.Secret != "" && len(validation.IsDNS1123Subdomain(location.Secret)) > 0 {
 		annotation = apiv1.AnnotationCruiseControlCredentials
 		err = errors.New("must be the name of a Secret")
 	}
 	if err != nil {
-		return at, fmt.Errorf("%w: the annotation %s of Kafka %s %w", cruisecontrol.ErrUnavailable, annotation, k.Name, err)
+		return location, fmt.Errorf("%w: the annotation %s of Kafka %s %w", cruisecontrol.ErrUnavailable, annotation, k.Name, err)
 	}
-	return at, nil
+	return location, nil
 }
 
 // Demoted returns the brokers that the annotation sluice.dev/demote lists. It does not include brokers that were demoted with
@@ -134,7 +135,7 @@ func (p Policy) DiskLimit() (float64, error) {
 	return limit, nil
 }
 
-// Blocker is what keeps a mover from running. The zero value means that nothing does.
+// Blocker is the reason why a mover may not run. The zero value means that it may run.
 type Blocker struct {
 	Cause Cause
 	// Message gives the cause and the remedy.
@@ -156,9 +157,9 @@ const (
 	OtherEngine
 	// InvalidAnnotation means that Sluice does not know what the user wants.
 	InvalidAnnotation
-	// ReconciliationPaused is for strimzi.io/pause-reconciliation on the Kafka.
+	// ReconciliationPaused means that the Kafka has the annotation strimzi.io/pause-reconciliation.
 	ReconciliationPaused
-	// MovesPaused is for sluice.dev/pause-rebalance.
+	// MovesPaused means that the Kafka has the annotation sluice.dev/pause-rebalance.
 	MovesPaused
 	// NotStarted means that the cluster has no ID yet.
 	NotStarted
@@ -182,17 +183,18 @@ func (p Policy) Blocker(m Mover) Blocker {
 	switch {
 	case m == ReplicationFactor:
 		// A paused Kafka does not block this mover, because KafkaTopics have their own strimzi.io/pause-reconciliation.
-		checks = append(checks, p.needsTopicsEngine)
+		checks = append(checks, p.needsReplicationFactorEngine)
 		if p.Owner() == SluiceBesideStrimzi {
 			checks = append(checks, p.needsMovesUnpaused)
 		}
 	case m == KeepBalanced, m == Demotion:
-		checks = append(checks, p.needsBuiltinEngine, p.needsSluice, p.needsValidDemotion, p.needsMovesUnpaused, p.needsReconciliation, p.needsClusterID)
+		checks = append(checks, p.needsBuiltinEngine, p.needsSluice, p.needsValidDemotion, p.needsMovesUnpaused,
+			p.needsReconciliationUnpaused, p.needsClusterID)
 	case m == KafkaRebalance, m == LeaderRebalance && p.Owner() == SluiceAlone:
 		// A KafkaRebalance has its own throttle and pause, so the Kafka's annotations for those are not checked.
-		checks = append(checks, p.needsSluiceAlone, p.needsReconciliation)
+		checks = append(checks, p.needsSluiceAlone, p.needsReconciliationUnpaused)
 	default:
-		checks = append(checks, p.needsSluiceBesideStrimzi, p.needsBuiltinEngine, p.needsReconciliation, p.needsPodSets,
+		checks = append(checks, p.needsSluiceBesideStrimzi, p.needsBuiltinEngine, p.needsReconciliationUnpaused, p.needsPodSets,
 			p.needsValidThrottle, p.needsValidModes, p.needsMovesUnpaused, p.needsClusterID)
 	}
 	for _, check := range checks {
@@ -203,7 +205,7 @@ func (p Policy) Blocker(m Mover) Blocker {
 	return Blocker{}
 }
 
-// Draining returns what keeps Sluice from emptying the brokers that a scale-down removes, whoever runs the cluster.
+// Draining returns the Blocker that keeps Sluice from emptying the brokers that a scale-down removes, whoever runs the cluster.
 func (p Policy) Draining() Blocker {
 	mover := Scaling
 	if p.Owner() == SluiceAlone {
@@ -214,13 +216,13 @@ func (p Policy) Draining() Blocker {
 		blockedIf(!autorebalance.Enabled(p.Kafka, mode), ModeOff, "%s: add it, or move the replicas yourself", autorebalance.WhyOff(p.Kafka, mode)))
 }
 
-// StrimziScaling returns which brokers Strimzi is adding and removing, and in which auto-rebalance modes users move the
-// replicas themselves. known lists the brokers that already have their share of the replicas; nil means all brokers.
+// StrimziScaling returns which brokers Strimzi is adding and removing, and which auto-rebalance modes (add-brokers,
+// remove-brokers) are turned off. knownBrokers already have their share of the replicas; nil means that all brokers do.
 //
-// If the annotation sluice.dev/auto-rebalance is invalid, all modes count as on, so that brokers that are added before it is
-// corrected are not forgotten.
-func (p Policy) StrimziScaling(known []int32) autorebalance.Scaling {
-	s := autorebalance.ScalingOf(p.Pools, known)
+// If the annotation sluice.dev/auto-rebalance is invalid, all modes count as on. Otherwise a broker that is added before the
+// annotation is corrected would never get replicas.
+func (p Policy) StrimziScaling(knownBrokers []int32) autorebalance.Scaling {
+	s := autorebalance.ScalingOf(p.Pools, knownBrokers)
 	if p.needsValidModes().Blocks() {
 		return s
 	}
@@ -245,7 +247,7 @@ func (p Policy) needsSluiceAlone() Blocker {
 }
 
 func (p Policy) needsSluiceBesideStrimzi() Blocker {
-	if !p.asksBesideStrimzi() {
+	if !p.hasRebalanceAnnotation() {
 		return Blocker{NotEnabled, fmt.Sprintf(`the Kafka lacks the annotation %s: "true"`, apiv1.AnnotationSluiceRebalance)}
 	}
 	return blockedIf(p.Owner() == SluiceAlone, OtherOperator,
@@ -273,18 +275,18 @@ func (p Policy) needsBuiltinEngine() Blocker {
 		"%s is set, and Cruise Control would undo what Sluice changes: remove it to have Sluice balance this cluster", p.CruiseControlSetting())
 }
 
-func (p Policy) needsTopicsEngine() Blocker {
+func (p Policy) needsReplicationFactorEngine() Blocker {
 	return blockedIf(p.Kafka.TopicsEngine() == "", OtherEngine,
 		"Sluice does not know the URL of the cluster's Cruise Control (annotate the Kafka with sluice.dev/cruise-control-url, "+
 			"or with sluice.dev/rebalance-engine: builtin to let Sluice move the replicas itself)")
 }
 
-func (p Policy) needsReconciliation() Blocker {
+func (p Policy) needsReconciliationUnpaused() Blocker {
 	return blockedIf(apiv1.Paused(p.Kafka), ReconciliationPaused, "the Kafka is paused: remove the annotation %s to continue", apiv1.AnnotationPauseReconciliation)
 }
 
 func (p Policy) needsMovesUnpaused() Blocker {
-	values, invalid := p.parse(apiv1.AnnotationPauseRebalance)
+	values, invalid := p.parseAnnotation(apiv1.AnnotationPauseRebalance)
 	if invalid.Blocks() {
 		return invalid
 	}
@@ -294,7 +296,7 @@ func (p Policy) needsMovesUnpaused() Blocker {
 // needsValidThrottle blocks while the throttle annotation is invalid. Without its value, copies could take more bandwidth
 // than the user wants to give them.
 func (p Policy) needsValidThrottle() Blocker {
-	_, invalid := p.parse(apiv1.AnnotationReplicationThrottle)
+	_, invalid := p.parseAnnotation(apiv1.AnnotationReplicationThrottle)
 	return invalid
 }
 
@@ -311,7 +313,7 @@ func (p Policy) needsValidDemotion() Blocker {
 	return blockedIf(err != nil, InvalidAnnotation, "%v", err)
 }
 
-func (p Policy) parse(annotation string) (kafkaannotations.Values, Blocker) {
+func (p Policy) parseAnnotation(annotation string) (kafkaannotations.Values, Blocker) {
 	values, problems := kafkaannotations.Parse(map[string]string{annotation: p.Kafka.Annotations[annotation]})
 	if len(problems) > 0 {
 		return values, Blocker{InvalidAnnotation, problems[0].String()}

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 )
 
-func TestPolicySaysWhichKafkaSettingBlocksEachKindOfReplicaOrLeaderMove(t *testing.T) {
+func TestBlockedReplicaOrLeaderMoveReportsTheKafkaSettingThatBlocksIt(t *testing.T) {
 	const alone, beside, ok = apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance, NotBlocked
 	annotate := func(name, value string) func(*Policy) {
 		return func(p *Policy) { p.Kafka.Annotations[name] = value }
@@ -73,7 +73,7 @@ func TestBrokerThatSluiceOnceMarkedAsDrainingAcceptsReplicasAfterStrimziTakesOve
 	}
 }
 
-func TestCordonAnnotationClosesBrokersEvenIfTheFactsConfigMapIsMissing(t *testing.T) {
+func TestCordonAnnotationBlocksNewReplicasEvenWithoutTheBrokerStateConfigMap(t *testing.T) {
 	k := &apiv1.Kafka{}
 	k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true", apiv1.AnnotationCordon: "1, 4-5"}
 	closed, err := Policy{Kafka: k}.Closed()
@@ -82,7 +82,7 @@ func TestCordonAnnotationClosesBrokersEvenIfTheFactsConfigMapIsMissing(t *testin
 	}
 }
 
-func TestPolicySaysWhetherSluiceEmptiesLeavingBrokers(t *testing.T) {
+func TestKafkaSettingsDecideWhetherSluiceEmptiesBrokersBeforeAScaleDown(t *testing.T) {
 	for _, owner := range []string{apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance} {
 		for modes, want := range map[string]Cause{
 			"": NotBlocked, "add-brokers, remove-brokers": NotBlocked, "add-brokers": ModeOff, "none": ModeOff, "off": InvalidAnnotation,

@@ -18,10 +18,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Run takes one request, such as "empty broker 3", from planning to its verified end. Its driver, a reconciler or the
-// sluice CLI, calls these methods and gets these states:
+// Run takes one request, such as "empty broker 3", from planning to its verified end. The goal is the state that Kafka has to
+// show in the end, here that broker 3 has no replicas. A plan lists the steps toward the goal, each the reassignment of one
+// partition. An engine, which is Sluice's builtin executor or Cruise Control, executes the plan.
 //
-//	Plan ──> (the driver stores the plan, and waits for an approval) ──> Move ──> Verify
+// The caller, a reconciler or the sluice CLI, calls these methods and gets these states:
+//
+//	Plan ──> (the caller stores the plan, and waits for an approval) ──> Move ──> Verify
 //
 //	Move:    Moving, Blocked ──┬──> Moved ──> Verify:  Verifying ──┬──> Succeeded
 //	                           ├──> Failed                         ├──> Incomplete
@@ -30,8 +33,8 @@ import (
 //
 // A plan without steps goes straight to Verify: nothing left to do does not mean that the goal is met.
 //
-// No call sleeps. The driver calls again after Result.Again, and calls EndPlan once it has recorded how a plan has ended.
-// Until EndPlan, each call returns the same final state, so the driver can retry a write that has failed.
+// No call sleeps. The caller calls again after the pause in Result.Again, and calls EndPlan once it has recorded how a plan
+// has ended. Until EndPlan, each call returns the same final state, so the caller can retry a write that has failed.
 //
 // A Run is not stored. After a restart, a new Run continues the stored plan, with fresh limits on time and attempts. A Run is
 // not safe for concurrent use.
@@ -57,20 +60,20 @@ type Run struct {
 type execution struct {
 	startedAt time.Time
 	progress  executor.Progress
-	// outOfDate reports that the plan is being stopped, because too much of it no longer applies.
-	outOfDate bool
+	// isOutOfDate reports that the plan is being stopped, because too much of it no longer applies.
+	isOutOfDate bool
 	// stopFailingSince is zero unless the last attempt to stop has failed.
 	stopFailingSince time.Time
-	// missedGoal reports that Verify has asked for another plan. steps are the steps that were part of the missed goal.
+	// missedGoal reports that Verify has asked for another plan. unmetSteps are the steps that were part of the missed goal.
 	missedGoal bool
-	steps      []proposal.Step
+	unmetSteps []proposal.Step
 }
 
 // The time limits of all runs.
 const (
-	// UnansweredStopLimit is how long a stop waits for a Kafka or a Cruise Control that does not answer. The run then ends,
-	// and reports what it leaves behind, so that it does not block the cluster. For a stop that does get answers, each engine
-	// has its own time limit.
+	// UnansweredStopLimit is how long Move tries to stop a plan while Kafka or Cruise Control does not answer. The Run then
+	// ends, so that it does not block the cluster, and reports what it leaves behind. If they do answer, the engine's own
+	// time limit for stopping applies.
 	UnansweredStopLimit = 5 * time.Minute
 	// leaderChangeLimit is how long an automatic change of leaders (KeepBalanced or Demotion) may take.
 	leaderChangeLimit = 10 * time.Minute
@@ -80,31 +83,31 @@ const (
 
 // limits say how long an operation keeps trying to reach its goal.
 type limits struct {
-	// plans is the maximum number of plans that are executed for one request. A limit is needed because Kafka may create
+	// maxPlans is the maximum number of plans that are executed for one request. A limit is needed because Kafka may create
 	// replicas on a broker as fast as it is emptied, or refuse the same reassignment each time.
 	//
-	// It is zero for operations that maintain a declared state, such as a replication factor. These never give up: they
+	// maxPlans is zero for operations that maintain a declared state, such as a replication factor. These never give up: they
 	// report each missed goal, and try again after retryPause.
-	plans      int
+	maxPlans   int
 	retryPause func(failures int) time.Duration
-	// duration, if set, limits how long one plan is executed. When it is over, the plan ends without a cleanup, so it is only
+	// maxDuration, if set, limits how long one plan is executed. When it is over, the plan ends without a cleanup, so it is only
 	// set for operations that copy no replicas.
-	duration time.Duration
+	maxDuration time.Duration
 }
 
 func limitsOf(m Mover) limits {
-	always := func(pause time.Duration) func(int) time.Duration { return func(int) time.Duration { return pause } }
+	fixedPause := func(pause time.Duration) func(int) time.Duration { return func(int) time.Duration { return pause } }
 	switch m {
 	case Scaling:
 		return limits{retryPause: autorebalance.Pause}
 	case ReplicationFactor:
-		return limits{retryPause: always(10 * time.Minute)}
+		return limits{retryPause: fixedPause(10 * time.Minute)}
 	case KeepBalanced, Demotion:
-		return limits{retryPause: always(2 * time.Minute), duration: leaderChangeLimit}
+		return limits{retryPause: fixedPause(2 * time.Minute), maxDuration: leaderChangeLimit}
 	case Command:
-		return limits{plans: 10, retryPause: always(0)}
+		return limits{maxPlans: 10, retryPause: fixedPause(0)}
 	}
-	return limits{plans: 4, retryPause: always(0)}
+	return limits{maxPlans: 4, retryPause: fixedPause(0)}
 }
 
 // NewRun returns the Run of a new request.
@@ -123,7 +126,7 @@ const (
 	Blocked State = "Blocked"
 	// Moved means that the engine has done what it could. That is no success yet: call Verify.
 	Moved State = "Moved"
-	// Stopped means that the stop that the driver asked for is complete.
+	// Stopped means that the stop that the caller asked for is complete.
 	Stopped State = "Stopped"
 	// Abandoned means that the stop was given up because of Result.Err.
 	Abandoned State = "Abandoned"
@@ -157,7 +160,7 @@ type Result struct {
 	Plans int
 	// NothingMoved reports that Replanning follows a plan of which no step could be executed.
 	NothingMoved bool
-	// Err is the cause of Blocked, Abandoned and Lost.
+	// Err is the cause of the states Blocked, Abandoned and Lost.
 	Err error
 }
 
@@ -169,7 +172,7 @@ func (r Result) EndedBeforeStop() bool {
 // LeftBehind says which reassignments and throttles may remain after a plan has ended, and what to do; empty if none do.
 func (r Result) LeftBehind() string { return strings.Join(r.Progress.Warnings, "; ") }
 
-// Errors of Plan.
+// Errors that Run.Plan returns.
 var (
 	// ErrInvalid means that the request cannot be planned.
 	ErrInvalid = errors.New("it cannot be planned")
@@ -191,12 +194,13 @@ var (
 // Invalid marks an error as ErrInvalid.
 func Invalid(err error) error { return fmt.Errorf("%w: %w", ErrInvalid, err) }
 
-// Plan makes the proposal for an operation. If a running broker has not reported its disks, Plan returns ErrUnanswered for up
-// to goal.SettleTimeout, so that a slow broker is not mistaken for one that is down. After that it plans without the answer.
+// Plan makes the plan, also called a proposal, for an operation. If a running broker has not reported its disks, Plan returns
+// ErrUnanswered for up to goal.SettleTimeout, so that a slow broker is not mistaken for one that is down. After that it plans
+// without the answer.
 func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*proposal.Proposal, error) {
-	silent := snapshot.Unanswered()
-	if !r.brokerWait.Final(goal.Verdict{Settling: len(silent) > 0}, r.clock.Now()) {
-		return nil, fmt.Errorf("%w %s", ErrUnanswered, words.Brokers(silent, words.Few))
+	unansweredBrokers := snapshot.Unanswered()
+	if !r.brokerWait.Final(goal.Verdict{Settling: len(unansweredBrokers) > 0}, r.clock.Now()) {
+		return nil, fmt.Errorf("%w %s", ErrUnanswered, words.Brokers(unansweredBrokers, words.Few))
 	}
 	plan, err := proposal.Make(snapshot, op)
 	if err != nil {
@@ -207,9 +211,11 @@ func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*propos
 
 // Engine executes a plan.
 type Engine struct {
-	// Turn observes the cluster and makes the next changes, as executor.Executor.Turn does.
+	// Turn runs one iteration of the engine, as executor.Executor.Turn does: it observes the cluster and makes the next
+	// changes.
 	Turn func(context.Context, executor.Settings) (executor.Progress, error)
-	// IsCruiseControl reports that the engine keeps starting reassignments when Sluice no longer follows it.
+	// IsCruiseControl is true if the engine is Cruise Control, which keeps starting reassignments even if Sluice stops
+	// polling it.
 	IsCruiseControl bool
 }
 
@@ -223,22 +229,22 @@ func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Setting
 	}
 	e := r.current
 	stopRequested := settings.Stop
-	settings.Stop = stopRequested || e.outOfDate
+	settings.Stop = stopRequested || e.isOutOfDate
 	progress, err := engine.Turn(ctx, settings)
 	if err == nil || !stopRequested {
 		e.stopFailingSince = time.Time{}
 	}
 	if err != nil {
-		return r.failedTurn(engine, stopRequested, err)
+		return r.resultOfEngineError(engine, stopRequested, err)
 	}
-	e.outOfDate = e.outOfDate || progress.OutOfDate
-	progress.OutOfDate = e.outOfDate
+	e.isOutOfDate = e.isOutOfDate || progress.OutOfDate
+	progress.OutOfDate = e.isOutOfDate
 	e.progress = progress
 
-	isOverdue := r.limits.duration > 0 && r.clock.Since(e.startedAt) >= r.limits.duration
+	isOverdue := r.limits.maxDuration > 0 && r.clock.Since(e.startedAt) >= r.limits.maxDuration
 	result := Result{Progress: progress, Again: progress.Again}
 	switch isRunning := progress.State == executor.Running && !isOverdue; {
-	case isRunning && (stopRequested || e.outOfDate):
+	case isRunning && (stopRequested || e.isOutOfDate):
 		result.State = Stopping
 	case isRunning:
 		result.State = Moving
@@ -252,13 +258,16 @@ func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Setting
 	return result
 }
 
-// failedTurn returns the result after the engine has returned an error:
+// resultOfEngineError returns the result after the engine has returned an error. If no stop was requested:
 //
-//   - If no stop was requested, the state is Lost if the stored plan is gone or for another cluster, and otherwise Blocked.
-//     Such a run loses nothing by waiting for Kafka, so it never gives up.
-//   - A stop is Blocked for up to UnansweredStopLimit, and then Abandoned, because somebody is waiting for it. It is
-//     Abandoned at once if the stored plan cannot be loaded.
-func (r *Run) failedTurn(engine Engine, stopRequested bool, err error) Result {
+//   - The state is normally Blocked. The plan loses nothing by waiting for Kafka, so there is no time limit.
+//   - The state is Lost if the stored plan is gone, or was made for another cluster.
+//
+// If a stop was requested, somebody is waiting for it:
+//
+//   - The state is Blocked for up to UnansweredStopLimit, and then Abandoned.
+//   - The state is Abandoned at once if the stored plan cannot be loaded.
+func (r *Run) resultOfEngineError(engine Engine, stopRequested bool, err error) Result {
 	const removeThrottles = "remove their throttles with `sluice rebalance --stop`"
 	isLost := errors.Is(err, ErrPlanLost) || errors.Is(err, ErrOtherCluster)
 	switch {
@@ -276,19 +285,19 @@ func (r *Run) failedTurn(engine Engine, stopRequested bool, err error) Result {
 	if !isLost && !errors.Is(err, ErrPlanUnreadable) && r.clock.Since(e.stopFailingSince) <= UnansweredStopLimit {
 		return Result{State: Blocked, Err: err}
 	}
-	left := "reassignments in flight will complete; then " + removeThrottles
+	leftBehind := "reassignments in flight will complete; then " + removeThrottles
 	if engine.IsCruiseControl {
-		left = "Cruise Control may still be moving replicas"
+		leftBehind = "Cruise Control may still be moving replicas"
 	}
 	return Result{State: Abandoned, Err: err, Progress: executor.Progress{
-		State: executor.Stopped, Note: "the moves could not be stopped", Warnings: []string{fmt.Sprintf("%s, because the stop failed: %v", left, err)},
+		State: executor.Stopped, Note: "the moves could not be stopped", Warnings: []string{fmt.Sprintf("%s, because the stop failed: %v", leftBehind, err)},
 	}}
 }
 
 // Checker asks Kafka whether a goal is met.
 type Checker func(context.Context, goal.Goal) goal.Verdict
 
-// Verify checks the goal after Moved or for a plan without steps, and decides whether to plan again.
+// Verify checks the goal and decides whether to plan again. Call it after the state Moved, or for a plan without steps.
 func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 	e := r.current
 	result := Result{Plans: r.executedPlans}
@@ -300,8 +309,8 @@ func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 		// finds a way to carry them out.
 		g.Steps = r.unmetSteps
 	}
-	hasPlansLeft := e != nil && result.Plans < r.limits.plans
-	if result.Progress.OutOfDate && (hasPlansLeft || r.limits.plans == 0) {
+	hasPlansLeft := e != nil && result.Plans < r.limits.maxPlans
+	if result.Progress.OutOfDate && (hasPlansLeft || r.limits.maxPlans == 0) {
 		if result.NothingMoved = result.Progress.Finished == 0; result.NothingMoved {
 			result.Again = noProgressPause
 		}
@@ -326,7 +335,7 @@ func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 
 func (r *Run) replan(result Result, g goal.Goal) Result {
 	r.current.missedGoal = true
-	r.current.steps = g.Steps
+	r.current.unmetSteps = g.Steps
 	result.State = Replanning
 	return result
 }
@@ -338,7 +347,7 @@ func (r *Run) EndPlan() {
 	}
 	if r.current.missedGoal {
 		r.executedPlans++
-		r.unmetSteps = r.current.steps
+		r.unmetSteps = r.current.unmetSteps
 	}
 	r.current = nil
 	r.goalWait = goal.Watch{}

@@ -57,7 +57,7 @@ func TestRebalanceIsAbandonedOnlyIfKafkaStaysUnreachableWhileItIsBeingStopped(t 
 	}
 }
 
-func TestRetriedGoalCheckCountsOnlyOnceTowardTheReplanningLimit(t *testing.T) {
+func TestPlanThatIsVerifiedTwiceCountsOnceTowardTheReplanningLimit(t *testing.T) {
 	for mover, plans := range map[Mover]int{KafkaRebalance: 4, Request: 4, Command: 10, Scaling: 1, Demotion: 1} {
 		run := NewRun(mover, clocktesting.NewFakeClock(time.Now()))
 		for _, want := range append(slices.Repeat([]State{Replanning}, plans-1), Incomplete) {
@@ -70,7 +70,7 @@ func TestRetriedGoalCheckCountsOnlyOnceTowardTheReplanningLimit(t *testing.T) {
 	}
 }
 
-func TestOutdatedPlanIsStoppedAndDoesNotSucceedWhileItsReassignmentsAreMissing(t *testing.T) {
+func TestRebalanceIsIncompleteIfReplanningDropsApprovedReassignments(t *testing.T) {
 	run := NewRun(KafkaRebalance, clocktesting.NewFakeClock(time.Now()))
 	engine := Engine{Turn: func(_ context.Context, s executor.Settings) (executor.Progress, error) {
 		if s.Stop {

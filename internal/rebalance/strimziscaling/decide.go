@@ -1,6 +1,6 @@
 // Package strimziscaling decides how Sluice moves replicas in a cluster that Strimzi runs: it empties the brokers that
-// Strimzi will remove, fills new ones, and in between executes the rebalances that users request. The status of such a
-// Kafka belongs to Strimzi, so the state is a Record in a ConfigMap.
+// Strimzi will remove, and fills new brokers with replicas. When neither is needed, it executes the rebalances that users
+// request. The status of such a Kafka belongs to Strimzi, so Sluice keeps its state, a Record, in a ConfigMap.
 package strimziscaling
 
 import (
@@ -23,7 +23,7 @@ import (
 
 // Input is what is known of a cluster.
 type Input struct {
-	// Stored is the record in the ConfigMap.
+	// Stored is the state that the previous reconciliation wrote to the ConfigMap.
 	Stored Record
 	// Blocker is the reason why the policy forbids moving replicas now. The zero value means that moves are allowed.
 	Blocker moves.Blocker
@@ -98,42 +98,43 @@ type Decision struct {
 const PoolsChanged = "the brokers of the pools have changed"
 
 // WhyOutdated returns the message for stopping an operation that is no longer wanted: either the user has turned off its
-// mode, or the brokers of the pools have changed.
+// auto-rebalance mode (add-brokers or remove-brokers), or the brokers of the node pools have changed.
 func WhyOutdated(op autorebalance.Operation, pools autorebalance.Scaling) string {
 	if pools.IsOff(op.Mode) {
-		return lacksMode(op.Mode)
+		return describeMissingMode(op.Mode)
 	}
 	return PoolsChanged
 }
 
-// lacksMode says that the annotation sluice.dev/auto-rebalance does not enable a mode. A mode can also be enabled in
+// describeMissingMode says that the annotation sluice.dev/auto-rebalance does not enable a mode. A mode can also be enabled in
 // spec.cruiseControl of a Kafka, but the message does not suggest that: if a Kafka that Strimzi runs has that section,
 // Sluice moves no replicas at all.
-func lacksMode(mode string) string {
+func describeMissingMode(mode string) string {
 	return "the annotation " + apiv1.AnnotationAutoRebalance + " lacks " + mode
 }
 
-func heldMessage(leaving []int32) string {
+// describeHeldScaleDown returns the message for a scale-down that waits for the user to empty the leaving brokers.
+func describeHeldScaleDown(leaving []int32) string {
 	return fmt.Sprintf("the scale-down waits for you to empty %s, because %s: add that mode, or run: %s",
-		words.Brokers(leaving, words.Few), lacksMode(apiv1.ModeRemoveBrokers),
+		words.Brokers(leaving, words.Few), describeMissingMode(apiv1.ModeRemoveBrokers),
 		words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--remove-brokers", autorebalance.JoinIDs(leaving)))
 }
 
 // Decide returns the next action for a cluster. A plan that is being executed is finished or stopped before anything new
 // starts. A request is served only when no broker has to be emptied or filled.
 func Decide(in Input) Decision {
-	blocked := in.Blocker.Explain("no replica is moved")
+	blockedMessage := in.Blocker.Explain("no replica is moved")
 	switch {
 	case in.Stored.Running() && in.Stored.Request.HasPlan():
-		return Decision{Action: MoveRequest, Stop: cmp.Or(blocked, whyRequestStops(in))}
+		return Decision{Action: MoveRequest, Stop: cmp.Or(blockedMessage, whyRequestStops(in))}
 	case in.IsScaling() && in.Pools.Outdates(in.Stored.Operation, in.Next):
 		return Decision{Action: MoveScaling, Stop: WhyOutdated(in.Stored.Operation, in.Pools)}
 	case in.Stored.Running():
-		return Decision{Action: MoveScaling, Stop: blocked}
+		return Decision{Action: MoveScaling, Stop: blockedMessage}
 	case in.IsExecuting:
 		return Decision{Action: StopUnrecorded}
 	case in.Blocker.Blocks():
-		return Decision{Action: StayBlocked, State: blockedState(in.Blocker), Message: blocked}
+		return Decision{Action: StayBlocked, State: blockedState(in.Blocker), Message: blockedMessage}
 	case in.Stored.Operation.Mode != "":
 		return Decision{Action: VerifyScaling}
 	case in.CannotConnect != "":
@@ -153,7 +154,7 @@ func decideWithoutScaling(in Input) Decision {
 	case in.Pools.Unnamed:
 		return Decision{State: Waiting, Message: "waiting for Strimzi to add the brokers that the pools ask for"}
 	case in.Pools.AwaitsUser():
-		return Decision{State: Waiting, Reason: ReasonHeld, Message: heldMessage(in.Pools.Leaving)}
+		return Decision{State: Waiting, Reason: ReasonHeld, Message: describeHeldScaleDown(in.Pools.Leaving)}
 	case in.Pools.Drained:
 		return Decision{State: Idle, Message: SuccessMessage(autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: in.Pools.Leaving})}
 	case in.Request.Text == "":
@@ -167,6 +168,7 @@ func decideWithoutScaling(in Input) Decision {
 	return Decision{State: state, Message: message}
 }
 
+// whyRequestStops returns why the running plan of a request has to stop, or "" if it continues.
 func whyRequestStops(in Input) string {
 	switch {
 	case in.Request.HasPlan():
@@ -190,39 +192,41 @@ func blockedState(b moves.Blocker) string {
 // SuccessMessage returns the message for an operation that has emptied or filled its brokers.
 func SuccessMessage(op autorebalance.Operation) string {
 	if op.Mode == apiv1.ModeRemoveBrokers {
-		return describe(op, "it is empty, and Strimzi removes it with its next reconciliation", "they are empty, and Strimzi removes them with its next reconciliation")
+		return describeOutcome(op, "it is empty, and Strimzi removes it with its next reconciliation",
+			"they are empty, and Strimzi removes them with its next reconciliation")
 	}
-	return describe(op, "it has its share", "they have their share")
+	return describeOutcome(op, "it has its share", "they have their share")
 }
 
 // RemovedMessage returns the message to use instead of SuccessMessage if Strimzi has already stopped or removed the emptied
 // brokers before Sluice verified that they are empty. Otherwise it returns "". Strimzi first stops an empty broker, and
 // then takes it out of the status of its pool.
-func RemovedMessage(op autorebalance.Operation, pools autorebalance.Scaling, seen observed.Cluster) string {
-	registration, isKnown := seen.Registration.Get()
+func RemovedMessage(op autorebalance.Operation, pools autorebalance.Scaling, cluster observed.Cluster) string {
+	registration, isKnown := cluster.Registration.Get()
 	isRunning := func(id int32) bool {
 		b, isRegistered := registration.Broker(id)
 		return isRegistered && !b.Fenced
 	}
 	switch {
 	case pools.HasRemoved(op):
-		return describe(op, "it is empty, and Strimzi has removed it", "they are empty, and Strimzi has removed them")
+		return describeOutcome(op, "it is empty, and Strimzi has removed it", "they are empty, and Strimzi has removed them")
 	case isKnown && !slices.ContainsFunc(op.Brokers, isRunning):
-		return describe(op, "it is empty and has stopped, and Strimzi completes its removal", "they are empty and have stopped, and Strimzi completes their removal")
+		return describeOutcome(op, "it is empty and has stopped, and Strimzi completes its removal",
+			"they are empty and have stopped, and Strimzi completes their removal")
 	}
 	return ""
 }
 
-func describe(op autorebalance.Operation, oneBroker, severalBrokers string) string {
+func describeOutcome(op autorebalance.Operation, oneBroker, severalBrokers string) string {
 	if len(op.Brokers) == 1 {
 		return op.String() + ": " + oneBroker
 	}
 	return op.String() + ": " + severalBrokers
 }
 
-// FillsClosedBroker reports whether a plan should fill a broker that could not take replicas when the plan was made, for
-// example because it was down. Such a plan gives the broker nothing. Checking the cluster afterward may not reveal that:
-// the broker may be back, with enough replicas to pass the check but fewer than its share.
+// FillsClosedBroker reports whether a plan is meant to fill a broker that was closed when the plan was made. A closed broker
+// cannot take replicas, for example because it is down, so the plan gives it nothing. Checking the cluster afterward may not
+// reveal that: the broker may be back, with enough replicas to pass the check but fewer than its share.
 func FillsClosedBroker(p *proposal.Proposal) bool {
 	return p.Operation.Mode == placement.AddBrokers &&
 		slices.ContainsFunc(p.Brokers, func(b proposal.Broker) bool { return b.Closed != "" && slices.Contains(p.Operation.Brokers, b.ID) })

@@ -33,31 +33,31 @@ var scalingStates = []string{Idle, Emptying, Filling, Waiting, Paused, CannotCon
 
 // Keys of the ConfigMap that stores a Record.
 const (
-	keyState          = "state"
-	keyMessage        = "message"
-	keyReason         = "reason"
-	keySince          = "since"
-	keyBrokers        = "brokers"
-	keyKnown          = "knownBrokers"
-	keyAmong          = "plannedForBrokers"
-	keyPlan           = "plan"
-	keyRequest        = "request"
-	keyRequestState   = "requestState"
-	keyRequestMessage = "requestMessage"
-	keyRequestAmong   = "proposalBrokers"
-	keyRequestID      = "proposalId"
-	keyRequestTable   = "proposal"
-	// keyRequestPlan holds the location of a proposal that must not run now, for example because it is not approved yet. It
-	// is a separate key for the sake of downgrades: the release of Sluice built from commit db6c007b would execute any
-	// proposal that keyPlan names.
-	keyRequestPlan = "waitingPlan"
+	keyState             = "state"
+	keyMessage           = "message"
+	keyReason            = "reason"
+	keySince             = "since"
+	keyBrokers           = "brokers"
+	keyKnownBrokers      = "knownBrokers"
+	keyPlannedForBrokers = "plannedForBrokers"
+	keyPlan              = "plan"
+	keyRequest           = "request"
+	keyRequestState      = "requestState"
+	keyRequestMessage    = "requestMessage"
+	keyProposalBrokers   = "proposalBrokers"
+	keyProposalID        = "proposalId"
+	keyProposalTable     = "proposal"
+	// keyWaitingPlan replaces keyPlan for a proposal that must not run now, for example because it is not approved yet. The
+	// separate key protects against a downgrade: the release of Sluice built from commit db6c007b would execute any proposal
+	// that keyPlan names.
+	keyWaitingPlan = "waitingPlan"
 )
 
-// Record is the progress of moving replicas in a cluster that Strimzi runs.
+// Record is the progress of moving replicas in a cluster that Strimzi runs. It is stored in a ConfigMap.
 type Record struct {
 	// State is one of the states above or the state of the request. Message explains the state to users.
 	State, Message string
-	// Reason is autorebalance.ReasonFailed or ReasonHeld if the state Waiting is unlikely to end without the user.
+	// Reason is set in the state Waiting if the user probably has to act. It is autorebalance.ReasonFailed or ReasonHeld.
 	Reason string
 	// Since is when the state began. It is zero if the state was written by a release before 0.3.0.
 	Since time.Time
@@ -76,8 +76,8 @@ type Record struct {
 // ConfigMapName is the name of the ConfigMap with the Record of a Kafka.
 func ConfigMapName(kafka string) string { return kafka + "-sluice-rebalance" }
 
-// HolderName returns the name under which the scaling or the requested rebalance of a Kafka holds the lock that keeps
-// others from moving replicas in the same cluster.
+// HolderName returns the name under which a Kafka's scaling or requested rebalance takes the cluster lock. That lock keeps
+// other operations from moving replicas in the same cluster.
 func HolderName(kafka types.NamespacedName) string {
 	return "the scaling or requested rebalance of Kafka " + kafka.String()
 }
@@ -102,16 +102,17 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 	maps.Copy(data, before)
 	r := s.Request
 	plan := s.Plan
-	waiting := ""
+	waitingPlan := ""
 	if plan.Count > 0 && !s.Running() {
-		waiting = plan.String()
+		waitingPlan = plan.String()
+		// Under keyPlan, store only where the next proposal will go, so that there is nothing to execute.
 		plan = plan.Next()
 	}
 	for key, value := range map[string]string{
-		keyState: s.State, keyMessage: s.Message, keyReason: s.Reason, keyPlan: plan.String(), keyRequestPlan: waiting, keyKnown: "",
-		keyBrokers: autorebalance.JoinIDs(s.Operation.Brokers), keyAmong: autorebalance.JoinIDs(s.Operation.Among),
+		keyState: s.State, keyMessage: s.Message, keyReason: s.Reason, keyPlan: plan.String(), keyWaitingPlan: waitingPlan, keyKnownBrokers: "",
+		keyBrokers: autorebalance.JoinIDs(s.Operation.Brokers), keyPlannedForBrokers: autorebalance.JoinIDs(s.Operation.Among),
 		keyRequest: r.Text, keyRequestState: string(r.State), keyRequestMessage: r.Message,
-		keyRequestID: r.ID, keyRequestTable: r.Table, keyRequestAmong: autorebalance.JoinIDs(r.Among),
+		keyProposalID: r.ID, keyProposalTable: r.Table, keyProposalBrokers: autorebalance.JoinIDs(r.Among),
 		kafkarebalance.KeyPercent: progress[kafkarebalance.KeyPercent], kafkarebalance.KeyMinutes: progress[kafkarebalance.KeyMinutes], kafkarebalance.KeyState: progress[kafkarebalance.KeyState],
 	} {
 		data[key] = value
@@ -123,7 +124,7 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 		data[keySince] = s.Since.UTC().Format(time.RFC3339)
 	}
 	if s.Known != nil {
-		data[keyKnown] = autorebalance.JoinIDs(s.Known)
+		data[keyKnownBrokers] = autorebalance.JoinIDs(s.Known)
 	}
 	return data
 }
@@ -131,30 +132,30 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 // ParseRecord reads what Data wrote. It returns an error for an unknown value, which a user or a later version of Sluice
 // may have written.
 func ParseRecord(data map[string]string) (Record, error) {
-	s := Record{State: data[keyState], Message: data[keyMessage], Plan: kafkarebalance.ParsePlan(cmp.Or(data[keyRequestPlan], data[keyPlan]))}
+	s := Record{State: data[keyState], Message: data[keyMessage], Plan: kafkarebalance.ParsePlan(cmp.Or(data[keyWaitingPlan], data[keyPlan]))}
 	s.Reason = data[keyReason]
 	s.Since, _ = time.Parse(time.RFC3339, data[keySince]) // The time is only shown to users, so an invalid one is ignored.
 	s.Request = Request{
 		Text: data[keyRequest], State: apiv1.RebalanceState(data[keyRequestState]), Message: data[keyRequestMessage],
-		ID: data[keyRequestID], Table: data[keyRequestTable], Among: autorebalance.ParseIDs(data[keyRequestAmong]),
+		ID: data[keyProposalID], Table: data[keyProposalTable], Among: autorebalance.ParseIDs(data[keyProposalBrokers]),
 	}
-	s.Known = autorebalance.ParseIDs(data[keyKnown])
-	if text, isSet := data[keyKnown]; isSet && text == "" {
+	s.Known = autorebalance.ParseIDs(data[keyKnownBrokers])
+	if text, isSet := data[keyKnownBrokers]; isSet && text == "" {
 		s.Known = []int32{} // An empty list, unlike a missing one, means that all brokers are new.
 	}
 	s.Operation = s.parseOperation(data)
 	for _, v := range []struct {
-		key  string
-		read bool
+		key     string
+		isValid bool
 	}{
 		{keyState, slices.Contains(scalingStates, s.State) || slices.Contains(requestStates, apiv1.RebalanceState(s.State))},
 		{keyPlan, kafkarebalance.IsPlan(data[keyPlan])},
-		{keyRequestPlan, kafkarebalance.IsPlan(data[keyRequestPlan])},
-		{keyKnown, s.Known != nil},
+		{keyWaitingPlan, kafkarebalance.IsPlan(data[keyWaitingPlan])},
+		{keyKnownBrokers, s.Known != nil},
 		{keyBrokers, autorebalance.ParseIDs(data[keyBrokers]) != nil},
 		{keyRequestState, slices.Contains(requestStates, s.Request.State)},
 	} {
-		if data[v.key] != "" && !v.read {
+		if data[v.key] != "" && !v.isValid {
 			return Record{}, fmt.Errorf("data.%s has the unknown value %.80q", v.key, data[v.key])
 		}
 	}
@@ -164,8 +165,9 @@ func ParseRecord(data map[string]string) (Record, error) {
 	return s, nil
 }
 
+// parseOperation returns the emptying or filling that the data describes, or the zero value if there is none.
 func (s Record) parseOperation(data map[string]string) (none autorebalance.Operation) {
-	op := autorebalance.Operation{Brokers: autorebalance.ParseIDs(data[keyBrokers]), Among: autorebalance.ParseIDs(data[keyAmong])}
+	op := autorebalance.Operation{Brokers: autorebalance.ParseIDs(data[keyBrokers]), Among: autorebalance.ParseIDs(data[keyPlannedForBrokers])}
 	if op.Among == nil {
 		op.Among = s.Known
 	}

@@ -24,7 +24,7 @@ type Request struct {
 	State   apiv1.RebalanceState
 	Message string
 	// ID is the ID with which a user approves the proposal, and Table is the proposal as text for the user to review. Among
-	// are the brokers that the node pools asked for when the proposal was made.
+	// lists the IDs of the brokers that the node pools asked for when the proposal was made.
 	ID, Table string
 	Among     []int32
 }
@@ -39,15 +39,16 @@ const retryHint = "; to try again, change the annotation " + apiv1.AnnotationReb
 // String names the request at the start of the messages of Kubernetes Events.
 func (r Request) String() string { return "Request " + words.Printable(r.Text) }
 
-// HasPlan reports whether the request has a proposal, which is then the one that is stored for the cluster.
+// HasPlan reports whether the request has a proposal (a plan of reassignments). Only one proposal is stored for a cluster, so
+// if HasPlan is true, the stored proposal belongs to this request.
 func (r Request) HasPlan() bool {
 	return r.State == apiv1.RebalanceProposalReady || r.State == apiv1.RebalanceRebalancing
 }
 
-// Update returns the request as it should be for text, the current value of the annotation, and for the current node pools.
+// Update returns the request, adjusted to the current node pools and to text, the current value of the annotation.
 //
-// Emptying or filling brokers has priority over a request, and both share one Record and one lock. So if the brokers
-// change, a request loses its proposal here, and waits for a new one. A request that has ended stays ended until the text
+// If brokers are added or removed, the request loses its proposal and waits for a new one. Emptying or filling those brokers
+// has priority, and needs the same state ConfigMap and cluster lock. A request that has ended stays ended until the text
 // changes.
 func (r Request) Update(text string, pools autorebalance.Scaling) Request {
 	switch {
@@ -61,30 +62,31 @@ func (r Request) Update(text string, pools autorebalance.Scaling) Request {
 	return r
 }
 
-// Pending returns the request without a proposal.
+// Pending returns the request in the state PendingProposal, without its proposal.
 func (r Request) Pending(why string) Request {
 	return Request{Text: r.Text, State: apiv1.RebalancePendingProposal, Message: why}
 }
 
-// Refused returns a request that cannot be planned.
+// Refused returns the request in the state NotReady, because it cannot be planned.
 func (r Request) Refused(why string) Request {
 	return Request{Text: r.Text, State: apiv1.RebalanceNotReady, Message: why + retryHint}
 }
 
-// Starts reports whether the proposal that is stored at the given location should be executed now. That is the case if
-// approved is its ID, or if it was already being executed when a pause interrupted it.
-func (r Request) Starts(at kafkarebalance.Plan, approved string) bool {
-	return r.State == apiv1.RebalanceRebalancing || r.State == apiv1.RebalanceProposalReady && approved == at.ID()
+// Starts reports whether the request's stored proposal should be executed now. That is the case if the user has approved its
+// ID, or if it was already being executed when a pause interrupted it.
+func (r Request) Starts(storedPlan kafkarebalance.Plan, approvedID string) bool {
+	return r.State == apiv1.RebalanceRebalancing || r.State == apiv1.RebalanceProposalReady && approvedID == storedPlan.ID()
 }
 
-// Proposed returns the request with the proposal p. The verdict v matters only if p has no steps, and says whether the
-// cluster already meets the goal. isReplanning means that an approved proposal has left work undone, and that p covers the
-// rest. The caller has to store p only if the returned state is ProposalReady.
-func (r Request) Proposed(p *proposal.Proposal, throttle int64, v goal.Verdict, isReplanning bool) (Request, error) {
+// Proposed returns the request with the proposal p. The caller has to store p only if the returned state is ProposalReady.
+//
+// verdict says whether the cluster already is as requested, and matters only if p has no reassignments. isReplanning means
+// that an earlier, approved proposal has left work undone, and that p covers the rest.
+func (r Request) Proposed(p *proposal.Proposal, throttle int64, verdict goal.Verdict, isReplanning bool) (Request, error) {
 	report := kafkarebalance.Summary(p, throttle)
 	report.State = apiv1.RebalanceProposalReady
 	if len(p.Steps) == 0 {
-		report = kafkarebalance.EmptyProposalReport(report, p, v, isReplanning, retryHint)
+		report = kafkarebalance.EmptyProposalReport(report, p, verdict, isReplanning, retryHint)
 	} else if isReplanning {
 		report = report.Replanned()
 	}
@@ -110,7 +112,7 @@ func (r Request) Ended(result moves.Result) Request {
 	return r.withReport(report)
 }
 
-// Status returns the state and the message to show in the Record while no brokers are being emptied or filled. approval is
+// Status returns the state and the message for the state ConfigMap while no brokers are being emptied or filled. approval is
 // the value of the annotation sluice.dev/rebalance-approve.
 func (r Request) Status(approval string) (state, message string) {
 	switch {

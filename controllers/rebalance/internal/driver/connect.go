@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Kafka has the calls that the controller makes to a Kafka cluster. Every call has its own timeout.
+// Kafka is the client through which the controller calls a Kafka cluster. Every call has its own timeout.
 type Kafka interface {
 	proposal.Kafka
 	executor.Kafka
@@ -28,7 +28,7 @@ type Kafka interface {
 	Close()
 }
 
-// Dial makes the client of a Kafka's cluster.
+// Dial creates the client for the cluster of a Kafka resource, given the addresses of its brokers and controllers.
 type Dial func(ctx context.Context, kafka Key, brokers, controllers []string) (Kafka, error)
 
 // SettingsError is an error of Dial that lasts until a user corrects the connection settings. Its text says what to correct.
@@ -79,15 +79,15 @@ func (e *Env) Connect(ctx context.Context, c Cluster) (Kafka, error) {
 	if c.RunByStrimzi {
 		return e.DialStrimzi(ctx, c.Name, nil, nil)
 	}
-	brokers, controllers, err := e.servers(ctx, c.Name)
+	brokers, controllers, err := e.nodeAddresses(ctx, c.Name)
 	if err != nil {
 		return nil, err
 	}
 	return e.Dial(ctx, c.Name, brokers, controllers)
 }
 
-// servers returns the addresses of the nodes of a cluster that Sluice runs.
-func (e *Env) servers(ctx context.Context, kafka Key) (brokers, controllers []string, err error) {
+// nodeAddresses returns the addresses of the nodes of a cluster that Sluice runs.
+func (e *Env) nodeAddresses(ctx context.Context, kafka Key) (brokers, controllers []string, err error) {
 	var pods corev1.PodList
 	err = e.Live.List(ctx, &pods, client.InNamespace(kafka.Namespace),
 		client.MatchingLabels{apiv1.LabelCluster: kafka.Name, apiv1.LabelComponentType: apiv1.ComponentKafka})
@@ -107,8 +107,9 @@ func (e *Env) servers(ctx context.Context, kafka Key) (brokers, controllers []st
 	return brokers, controllers, nil
 }
 
-// Observe connects to a cluster and takes the snapshot that a plan in the given mode needs. The snapshot marks the brokers
-// that, according to the policy, are closed (must get no new replicas) or demoted (must lead no partitions).
+// Observe connects to a cluster and takes the snapshot that a plan in the given mode needs. policy has the Kafka and its
+// related Kubernetes resources. They say which brokers the snapshot marks as closed (must get no new replicas) or demoted
+// (must lead no partitions).
 func (e *Env) Observe(ctx context.Context, policy moves.Policy, mode placement.Mode) (*proposal.Snapshot, error) {
 	closed, err := policy.Closed()
 	if err != nil {
@@ -133,24 +134,23 @@ func (e *Env) Observe(ctx context.Context, policy moves.Policy, mode placement.M
 	return snapshot, cluster.CheckID(snapshot.ClusterID)
 }
 
-// Checker returns a function that asks Kafka whether a goal of a rebalance, such as an empty broker, is met. The check
-// considers which brokers the policy currently closes to new replicas or demotes. It only reads, so it needs no lock on the
-// cluster.
+// Checker returns a function that asks Kafka whether the goal of a rebalance, such as an empty broker, is met. The check
+// takes into account which brokers are closed or demoted now. It only reads, so it needs no lock on the cluster.
 func (e *Env) Checker(policy moves.Policy) moves.Checker {
-	unknown := func(err error) goal.Verdict {
+	unknownVerdict := func(err error) goal.Verdict {
 		return goal.Verdict{Answer: goal.Unknown, Why: "Kafka could not be asked: " + err.Error(), Settling: true}
 	}
 	return func(ctx context.Context, g goal.Goal) goal.Verdict {
 		settings, err := policy.Restrict(executor.Settings{})
 		if err != nil {
-			return unknown(err)
+			return unknownVerdict(err)
 		}
 		g.Cordons = settings.Cordons
 		g.DemotedNow = settings.Demoted
 		cluster := ClusterOf(policy.Kafka)
 		kafka, err := e.Connect(ctx, cluster)
 		if err != nil {
-			return unknown(err)
+			return unknownVerdict(err)
 		}
 		defer kafka.Close()
 		registration, err := kafka.DescribeCluster(ctx)
@@ -158,7 +158,7 @@ func (e *Env) Checker(policy moves.Policy) moves.Checker {
 			err = cluster.CheckID(registration.ClusterID)
 		}
 		if err != nil {
-			return unknown(err)
+			return unknownVerdict(err)
 		}
 		return goal.Check(ctx, kafka, g)
 	}

@@ -1,6 +1,6 @@
-// Package driver has what the reconcilers of the rebalance controller need to drive a moves.Run, which takes one rebalance
-// from planning through moving replicas to checking the result: the policy that says what may be moved in a cluster,
-// connections to its brokers, the lock on the cluster, and Events.
+// Package driver has what the reconcilers of the rebalance controller share to plan a rebalance, execute it and check the
+// result: Kubernetes and Kafka clients, the settings that say what may be moved in a cluster, the lock on the cluster, and
+// Events.
 package driver
 
 import (
@@ -36,7 +36,7 @@ const Workers = 4
 
 // Pauses between reconciliations.
 const (
-	// Immediately is for a next step that waits for nothing.
+	// Immediately requeues without a real pause. It is not zero, because a RequeueAfter of zero does not requeue.
 	Immediately = time.Millisecond
 	// ShortPause lets a write reach the caches, as after a conflict.
 	ShortPause = time.Second
@@ -49,11 +49,11 @@ const (
 	ProgressInterval = 10 * time.Second
 	// MaxBackoff is the longest pause after a failure.
 	MaxBackoff = time.Minute
-	// RecheckInterval is for what changes without a watch noticing it, such as StrimziPodSets.
+	// RecheckInterval is how often to poll objects that are not watched, such as StrimziPodSets.
 	RecheckInterval = 2 * time.Minute
 )
 
-// Env is what the reconcilers of one process share.
+// Env has the clients and other dependencies that the reconcilers of one process share.
 type Env struct {
 	// Live reads from the API server. With an outdated cache, replicas could be moved for a request that was stopped.
 	Live     client.Reader
@@ -61,7 +61,7 @@ type Env struct {
 	Writer   client.Client
 	Mapper   meta.RESTMapper
 	Recorder events.Recorder
-	// Dial makes the clients of clusters that Sluice runs, and DialStrimzi those of clusters that Strimzi runs.
+	// Dial creates the Kafka clients for clusters that Sluice runs, and DialStrimzi for clusters that Strimzi runs.
 	Dial, DialStrimzi Dial
 	// CruiseControl returns the client of a Kafka's Cruise Control.
 	CruiseControl func(kafka Key, at cruisecontrol.Location) ccexecutor.CruiseControl
@@ -70,7 +70,7 @@ type Env struct {
 	Clock         clock.Clock
 }
 
-// Get returns nil for an object that does not exist.
+// Get reads an object. It returns nil and no error if the object does not exist.
 func Get[T any, P interface {
 	*T
 	client.Object
@@ -86,8 +86,9 @@ func Get[T any, P interface {
 	return o, nil
 }
 
-// ReadPolicy reads the objects that decide whether and where Sluice may move the replicas of a Kafka: its StrimziPodSets, its
-// KafkaNodePools and, if Sluice runs the cluster, the facts ConfigMap that the cluster controller publishes.
+// ReadPolicy reads the objects that decide whether and where Sluice may move the replicas of a Kafka: its StrimziPodSets and
+// its KafkaNodePools. If Sluice runs the cluster, it also reads the facts ConfigMap, in which the cluster controller
+// publishes the state of each broker.
 func (e *Env) ReadPolicy(ctx context.Context, kafka *apiv1.Kafka) (policy moves.Policy, err error) {
 	policy = moves.Policy{Kafka: kafka, ObservedAt: e.Clock.Now()}
 	if policy.PodSets, err = podsets.Of(ctx, e.Mapper, e.Live, client.ObjectKeyFromObject(kafka)); err != nil {

@@ -45,8 +45,8 @@ const (
 )
 
 // Type returns Normal or Warning.
-func (why EventReason) Type() string {
-	switch why {
+func (reason EventReason) Type() string {
+	switch reason {
 	case ReasonProposalReady, ReasonRebalanceStarted, ReasonRebalanceFinished, ReasonRebalanceStopped, ReasonProposalOutOfDate, ReasonLeadersChanged:
 		return corev1.EventTypeNormal
 	}
@@ -69,9 +69,9 @@ func ReasonOfEntering(state apiv1.RebalanceState) EventReason {
 }
 
 // Event records an Event.
-func (e *Env) Event(about runtime.Object, why EventReason, text string) {
-	e.Recorder.Eventf(about, nil, why.Type(), string(why), "Rebalance", "%s", text)
+func (e *Env) Event(about runtime.Object, reason EventReason, text string) {
+	e.Recorder.Eventf(about, nil, reason.Type(), string(reason), "Rebalance", "%s", text)
 }
 
-// Cause shortens the text of an error, so that an Event has room for the remedy.
+// Cause returns the text of an error, shortened so that an Event's message also has room for how to fix it.
 func Cause(err error) string { return words.CutBytes(err.Error(), 750) }

@@ -22,17 +22,17 @@ import (
 type Executions struct {
 	env *Env
 
-	mu   sync.Mutex
-	open map[string]*Execution
-	// locked has the ID of the cluster that each holder has locked.
-	locked map[string]string
+	mu       sync.Mutex
+	byHolder map[string]*Execution
+	// lockedClusterIDs has the ID of the cluster that each holder has locked.
+	lockedClusterIDs map[string]string
 }
 
 // Execution is a plan that is being executed. It is used by one worker at a time.
 type Execution struct {
 	Client Kafka
 	Plan   *proposal.Proposal
-	// CruiseControl follows the task, if Cruise Control is the engine.
+	// CruiseControl tracks the task in Cruise Control. It is nil with the builtin engine.
 	CruiseControl *ccexecutor.Execution
 	// LastCallFailed is true if the last call to Kafka failed. Open then looks up the addresses of the nodes again.
 	LastCallFailed bool
@@ -51,7 +51,7 @@ type Job struct {
 
 // NewExecutions returns the Executions of a reconciler.
 func NewExecutions(env *Env) *Executions {
-	return &Executions{env: env, open: map[string]*Execution{}, locked: map[string]string{}}
+	return &Executions{env: env, byHolder: map[string]*Execution{}, lockedClusterIDs: map[string]string{}}
 }
 
 // Lock locks a cluster until End is called. An error may be moves.ErrBusy.
@@ -64,15 +64,16 @@ func (x *Executions) Lock(c Cluster, holder moves.Holder) error {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if previous, isLocked := x.locked[holder.Name]; isLocked && previous != c.ID {
+	if previous, isLocked := x.lockedClusterIDs[holder.Name]; isLocked && previous != c.ID {
 		x.env.Locks.Release(previous, holder.Name)
 	}
-	x.locked[holder.Name] = c.ID
+	x.lockedClusterIDs[holder.Name] = c.ID
 	return nil
 }
 
 // PlanRequest is the input for making a plan with the builtin engine.
 type PlanRequest struct {
+	// Policy has the Kafka and the other resources that say where replicas may be moved.
 	Policy moves.Policy
 	Holder moves.Holder
 	Mode   placement.Mode
@@ -83,8 +84,10 @@ type PlanRequest struct {
 	Traffic *traffic.Measurement
 }
 
-// Plan observes the cluster, and makes the next plan of a rebalance. It locks the cluster meanwhile. Otherwise the plan could
-// mistake the replication throttles of another running rebalance for the user's own, and restore them when it ends.
+// Plan observes the cluster, and makes the next plan of a rebalance. run tracks that rebalance across its plans.
+//
+// Plan locks the cluster meanwhile. Otherwise the plan could mistake the replication throttles of another running rebalance
+// for the user's own, and restore them when it ends.
 func (x *Executions) Plan(ctx context.Context, run *moves.Run, request PlanRequest) (*proposal.Proposal, error) {
 	if err := x.Lock(ClusterOf(request.Policy.Kafka), request.Holder.InMode(request.Mode)); err != nil {
 		return nil, err
@@ -130,7 +133,7 @@ func (x *Executions) Builtin(job Job, policy moves.Policy) moves.Engine {
 	}}
 }
 
-// Open locks the cluster, and returns the execution of a job.
+// Open returns the execution of a job. The first call loads the plan, locks the cluster and creates a Kafka client.
 func (x *Executions) Open(ctx context.Context, job Job) (*Execution, error) {
 	previous := x.Of(job.Holder.Name)
 	if previous != nil && previous.cluster == job.Cluster {
@@ -158,15 +161,15 @@ func (x *Executions) Open(ctx context.Context, job Job) (*Execution, error) {
 	e := &Execution{cluster: job.Cluster, Client: kafka, Plan: plan}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.open[job.Holder.Name] = e
+	x.byHolder[job.Holder.Name] = e
 	return e, nil
 }
 
-// Of returns the execution of a holder; nil if this process has not begun one.
+// Of returns the execution of a holder, or nil if this process has not begun to execute the holder's plan.
 func (x *Executions) Of(holder string) *Execution {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.open[holder]
+	return x.byHolder[holder]
 }
 
 // refreshServers gives the client the current addresses of the pods after a failed call, if Sluice runs the cluster.
@@ -174,7 +177,7 @@ func (x *Executions) refreshServers(ctx context.Context, e *Execution) error {
 	if !e.LastCallFailed || e.cluster.RunByStrimzi {
 		return nil
 	}
-	brokers, controllers, err := x.env.servers(ctx, e.cluster.Name)
+	brokers, controllers, err := x.env.nodeAddresses(ctx, e.cluster.Name)
 	if err != nil {
 		return err
 	}
@@ -185,20 +188,20 @@ func (x *Executions) refreshServers(ctx context.Context, e *Execution) error {
 func (x *Executions) End(holder string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if e := x.open[holder]; e != nil {
+	if e := x.byHolder[holder]; e != nil {
 		e.Client.Close()
-		delete(x.open, holder)
+		delete(x.byHolder, holder)
 	}
-	if cluster, isLocked := x.locked[holder]; isLocked {
+	if cluster, isLocked := x.lockedClusterIDs[holder]; isLocked {
 		x.env.Locks.Release(cluster, holder)
-		delete(x.locked, holder)
+		delete(x.lockedClusterIDs, holder)
 	}
 }
 
 // EndAll calls End for every holder when the process stops. The operator pod that leads next continues the stored plans.
 func (x *Executions) EndAll() {
 	x.mu.Lock()
-	holders := slices.Collect(maps.Keys(x.locked))
+	holders := slices.Collect(maps.Keys(x.lockedClusterIDs))
 	x.mu.Unlock()
 	for _, holder := range holders {
 		x.End(holder)

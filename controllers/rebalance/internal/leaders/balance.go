@@ -20,37 +20,41 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// AdviceLifetime is how long advice about uneven traffic is kept after the imbalance was last seen. The same goes for the
-// offer, a full rebalance that Sluice proposes for the user to approve. It is over a day, so that a daily imbalance is
-// reported once.
+// This file implements the annotation sluice.dev/keep-balanced. If the brokers' traffic stays uneven, Sluice changes
+// partition leaders. If that cannot help, Sluice gives the user advice in l.record, the state in the leaders ConfigMap. If
+// replicas have to be copied, the advice comes with an offer: a full rebalance that waits for the user's approval.
+
+// AdviceLifetime is how long advice and its offer are kept after the imbalance was last seen. It is over a day, so that an
+// imbalance that returns daily is reported only once.
 const AdviceLifetime = 25 * time.Hour
 
 // balance watches the traffic of the brokers, and acts on an imbalance that has lasted long enough. It begins to change
 // leaders if that helps. Otherwise it tells the user what would help.
-func (l *reconciliation) balance(ctx context.Context, s *proposal.Snapshot) error {
-	if why := cmp.Or(l.whyBalanceWaits(), l.record.Pause(l.env.Clock.Now(), l.imbalanceFor)); why != "" || !l.kafka.KeepsBalanced() {
+func (l *reconciliation) balance(ctx context.Context, snapshot *proposal.Snapshot) error {
+	if why := cmp.Or(l.whyBalanceWaits(), l.record.Pause(l.env.Clock.Now(), l.minImbalanceDuration)); why != "" ||
+		!l.kafka.KeepsBalanced() {
 		l.postponeBalance(why)
 		return nil
 	}
-	latest := l.measurements.Latest(l.cluster())
-	hidden := describeHiddenTraffic(latest)
-	status, imbalance := l.attempts.imbalances.Add(s, latest, l.imbalanceFor)
+	latestTraffic := l.measurements.Latest(l.cluster())
+	hiddenTrafficSuffix := describeHiddenTraffic(latestTraffic)
+	status, imbalance := l.retained.imbalances.Add(snapshot, latestTraffic, l.minImbalanceDuration)
 	if imbalance == nil {
-		l.record.Balance = cmp.Or(status, l.attempts.advice)
-		l.record.Balance.Message += hidden
+		l.record.Balance = cmp.Or(status, l.retained.advice)
+		l.record.Balance.Message += hiddenTrafficSuffix
 		return nil
 	}
 	diskLimit, err := l.policy.DiskLimit()
 	if err != nil {
 		return err
 	}
-	remedy, err := imbalance.Remedy(s, l.measurements.Mean(l.cluster()), diskLimit)
+	remedy, err := imbalance.Remedy(snapshot, l.measurements.Mean(l.cluster()), diskLimit)
 	if err != nil {
 		return err
 	}
 	if remedy.Proposal == nil {
 		l.advise(ctx, remedy)
-		l.record.Balance.Message += hidden
+		l.record.Balance.Message += hiddenTrafficSuffix
 		return nil
 	}
 	switch err := l.executions.Lock(l.cluster(), l.holder(moves.KeepBalanced)); {
@@ -64,50 +68,53 @@ func (l *reconciliation) balance(ctx context.Context, s *proposal.Snapshot) erro
 		return err
 	}
 	l.record.ChangedAt = l.env.Clock.Now()
-	l.attempts.imbalances.Reset()
-	l.begin(&change{mover: moves.KeepBalanced, plan: remedy.Proposal, title: "Balancing leaders: " + remedy.Why, caveat: hidden})
+	l.retained.imbalances.Reset()
+	l.beginChange(&leaderChange{
+		mover: moves.KeepBalanced, plan: remedy.Proposal,
+		messagePrefix: "Balancing leaders: " + remedy.Why, successSuffix: hiddenTrafficSuffix,
+	})
 	return nil
 }
 
-// postponeBalance records why balancing waits. It forgets the imbalance seen so far, which has to last its full time again
-// afterwards.
+// postponeBalance records why balancing waits. It forgets the imbalance seen so far, so traffic has to be uneven for the
+// whole minImbalanceDuration again afterward.
 func (l *reconciliation) postponeBalance(why string) {
-	l.attempts.imbalances.Reset()
+	l.retained.imbalances.Reset()
 	l.record.Balance = leadership.Status{State: leadership.Waiting, Message: why}
 }
 
 // advise handles an imbalance that changing leaders cannot relieve. It puts the advice into the status, offers a full
 // rebalance if replicas have to be copied, and records an Event unless the user has already been told.
-func (l *reconciliation) advise(ctx context.Context, r leadership.Remedy) {
-	a := l.attempts
-	offered := false
-	if r.State == leadership.NeedsCopying {
-		offered = !l.record.OfferedAt.IsZero()
+func (l *reconciliation) advise(ctx context.Context, remedy leadership.Remedy) {
+	retained := l.retained
+	wasAlreadyOffered := false
+	if remedy.State == leadership.NeedsCopying {
+		wasAlreadyOffered = !l.record.OfferedAt.IsZero()
 		if err := l.createOffer(ctx); err != nil {
-			r.Message += ": " + driver.Cause(err)
+			remedy.Message += ": " + driver.Cause(err)
 		} else {
-			r.Message += ": " + l.whereOffered()
+			remedy.Message += ": " + l.explainHowToGetProposal()
 		}
 	}
-	l.record.Balance = r.Status
-	a.advice = r.Status
-	if r.Why == "" {
+	l.record.Balance = remedy.Status
+	retained.advice = remedy.Status
+	if remedy.Why == "" {
 		return
 	}
-	a.advisedAt = l.env.Clock.Now()
-	if !offered && a.reported.IsNew(driver.ReasonTrafficUneven, r.Message) {
-		l.event(driver.ReasonTrafficUneven, r.Why+"; "+r.Message)
+	retained.advisedAt = l.env.Clock.Now()
+	if !wasAlreadyOffered && retained.reportedEvents.IsNew(driver.ReasonTrafficUneven, remedy.Message) {
+		l.event(driver.ReasonTrafficUneven, remedy.Why+"; "+remedy.Message)
 	}
 }
 
 func offerName(kafka *apiv1.Kafka) string { return kafka.Name + "-uneven-traffic" }
 
-// whereOffered returns the part of the advice that tells the user where to find the offered proposal, or how to get one.
-func (l *reconciliation) whereOffered() string {
-	switch own := l.policy.Owner() == moves.SluiceAlone; {
-	case own && l.offer == nil: // the user has deleted it
+// explainHowToGetProposal returns the part of the advice that tells the user where to find the offered proposal, or how to get one.
+func (l *reconciliation) explainHowToGetProposal() string {
+	switch isRunBySluice := l.policy.Owner() == moves.SluiceAlone; {
+	case isRunBySluice && l.offeredRebalance == nil: // the user has deleted it
 		return "create a KafkaRebalance to get a proposal"
-	case own:
+	case isRunBySluice:
 		return "read the proposal of KafkaRebalance " + offerName(l.kafka) + ", and approve or refresh it"
 	case l.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
 		return "remove the annotation " + apiv1.AnnotationRebalanceRequest + " to get a proposal"
@@ -116,10 +123,10 @@ func (l *reconciliation) whereOffered() string {
 }
 
 // createOffer offers a full rebalance by creating a KafkaRebalance that waits for approval. For a cluster that Strimzi runs,
-// it only notes the time of the offer in the leaders ConfigMap. The package strimzi treats that note like a user's request
-// for a proposal.
+// it only writes the time of the offer to the leaders ConfigMap. The package strimzi reads that time, and makes a proposal as
+// if a user had requested one.
 func (l *reconciliation) createOffer(ctx context.Context) error {
-	if l.policy.Owner() != moves.SluiceAlone || l.offer != nil || !l.record.OfferedAt.IsZero() {
+	if l.policy.Owner() != moves.SluiceAlone || l.offeredRebalance != nil || !l.record.OfferedAt.IsZero() {
 		l.record.OfferedAt = cmp.Or(l.record.OfferedAt, l.env.Clock.Now())
 		return nil
 	}
@@ -130,17 +137,18 @@ func (l *reconciliation) createOffer(ctx context.Context) error {
 	if err := l.env.Writer.Create(ctx, r, client.FieldOwner(apiv1.FieldManager)); err != nil {
 		return fmt.Errorf("%s cannot be created: %w", kafkarebalance.Holder(r).Name, err)
 	}
-	l.offer = r
+	l.offeredRebalance = r
 	l.record.OfferedAt = l.env.Clock.Now()
 	return nil
 }
 
-// expireAdvice withdraws the offer once the advice is too old, or sluice.dev/keep-balanced is turned off. It leaves an offer
-// alone that may be running.
+// expireAdvice withdraws the offer once the advice is too old, or sluice.dev/keep-balanced is turned off. An offer that may
+// already be running is kept.
 func (l *reconciliation) expireAdvice(ctx context.Context) error {
-	a := l.attempts
-	a.advisedAt = cmp.Or(a.advisedAt, l.env.Clock.Now())
-	if l.offerMayBeRunning() || l.kafka.KeepsBalanced() && l.env.Clock.Since(a.advisedAt) < AdviceLifetime+l.imbalanceFor {
+	retained := l.retained
+	retained.advisedAt = cmp.Or(retained.advisedAt, l.env.Clock.Now())
+	if l.offerMayBeRunning() ||
+		l.kafka.KeepsBalanced() && l.env.Clock.Since(retained.advisedAt) < AdviceLifetime+l.minImbalanceDuration {
 		return nil
 	}
 	return l.withdrawOffer(ctx)
@@ -149,14 +157,14 @@ func (l *reconciliation) expireAdvice(ctx context.Context) error {
 // withdrawOffer deletes the offered KafkaRebalance and forgets the offer. It fails with a conflict if the KafkaRebalance has
 // just been approved.
 func (l *reconciliation) withdrawOffer(ctx context.Context) error {
-	if r := l.offer; r != nil && r.DeletionTimestamp == nil {
+	if r := l.offeredRebalance; r != nil && r.DeletionTimestamp == nil {
 		if err := l.env.Writer.Delete(ctx, r, client.Preconditions{ResourceVersion: &r.ResourceVersion}); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("deleting %s: %w", kafkarebalance.Holder(r).Name, err)
 		}
 	}
-	l.rebalances = slices.DeleteFunc(l.rebalances, func(r *apiv1.KafkaRebalance) bool { return r == l.offer })
-	l.offer = nil
+	l.rebalances = slices.DeleteFunc(l.rebalances, func(r *apiv1.KafkaRebalance) bool { return r == l.offeredRebalance })
+	l.offeredRebalance = nil
 	l.record.OfferedAt = time.Time{}
-	l.attempts.reported.End(driver.ReasonTrafficUneven)
+	l.retained.reportedEvents.End(driver.ReasonTrafficUneven)
 	return nil
 }

@@ -15,34 +15,37 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// change is a plan of leader changes that is being executed: for a demotion, for its reversal, or to balance traffic.
-type change struct {
+// leaderChange is a plan of leader changes that is being executed: for a demotion, for its reversal, or to balance traffic.
+type leaderChange struct {
+	// mover is the kind of the change: moves.Demotion or moves.KeepBalanced.
 	mover moves.Mover
 	plan  *proposal.Proposal
-	run   *moves.Run
-	// title is the prefix of all messages about the change. caveat is appended to the message that reports its success.
-	title, caveat string
+	// run executes the plan, and checks the result.
+	run *moves.Run
+	// messagePrefix begins all messages about the change. successSuffix is appended to the message that reports its success.
+	messagePrefix, successSuffix string
 	// demoted are the brokers that the annotation sluice.dev/demote listed when the plan was made.
 	demoted map[int32]bool
 	// waitsForReassignments is true if the plan leaves out only partitions that are being, or will soon be, reassigned.
-	// Missing the goal is then a reason to wait, not a failure.
+	// A leader that has not changed is then a reason to wait, not a failure.
 	waitsForReassignments bool
 }
 
+// holder returns the identity under which a change of the kind m locks the cluster.
 func (l *reconciliation) holder(m moves.Mover) moves.Holder {
 	return moves.Holder{Mover: m, Name: holderName(l.cluster().Name)}
 }
 
-// begin makes c the current change. It sends nothing to Kafka: the next reconciliation does, after the status has been
+// beginChange makes c the current change. It sends nothing to Kafka: the next reconciliation does, after the status has been
 // written to the leaders ConfigMap.
-func (l *reconciliation) begin(c *change) {
+func (l *reconciliation) beginChange(c *leaderChange) {
 	c.run = moves.NewRun(c.mover, l.env.Clock)
 	c.demoted = l.demoted
-	l.attempts.change = c
-	l.setStatus(c, leadership.ChangingLeaders, c.title)
+	l.retained.change = c
+	l.setStatus(c, leadership.ChangingLeaders, c.messagePrefix)
 }
 
-func (l *reconciliation) setStatus(c *change, state leadership.State, message string) {
+func (l *reconciliation) setStatus(c *leaderChange, state leadership.State, message string) {
 	status := leadership.Status{State: state, Message: message}
 	if c.mover == moves.KeepBalanced {
 		l.record.Balance = status
@@ -51,16 +54,16 @@ func (l *reconciliation) setStatus(c *change, state leadership.State, message st
 	}
 }
 
-// turn advances the current change by one round of requests to Kafka, and returns when to continue. Leader changes copy no
-// data, so nothing is in flight between two rounds, and a change that has to stop is simply dropped.
-func (l *reconciliation) turn(ctx context.Context) (time.Duration, error) {
-	c := l.attempts.change
+// advanceChange advances the current change by one round of requests to Kafka, and returns when to continue. Leader changes
+// copy no data, so nothing is in flight between two rounds, and a change that has to stop is simply dropped.
+func (l *reconciliation) advanceChange(ctx context.Context) (time.Duration, error) {
+	c := l.retained.change
 	job := driver.Job{Cluster: l.cluster(), Holder: l.holder(c.mover), Load: func(context.Context) (*proposal.Proposal, error) { return c.plan, nil }}
-	other, _ := l.env.Locks.InterruptedBy(job.Cluster.ID, job.Holder.Name)
-	if why := l.whyChangeStops(c, other.Name); why != "" {
-		l.attempts.change = nil
+	interrupter, _ := l.env.Locks.InterruptedBy(job.Cluster.ID, job.Holder.Name)
+	if why := l.whyChangeStops(c, interrupter.Name); why != "" {
+		l.retained.change = nil
 		l.setStatus(c, leadership.Waiting, why)
-		l.event(driver.ReasonRebalanceStopped, c.title+": stopped: "+why)
+		l.event(driver.ReasonRebalanceStopped, c.messagePrefix+": stopped: "+why)
 		return driver.ShortPause, nil
 	}
 	result := c.run.Move(ctx, l.executions.Builtin(job, l.policy), executor.Settings{})
@@ -72,32 +75,33 @@ func (l *reconciliation) turn(ctx context.Context) (time.Duration, error) {
 		return 0, result.Err
 	case moves.Moving, moves.Stopping, moves.Verifying:
 		if waits := result.Progress.Waits; len(waits) > 0 {
-			l.setStatus(c, leadership.ChangingLeaders, c.title+": "+waits[0].Message)
+			l.setStatus(c, leadership.ChangingLeaders, c.messagePrefix+": "+waits[0].Message)
 		}
 		return result.Again, nil
 	}
-	l.attempts.change = nil
+	l.retained.change = nil
 	return l.reportResult(c, result), nil
 }
 
 // reportResult reports the end of a change, and returns when to look again.
-func (l *reconciliation) reportResult(c *change, result moves.Result) time.Duration {
+func (l *reconciliation) reportResult(c *leaderChange, result moves.Result) time.Duration {
 	if result.State == moves.Succeeded {
-		l.attempts.reported.End(driver.ReasonLeadersNotChanged)
-		l.event(driver.ReasonLeadersChanged, words.Join(append([]string{c.title + ": done" + c.caveat}, result.Verdict.Warnings...), "; "))
+		l.retained.reportedEvents.End(driver.ReasonLeadersNotChanged)
+		l.event(driver.ReasonLeadersChanged,
+			words.Join(append([]string{c.messagePrefix + ": done" + c.successSuffix}, result.Verdict.Warnings...), "; "))
 		l.recordGoalMet(c.plan.Operation)
 		return driver.ShortPause
 	}
 	leftOut := slices.Concat(c.plan.LeftOut, result.Progress.SkippedSteps)
 	if result.State != moves.Failed && c.mover == moves.Demotion && (c.waitsForReassignments || result.Progress.Skipped > 0) {
-		l.setStatus(c, leadership.Waiting, c.title+": "+describeWait(leftOut, result.Verdict)) // the next plan retries the partitions
-		return interval
+		l.setStatus(c, leadership.Waiting, c.messagePrefix+": "+describeWait(leftOut, result.Verdict))
+		return baseInterval // the next plan retries the partitions
 	}
-	message := c.title + ": " + cmp.Or(result.Progress.Note, result.Verdict.Why) + describeLeftOut(leftOut)
+	message := c.messagePrefix + ": " + cmp.Or(result.Progress.Note, result.Verdict.Why) + describeLeftOut(leftOut)
 	l.setStatus(c, leadership.Incomplete, message)
 	l.eventOnce(driver.ReasonLeadersNotChanged, message)
 	if result.State == moves.Failed {
 		return c.run.Postpone()
 	}
-	return interval
+	return baseInterval
 }

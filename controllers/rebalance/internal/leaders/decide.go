@@ -22,20 +22,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// situation is what Kubernetes says about the leaders of a Kafka. The functions in this file only compute: they call neither
-// Kubernetes nor Kafka.
+// situation is the Kubernetes state that decides whether the partition leaders of a Kafka may change. The functions in this
+// file only compute: they call neither Kubernetes nor Kafka.
 type situation struct {
-	kafka  *apiv1.Kafka
+	kafka *apiv1.Kafka
+	// policy says which kinds of changes the Kafka's annotations and related resources allow.
 	policy moves.Policy
 	// record is the state that this reconciler has stored in the ConfigMap <kafka>-sluice-leaders.
 	record leadership.Record
 	// demoted are the brokers in the Kafka's annotation sluice.dev/demote.
 	demoted map[int32]bool
 
-	// rebalances are the KafkaRebalances of the cluster, if Sluice runs it. offer is the KafkaRebalance that this reconciler
-	// has created to propose a remedy for uneven traffic, or nil.
-	rebalances []*apiv1.KafkaRebalance
-	offer      *apiv1.KafkaRebalance
+	// rebalances are the KafkaRebalances of the cluster, if Sluice runs it. offeredRebalance is the KafkaRebalance that this
+	// reconciler has created to propose a remedy for uneven traffic, or nil.
+	rebalances       []*apiv1.KafkaRebalance
+	offeredRebalance *apiv1.KafkaRebalance
 	// scaling is the stored state of replica moves in a cluster that Strimzi runs. scalingErr is set if it could not be read.
 	scaling    strimziscaling.Record
 	scalingErr error
@@ -46,32 +47,34 @@ func (s *situation) hasDemotions() bool {
 	return s.kafka.Annotations[apiv1.AnnotationDemote] != "" || len(s.record.Demoted) > 0
 }
 
-// whyNothingChanges returns why the policy forbids all changes of leaders, or "" if it allows them.
-func (s *situation) whyNothingChanges() string {
+// whyChangesAreBlocked returns why the policy forbids all changes of leaders, or "" if it allows them.
+func (s *situation) whyChangesAreBlocked() string {
 	return s.policy.Blocker(moves.Demotion).Explain("no leader is changed")
 }
 
-// misconfiguration returns the message of whyNothingChanges if the user has to correct something. It returns "" if the cause
-// is a deliberate pause, or a cluster that has not started yet.
-func (s *situation) misconfiguration() string {
+// describeMisconfiguration returns the message of whyChangesAreBlocked if the user has to correct something. It returns "" if
+// the cause is a deliberate pause, or a cluster that has not started yet.
+func (s *situation) describeMisconfiguration() string {
 	switch s.policy.Blocker(moves.Demotion).Cause {
 	case moves.MovesPaused, moves.ReconciliationPaused, moves.NotStarted:
 		return ""
 	}
-	return s.whyNothingChanges()
+	return s.whyChangesAreBlocked()
 }
 
-// whyBalanceWaits returns why leaders must not be balanced now, or "" if the cluster is at rest. Only then does the measured
-// traffic predict the future. It looks at the stored state of other rebalances instead of the cluster's lock, because after a
-// restart of the operator they may not have taken the lock again yet.
+// whyBalanceWaits returns why leaders must not be balanced now, or "" if nothing else is changing the cluster. Only in such a
+// cluster does the measured traffic predict the future traffic.
+//
+// It finds other rebalances by their stored state instead of by the cluster's lock, because after a restart of the operator
+// they may not have taken the lock again yet.
 func (s *situation) whyBalanceWaits() string {
 	pools := s.policy.StrimziScaling(s.scaling.Known)
-	switch moving := slices.IndexFunc(s.rebalances, isMoving); {
+	switch runningIndex := slices.IndexFunc(s.rebalances, isMoving); {
 	case s.scalingErr != nil:
 		return fmt.Sprintf("ConfigMap %s does not say whether replicas are being moved: %s", records.OfScaling(s.kafka).Key, driver.Cause(s.scalingErr))
-	case moving >= 0:
-		return kafkarebalance.Holder(s.rebalances[moving]).Name + " is running"
-	case s.scaling.Running() || s.requestIsApproved():
+	case runningIndex >= 0:
+		return kafkarebalance.Holder(s.rebalances[runningIndex]).Name + " is running"
+	case s.scaling.Running() || s.isRequestApproved():
 		return strimziscaling.HolderName(driver.ClusterOf(s.kafka).Name) + " is running"
 	case !pools.Settled() || len(pools.Unconfirmed) > 0:
 		return "brokers are being added, changed or removed"
@@ -81,19 +84,21 @@ func (s *situation) whyBalanceWaits() string {
 		return "other leaders would outdate the requested proposal: approve it, or remove the annotation " + apiv1.AnnotationRebalanceRequest
 	}
 	for _, r := range s.rebalances {
-		if r != s.offer && awaitsApproval(r.State()) {
+		if r != s.offeredRebalance && awaitsApproval(r.State()) {
 			return "other leaders would outdate the proposal of " + kafkarebalance.Holder(r).Name + ": approve or delete it"
 		}
 	}
 	return ""
 }
 
-// offerMayBeRunning reports whether the offered rebalance must not be withdrawn, because it was approved and has not ended.
+// offerMayBeRunning reports whether the rebalance that this reconciler has offered may have been approved and not have ended
+// yet. It must not be withdrawn then.
 func (s *situation) offerMayBeRunning() bool {
-	return s.scalingErr != nil || s.offer != nil && isMoving(s.offer) || s.scaling.Request.Text == s.record.Request() && s.requestIsApproved()
+	return s.scalingErr != nil || s.offeredRebalance != nil && isMoving(s.offeredRebalance) ||
+		s.scaling.Request.Text == s.record.Request() && s.isRequestApproved()
 }
 
-func (s *situation) requestIsApproved() bool {
+func (s *situation) isRequestApproved() bool {
 	return s.scaling.Request.Starts(s.scaling.Plan, s.kafka.Annotations[apiv1.AnnotationRebalanceApprove])
 }
 
@@ -108,28 +113,30 @@ func awaitsApproval(state apiv1.RebalanceState) bool {
 
 // whyChangeStops returns why a running change of leaders has to stop, or "" if it can continue. interruptedBy names the more
 // urgent operation that has asked for the cluster's lock, if any.
-func (s *situation) whyChangeStops(c *change, interruptedBy string) string {
-	balances := c.mover == moves.KeepBalanced
+func (s *situation) whyChangeStops(c *leaderChange, interruptedBy string) string {
+	isBalancing := c.mover == moves.KeepBalanced
 	switch {
 	case interruptedBy != "":
 		return interruptedBy + " goes first"
-	case !maps.Equal(c.demoted, s.demoted), balances && !s.kafka.KeepsBalanced():
+	case !maps.Equal(c.demoted, s.demoted), isBalancing && !s.kafka.KeepsBalanced():
 		return "the annotations have changed"
-	case balances:
-		return cmp.Or(s.whyNothingChanges(), s.whyBalanceWaits())
+	case isBalancing:
+		return cmp.Or(s.whyChangesAreBlocked(), s.whyBalanceWaits())
 	}
-	return s.whyNothingChanges()
+	return s.whyChangesAreBlocked()
 }
 
-// waitsForReassignments reports whether a plan that misses its goal needs no warning, because it leaves out only partitions
-// that are being reassigned or that a scale-down will reassign. Kafka refuses to reorder the replicas of a partition while
-// one of them is on a broker that a scale-down has cordoned. The plan is made again until all these reassignments have
-// finished.
-func waitsForReassignments(p *proposal.Proposal, s *proposal.Snapshot, closed moves.Closed) bool {
+// waitsForReassignments reports whether all partitions that a plan of leader changes leaves out only have to wait. Such a
+// plan needs no warning, because it is made again later. A partition has to wait in two cases:
+//
+//   - It is being reassigned.
+//   - It has a replica on a broker that a scale-down is emptying. That broker is cordoned, so Kafka refuses to reorder the
+//     partition's replicas until the replica has been moved.
+func waitsForReassignments(p *proposal.Proposal, snapshot *proposal.Snapshot, closed moves.Closed) bool {
 	isDraining := func(id int32) bool { return closed[id] == moves.Draining }
 	moving := map[observed.TopicPartition]bool{}
-	for i := range s.Partitions {
-		if partition := &s.Partitions[i]; partition.Reassigning() || slices.ContainsFunc(partition.Replicas, isDraining) {
+	for i := range snapshot.Partitions {
+		if partition := &snapshot.Partitions[i]; partition.Reassigning() || slices.ContainsFunc(partition.Replicas, isDraining) {
 			moving[observed.TopicPartition{Topic: partition.Topic, Partition: partition.ID}] = true
 		}
 	}
@@ -151,11 +158,11 @@ func describeWait(leftOut []placement.LeftOut, verdict goal.Verdict) string {
 	return "the leadership of " + words.Named("partition", names, words.Few) + " changes after the reassignment that is running or queued"
 }
 
-// describeLeftOut continues a message with the first partitions that a change has left out.
-func describeLeftOut(all []placement.LeftOut) (text string) {
+// describeLeftOut returns a suffix for a message. It names the first few partitions that a change has left out, and why.
+func describeLeftOut(leftOut []placement.LeftOut) (text string) {
 	var reasons []string
-	for _, left := range all {
-		reasons = append(reasons, fmt.Sprintf("%s-%d: %s", words.Printable(left.Topic), left.Partition, left.Why))
+	for _, partition := range leftOut {
+		reasons = append(reasons, fmt.Sprintf("%s-%d: %s", words.Printable(partition.Topic), partition.Partition, partition.Why))
 	}
 	for _, reason := range words.AtMost(reasons, 3) {
 		text += "; " + reason
@@ -163,9 +170,9 @@ func describeLeftOut(all []placement.LeftOut) (text string) {
 	return text
 }
 
-// describeHiddenTraffic returns a suffix for a message that says which traffic is not measured for lack of permissions. A
-// busy broker can look quiet because of that. The text names no consumer groups, so that the ConfigMap is not rewritten as
-// they come and go.
+// describeHiddenTraffic returns a suffix for a message. It says which traffic is not measured for lack of permissions, which
+// can make a busy broker look quiet. The text names no consumer groups, so that the ConfigMap is not rewritten as they come
+// and go.
 func describeHiddenTraffic(m *traffic.Measurement) (text string) {
 	if m == nil {
 		return ""

@@ -17,23 +17,28 @@ import (
 )
 
 // demote makes the leaders match the annotation sluice.dev/demote: it takes leadership away from the listed brokers, and
-// gives it back to (promotes) brokers that are no longer listed. If no leader can or has to change, it reports whether that
-// goal is met.
-func (l *reconciliation) demote(ctx context.Context, s *proposal.Snapshot) error {
-	d := leadership.DecideDemotion(s, slices.Collect(maps.Keys(l.demoted)), l.record.Demoted)
-	l.record.Demoted = d.Record
+// gives it back to (promotes) brokers that are no longer listed.
+//
+// Normally it begins a change of leaders. If the plan has nothing to change, it asks Kafka whether the brokers are already
+// demoted or promoted, and puts the answer into l.record, the state in the leaders ConfigMap.
+func (l *reconciliation) demote(ctx context.Context, snapshot *proposal.Snapshot) error {
+	decision := leadership.DecideDemotion(snapshot, slices.Collect(maps.Keys(l.demoted)), l.record.Demoted)
+	l.record.Demoted = decision.Record
 	l.record.Demotion = leadership.Status{}
 	var failures, waits []string
-	for _, op := range []placement.Operation{{Mode: placement.DemoteBrokers, Brokers: d.Demote}, {Mode: placement.PromoteBrokers, Brokers: d.Promote}} {
+	for _, op := range []placement.Operation{
+		{Mode: placement.DemoteBrokers, Brokers: decision.Demote},
+		{Mode: placement.PromoteBrokers, Brokers: decision.Promote},
+	} {
 		if len(op.Brokers) == 0 {
 			continue
 		}
-		c, err := l.planChange(s, op)
+		c, err := l.planChange(snapshot, op)
 		if err != nil {
 			return err
 		}
 		if len(c.plan.Steps) > 0 {
-			l.begin(c)
+			l.beginChange(c)
 			return nil
 		}
 		// Kafka is asked only once, without waiting for brokers with outdated metadata, because every reconciliation repeats
@@ -43,9 +48,9 @@ func (l *reconciliation) demote(ctx context.Context, s *proposal.Snapshot) error
 		case verdict.Answer == goal.Met:
 			l.recordGoalMet(op)
 		case c.waitsForReassignments:
-			waits = append(waits, c.title+": "+describeWait(c.plan.LeftOut, verdict))
+			waits = append(waits, c.messagePrefix+": "+describeWait(c.plan.LeftOut, verdict))
 		default:
-			failures = append(failures, c.title+": "+verdict.Why+describeLeftOut(c.plan.LeftOut))
+			failures = append(failures, c.messagePrefix+": "+verdict.Why+describeLeftOut(c.plan.LeftOut))
 		}
 	}
 	l.eventOnce(driver.ReasonLeadersNotChanged, strings.Join(failures, "; "))
@@ -53,30 +58,34 @@ func (l *reconciliation) demote(ctx context.Context, s *proposal.Snapshot) error
 	if len(failures) == 0 {
 		state = leadership.Waiting
 	}
-	if all := slices.Concat(failures, waits, d.Waits[:min(len(d.Waits), words.Few)]); len(all) > 0 {
-		l.record.Demotion = leadership.Status{State: state, Message: strings.TrimPrefix(l.record.Demotion.Message+"; "+strings.Join(all, "; "), "; ")}
+	if messages := slices.Concat(failures, waits, decision.Waits[:min(len(decision.Waits), words.Few)]); len(messages) > 0 {
+		l.record.Demotion = leadership.Status{State: state, Message: strings.TrimPrefix(l.record.Demotion.Message+"; "+strings.Join(messages, "; "), "; ")}
 	}
 	return nil
 }
 
 // planChange plans a demotion or a promotion. It uses measured traffic only if a complete measurement is at hand. It does not
 // wait for a broker that is slow to answer, because that slowness may be the reason for the demotion.
-func (l *reconciliation) planChange(s *proposal.Snapshot, op placement.Operation) (*change, error) {
+func (l *reconciliation) planChange(snapshot *proposal.Snapshot, op placement.Operation) (*leaderChange, error) {
 	if m := l.measurements.Latest(l.cluster()); m != nil && m.Incomplete() == nil {
-		s.SetTraffic(m)
+		snapshot.SetTraffic(m)
 	}
-	plan, err := leadership.Reorder(s, op)
+	plan, err := leadership.Reorder(snapshot, op)
 	if err != nil {
 		return nil, err
 	}
-	closed, _ := l.policy.Closed() // the same error would already have prevented the snapshot
-	title := "Demoting "
+	closed, _ := l.policy.Closed() // an error here would already have made taking the snapshot fail
+	prefix := "Demoting "
 	if op.Mode == placement.PromoteBrokers {
-		title = "Giving leaders back to "
+		prefix = "Giving leaders back to "
 	}
-	return &change{mover: moves.Demotion, plan: plan, title: title + words.Brokers(op.Brokers, words.Few), waitsForReassignments: waitsForReassignments(plan, s, closed)}, nil
+	return &leaderChange{
+		mover: moves.Demotion, plan: plan, messagePrefix: prefix + words.Brokers(op.Brokers, words.Few),
+		waitsForReassignments: waitsForReassignments(plan, snapshot, closed),
+	}, nil
 }
 
+// recordGoalMet updates the stored state after a demotion or a promotion has succeeded.
 func (l *reconciliation) recordGoalMet(op placement.Operation) {
 	switch op.Mode {
 	case placement.DemoteBrokers:

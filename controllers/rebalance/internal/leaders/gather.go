@@ -15,11 +15,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
-// reconciliation is what the steps for one Kafka share.
+// reconciliation holds what one call of Reconcile has read about a Kafka whose leaders may have to change.
 type reconciliation struct {
 	*Reconciler
 	situation
-	attempts *attempts
+	retained *retainedState
 	// recordErr is set if the ConfigMap <kafka>-sluice-leaders belongs to somebody else or cannot be parsed. It must not be
 	// written then.
 	recordErr error
@@ -34,7 +34,7 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 	if kafka == nil || kafka.DeletionTimestamp != nil {
 		return nil, err
 	}
-	l := &reconciliation{Reconciler: r, situation: situation{kafka: kafka}, attempts: r.allAttempts.Of(kafka)}
+	l := &reconciliation{Reconciler: r, situation: situation{kafka: kafka}, retained: r.retainedStates.Of(kafka)}
 	data, hasRecord, err := r.store.Read(ctx, records.OfLeaders(kafka))
 	switch {
 	case errors.Is(err, records.ErrNameTaken):
@@ -50,13 +50,13 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 	return l, nil
 }
 
-// readSituation reads the policy that says whether leaders may change, and the stored state of other rebalances of the
-// cluster.
+// readSituation reads the resources that say whether leaders may change, and the stored state of the cluster's other
+// rebalances. If Sluice runs the cluster, these are its KafkaRebalances. If Strimzi runs it, their state is in a ConfigMap.
 func (l *reconciliation) readSituation(ctx context.Context) (err error) {
 	if l.policy, err = l.env.ReadPolicy(ctx, l.kafka); err != nil {
 		return err
 	}
-	l.demoted, _ = l.policy.Demoted() // after an error, the policy blocks all changes anyway
+	l.demoted, _ = l.policy.Demoted() // an invalid annotation blocks all changes anyway
 	if l.policy.Owner() != moves.SluiceAlone {
 		var data map[string]string
 		data, _, l.scalingErr = l.store.Read(ctx, records.OfScaling(l.kafka))
@@ -69,7 +69,7 @@ func (l *reconciliation) readSituation(ctx context.Context) (err error) {
 	l.rebalances = slices.DeleteFunc(l.rebalances, (*apiv1.KafkaRebalance).IsTemplate)
 	for _, r := range l.rebalances {
 		if r.Name == offerName(l.kafka) && metav1.IsControlledBy(r, l.kafka) {
-			l.offer = r
+			l.offeredRebalance = r
 		}
 	}
 	return err

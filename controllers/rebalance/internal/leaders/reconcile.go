@@ -1,5 +1,6 @@
-// Package leaders changes the leaders of Kafkas with the annotations sluice.dev/demote and sluice.dev/keep-balanced, whether
-// Sluice or Strimzi runs them. The package leadership and decide.go make the decisions. The state is in the ConfigMap
+// Package leaders changes partition leaders for two annotations of a Kafka, whether Sluice or Strimzi runs it.
+// sluice.dev/demote lists brokers that must lead no partitions, and sluice.dev/keep-balanced asks to even out the brokers'
+// traffic. The package leadership and decide.go make the decisions. The state (the record) is in the ConfigMap
 // <kafka>-sluice-leaders.
 //
 // Plans that only change leaders copy no data and set no throttles, so they are not stored: a plan may be dropped at any
@@ -25,39 +26,40 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// A cluster is observed every interval, plus intervalPerPartition for each of its partitions.
+// A cluster is observed every baseInterval, plus intervalPerPartition for each of its partitions.
 const (
-	interval             = 20 * time.Second
+	baseInterval         = 20 * time.Second
 	intervalPerPartition = time.Millisecond
 )
 
 // Reconciler reconciles the leaders of Kafkas.
 type Reconciler struct {
-	env          *driver.Env
-	measurements *sampler.Measurements
-	imbalanceFor time.Duration
-	store        records.Store
-	executions   *driver.Executions
-	allAttempts  perobject.Store[attempts]
+	env                  *driver.Env
+	measurements         *sampler.Measurements
+	minImbalanceDuration time.Duration
+	store                records.Store
+	executions           *driver.Executions
+	retainedStates       perobject.Store[retainedState]
 }
 
-// attempts is the in-memory state of a Kafka between reconciliations. After a restart of the operator it is empty, and an
-// imbalance has to last its full time again.
-type attempts struct {
+// retainedState is the in-memory state of a Kafka between reconciliations. After a restart of the operator it is empty, so
+// traffic has to be uneven for the whole minImbalanceDuration again before leaders change.
+type retainedState struct {
 	imbalances leadership.Watch
 	// change is nil unless leaders are changing.
-	change *change
-	// advice is the status from the last imbalance that changing leaders could not relieve, and advisedAt is its time. Before
-	// the first advice, advisedAt is when this process first read the Kafka.
-	advice    leadership.Status
-	advisedAt time.Time
-	reported  events.Once[driver.EventReason]
+	change *leaderChange
+	// advice is the status that told the user what to do about the last imbalance that changing leaders could not relieve.
+	// advisedAt is when that was. Before the first advice, advisedAt is when this process first read the Kafka.
+	advice         leadership.Status
+	advisedAt      time.Time
+	reportedEvents events.Once[driver.EventReason]
 }
 
-// New returns a Reconciler. imbalanceFor is how long traffic must be uneven before leaders change; half an hour if zero.
-func New(env *driver.Env, measurements *sampler.Measurements, imbalanceFor time.Duration) *Reconciler {
+// New returns a Reconciler. minImbalanceDuration is how long traffic must be uneven before leaders change; half an hour if
+// zero.
+func New(env *driver.Env, measurements *sampler.Measurements, minImbalanceDuration time.Duration) *Reconciler {
 	return &Reconciler{
-		env: env, measurements: measurements, imbalanceFor: cmp.Or(imbalanceFor, leadership.DefaultImbalanceDuration),
+		env: env, measurements: measurements, minImbalanceDuration: cmp.Or(minImbalanceDuration, leadership.DefaultImbalanceDuration),
 		store: records.Store{Live: env.Live, Writer: env.Writer}, executions: driver.NewExecutions(env),
 	}
 }
@@ -69,21 +71,21 @@ func holderName(k driver.Key) string {
 	return "the automatic leader balancing of Kafka " + k.String()
 }
 
-// Reconcile makes the next step for the leaders of a Kafka.
+// Reconcile begins or continues the leader changes that the annotations of a Kafka ask for.
 func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, error) {
 	l, err := r.gather(ctx, k)
 	if l == nil {
 		r.executions.End(holderName(k))
 		if err == nil {
-			r.allAttempts.Forget(k)
+			r.retainedStates.Forget(k)
 		}
 		return ctrl.Result{}, err
 	}
-	after, err := l.advance(ctx)
+	requeueAfter, err := l.reconcileAndWriteStatus(ctx)
 	if err != nil {
-		l.attempts.change = nil
+		l.retained.change = nil
 	}
-	if l.attempts.change == nil {
+	if l.retained.change == nil {
 		r.executions.End(holderName(k))
 	}
 	if apierrors.IsConflict(err) {
@@ -92,68 +94,70 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{RequeueAfter: after}, nil
+	return ctrl.Result{RequeueAfter: requeueAfter}, nil
 }
 
-// advance makes one step and writes the resulting status to the ConfigMap. It returns when to reconcile again.
-func (l *reconciliation) advance(ctx context.Context) (time.Duration, error) {
+// reconcileAndWriteStatus begins or continues a change of leaders, and writes the resulting status to the ConfigMap. It
+// returns when to reconcile again.
+func (l *reconciliation) reconcileAndWriteStatus(ctx context.Context) (time.Duration, error) {
 	if err := l.recordErr; err != nil {
-		l.attempts.change = nil
+		l.retained.change = nil
 		l.reportUnusableRecord(err)
 		return driver.RecheckInterval, nil
 	}
-	after, err := l.step(ctx)
+	requeueAfter, err := l.continueOrBeginChange(ctx)
 	if err != nil && !apierrors.IsConflict(err) {
-		l.waitFor(driver.Cause(err))
+		l.dropChangeAndWait(driver.Cause(err))
 	}
 	if errors.Is(err, driver.ErrNotRunning) {
-		return interval, l.writeRecord(ctx)
+		return baseInterval, l.writeRecord(ctx)
 	}
-	return after, errors.Join(err, l.writeRecord(ctx))
+	return requeueAfter, errors.Join(err, l.writeRecord(ctx))
 }
 
-// step continues the running change of leaders, or else looks for one to begin. Demotions come before balancing, because a
-// user is waiting for them.
-func (l *reconciliation) step(ctx context.Context) (time.Duration, error) {
+// continueOrBeginChange continues the running change of leaders, or else checks whether a new change is needed. Demotions
+// come before balancing, because a user is waiting for them.
+func (l *reconciliation) continueOrBeginChange(ctx context.Context) (time.Duration, error) {
 	if err := l.readSituation(ctx); err != nil {
 		return 0, err
 	}
-	if l.attempts.change != nil {
-		return l.turn(ctx)
+	if l.retained.change != nil {
+		return l.advanceChange(ctx)
 	}
 	if err := l.expireAdvice(ctx); err != nil {
 		return 0, err
 	}
-	l.eventOnce(driver.ReasonRebalanceIgnored, l.misconfiguration())
-	if why := l.whyNothingChanges(); why != "" || !l.hasDemotions() && !l.kafka.KeepsBalanced() {
-		l.attempts.imbalances.Reset()
-		l.waitFor(why)
-		return interval, nil
+	l.eventOnce(driver.ReasonRebalanceIgnored, l.describeMisconfiguration())
+	if why := l.whyChangesAreBlocked(); why != "" || !l.hasDemotions() && !l.kafka.KeepsBalanced() {
+		l.retained.imbalances.Reset()
+		l.dropChangeAndWait(why)
+		return baseInterval, nil
 	}
 	snapshot, err := l.env.Observe(ctx, l.policy, placement.Leaders)
 	if err != nil {
 		return 0, err
 	}
 	err = l.demote(ctx, snapshot)
-	if err == nil && l.attempts.change == nil {
+	if err == nil && l.retained.change == nil {
 		err = l.balance(ctx, snapshot)
 	}
-	if l.attempts.change != nil {
+	if l.retained.change != nil {
 		return driver.Immediately, err
 	}
-	return interval + time.Duration(len(snapshot.Partitions))*intervalPerPartition, err
+	return baseInterval + time.Duration(len(snapshot.Partitions))*intervalPerPartition, err
 }
 
-// waitFor drops the running change, and records why both demotions and balancing wait. It does not reset how long an
+// dropChangeAndWait drops the running change, and records why both demotions and balancing wait. It does not reset how long an
 // imbalance has lasted, so that one failed request does not postpone balancing.
-func (l *reconciliation) waitFor(why string) {
-	l.attempts.change = nil
+func (l *reconciliation) dropChangeAndWait(why string) {
+	l.retained.change = nil
 	l.record.Balance = leadership.Status{State: leadership.Waiting, Message: why}
 	l.record.Demotion = l.record.Balance
 }
 
-// writeRecord writes the state to the ConfigMap. It deletes the ConfigMap instead once the annotations ask for nothing, no
-// demoted broker has to get its leaders back, and no offered rebalance is left.
+// writeRecord writes the state to the ConfigMap. It deletes the ConfigMap instead if there is nothing left to remember: the
+// annotations ask for nothing, no demoted broker has to get its leaders back, and no full rebalance that this reconciler has
+// proposed to the user is left.
 func (l *reconciliation) writeRecord(ctx context.Context) error {
 	if !l.kafka.KeepsBalanced() {
 		l.record.Balance = leadership.Status{}
@@ -184,7 +188,7 @@ func (l *reconciliation) event(why driver.EventReason, text string) { l.env.Even
 // eventOnce records an Event unless the last one with this reason had the same text. An empty text records nothing and marks
 // the problem as over, so that it is reported again if it returns.
 func (l *reconciliation) eventOnce(why driver.EventReason, text string) {
-	if l.attempts.reported.IsNew(why, text) {
+	if l.retained.reportedEvents.IsNew(why, text) {
 		l.event(why, text)
 	}
 }

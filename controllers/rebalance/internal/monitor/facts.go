@@ -16,17 +16,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// publishFacts writes the facts ConfigMap of a cluster that Strimzi runs. The facts summarize what each broker stores, for
-// the admission webhook, which never calls Kafka. cluster is nil if Kafka did not answer.
+// publishFacts writes the facts ConfigMap of a cluster that Strimzi runs. The facts are a summary of what each broker stores.
+// The admission webhook reads them, because it never calls Kafka itself. cluster is nil if Kafka did not answer.
 //
 // The monitor never deletes the ConfigMap, because the cluster controller takes it over when Sluice begins to run the
 // cluster. The facts have an expiry time instead.
-func (r *Reconciler) publishFacts(ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, at time.Time) error {
+func (r *Reconciler) publishFacts(ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, observedAt time.Time) error {
 	stored, err := driver.Get[corev1.ConfigMap](ctx, r.env.Live, driver.Key{Namespace: resource.Namespace, Name: facts.Name(resource.Name)})
 	if err != nil {
 		return err
 	}
-	next, err := facts.Next(resource, stored, factsOf(cluster, at), at)
+	next, err := facts.Next(resource, stored, factsOf(cluster, observedAt), observedAt)
 	switch {
 	case next == nil:
 		return err
@@ -42,13 +42,14 @@ func (r *Reconciler) publishFacts(ctx context.Context, resource *apiv1.Kafka, cl
 	return r.env.Writer.Patch(ctx, changed, client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 }
 
-func factsOf(cluster *health.Cluster, at time.Time) *facts.Cluster {
+func factsOf(cluster *health.Cluster, observedAt time.Time) *facts.Cluster {
 	if cluster == nil {
 		return nil
 	}
 	current := facts.Of(observed.Cluster{
-		At: at, Registration: observed.Known(cluster.Registration), Partitions: observed.From(cluster.Partitions, cluster.Stale), LogDirs: cluster.LogDirs,
+		At: observedAt, Registration: observed.Known(cluster.Registration),
+		Partitions: observed.From(cluster.Partitions, cluster.Stale), LogDirs: cluster.LogDirs,
 	})
-	current.ExpiresAt = new(at.Add(facts.Lifetime))
+	current.ExpiresAt = new(observedAt.Add(facts.Lifetime))
 	return current
 }

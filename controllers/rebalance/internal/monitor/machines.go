@@ -13,25 +13,31 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 )
 
-// judgeMachines checks whether the cluster depends on a single machine (Kubernetes node). A pod that is being replaced has no
-// machine for a while. If that risk has already been published, its finding is repeated unchanged until the machines of all
-// pods are known again, so that a restart does not appear to end the risk.
-func (r *Reconciler) judgeMachines(ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, published health.Record) []health.Finding {
-	machines, err := r.machines(ctx, resource)
-	found, isComplete := cluster.JudgeMachines(machines)
-	if i := slices.IndexFunc(published.Problems, func(p health.Problem) bool { return p.Kind == health.DependsOnOneMachine }); i >= 0 && !isComplete {
+// checkSingleMachineRisk checks whether the cluster depends on a single machine (Kubernetes node). published is the health
+// that was last reported.
+//
+// A pod that is being replaced has no machine for a while, which must not look as if the risk had ended. So a risk that was
+// already published is repeated unchanged until the machines of all pods are known again.
+func (r *Reconciler) checkSingleMachineRisk(
+	ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, published health.Record,
+) []health.Finding {
+	machines, err := r.readMachines(ctx, resource)
+	findings, allMachinesKnown := cluster.JudgeMachines(machines)
+	if i := slices.IndexFunc(published.Problems, func(p health.Problem) bool { return p.Kind == health.DependsOnOneMachine }); i >= 0 && !allMachinesKnown {
 		p := published.Problems[i]
-		found = []health.Finding{{Kind: p.Kind, Message: p.Message, Brokers: p.Brokers}}
+		findings = []health.Finding{{Kind: p.Kind, Message: p.Message, Brokers: p.Brokers}}
 	}
 	if err != nil {
-		found = append(found, health.Finding{Kind: health.UnknownMachines, Message: "The machines are not known, because the pods could not be listed: " + err.Error()})
+		findings = append(findings, health.Finding{
+			Kind: health.UnknownMachines, Message: "The machines are not known, because the pods could not be listed: " + err.Error(),
+		})
 	}
-	return found
+	return findings
 }
 
-// machines returns the name of the Kubernetes node of each Kafka node. It relies on what the pods of Sluice and Strimzi have
+// readMachines returns the name of the Kubernetes node of each Kafka node. It relies on what the pods of Sluice and Strimzi have
 // in common: the same labels, and a name that ends with the node ID.
-func (r *Reconciler) machines(ctx context.Context, resource *apiv1.Kafka) (health.Machines, error) {
+func (r *Reconciler) readMachines(ctx context.Context, resource *apiv1.Kafka) (health.Machines, error) {
 	var pods corev1.PodList
 	if err := r.env.Live.List(ctx, &pods, client.InNamespace(resource.Namespace),
 		client.MatchingLabels{apiv1.LabelCluster: resource.Name, apiv1.LabelComponentType: apiv1.ComponentKafka}); err != nil {

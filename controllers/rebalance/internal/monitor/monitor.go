@@ -1,7 +1,9 @@
 // Package monitor reports the health of the clusters that Sluice runs or moves replicas for: in the ConfigMap
-// <kafka>-sluice-health, which `sluice status` reads, in metrics, and in Events. The package health judges them. For the
-// clusters that Strimzi runs, it also publishes the facts ConfigMap, from which the admission webhook learns what the brokers
-// store.
+// <kafka>-sluice-health, which `sluice status` reads, in metrics, and in Events. The package health decides what counts as a
+// problem.
+//
+// For the clusters that Strimzi runs, the monitor also publishes the facts ConfigMap, from which the admission webhook learns
+// what the brokers store.
 package monitor
 
 import (
@@ -30,13 +32,13 @@ import (
 )
 
 const (
-	// A cluster is observed every interval, plus intervalPerPartition for each of its partitions.
-	interval             = 30 * time.Second
+	// A cluster is observed every baseInterval, plus intervalPerPartition for each of its partitions.
+	baseInterval         = 30 * time.Second
 	intervalPerPartition = time.Millisecond
 	// confirmationDelay is how long a change of health has to last before it is published. Brokers learn of a new topic or
 	// leader at different times.
 	confirmationDelay = 5 * time.Second
-	// observeTimeout bounds how long one cluster keeps a worker.
+	// observeTimeout bounds how long one cluster occupies a worker.
 	observeTimeout = time.Minute
 )
 
@@ -44,23 +46,27 @@ const (
 // lock.
 type Reconciler struct {
 	env *driver.Env
-	// besideStrimzi is true if the clusters that Strimzi runs and Sluice moves replicas for are monitored, too.
-	besideStrimzi bool
-	store         records.Store
-	histories     perobject.Store[history]
+	// includesStrimziClusters is true if clusters that Strimzi runs are monitored too, provided that Sluice moves their
+	// replicas.
+	includesStrimziClusters bool
+	store                   records.Store
+	histories               perobject.Store[history]
 }
 
-// history is what is remembered of a cluster. After a restart it begins with the stored record.
+// history is the in-memory state of a cluster between observations. After a restart of the operator, published is read from
+// the health ConfigMap.
 type history struct {
 	published health.Record
 	// changedAt is when the observed kinds of problems began to differ from the published ones. It is zero while they agree.
-	changedAt time.Time
-	reported  events.Once[driver.EventReason]
+	changedAt      time.Time
+	reportedEvents events.Once[driver.EventReason]
 }
 
 // New returns a Reconciler.
-func New(env *driver.Env, besideStrimzi bool) *Reconciler {
-	return &Reconciler{env: env, besideStrimzi: besideStrimzi, store: records.Store{Live: env.Live, Writer: env.Writer}}
+func New(env *driver.Env, includesStrimziClusters bool) *Reconciler {
+	return &Reconciler{
+		env: env, includesStrimziClusters: includesStrimziClusters, store: records.Store{Live: env.Live, Writer: env.Writer},
+	}
 }
 
 // Close has nothing to release: each observation has its own client, which reads the current addresses and Secrets.
@@ -85,10 +91,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 			return ctrl.Result{RequeueAfter: driver.RecheckInterval}, r.forget(ctx, k, resource)
 		}
 	}
-	return r.report(ctx, k, resource)
+	return r.observeAndPublish(ctx, k, resource)
 }
 
-func (r *Reconciler) report(ctx context.Context, k driver.Key, resource *apiv1.Kafka) (ctrl.Result, error) {
+func (r *Reconciler) observeAndPublish(ctx context.Context, k driver.Key, resource *apiv1.Kafka) (ctrl.Result, error) {
 	h := r.histories.Of(resource)
 	stored, isWritable, err := r.readRecord(ctx, resource, h)
 	if err != nil {
@@ -98,9 +104,9 @@ func (r *Reconciler) report(ctx context.Context, k driver.Key, resource *apiv1.K
 		h.published = stored
 	}
 	observedAt := r.env.Clock.Now()
-	cluster, found := r.judge(ctx, resource)
+	cluster, findings := r.assessHealth(ctx, resource)
 	if cluster != nil {
-		found = append(found, r.judgeMachines(ctx, resource, cluster, h.published)...)
+		findings = append(findings, r.checkSingleMachineRisk(ctx, resource, cluster, h.published)...)
 	}
 	if ctx.Err() != nil {
 		return ctrl.Result{}, ctx.Err() // the operator is stopping, which says nothing about Kafka
@@ -111,12 +117,12 @@ func (r *Reconciler) report(ctx context.Context, k driver.Key, resource *apiv1.K
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to publish the facts for admission", "configMap", facts.Name(resource.Name))
 		}
 	}
-	next := h.published.Next(found, r.env.Clock.Now())
-	if wait := h.awaitConfirmation(next, r.env.Clock.Now()); wait > 0 {
+	next := h.published.Next(findings, r.env.Clock.Now())
+	if wait := h.remainingConfirmationDelay(next, r.env.Clock.Now()); wait > 0 {
 		return ctrl.Result{RequeueAfter: wait}, nil
 	}
-	r.env.Metrics.Health(k.Namespace, k.Name, next.State, found, cluster)
-	result := ctrl.Result{RequeueAfter: interval}
+	r.env.Metrics.Health(k.Namespace, k.Name, next.State, findings, cluster)
+	result := ctrl.Result{RequeueAfter: baseInterval}
 	switch {
 	case cluster != nil:
 		result.RequeueAfter += time.Duration(len(cluster.Partitions)) * intervalPerPartition
@@ -140,7 +146,7 @@ func (r *Reconciler) isMonitored(resource *apiv1.Kafka) bool {
 		return false
 	}
 	owner := moves.PolicyOf(resource).Owner()
-	return owner == moves.SluiceAlone || owner == moves.SluiceBesideStrimzi && r.besideStrimzi
+	return owner == moves.SluiceAlone || owner == moves.SluiceBesideStrimzi && r.includesStrimziClusters
 }
 
 // forget deletes the report of a cluster that is no longer observed, because it would be taken for a current one.
@@ -148,7 +154,7 @@ func (r *Reconciler) forget(ctx context.Context, k driver.Key, resource *apiv1.K
 	r.histories.Forget(k)
 	r.env.Metrics.ForgetHealth(k.Namespace, k.Name)
 	if resource == nil {
-		r.env.Metrics.ForgetCluster(k.Namespace, k.Name) // an observation may have ended after the deletion
+		r.env.Metrics.ForgetCluster(k.Namespace, k.Name) // an observation may have set metrics after the deletion
 		return nil
 	}
 	// If the chart value clusters.namespaces is set, the operator may have no access to the ConfigMaps of other namespaces.
@@ -174,32 +180,33 @@ func (r *Reconciler) readRecord(ctx context.Context, resource *apiv1.Kafka, h *h
 			problem = fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and the health is not published: delete it to have it written again", record.Key, err)
 		}
 	}
-	if h.reported.IsNew(driver.ReasonRecordUnreadable, problem) {
+	if h.reportedEvents.IsNew(driver.ReasonRecordUnreadable, problem) {
 		r.env.Event(resource, driver.ReasonRecordUnreadable, problem)
 	}
 	return stored, problem == "", nil
 }
 
-// judge observes a cluster and returns it with its problems. If Kafka could not be observed, the cluster is nil and the only
+// assessHealth observes a cluster and returns it with its problems. If Kafka could not be observed, the cluster is nil and the only
 // finding says why.
-func (r *Reconciler) judge(ctx context.Context, resource *apiv1.Kafka) (*health.Cluster, []health.Finding) {
+func (r *Reconciler) assessHealth(ctx context.Context, resource *apiv1.Kafka) (*health.Cluster, []health.Finding) {
 	wasMoving := r.env.Locks.IsLocked(resource.Status.ClusterID)
 	cluster, err := r.observe(ctx, driver.ClusterOf(resource))
 	if err != nil {
 		return nil, []health.Finding{{Kind: health.NotObserved, Message: "Sluice cannot read the cluster: " + driver.Cause(kafka.Explain(err))}}
 	}
 	cluster.DiskLimit, _ = moves.PolicyOf(resource).DiskLimit() // the reconcilers that plan moves report an invalid limit
-	// Throttles are no leftovers while a rebalance has locked the cluster: it keeps them even between two reassignments.
+	// While a rebalance has locked the cluster, throttles are not reported as leftovers, because the rebalance keeps them
+	// even between two reassignments.
 	isMoving := wasMoving || r.env.Locks.IsLocked(resource.Status.ClusterID)
-	found := slices.DeleteFunc(cluster.Judge().Findings(), func(f health.Finding) bool { return isMoving && f.Kind == health.LeftoverThrottles })
-	if i := slices.IndexFunc(found, func(f health.Finding) bool { return f.Kind == health.NoActiveController }); i >= 0 {
-		policy, _ := r.env.ReadPolicy(ctx, resource) // the finding holds without the names of the pods
+	findings := slices.DeleteFunc(cluster.Judge().Findings(), func(f health.Finding) bool { return isMoving && f.Kind == health.LeftoverThrottles })
+	if i := slices.IndexFunc(findings, func(f health.Finding) bool { return f.Kind == health.NoActiveController }); i >= 0 {
+		policy, _ := r.env.ReadPolicy(ctx, resource) // after an error, the message merely lacks the pod names
 		if pods := nodepool.ControllerPods(resource.Name, policy.Pools); len(pods) > 0 {
 			slices.Sort(pods)
-			found[i].Message += ". The controllers run in " + words.Named("pod", pods, nodepool.MaxControllersNamed)
+			findings[i].Message += ". The controllers run in " + words.Named("pod", pods, nodepool.MaxControllersNamed)
 		}
 	}
-	return cluster, found
+	return cluster, findings
 }
 
 func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Cluster, error) {
@@ -212,11 +219,11 @@ func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Clu
 	defer admin.Close()
 	// driver.Kafka is a released interface, so the methods of health.Kafka cannot be added to it without breaking its
 	// implementations.
-	calls, can := admin.(health.Kafka)
-	if !can {
+	healthClient, ok := admin.(health.Kafka)
+	if !ok {
 		return nil, errors.New("the client of this program cannot read topic configs")
 	}
-	cluster, err := health.Observe(ctx, calls)
+	cluster, err := health.Observe(ctx, healthClient)
 	if err != nil {
 		return nil, err
 	}

@@ -17,54 +17,54 @@ import (
 )
 
 const (
-	// cordonLimit is how long a rebalance that empties log directories waits for them to be cordoned, so that Kafka creates
+	// cordonTimeout is how long a rebalance that empties log directories waits for them to be cordoned, so that Kafka creates
 	// no new replicas there. Cordoning takes seconds unless a broker is down or refuses the config change.
-	cordonLimit = 2 * time.Minute
-	cordonRetry = 2 * time.Second
+	cordonTimeout      = 2 * time.Minute
+	cordonPollInterval = 2 * time.Second
 )
 
-// errNoCordons means that the cluster is too old to cordon log directories.
-var errNoCordons = errors.New("log directories can be cordoned from metadata version 4.3-IV0 on")
+// errCordonsUnsupported means that the cluster is too old to cordon log directories.
+var errCordonsUnsupported = errors.New("log directories can be cordoned from metadata version 4.3-IV0 on")
 
 // cordonWait is the state of a rebalance's wait for the log directories that it empties to be cordoned.
 type cordonWait struct {
-	// session is the status.sessionId of the KafkaRebalance when the wait began. A new proposal has a new ID, and waits anew.
-	session  string
-	since    time.Time
-	hasEnded bool
+	// sessionID is the status.sessionId of the KafkaRebalance when the wait began. A new proposal has a new ID, and waits anew.
+	sessionID string
+	since     time.Time
+	hasEnded  bool
 	// warning says which directories are not cordoned; empty if all are.
 	warning string
 }
 
 // awaitCordon reports whether a rebalance still waits for the log directories that it empties to be cordoned, and when to
 // check again. The cluster controller cordons them once the status of the KafkaRebalance says that the rebalance has begun.
-func (r *reconciliation) awaitCordon(ctx context.Context) (waits bool, again time.Duration, err error) {
-	emptied := kafkarebalance.EmptiedDirs(r.Rebalance)
+func (r *reconciliation) awaitCordon(ctx context.Context) (isWaiting bool, requeueAfter time.Duration, err error) {
+	dirsToEmpty := kafkarebalance.EmptiedDirs(r.Rebalance)
 	now := r.env.Clock.Now()
-	wait := &r.attempts.cordon
-	if wait.session != r.Rebalance.Status.SessionID {
-		*wait = cordonWait{session: r.Rebalance.Status.SessionID, since: now}
+	wait := &r.retained.cordonWait
+	if wait.sessionID != r.Rebalance.Status.SessionID {
+		*wait = cordonWait{sessionID: r.Rebalance.Status.SessionID, since: now}
 	}
-	if len(emptied) == 0 || wait.hasEnded {
+	if len(dirsToEmpty) == 0 || wait.hasEnded {
 		return false, 0, nil
 	}
-	open, err := r.uncordoned(ctx, emptied)
+	uncordoned, err := r.describeUncordonedDirs(ctx, dirsToEmpty)
 	switch {
-	case errors.Is(err, errNoCordons):
+	case errors.Is(err, errCordonsUnsupported):
 		wait.warning = fmt.Sprintf("Kafka may create new replicas in the log directories that are being emptied: %v", err)
 	case errors.Is(err, moves.ErrPlanLost), errors.Is(err, moves.ErrOtherCluster):
 		return false, 0, nil // execute runs into the same error next, and ends the rebalance
 	case err != nil:
-		again, err = r.reportBlocked(ctx, err)
-		return true, again, err
-	case len(open) > 0 && now.Sub(wait.since) < cordonLimit:
-		why := "the cordon of " + strings.Join(open, ", ")
-		return true, cordonRetry, r.writeStatus(ctx, kafkarebalance.Report{
+		requeueAfter, err = r.reportBlocked(ctx, err)
+		return true, requeueAfter, err
+	case len(uncordoned) > 0 && now.Sub(wait.since) < cordonTimeout:
+		why := "the cordon of " + strings.Join(uncordoned, ", ")
+		return true, cordonPollInterval, r.writeStatus(ctx, kafkarebalance.Report{
 			State: apiv1.RebalanceRebalancing, Message: "waiting for " + why, Progress: kafkarebalance.Waiting(r.Rebalance, why),
 		})
-	case len(open) > 0:
+	case len(uncordoned) > 0:
 		wait.warning = fmt.Sprintf("Kafka may create new replicas in the log directories that are being emptied, because these could not be cordoned: %s; "+
-			"the conditions of Kafka %s may say why", strings.Join(open, ", "), r.policy.Kafka.Name)
+			"the conditions of Kafka %s may say why", strings.Join(uncordoned, ", "), r.policy.Kafka.Name)
 	}
 	wait.hasEnded = true
 	if wait.warning != "" {
@@ -73,9 +73,9 @@ func (r *reconciliation) awaitCordon(ctx context.Context) (waits bool, again tim
 	return false, 0, nil
 }
 
-// uncordoned returns the log directories among dirs that Kafka may still put new replicas into. An
-// error may be errNoCordons.
-func (r *reconciliation) uncordoned(ctx context.Context, dirs map[int32][]string) ([]string, error) {
+// describeUncordonedDirs returns, for each broker, a phrase that names those of dirs that Kafka may still put new replicas
+// into. dirs has the paths of log directories by broker ID. An error may be errCordonsUnsupported.
+func (r *reconciliation) describeUncordonedDirs(ctx context.Context, dirs map[int32][]string) ([]string, error) {
 	e, err := r.executions.Open(ctx, r.job())
 	if err != nil {
 		return nil, err
@@ -86,38 +86,39 @@ func (r *reconciliation) uncordoned(ctx context.Context, dirs map[int32][]string
 		return nil, err
 	}
 	if !features.Cordons() {
-		return nil, fmt.Errorf("%w: the cluster is at %s", errNoCordons, features.MetadataVersion)
+		return nil, fmt.Errorf("%w: the cluster is at %s", errCordonsUnsupported, features.MetadataVersion)
 	}
-	var open []string
+	var uncordoned []string
 	for _, id := range slices.Sorted(maps.Keys(dirs)) {
-		reported, err := e.Client.Replicas(ctx, id)
+		brokerDirs, err := e.Client.Replicas(ctx, id)
 		if err != nil {
-			open = append(open, fmt.Sprintf("those of broker %d (%v)", id, err))
+			uncordoned = append(uncordoned, fmt.Sprintf("those of broker %d (%v)", id, err))
 			continue
 		}
-		if paths := uncordonedDirs(reported, dirs[id]); len(paths) > 0 {
-			open = append(open, fmt.Sprintf("%s of broker %d", strings.Join(paths, ", "), id))
+		if paths := uncordonedDirs(brokerDirs, dirs[id]); len(paths) > 0 {
+			uncordoned = append(uncordoned, fmt.Sprintf("%s of broker %d", strings.Join(paths, ", "), id))
 		}
 	}
-	return open, nil
+	return uncordoned, nil
 }
 
-// uncordonedDirs returns those of a broker's directories in emptied that are online and not cordoned. It returns none if all
-// of the broker's directories are in emptied: they are then never cordoned, and their replicas have no other directory to go
-// to.
-func uncordonedDirs(reported []observed.LogDir, emptied []string) []string {
-	var open []string
-	others := false
-	for _, d := range reported {
+// uncordonedDirs returns the paths in dirsToEmpty that are online and not cordoned on one broker.
+//
+// If all directories of the broker are to be emptied, it returns nothing, because waiting would be useless: the directories
+// are then never cordoned, and their replicas have no other directory to go to.
+func uncordonedDirs(brokerDirs []observed.LogDir, dirsToEmpty []string) []string {
+	var uncordoned []string
+	hasOtherDirs := false
+	for _, d := range brokerDirs {
 		switch {
-		case !slices.Contains(emptied, d.Path):
-			others = true
+		case !slices.Contains(dirsToEmpty, d.Path):
+			hasOtherDirs = true
 		case !d.Cordoned && !d.Offline:
-			open = append(open, d.Path)
+			uncordoned = append(uncordoned, d.Path)
 		}
 	}
-	if !others {
+	if !hasOtherDirs {
 		return nil
 	}
-	return open
+	return uncordoned
 }

@@ -16,9 +16,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
+// Two engines can plan and execute a KafkaRebalance: Sluice's builtin engine, and Cruise Control. This file puts both behind
+// one interface. Their verify methods are in verify.go.
+
 // engine plans and executes the moves of a KafkaRebalance.
 type engine interface {
-	// offer makes a proposal. An error may be moves.ErrInvalid.
+	// offer makes a proposal, together with the status that presents it to the user. An error may be moves.ErrInvalid.
 	offer(ctx context.Context) (kafkarebalance.Offer, error)
 	// move advances the execution of the proposal that the status names by one step, without waiting for the moves to finish.
 	move(ctx context.Context, settings executor.Settings) moves.Result
@@ -26,24 +29,24 @@ type engine interface {
 	verify(ctx context.Context, e *driver.Execution) moves.Result
 }
 
-// engine returns the engine that a proposal was, or is being, made with: Cruise Control if s has its URL, and otherwise
-// Sluice's own.
-func (r *reconciliation) engine(s kafkarebalance.Session) engine {
-	if s.CruiseControl.URL == "" {
-		return builtin{r}
+// engineFor returns the engine of a proposal. session is the parsed status.sessionId of the proposal. If it has the URL of a
+// Cruise Control, that is the engine; otherwise the builtin engine is.
+func (r *reconciliation) engineFor(session kafkarebalance.Session) engine {
+	if session.CruiseControl.URL == "" {
+		return builtinEngine{r}
 	}
-	return cruiseControl{r, r.env.CruiseControl(r.cluster().Name, s.CruiseControl)}
+	return cruiseControlEngine{r, r.env.CruiseControl(r.cluster().Name, session.CruiseControl)}
 }
 
-// matchLimit bounds the time for matching all topic names against the regular expression in spec.excludedTopics.
-const matchLimit = 10 * time.Second
+// topicMatchTimeout bounds the time for matching all topic names against the regular expression in spec.excludedTopics.
+const topicMatchTimeout = 10 * time.Second
 
-type builtin struct{ *reconciliation }
+type builtinEngine struct{ *reconciliation }
 
-func (b builtin) offer(ctx context.Context) (none kafkarebalance.Offer, err error) {
+func (b builtinEngine) offer(ctx context.Context) (none kafkarebalance.Offer, err error) {
 	request := driver.PlanRequest{Policy: b.policy, Holder: b.holder(), Mode: kafkarebalance.PlannedMode(b.Rebalance)}
 	request.Operation = func(snapshot *proposal.Snapshot) (placement.Operation, error) {
-		ctx, cancel := context.WithTimeout(ctx, matchLimit)
+		ctx, cancel := context.WithTimeout(ctx, topicMatchTimeout)
 		defer cancel()
 		return kafkarebalance.Operation(ctx, b.Rebalance, snapshot)
 	}
@@ -54,11 +57,11 @@ func (b builtin) offer(ctx context.Context) (none kafkarebalance.Offer, err erro
 	}
 	wantsTraffic := kafkarebalance.WantsTraffic(b.Rebalance, b.policy.Kafka)
 	if wantsTraffic {
-		if request.Traffic, err = b.measurements.ForPlan(b.cluster(), request.Mode, &b.attempts.traffic); err != nil {
+		if request.Traffic, err = b.measurements.ForPlan(b.cluster(), request.Mode, &b.retained.trafficWait); err != nil {
 			return none, err
 		}
 	}
-	p, err := b.executions.Plan(ctx, b.attempts.run, request)
+	p, err := b.executions.Plan(ctx, b.retained.run, request)
 	if err != nil {
 		return none, err
 	}
@@ -69,23 +72,23 @@ func (b builtin) offer(ctx context.Context) (none kafkarebalance.Offer, err erro
 	return offer, err
 }
 
-func (b builtin) move(ctx context.Context, settings executor.Settings) moves.Result {
-	return b.attempts.run.Move(ctx, b.executions.Builtin(b.job(), b.policy), settings)
+func (b builtinEngine) move(ctx context.Context, settings executor.Settings) moves.Result {
+	return b.retained.run.Move(ctx, b.executions.Builtin(b.job(), b.policy), settings)
 }
 
-type cruiseControl struct {
+type cruiseControlEngine struct {
 	*reconciliation
 	client ccexecutor.CruiseControl
 }
 
-// offer asks Cruise Control for a dry run. Cruise Control keeps the moves to itself, so the stored proposal has no steps,
-// only the operation and the throttles to restore.
-func (c cruiseControl) offer(ctx context.Context) (none kafkarebalance.Offer, err error) {
+// offer asks Cruise Control for a dry run. Cruise Control decides on the reassignments itself, so the stored proposal lists
+// none. It only has the operation, and the throttles to restore afterward.
+func (c cruiseControlEngine) offer(ctx context.Context) (none kafkarebalance.Offer, err error) {
 	request, err := kafkarebalance.Request(c.Rebalance)
 	if err != nil {
 		return none, moves.Invalid(err)
 	}
-	closed, err := c.policy.Closed()
+	closedBrokers, err := c.policy.Closed()
 	if err != nil {
 		return none, err
 	}
@@ -98,7 +101,7 @@ func (c cruiseControl) offer(ctx context.Context) (none kafkarebalance.Offer, er
 		return none, err
 	}
 	defer kafka.Close()
-	result, err := c.dryRun(ctx, kafka, ccexecutor.Order{Request: request, Cordons: moves.WithoutReasons(closed)})
+	result, err := c.dryRun(ctx, kafka, ccexecutor.Order{Request: request, Cordons: moves.WithoutReasons(closedBrokers)})
 	if err != nil {
 		return none, err
 	}
@@ -109,23 +112,23 @@ func (c cruiseControl) offer(ctx context.Context) (none kafkarebalance.Offer, er
 	if err != nil {
 		return none, err
 	}
-	matching, cancel := context.WithTimeout(ctx, matchLimit)
+	matchCtx, cancel := context.WithTimeout(ctx, topicMatchTimeout)
 	defer cancel()
 	p := proposal.Empty(snapshot)
 	p.Operation = kafkarebalance.CruiseControlOperation(c.Rebalance, request)
-	p.Operation.ExcludedTopics = kafkarebalance.ExcludedByCruiseControl(matching, c.Rebalance, snapshot)
+	p.Operation.ExcludedTopics = kafkarebalance.ExcludedByCruiseControl(matchCtx, c.Rebalance, snapshot)
 	p.Throttles.Rates = ccexecutor.RatesBefore(snapshot)
 	return kafkarebalance.CruiseControlOffer(c.Rebalance, p, result)
 }
 
-// dryRun asks Cruise Control for a proposal, or polls the task of an earlier call. The result is empty if there is nothing to
-// ask for.
-func (c cruiseControl) dryRun(ctx context.Context, kafka driver.Kafka, order ccexecutor.Order) (none cruisecontrol.Result, err error) {
+// dryRun asks Cruise Control for a proposal, or polls the task of an earlier call. The result is empty if the state of the
+// cluster makes a request unnecessary.
+func (c cruiseControlEngine) dryRun(ctx context.Context, kafka driver.Kafka, order ccexecutor.Order) (none cruisecontrol.Result, err error) {
 	current, err := c.client.Executor(ctx)
 	if err != nil {
 		return none, err
 	}
-	if current.Busy { // a busy Cruise Control would answer, but with a proposal that is out of date at once
+	if current.Busy { // a busy Cruise Control would return a proposal that its running task soon outdates
 		return none, cruisecontrol.ErrBusy
 	}
 	cluster, err := ccexecutor.Observe(ctx, kafka)
@@ -139,22 +142,23 @@ func (c cruiseControl) dryRun(ctx context.Context, kafka driver.Kafka, order cce
 	if !needed {
 		return none, nil
 	}
-	result, err := c.client.Submit(ctx, request, c.attempts.dryRunTask)
-	c.attempts.dryRunTask = ""
+	result, err := c.client.Submit(ctx, request, c.retained.dryRunTask)
+	c.retained.dryRunTask = ""
 	switch {
 	case errors.Is(err, cruisecontrol.ErrPending):
-		c.attempts.dryRunTask = result.Task
+		c.retained.dryRunTask = result.Task
 	case cluster.Final(request, err):
 		return none, moves.Invalid(err)
 	}
 	return result, err
 }
 
-func (c cruiseControl) move(ctx context.Context, settings executor.Settings) moves.Result {
-	return c.attempts.run.Move(ctx, moves.Engine{Turn: c.turn, IsCruiseControl: true}, settings)
+func (c cruiseControlEngine) move(ctx context.Context, settings executor.Settings) moves.Result {
+	return c.retained.run.Move(ctx, moves.Engine{Turn: c.advanceTask, IsCruiseControl: true}, settings)
 }
 
-func (c cruiseControl) turn(ctx context.Context, settings executor.Settings) (none executor.Progress, err error) {
+// advanceTask starts, polls or stops the task in which Cruise Control executes the proposal.
+func (c cruiseControlEngine) advanceTask(ctx context.Context, settings executor.Settings) (none executor.Progress, err error) {
 	// The error is ignored: the spec can only be invalid after an edit, and an edit stops the rebalance, which needs no valid
 	// request.
 	request, _ := kafkarebalance.Request(c.Rebalance)

@@ -13,13 +13,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// state is what is known of a KafkaRebalance and its cluster.
+// state is what one reconciliation has read from Kubernetes about a KafkaRebalance and its cluster.
 type state struct {
 	kafkarebalance.Input
 	// policy says whether and where replicas may be moved. policy.Kafka is nil if the Kafka is missing or being deleted.
 	policy moves.Policy
 	// hadFinalizer is true if the KafkaRebalance had the finalizer when it was read. The finalizer is added before the first
-	// move, so replicas may already have been moved.
+	// reassignment, so if it was there, replicas may already have been moved.
 	hadFinalizer bool
 }
 
@@ -29,7 +29,10 @@ func (s *state) session() kafkarebalance.Session {
 	return kafkarebalance.ParseSession(s.Rebalance.Status.SessionID)
 }
 
-func (s *state) holder() moves.Holder   { return kafkarebalance.Holder(s.Rebalance) }
+// holder returns the identity under which the KafkaRebalance locks its cluster.
+func (s *state) holder() moves.Holder { return kafkarebalance.Holder(s.Rebalance) }
+
+// record identifies the ConfigMaps that store the progress and the proposals of the KafkaRebalance.
 func (s *state) record() records.Record { return records.OfRebalance(s.Rebalance) }
 
 // cluster returns the cluster to connect to. The connection always uses the internal listeners of Sluice's own pods, even if
@@ -40,7 +43,7 @@ func (s *state) cluster() driver.Cluster {
 	return c
 }
 
-// gather returns nil for a KafkaRebalance that is gone.
+// gather reads a KafkaRebalance, its Kafka and the related resources. It returns nil if the KafkaRebalance is gone.
 func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*state, error) {
 	rebalance, err := driver.Get[apiv1.KafkaRebalance](ctx, r.env.Live, k)
 	if rebalance == nil {

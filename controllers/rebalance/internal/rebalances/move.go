@@ -19,13 +19,13 @@ import (
 
 // move begins, continues or stops the execution of an approved proposal.
 func (r *reconciliation) move(ctx context.Context) (time.Duration, error) {
-	stops := r.decision.Verb == kafkarebalance.Halt
-	if !stops && r.Rebalance.State() != apiv1.RebalanceRebalancing {
-		return r.begin(ctx)
+	isStopping := r.decision.Verb == kafkarebalance.Halt
+	if !isStopping && r.Rebalance.State() != apiv1.RebalanceRebalancing {
+		return r.beginRebalance(ctx)
 	}
 	// Without the finalizer a deletion would leave throttles behind. If the annotation strimzi.io/rebalance asks for a stop,
 	// it is kept until the rebalance has stopped.
-	err := r.editMetadata(ctx, !stops && r.decision.RemovesAction, func(changed *apiv1.KafkaRebalance) {
+	err := r.editMetadata(ctx, !isStopping && r.decision.RemovesAction, func(changed *apiv1.KafkaRebalance) {
 		if changed.DeletionTimestamp == nil {
 			controllerutil.AddFinalizer(changed, apiv1.FinalizerRebalance)
 		}
@@ -33,47 +33,49 @@ func (r *reconciliation) move(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	if stops {
+	if isStopping {
 		return r.stop(ctx)
 	}
-	if waits, again, err := r.awaitCordon(ctx); waits {
-		return again, err
+	if isWaiting, requeueAfter, err := r.awaitCordon(ctx); isWaiting {
+		return requeueAfter, err
 	}
 	return r.execute(ctx)
 }
 
 // execute advances the rebalance by one step, and reports its progress or its end.
 func (r *reconciliation) execute(ctx context.Context) (time.Duration, error) {
-	result := r.turn(ctx, false)
+	result := r.advanceEngine(ctx, false)
 	switch result.State {
 	case moves.Blocked:
 		return r.reportBlocked(ctx, result.Err)
 	case moves.Lost:
 		message := strings.TrimSuffix(result.Err.Error()+"; "+result.LeftBehind(), "; ")
 		r.event(driver.ReasonProposalOutOfDate, "A new proposal is being made: %s", message)
-		return driver.Immediately, r.release(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Reason: kafkarebalance.ReasonProposalLost, Message: message})
+		return driver.Immediately, r.releaseLockAndFinalizer(ctx, kafkarebalance.Report{
+			State: apiv1.RebalancePendingProposal, Reason: kafkarebalance.ReasonProposalLost, Message: message,
+		})
 	case moves.Failed:
-		report, data := kafkarebalance.Outcome(r.Rebalance, result)
-		return 0, r.end(ctx, report, data, result)
+		report, progressData := kafkarebalance.Outcome(r.Rebalance, result)
+		return 0, r.endRebalance(ctx, report, progressData, result)
 	case moves.Moved:
 		return r.verify(ctx)
 	}
 	return result.Again, r.reportProgress(ctx, result.Progress)
 }
 
-// turn has the engine (Sluice's executor or Cruise Control) advance the moves once, or wind them down if stop is set.
-func (r *reconciliation) turn(ctx context.Context, stop bool) moves.Result {
+// advanceEngine has the engine (Sluice's executor or Cruise Control) advance the moves once, or wind them down if stop is set.
+func (r *reconciliation) advanceEngine(ctx context.Context, stop bool) moves.Result {
 	settings := kafkarebalance.Settings(r.Rebalance)
 	settings.Stop = stop
-	result := r.engine(r.session()).move(ctx, settings)
+	result := r.engineFor(r.session()).move(ctx, settings)
 	if result.Err == nil {
 		r.env.Metrics.Progress(r.Rebalance.Namespace, r.Rebalance.Name, result.Progress)
 	}
 	return result
 }
 
-// begin enters the state Rebalancing before anything is written to Kafka.
-func (r *reconciliation) begin(ctx context.Context) (time.Duration, error) {
+// beginRebalance enters the state Rebalancing before anything is written to Kafka.
+func (r *reconciliation) beginRebalance(ctx context.Context) (time.Duration, error) {
 	err := r.checkOtherRebalances(ctx)
 	if err == nil {
 		err = r.executions.Lock(r.cluster(), r.holder().InMode(kafkarebalance.PlannedMode(r.Rebalance)))
@@ -91,8 +93,8 @@ func (r *reconciliation) job() driver.Job {
 
 func (r *reconciliation) loadPlan(ctx context.Context) (*proposal.Proposal, error) {
 	p, err := r.store.LoadPlan(ctx, r.record(), r.session().Plan)
-	// Cruise Control keeps the moves itself, so its task can be followed or stopped without the stored proposal. Only the
-	// throttles to restore are lost.
+	// Cruise Control knows the reassignments itself, so its task can be polled or stopped without the stored proposal. Sluice
+	// then only loses the earlier throttle rates, which it would have restored afterward.
 	isUnavailable := errors.Is(err, moves.ErrPlanLost) || errors.Is(err, moves.ErrPlanUnreadable) && r.decision.Verb == kafkarebalance.Halt
 	if isUnavailable && r.session().CruiseControl.URL != "" {
 		r.eventOnce(driver.ReasonCleanupIncomplete, "Cruise Control goes on, but the throttles that were set before this rebalance "+
@@ -117,30 +119,32 @@ func (r *reconciliation) reportBlocked(ctx context.Context, err error) (time.Dur
 // reportProgress writes the progress of a rebalance to the status and the progress ConfigMap, normally at most once per
 // driver.ProgressInterval.
 func (r *reconciliation) reportProgress(ctx context.Context, p executor.Progress) error {
-	recent := r.env.Clock.Since(r.attempts.statusWrittenAt) < driver.ProgressInterval && r.decision.Rejected == ""
-	if recent || r.Rebalance.DeletionTimestamp != nil {
+	wasJustWritten := r.env.Clock.Since(r.retained.statusWrittenAt) < driver.ProgressInterval && r.decision.Rejected == ""
+	if wasJustWritten || r.Rebalance.DeletionTimestamp != nil {
 		return nil
 	}
-	report, data := kafkarebalance.Moving(p)
+	report, progressData := kafkarebalance.Moving(p)
 	if r.decision.Verb == kafkarebalance.Halt {
 		report.Message = fmt.Sprintf("stopping, because %s: %s", r.decision.Why, report.Message)
 	}
-	if err := r.writeProgressConfigMap(ctx, &report, data); err != nil {
+	if err := r.writeProgressConfigMap(ctx, &report, progressData); err != nil {
 		return err
 	}
-	if text := r.attempts.cordon.warning; text != "" {
+	if text := r.retained.cordonWait.warning; text != "" {
 		report.Warn(string(driver.ReasonNotCordoned), text)
 	}
 	return r.writeStatus(ctx, report)
 }
 
-// end writes the result of a rebalance, records its Event, unlocks the cluster and removes the finalizer.
-func (r *reconciliation) end(ctx context.Context, report kafkarebalance.Report, data map[string]string, result moves.Result) error {
-	if report.State != "" && data != nil {
-		if err := r.writeProgressConfigMap(ctx, &report, data); err != nil {
+// endRebalance writes the result of a rebalance, records its Event, unlocks the cluster and removes the finalizer.
+func (r *reconciliation) endRebalance(
+	ctx context.Context, report kafkarebalance.Report, progressData map[string]string, result moves.Result,
+) error {
+	if report.State != "" && progressData != nil {
+		if err := r.writeProgressConfigMap(ctx, &report, progressData); err != nil {
 			return err
 		}
 	}
 	r.recordStateEvent(report, result.LeftBehind())
-	return r.release(ctx, report)
+	return r.releaseLockAndFinalizer(ctx, report)
 }

@@ -18,8 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// propose makes a proposal. It stores the proposal in ConfigMaps first, and then refers to it in status.sessionId, so that
-// the status never names a proposal that does not exist.
+// propose makes a proposal. It stores the proposal in ConfigMaps first, and only then writes their location to
+// status.sessionId, so that the status never names a proposal that does not exist. kafkarebalance.Session is the parsed form
+// of that field.
 func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	// Remove the annotation strimzi.io/rebalance first: an old approval must not apply to this proposal, which nobody has
 	// read.
@@ -29,10 +30,10 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	session := kafkarebalance.Session{
 		Kafka: r.policy.Kafka.Name, Request: kafkarebalance.Digest(r.Rebalance, r.CruiseControl), Plan: r.session().Plan, CruiseControl: r.CruiseControl,
 	}
-	offer, err := r.plan(ctx, session)
+	offer, err := r.makeOffer(ctx, session)
 	switch {
 	case errors.Is(err, moves.ErrInvalid), errors.Is(err, sampler.ErrUnmeasured):
-		return 0, r.refuse(ctx, session, err)
+		return 0, r.refuseRequest(ctx, session, err)
 	case errors.Is(err, kafkarebalance.ErrVerifying), errors.Is(err, moves.ErrUnanswered), errors.Is(err, sampler.ErrSampling):
 		return driver.BusyRetry, r.writeStatus(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Message: err.Error()})
 	case err != nil:
@@ -46,60 +47,62 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	if err := r.writeProgressConfigMap(ctx, &report, offer.Data); err != nil {
 		return 0, err
 	}
-	if err := r.acknowledge(ctx, report); err != nil {
+	if err := r.writeStatusAndClearAction(ctx, report); err != nil {
 		return 0, err
 	}
 	r.recordStateEvent(report, "")
-	r.prune(ctx)
-	return r.pauseAfter(report.State), nil
+	r.pruneOldProposals(ctx)
+	return r.requeueDelayFor(report.State), nil
 }
 
-// refuse reports a request that cannot be planned.
-func (r *reconciliation) refuse(ctx context.Context, session kafkarebalance.Session, why error) error {
+// refuseRequest reports a request that cannot be planned.
+func (r *reconciliation) refuseRequest(ctx context.Context, session kafkarebalance.Session, cause error) error {
 	session.Plan.Count = 0
 	session.Plan.Hash = ""
-	report := kafkarebalance.Report{State: apiv1.RebalanceNotReady, Reason: apiv1.ReasonInvalidResourceException, Message: why.Error(), Session: &session}
-	cause := driver.ReasonInvalidResource
-	if errors.Is(why, sampler.ErrUnmeasured) {
-		cause = driver.ReasonTrafficNotMeasured
+	report := kafkarebalance.Report{State: apiv1.RebalanceNotReady, Reason: apiv1.ReasonInvalidResourceException, Message: cause.Error(), Session: &session}
+	eventReason := driver.ReasonInvalidResource
+	if errors.Is(cause, sampler.ErrUnmeasured) {
+		eventReason = driver.ReasonTrafficNotMeasured
 		report.Reason = kafkarebalance.ReasonTrafficNotMeasured
 		report.Message += fmt.Sprintf("; then refresh this KafkaRebalance, or plan without traffic by annotating it with %s=false", apiv1.AnnotationTraffic)
 	}
-	r.eventOnce(cause, "%s", report.Message)
+	r.eventOnce(eventReason, "%s", report.Message)
 	if r.Rebalance.Status.OptimizationResult != nil { // clear the progress that an earlier request has left
 		if err := r.writeProgressConfigMap(ctx, &report, kafkarebalance.NoProgress()); err != nil {
 			return err
 		}
 	}
-	return r.acknowledge(ctx, report)
+	return r.writeStatusAndClearAction(ctx, report)
 }
 
-// prune deletes the stored proposals that are older than the proposal that the status names.
-func (r *reconciliation) prune(ctx context.Context) {
+// pruneOldProposals deletes the stored proposals that are older than the proposal that the status names.
+func (r *reconciliation) pruneOldProposals(ctx context.Context) {
 	if err := r.store.PrunePlans(ctx, r.record(), r.session().Plan); err != nil {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
 	}
 }
 
-// pauseAfter is how long after entering a state a KafkaRebalance is reconciled again. Zero means not until it changes.
-func (r *reconciliation) pauseAfter(state apiv1.RebalanceState) time.Duration {
+// requeueDelayFor is how long after entering a state a KafkaRebalance is reconciled again. Zero means not until it changes.
+func (r *reconciliation) requeueDelayFor(state apiv1.RebalanceState) time.Duration {
 	if state == apiv1.RebalanceProposalReady && r.Rebalance.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true" {
 		return driver.Immediately
 	}
 	return 0
 }
 
-// plan has the engine make a proposal. If the proposal moves nothing, it also asks Kafka whether the goal is met.
-func (r *reconciliation) plan(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
+// makeOffer has the engine (Sluice's planner or Cruise Control) make an offer: a proposal, together with the status that
+// presents it to the user. If the proposal moves nothing, makeOffer also asks Kafka whether the cluster already is as
+// requested.
+func (r *reconciliation) makeOffer(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
 	_, engineErr := r.policy.CruiseControl()
 	if err := cmp.Or(engineErr, r.checkOtherRebalances(ctx)); err != nil {
 		return kafkarebalance.Offer{}, err
 	}
-	offer, err := r.engine(session).offer(ctx)
+	offer, err := r.engineFor(session).offer(ctx)
 	if err != nil {
 		return offer, err
 	}
-	run := r.attempts.run
+	run := r.retained.run
 	if err := kafkarebalance.CheckBrokers(r.Rebalance, offer.Proposal); err != nil && !run.IsReplanning() {
 		return offer, moves.Invalid(err)
 	}
@@ -116,8 +119,8 @@ func (r *reconciliation) plan(ctx context.Context, session kafkarebalance.Sessio
 	return offer.WithVerdict(r.Rebalance, result.Verdict, run.IsReplanning()), nil
 }
 
-// reasonNameTaken is the reason of the warning condition that says that somebody else's ConfigMap has the name of the
-// progress ConfigMap.
+// reasonNameTaken is the reason of a warning condition: the progress ConfigMap cannot be written, because a ConfigMap of that
+// name belongs to somebody else.
 const reasonNameTaken = "NameTaken"
 
 // writeProgressConfigMap writes the ConfigMap with the brokers' load and the progress. If the name is taken, it adds a warning
@@ -128,7 +131,7 @@ func (r *reconciliation) writeProgressConfigMap(ctx context.Context, report *kaf
 		report.Warn(reasonNameTaken, "the progress is not published: "+err.Error())
 		return nil
 	}
-	report.Warn(reasonNameTaken)
+	report.Warn(reasonNameTaken) // without a message, this clears the warning
 	if err == nil && report.Progress != nil {
 		report.Progress.RebalanceProgressConfigMap = r.Rebalance.Name
 	}

@@ -1,5 +1,5 @@
 // Package rebalances executes KafkaRebalances on the clusters that Sluice runs. The package kafkarebalance decides what to
-// do next and what the status says; this one gathers its input, and writes the result.
+// do next and what the status says. This package gathers the input for that decision, and carries it out.
 package rebalances
 
 import (
@@ -25,12 +25,12 @@ import (
 
 // Reconciler reconciles KafkaRebalances, several of them concurrently.
 type Reconciler struct {
-	env          *driver.Env
-	measurements *sampler.Measurements
-	store        records.Store
-	executions   *driver.Executions
-	allAttempts  perobject.Store[attempts]
-	// CruiseControlSlots are taken by the reconciliations that call a Cruise Control.
+	env            *driver.Env
+	measurements   *sampler.Measurements
+	store          records.Store
+	executions     *driver.Executions
+	retainedStates perobject.Store[retainedState]
+	// CruiseControlSlots limits how many reconciliations call a Cruise Control at the same time.
 	CruiseControlSlots Slots
 }
 
@@ -42,7 +42,7 @@ func New(env *driver.Env, measurements *sampler.Measurements) *Reconciler {
 // Close releases all clients and locks, after the workers have stopped.
 func (r *Reconciler) Close() { r.executions.EndAll() }
 
-// Reconcile makes the next step for a KafkaRebalance.
+// Reconcile reads a KafkaRebalance, decides what it needs next, and does that.
 func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, error) {
 	log := ctrl.LoggerFrom(ctx).WithValues("kafkarebalance", k.String())
 	s, err := r.gather(ctx, k)
@@ -53,23 +53,23 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 		r.forget(k)
 		return ctrl.Result{}, nil
 	}
-	t := &reconciliation{Reconciler: r, state: s, attempts: r.allAttempts.Of(s.Rebalance), decision: kafkarebalance.Decide(s.Input)}
-	if t.attempts.run == nil {
-		t.attempts.run = moves.NewRun(moves.KafkaRebalance, r.env.Clock)
+	current := &reconciliation{Reconciler: r, state: s, retained: r.retainedStates.Of(s.Rebalance), decision: kafkarebalance.Decide(s.Input)}
+	if current.retained.run == nil {
+		current.retained.run = moves.NewRun(moves.KafkaRebalance, r.env.Clock)
 	}
-	log.V(1).Info("Decided on a rebalance", "do", t.decision.Verb, "next", t.decision.Next, "why", t.decision.Why)
-	if t.callsCruiseControl() {
+	log.V(1).Info("Decided on a rebalance", "do", current.decision.Verb, "next", current.decision.Next, "why", current.decision.Why)
+	if current.callsCruiseControl() {
 		if !r.CruiseControlSlots.TryAcquire(k.Namespace) {
 			return ctrl.Result{RequeueAfter: 2 * driver.ShortPause}, nil
 		}
 		defer r.CruiseControlSlots.Release(k.Namespace)
 	}
-	after, err := t.apply(ctrl.LoggerInto(ctx, log))
+	requeueAfter, err := current.applyDecision(ctrl.LoggerInto(ctx, log))
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
 		log.V(1).Info("Something changed meanwhile: trying again", "error", err.Error())
 		return ctrl.Result{RequeueAfter: driver.ShortPause}, nil
 	}
-	return ctrl.Result{RequeueAfter: after}, err
+	return ctrl.Result{RequeueAfter: requeueAfter}, err
 }
 
 // forget drops the lock, the in-memory state and the metrics of a KafkaRebalance that is gone.
@@ -78,34 +78,35 @@ func (r *Reconciler) forget(k driver.Key) {
 	gone.Namespace = k.Namespace
 	gone.Name = k.Name
 	r.executions.End(kafkarebalance.Holder(gone).Name)
-	r.allAttempts.Forget(k)
+	r.retainedStates.Forget(k)
 	r.env.Metrics.Forget(k.Namespace, k.Name)
 }
 
-// reconciliation is what the steps for one KafkaRebalance share.
+// reconciliation holds the inputs and the decision of one call of Reconcile.
 type reconciliation struct {
 	*Reconciler
 	*state
-	attempts *attempts
+	retained *retainedState
 	decision kafkarebalance.Decision
 }
 
-// apply does what was decided, and returns when to check again; zero waits for an event.
-func (r *reconciliation) apply(ctx context.Context) (time.Duration, error) {
+// applyDecision does what was decided, and returns when to check again; zero waits for an event.
+func (r *reconciliation) applyDecision(ctx context.Context) (time.Duration, error) {
 	if r.decision.Verb != kafkarebalance.Move && r.decision.Verb != kafkarebalance.Halt {
 		r.endExecution() // a rebalance that was about to begin may already hold the lock
 	}
-	r.attempts.adjustTo(r.decision)
+	r.retained.resetForDecision(r.decision)
 	switch d := r.decision; d.Verb {
 	case kafkarebalance.Enter:
-		return r.enter(ctx)
+		return r.enterNextState(ctx)
 	case kafkarebalance.Propose:
 		return r.propose(ctx)
 	case kafkarebalance.Move, kafkarebalance.Halt:
 		return r.move(ctx)
 	case kafkarebalance.Release:
-		return driver.Immediately, r.release(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why})
+		return driver.Immediately, r.releaseLockAndFinalizer(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why})
 	}
+	// There is nothing to do. Warn if that is because Strimzi still runs a Kafka that is annotated for Sluice.
 	if r.policy.Kafka == nil || r.policy.Blocker(moves.KafkaRebalance).Cause != moves.OtherOperator {
 		return 0, nil
 	}
@@ -114,9 +115,10 @@ func (r *reconciliation) apply(ctx context.Context) (time.Duration, error) {
 	return driver.RecheckInterval, nil
 }
 
-func (r *reconciliation) enter(ctx context.Context) (time.Duration, error) {
+// enterNextState writes the state that was decided to the status.
+func (r *reconciliation) enterNextState(ctx context.Context) (time.Duration, error) {
 	d := r.decision
-	if err := r.acknowledge(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why}); err != nil {
+	if err := r.writeStatusAndClearAction(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why}); err != nil {
 		return 0, err
 	}
 	if d.Next == apiv1.RebalancePendingProposal {
@@ -125,9 +127,9 @@ func (r *reconciliation) enter(ctx context.Context) (time.Duration, error) {
 	return 0, nil
 }
 
-// acknowledge writes the status, and then removes the annotation strimzi.io/rebalance if its action was processed. In this
-// order the user's action is not lost if the operator crashes in between.
-func (r *reconciliation) acknowledge(ctx context.Context, report kafkarebalance.Report) error {
+// writeStatusAndClearAction writes the status, and then removes the annotation strimzi.io/rebalance if its action (such as
+// approve or refresh) was processed. In this order the user's action is not lost if the operator crashes in between.
+func (r *reconciliation) writeStatusAndClearAction(ctx context.Context, report kafkarebalance.Report) error {
 	if err := r.writeStatus(ctx, report); err != nil {
 		return err
 	}
@@ -137,12 +139,12 @@ func (r *reconciliation) acknowledge(ctx context.Context, report kafkarebalance.
 // endExecution unlocks the cluster, and drops what is remembered of the plan.
 func (r *reconciliation) endExecution() {
 	r.executions.End(r.holder().Name)
-	r.attempts.run.EndPlan()
+	r.retained.run.EndPlan()
 	r.env.Metrics.Forget(r.Rebalance.Namespace, r.Rebalance.Name)
 }
 
-// release writes the status, removes the finalizer and unlocks the cluster.
-func (r *reconciliation) release(ctx context.Context, report kafkarebalance.Report) error {
+// releaseLockAndFinalizer writes the status, removes the finalizer and unlocks the cluster.
+func (r *reconciliation) releaseLockAndFinalizer(ctx context.Context, report kafkarebalance.Report) error {
 	if report.State != "" && r.Rebalance.DeletionTimestamp == nil {
 		if err := r.writeStatus(ctx, report); err != nil {
 			return err
@@ -171,7 +173,7 @@ func (r *reconciliation) writeStatus(ctx context.Context, report kafkarebalance.
 		return fmt.Errorf("writing the status of %s: %w", r.holder().Name, err)
 	}
 	r.Rebalance = changed
-	r.attempts.statusWrittenAt = now
+	r.retained.statusWrittenAt = now
 	return nil
 }
 
@@ -197,12 +199,12 @@ func (r *reconciliation) editMetadata(ctx context.Context, removeAction bool, ed
 
 // reportWait writes to the status what a KafkaRebalance waits for. An expected cause, such as a locked cluster, is retried
 // after a fixed pause. Any other cause is returned as an error, and so retried with backoff.
-func (r *reconciliation) reportWait(ctx context.Context, why error) (time.Duration, error) {
-	report := kafkarebalance.Report{State: r.Rebalance.State(), Message: why.Error(), Progress: kafkarebalance.Waiting(r.Rebalance, why.Error())}
-	report.Reason = kafkarebalance.WaitReason(why)
+func (r *reconciliation) reportWait(ctx context.Context, cause error) (time.Duration, error) {
+	report := kafkarebalance.Report{State: r.Rebalance.State(), Message: cause.Error(), Progress: kafkarebalance.Waiting(r.Rebalance, cause.Error())}
+	report.Reason = kafkarebalance.WaitReason(cause)
 	err := r.writeStatus(ctx, report)
-	if errors.Is(why, moves.ErrBusy) || report.Reason != "" {
+	if errors.Is(cause, moves.ErrBusy) || report.Reason != "" {
 		return driver.BusyRetry, err
 	}
-	return 0, errors.Join(why, err)
+	return 0, errors.Join(cause, err)
 }

@@ -12,12 +12,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// stop makes one step toward stopping a running rebalance, which may take several reconciliations.
+// stop begins or continues to stop a running rebalance. Stopping may take several reconciliations.
 func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
-	result := r.turn(ctx, true)
+	result := r.advanceEngine(ctx, true)
 	switch {
 	case result.State == moves.Stopping:
 		return result.Again, r.reportProgress(ctx, result.Progress)
+	// There is no next state if the KafkaRebalance is being deleted, for example. The status is then not written.
 	case result.State == moves.Blocked && r.decision.Next == "":
 		return driver.BusyRetry, nil
 	case result.State == moves.Blocked:
@@ -27,19 +28,20 @@ func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
 			Progress: kafkarebalance.Waiting(r.Rebalance, result.Err.Error()),
 		})
 	}
-	return r.enterAfterStop(ctx, result)
+	return r.enterStateAfterStop(ctx, result)
 }
 
-// enterAfterStop moves a KafkaRebalance whose moves have stopped to its next state, which depends on why it was stopped.
-func (r *reconciliation) enterAfterStop(ctx context.Context, result moves.Result) (time.Duration, error) {
+// enterStateAfterStop moves a KafkaRebalance whose moves have stopped to its next state, which depends on why it was stopped.
+func (r *reconciliation) enterStateAfterStop(ctx context.Context, result moves.Result) (time.Duration, error) {
 	report, data := r.decision.Halted(r.Rebalance, result)
+	// A rebalance that was only paused stays in the state Rebalancing.
 	if report.State == apiv1.RebalanceRebalancing && r.session().CruiseControl.URL != "" {
-		if err := r.renewSession(ctx, &report); err != nil {
+		if err := r.renewSessionID(ctx, &report); err != nil {
 			return 0, err
 		}
-		defer r.prune(ctx)
+		defer r.pruneOldProposals(ctx)
 	}
-	if err := r.end(ctx, report, data, result); err != nil {
+	if err := r.endRebalance(ctx, report, data, result); err != nil {
 		return 0, err
 	}
 	if report.State == "" || report.State == apiv1.RebalancePendingProposal {
@@ -48,10 +50,12 @@ func (r *reconciliation) enterAfterStop(ctx context.Context, result moves.Result
 	return 0, nil
 }
 
-// renewSession gives a paused Cruise Control rebalance a new status.sessionId, by storing its proposal again under the next
-// number. Sluice recognizes its tasks in Cruise Control by that ID. With the old ID, the resumed rebalance would find the
-// stopped task and take it for a failure.
-func (r *reconciliation) renewSession(ctx context.Context, report *kafkarebalance.Report) error {
+// renewSessionID gives a paused Cruise Control rebalance a new status.sessionId. That ID includes the numbers of the
+// ConfigMaps with the proposal, so storing the proposal again changes it.
+//
+// Sluice recognizes its tasks in Cruise Control by the ID. With the old ID, the resumed rebalance would find the stopped task
+// and take it for a failure.
+func (r *reconciliation) renewSessionID(ctx context.Context, report *kafkarebalance.Report) error {
 	if _, err := r.store.LoadPlan(ctx, r.record(), r.session().Plan); errors.Is(err, moves.ErrPlanUnreadable) {
 		return nil // keep the proposal for a version of Sluice that can read it
 	}

@@ -11,28 +11,28 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// verify asks Kafka, when all moves are over, whether the rebalance has reached its goal. Depending on the answer, it checks
-// again later, ends the rebalance, or has a new plan made.
+// verify asks Kafka, when all reassignments are over, whether the rebalance has reached its goal, such as an empty broker.
+// Depending on the answer, it checks again later, ends the rebalance, or has a new plan made.
 func (r *reconciliation) verify(ctx context.Context) (time.Duration, error) {
-	result := r.engine(r.session()).verify(ctx, r.executions.Of(r.holder().Name))
+	result := r.engineFor(r.session()).verify(ctx, r.executions.Of(r.holder().Name))
 	if result.State == moves.Verifying {
 		result.Progress.Note = kafkarebalance.VerifyingMessage(result.Verdict)
 		return driver.VerifyInterval, r.reportProgress(ctx, result.Progress)
 	}
 	report, data := kafkarebalance.Outcome(r.Rebalance, result)
-	if err := r.end(ctx, report, data, result); err != nil || result.State != moves.Replanning {
+	if err := r.endRebalance(ctx, report, data, result); err != nil || result.State != moves.Replanning {
 		return 0, err
 	}
 	return max(result.Again, driver.Immediately), nil
 }
 
-func (b builtin) verify(ctx context.Context, e *driver.Execution) moves.Result {
-	return b.attempts.run.Verify(ctx, b.env.Checker(b.policy), goal.Of(e.Plan))
+func (b builtinEngine) verify(ctx context.Context, e *driver.Execution) moves.Result {
+	return b.retained.run.Verify(ctx, b.env.Checker(b.policy), goal.Of(e.Plan))
 }
 
-// verify takes the goal from the specification, because the stored proposal may be missing. In mode full, the goal is that
-// the moves that Cruise Control lists for its task have been carried out.
-func (c cruiseControl) verify(ctx context.Context, e *driver.Execution) moves.Result {
+// verify derives the goal from the spec of the KafkaRebalance, because the stored proposal may be missing. In mode full, the
+// goal is that Kafka has carried out all reassignments (steps) that Cruise Control lists for its task.
+func (c cruiseControlEngine) verify(ctx context.Context, e *driver.Execution) moves.Result {
 	request, _ := kafkarebalance.Request(c.Rebalance) // the spec was valid for the proposal, and has not changed
 	op := kafkarebalance.CruiseControlOperation(c.Rebalance, request)
 	op.ExcludedTopics = e.Plan.Operation.ExcludedTopics
@@ -47,5 +47,5 @@ func (c cruiseControl) verify(ctx context.Context, e *driver.Execution) moves.Re
 		}
 		return verdict
 	}
-	return c.attempts.run.Verify(ctx, check, goal.Goal{Operation: op, Steps: steps})
+	return c.retained.run.Verify(ctx, check, goal.Goal{Operation: op, Steps: steps})
 }

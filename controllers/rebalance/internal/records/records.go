@@ -38,18 +38,18 @@ const (
 var ErrNameTaken = errors.New("is not Sluice's: rename or delete it")
 
 // Record identifies a ConfigMap in which a reconciler keeps its state, such as the progress of a rebalance, and the resource
-// that owns it. The parts of its proposals are in the ConfigMaps <name>-plan-<number>. All of them are deleted with the
-// owner.
+// that owns this ConfigMap. The proposals (plans of reassignments) that belong to a record are stored in further ConfigMaps,
+// <name>-plan-<number>. All these ConfigMaps are deleted with the owner.
 type Record struct {
 	driver.Key
 	owner metav1.OwnerReference
-	// cluster is the name of the Kafka.
-	cluster string
+	// kafkaName is the name of the Kafka.
+	kafkaName string
 }
 
 // OfRebalance returns the record of a KafkaRebalance.
 func OfRebalance(r *apiv1.KafkaRebalance) Record {
-	return Record{Key: client.ObjectKeyFromObject(r), owner: OwnerReference(apiv1.KindKafkaRebalance, r), cluster: kafkarebalance.KafkaOf(r)}
+	return Record{Key: client.ObjectKeyFromObject(r), owner: OwnerReference(apiv1.KindKafkaRebalance, r), kafkaName: kafkarebalance.KafkaOf(r)}
 }
 
 // OfScaling returns the record of the scale-ups, scale-downs and requested rebalances of a Kafka that Strimzi runs.
@@ -66,7 +66,7 @@ func OfLeaders(kafka *apiv1.Kafka) Record {
 func OfHealth(kafka *apiv1.Kafka) Record { return ofKafka(kafka, health.ConfigMapName(kafka.Name)) }
 
 func ofKafka(kafka *apiv1.Kafka, name string) Record {
-	return Record{Key: driver.Key{Namespace: kafka.Namespace, Name: name}, owner: OwnerReference(apiv1.KindKafka, kafka), cluster: kafka.Name}
+	return Record{Key: driver.Key{Namespace: kafka.Namespace, Name: name}, owner: OwnerReference(apiv1.KindKafka, kafka), kafkaName: kafka.Name}
 }
 
 // OwnerReference returns a controller reference to owner. It does not set blockOwnerDeletion, which would need the permission
@@ -75,8 +75,8 @@ func OwnerReference(kind string, owner metav1.Object) metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: apiv1.GroupVersion.String(), Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true)}
 }
 
-// Store saves proposals in ConfigMaps. Users who may write to the namespace can delete and change these: only
-// contents with the right hash are used.
+// Store reads and writes the ConfigMaps of records and of their proposals. Anyone who may write to the namespace can delete
+// or change these ConfigMaps, so a proposal is only used if it has the expected hash.
 type Store struct {
 	Live   client.Reader
 	Writer client.Client
@@ -86,33 +86,33 @@ func (r Record) partName(n int) driver.Key {
 	return driver.Key{Namespace: r.Namespace, Name: r.Name + "-plan-" + strconv.Itoa(n)}
 }
 
-// configMap returns an empty ConfigMap that belongs to the record's owner. It deliberately lacks the managed-by label of a
+// newConfigMap returns an empty ConfigMap that belongs to the record's owner. It deliberately lacks the managed-by label of a
 // cluster's other resources, because the cluster controller would then keep it in its cache.
-func (r Record) configMap(k driver.Key) *corev1.ConfigMap {
+func (r Record) newConfigMap(k driver.Key) *corev1.ConfigMap {
 	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
-		Namespace: k.Namespace, Name: k.Name, Labels: map[string]string{apiv1.LabelCluster: r.cluster}, OwnerReferences: []metav1.OwnerReference{r.owner},
+		Namespace: k.Namespace, Name: k.Name, Labels: map[string]string{apiv1.LabelCluster: r.kafkaName}, OwnerReferences: []metav1.OwnerReference{r.owner},
 	}}
 }
 
 func (r Record) owns(cm *corev1.ConfigMap) bool {
 	owner := metav1.GetControllerOf(cm)
-	return owner != nil && owner.UID == r.owner.UID || r.lostOwner(cm)
+	return owner != nil && owner.UID == r.owner.UID || r.hasLostOwner(cm)
 }
 
-// lostOwner reports whether Sluice wrote a ConfigMap for a rebalance of this cluster, and a restore from a backup removed its
-// owner. Sluice's other ConfigMaps for the cluster are ruled out by their labels: LabelManagedBy on those of Kafka nodes, and
-// LabelFacts on the one for the admission webhook.
-func (r Record) lostOwner(cm *corev1.ConfigMap) bool {
-	return len(cm.OwnerReferences) == 0 && cm.Labels[apiv1.LabelCluster] == r.cluster &&
+// hasLostOwner reports whether a ConfigMap is one of this cluster's records or proposals that has lost its owner reference in
+// a restore from a backup. Sluice writes other ConfigMaps for the cluster, too, which their labels rule out: the ConfigMaps
+// of Kafka nodes have LabelManagedBy, and the ConfigMap for the admission webhook has LabelFacts.
+func (r Record) hasLostOwner(cm *corev1.ConfigMap) bool {
+	return len(cm.OwnerReferences) == 0 && cm.Labels[apiv1.LabelCluster] == r.kafkaName &&
 		cm.Labels[apiv1.LabelManagedBy] == "" && cm.Labels[apiv1.LabelFacts] == "" &&
 		slices.ContainsFunc(cm.ManagedFields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == apiv1.FieldManager })
 }
 
-// update writes the data of a ConfigMap, and its owner if that was lost.
+// update writes the data of a ConfigMap, and restores its owner reference if that was lost.
 func (s Store) update(ctx context.Context, r Record, cm *corev1.ConfigMap, data map[string]string) error {
 	changed := cm.DeepCopy()
 	changed.Data = data
-	if r.lostOwner(cm) {
+	if r.hasLostOwner(cm) {
 		changed.OwnerReferences = []metav1.OwnerReference{r.owner}
 	} else if maps.Equal(data, cm.Data) {
 		return nil
@@ -121,16 +121,17 @@ func (s Store) update(ctx context.Context, r Record, cm *corev1.ConfigMap, data 
 }
 
 // SavePlan stores a proposal in one or more numbered ConfigMaps, and returns their numbers and the hash of the contents. The
-// numbers follow those of the previous proposal, last, which has to stay intact as long as the status refers to it.
-func (s Store) SavePlan(ctx context.Context, r Record, last kafkarebalance.Plan, p *proposal.Proposal) (kafkarebalance.Plan, error) {
+// numbers continue after those of the previous proposal, which has to stay intact as long as the status refers to it. For
+// example, if the previous proposal is in <name>-plan-0 and <name>-plan-1, the new proposal begins in <name>-plan-2.
+func (s Store) SavePlan(ctx context.Context, r Record, previous kafkarebalance.Plan, p *proposal.Proposal) (kafkarebalance.Plan, error) {
 	data, err := proposal.Encode(p)
 	if err != nil {
 		return kafkarebalance.Plan{}, err
 	}
 	sum := sha256.Sum256(data)
-	saved := kafkarebalance.Plan{First: last.First + last.Count, Hash: hex.EncodeToString(sum[:])}
+	saved := kafkarebalance.Plan{First: previous.First + previous.Count, Hash: hex.EncodeToString(sum[:])}
 	for ; len(data) > 0; saved.Count++ {
-		cm := r.configMap(r.partName(saved.First + saved.Count))
+		cm := r.newConfigMap(r.partName(saved.First + saved.Count))
 		part := data[:min(len(data), partSize)]
 		data = data[len(part):]
 		cm.BinaryData = map[string][]byte{partKey: part}
@@ -167,7 +168,7 @@ func (s Store) delete(ctx context.Context, r Record, k driver.Key) (bool, error)
 	return true, client.IgnoreNotFound(s.Writer.Delete(ctx, cm, client.Preconditions{UID: &cm.UID}))
 }
 
-// Read returns the data of the ConfigMap with the name of the record. An error may be ErrNameTaken.
+// Read returns the data of the record's ConfigMap. An error may be ErrNameTaken.
 func (s Store) Read(ctx context.Context, r Record) (data map[string]string, exists bool, err error) {
 	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
 	if cm == nil {
@@ -179,34 +180,34 @@ func (s Store) Read(ctx context.Context, r Record) (data map[string]string, exis
 	return cm.Data, true, nil
 }
 
-// Delete deletes the ConfigMap with the name of the record, if it exists.
+// Delete deletes the record's ConfigMap, if it exists.
 func (s Store) Delete(ctx context.Context, r Record) error {
 	_, err := s.delete(ctx, r, r.Key)
 	return err
 }
 
 // LoadPlan reads a proposal. An error may be moves.ErrPlanLost or moves.ErrPlanUnreadable.
-func (s Store) LoadPlan(ctx context.Context, r Record, at kafkarebalance.Plan) (*proposal.Proposal, error) {
+func (s Store) LoadPlan(ctx context.Context, r Record, location kafkarebalance.Plan) (*proposal.Proposal, error) {
 	var data []byte
-	for n := range at.Count {
-		cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.partName(at.First+n))
+	for n := range location.Count {
+		cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.partName(location.First+n))
 		if err != nil {
 			return nil, err
 		}
 		if cm == nil {
-			return nil, fmt.Errorf("%w: there is no ConfigMap %s", moves.ErrPlanLost, r.partName(at.First+n))
+			return nil, fmt.Errorf("%w: there is no ConfigMap %s", moves.ErrPlanLost, r.partName(location.First+n))
 		}
 		if err := s.update(ctx, r, cm, cm.Data); err != nil {
 			return nil, fmt.Errorf("giving ConfigMap %s/%s its owner: %w", cm.Namespace, cm.Name, err)
 		}
 		data = append(data, cm.BinaryData[partKey]...)
 	}
-	if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != at.Hash {
-		return nil, fmt.Errorf("%w: ConfigMap %s does not have the proposal that was shown", moves.ErrPlanLost, r.partName(at.First))
+	if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != location.Hash {
+		return nil, fmt.Errorf("%w: ConfigMap %s does not have the proposal that was shown", moves.ErrPlanLost, r.partName(location.First))
 	}
 	p, err := proposal.Decode(data)
 	if err != nil {
-		return nil, fmt.Errorf("ConfigMap %s: %w: %w, or delete that ConfigMap to have it planned again", r.partName(at.First), err, moves.ErrPlanUnreadable)
+		return nil, fmt.Errorf("ConfigMap %s: %w: %w, or delete that ConfigMap to have it planned again", r.partName(location.First), err, moves.ErrPlanUnreadable)
 	}
 	// The hash does not rule out tampering: for clusters that Strimzi runs, it is itself stored in a ConfigMap that users can
 	// edit. So refuse a plan that would change a replication factor, which Sluice never plans.
@@ -218,9 +219,9 @@ func (s Store) LoadPlan(ctx context.Context, r Record, at kafkarebalance.Plan) (
 	return p, nil
 }
 
-// PrunePlans deletes the ConfigMaps of all proposals that are older than the proposal before.
-func (s Store) PrunePlans(ctx context.Context, r Record, before kafkarebalance.Plan) error {
-	for n := before.First - 1; n >= 0; n-- {
+// PrunePlans deletes the ConfigMaps of all proposals that are older than current.
+func (s Store) PrunePlans(ctx context.Context, r Record, current kafkarebalance.Plan) error {
+	for n := current.First - 1; n >= 0; n-- {
 		if existed, err := s.delete(ctx, r, r.partName(n)); err != nil || !existed {
 			return err
 		}
@@ -228,7 +229,7 @@ func (s Store) PrunePlans(ctx context.Context, r Record, before kafkarebalance.P
 	return nil
 }
 
-// Write writes the ConfigMap with the name of the record; change gets its current data. If the ConfigMap
+// Write writes the record's ConfigMap; change gets its current data. If the ConfigMap
 // belongs to somebody else, it is not changed and the error is ErrNameTaken.
 func (s Store) Write(ctx context.Context, r Record, change func(before map[string]string) map[string]string) error {
 	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
@@ -236,7 +237,7 @@ func (s Store) Write(ctx context.Context, r Record, change func(before map[strin
 		return err
 	}
 	if cm == nil {
-		cm = r.configMap(r.Key)
+		cm = r.newConfigMap(r.Key)
 		cm.Data = change(nil)
 		return s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestOwnerlessConfigMapIsAdoptedOnlyIfItIsRestoredRebalanceState(t *testing.T) {
-	r := Record{Key: driver.Key{Namespace: "kafka", Name: "it"}, cluster: "c", owner: metav1.OwnerReference{Name: "it", UID: "restored", Controller: new(true)}}
+func TestOwnerlessConfigMapIsAdoptedOnlyIfSluiceWroteItForARebalance(t *testing.T) {
+	r := Record{Key: driver.Key{Namespace: "kafka", Name: "it"}, kafkaName: "c", owner: metav1.OwnerReference{Name: "it", UID: "restored", Controller: new(true)}}
 	for name, tc := range map[string]struct {
 		manager, label, value string
 		adopted               bool
@@ -29,7 +29,7 @@ func TestOwnerlessConfigMapIsAdoptedOnlyIfItIsRestoredRebalanceState(t *testing.
 		"the facts":          {apiv1.FieldManager, apiv1.LabelFacts, "true", false},
 	} {
 		c := ctrlfake.NewClientBuilder().WithReturnManagedFields().Build()
-		s, cm := Store{Live: c, Writer: c}, r.configMap(r.Key)
+		s, cm := Store{Live: c, Writer: c}, r.newConfigMap(r.Key)
 		cm.OwnerReferences, cm.Labels[tc.label] = nil, tc.value
 		if err := c.Create(t.Context(), cm, client.FieldOwner(tc.manager)); err != nil {
 			t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// WaitLimit is how long a plan waits for a measurement.
+// WaitLimit is how long the planning of a rebalance waits for a measurement of the cluster's traffic.
 const WaitLimit = 5 * time.Minute
 
 var (
@@ -21,12 +21,15 @@ var (
 	ErrUnmeasured = errors.New("the traffic could not be measured")
 )
 
-// Wait is how long a plan has been waiting for a measurement. The zero value is ready for use.
+// Wait records since when a plan has been waiting for a measurement. The zero value is ready for use.
 type Wait struct{ since, checkedAt time.Time }
 
-// ForPlan returns the traffic for a plan in the given mode. Without a complete measurement, a scale-down gets nil at once and
-// a scale-up after WaitLimit; they then plan by the sizes and counts of replicas. An error may be ErrSampling or
-// ErrUnmeasured.
+// ForPlan returns the measured traffic for a plan in the given mode. If there is no complete measurement, the result depends
+// on the mode:
+//
+//   - A scale-down gets nil at once, and is planned by the sizes and counts of replicas.
+//   - A scale-up gets ErrSampling for up to WaitLimit. Then it gets nil, like a scale-down.
+//   - All other modes get ErrSampling for up to WaitLimit, and then ErrUnmeasured.
 func (m *Measurements) ForPlan(c driver.Cluster, mode placement.Mode, wait *Wait) (*traffic.Measurement, error) {
 	read := m.Mean
 	if mode == placement.Leaders {
@@ -45,13 +48,14 @@ func (m *Measurements) ForPlan(c driver.Cluster, mode placement.Mode, wait *Wait
 		return measured, nil
 	}
 	now := m.clock.Now()
-	if now.Sub(wait.checkedAt) > 2*driver.MaxBackoff { // the last wait was given up, or there was none
+	// A caller that is still waiting calls again within MaxBackoff. After a much longer gap, a new wait begins.
+	if now.Sub(wait.checkedAt) > 2*driver.MaxBackoff {
 		wait.since = now
 	}
 	wait.checkedAt = now
-	switch until := wait.since.Add(WaitLimit); {
-	case now.Before(until):
-		return nil, fmt.Errorf("%w; at most until %s", ErrSampling, until.UTC().Format(time.RFC3339))
+	switch deadline := wait.since.Add(WaitLimit); {
+	case now.Before(deadline):
+		return nil, fmt.Errorf("%w; at most until %s", ErrSampling, deadline.UTC().Format(time.RFC3339))
 	case mode == placement.AddBrokers: // filling a new broker by replica sizes beats leaving it empty
 		return nil, nil
 	}

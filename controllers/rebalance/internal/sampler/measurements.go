@@ -10,10 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// StaleAfter is how long after the end of its window a measurement may still be used.
+// StaleAfter is how long a traffic measurement may still be used after the end of the period that it covers.
 const StaleAfter = 3 * time.Minute
 
-// Measurements are the only source of the traffic of clusters in this process. Reading never waits for Kafka.
+// Measurements holds the measured traffic of each cluster in memory. The sampler writes it, and the other reconcilers read
+// it, so they never wait for Kafka to learn the traffic.
 type Measurements struct {
 	clock clock.Clock
 
@@ -36,8 +37,8 @@ func (m *Measurements) Latest(c driver.Cluster) *traffic.Measurement {
 	return m.histories[c].Latest()
 }
 
-// Mean is like Latest, but covers hours if the cluster has been sampled for so long. It is for plans that copy replicas,
-// which are too costly to base on a short peak.
+// Mean is like Latest, but returns the average over hours if the cluster has been sampled for that long. It is for plans that
+// copy replicas, which are too costly to base on a short peak.
 func (m *Measurements) Mean(c driver.Cluster) *traffic.Measurement {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -47,7 +48,8 @@ func (m *Measurements) Mean(c driver.Cluster) *traffic.Measurement {
 	return m.histories[c].Mean()
 }
 
-// Put makes a measurement the latest one. If the previous measurement is stale, the history behind Mean is dropped first.
+// Put stores the latest measurement of a cluster. If the previous measurement is stale, all earlier measurements are dropped
+// first, so that Mean starts over.
 func (m *Measurements) Put(c driver.Cluster, measured *traffic.Measurement) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

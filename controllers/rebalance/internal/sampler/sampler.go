@@ -21,13 +21,13 @@ import (
 )
 
 const (
-	// sampleTimeout bounds how long one cluster keeps a worker.
+	// sampleTimeout bounds how long one cluster occupies a worker.
 	sampleTimeout = time.Minute
 	// sampleRetry is the pause after a sample that failed.
 	sampleRetry = 15 * time.Second
-	// failureGracePeriod is how long samples may fail without a warning: brokers restart.
+	// failureGracePeriod is how long samples may fail without a warning, because broker restarts cause brief failures.
 	failureGracePeriod = time.Minute
-	// clientLifetime is when a client is replaced at the latest, so that changed Secrets are read.
+	// clientLifetime is how long a client is used before it is replaced, so that changed Secrets are read.
 	clientLifetime = 10 * time.Minute
 )
 
@@ -38,26 +38,26 @@ type Reconciler struct {
 	measurements *Measurements
 
 	mu       sync.Mutex
-	clusters map[driver.Key]*sampling
+	clusters map[driver.Key]*samplingState
 }
 
-// sampling is the state of the measurement of one cluster. It is used by one worker at a time.
-type sampling struct {
-	cluster driver.Cluster
-	samples *traffic.Sampler
-	due     time.Time
-	// client is nil after a failure. connectedAt and settings say when and how it was made.
+// samplingState is the state of the measurement of one cluster. It is used by one worker at a time.
+type samplingState struct {
+	cluster      driver.Cluster
+	sampler      *traffic.Sampler
+	nextSampleAt time.Time
+	// client is nil after a failure. connectedAt and settings say when and with which settings it was created.
 	client      driver.Kafka
 	connectedAt time.Time
 	settings    driver.ConnectionSettings
 	// succeededAt is when a sample last succeeded, or sampling began.
 	succeededAt time.Time
-	warned      bool
+	hasWarned   bool
 }
 
 // New returns a Reconciler that publishes its results in measurements.
 func New(env *driver.Env, measurements *Measurements) *Reconciler {
-	return &Reconciler{env: env, measurements: measurements, clusters: map[driver.Key]*sampling{}}
+	return &Reconciler{env: env, measurements: measurements, clusters: map[driver.Key]*samplingState{}}
 }
 
 // Reconcile takes a sample of a Kafka's cluster if one is due.
@@ -66,49 +66,49 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	isRequested, err := r.isRequested(ctx, kafka)
+	isRequested, err := r.isSamplingRequested(ctx, kafka)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
 	if !isRequested {
-		r.end(k)
+		r.stopSampling(k)
 		if kafka == nil {
-			r.env.Metrics.ForgetCluster(k.Namespace, k.Name) // a sample may have ended after the deletion
+			r.env.Metrics.ForgetCluster(k.Namespace, k.Name) // a sample may have set metrics after the deletion
 		}
 		return ctrl.Result{}, nil
 	}
-	s := r.samplingOf(driver.ClusterOf(kafka))
-	if !r.env.Clock.Now().Before(s.due) {
+	s := r.samplingStateOf(driver.ClusterOf(kafka))
+	if !r.env.Clock.Now().Before(s.nextSampleAt) {
 		r.scheduleNext(ctx, kafka, s, r.sample(ctx, kafka, s))
 	}
-	return ctrl.Result{RequeueAfter: max(s.due.Sub(r.env.Clock.Now()), driver.Immediately)}, nil
+	return ctrl.Result{RequeueAfter: max(s.nextSampleAt.Sub(r.env.Clock.Now()), driver.Immediately)}, nil
 }
 
-// isRequested reports whether a Kafka, which may be nil, or one of its KafkaRebalances asks for samples.
-func (r *Reconciler) isRequested(ctx context.Context, kafka *apiv1.Kafka) (bool, error) {
+// isSamplingRequested reports whether a Kafka, which may be nil, or one of its KafkaRebalances asks for samples.
+func (r *Reconciler) isSamplingRequested(ctx context.Context, kafka *apiv1.Kafka) (bool, error) {
 	switch {
 	case kafka == nil || kafka.DeletionTimestamp != nil || kafka.Status.ClusterID == "":
 		return false, nil
 	case kafka.MeasuresTraffic():
 		return true, nil
 	case moves.PolicyOf(kafka).Owner() != moves.SluiceAlone || moves.PolicyOf(kafka).UsesCruiseControl():
-		return false, nil // Sluice does not plan its KafkaRebalances
+		return false, nil // Sluice does not plan the KafkaRebalances of this Kafka
 	}
 	rebalances, err := r.env.RebalancesOf(ctx, kafka)
 	return slices.ContainsFunc(rebalances, kafkarebalance.AsksForSamples), err
 }
 
-// samplingOf returns the sampling state of a cluster. It starts with a new state if the Kafka has none yet, or if its cluster
-// ID or its operator has changed.
-func (r *Reconciler) samplingOf(c driver.Cluster) *sampling {
+// samplingStateOf returns the sampling state of a cluster. It starts with a new state if the Kafka has none yet, if its
+// cluster ID has changed, or if it was handed over between Strimzi and Sluice.
+func (r *Reconciler) samplingStateOf(c driver.Cluster) *samplingState {
 	r.mu.Lock()
 	s := r.clusters[c.Name]
 	r.mu.Unlock()
 	if s != nil && s.cluster == c {
 		return s
 	}
-	r.end(c.Name)
-	s = &sampling{cluster: c, samples: traffic.NewSampler(nil, traffic.Options{Clock: r.env.Clock}), succeededAt: r.env.Clock.Now()}
+	r.stopSampling(c.Name)
+	s = &samplingState{cluster: c, sampler: traffic.NewSampler(nil, traffic.Options{Clock: r.env.Clock}), succeededAt: r.env.Clock.Now()}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.clusters[c.Name] = s
@@ -117,7 +117,7 @@ func (r *Reconciler) samplingOf(c driver.Cluster) *sampling {
 
 // sample takes one sample and publishes the resulting measurement. It publishes nothing if the sample did not list the
 // partitions, or if there are too few samples for a measurement.
-func (r *Reconciler) sample(ctx context.Context, kafka *apiv1.Kafka, s *sampling) error {
+func (r *Reconciler) sample(ctx context.Context, kafka *apiv1.Kafka, s *samplingState) error {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	if err := r.connect(ctx, kafka, s); err != nil {
@@ -125,61 +125,61 @@ func (r *Reconciler) sample(ctx context.Context, kafka *apiv1.Kafka, s *sampling
 	}
 	// driver.Kafka is a released interface, so the methods of traffic.Kafka cannot be added to it without breaking its
 	// implementations.
-	calls, can := s.client.(traffic.Kafka)
-	if !can {
+	trafficClient, ok := s.client.(traffic.Kafka)
+	if !ok {
 		return errors.New("the client of this program cannot read offsets and groups")
 	}
-	seen := &sampledCluster{Kafka: calls, cluster: s.cluster}
-	s.samples.SetKafka(seen)
-	defer s.samples.SetKafka(nil) // lets the partitions in seen be garbage collected
-	if err := s.samples.Sample(ctx); err != nil || !seen.listed {
+	recorder := &recordingClient{Kafka: trafficClient, cluster: s.cluster}
+	s.sampler.SetKafka(recorder)
+	defer s.sampler.SetKafka(nil) // lets the partitions in recorder be garbage collected
+	if err := s.sampler.Sample(ctx); err != nil || !recorder.hasListedPartitions {
 		return err
 	}
-	if m := s.samples.Measurement(); m != nil {
+	if m := s.sampler.Measurement(); m != nil {
 		r.measurements.Put(s.cluster, m)
-		r.env.Metrics.Traffic(s.cluster.Name.Namespace, s.cluster.Name.Name, m, seen.registration, seen.partitions)
+		r.env.Metrics.Traffic(s.cluster.Name.Namespace, s.cluster.Name.Name, m, recorder.registration, recorder.partitions)
 	}
 	return nil
 }
 
-func (r *Reconciler) connect(ctx context.Context, kafka *apiv1.Kafka, s *sampling) error {
+func (r *Reconciler) connect(ctx context.Context, kafka *apiv1.Kafka, s *samplingState) error {
 	if s.client != nil && s.settings == driver.ConnectionSettingsOf(kafka) && r.env.Clock.Since(s.connectedAt) < clientLifetime {
 		return nil
 	}
 	s.disconnect()
-	fresh, err := r.env.Connect(ctx, s.cluster)
+	newClient, err := r.env.Connect(ctx, s.cluster)
 	if err == nil {
-		s.client = fresh
+		s.client = newClient
 		s.settings = driver.ConnectionSettingsOf(kafka)
 		s.connectedAt = r.env.Clock.Now()
 	}
 	return err
 }
 
-func (s *sampling) disconnect() {
+func (s *samplingState) disconnect() {
 	if s.client != nil {
 		s.client.Close()
 		s.client = nil
 	}
 }
 
-// scheduleNext schedules the next sample, and warns once of failures that last.
-func (r *Reconciler) scheduleNext(ctx context.Context, kafka *apiv1.Kafka, s *sampling, err error) {
+// scheduleNext schedules the next sample, and records one Warning if samples keep failing.
+func (r *Reconciler) scheduleNext(ctx context.Context, kafka *apiv1.Kafka, s *samplingState, err error) {
 	if r.measurements.Latest(s.cluster) == nil {
 		r.forgetTraffic(s.cluster)
 	}
 	now := r.env.Clock.Now()
 	if err == nil {
-		s.due = s.samples.Next()
+		s.nextSampleAt = s.sampler.Next()
 		s.succeededAt = now
-		s.warned = false
+		s.hasWarned = false
 		return
 	}
 	s.disconnect() // the nodes may have other addresses now
-	s.due = now.Add(sampleRetry)
+	s.nextSampleAt = now.Add(sampleRetry)
 	ctrl.LoggerFrom(ctx).V(1).Info("Failed to sample the traffic", "kafka", s.cluster.Name.String(), "error", err.Error())
-	if !s.warned && now.Sub(s.succeededAt) >= failureGracePeriod {
-		s.warned = true
+	if !s.hasWarned && now.Sub(s.succeededAt) >= failureGracePeriod {
+		s.hasWarned = true
 		fix := "Check that the brokers run"
 		if s.cluster.RunByStrimzi {
 			fix += fmt.Sprintf(", and that the annotations %s and %s name a listener and credentials with Describe on the cluster, its topics and its groups",
@@ -195,8 +195,8 @@ func (r *Reconciler) forgetTraffic(c driver.Cluster) {
 	r.env.Metrics.ForgetTraffic(c.Name.Namespace, c.Name.Name)
 }
 
-// end drops all that is known of the traffic of a cluster.
-func (r *Reconciler) end(k driver.Key) {
+// stopSampling drops all that is known of the traffic of a cluster.
+func (r *Reconciler) stopSampling(k driver.Key) {
 	r.mu.Lock()
 	s := r.clusters[k]
 	delete(r.clusters, k)
@@ -210,21 +210,22 @@ func (r *Reconciler) end(k driver.Key) {
 // Close closes all clients and drops all measurements. It must only be called after the workers have stopped.
 func (r *Reconciler) Close() {
 	for _, k := range slices.Collect(maps.Keys(r.clusters)) {
-		r.end(k)
+		r.stopSampling(k)
 	}
 }
 
-// sampledCluster keeps the brokers and partitions that a sample reads, so that the metrics need no requests of their own.
-type sampledCluster struct {
+// recordingClient wraps a Kafka client, and keeps the brokers and partitions that a sample reads, so that the metrics need no
+// requests of their own.
+type recordingClient struct {
 	traffic.Kafka
-	cluster      driver.Cluster
-	registration observed.Registration
-	partitions   []observed.Partition
-	listed       bool
+	cluster             driver.Cluster
+	registration        observed.Registration
+	partitions          []observed.Partition
+	hasListedPartitions bool
 }
 
 // DescribeCluster implements traffic.Kafka. It fails if the brokers report another cluster ID than the Kafka's status.
-func (c *sampledCluster) DescribeCluster(ctx context.Context) (_ observed.Registration, err error) {
+func (c *recordingClient) DescribeCluster(ctx context.Context) (_ observed.Registration, err error) {
 	if c.registration, err = c.Kafka.DescribeCluster(ctx); err == nil {
 		err = c.cluster.CheckID(c.registration.ClusterID)
 	}
@@ -232,8 +233,8 @@ func (c *sampledCluster) DescribeCluster(ctx context.Context) (_ observed.Regist
 }
 
 // Partitions implements traffic.Kafka.
-func (c *sampledCluster) Partitions(ctx context.Context) (_ []observed.Partition, err error) {
+func (c *recordingClient) Partitions(ctx context.Context) (_ []observed.Partition, err error) {
 	c.partitions, err = c.Kafka.Partitions(ctx)
-	c.listed = err == nil
+	c.hasListedPartitions = err == nil
 	return c.partitions, err
 }

@@ -14,45 +14,46 @@ import (
 )
 
 const (
-	// accessInterval is how often the access to a cluster is checked while nothing has to be moved.
-	accessInterval = 5 * time.Minute
+	// accessCheckInterval is how often the access to a cluster is checked while nothing has to be moved.
+	accessCheckInterval = 5 * time.Minute
 	// accessGracePeriod is how long Kafka may be unreachable before a warning is recorded, because Strimzi restarts brokers.
 	accessGracePeriod = 30 * time.Second
 )
 
-// access is the result of the last attempt to connect to, and read from, a cluster that Strimzi runs.
-type access struct {
+// accessResult is the result of the last attempt to connect to, and read from, a cluster that Strimzi runs.
+type accessResult struct {
 	// err is nil if the attempt has succeeded.
 	err          error
 	failingSince time.Time
-	// checkedAt and settings say when and how the attempt was made.
+	// checkedAt is when the attempt was made, and settings are the connection settings that it used.
 	checkedAt time.Time
 	settings  driver.ConnectionSettings
 }
 
-// accessCheckIsDue reports whether to check the access although no broker has to be emptied or filled. Users should
+// isAccessCheckDue reports whether to check the access although no broker has to be emptied or filled. Users should
 // learn what is missing before they scale the cluster.
-func (s *reconciliation) accessCheckIsDue() bool {
-	a := s.attempts.access
-	return a.err != nil || a.settings != driver.ConnectionSettingsOf(s.kafka) || s.env.Clock.Since(a.checkedAt) >= accessInterval || s.Request.State == apiv1.RebalancePendingProposal
+func (s *reconciliation) isAccessCheckDue() bool {
+	access := s.retained.lastAccess
+	return access.err != nil || access.settings != driver.ConnectionSettingsOf(s.kafka) ||
+		s.env.Clock.Since(access.checkedAt) >= accessCheckInterval || s.Request.State == apiv1.RebalancePendingProposal
 }
 
 func (s *reconciliation) recordAccess(err error) {
-	a := &s.attempts.access
+	access := &s.retained.lastAccess
 	now := s.env.Clock.Now()
-	if a.err == nil {
-		a.failingSince = now
+	if access.err == nil {
+		access.failingSince = now
 	}
-	a.err = err
-	a.checkedAt = now
-	a.settings = driver.ConnectionSettingsOf(s.kafka)
+	access.err = err
+	access.checkedAt = now
+	access.settings = driver.ConnectionSettingsOf(s.kafka)
 	if err == nil {
-		s.attempts.reported.End(driver.ReasonCannotConnect)
+		s.retained.reportedEvents.End(driver.ReasonCannotConnect)
 	}
 }
 
-// checkAuthorization returns the error with which Kafka denies reading throttles, if it does. It reads the config of one
-// running broker, because listing the brokers needs no permission, and so proves nothing.
+// checkAuthorization returns an error if Kafka denies Sluice the permission to read broker configs, which hold the throttles.
+// It tries this on one running broker, because listing the brokers needs no permission, and so proves nothing.
 func checkAuthorization(ctx context.Context, cluster driver.Kafka, registration observed.Registration) error {
 	for _, b := range registration.Brokers {
 		if b.Fenced {
@@ -66,33 +67,33 @@ func checkAuthorization(ctx context.Context, cluster driver.Kafka, registration 
 	return nil
 }
 
-// noAccessMessage says why the last attempt has failed, and what to do.
-func (s *reconciliation) noAccessMessage() string {
-	err := s.attempts.access.err
-	return fmt.Sprintf("Sluice cannot move replicas: %s. %s", driver.Cause(err), s.remedy(err))
+// describeAccessFailure says why the last attempt has failed, and what to do.
+func (s *reconciliation) describeAccessFailure() string {
+	err := s.retained.lastAccess.err
+	return fmt.Sprintf("Sluice cannot move replicas: %s. %s", driver.Cause(err), s.describeAccessRemedy(err))
 }
 
-// explain returns the text of an error. If Kafka has denied a permission, it adds how to grant it.
-func (s *reconciliation) explain(err error) string {
+// explainError returns the text of an error. If Kafka has denied a permission, the text also says how to grant the permission.
+func (s *reconciliation) explainError(err error) string {
 	if errors.Is(err, kafka.ErrAuthorization) {
-		return driver.Cause(err) + ". " + s.remedy(err)
+		return driver.Cause(err) + ". " + s.describeAccessRemedy(err)
 	}
 	return err.Error()
 }
 
-func (s *reconciliation) remedy(err error) string {
+func (s *reconciliation) describeAccessRemedy(err error) string {
 	const credentials, listener = apiv1.AnnotationTopicsCredentials, apiv1.AnnotationTopicsListener
-	denied := errors.Is(err, kafka.ErrAuthorization)
+	isDenied := errors.Is(err, kafka.ErrAuthorization)
 	secret := s.kafka.Annotations[credentials]
 	switch {
 	case errors.As(err, &driver.SettingsError{}):
 		return fmt.Sprintf("The annotations %s and %s of the Kafka say how Sluice connects", credentials, listener)
-	case secret == "" && denied:
+	case secret == "" && isDenied:
 		return fmt.Sprintf("Create a KafkaUser with the permissions to move replicas, name its Secret in the annotation %s of the Kafka, and its listener in %s", credentials, listener)
 	case secret == "":
 		return fmt.Sprintf("Check that the brokers run. If the listener needs authentication, create a KafkaUser and name its Secret in the annotation %s of the Kafka; "+
 			"%s names another listener", credentials, listener)
-	case denied:
+	case isDenied:
 		return fmt.Sprintf("Grant the user of the Secret %s (annotation %s) Describe, DescribeConfigs and AlterConfigs on all topics, and these and Alter on the cluster",
 			words.Quote(secret), credentials)
 	}
@@ -103,14 +104,14 @@ func (s *reconciliation) remedy(err error) string {
 // reportNoAccess records a Warning that Sluice cannot access the cluster, and returns when to try again. The Warning is
 // repeated only when the connection settings or the advice change, because the text of the error can vary with each attempt.
 func (s *reconciliation) reportNoAccess() time.Duration {
-	a := s.attempts.access
-	refused := errors.Is(a.err, kafka.ErrAuthorization) || errors.Is(a.err, kafka.ErrAuthentication) || errors.Is(a.err, kafka.ErrTLS) ||
-		errors.As(a.err, &driver.SettingsError{})
-	if !refused && s.env.Clock.Since(a.failingSince) < accessGracePeriod {
+	access := s.retained.lastAccess
+	needsUserAction := errors.Is(access.err, kafka.ErrAuthorization) || errors.Is(access.err, kafka.ErrAuthentication) ||
+		errors.Is(access.err, kafka.ErrTLS) || errors.As(access.err, &driver.SettingsError{})
+	if !needsUserAction && s.env.Clock.Since(access.failingSince) < accessGracePeriod {
 		return driver.BusyRetry
 	}
-	if s.attempts.reported.IsNew(driver.ReasonCannotConnect, fmt.Sprint(a.settings, s.remedy(a.err))) {
-		s.event(driver.ReasonCannotConnect, s.noAccessMessage())
+	if s.retained.reportedEvents.IsNew(driver.ReasonCannotConnect, fmt.Sprint(access.settings, s.describeAccessRemedy(access.err))) {
+		s.event(driver.ReasonCannotConnect, s.describeAccessFailure())
 	}
-	return interval
+	return pollInterval
 }

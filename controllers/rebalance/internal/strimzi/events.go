@@ -11,36 +11,38 @@ import (
 )
 
 // event records an Event on the Kafka.
-func (s *reconciliation) event(why driver.EventReason, text string) { s.env.Event(s.kafka, why, text) }
+func (s *reconciliation) event(reason driver.EventReason, text string) {
+	s.env.Event(s.kafka, reason, text)
+}
 
 // eventOnce records an Event unless the last one with this reason had the same text. An empty text records nothing and marks
 // the problem as over, so that it is reported again if it returns.
-func (s *reconciliation) eventOnce(why driver.EventReason, text string) {
-	if s.attempts.reported.IsNew(why, text) {
-		s.event(why, text)
+func (s *reconciliation) eventOnce(reason driver.EventReason, text string) {
+	if s.retained.reportedEvents.IsNew(reason, text) {
+		s.event(reason, text)
 	}
 }
 
-// overridesAnnotation reports whether b keeps Sluice from moving replicas although the Kafka's annotation
+// overridesRebalanceAnnotation reports whether b keeps Sluice from moving replicas although the Kafka's annotation
 // sluice.dev/rebalance asks for it: another operator or engine is in charge, or the reconciliation of the Kafka is paused.
-func overridesAnnotation(b moves.Blocker) bool {
+func overridesRebalanceAnnotation(b moves.Blocker) bool {
 	return b.Cause == moves.OtherOperator || b.Cause == moves.OtherEngine || b.Cause == moves.ReconciliationPaused
 }
 
 // reportBlocker records one Warning if Sluice moves no replicas for a reason that the user has probably not intended, such as
 // an invalid annotation.
 func (s *reconciliation) reportBlocker() {
-	var ignored, invalid string
+	var ignoredMessage, invalidMessage string
 	switch message := s.Blocker.Explain("no replica is moved"); {
 	case !s.isEnabled() && s.annotations.Request != "":
-		ignored = fmt.Sprintf("%s, so %s has no effect; for a cluster that Sluice runs, create a KafkaRebalance instead", message, apiv1.AnnotationRebalanceRequest)
-	case overridesAnnotation(s.Blocker):
-		ignored = message
+		ignoredMessage = fmt.Sprintf("%s, so %s has no effect; for a cluster that Sluice runs, create a KafkaRebalance instead", message, apiv1.AnnotationRebalanceRequest)
+	case overridesRebalanceAnnotation(s.Blocker):
+		ignoredMessage = message
 	case s.Blocker.Cause == moves.InvalidAnnotation:
-		invalid = message
+		invalidMessage = message
 	}
-	s.eventOnce(driver.ReasonRebalanceIgnored, ignored)
-	s.eventOnce(driver.ReasonInvalidResource, invalid)
+	s.eventOnce(driver.ReasonRebalanceIgnored, ignoredMessage)
+	s.eventOnce(driver.ReasonInvalidResource, invalidMessage)
 }
 
 func (s *reconciliation) reportUnusableRecord(err error) {

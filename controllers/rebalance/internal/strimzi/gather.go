@@ -22,16 +22,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
-// reconciliation is what the steps for one Kafka share.
+// reconciliation holds what one call of Reconcile has read about a Kafka that Strimzi runs.
 type reconciliation struct {
 	*Reconciler
 	strimziscaling.Input
 	kafka    *apiv1.Kafka
 	policy   moves.Policy
-	attempts *attempts
-	// annotations are those of the Kafka, and problems say which of them are invalid.
-	annotations kafkaannotations.Values
-	problems    []kafkaannotations.Problem
+	retained *retainedState
+	// annotations are the parsed annotations of the Kafka, and annotationProblems say which of them are invalid.
+	annotations        kafkaannotations.Values
+	annotationProblems []kafkaannotations.Problem
 	// hasRecord is true if the ConfigMap in which this reconciler keeps its state exists. recordErr is set if that ConfigMap
 	// belongs to somebody else or cannot be parsed. It must not be written then.
 	hasRecord bool
@@ -40,6 +40,7 @@ type reconciliation struct {
 
 func (s *reconciliation) key() driver.Key { return client.ObjectKeyFromObject(s.kafka) }
 
+// holder returns the identity under which an operation of the kind m locks the cluster.
 func (s *reconciliation) holder(m moves.Mover) moves.Holder {
 	return moves.Holder{Mover: m, Name: strimziscaling.HolderName(s.key())}
 }
@@ -52,9 +53,11 @@ func (s *reconciliation) cluster() driver.Cluster {
 	return c
 }
 
+// isEnabled reports whether the Kafka asks Sluice to move its replicas, with the annotation sluice.dev/rebalance.
 func (s *reconciliation) isEnabled() bool { return s.Blocker.Cause != moves.NotEnabled }
 
-// gather reads Kubernetes. It returns nil where there is nothing to move, to stop or to report.
+// gather reads a Kafka, its state ConfigMap and the related resources. It returns nil if there is nothing to move, to stop or
+// to report.
 func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation, error) {
 	kafka, err := driver.Get[apiv1.Kafka](ctx, r.env.Live, k)
 	if kafka == nil && err == nil {
@@ -67,7 +70,7 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 	s.Blocker = moves.PolicyOf(kafka).Blocker(moves.Scaling)
 	s.IsExecuting = r.executions.Of(strimziscaling.HolderName(k)) != nil
 	s.Approval = kafka.Annotations[apiv1.AnnotationRebalanceApprove]
-	s.annotations, s.problems = kafkaannotations.Parse(kafka.Annotations)
+	s.annotations, s.annotationProblems = kafkaannotations.Parse(kafka.Annotations)
 	if err := s.readRecord(ctx); err != nil {
 		return nil, err
 	}
@@ -82,10 +85,10 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 	if s.isEnabled() {
 		s.Request = s.Stored.Request.Update(s.annotations.Request, s.Pools)
 	}
-	s.attempts = r.allAttempts.Of(kafka)
-	if s.attempts.scalingRun == nil {
-		s.attempts.scalingRun = moves.NewRun(moves.Scaling, r.env.Clock)
-		s.attempts.requestRun = moves.NewRun(moves.Request, r.env.Clock)
+	s.retained = r.retainedStates.Of(kafka)
+	if s.retained.scalingRun == nil {
+		s.retained.scalingRun = moves.NewRun(moves.Scaling, r.env.Clock)
+		s.retained.requestRun = moves.NewRun(moves.Request, r.env.Clock)
 	}
 	return s, nil
 }
@@ -101,14 +104,14 @@ func (s *reconciliation) readRecord(ctx context.Context) error {
 	}
 	s.hasRecord = true
 	s.Stored, s.recordErr = strimziscaling.ParseRecord(data)
-	return s.readOffer(ctx)
+	return s.readOfferedRebalance(ctx)
 }
 
-// readOffer handles the full rebalance that the package leaders offers when the traffic of a Kafka with
+// readOfferedRebalance handles the full rebalance that the package leaders offers when the traffic of a Kafka with
 // sluice.dev/keep-balanced is uneven. Unless the user has requested a rebalance with an annotation, the offer is treated as
 // if it were such a request. The offer is stored in the leaders ConfigMap, because Sluice does not write to a Kafka that
 // Strimzi runs.
-func (s *reconciliation) readOffer(ctx context.Context) error {
+func (s *reconciliation) readOfferedRebalance(ctx context.Context) error {
 	if !s.isEnabled() || s.annotations.Request != "" || !s.kafka.KeepsBalanced() && s.Stored.Request.Text == "" {
 		return nil
 	}
@@ -122,80 +125,82 @@ func (s *reconciliation) readOffer(ctx context.Context) error {
 	return nil
 }
 
-// observeBrokers asks Kafka about the brokers, and fills in the fields of the Input that strimziscaling.Decide needs in the
+// fillInputFromKafka asks Kafka about the brokers, and fills in the fields of the Input that strimziscaling.Decide needs in the
 // current state.
-func (s *reconciliation) observeBrokers(ctx context.Context) {
-	a := s.attempts
+func (s *reconciliation) fillInputFromKafka(ctx context.Context) {
+	retained := s.retained
 	switch {
 	case s.IsScaling():
-		// New brokers are only filled after the leaving brokers are empty. So while a scale-up runs, the leaving brokers
-		// count as drained, unless one of them was still meant to stay (is in Among) when the scale-up was planned.
+		// A scale-up only starts once the leaving brokers are empty, so they count as drained while it runs. The exception is
+		// a broker that began to leave after the scale-up was planned. Such a broker is still in running.Among, the brokers
+		// that the plan uses.
 		running := s.Stored.Operation
 		s.Pools.Drained = running.Mode == apiv1.ModeAddBrokers && len(brokerids.Both(s.Pools.Leaving, running.Among)) == 0
-		s.Next = a.next
-		if !reflect.DeepEqual(a.nextPools, s.Pools) || s.env.Clock.Since(a.nextAt) >= interval {
+		s.Next = retained.cachedStep
+		if !reflect.DeepEqual(retained.cachedStepPools, s.Pools) || s.env.Clock.Since(retained.cachedStepAt) >= pollInterval {
 			s.Next = s.nextStep(ctx)
 		}
 	case s.IsFree():
 		removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.Pools.Leaving}
 		s.Pools.Drained = len(removal.Brokers) > 0 && s.env.Checker(s.policy)(ctx, goalOf(removal)).Answer == goal.Met
 		s.Next = s.nextStep(ctx)
-		if a.access.err != nil {
-			s.CannotConnect = s.noAccessMessage()
+		if retained.lastAccess.err != nil {
+			s.CannotConnect = s.describeAccessFailure()
 		}
-		if a.scalingRun.RetryIn() > 0 && a.failedOperation == s.Next.String() {
-			s.RecentFailure = a.failure
+		if retained.scalingRun.RetryIn() > 0 && retained.failedOperation == s.Next.String() {
+			s.RecentFailure = retained.failureMessage
 		}
 	}
 }
 
-// nextStep returns which brokers to empty or to fill next, or what to wait for. Kafka is only asked if there are brokers to
-// empty or to fill, or to check the access.
+// nextStep returns which brokers to empty, which new brokers to fill with replicas, or what to wait for. It calls Kafka only
+// if there are such brokers, if no list of known brokers is stored yet, or if it is time to check that Sluice has access.
 func (s *reconciliation) nextStep(ctx context.Context) autorebalance.Step {
-	a := s.attempts
-	a.nextPools = s.Pools
-	a.nextAt = s.env.Clock.Now()
-	var seen observed.Cluster
-	if !s.Pools.Done() || s.Stored.Known == nil || s.accessCheckIsDue() {
-		seen = s.observe(ctx)
+	retained := s.retained
+	retained.cachedStepPools = s.Pools
+	retained.cachedStepAt = s.env.Clock.Now()
+	var cluster observed.Cluster
+	if !s.Pools.Done() || s.Stored.Known == nil || s.isAccessCheckDue() {
+		cluster = s.observeCluster(ctx)
 	}
-	if registration, isKnown := seen.Registration.Get(); isKnown && s.Stored.Known == nil && !s.Pools.IsOff(apiv1.ModeAddBrokers) {
-		// The annotation may have come in one apply with more replicas.
+	if registration, isKnown := cluster.Registration.Get(); isKnown && s.Stored.Known == nil && !s.Pools.IsOff(apiv1.ModeAddBrokers) {
+		// Sluice sees this cluster for the first time. One kubectl apply may have both added sluice.dev/rebalance and scaled
+		// a pool up, so the brokers that have not registered with Kafka yet count as new (gained).
 		s.Pools.Gained = slices.DeleteFunc(slices.Clone(s.Pools.Staying), func(id int32) bool {
 			_, isRegistered := registration.Broker(id)
 			return isRegistered
 		})
 	}
-	a.next, a.brokerWaits = s.Pools.Next(seen, a.brokerWaits)
-	return a.next
+	retained.cachedStep, retained.brokerWaits = s.Pools.Next(cluster, retained.brokerWaits)
+	return retained.cachedStep
 }
 
-// observe reads what the next step depends on: who is registered, and whether new brokers take replicas. It
-// also notes whether Sluice has access to the cluster.
-func (s *reconciliation) observe(ctx context.Context) observed.Cluster {
-	seen := observed.Cluster{
+// observeCluster reads from Kafka what nextStep depends on: which brokers are registered, and whether the new brokers accept
+// replicas. It also records whether Sluice has access to the cluster.
+func (s *reconciliation) observeCluster(ctx context.Context) observed.Cluster {
+	cluster := observed.Cluster{
 		At: s.env.Clock.Now(), LogDirs: map[int32]observed.Value[[]observed.LogDir]{}, Configs: map[int32]observed.Value[observed.Config]{},
 	}
 	kafka, err := s.env.Connect(ctx, s.cluster())
 	if err != nil {
-		seen.Registration = observed.Unknown[observed.Registration](err)
+		cluster.Registration = observed.Unknown[observed.Registration](err)
 		s.recordAccess(err)
-		return seen
+		return cluster
 	}
 	defer kafka.Close()
-	seen.Registration = observed.From(kafka.DescribeCluster(ctx))
-	registration, known := seen.Registration.Get()
+	cluster.Registration = observed.From(kafka.DescribeCluster(ctx))
+	registration, known := cluster.Registration.Get()
 	if !known {
-		s.recordAccess(seen.Registration.Err())
-		return seen
+		s.recordAccess(cluster.Registration.Err())
+		return cluster
 	}
 	s.recordAccess(checkAuthorization(ctx, kafka, registration))
-	seen.Features = observed.From(kafka.Features(ctx))
+	cluster.Features = observed.From(kafka.Features(ctx))
 	for _, id := range s.Pools.Gained {
 		if b, registered := registration.Broker(id); registered && !b.Fenced {
-			seen.LogDirs[id] = observed.From(kafka.Replicas(ctx, id))
-			seen.Configs[id] = observed.From(kafka.BrokerConfig(ctx, id))
+			cluster.LogDirs[id] = observed.From(kafka.Replicas(ctx, id))
+			cluster.Configs[id] = observed.From(kafka.BrokerConfig(ctx, id))
 		}
 	}
-	return seen
+	return cluster
 }

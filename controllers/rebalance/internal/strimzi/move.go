@@ -16,54 +16,60 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
-// plan makes a plan for op. m says on whose behalf: a scaling (a scale-up or scale-down), or a rebalance that the user has
-// requested.
-func (s *reconciliation) plan(ctx context.Context, m moves.Mover, op placement.Operation) (_ *proposal.Proposal, err error) {
+// This file plans and executes reassignments in a cluster that Strimzi runs. It serves two kinds of operation, which the
+// parameter mover tells apart: a scaling (emptying or filling brokers) and a rebalance that the user has requested.
+
+// makePlan plans the reassignments for op.
+func (s *reconciliation) makePlan(ctx context.Context, mover moves.Mover, op placement.Operation) (_ *proposal.Proposal, err error) {
 	request := driver.PlanRequest{
-		Policy: s.policy, Holder: s.holder(m), Mode: op.Mode,
+		Policy: s.policy, Holder: s.holder(mover), Mode: op.Mode,
 		Operation: func(*proposal.Snapshot) (placement.Operation, error) { return op, nil },
 	}
 	if s.kafka.MeasuresTraffic() && kafkarebalance.BalancesTraffic(op.Mode) {
-		if request.Traffic, err = s.measurements.ForPlan(s.cluster(), op.Mode, &s.attempts.traffic); err != nil {
+		if request.Traffic, err = s.measurements.ForPlan(s.cluster(), op.Mode, &s.retained.trafficWait); err != nil {
 			return nil, err
 		}
 	}
-	return s.executions.Plan(ctx, s.runOf(m), request)
+	return s.executions.Plan(ctx, s.runOf(mover), request)
 }
 
-// isTemporary reports whether an error of plan only means that it has to wait.
+// isTemporary reports whether an error of makePlan only means that planning has to be tried again later.
 func isTemporary(err error) bool {
 	return errors.Is(err, moves.ErrBusy) || errors.Is(err, moves.ErrUnanswered) || errors.Is(err, sampler.ErrSampling)
 }
 
-func (s *reconciliation) runOf(m moves.Mover) *moves.Run {
-	if m == moves.Request {
-		return s.attempts.requestRun
+// runOf returns the moves.Run that tracks the plans and attempts of an operation.
+func (s *reconciliation) runOf(mover moves.Mover) *moves.Run {
+	if mover == moves.Request {
+		return s.retained.requestRun
 	}
-	return s.attempts.scalingRun
+	return s.retained.scalingRun
 }
 
-// turn has the executor advance the stored plan once, or wind it down if stop is set.
-func (s *reconciliation) turn(ctx context.Context, m moves.Mover, stop bool) moves.Result {
-	job := driver.Job{Cluster: s.cluster(), Holder: s.holder(m), Load: func(ctx context.Context) (*proposal.Proposal, error) {
+// advanceExecutor has the executor advance the stored plan once, or wind it down if stop is set.
+func (s *reconciliation) advanceExecutor(ctx context.Context, mover moves.Mover, stop bool) moves.Result {
+	job := driver.Job{Cluster: s.cluster(), Holder: s.holder(mover), Load: func(ctx context.Context) (*proposal.Proposal, error) {
 		return s.store.LoadPlan(ctx, s.record(), s.Stored.Plan)
 	}}
-	result := s.runOf(m).Move(ctx, s.executions.Builtin(job, s.policy), executor.Settings{Stop: stop, Throttle: s.annotations.Throttle})
+	result := s.runOf(mover).Move(ctx, s.executions.Builtin(job, s.policy), executor.Settings{Stop: stop, Throttle: s.annotations.Throttle})
 	if result.Err == nil {
 		s.recordAccess(nil)
-		s.attempts.reported.End(driver.ReasonRecordUnreadable)
+		s.retained.reportedEvents.End(driver.ReasonRecordUnreadable)
 		s.env.Metrics.Progress(s.kafka.Namespace, metricsName(s.key()), result.Progress)
 	}
 	return result
 }
 
-// move calls turn, and handles the results that a scaling and a requested rebalance treat alike. stop is the reason for
-// stopping the plan, or "" to continue it. The states Moved, Failed, Stopped and Abandoned are left to the callback ended.
-func (s *reconciliation) move(ctx context.Context, m moves.Mover, stop string, ended func(moves.Result) (time.Duration, error)) (time.Duration, error) {
-	switch result := s.turn(ctx, m, stop != ""); {
-	case errors.Is(result.Err, moves.ErrPlanUnreadable): // even when stopping: leaving the state would delete the plan
+// continuePlan calls advanceExecutor, and handles the results that a scaling and a requested rebalance treat alike. It stops
+// the plan if stopReason is not empty. The states Moved, Failed, Stopped and Abandoned are left to onPlanEnd.
+func (s *reconciliation) continuePlan(
+	ctx context.Context, mover moves.Mover, stopReason string, onPlanEnd func(moves.Result) (time.Duration, error),
+) (time.Duration, error) {
+	switch result := s.advanceExecutor(ctx, mover, stopReason != ""); {
+	case errors.Is(result.Err, moves.ErrPlanUnreadable):
+		// Keep the stored state, even when stopping, because writing another state would delete the plan.
 		s.eventOnce(driver.ReasonRecordUnreadable, result.Err.Error())
-		return interval, s.writeMessage(ctx, result.Err.Error(), nil)
+		return pollInterval, s.writeMessage(ctx, result.Err.Error(), nil)
 	case result.State == moves.Blocked:
 		return s.reportBlocked(ctx, result.Err)
 	case result.State == moves.Lost:
@@ -72,21 +78,21 @@ func (s *reconciliation) move(ctx context.Context, m moves.Mover, stop string, e
 		if s.Request.HasPlan() {
 			s.Request = s.Request.Pending(message)
 		}
-		return driver.Immediately, s.writeIdle(ctx, strimziscaling.Waiting, message)
+		return driver.Immediately, s.writeNonMovingState(ctx, strimziscaling.Waiting, message)
 	case result.State == moves.Moving, result.State == moves.Stopping:
-		return result.Again, s.reportProgress(ctx, result.Progress, stop)
+		return result.Again, s.reportProgress(ctx, result.Progress, stopReason)
 	default:
-		return ended(result)
+		return onPlanEnd(result)
 	}
 }
 
-func (s *reconciliation) reportProgress(ctx context.Context, p executor.Progress, stop string) error {
-	if s.env.Clock.Since(s.attempts.recordWrittenAt) < driver.ProgressInterval {
+func (s *reconciliation) reportProgress(ctx context.Context, p executor.Progress, stopReason string) error {
+	if s.env.Clock.Since(s.retained.recordWrittenAt) < driver.ProgressInterval {
 		return nil
 	}
 	report, data := kafkarebalance.Moving(p)
-	if stop != "" {
-		report.Message = "stopping: " + stop + "; " + report.Message
+	if stopReason != "" {
+		report.Message = "stopping: " + stopReason + "; " + report.Message
 	}
 	return s.writeMessage(ctx, report.Message, data)
 }
@@ -95,11 +101,11 @@ func (s *reconciliation) reportBlocked(ctx context.Context, err error) (time.Dur
 	if errors.Is(err, moves.ErrBusy) {
 		return driver.BusyRetry, s.writeMessage(ctx, err.Error(), nil)
 	}
-	message := s.explain(err)
-	s.observe(ctx)
-	if s.attempts.access.err != nil {
+	message := s.explainError(err)
+	s.observeCluster(ctx)
+	if s.retained.lastAccess.err != nil {
 		s.reportNoAccess()
-		message = s.noAccessMessage()
+		message = s.describeAccessFailure()
 	}
 	return 0, errors.Join(err, s.writeMessage(ctx, message, nil))
 }
@@ -108,26 +114,26 @@ func (s *reconciliation) reportBlocked(ctx context.Context, err error) (time.Dur
 // Kafka. subject is the prefix of the Event's message.
 func (s *reconciliation) endPlan(subject string, result moves.Result) {
 	s.endExecution()
-	if left := result.LeftBehind(); left != "" {
-		s.event(driver.ReasonRebalanceAbandoned, subject+": "+left)
+	if leftBehind := result.LeftBehind(); leftBehind != "" {
+		s.event(driver.ReasonRebalanceAbandoned, subject+": "+leftBehind)
 	}
 }
 
 func (s *reconciliation) endExecution() {
 	s.unlock(s.key())
-	s.attempts.scalingRun.EndPlan()
-	s.attempts.requestRun.EndPlan()
+	s.retained.scalingRun.EndPlan()
+	s.retained.requestRun.EndPlan()
 }
 
-// howFar says how far a plan has come, or why it has failed.
-func howFar(result moves.Result) string {
+// describeProgress says how far a plan has come, or why it has failed.
+func describeProgress(result moves.Result) string {
 	report, _ := kafkarebalance.Ended(result.Progress, apiv1.RebalanceStopped)
 	return report.Message
 }
 
-// stopUnrecorded stops the moves that this process is still executing although the ConfigMap that recorded them was deleted.
-func (s *reconciliation) stopUnrecorded(ctx context.Context) (time.Duration, error) {
-	result := s.turn(ctx, moves.Scaling, true)
+// stopUnrecordedPlan stops the moves that this process is still executing although the ConfigMap that recorded them was deleted.
+func (s *reconciliation) stopUnrecordedPlan(ctx context.Context) (time.Duration, error) {
+	result := s.advanceExecutor(ctx, moves.Scaling, true)
 	if result.State == moves.Stopping || result.State == moves.Blocked {
 		return result.Again, result.Err
 	}

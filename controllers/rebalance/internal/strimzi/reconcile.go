@@ -1,7 +1,9 @@
-// Package strimzi moves the replicas of clusters that Strimzi runs. The package strimziscaling decides what to do next; this
-// one gathers its input, executes the plans, and writes the Events and the record, a ConfigMap with the state. Replicas are
-// moved for a scaling (brokers are added or removed) or for a request (the user asks for a rebalance with an annotation).
-// Strimzi does the rest: it removes a broker once that is empty.
+// Package strimzi moves the replicas of clusters that Strimzi runs. Replicas are moved for a scaling (brokers are added or
+// removed) or for a request (the user asks for a rebalance with an annotation). Strimzi itself removes a broker once the
+// broker is empty.
+//
+// The package strimziscaling decides what to do next. This package gathers the input for that decision, executes the plans,
+// and writes the Events and the record, which is the ConfigMap with the state.
 package strimzi
 
 import (
@@ -22,39 +24,41 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
-// interval is how often to check whether Strimzi scales a cluster.
-const interval = 30 * time.Second
+// pollInterval is how often to check whether Strimzi scales a cluster.
+const pollInterval = 30 * time.Second
 
 // Reconciler reconciles the Kafkas with the annotation sluice.dev/rebalance.
 type Reconciler struct {
-	env          *driver.Env
-	measurements *sampler.Measurements
-	store        records.Store
-	executions   *driver.Executions
-	allAttempts  perobject.Store[attempts]
+	env            *driver.Env
+	measurements   *sampler.Measurements
+	store          records.Store
+	executions     *driver.Executions
+	retainedStates perobject.Store[retainedState]
 }
 
-// attempts is the in-memory state of a Kafka between reconciliations. After a restart of the operator it is empty: waits then
-// begin again, what has failed is retried at once, and some Events are repeated.
-type attempts struct {
+// retainedState is the in-memory state of a Kafka between reconciliations. After a restart of the operator it is empty: waits
+// then begin again, failed operations are retried at once, and some Events are repeated.
+type retainedState struct {
+	// scalingRun and requestRun each track one operation from planning to its verified end, and count its attempts.
 	scalingRun, requestRun *moves.Run
-	// failedOperation is the last scaling that has failed, and failure says why.
-	failedOperation, failure string
+	// failedOperation is the last scaling that has failed, and failureMessage says why.
+	failedOperation, failureMessage string
 	// obstacles say why the last plan of a scaling does not reach its whole goal.
 	obstacles []string
 
-	// next caches the result of nextStep: which brokers to empty or to fill. It was computed at nextAt, when the node pools
-	// were as in nextPools.
-	next        autorebalance.Step
-	nextPools   autorebalance.Scaling
-	nextAt      time.Time
+	// cachedStep is the last result of nextStep: which brokers to empty or to fill. It was computed at cachedStepAt, for the
+	// node pools in cachedStepPools.
+	cachedStep      autorebalance.Step
+	cachedStepPools autorebalance.Scaling
+	cachedStepAt    time.Time
+	// brokerWaits remembers since when nextStep has been waiting for brokers.
 	brokerWaits autorebalance.Waiting
 
-	access          access
-	traffic         sampler.Wait
+	lastAccess      accessResult
+	trafficWait     sampler.Wait
 	recordWrittenAt time.Time
-	// reported has the message of the last Event, by reason.
-	reported events.Once[driver.EventReason]
+	// reportedEvents has the message of the last Event, by reason.
+	reportedEvents events.Once[driver.EventReason]
 }
 
 // New returns a Reconciler.
@@ -65,7 +69,7 @@ func New(env *driver.Env, measurements *sampler.Measurements) *Reconciler {
 // Close releases all clients and locks, after the workers have stopped.
 func (r *Reconciler) Close() { r.executions.EndAll() }
 
-// Reconcile makes the next step for a Kafka.
+// Reconcile reads a Kafka, decides whether replicas have to be moved, and acts on that decision.
 func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, error) {
 	s, err := r.gather(ctx, k)
 	if err != nil {
@@ -73,22 +77,22 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	}
 	if s == nil {
 		r.unlock(k)
-		r.allAttempts.Forget(k)
+		r.retainedStates.Forget(k)
 		return ctrl.Result{}, nil
 	}
 	if err := s.recordErr; err != nil {
 		s.endExecution()
 		s.reportUnusableRecord(err)
-		return ctrl.Result{RequeueAfter: interval}, nil
+		return ctrl.Result{RequeueAfter: pollInterval}, nil
 	}
 	s.reportBlocker()
-	s.observeBrokers(ctx)
-	s.forgetOutdatedAttempts()
-	after, err := s.apply(ctx, strimziscaling.Decide(s.Input))
+	s.fillInputFromKafka(ctx)
+	s.resetOutdatedRetriesAndEvents()
+	requeueAfter, err := s.applyDecision(ctx, strimziscaling.Decide(s.Input))
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
 		return ctrl.Result{RequeueAfter: driver.ShortPause}, nil
 	}
-	return ctrl.Result{RequeueAfter: after}, err
+	return ctrl.Result{RequeueAfter: requeueAfter}, err
 }
 
 func (r *Reconciler) unlock(k driver.Key) {
@@ -100,25 +104,25 @@ func (r *Reconciler) unlock(k driver.Key) {
 // it apart from a KafkaRebalance that is named like the Kafka.
 func metricsName(k driver.Key) string { return "Kafka/" + k.Name }
 
-// forgetOutdatedAttempts resets the retry limits and the memory of reported Events once the situation that they were about is
-// over.
-func (s *reconciliation) forgetOutdatedAttempts() {
+// resetOutdatedRetriesAndEvents resets retry limits once the operation that they counted is over. It also forgets the Events
+// of problems that have ended, so that a problem is reported again if it returns.
+func (s *reconciliation) resetOutdatedRetriesAndEvents() {
 	if !s.Pools.AwaitsUser() {
-		s.attempts.reported.End(driver.ReasonScaleDownHeld)
+		s.retained.reportedEvents.End(driver.ReasonScaleDownHeld)
 	}
 	if !s.Pools.Settled() || s.Request.Text != s.Stored.Request.Text {
-		s.attempts.requestRun.Restart()
+		s.retained.requestRun.Restart()
 	}
 	if s.IsFree() && s.CannotConnect == "" && s.Next.Mode == "" {
-		s.attempts.scalingRun.Restart()
+		s.retained.scalingRun.Restart()
 		if s.Request.State != apiv1.RebalancePendingProposal {
-			s.attempts.reported.End(driver.ReasonRebalanceFailed)
+			s.retained.reportedEvents.End(driver.ReasonRebalanceFailed)
 		}
 	}
 }
 
-// apply does what was decided, and returns when to check again; zero waits for an event.
-func (s *reconciliation) apply(ctx context.Context, d strimziscaling.Decision) (time.Duration, error) {
+// applyDecision does what was decided, and returns when to check again; zero waits for an event.
+func (s *reconciliation) applyDecision(ctx context.Context, d strimziscaling.Decision) (time.Duration, error) {
 	if !s.Stored.Running() && !s.IsExecuting {
 		s.endExecution() // a plan that could not begin still has the lock
 	}
@@ -137,41 +141,42 @@ func (s *reconciliation) apply(ctx context.Context, d strimziscaling.Decision) (
 	case strimziscaling.MoveRequest:
 		return s.moveRequest(ctx, d.Stop)
 	case strimziscaling.StopUnrecorded:
-		return s.stopUnrecorded(ctx)
+		return s.stopUnrecordedPlan(ctx)
 	case strimziscaling.StayBlocked:
 		return s.stayBlocked(ctx, d)
 	}
-	return s.wait(ctx, d)
+	return s.reportWait(ctx, d)
 }
 
-func (s *reconciliation) wait(ctx context.Context, d strimziscaling.Decision) (time.Duration, error) {
-	after := interval
+// reportWait writes why nothing is moved now, and returns when to check again.
+func (s *reconciliation) reportWait(ctx context.Context, d strimziscaling.Decision) (time.Duration, error) {
+	requeueAfter := pollInterval
 	switch {
 	case d.State == strimziscaling.CannotConnect:
-		after = s.reportNoAccess()
+		requeueAfter = s.reportNoAccess()
 	case s.Next.Waits != "" && !s.Next.Overdue:
-		after = driver.BusyRetry
+		requeueAfter = driver.BusyRetry
 	case s.RecentFailure != "":
-		after = min(after, max(s.attempts.scalingRun.RetryIn(), driver.Immediately))
+		requeueAfter = min(requeueAfter, max(s.retained.scalingRun.RetryIn(), driver.Immediately))
 	}
 	if d.NeedsUser {
-		return after, s.writeFailure(ctx, d.Message)
+		return requeueAfter, s.writeFailure(ctx, d.Message)
 	}
 	if d.Reason == strimziscaling.ReasonHeld {
 		s.eventOnce(driver.ReasonScaleDownHeld, d.Message)
 	}
-	return after, s.writeIdleWithReason(ctx, d.State, d.Reason, d.Message)
+	return requeueAfter, s.writeNonMovingStateWithReason(ctx, d.State, d.Reason, d.Message)
 }
 
 // stayBlocked handles a Kafka whose replicas must not be moved now. It still writes the record with its list of known
 // brokers, so that brokers added in the meantime are recognized as new and filled later. It creates no record if Sluice is
 // not in charge of the Kafka's replicas.
-func (s *reconciliation) stayBlocked(ctx context.Context, d strimziscaling.Decision) (after time.Duration, err error) {
+func (s *reconciliation) stayBlocked(ctx context.Context, d strimziscaling.Decision) (requeueAfter time.Duration, err error) {
 	if s.isEnabled() {
-		after = interval
+		requeueAfter = pollInterval
 	}
-	if !s.hasRecord && (!s.isEnabled() || overridesAnnotation(s.Blocker)) {
-		return after, nil
+	if !s.hasRecord && (!s.isEnabled() || overridesRebalanceAnnotation(s.Blocker)) {
+		return requeueAfter, nil
 	}
-	return after, s.writeIdle(ctx, d.State, d.Message)
+	return requeueAfter, s.writeNonMovingState(ctx, d.State, d.Message)
 }

@@ -19,12 +19,12 @@ import (
 // record identifies the ConfigMap in which this reconciler keeps the state of a Kafka between reconciliations and restarts.
 func (s *reconciliation) record() records.Record { return records.OfScaling(s.kafka) }
 
-func (s *reconciliation) write(ctx context.Context, next strimziscaling.Record, progress map[string]string) error {
+func (s *reconciliation) writeRecord(ctx context.Context, next strimziscaling.Record, progress map[string]string) error {
 	if next.State != s.Stored.State {
 		next.Since = s.env.Clock.Now()
 	}
 	err := s.store.Write(ctx, s.record(), func(before map[string]string) map[string]string { return next.Data(before, progress) })
-	s.attempts.recordWrittenAt = s.env.Clock.Now()
+	s.retained.recordWrittenAt = s.env.Clock.Now()
 	return err
 }
 
@@ -32,21 +32,21 @@ func (s *reconciliation) write(ctx context.Context, next strimziscaling.Record, 
 func (s *reconciliation) writeMessage(ctx context.Context, message string, progress map[string]string) error {
 	next := s.Stored
 	next.Message = message
-	return s.write(ctx, next, progress)
+	return s.writeRecord(ctx, next, progress)
 }
 
-// writeIdle writes a state in which no replica is moved. It deletes the stored plans, except the proposal of a rebalance that
+// writeNonMovingState writes a state in which no replica is moved. It deletes the stored plans, except the proposal of a rebalance that
 // the user has requested.
-func (s *reconciliation) writeIdle(ctx context.Context, state, message string) error {
-	return s.writeIdleWithReason(ctx, state, "", message)
+func (s *reconciliation) writeNonMovingState(ctx context.Context, state, message string) error {
+	return s.writeNonMovingStateWithReason(ctx, state, "", message)
 }
 
-func (s *reconciliation) writeIdleWithReason(ctx context.Context, state, reason, message string) error {
+func (s *reconciliation) writeNonMovingStateWithReason(ctx context.Context, state, reason, message string) error {
 	next := strimziscaling.Record{State: state, Reason: reason, Message: message, Known: s.knownBrokers(), Plan: s.Stored.Plan, Request: s.Request}
 	if !s.Request.HasPlan() {
 		next.Plan = next.Plan.Next()
 	}
-	if err := s.write(ctx, next, nil); err != nil {
+	if err := s.writeRecord(ctx, next, nil); err != nil {
 		return err
 	}
 	s.prunePlans(ctx, next.Plan)
@@ -56,23 +56,27 @@ func (s *reconciliation) writeIdleWithReason(ctx context.Context, state, reason,
 // writeFailure reports, in the record and in an Event, a problem that keeps replicas from moving until a user acts.
 func (s *reconciliation) writeFailure(ctx context.Context, message string) error {
 	s.eventOnce(driver.ReasonRebalanceFailed, message)
-	return s.writeIdleWithReason(ctx, strimziscaling.Waiting, autorebalance.ReasonFailed, message)
+	return s.writeNonMovingStateWithReason(ctx, strimziscaling.Waiting, autorebalance.ReasonFailed, message)
 }
 
 // writeStopped records that a plan has ended early. The next reconciliation decides what follows.
 func (s *reconciliation) writeStopped(ctx context.Context, subject, why string) (time.Duration, error) {
 	message := subject + ": stopped: " + why
-	if err := s.writeIdle(ctx, strimziscaling.Waiting, message); err != nil {
+	if err := s.writeNonMovingState(ctx, strimziscaling.Waiting, message); err != nil {
 		return 0, err
 	}
 	s.event(driver.ReasonRebalanceStopped, message)
 	return driver.ShortPause, nil
 }
 
-// knownBrokers returns the broker IDs to store as known. A broker that is not in this list later counts as new, and is filled
-// with replicas. The list has the staying brokers that need no filling. Leaving brokers are omitted, because an emptied
-// broker must be filled again if it stays after all, or if a new broker gets its ID. If Sluice does not empty leaving
-// brokers, they stay known, so that a canceled scale-down moves nothing either.
+// knownBrokers returns the IDs of the brokers to store as known. Later, any broker that is not in this list counts as new,
+// and is filled with replicas.
+//
+//   - Brokers that stay in the cluster are known, unless they still have to be filled.
+//   - Brokers that are being removed are normally not known. An emptied broker must be filled again if its removal is
+//     canceled, or if a new broker gets its ID.
+//   - If the mode remove-brokers is off, brokers that are being removed stay known. Sluice has not emptied them, so it should
+//     not fill them either if the removal is canceled.
 func (s *reconciliation) knownBrokers() []int32 {
 	if s.Stored.Known == nil && (s.kafka.Status.ClusterID == "" || len(s.Pools.Staying)+len(s.Pools.Leaving) == 0) {
 		return nil // no list yet: the pools of a new cluster get their node IDs one after the other
@@ -84,7 +88,7 @@ func (s *reconciliation) knownBrokers() []int32 {
 	return append([]int32{}, known...)
 }
 
-// prunePlans deletes the plans before the current one. If that fails, the next call of writeIdle tries again.
+// prunePlans deletes the plans before the current one. If that fails, the next call of writeNonMovingState tries again.
 func (s *reconciliation) prunePlans(ctx context.Context, current kafkarebalance.Plan) {
 	if err := s.store.PrunePlans(ctx, s.record(), current); err != nil && !errors.Is(err, records.ErrNameTaken) {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())

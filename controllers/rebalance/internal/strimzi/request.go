@@ -16,53 +16,54 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// writeRequest stores a new state of the request, the rebalance that was asked for with an annotation on the Kafka, and
-// records an Event.
-func (s *reconciliation) writeRequest(ctx context.Context, why driver.EventReason) error {
+// writeRequest stores the new state of the request, and records an Event. The request is the rebalance that a user has asked
+// for with the annotation sluice.dev/rebalance-request on the Kafka.
+func (s *reconciliation) writeRequest(ctx context.Context, eventReason driver.EventReason) error {
 	state, message := s.Request.Status(s.Approval)
-	if err := s.writeIdle(ctx, state, message); err != nil {
+	if err := s.writeNonMovingState(ctx, state, message); err != nil {
 		return err
 	}
-	s.event(why, s.Request.String()+": "+s.Request.Message)
+	s.event(eventReason, s.Request.String()+": "+s.Request.Message)
 	return nil
 }
 
-// proposeRequest makes the proposal of the request.
+// proposeRequest plans the requested rebalance, and publishes the proposal for the user to approve.
 func (s *reconciliation) proposeRequest(ctx context.Context) (time.Duration, error) {
-	for _, problem := range s.problems {
+	for _, problem := range s.annotationProblems {
 		if problem.Annotation == apiv1.AnnotationRebalanceRequest {
 			s.Request.State = apiv1.RebalanceNotReady
 			s.Request.Message = problem.String()
-			return interval, s.writeRequest(ctx, driver.ReasonInvalidResource)
+			return pollInterval, s.writeRequest(ctx, driver.ReasonInvalidResource)
 		}
 	}
-	p, err := s.plan(ctx, moves.Request, s.annotations.Operation)
+	p, err := s.makePlan(ctx, moves.Request, s.annotations.Operation)
 	switch {
 	case errors.Is(err, moves.ErrInvalid):
 		s.Request = s.Request.Refused(err.Error())
-		return interval, s.writeRequest(ctx, driver.ReasonInvalidResource)
+		return pollInterval, s.writeRequest(ctx, driver.ReasonInvalidResource)
 	case errors.Is(err, sampler.ErrUnmeasured):
 		s.Request = s.Request.Refused(err.Error())
-		return interval, s.writeRequest(ctx, driver.ReasonRebalanceIncomplete)
+		return pollInterval, s.writeRequest(ctx, driver.ReasonRebalanceIncomplete)
 	case isTemporary(err):
-		return driver.BusyRetry, s.writeIdle(ctx, strimziscaling.Waiting, s.Request.String()+": "+err.Error())
+		return driver.BusyRetry, s.writeNonMovingState(ctx, strimziscaling.Waiting, s.Request.String()+": "+err.Error())
 	case err != nil:
-		return interval, s.writeFailure(ctx, s.Request.String()+": "+s.explain(err))
+		return pollInterval, s.writeFailure(ctx, s.Request.String()+": "+s.explainError(err))
 	}
 	var result moves.Result
 	if len(p.Steps) == 0 {
-		result = s.attempts.requestRun.Verify(ctx, s.env.Checker(s.policy), goal.Of(p))
+		result = s.retained.requestRun.Verify(ctx, s.env.Checker(s.policy), goal.Of(p))
 	}
 	if result.State == moves.Verifying {
-		return driver.VerifyInterval, s.writeIdle(ctx, strimziscaling.Waiting, s.Request.String()+": "+kafkarebalance.VerifyingMessage(result.Verdict))
+		return driver.VerifyInterval, s.writeNonMovingState(ctx, strimziscaling.Waiting,
+			s.Request.String()+": "+kafkarebalance.VerifyingMessage(result.Verdict))
 	}
-	return interval, s.publishProposal(ctx, p, result.Verdict)
+	return pollInterval, s.publishProposal(ctx, p, result.Verdict)
 }
 
 // publishProposal stores a proposal, and only then writes the state ConfigMap that refers to it and tells the user how to
 // approve it.
 func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Proposal, verdict goal.Verdict) (err error) {
-	if s.Request, err = s.Request.Proposed(p, s.annotations.Throttle, verdict, s.attempts.requestRun.IsReplanning()); err != nil {
+	if s.Request, err = s.Request.Proposed(p, s.annotations.Throttle, verdict, s.retained.requestRun.IsReplanning()); err != nil {
 		return err
 	}
 	if s.Request.HasPlan() {
@@ -77,18 +78,18 @@ func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Propos
 	return s.writeRequest(ctx, driver.ReasonOfEntering(s.Request.State))
 }
 
-// moveRequest continues the approved proposal, or stops it if stop, the reason for stopping, is not empty. After a pause it
-// continues with the same proposal.
-func (s *reconciliation) moveRequest(ctx context.Context, stop string) (time.Duration, error) {
+// moveRequest continues to execute the approved proposal, or stops it if stopReason is not empty. A request that was stopped
+// by a pause keeps its proposal, and resumes with it.
+func (s *reconciliation) moveRequest(ctx context.Context, stopReason string) (time.Duration, error) {
 	subject := s.Stored.Request.String()
-	return s.move(ctx, moves.Request, stop, func(result moves.Result) (time.Duration, error) {
-		if stop != "" {
+	return s.continuePlan(ctx, moves.Request, stopReason, func(result moves.Result) (time.Duration, error) {
+		if stopReason != "" {
 			s.endPlan(subject, result)
-			return s.writeStopped(ctx, subject, stop+"; "+howFar(result))
+			return s.writeStopped(ctx, subject, stopReason+"; "+describeProgress(result))
 		}
 		if result.State == moves.Moved {
 			plan := s.executions.Of(s.holder(moves.Request).Name).Plan
-			result = s.attempts.requestRun.Verify(ctx, s.env.Checker(s.policy), goal.Of(plan))
+			result = s.retained.requestRun.Verify(ctx, s.env.Checker(s.policy), goal.Of(plan))
 		}
 		if result.State == moves.Verifying {
 			return driver.VerifyInterval, s.writeMessage(ctx, kafkarebalance.VerifyingMessage(result.Verdict), nil)

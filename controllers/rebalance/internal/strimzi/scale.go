@@ -18,6 +18,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
+// This file handles a scaling of a cluster that Strimzi runs: Sluice empties the brokers that are being removed, or fills new
+// brokers with replicas. A scaling is planned, executed and then verified. Between reconciliations, its progress is kept in
+// the state ConfigMap (s.Stored).
+
+// goalOf returns what Kafka has to show after an operation: its brokers are empty, or have their share of replicas.
 func goalOf(op autorebalance.Operation) goal.Goal {
 	return goal.Goal{Operation: placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers}}
 }
@@ -25,17 +30,17 @@ func goalOf(op autorebalance.Operation) goal.Goal {
 // planScaling plans the emptying of leaving brokers or the filling of new brokers, and stores the plan. The next
 // reconciliation executes it.
 func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
-	p, err := s.plan(ctx, moves.Scaling, goalOf(op).Operation)
+	p, err := s.makePlan(ctx, moves.Scaling, goalOf(op).Operation)
 	if err == nil {
-		s.attempts.obstacles = kafkarebalance.Obstacles(p)
+		s.retained.obstacles = kafkarebalance.Obstacles(p)
 	}
 	switch {
 	case isTemporary(err):
-		return driver.BusyRetry, s.writeIdle(ctx, strimziscaling.Waiting, op.String()+": "+err.Error())
+		return driver.BusyRetry, s.writeNonMovingState(ctx, strimziscaling.Waiting, op.String()+": "+err.Error())
 	case err != nil:
-		return s.failScaling(ctx, op, s.explain(err))
+		return s.failScaling(ctx, op, s.explainError(err))
 	case len(p.Steps) == 0 && strimziscaling.FillsClosedBroker(p):
-		return s.failScaling(ctx, op, strings.Join(s.attempts.obstacles, "; "))
+		return s.failScaling(ctx, op, strings.Join(s.retained.obstacles, "; "))
 	case len(p.Steps) == 0:
 		return s.verifyScaling(ctx, op)
 	}
@@ -44,7 +49,7 @@ func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Opera
 		return 0, err
 	}
 	next.Message = kafkarebalance.Announcement(p, s.kafka.MeasuresTraffic())
-	if err := s.write(ctx, next, nil); err != nil {
+	if err := s.writeRecord(ctx, next, nil); err != nil {
 		return 0, err
 	}
 	s.event(driver.ReasonRebalanceStarted, op.String()+": "+next.Message)
@@ -52,15 +57,15 @@ func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Opera
 	return driver.Immediately, nil
 }
 
-// moveScaling continues the stored operation, or stops it if stop, the reason for stopping, is not empty.
-func (s *reconciliation) moveScaling(ctx context.Context, stop string) (time.Duration, error) {
+// moveScaling continues the stored operation, or stops it if stopReason is not empty.
+func (s *reconciliation) moveScaling(ctx context.Context, stopReason string) (time.Duration, error) {
 	op := s.Stored.Operation
-	return s.move(ctx, moves.Scaling, stop, func(result moves.Result) (time.Duration, error) {
+	return s.continuePlan(ctx, moves.Scaling, stopReason, func(result moves.Result) (time.Duration, error) {
 		defer s.endPlan(op.String(), result)
 		switch {
 		case result.Progress.State == executor.Failed:
-			return s.failScaling(ctx, op, howFar(result))
-		case op.Mode == "": // somebody has edited the state ConfigMap
+			return s.failScaling(ctx, op, describeProgress(result))
+		case op.Mode == "": // somebody has removed the operation from the state ConfigMap: plan again
 		case result.State == moves.Moved:
 			return s.verifyScaling(ctx, op)
 		case result.EndedBeforeStop(), result.State == moves.Stopped && s.Pools.HasRemoved(op):
@@ -68,11 +73,11 @@ func (s *reconciliation) moveScaling(ctx context.Context, stop string) (time.Dur
 			// a broker the moment that it is empty, even if the plan still has leaders to change.
 			return driver.Immediately, s.writeVerifying(ctx)
 		}
-		return s.writeStopped(ctx, op.String(), cmp.Or(stop, needsNewPlan)+"; "+howFar(result))
+		return s.writeStopped(ctx, op.String(), cmp.Or(stopReason, replanMessage)+"; "+describeProgress(result))
 	})
 }
 
-const needsNewPlan = "it has to be planned again"
+const replanMessage = "it has to be planned again"
 
 // writeVerifying keeps the stored operation without its plan, so that its goal is checked next.
 func (s *reconciliation) writeVerifying(ctx context.Context) error {
@@ -82,26 +87,26 @@ func (s *reconciliation) writeVerifying(ctx context.Context) error {
 	next := s.Stored
 	next.Message = next.Operation.String() + ": checking the result"
 	next.Plan = next.Plan.Next()
-	return s.write(ctx, next, nil)
+	return s.writeRecord(ctx, next, nil)
 }
 
 // verifyScaling reports the result of an operation that has nothing left to move.
 func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	if s.Pools.Cancels(op) {
-		s.attempts.scalingRun.Restart()
+		s.retained.scalingRun.Restart()
 		return s.writeStopped(ctx, op.String(), strimziscaling.WhyOutdated(op, s.Pools))
 	}
-	switch result := s.attempts.scalingRun.Verify(ctx, s.env.Checker(s.policy), goalOf(op)); {
+	switch result := s.retained.scalingRun.Verify(ctx, s.env.Checker(s.policy), goalOf(op)); {
 	case result.State == moves.Verifying:
 		return result.Again, s.writeVerifying(ctx)
 	case result.State == moves.Succeeded:
 		return driver.ShortPause, s.completeScaling(ctx, op, result.Verdict.Warnings)
 	case result.State == moves.Incomplete:
-		return s.failScaling(ctx, op, strings.Join(append([]string{result.Verdict.Why}, s.attempts.obstacles...), "; "))
+		return s.failScaling(ctx, op, strings.Join(append([]string{result.Verdict.Why}, s.retained.obstacles...), "; "))
 	case result.NothingMoved:
-		return s.failScaling(ctx, op, howFar(result))
+		return s.failScaling(ctx, op, describeProgress(result))
 	default:
-		return s.writeStopped(ctx, op.String(), needsNewPlan+"; "+howFar(result))
+		return s.writeStopped(ctx, op.String(), replanMessage+"; "+describeProgress(result))
 	}
 }
 
@@ -111,36 +116,38 @@ func (s *reconciliation) completeScaling(ctx context.Context, op autorebalance.O
 		s.Pools.Gained = brokerids.Without(s.Pools.Gained, op.Brokers)
 	} else {
 		s.Pools.Drained = len(brokerids.Without(s.Pools.Leaving, op.Brokers)) == 0
-		if removed := strimziscaling.RemovedMessage(op, s.Pools, s.observe(ctx)); removed != "" {
+		if removed := strimziscaling.RemovedMessage(op, s.Pools, s.observeCluster(ctx)); removed != "" {
 			message = removed
-			warnings = nil // they say that the brokers are down
+			warnings = nil // the warnings would only say that the removed brokers are down
 		}
 	}
 	state := strimziscaling.Waiting
 	if s.Pools.Done() {
 		state = strimziscaling.Idle
 	}
-	if err := s.writeIdle(ctx, state, message); err != nil {
+	if err := s.writeNonMovingState(ctx, state, message); err != nil {
 		return err
 	}
 	s.event(driver.ReasonRebalanceFinished, strings.Join(append([]string{message}, warnings...), "; "))
 	return nil
 }
 
-// failScaling says why an operation has not reached its goal. It is planned again after a pause. It is no failure if
-// the cluster is no longer ready for it, as when Strimzi restarts or cordons a new broker.
+// failScaling reports why an operation has not reached its goal, and has it planned again after a pause.
+//
+// If the cluster is temporarily not ready for the operation, as when Strimzi restarts or cordons a new broker, failScaling
+// reports a wait instead of a failure.
 func (s *reconciliation) failScaling(ctx context.Context, op autorebalance.Operation, why string) (time.Duration, error) {
 	if step := s.nextStep(ctx); step.Mode == op.Mode && step.Waits != "" && !step.Overdue {
 		if s.Stored.Operation.Mode != "" {
 			return s.writeStopped(ctx, op.String(), step.Waits)
 		}
-		return driver.BusyRetry, s.writeIdle(ctx, strimziscaling.Waiting, step.String()+": "+step.Waits)
+		return driver.BusyRetry, s.writeNonMovingState(ctx, strimziscaling.Waiting, step.String()+": "+step.Waits)
 	}
-	a := s.attempts
-	if a.failedOperation != op.String() {
-		a.failedOperation = op.String()
-		a.scalingRun.Restart()
+	retained := s.retained
+	if retained.failedOperation != op.String() {
+		retained.failedOperation = op.String()
+		retained.scalingRun.Restart()
 	}
-	a.failure = op.String() + ": " + why
-	return min(a.scalingRun.Postpone(), interval), s.writeFailure(ctx, a.failure)
+	retained.failureMessage = op.String() + ": " + why
+	return min(retained.scalingRun.Postpone(), pollInterval), s.writeFailure(ctx, retained.failureMessage)
 }
