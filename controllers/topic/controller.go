@@ -22,16 +22,16 @@ import (
 
 type key = types.NamespacedName
 
-// Controller applies KafkaTopics to Kafka while this process is the leader. It runs one loop, with its own queue and
-// connection, for each Kafka cluster whose topics it manages.
+// Controller applies KafkaTopics to Kafka while this process is the leader. For each Kafka cluster whose topics it manages, it
+// runs one reconcile loop (the type loop) with its own queue and connection.
 type Controller struct {
 	opts     Options
 	cache    cache.Cache
 	recorder events.Recorder
-	// kafkas starts and stops loops for Kafka resources. It is nil unless Options.Kafkas is set.
-	kafkas      *kafkas
-	connections *connection.Pool
-	reconcile   *reconcile.Config
+	// kafkaWatcher starts and stops loops for Kafka resources. It is nil unless Options.Kafkas is set.
+	kafkaWatcher    *kafkaWatcher
+	connections     *connection.Pool
+	reconcileConfig *reconcile.Config
 
 	// mu is held while a KafkaTopic moves from one loop to another, and while loops are added or removed.
 	mu sync.Mutex
@@ -39,13 +39,14 @@ type Controller struct {
 	loops []*loop
 	// unassigned has the KafkaTopics that belong to no loop. They are kept because their cluster may get a loop later.
 	unassigned map[key]*apiv1.KafkaTopic
-	// deletedKafkas handles the unassigned KafkaTopics whose Kafka resource does not exist, so that their deletion does not
+	// missingKafkas handles the unassigned KafkaTopics whose Kafka resource does not exist, so that their deletion does not
 	// hang.
-	deletedKafkas *deletedKafkas
-	// running has what is needed to start loops. It is nil until this process is the leader and has listed the KafkaTopics.
-	running *running
-	// watch is the KafkaTopic informer. It is nil until this process becomes the leader.
-	watch stopper
+	missingKafkas *missingKafkaHandler
+	// loopGroup has the context and wait group in which loops are started. It is nil until this process is the leader and has
+	// listed the KafkaTopics.
+	loopGroup *loopGroup
+	// topicInformer is the KafkaTopic informer. It is nil until this process becomes the leader.
+	topicInformer stoppableInformer
 }
 
 // Add adds the topic controller and its health check to a manager. dial creates the clients of a
@@ -58,7 +59,7 @@ func Add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 }
 
 func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connection.Clients, error)) error {
-	documents, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	openAPI, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return err
 	}
@@ -66,14 +67,15 @@ func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 	if !opts.TopicOnly {
 		recorder = events.For(mgr, "sluice-topic")
 	}
-	c, err := newController(mgr.GetClient(), mgr.GetAPIReader(), recorder, documents.OpenAPIV3WithContext(context.Background()), opts, dial)
+	c, err := newController(mgr.GetClient(), mgr.GetAPIReader(), recorder,
+		openAPI.OpenAPIV3WithContext(context.Background()), opts, dial)
 	if err != nil {
 		return err
 	}
 	c.cache = mgr.GetCache()
 	if opts.Kafkas {
-		c.kafkas = newKafkas(c, mgr.GetCache(), mgr.GetRESTMapper())
-		if err := c.kafkas.prepare(); err != nil {
+		c.kafkaWatcher = newKafkaWatcher(c, mgr.GetCache(), mgr.GetRESTMapper())
+		if err := c.kafkaWatcher.registerInformer(); err != nil {
 			return err
 		}
 	}
@@ -90,7 +92,7 @@ func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 		}
 	}
 	if opts.Debug {
-		if err := mgr.AddMetricsServerExtraHandler(pathResync, c.debugResync()); err != nil {
+		if err := mgr.AddMetricsServerExtraHandler(pathResync, c.resyncHandler()); err != nil {
 			return err
 		}
 	}
@@ -98,30 +100,30 @@ func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 }
 
 func newController(
-	c client.Client, live client.Reader, recorder events.Recorder, documents openapi.ClientWithContext,
+	c client.Client, apiReader client.Reader, recorder events.Recorder, openAPI openapi.ClientWithContext,
 	opts Options, dial func(connection.Cluster) (connection.Clients, error),
 ) (*Controller, error) {
-	opts, err := opts.complete()
+	opts, err := opts.validateAndDefault()
 	if err != nil {
 		return nil, err
 	}
 	controller := &Controller{
 		opts: opts, recorder: recorder, unassigned: map[key]*apiv1.KafkaTopic{},
 		connections: &connection.Pool{
-			Dial: dial, Live: live, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
+			Dial: dial, Live: apiReader, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
 			RunsClusters: opts.RunsClusters, UnreachableAfter: opts.UnreachableAfter,
 		},
-		reconcile: &reconcile.Config{
-			Client: c, Live: live, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
-			Schema:   reconcile.NewStatusSchema(documents, opts.Clock),
+		reconcileConfig: &reconcile.Config{
+			Client: c, Live: apiReader, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
+			Schema:   reconcile.NewStatusSchema(openAPI, opts.Clock),
 			Selector: opts.Selector, Alterable: opts.Alterable, UseFinalizers: opts.UseFinalizers, TopicOnly: opts.TopicOnly,
 			ResyncInterval: opts.ResyncInterval, UnreachableAfter: opts.UnreachableAfter,
 			OrphanUnreachable: opts.OrphanUnreachable, OrphanAfter: opts.OrphanAfter, Namespaced: opts.Namespaced || opts.TopicOnly,
 		},
 	}
-	controller.deletedKafkas = newDeletedKafkas(controller)
+	controller.missingKafkas = newMissingKafkaHandler(controller)
 	for _, cluster := range opts.Clusters {
-		controller.serve(cluster, nil)
+		controller.manageCluster(cluster, nil)
 	}
 	return controller, nil
 }
@@ -137,11 +139,11 @@ func (c *Controller) Start(ctx context.Context) error {
 		return err
 	}
 	c.mu.Lock()
-	c.watch = informer
+	c.topicInformer = informer
 	c.mu.Unlock()
 	// The handler is added only after leader election, so a standby keeps no state. A new handler receives all existing
 	// resources.
-	registration, err := informer.AddEventHandler(c.handler())
+	registration, err := informer.AddEventHandler(c.topicEventHandler())
 	if err != nil {
 		return fmt.Errorf("watching KafkaTopics: %w", err)
 	}
@@ -157,27 +159,28 @@ func (c *Controller) Start(ctx context.Context) error {
 	return c.run(ctx)
 }
 
-// warnOfMissedDeletions warns about a limitation without finalizers: a deletion is missed if it happens while no operator is
-// the leader.
+// warnOfMissedDeletions logs a warning if finalizers are disabled. Without finalizers, Sluice misses the deletion of a
+// KafkaTopic that happens while no operator pod is the leader.
 func (c *Controller) warnOfMissedDeletions(ctx context.Context) {
 	if !c.opts.UseFinalizers {
 		ctrl.LoggerFrom(ctx).Info("Finalizers are disabled: topics whose KafkaTopics are deleted while no operator leads stay in Kafka")
 	}
 }
 
+// run starts the reconcile loops and the other background work, and returns after ctx and all of that work have ended.
 func (c *Controller) run(ctx context.Context) error {
 	// The schema of the installed KafkaTopic CRD says which optional status fields can be written. Read it before the loops
 	// start, so that the first statuses have all fields. If that fails, the missing fields are written later.
-	pause := c.reconcile.Schema.Read(ctx)
-	var work sync.WaitGroup
-	defer work.Wait()
+	schemaRereadDelay := c.reconcileConfig.Schema.Read(ctx)
+	var goroutines sync.WaitGroup
+	defer goroutines.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	work.Go(func() { c.reconcile.Schema.Follow(ctx, pause) })
-	work.Go(func() { c.deletedKafkas.run(ctx) })
-	c.begin(ctx, &work)
-	if c.kafkas != nil {
-		return c.kafkas.run(ctx)
+	goroutines.Go(func() { c.reconcileConfig.Schema.Follow(ctx, schemaRereadDelay) })
+	goroutines.Go(func() { c.missingKafkas.run(ctx) })
+	c.startLoops(ctx, &goroutines)
+	if c.kafkaWatcher != nil {
+		return c.kafkaWatcher.run(ctx)
 	}
 	<-ctx.Done()
 	return nil

@@ -21,13 +21,14 @@ type clusterProgress struct {
 	InFlight int `json:"inFlight"`
 }
 
-// debugResync answers with the progress of each cluster. A POST first queues every topic.
-func (c *Controller) debugResync() http.Handler {
+// resyncHandler serves pathResync. It answers with the progress of each Kafka cluster's reconcile loop. A POST first queues
+// every topic.
+func (c *Controller) resyncHandler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		switch req.Method {
 		case http.MethodGet, http.MethodHead:
 		case http.MethodPost:
-			for _, l := range c.all() {
+			for _, l := range c.allLoops() {
 				l.resyncAll()
 			}
 		default:
@@ -35,7 +36,7 @@ func (c *Controller) debugResync() http.Handler {
 			http.Error(w, "use POST to reconcile all topics, GET to read the progress", http.StatusMethodNotAllowed)
 			return
 		}
-		loops := c.all()
+		loops := c.allLoops()
 		progress := make([]clusterProgress, len(loops))
 		for i, l := range loops {
 			progress[i] = l.progress()

@@ -23,7 +23,7 @@ import (
 func (e *env) askResync(method string) (int, []clusterProgress) {
 	e.T.Helper()
 	answer := httptest.NewRecorder()
-	e.c.debugResync().ServeHTTP(answer, httptest.NewRequestWithContext(e.ctx, method, pathResync, nil))
+	e.c.resyncHandler().ServeHTTP(answer, httptest.NewRequestWithContext(e.ctx, method, pathResync, nil))
 	var progress []clusterProgress
 	if answer.Code == http.StatusOK {
 		if err := json.Unmarshal(answer.Body.Bytes(), &progress); err != nil {
@@ -44,7 +44,7 @@ func (e *env) settled(n int) {
 	e.kafka.Reset()
 }
 
-func TestForcedResyncTakesAllTopicsInWholeBatches(t *testing.T) {
+func TestResyncEndpointReconcilesAllTopicsInFullBatches(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.MaxBatchSize = 2 })
 	e.settled(5)
 	code, got := e.askResync(http.MethodPost)
@@ -67,7 +67,7 @@ func TestForcedResyncTakesAllTopicsInWholeBatches(t *testing.T) {
 	}
 }
 
-func TestForcedResyncReportsProgress(t *testing.T) {
+func TestResyncEndpointReportsTheProgressOfEachCluster(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.MaxBatchSize = 2 })
 	e.settled(3)
 	e.loop.queue.AddAfter(key{Namespace: "ns", Name: "t2"}, batch.Resync, topicplan.SettleTime)
@@ -85,7 +85,7 @@ func TestForcedResyncReportsProgress(t *testing.T) {
 	}
 }
 
-func TestForcedResyncBeginsWithDeletedAndEditedKafkaTopics(t *testing.T) {
+func TestResyncEndpointQueuesDeletedAndEditedKafkaTopicsFirst(t *testing.T) {
 	e := newEnv(t)
 	e.settled(2)
 	deleting := aTopic("z-deleting", func(kt *apiv1.KafkaTopic) { kt.DeletionTimestamp = &metav1.Time{Time: fake.Start} })
@@ -151,7 +151,7 @@ func TestResyncWithoutDifferencesLogsNothing(t *testing.T) {
 	}
 }
 
-func TestTopicsAreCountedByState(t *testing.T) {
+func TestMetricsCountKafkaTopicsByState(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("plain"), aTopic("unmanaged", annotation(apiv1.AnnotationManaged, "false")),
 		aTopic("paused", annotation(apiv1.AnnotationPauseReconciliation, "true")),

@@ -18,42 +18,47 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// deletedKafkas handles KafkaTopics whose Kafka resource does not exist, and which therefore belong to no cluster's reconcile
-// loop. If such a KafkaTopic is being deleted, Sluice's finalizer is removed. If it has no status, it gets a status that
-// reports the missing Kafka. Before either write, the API server is asked whether the Kafka is really gone, because a Kafka
-// also has no loop if another operator manages its topics.
-type deletedKafkas struct {
-	c     *Controller
-	queue *batch.Queue[key]
+// missingKafkaHandler handles KafkaTopics whose Kafka resource does not exist, and which therefore belong to no cluster's
+// reconcile loop:
+//   - A KafkaTopic that is being deleted loses Sluice's finalizer, so that its deletion does not hang.
+//   - A KafkaTopic without a status gets a status that reports the missing Kafka.
+//
+// Before either write, the handler asks the API server whether the Kafka is really gone, because an existing Kafka also has no
+// loop if another operator manages its topics.
+type missingKafkaHandler struct {
+	controller *Controller
+	queue      *batch.Queue[key]
 
 	mu sync.Mutex
 	// topics has the latest version of each queued KafkaTopic.
 	topics map[key]*apiv1.KafkaTopic
 }
 
-func newDeletedKafkas(c *Controller) *deletedKafkas {
-	return &deletedKafkas{
-		c:      c,
-		queue:  batch.NewQueue(c.opts.Clock, func(key) string { return "" }),
-		topics: map[key]*apiv1.KafkaTopic{},
+func newMissingKafkaHandler(c *Controller) *missingKafkaHandler {
+	return &missingKafkaHandler{
+		controller: c,
+		queue:      batch.NewQueue(c.opts.Clock, func(key) string { return "" }),
+		topics:     map[key]*apiv1.KafkaTopic{},
 	}
 }
 
-// observed queues a new version of a KafkaTopic if Sluice's finalizer holds up its deletion, or if it has no status yet.
-// unassigned is true if the KafkaTopic belongs to no loop; other KafkaTopics are not queued. Nothing is queued either if the
-// controller manages only external clusters and does not watch Kafka resources.
-func (d *deletedKafkas) observed(t *apiv1.KafkaTopic, unassigned bool) {
+// enqueueIfNeeded queues a KafkaTopic if Sluice's finalizer holds up its deletion, or if it has no status yet. It skips a
+// KafkaTopic that belongs to a loop (unassigned is false), has no cluster label, or does not match the label selector. It
+// queues nothing if the controller does not watch Kafka resources.
+func (d *missingKafkaHandler) enqueueIfNeeded(t *apiv1.KafkaTopic, unassigned bool) {
 	k := client.ObjectKeyFromObject(t)
-	held := t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) && topicplan.OwnsFinalizer(t)
-	unanswered := t.DeletionTimestamp == nil && len(t.Status.Conditions) == 0
-	if !unassigned || !d.c.opts.Kafkas || !held && !unanswered || t.Labels[apiv1.LabelCluster] == "" || !d.c.opts.Selector.Matches(labels.Set(t.Labels)) {
+	blockedByFinalizer := t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) &&
+		topicplan.OwnsFinalizer(t)
+	lacksStatus := t.DeletionTimestamp == nil && len(t.Status.Conditions) == 0
+	if !unassigned || !d.controller.opts.Kafkas || !blockedByFinalizer && !lacksStatus ||
+		t.Labels[apiv1.LabelCluster] == "" || !d.controller.opts.Selector.Matches(labels.Set(t.Labels)) {
 		d.forget(k)
 		return
 	}
 	d.mu.Lock()
 	d.topics[k] = t
 	d.mu.Unlock()
-	if held {
+	if blockedByFinalizer {
 		d.queue.Add(batch.Change, k)
 	} else {
 		d.queue.AddAfter(k, batch.Change, missingKafkaDelay)
@@ -64,42 +69,43 @@ func (d *deletedKafkas) observed(t *apiv1.KafkaTopic, unassigned bool) {
 // when it is applied after its topics, or a standalone topic operator may write a status.
 const missingKafkaDelay = 10 * time.Second
 
-func (d *deletedKafkas) forget(k key) {
+func (d *missingKafkaHandler) forget(k key) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.topics, k)
 }
 
-func (d *deletedKafkas) run(ctx context.Context) {
-	window := batch.Window{MaxSize: d.c.opts.MaxBatchSize, Linger: d.c.opts.MaxBatchLinger}
+func (d *missingKafkaHandler) run(ctx context.Context) {
+	window := batch.Window{MaxSize: d.controller.opts.MaxBatchSize, Linger: d.controller.opts.MaxBatchLinger}
 	for {
 		b, err := d.queue.Next(ctx, window)
 		if err != nil {
 			return // stopped
 		}
-		d.release(ctx, b.Keys)
+		d.handleBatch(ctx, b.Keys)
 		d.queue.Done(b)
 	}
 }
 
-// release handles a batch of KafkaTopics. It asks the API server only once whether each Kafka exists.
-func (d *deletedKafkas) release(ctx context.Context, keys []key) {
-	orphans := d.c.reconcile.NewOrphans()
-	byKafka := d.byKafka(keys)
+// handleBatch handles a batch of KafkaTopics. It asks the API server only once whether each Kafka exists.
+func (d *missingKafkaHandler) handleBatch(ctx context.Context, keys []key) {
+	orphans := d.controller.reconcileConfig.NewOrphans()
+	byKafka := d.groupByKafka(keys)
 	for _, kafka := range slices.SortedFunc(maps.Keys(byKafka), index.CompareKeys) {
-		gone, err := orphans.KafkaGone(ctx, kafka)
+		// goneMessage is empty if the Kafka exists or could not be read.
+		goneMessage, err := orphans.KafkaGone(ctx, kafka)
 		if err != nil && ctx.Err() == nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka of topics that are being deleted exists: trying again")
 		}
 		for _, t := range byKafka[kafka] {
 			var done bool
 			if t.DeletionTimestamp != nil {
-				done = gone != "" && orphans.Release(ctx, t, kafka, gone)
+				done = goneMessage != "" && orphans.Release(ctx, t, kafka, goneMessage)
 			} else {
-				done = err == nil && (gone == "" || orphans.ReportMissingKafka(ctx, t, gone))
+				done = err == nil && (goneMessage == "" || orphans.ReportMissingKafka(ctx, t, goneMessage))
 			}
 			if done {
-				d.released(t)
+				d.markHandled(t)
 			} else {
 				d.queue.Retry(client.ObjectKeyFromObject(t), batch.Change, 0)
 			}
@@ -107,7 +113,8 @@ func (d *deletedKafkas) release(ctx context.Context, keys []key) {
 	}
 }
 
-func (d *deletedKafkas) byKafka(keys []key) map[key][]*apiv1.KafkaTopic {
+// groupByKafka groups the queued KafkaTopics by the Kafka that their label strimzi.io/cluster names.
+func (d *missingKafkaHandler) groupByKafka(keys []key) map[key][]*apiv1.KafkaTopic {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	byKafka := map[key][]*apiv1.KafkaTopic{}
@@ -123,12 +130,14 @@ func (d *deletedKafkas) byKafka(keys []key) map[key][]*apiv1.KafkaTopic {
 	return byKafka
 }
 
-// released removes a KafkaTopic that has been handled, and resets its backoff. If a newer version has been queued in the
-// meantime, that version is kept, unless t was being deleted. A new resource with the same name is always kept.
-func (d *deletedKafkas) released(t *apiv1.KafkaTopic) {
+// markHandled removes a KafkaTopic that has been handled, and resets its backoff. Two things that were queued under the same
+// name in the meantime still need handling, and are kept:
+//   - a new KafkaTopic, which has another UID
+//   - a newer version of t, unless t was being deleted
+func (d *missingKafkaHandler) markHandled(t *apiv1.KafkaTopic) {
 	k := client.ObjectKeyFromObject(t)
 	d.mu.Lock()
-	if now, known := d.topics[k]; known && now.UID == t.UID && (now == t || t.DeletionTimestamp != nil) {
+	if queued, known := d.topics[k]; known && queued.UID == t.UID && (queued == t || t.DeletionTimestamp != nil) {
 		delete(d.topics, k) // nothing newer has to be handled
 	}
 	d.mu.Unlock()

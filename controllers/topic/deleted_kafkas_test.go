@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-func TestDeletedTopicResourceLosesItsFinalizerIfItsKafkaIsGone(t *testing.T) {
+func TestDeletedKafkaTopicLosesItsFinalizerIfItsKafkaIsGone(t *testing.T) {
 	ours := func(kt *apiv1.KafkaTopic) {
 		fake.FinalizedByStrimzi(kt)
 		kt.ManagedFields[0].Manager = apiv1.FieldManager
@@ -56,7 +56,7 @@ func TestDeletedTopicResourceLosesItsFinalizerIfItsKafkaIsGone(t *testing.T) {
 			if got := e.CountEvents("TopicOrphaned") == 1; got != test.want {
 				t.Errorf("events: %q", e.Events)
 			}
-			if test.want && (e.c.deletedKafkas.queue.Len() > 0 || len(e.c.deletedKafkas.topics) > 0) {
+			if test.want && (e.c.missingKafkas.queue.Len() > 0 || len(e.c.missingKafkas.topics) > 0) {
 				t.Error("it is still queued")
 			}
 			if test.kafka && !test.want {
@@ -75,7 +75,7 @@ func TestDeletedTopicResourceLosesItsFinalizerIfItsKafkaIsGone(t *testing.T) {
 	}
 }
 
-func TestDeletedResourceLosesItsFinalizerAfterItsKafkaWasDeletedDuringAnOutage(t *testing.T) {
+func TestDeletedKafkaTopicLosesItsFinalizerIfItsKafkaIsDeletedDuringAnOutage(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.Clusters[0].Kafka, o.Kafkas = &key{Namespace: "ns", Name: "east"}, true })
 	east := fake.Kafka("east")
 	e.CreateObject(east)
@@ -85,7 +85,7 @@ func TestDeletedResourceLosesItsFinalizerAfterItsKafkaWasDeletedDuringAnOutage(t
 	e.Delete("orders")
 	e.turn()
 	e.DeleteObject(east)
-	if !e.c.abandon("ns/east", false) {
+	if !e.c.stopManagingCluster("ns/east", false) {
 		t.Fatal("the cluster was not served")
 	}
 	e.sweep()
@@ -102,16 +102,16 @@ func TestDeletedResourceLosesItsFinalizerAfterItsKafkaWasDeletedDuringAnOutage(t
 // sweep releases resources that belong to no cluster, if any are due.
 func (e *env) sweep() {
 	e.T.Helper()
-	b, ready := e.next(e.c.deletedKafkas.queue)
+	b, ready := e.next(e.c.missingKafkas.queue)
 	if !ready {
 		return
 	}
-	e.c.deletedKafkas.release(e.ctx, b.Keys)
-	e.c.deletedKafkas.queue.Done(b)
+	e.c.missingKafkas.handleBatch(e.ctx, b.Keys)
+	e.c.missingKafkas.queue.Done(b)
 	e.sync()
 }
 
-func TestResourceWhoseKafkaDoesNotExistShowsTheCause(t *testing.T) {
+func TestKafkaTopicReportsInItsStatusThatItsKafkaDoesNotExist(t *testing.T) {
 	for name, test := range map[string]struct {
 		kafka  bool
 		status []apiv1.Condition

@@ -10,7 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// Admin is what the controller asks of a Kafka cluster.
+// These names have moved to the package connection. They remain here so that code written for earlier releases still compiles.
+
+// Admin is the set of Kafka calls that the topic controller makes.
 //
 // Deprecated: use [connection.Admin].
 type Admin = connection.Admin
@@ -45,8 +47,8 @@ const NoEngineExternal = connection.NoEngineExternal
 // Deprecated: use [connection.NoEngineTopicOnly].
 const NoEngineTopicOnly = connection.NoEngineTopicOnly
 
-// Cordons returns a function that reads which brokers of a Kafka get no new replicas. Like MoveLimits,
-// it fails if no replicas can be moved in that Kafka.
+// Cordons returns a function that reads which brokers of a Kafka must get no new replicas, and why. Like the function from
+// [connection.MoveLimits], the returned function fails if no replicas can be moved in that Kafka.
 //
 // Deprecated: use [connection.MoveLimits].
 func Cordons(live client.Reader, kafka types.NamespacedName) func(context.Context) (map[int32]moves.Closure, error) {

@@ -77,7 +77,7 @@ func (e *env) start(opts Options) {
 	e.c, e.loop, e.other = c, c.loops[0], c.loops[1]
 	e.useClients()
 	e.other.connection.Use(connection.Clients{Admin: e.westKafka})
-	c.reconcile.Schema.Read(e.ctx)
+	c.reconcileConfig.Schema.Read(e.ctx)
 }
 
 // restart replaces the controller as a new process would.
@@ -97,7 +97,7 @@ func (e *env) useClients() {
 
 // setLive replaces the reader that bypasses the cache.
 func (e *env) setLive(live client.Reader) {
-	e.c.connections.Live, e.c.reconcile.Live = live, live
+	e.c.connections.Live, e.c.reconcileConfig.Live = live, live
 }
 
 func (e *env) connect(c connection.Cluster) (connection.Clients, error) {
@@ -123,13 +123,13 @@ func (e *env) sync() {
 	exists := map[key]bool{}
 	for i := range list.Items {
 		exists[client.ObjectKeyFromObject(&list.Items[i])] = true
-		e.c.observed(&list.Items[i], false)
+		e.c.onTopicChanged(&list.Items[i], false)
 	}
 	// The informer reports the last state that it observed.
-	for _, l := range e.c.all() {
+	for _, l := range e.c.allLoops() {
 		for _, k := range l.index.Keys() {
 			if t, known := l.index.Get(k); known && !exists[k] {
-				e.c.deleted(t, false)
+				e.c.onTopicDeleted(t, false)
 			}
 		}
 	}
@@ -146,7 +146,7 @@ func (e *env) turn() int {
 		if !ready {
 			return turns
 		}
-		e.loop.reconcileBatch(e.ctx, b, e.loop.hearts[0])
+		e.loop.reconcileBatch(e.ctx, b, e.loop.heartbeats[0])
 		e.loop.queue.Done(b)
 		e.sync()
 	}

@@ -10,17 +10,17 @@ import (
 // unhealthy.
 const stuckAfter = 2 * time.Minute
 
-// Healthy returns an error if a loop has made no progress for two minutes although it has work, or if KafkaTopics are no longer
-// watched. Waiting for work, for an unreachable Kafka or for leadership is healthy.
+// Healthy returns an error if the reconcile loop of a Kafka cluster has work but has made no progress for two minutes, or if
+// the KafkaTopic informer has stopped. Waiting for work, for an unreachable Kafka or for leadership is healthy.
 func (c *Controller) Healthy() error {
 	var errs []error
 	c.mu.Lock()
-	if c.watch != nil && c.watch.IsStopped() {
+	if c.topicInformer != nil && c.topicInformer.IsStopped() {
 		errs = append(errs, errors.New("KafkaTopics are no longer watched"))
 	}
 	c.mu.Unlock()
-	for _, l := range c.all() {
-		if err := l.healthy(); err != nil {
+	for _, l := range c.allLoops() {
+		if err := l.checkHeartbeats(); err != nil {
 			errs = append(errs, fmt.Errorf("topics of the Kafka cluster %q: %w", l.id(), err))
 		}
 	}
@@ -31,18 +31,19 @@ func (c *Controller) Healthy() error {
 func (c *Controller) Running() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.running == nil || c.running.ctx.Err() != nil {
+	if c.loopGroup == nil || c.loopGroup.ctx.Err() != nil {
 		return errors.New("the topic controller is not running: it is still reading the KafkaTopics, or the process is stopping")
 	}
 	return nil
 }
 
-// stopper is the part of an informer that reports whether it has ended.
-type stopper interface{ IsStopped() bool }
+// stoppableInformer is the part of an informer that reports whether it has ended.
+type stoppableInformer interface{ IsStopped() bool }
 
-func (l *loop) healthy() error {
+// checkHeartbeats returns an error for each worker of the loop that is stuck.
+func (l *loop) checkHeartbeats() error {
 	var errs []error
-	for _, heart := range l.hearts {
+	for _, heart := range l.heartbeats {
 		errs = append(errs, heart.Check(stuckAfter))
 	}
 	return errors.Join(errs...)

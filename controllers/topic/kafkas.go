@@ -28,23 +28,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// kafkas watches Kafka resources. It starts a reconcile loop for the topics of each Kafka that is annotated for Sluice to
+// kafkaWatcher watches Kafka resources. It starts a reconcile loop for the topics of each Kafka that is annotated for Sluice to
 // manage them, for example with sluice.dev/topics: "true", and stops the loop when the annotation or the Kafka is removed.
-type kafkas struct {
-	c      *Controller
-	cache  cache.Cache
-	cached client.Reader
-	mapper meta.RESTMapper
-	// reported prevents repeated Events about Kafkas whose topics are managed elsewhere.
-	reported events.Once[key]
+type kafkaWatcher struct {
+	controller   *Controller
+	cache        cache.Cache
+	cachedReader client.Reader
+	mapper       meta.RESTMapper
+	// reportedEvents prevents repeated Events about Kafkas whose topics are managed elsewhere.
+	reportedEvents events.Once[key]
 }
 
-func newKafkas(c *Controller, all cache.Cache, mapper meta.RESTMapper) *kafkas {
-	return &kafkas{c: c, cache: all, cached: all, mapper: mapper}
+func newKafkaWatcher(c *Controller, managerCache cache.Cache, mapper meta.RESTMapper) *kafkaWatcher {
+	return &kafkaWatcher{controller: c, cache: managerCache, cachedReader: managerCache, mapper: mapper}
 }
 
-// prepare makes the manager start the informer for Kafkas and wait for it.
-func (r *kafkas) prepare() error {
+// registerInformer makes the manager start the informer for Kafkas and wait for it.
+func (r *kafkaWatcher) registerInformer() error {
 	if _, err := r.cache.GetInformer(context.Background(), &apiv1.Kafka{}, cache.BlockUntilSynced(false)); err != nil {
 		return fmt.Errorf("watching Kafkas: %w", err)
 	}
@@ -52,8 +52,8 @@ func (r *kafkas) prepare() error {
 }
 
 // run watches and reconciles Kafka resources until ctx ends.
-func (r *kafkas) run(ctx context.Context) error {
-	work, err := controller.NewTypedUnmanaged("topic-clusters", controller.TypedOptions[key]{
+func (r *kafkaWatcher) run(ctx context.Context) error {
+	kafkaController, err := controller.NewTypedUnmanaged("topic-clusters", controller.TypedOptions[key]{
 		Reconciler:              r,
 		MaxConcurrentReconciles: 1,
 		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](batch.MinBackoff, batch.MaxBackoff),
@@ -66,106 +66,110 @@ func (r *kafkas) run(ctx context.Context) error {
 	byName := handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, k *apiv1.Kafka) []key {
 		return []key{client.ObjectKeyFromObject(k)}
 	})
-	if err := work.Watch(source.TypedKind(r.cache, &apiv1.Kafka{}, byName, concernsTopics())); err != nil {
+	if err := kafkaController.Watch(source.TypedKind(r.cache, &apiv1.Kafka{}, byName, topicRelevantChanges())); err != nil {
 		return fmt.Errorf("watching Kafkas: %w", err)
 	}
-	return work.Start(ctx)
+	return kafkaController.Start(ctx)
 }
 
-// concernsTopics selects the changes of a Kafka that affect its topics.
-func concernsTopics() predicate.TypedPredicate[*apiv1.Kafka] {
+// topicRelevantChanges selects the changes of a Kafka that affect its topics.
+func topicRelevantChanges() predicate.TypedPredicate[*apiv1.Kafka] {
 	return predicate.TypedFuncs[*apiv1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.Kafka]) bool {
-		was, is := e.ObjectOld, e.ObjectNew
-		return was.UID != is.UID ||
-			was.Generation != is.Generation ||
-			(was.DeletionTimestamp == nil) != (is.DeletionTimestamp == nil) ||
-			!maps.Equal(was.Annotations, is.Annotations) ||
-			!reflect.DeepEqual(was.Status.Listeners, is.Status.Listeners) ||
-			conditions.Ready(was.Status.Conditions) != conditions.Ready(is.Status.Conditions)
+		before, after := e.ObjectOld, e.ObjectNew
+		return before.UID != after.UID ||
+			before.Generation != after.Generation ||
+			(before.DeletionTimestamp == nil) != (after.DeletionTimestamp == nil) ||
+			!maps.Equal(before.Annotations, after.Annotations) ||
+			!reflect.DeepEqual(before.Status.Listeners, after.Status.Listeners) ||
+			conditions.Ready(before.Status.Conditions) != conditions.Ready(after.Status.Conditions)
 	}}
 }
 
 // Reconcile adds, changes or removes the loop of a Kafka.
-func (r *kafkas) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
-	kafka, err := r.kafka(ctx, k)
+func (r *kafkaWatcher) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
+	kafka, err := r.getKafka(ctx, k)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	podSets, err := r.podSets(ctx, k, kafka)
+	podSets, err := r.strimziPodSetNames(ctx, k, kafka)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	var again ctrl.Result
-	if kafka.TopicsHandedOver() && wantsStrimzi(kafka) {
-		again.RequeueAfter = strimziInterval
+	var result ctrl.Result
+	// The Kafka asks both Sluice and Strimzi to manage its topics, so check regularly whether Strimzi has started to run it.
+	if kafka.TopicsHandedOver() && wantsStrimziTopicOperator(kafka) {
+		result.RequeueAfter = podSetPollInterval
 	}
-	what, others := decideAction(kafka, r.c.isExternal(k), podSets)
-	if what != leaveTopics {
-		r.reported.End(k)
+	decision, managedElsewhere := decideAction(kafka, r.controller.matchesExternalCluster(k), podSets)
+	if decision != leaveToOtherManager {
+		r.reportedEvents.End(k)
 	}
-	r.act(ctx, k, kafka, what, others)
-	return again, nil
+	r.applyAction(ctx, k, kafka, decision, managedElsewhere)
+	return result, nil
 }
 
-// podSets returns the names of the StrimziPodSets of a Kafka. If there are any, Strimzi runs the cluster, and its topic
-// operator may manage the topics. podSets returns nil where the StrimziPodSets make no difference:
+// strimziPodSetNames returns the names of the StrimziPodSets of a Kafka. If there are any, Strimzi runs the cluster, and its
+// topic operator may manage the topics. The result is nil in the cases where StrimziPodSets make no difference:
 //
 //   - The Kafka does not exist, or does not ask for Strimzi's topic operator.
-//   - Sluice neither manages the topics now nor is asked to.
-//   - The Kafka is annotated for Sluice to run it, and already has pods of Sluice. Strimzi cannot take over those pods, so it
-//     never deploys its topic operator.
-func (r *kafkas) podSets(ctx context.Context, k key, kafka *apiv1.Kafka) ([]string, error) {
-	if kafka == nil || !wantsStrimzi(kafka) || !kafka.TopicsHandedOver() && r.c.serving(k.String()) == nil {
+//   - The Kafka is not annotated for Sluice to manage its topics (TopicsHandedOver), and has no reconcile loop.
+//   - The Kafka is annotated for Sluice to run it (HandedOver), and already has pods that Sluice created. Strimzi cannot take
+//     over those pods, so it never deploys its topic operator.
+func (r *kafkaWatcher) strimziPodSetNames(ctx context.Context, k key, kafka *apiv1.Kafka) ([]string, error) {
+	if kafka == nil || !wantsStrimziTopicOperator(kafka) || !kafka.TopicsHandedOver() && r.controller.activeLoop(k.String()) == nil {
 		return nil, nil
 	}
-	sets, err := podsets.Of(ctx, r.mapper, r.c.reconcile.Live, k)
+	sets, err := podsets.Of(ctx, r.mapper, r.controller.reconcileConfig.Live, k)
 	if err != nil || len(sets) == 0 || !kafka.HandedOver() {
 		return sets, err
 	}
-	own, err := podsets.PodsOf(ctx, r.c.reconcile.Live, k, apiv1.FieldManager)
-	if err != nil || len(own.Nodes) > 0 {
+	sluicePods, err := podsets.PodsOf(ctx, r.controller.reconcileConfig.Live, k, apiv1.FieldManager)
+	if err != nil || len(sluicePods.Nodes) > 0 {
 		return nil, err
 	}
 	return sets, nil
 }
 
-// act carries out the decision of decideAction. For leaveTopics, others says who manages the topics instead of Sluice.
-func (r *kafkas) act(ctx context.Context, k key, kafka *apiv1.Kafka, what action, others *connection.BlockedError) {
-	switch what {
-	case serveTopics:
-		r.serve(ctx, k, kafka)
-	case leaveTopics:
-		r.c.abandon(k.String(), false)
-		r.report(ctx, k, kafka, others)
-	case releaseTopics:
-		if r.c.abandon(k.String(), true) {
+// applyAction carries out the decision of decideAction. For leaveToOtherManager, managedElsewhere says who manages the topics
+// instead. The last argument of stopManagingCluster says whether the KafkaTopics lose their finalizers.
+func (r *kafkaWatcher) applyAction(
+	ctx context.Context, k key, kafka *apiv1.Kafka, decision action, managedElsewhere *connection.BlockedError,
+) {
+	switch decision {
+	case manageTopics:
+		r.startOrUpdateLoop(ctx, k, kafka)
+	case leaveToOtherManager:
+		r.controller.stopManagingCluster(k.String(), false)
+		r.reportManagedElsewhere(ctx, k, kafka, managedElsewhere)
+	case removeFinalizers:
+		if r.controller.stopManagingCluster(k.String(), true) {
 			ctrl.LoggerFrom(ctx).Info("Releasing the topics of a Kafka whose annotation was removed", "kafka", k.String())
-			r.c.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonTopicsReleased, "Reconcile",
+			r.controller.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonTopicsReleased, "Reconcile",
 				"The topics stay as they are in Kafka, and are no longer reconciled")
 		}
-	case returnTopics:
-		if r.c.abandon(k.String(), false) {
+	case returnToStrimzi:
+		if r.controller.stopManagingCluster(k.String(), false) {
 			ctrl.LoggerFrom(ctx).Info("Returning the topics of a Kafka to Strimzi's topic operator", "kafka", k.String())
-			r.c.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonTopicsLeftToStrimzi, "Reconcile",
+			r.controller.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonTopicsLeftToStrimzi, "Reconcile",
 				"Strimzi's topic operator manages the topics from now on. Their finalizers stay, so a KafkaTopic that is deleted waits for it")
 		}
-	case forgetTopics:
-		if r.c.abandon(k.String(), false) {
+	case forgetDeletedKafka:
+		if r.controller.stopManagingCluster(k.String(), false) {
 			ctrl.LoggerFrom(ctx).Info("Forgetting the topics of a Kafka that was deleted", "kafka", k.String())
 		}
 	}
 }
 
-// serve starts the loop of a Kafka, or passes the Kafka's current connection settings to its running loop.
-func (r *kafkas) serve(ctx context.Context, k key, kafka *apiv1.Kafka) {
+// startOrUpdateLoop starts the loop of a Kafka, or passes the Kafka's current connection settings to its running loop.
+func (r *kafkaWatcher) startOrUpdateLoop(ctx context.Context, k key, kafka *apiv1.Kafka) {
 	cluster, blocker := connection.ClusterOf(kafka)
-	l := r.c.serving(k.String())
+	l := r.controller.activeLoop(k.String())
 	if l != nil {
-		if was, _ := l.connection.Cluster(); was.UID != kafka.UID {
+		if previous, _ := l.connection.Cluster(); previous.UID != kafka.UID {
 			// The Kafka was recreated with the same name, so the state of the old loop no longer applies.
-			r.c.abandon(k.String(), false)
+			r.controller.stopManagingCluster(k.String(), false)
 			l = nil
-		} else if blocker != nil && blocker.Temporary && len(was.BootstrapServers) > 0 {
+		} else if blocker != nil && blocker.Temporary && len(previous.BootstrapServers) > 0 {
 			// The Kafka's status has no listener address at the moment. The loop keeps its previous addresses until there are
 			// new ones.
 			return
@@ -174,24 +178,29 @@ func (r *kafkas) serve(ctx context.Context, k key, kafka *apiv1.Kafka) {
 	if l == nil {
 		ctrl.LoggerFrom(ctx).Info("Reconciling the topics of a Kafka", "kafka", k.String())
 	}
-	if l = r.c.serve(cluster, blocker); conditions.Ready(kafka.Status.Conditions) && !l.connection.Connected() {
+	if l = r.controller.manageCluster(cluster, blocker); conditions.Ready(kafka.Status.Conditions) && !l.connection.Connected() {
 		l.connection.Recheck() // Kafka may have just started
 	}
 }
 
-// report records one Event when the topics of a Kafka are managed by Strimzi or through an external cluster.
-func (r *kafkas) report(ctx context.Context, k key, kafka *apiv1.Kafka, others *connection.BlockedError) {
-	if !r.reported.IsNew(k, others.Message) {
+// reportManagedElsewhere records one Event when the topics of a Kafka are managed by Strimzi, or through an entry of the Helm
+// chart's externalClusters.
+func (r *kafkaWatcher) reportManagedElsewhere(
+	ctx context.Context, k key, kafka *apiv1.Kafka, managedElsewhere *connection.BlockedError,
+) {
+	if !r.reportedEvents.IsNew(k, managedElsewhere.Message) {
 		return
 	}
-	ctrl.LoggerFrom(ctx).Info("Somebody else manages the topics of a Kafka", "kafka", k.String(), "reason", others.Reason, "message", others.Message)
-	r.c.recorder.Eventf(kafka, nil, corev1.EventTypeWarning, others.Reason, "Reconcile", "%s", others.Message)
+	ctrl.LoggerFrom(ctx).Info("Somebody else manages the topics of a Kafka", "kafka", k.String(),
+		"reason", managedElsewhere.Reason, "message", managedElsewhere.Message)
+	r.controller.recorder.Eventf(kafka, nil, corev1.EventTypeWarning, managedElsewhere.Reason, "Reconcile",
+		"%s", managedElsewhere.Message)
 }
 
-// kafka reads a Kafka; nil if it does not exist.
-func (r *kafkas) kafka(ctx context.Context, k key) (*apiv1.Kafka, error) {
+// getKafka reads a Kafka from the cache. It returns nil if the Kafka does not exist.
+func (r *kafkaWatcher) getKafka(ctx context.Context, k key) (*apiv1.Kafka, error) {
 	kafka := &apiv1.Kafka{}
-	switch err := r.cached.Get(ctx, k, kafka); {
+	switch err := r.cachedReader.Get(ctx, k, kafka); {
 	case err == nil:
 		return kafka, nil
 	case apierrors.IsNotFound(err):
@@ -201,8 +210,8 @@ func (r *kafkas) kafka(ctx context.Context, k key) (*apiv1.Kafka, error) {
 	}
 }
 
-// isExternal reports whether the KafkaTopics of a Kafka resource already belong to an external cluster, which is a cluster in
-// Options.Clusters. That is the case if such a cluster has the Kafka's name and lists its namespace.
-func (c *Controller) isExternal(k key) bool {
+// matchesExternalCluster reports whether the KafkaTopics of a Kafka resource already belong to an external cluster, which is a
+// cluster in Options.Clusters. That is the case if such a cluster has the Kafka's name and lists its namespace.
+func (c *Controller) matchesExternalCluster(k key) bool {
 	return slices.ContainsFunc(c.opts.Clusters, func(cluster connection.Cluster) bool { return cluster.Serves(k.Namespace, k.Name) })
 }

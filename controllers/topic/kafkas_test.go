@@ -30,7 +30,7 @@ import (
 // kafkasEnv is a controller that manages the topics of Kafka resources.
 type kafkasEnv struct {
 	*env
-	kafkas *kafkas
+	kafkas *kafkaWatcher
 	// podSets and sluicesPods name the StrimziPodSets and Sluice's pods that exist in the namespace.
 	podSets, sluicesPods []string
 	// clusters has the fake clusters by bootstrap server. Each is created when it is first dialed.
@@ -42,9 +42,9 @@ func newKafkasEnv(t *testing.T, change ...func(*Options)) *kafkasEnv {
 	t.Helper()
 	e := &kafkasEnv{clusters: map[string]*fake.Admin{}}
 	e.env = newEnv(t, change...)
-	e.c.kafkas = newKafkas(e.c, nil, e.mapper())
-	e.kafkas = e.c.kafkas
-	e.kafkas.cached = e.Client
+	e.c.kafkaWatcher = newKafkaWatcher(e.c, nil, e.mapper())
+	e.kafkas = e.c.kafkaWatcher
+	e.kafkas.cachedReader = e.Client
 	e.setLive(interceptor.NewClient(fakeclient.NewClientBuilder().Build(), interceptor.Funcs{
 		Get: func(ctx context.Context, _ client.WithWatch, k client.ObjectKey, o client.Object, opts ...client.GetOption) error {
 			return e.Client.Get(ctx, k, o, opts...)
@@ -112,7 +112,7 @@ func (e *kafkasEnv) put(k *apiv1.Kafka) time.Duration {
 // use connects the loop of a Kafka, and makes it the loop that turn drives.
 func (e *kafkasEnv) use(name string) {
 	e.T.Helper()
-	e.loop = e.c.serving("ns/" + name)
+	e.loop = e.c.activeLoop("ns/" + name)
 	if e.loop == nil {
 		e.T.Fatalf("the Kafka %s is not served", name)
 	}
@@ -140,7 +140,7 @@ func TestKafkaTopicsAreReconciledOnlyWhileTheirKafkaHasTheTopicsAnnotation(t *te
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")), aTopic("other", fake.InCluster("another")))
 	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = nil }))
-	if e.c.serving("ns/k") != nil {
+	if e.c.activeLoop("ns/k") != nil {
 		t.Fatal("a Kafka without the annotation is served")
 	}
 	e.put(fake.Kafka("k"))
@@ -161,7 +161,7 @@ func TestKafkaTopicsAreReconciledOnlyWhileTheirKafkaHasTheTopicsAnnotation(t *te
 	}
 	// Changes are not reconciled any more.
 	e.Change("orders", partitions(3))
-	if e.c.serving("ns/k") != nil || first.index.Len() > 0 || first.queue.Len() > 0 {
+	if e.c.activeLoop("ns/k") != nil || first.index.Len() > 0 || first.queue.Len() > 0 {
 		t.Error("the topic is still known")
 	}
 
@@ -180,7 +180,7 @@ func TestKafkaTopicsAreReconciledOnlyWhileTheirKafkaHasTheTopicsAnnotation(t *te
 	}
 }
 
-func TestTopicsOfADeletedKafkaAreForgotten(t *testing.T) {
+func TestDeletingAKafkaStopsTheReconciliationOfItsKafkaTopics(t *testing.T) {
 	for name, leaves := range map[string]func(e *kafkasEnv, k *apiv1.Kafka){
 		"deleted": func(e *kafkasEnv, k *apiv1.Kafka) {
 			e.DeleteObject(k)
@@ -201,7 +201,7 @@ func TestTopicsOfADeletedKafkaAreForgotten(t *testing.T) {
 			leaves(e, k)
 			e.TakeWrites()
 			e.reconcile("k")
-			if e.c.serving("ns/k") != nil || e.loop.index.Len() > 0 {
+			if e.c.activeLoop("ns/k") != nil || e.loop.index.Len() > 0 {
 				t.Error("it is still served")
 			}
 			if w := e.TakeWrites(); len(w) > 0 || !hasFinalizer(e.Get("orders")) {
@@ -231,8 +231,8 @@ func TestRecreatedKafkaGetsANewReconcileLoopThatUsesItsNewAddress(t *testing.T) 
 func TestTopicsAreLeftToStrimziWhileItManagesThem(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")))
-	if again := e.put(fake.Kafka("k", withStrimzisOperator)); again != strimziInterval {
-		t.Errorf("checks again after %v, want %v", again, strimziInterval)
+	if again := e.put(fake.Kafka("k", withStrimzisOperator)); again != podSetPollInterval {
+		t.Errorf("checks again after %v, want %v", again, podSetPollInterval)
 	}
 	e.use("k")
 	e.turn()
@@ -240,7 +240,7 @@ func TestTopicsAreLeftToStrimziWhileItManagesThem(t *testing.T) {
 	e.Events, e.podSets = nil, []string{"k-brokers", "k-controllers"}
 	e.reconcile("k")
 	e.reconcile("k")
-	if e.c.serving("ns/k") != nil {
+	if e.c.activeLoop("ns/k") != nil {
 		t.Error("it is reconciled beside Strimzi")
 	}
 	if !hasFinalizer(e.Get("orders")) {
@@ -277,7 +277,7 @@ func TestFinalizersStayWhenTopicsReturnToStrimzi(t *testing.T) {
 				e.put(kafka)
 			}
 			e.wantEvents(reasonTopicsLeftToStrimzi)
-			if e.c.serving("ns/k") != nil || e.loop.index.Len() > 0 || !hasFinalizer(e.Get("orders")) {
+			if e.c.activeLoop("ns/k") != nil || e.loop.index.Len() > 0 || !hasFinalizer(e.Get("orders")) {
 				t.Error("the topic is still reconciled, or its finalizer is being removed")
 			}
 		})
@@ -288,12 +288,12 @@ func TestTopicsAreNotLeftToStrimzisTopicOperatorWhileSluiceRunsTheBrokerPods(t *
 	e := newKafkasEnv(t)
 	e.podSets, e.sluicesPods = []string{"k-brokers"}, []string{"k-brokers-0"}
 	e.put(fake.Kafka("k", withStrimzisOperator, fake.Annotated(apiv1.AnnotationSluiceManaged, "true")))
-	if e.c.serving("ns/k") == nil {
+	if e.c.activeLoop("ns/k") == nil {
 		t.Error("nobody manages the topics")
 	}
 	e.sluicesPods = nil
 	e.reconcile("k")
-	if e.c.serving("ns/k") != nil {
+	if e.c.activeLoop("ns/k") != nil {
 		t.Error("they are reconciled although Strimzi runs the cluster")
 	}
 }
@@ -302,13 +302,13 @@ func TestExternalClusterTakesPrecedenceOverAKafkaWithTheSameName(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.put(fake.Kafka("east"))
 	e.reconcile("east")
-	if e.c.serving("ns/east") != nil || e.c.serving("east") == nil {
+	if e.c.activeLoop("ns/east") != nil || e.c.activeLoop("east") == nil {
 		t.Error("the Kafka is served beside the external cluster")
 	}
 	e.wantEvents(reasonTopicsInExternalClusters)
 }
 
-func TestUnusableListenerOrSecretCausesOneEventAndKafkaTopicsWaitUntilItIsFixed(t *testing.T) {
+func TestKafkaTopicsWaitUntilAnUnusableListenerOrSecretIsFixed(t *testing.T) {
 	named := func(k *apiv1.Kafka) {
 		fake.Annotated(apiv1.AnnotationTopicsCredentials, "login")(k)
 		fake.Annotated(apiv1.AnnotationTopicsListener, "plain")(k)
@@ -375,7 +375,7 @@ func TestUnusableListenerOrSecretCausesOneEventAndKafkaTopicsWaitUntilItIsFixed(
 				test.before(e)
 			}
 			e.put(test.kafka)
-			e.loop = e.c.serving("ns/k")
+			e.loop = e.c.activeLoop("ns/k")
 			e.fail(test.reason)
 			e.turn()
 			if c := mainCondition(e.Get("paused")); c.Type != apiv1.ConditionReconciliationPaused {
@@ -411,7 +411,7 @@ func (e *kafkasEnv) fail(reason string) {
 	}
 }
 
-func TestMetricsOfAClusterAreRemovedWithIt(t *testing.T) {
+func TestMetricsOfAKafkaAreRemovedWhenSluiceStopsManagingItsTopics(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	e := newKafkasEnv(t, func(o *Options) { o.Metrics = metrics.NewTopic(reg) })
 	if n, err := testutil.GatherAndCount(reg, "sluice_topic_queue_length", "sluice_topic_resources"); err != nil || n != 0 {
@@ -419,8 +419,8 @@ func TestMetricsOfAClusterAreRemovedWithIt(t *testing.T) {
 	}
 	e.Create(aTopic("orders", fake.InCluster("k")))
 	e.put(fake.Kafka("k"))
-	for _, l := range e.c.all() {
-		l.measure()
+	for _, l := range e.c.allLoops() {
+		l.registerMetrics()
 	}
 	e.use("k")
 	e.turn()
@@ -453,7 +453,7 @@ func TestMetricsOfAClusterAreRemovedWithIt(t *testing.T) {
 	}
 }
 
-func TestKafkaTopicRelabeledFromARemovedToAnAddedClusterHasItsTopicInBoth(t *testing.T) {
+func TestRelabelingAKafkaTopicWhileManagedClustersChangeLeavesATopicInBothClusters(t *testing.T) {
 	for _, order := range [][]string{
 		{"relabel", "start", "stop"}, {"relabel", "stop", "start"}, {"start", "relabel", "stop"},
 		{"start", "stop", "relabel"}, {"stop", "relabel", "start"}, {"stop", "start", "relabel"},
@@ -498,12 +498,12 @@ func TestKafkaTopicWithoutItsClusterLabelLosesItsFinalizerEvenIfItsKafkaIsDelete
 	e.put(k)
 	e.use("k")
 	e.turn()
-	e.c.running = &running{ctx: e.ctx, loops: &sync.WaitGroup{}}
+	e.c.loopGroup = &loopGroup{ctx: e.ctx, goroutines: &sync.WaitGroup{}}
 	e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels = nil })
 	e.DeleteObject(k)
 	e.reconcile("k")
 	select {
-	case <-e.loop.stopping:
+	case <-e.loop.stopSignal:
 		t.Error("the loop stops before it has released the resource")
 	default:
 	}
@@ -520,10 +520,10 @@ func TestKafkaTopicWithoutItsClusterLabelLosesItsFinalizerEvenIfTopicManagementR
 	e.use("k")
 	e.turn()
 	before := e.loop
-	e.c.running = &running{ctx: e.ctx, loops: &sync.WaitGroup{}}
+	e.c.loopGroup = &loopGroup{ctx: e.ctx, goroutines: &sync.WaitGroup{}}
 	e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels = nil })
 	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{} }))
-	e.c.running = nil // no loop is to run by itself
+	e.c.loopGroup = nil // no loop is to run by itself
 	e.put(fake.Kafka("k"))
 	e.use("k")
 	if e.loop.predecessor != before {
@@ -536,13 +536,13 @@ func TestKafkaTopicWithoutItsClusterLabelLosesItsFinalizerEvenIfTopicManagementR
 	}
 }
 
-func TestDeletedKafkaTopicWithAForeignFinalizerIsForgottenWhenItsKafkaIsNoLongerManaged(t *testing.T) {
+func TestDeletedKafkaTopicOfAnUnmanagedKafkaLosesSluicesFinalizerDespiteAnotherFinalizer(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k"), func(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{"example.com/hold"} }))
 	e.put(fake.Kafka("k"))
 	e.use("k")
 	e.turn()
-	e.c.running = &running{ctx: e.ctx, loops: &sync.WaitGroup{}}
+	e.c.loopGroup = &loopGroup{ctx: e.ctx, goroutines: &sync.WaitGroup{}}
 	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{} }))
 	e.Delete("orders")
 	e.turn()
@@ -551,7 +551,7 @@ func TestDeletedKafkaTopicWithAForeignFinalizerIsForgottenWhenItsKafkaIsNoLonger
 	}
 }
 
-func TestDeletedResourceIsNotTreatedAsOrphanedOnceItsKafkaIsManagedAgain(t *testing.T) {
+func TestDeletedKafkaTopicIsNotTreatedAsOrphanedOnceItsKafkaIsManagedAgain(t *testing.T) {
 	e := newKafkasEnv(t, func(o *Options) { o.Kafkas = true })
 	e.Create(aTopic("orders", fake.InCluster("k")))
 	e.put(fake.Kafka("k"))
@@ -560,7 +560,7 @@ func TestDeletedResourceIsNotTreatedAsOrphanedOnceItsKafkaIsManagedAgain(t *test
 	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{} }))
 	e.Delete("orders")
 	e.put(fake.Kafka("k"))
-	if n := len(e.c.deletedKafkas.topics); n > 0 {
+	if n := len(e.c.missingKafkas.topics); n > 0 {
 		t.Errorf("%d are released elsewhere", n)
 	}
 }

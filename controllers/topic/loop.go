@@ -19,60 +19,66 @@ import (
 // is about the timeout of two calls to Kafka.
 const drainTimeout = time.Minute
 
-// loop reconciles the topics of one Kafka cluster. Clusters share nothing, so an unreachable cluster does not delay other
-// clusters.
+// loop reconciles the KafkaTopics of one Kafka cluster, in batches. Each cluster has its own loop, so an unreachable cluster
+// does not delay other clusters.
+//
+// When Sluice stops managing the cluster's topics, the loop shuts down in three stages:
+//   - Closing: it accepts no more KafkaTopics, but may still remove the finalizers of the KafkaTopics that it has.
+//   - Stopping: it begins no more batches, and lets the batches in progress finish.
+//   - Ended: run has returned.
 type loop struct {
-	c          *Controller
+	controller *Controller
 	cluster    connection.Cluster
 	connection *connection.Connection
 	queue      *batch.Queue[key]
 	index      *index.Index
 	reconciler *reconcile.Reconciler
-	// hearts has one heartbeat for each worker, from which the health check learns whether the worker is stuck.
-	hearts []*batch.Heartbeat
-	// moves carries out changes of replication factors in the background.
-	moves *replicaMoves
+	// heartbeats has one heartbeat for each worker, from which the health check learns whether the worker is stuck.
+	heartbeats []*batch.Heartbeat
+	// engineRunner carries out changes of replication factors in the background.
+	engineRunner *engineRunner
 
-	// tried is closed after the first try to connect.
-	tried chan struct{}
+	// firstAttemptDone is closed after the first attempt to connect to Kafka, whether or not the attempt succeeded.
+	firstAttemptDone chan struct{}
 	// predecessor is the previous loop for the same cluster. This loop waits for it to end, and then clears the field.
 	predecessor *loop
 	// closing is set once the loop accepts no more KafkaTopics. The controller's lock protects it.
 	closing bool
-	// closed is a channel that signals that closing has been set. The loop may go on to remove the finalizers of its
-	// KafkaTopics.
-	closed chan struct{}
-	// stopping is closed when the loop must begin no more batches.
-	stopping chan struct{}
-	stopOnce sync.Once
-	// ended is closed after run has returned.
-	ended chan struct{}
+	// closingSignal is closed when closing is set, for the goroutines that do not hold the controller's lock.
+	closingSignal chan struct{}
+	// stopSignal is closed when the loop must begin no more batches.
+	stopSignal chan struct{}
+	stopOnce   sync.Once
+	// endedSignal is closed after run has returned.
+	endedSignal chan struct{}
 }
 
+// newLoop returns a loop that does not run yet. blocker is the problem that prevents connecting to the cluster, or nil.
 func newLoop(c *Controller, cluster connection.Cluster, blocker *connection.BlockedError) *loop {
 	l := &loop{
-		c:        c,
-		cluster:  cluster,
-		index:    index.New(),
-		tried:    make(chan struct{}),
-		closed:   make(chan struct{}),
-		stopping: make(chan struct{}),
-		ended:    make(chan struct{}),
+		controller:       c,
+		cluster:          cluster,
+		index:            index.New(),
+		firstAttemptDone: make(chan struct{}),
+		closingSignal:    make(chan struct{}),
+		stopSignal:       make(chan struct{}),
+		endedSignal:      make(chan struct{}),
 	}
 	l.connection = c.connections.New(cluster, blocker, l)
-	l.moves = newReplicaMoves(l.connection, c.opts.Clock)
+	l.engineRunner = newEngineRunner(l.connection, c.opts.Clock)
 	l.queue = batch.NewQueue(c.opts.Clock, l.index.NameOf)
-	l.reconciler = reconcile.New(c.reconcile, l.index, l.queue, l)
+	l.reconciler = reconcile.New(c.reconcileConfig, l.index, l.queue, l)
 	for range c.opts.Workers {
-		l.hearts = append(l.hearts, batch.NewHeartbeat(c.opts.Clock))
+		l.heartbeats = append(l.heartbeats, batch.NewHeartbeat(c.opts.Clock))
 	}
 	return l
 }
 
-// measure registers the metrics of the queue and the topics. Only the leader calls it, because a standby would report zeros.
-func (l *loop) measure() {
-	l.c.opts.Metrics.WatchQueue(l.id(), l.queue)
-	l.c.opts.Metrics.WatchTopics(l.id(), l.index.CountByState)
+// registerMetrics registers the metrics of the queue and the topics. Only the leader calls it, because a standby would report
+// zeros.
+func (l *loop) registerMetrics() {
+	l.controller.opts.Metrics.WatchQueue(l.id(), l.queue)
+	l.controller.opts.Metrics.WatchTopics(l.id(), l.index.CountByState)
 }
 
 func (l *loop) id() string { return l.connection.ID }
@@ -85,61 +91,64 @@ func (l *loop) run(ctx context.Context) {
 	ctx = logr.NewContext(ctx, log)
 	if l.predecessor != nil {
 		select {
-		case <-l.predecessor.ended:
+		case <-l.predecessor.endedSignal:
 			l.predecessor = nil
 		case <-ctx.Done():
 			return
 		}
 	}
-	// Two contexts allow a graceful stop: canceling begin prevents new batches, and canceling work aborts those in progress.
-	work, cutOff := context.WithCancel(ctx)
-	defer cutOff()
-	begin, stop := context.WithCancel(work)
-	defer stop()
-	go l.awaitStop(work, stop, cutOff)
+	// Two contexts allow a graceful stop: canceling acceptCtx prevents new batches, and canceling workCtx aborts the batches in
+	// progress.
+	workCtx, abortBatches := context.WithCancel(ctx)
+	defer abortBatches()
+	acceptCtx, stopAccepting := context.WithCancel(workCtx)
+	defer stopAccepting()
+	go l.awaitStop(workCtx, stopAccepting, abortBatches)
 
 	var workers sync.WaitGroup
-	for _, heart := range l.hearts {
-		workers.Go(func() { l.reconcileBatches(begin, work, heart) })
+	for _, heartbeat := range l.heartbeats {
+		workers.Go(func() { l.reconcileBatches(acceptCtx, workCtx, heartbeat) })
 	}
-	workers.Go(func() { l.resync(begin) })
-	workers.Go(func() { l.connection.Maintain(begin, l.closed, sync.OnceFunc(func() { close(l.tried) })) })
+	workers.Go(func() { l.resync(acceptCtx) })
 	workers.Go(func() {
-		if l.connectionTried(begin) {
-			l.moves.run(begin, work)
+		l.connection.Maintain(acceptCtx, l.closingSignal, sync.OnceFunc(func() { close(l.firstAttemptDone) }))
+	})
+	workers.Go(func() {
+		if l.awaitFirstConnectAttempt(acceptCtx) {
+			l.engineRunner.run(acceptCtx, workCtx)
 		}
 	})
-	workers.Go(func() { l.reviewBrokerOptions(begin) })
+	workers.Go(func() { l.watchBrokerConfigs(acceptCtx) })
 	workers.Wait()
 }
 
-// awaitStop waits until the loop is stopped. It then calls stop to prevent new batches, and cutOff after drainTimeout to cancel
-// the batches in progress.
-func (l *loop) awaitStop(work context.Context, stop, cutOff func()) {
+// awaitStop waits until the loop is stopped. It then calls stopAccepting to prevent new batches. If the loop is still running
+// after drainTimeout, it calls abortBatches to cancel the batches in progress.
+func (l *loop) awaitStop(workCtx context.Context, stopAccepting, abortBatches func()) {
 	select {
-	case <-work.Done():
+	case <-workCtx.Done():
 		return
-	case <-l.stopping:
+	case <-l.stopSignal:
 	}
-	stop()
-	if l.sleep(work, drainTimeout) == nil {
-		cutOff()
+	stopAccepting()
+	if l.sleep(workCtx, drainTimeout) == nil {
+		abortBatches()
 	}
 }
 
-// close makes the loop accept no more resources. The caller holds the controller's lock.
-func (l *loop) close() {
+// markClosing makes the loop accept no more resources. The caller holds the controller's lock.
+func (l *loop) markClosing() {
 	l.closing = true
-	close(l.closed)
+	close(l.closingSignal)
 }
 
 // stop makes the loop end after the batches in progress.
-func (l *loop) stop() { l.stopOnce.Do(func() { close(l.stopping) }) }
+func (l *loop) stop() { l.stopOnce.Do(func() { close(l.stopSignal) }) }
 
-// stopIfEmpty stops a closed loop once it has no KafkaTopics left whose finalizers it has to remove.
+// stopIfEmpty stops a closing loop once it has removed the finalizers of all its KafkaTopics, which leaves its index empty.
 func (l *loop) stopIfEmpty() {
 	select {
-	case <-l.closed:
+	case <-l.closingSignal:
 		if l.index.Len() == 0 {
 			l.stop()
 		}
@@ -147,29 +156,30 @@ func (l *loop) stopIfEmpty() {
 	}
 }
 
-// connectionTried waits for the first try to connect. It returns false if ctx ends before.
-func (l *loop) connectionTried(ctx context.Context) bool {
+// awaitFirstConnectAttempt waits until the first attempt to connect has finished. It returns false if ctx ends first.
+func (l *loop) awaitFirstConnectAttempt(ctx context.Context) bool {
 	select {
-	case <-l.tried:
+	case <-l.firstAttemptDone:
 		return true
 	case <-ctx.Done():
 		return false
 	}
 }
 
-func (l *loop) reconcileBatches(begin, work context.Context, heart *batch.Heartbeat) {
-	if !l.connectionTried(begin) {
+// reconcileBatches is one worker. It takes batches from the queue until acceptCtx ends, and reconciles them with workCtx.
+func (l *loop) reconcileBatches(acceptCtx, workCtx context.Context, heartbeat *batch.Heartbeat) {
+	if !l.awaitFirstConnectAttempt(acceptCtx) {
 		return
 	}
-	window := batch.Window{MaxSize: l.c.opts.MaxBatchSize, Linger: l.c.opts.MaxBatchLinger}
+	window := batch.Window{MaxSize: l.controller.opts.MaxBatchSize, Linger: l.controller.opts.MaxBatchLinger}
 	for {
-		heart.Wait()
-		b, err := l.queue.Next(begin, window)
+		heartbeat.Wait()
+		b, err := l.queue.Next(acceptCtx, window)
 		if err != nil {
 			return // stopped
 		}
-		heart.Beat()
-		l.reconcileBatch(work, b, heart)
+		heartbeat.Beat()
+		l.reconcileBatch(workCtx, b, heartbeat)
 		l.queue.Done(b)
 		l.stopIfEmpty()
 	}
@@ -177,24 +187,25 @@ func (l *loop) reconcileBatches(begin, work context.Context, heart *batch.Heartb
 
 // reconcileBatch reconciles a batch. A short outage of Kafka leaves the statuses unchanged. Only after UnreachableAfter are the
 // waiting resources marked as not ready.
-func (l *loop) reconcileBatch(ctx context.Context, b batch.Batch[key], heart *batch.Heartbeat) {
-	defer l.c.opts.Metrics.BeginBatch(l.id())()
+func (l *loop) reconcileBatch(ctx context.Context, b batch.Batch[key], heartbeat *batch.Heartbeat) {
+	defer l.controller.opts.Metrics.BeginBatch(l.id())()
 	lease := l.connection.Lease()
 	defer lease.Release()
 	cluster, _ := l.connection.Cluster()
-	result := l.reconciler.Batch(ctx, b, cluster, lease.Clients, heart)
-	if result.UnreachableFor >= l.c.opts.UnreachableAfter {
-		l.reconciler.MarkUnready(ctx, cluster, heart, l.connection.UnreachableMessage())
+	result := l.reconciler.Batch(ctx, b, cluster, lease.Clients, heartbeat)
+	if result.UnreachableFor >= l.controller.opts.UnreachableAfter {
+		l.reconciler.MarkUnready(ctx, cluster, heartbeat, l.connection.UnreachableMessage())
 	}
 }
 
-// Answered implements reconcile.Monitor.
+// Answered implements reconcile.Monitor. It is called when Kafka has answered a call, and resumes the queue.
 func (l *loop) Answered(ctx context.Context) {
 	l.connection.Answered(ctx)
 	l.queue.Resume()
 }
 
-// Unanswered implements reconcile.Monitor.
+// Unanswered implements reconcile.Monitor. It is called when Kafka has not answered a call. It pauses the queue, and returns
+// how long the outage has lasted.
 func (l *loop) Unanswered(ctx context.Context, err error) time.Duration {
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return 0 // we are being stopped
@@ -203,30 +214,32 @@ func (l *loop) Unanswered(ctx context.Context, err error) time.Duration {
 	return l.connection.Unanswered(ctx, err)
 }
 
-// ReplicasChanging implements reconcile.Monitor.
-func (l *loop) ReplicasChanging() { l.moves.wake() }
+// ReplicasChanging implements reconcile.Monitor. It wakes the goroutine that carries out replication factor changes.
+func (l *loop) ReplicasChanging() { l.engineRunner.wake() }
 
 // Connected implements connection.Owner.
 func (l *loop) Connected() {
 	l.queue.Resume()
-	l.moves.wake() // an earlier operator process may have left reassignments unfinished
+	l.engineRunner.wake() // an earlier operator process may have left reassignments unfinished
 }
 
-// OutageReported implements connection.Owner.
+// OutageReported implements connection.Owner. For each KafkaTopic that is already gone, it reports that the outage keeps the
+// topic from being deleted.
 func (l *loop) OutageReported(ctx context.Context, message string) {
 	for _, t := range l.index.Deleted() {
-		l.c.reconcile.ReportNotDeleted(ctx, t, l.id(), message)
+		l.controller.reconcileConfig.ReportNotDeleted(ctx, t, l.id(), message)
 	}
 }
 
-func (l *loop) reviewBrokerOptions(ctx context.Context) {
-	if !l.c.opts.SkipClusterConfigReview {
+// watchBrokerConfigs regularly checks whether the brokers create topics automatically, and warns if they do.
+func (l *loop) watchBrokerConfigs(ctx context.Context) {
+	if !l.controller.opts.SkipClusterConfigReview {
 		l.connection.ReviewBrokerOptions(ctx)
 	}
 }
 
 func (l *loop) sleep(ctx context.Context, d time.Duration) error {
-	t := l.c.opts.Clock.NewTimer(d)
+	t := l.controller.opts.Clock.NewTimer(d)
 	defer t.Stop()
 	select {
 	case <-ctx.Done():

@@ -40,7 +40,7 @@ func wantReconciliations(t *testing.T, reg prometheus.Gatherer, cluster string, 
 	}
 }
 
-func TestReconciliationsAreCountedByResult(t *testing.T) {
+func TestMetricsCountReconciliationsByResult(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	e := newEnv(t, func(o *Options) { o.Metrics = metrics.NewTopic(reg) })
 	e.kafka.TopicErrs[fake.CreateTopics+" refused"] = fake.ErrInvalidTopic
@@ -62,7 +62,7 @@ func TestTopicChangedDuringItsReconciliationIsCountedAsLockedInMetrics(t *testin
 	if b, ready := e.next(e.loop.queue); ready {
 		t.Fatalf("a second worker got %v", b.Keys)
 	}
-	e.loop.reconcileBatch(e.ctx, inProgress, e.loop.hearts[0])
+	e.loop.reconcileBatch(e.ctx, inProgress, e.loop.heartbeats[0])
 	e.loop.queue.Done(inProgress)
 	e.sync()
 	e.turn()

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-func TestSecondResourceForATopicTakesOverAsSoonAsTheFirstStopsManagingIt(t *testing.T) {
+func TestDuplicateKafkaTopicTakesOverWhenTheOriginalStopsManagingTheTopic(t *testing.T) {
 	for name, release := range map[string]func(*env){
 		"when the manager is deleted":        func(e *env) { e.Delete("older") },
 		"when the manager becomes unmanaged": func(e *env) { e.Change("older", annotation(apiv1.AnnotationManaged, "false")) },
@@ -63,7 +63,7 @@ func TestKafkaTopicRelabeledToAnUnknownClusterLosesItsFinalizerAndKeepsItsTopic(
 }
 
 // If the label names no Kafka, no other operator would report that the topic is no longer managed.
-func TestResourceRelabeledToAMissingKafkaReportsItInItsStatus(t *testing.T) {
+func TestKafkaTopicRelabeledToAMissingKafkaReportsKafkaNotFound(t *testing.T) {
 	const because = "and this operator does not manage this topic. Unless another one does, set the label back to \"east\", or to the name of another Kafka"
 	selector, err := labels.Parse("team=a")
 	if err != nil {
@@ -121,7 +121,7 @@ func TestResourceRelabeledToAMissingKafkaReportsItInItsStatus(t *testing.T) {
 	}
 }
 
-func TestResourceThatMovesToAnotherClusterKeepsItsFinalizer(t *testing.T) {
+func TestKafkaTopicRelabeledToAnotherClusterKeepsItsFinalizer(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -135,7 +135,7 @@ func TestResourceThatMovesToAnotherClusterKeepsItsFinalizer(t *testing.T) {
 	}
 }
 
-func TestResourceRelabeledBackDuringTheRemovalOfItsFinalizerStaysManaged(t *testing.T) {
+func TestKafkaTopicWhoseClusterLabelIsRestoredDuringFinalizerRemovalStaysManaged(t *testing.T) {
 	for name, finalizer := range map[string]bool{"before our finalizer is off": false, "right after our finalizer is off": true} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
@@ -172,7 +172,7 @@ func TestResourceRelabeledBackDuringTheRemovalOfItsFinalizerStaysManaged(t *test
 }
 
 // A tenant could give its old resources the topic names of another tenant.
-func TestOlderResourceCannotTakeATopicFromTheResourceThatManagesIt(t *testing.T) {
+func TestOlderKafkaTopicCannotTakeOverATopicThatAnotherKafkaTopicManages(t *testing.T) {
 	spoil := func(kt *apiv1.KafkaTopic) {
 		topicName("orders")(kt)
 		config("retention.ms", "1")(kt)
@@ -215,7 +215,7 @@ func TestOlderResourceCannotTakeATopicFromTheResourceThatManagesIt(t *testing.T)
 	}
 }
 
-func TestStatusOmitsTheCreatedTopicIfTopicNameAndClusterLabelChangeDuringCreation(t *testing.T) {
+func TestKafkaTopicRelabeledDuringTopicCreationGetsNoStatusFromItsOldCluster(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", topicName("first")))
 	e.kafka.BeforeCall = func(call string, _ []string) {
@@ -229,7 +229,7 @@ func TestStatusOmitsTheCreatedTopicIfTopicNameAndClusterLabelChangeDuringCreatio
 	}
 }
 
-func TestPausedResourceThatMovedDeletesNoTopicOfItsNewCluster(t *testing.T) {
+func TestPausedKafkaTopicRelabeledToAnotherClusterDeletesNoTopicThere(t *testing.T) {
 	for mode, change := range map[string]func(*Options){"finalizers": func(*Options) {}, "none": withoutFinalizers} {
 		for _, name := range []string{"not reconciled there", "reconciled there", "reconciled there by another process"} {
 			t.Run(mode+"/"+name, func(t *testing.T) {
@@ -312,7 +312,7 @@ func TestDeletingAKafkaTopicThatSwitchedClustersKeepsASameNamedTopicThere(t *tes
 	}
 }
 
-func TestTopicCreatedInANewClusterIsNotReportedAsRecreated(t *testing.T) {
+func TestKafkaTopicRelabeledToAnotherClusterDoesNotReportItsTopicAsRecreated(t *testing.T) {
 	for name, test := range map[string]struct{ typo, restarted bool }{
 		"at once": {}, "after a typo": {typo: true}, "after a typo and a restart": {typo: true, restarted: true},
 	} {

@@ -1,7 +1,7 @@
-// Package topic applies KafkaTopic resources to the topics in Kafka, never the other way around. It decides which Kafka
-// clusters have their topics managed ("are served"), runs a loop for each, and wakes the loops when resources change. Package
-// connection keeps the Kafka clusters connected, package index has the known state of the resources, and package reconcile
-// reconciles one batch of them.
+// Package topic applies KafkaTopic resources to the topics in Kafka, never the other way around. It decides in which Kafka
+// clusters Sluice manages the topics, runs a reconcile loop for each of these clusters, and wakes the loops when resources
+// change. Package connection keeps the Kafka clusters connected, package index has the known state of the KafkaTopics, and
+// package reconcile reconciles one batch of KafkaTopics.
 package topic
 
 import (
@@ -19,12 +19,13 @@ import (
 
 // Options of the topic controller. Zero values get the defaults of the flags.
 type Options struct {
-	// Clusters are the Kafka clusters that are always served, such as the entries of the chart's externalClusters.
+	// Clusters are the Kafka clusters whose topics are always managed, such as the entries of the Helm chart's
+	// externalClusters.
 	Clusters []connection.Cluster
 	// Kafkas enables managing the topics of Kafka resources, for as long as their annotations ask Sluice to do so.
 	Kafkas bool
-	// RunsClusters is set if this process also runs Kafka clusters, and may therefore read the operator's certificates for
-	// them.
+	// RunsClusters is set if this process also runs the brokers of Kafka clusters. It may then read the client certificates
+	// with which the operator authenticates to those brokers.
 	RunsClusters bool
 	// MaxBatchSize is the largest number of topics in a batch.
 	MaxBatchSize int
@@ -36,36 +37,35 @@ type Options struct {
 	UnreachableAfter time.Duration
 	// Workers is the number of batches of one cluster in progress at a time.
 	Workers int
-	// Alterable are the configs of topics that may be altered.
+	// Alterable says which topic configs may be altered.
 	Alterable topicplan.Alterable
-	// UseFinalizers keeps a resource until its topic is deleted. Without finalizers, a topic is
-	// deleted after its resource, if the deletion is observed.
+	// UseFinalizers keeps a KafkaTopic until its topic is deleted. Without finalizers, the topic is deleted after the
+	// KafkaTopic is gone, and only if the operator saw the deletion.
 	UseFinalizers bool
 	// OrphanUnreachable lets the deletion of a KafkaTopic finish without deleting its topic once Kafka has been unreachable for
 	// OrphanAfter. The annotation sluice.dev/on-unreachable of a namespace takes precedence.
 	OrphanUnreachable bool
-	// OrphanAfter is how long Kafka has to be unreachable without interruption.
+	// OrphanAfter is how long Kafka has to be unreachable without interruption before OrphanUnreachable applies.
 	OrphanAfter time.Duration
-	// SkipClusterConfigReview disables the check of the brokers' own configs, which only gives
-	// warnings.
+	// SkipClusterConfigReview disables the check that warns if the brokers have auto.create.topics.enable=true.
 	SkipClusterConfigReview bool
 	// Selector limits the KafkaTopics that are reconciled. Nil selects all.
 	Selector labels.Selector
-	// TopicOnly is set if the process runs only this controller, and may read and write only
-	// KafkaTopics: it logs Events instead of creating them, and is ready only while its loops run.
+	// TopicOnly is set for the standalone topic operator, which runs only this controller and may read and write only
+	// KafkaTopics. It logs Events instead of creating them, and is ready only while its reconcile loops run.
 	TopicOnly bool
 	// Namespaced is set if the process may not read Namespaces.
 	Namespaced bool
 	// Metrics receives the controller's metrics. If it is nil, no metrics are recorded.
 	Metrics *metrics.Topic
-	// Debug serves /debug/resync at the address of the metrics.
+	// Debug serves /debug/resync on the metrics server.
 	Debug bool
 	// Clock defaults to the real clock.
 	Clock clock.Clock
 }
 
-// complete checks the options and fills in defaults.
-func (o Options) complete() (Options, error) {
+// validateAndDefault checks the options and fills in defaults.
+func (o Options) validateAndDefault() (Options, error) {
 	for i, c := range o.Clusters {
 		if err := c.Check(); err != nil {
 			return o, err

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/gitops"
 )
 
-func TestShortOutageMarksNoResourceNotReady(t *testing.T) {
+func TestShortKafkaOutageDoesNotMarkKafkaTopicsAsNotReady(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("ready"))
 	e.turn()
@@ -42,7 +42,7 @@ func TestShortOutageMarksNoResourceNotReady(t *testing.T) {
 	}
 }
 
-func TestLongOutageIsReportedByResourcesThatAreNotReady(t *testing.T) {
+func TestLongKafkaOutageAppearsOnlyInTheStatusOfPendingKafkaTopics(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("ready"))
 	e.turn()
@@ -67,7 +67,7 @@ func TestLongOutageIsReportedByResourcesThatAreNotReady(t *testing.T) {
 }
 
 // An invalid resource does not wait for Kafka, and says what is wrong with it.
-func TestInvalidResourceKeepsItsOwnErrorDuringALongOutage(t *testing.T) {
+func TestInvalidKafkaTopicKeepsItsOwnErrorDuringALongKafkaOutage(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("ready"))
 	e.turn()

@@ -10,11 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-// strimziInterval is how often Sluice looks for the StrimziPodSets of a Kafka that asks for both Sluice and Strimzi's topic
-// operator to manage its topics. Once StrimziPodSets exist, Sluice leaves the topics to Strimzi. Strimzi deploys its topic
-// operator only after the brokers are ready, which takes longer than this interval, so Sluice stops before that operator
-// starts.
-const strimziInterval = 30 * time.Second
+// podSetPollInterval is how often Sluice looks for the StrimziPodSets of a Kafka that asks both Sluice and Strimzi's topic
+// operator to manage its topics. Once StrimziPodSets exist, Strimzi runs the cluster, and Sluice leaves the topics to Strimzi.
+// The two never manage the topics at the same time: Strimzi deploys its topic operator only after the brokers are ready, which
+// takes longer than this interval.
+const podSetPollInterval = 30 * time.Second
 
 // Reasons of Events about who manages the topics of a Kafka.
 const (
@@ -23,49 +23,51 @@ const (
 	reasonTopicsReleased           = "TopicsReleased"
 )
 
-// wantsStrimzi reports whether Strimzi's Topic Operator manages the topics of a Kafka once Strimzi runs it.
-func wantsStrimzi(k *apiv1.Kafka) bool { return effective.OperatorOf(k, true) == effective.Strimzi }
+// wantsStrimziTopicOperator reports whether Strimzi's Topic Operator manages the topics of a Kafka once Strimzi runs it.
+func wantsStrimziTopicOperator(k *apiv1.Kafka) bool {
+	return effective.OperatorOf(k, true) == effective.Strimzi
+}
 
 // action is what to do with the topics of a Kafka.
 type action int
 
 const (
-	// forgetTopics stops managing the topics, because the Kafka was deleted or is being deleted.
-	forgetTopics action = iota
-	// releaseTopics removes Sluice's finalizers, because the Kafka's annotations no longer ask Sluice to manage its topics.
-	releaseTopics
-	// returnTopics hands the topics back to Strimzi's topic operator. The finalizers stay, because Strimzi uses the same
+	// forgetDeletedKafka stops managing the topics, because the Kafka was deleted or is being deleted.
+	forgetDeletedKafka action = iota
+	// removeFinalizers removes Sluice's finalizers, because the Kafka's annotations no longer ask Sluice to manage its topics.
+	removeFinalizers
+	// returnToStrimzi hands the topics back to Strimzi's topic operator. The finalizers stay, because Strimzi uses the same
 	// finalizer name. Without them, a KafkaTopic that is deleted before Strimzi's operator starts would leave its topic in
 	// Kafka.
-	returnTopics
-	// leaveTopics does not manage the topics through the Kafka resource, because Strimzi manages them, or because Sluice
+	returnToStrimzi
+	// leaveToOtherManager does not manage the topics through the Kafka resource, because Strimzi manages them, or because Sluice
 	// already manages them through an entry of the chart's externalClusters.
-	leaveTopics
-	// serveTopics manages the topics.
-	serveTopics
+	leaveToOtherManager
+	// manageTopics manages the topics.
+	manageTopics
 )
 
 // decideAction decides what to do with the topics of a Kafka. k is nil if the Kafka does not exist. external is true if an
 // entry of externalClusters has the Kafka's name and namespace, and podSets are the StrimziPodSets that run the Kafka. For
-// leaveTopics, the error says who manages the topics instead.
+// leaveToOtherManager, the error says who manages the topics instead.
 func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *connection.BlockedError) {
 	switch operator := effective.OperatorOf(k, len(podSets) > 0); {
 	case k == nil || k.DeletionTimestamp != nil:
-		return forgetTopics, nil
-	case operator == effective.Strimzi && !k.TopicsHandedOver():
-		return returnTopics, nil
+		return forgetDeletedKafka, nil
+	case operator == effective.Strimzi && !k.TopicsHandedOver(): // no annotation asks Sluice to manage the topics
+		return returnToStrimzi, nil
 	case operator == effective.Nobody:
-		return releaseTopics, nil
+		return removeFinalizers, nil
 	case external:
 		// The user could mean either the Kafka or the external cluster. The external cluster wins because it was configured
 		// first, and the topics in its other namespaces are not disturbed.
-		return leaveTopics, &connection.BlockedError{Reason: reasonTopicsInExternalClusters, Message: fmt.Sprintf(
+		return leaveToOtherManager, &connection.BlockedError{Reason: reasonTopicsInExternalClusters, Message: fmt.Sprintf(
 			"the chart's externalClusters has an entry named %s with the namespace %s, which is used for the topics of this Kafka. "+
 				"Remove the namespace from the entry, or the annotation %s from this Kafka", k.Name, k.Namespace, apiv1.AnnotationSluiceTopics)}
 	case operator == effective.Strimzi:
-		return leaveTopics, &connection.BlockedError{Reason: reasonTopicsLeftToStrimzi, Message: fmt.Sprintf(
+		return leaveToOtherManager, &connection.BlockedError{Reason: reasonTopicsLeftToStrimzi, Message: fmt.Sprintf(
 			"Strimzi runs this cluster from the StrimziPodSets %s, and its topic operator manages the topics, because spec.entityOperator.topicOperator is set: "+
 				"remove it to have Sluice manage them", strings.Join(podSets, ", "))}
 	}
-	return serveTopics, nil
+	return manageTopics, nil
 }

@@ -24,16 +24,16 @@ func TestDecideActionChoosesWhoManagesTheTopicsOfAKafka(t *testing.T) {
 		want    action
 		reason  string
 	}{
-		"a missing one":                                    {nil, false, nil, forgetTopics, ""},
-		"one that is being deleted":                        {fake.Kafka("k", func(k *apiv1.Kafka) { k.DeletionTimestamp = &now }), false, nil, forgetTopics, ""},
-		"one without annotations":                          {fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = nil }), false, nil, releaseTopics, ""},
-		"one with the value false":                         {fake.Kafka("k", fake.Annotated(apiv1.AnnotationSluiceTopics, "false")), false, nil, releaseTopics, ""},
-		"one with the annotation":                          {fake.Kafka("k"), false, nil, serveTopics, ""},
-		"one that Sluice runs":                             {fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true"} }), false, nil, serveTopics, ""},
-		"one with the name of an external cluster":         {fake.Kafka("k"), true, nil, leaveTopics, reasonTopicsInExternalClusters},
-		"one that Strimzi runs without its topic operator": {fake.Kafka("k"), false, []string{"k-brokers"}, serveTopics, ""},
-		"one that Strimzi does not run yet":                {fake.Kafka("k", withStrimzisOperator), false, nil, serveTopics, ""},
-		"one that Strimzi runs with its topic operator":    {fake.Kafka("k", withStrimzisOperator), false, []string{"k-brokers"}, leaveTopics, reasonTopicsLeftToStrimzi},
+		"a missing one":                                    {nil, false, nil, forgetDeletedKafka, ""},
+		"one that is being deleted":                        {fake.Kafka("k", func(k *apiv1.Kafka) { k.DeletionTimestamp = &now }), false, nil, forgetDeletedKafka, ""},
+		"one without annotations":                          {fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = nil }), false, nil, removeFinalizers, ""},
+		"one with the value false":                         {fake.Kafka("k", fake.Annotated(apiv1.AnnotationSluiceTopics, "false")), false, nil, removeFinalizers, ""},
+		"one with the annotation":                          {fake.Kafka("k"), false, nil, manageTopics, ""},
+		"one that Sluice runs":                             {fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true"} }), false, nil, manageTopics, ""},
+		"one with the name of an external cluster":         {fake.Kafka("k"), true, nil, leaveToOtherManager, reasonTopicsInExternalClusters},
+		"one that Strimzi runs without its topic operator": {fake.Kafka("k"), false, []string{"k-brokers"}, manageTopics, ""},
+		"one that Strimzi does not run yet":                {fake.Kafka("k", withStrimzisOperator), false, nil, manageTopics, ""},
+		"one that Strimzi runs with its topic operator":    {fake.Kafka("k", withStrimzisOperator), false, []string{"k-brokers"}, leaveToOtherManager, reasonTopicsLeftToStrimzi},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, others := decideAction(test.kafka, test.byTable, test.podSets)

@@ -8,29 +8,30 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// resync queues every topic once per interval, in batch-sized chunks that are spread evenly over the interval. The first round
+// resync queues every KafkaTopic of the loop's Kafka cluster once per ResyncInterval, to correct drift. The load is spread
+// evenly: with 300 topics, batches of 100 and an interval of 3 minutes, 100 topics are queued every minute. The first round
 // begins only after one interval, because the topics that exist at startup were queued when the watch delivered them.
 func (l *loop) resync(ctx context.Context) {
-	interval, size := l.c.opts.ResyncInterval, l.c.opts.MaxBatchSize
+	interval, size := l.controller.opts.ResyncInterval, l.controller.opts.MaxBatchSize
 	if l.sleep(ctx, interval) != nil {
 		return
 	}
 	for {
-		all := slices.Collect(slices.Chunk(l.index.Keys(), size))
-		if len(all) == 0 {
-			all = [][]key{nil} // no topics: still wait for one interval
+		chunks := slices.Collect(slices.Chunk(l.index.Keys(), size))
+		if len(chunks) == 0 {
+			chunks = [][]key{nil} // no topics: still wait for one interval
 		}
-		for _, slice := range all {
-			l.queue.Add(batch.Resync, slice...)
-			if l.sleep(ctx, interval/time.Duration(len(all))) != nil {
+		for _, chunk := range chunks {
+			l.queue.Add(batch.Resync, chunk...)
+			if l.sleep(ctx, interval/time.Duration(len(chunks))) != nil {
 				return
 			}
 		}
 	}
 }
 
-// resyncAll queues all resources immediately, the most urgent first. Those that are already queued
-// keep their place.
+// resyncAll queues all KafkaTopics of the cluster immediately, beginning with the deleted and the edited KafkaTopics. A
+// KafkaTopic that is already queued keeps its place in the queue.
 func (l *loop) resyncAll() {
 	l.queue.AddAll(l.index.KeysByUrgency())
 }

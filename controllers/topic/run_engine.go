@@ -11,63 +11,65 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// turnTimeout limits one call of Engine.Turn, which may query every broker.
-const turnTimeout = 5 * time.Minute
+// engineCallTimeout limits one call of Engine.Turn, which advances the reassignments in progress and may query every broker.
+const engineCallTimeout = 5 * time.Minute
 
-// replicaMoves drives the replication factor changes of one Kafka cluster in the background. A batch of KafkaTopics only starts
-// such a change in the cluster's connection.Engine; replicaMoves then calls Engine.Turn repeatedly, and each call advances the
-// reassignments. It does not depend on the batches, and continues even if a KafkaTopic is deleted. While nothing is being
-// moved, it waits, and makes no calls to Kafka.
-type replicaMoves struct {
+// engineRunner drives the replication factor changes of one Kafka cluster in the background. The changes are made by the
+// cluster's connection.Engine, which reassigns partitions. Reconciling a KafkaTopic only starts a change. engineRunner then
+// calls Engine.Turn repeatedly, and each call advances the reassignments. This continues even if the KafkaTopic is deleted.
+// While no replicas are being moved, engineRunner waits and makes no calls to Kafka.
+type engineRunner struct {
 	connection *connection.Connection
 	clock      clock.Clock
 	// engine is the engine that moved replicas most recently. Only run uses it.
 	engine connection.Engine
-	// begun receives a signal from wake.
-	begun chan struct{}
+	// wakeSignal receives a signal from wake.
+	wakeSignal chan struct{}
 }
 
-func newReplicaMoves(c *connection.Connection, clock clock.Clock) *replicaMoves {
-	return &replicaMoves{connection: c, clock: clock, begun: make(chan struct{}, 1)}
+func newEngineRunner(c *connection.Connection, clock clock.Clock) *engineRunner {
+	return &engineRunner{connection: c, clock: clock, wakeSignal: make(chan struct{}, 1)}
 }
 
-// run drives the engine until begin is canceled because the cluster is no longer managed. It then tells the engine to end the
-// moves in progress, and keeps calling it until they have ended or work is canceled too. Any remaining moves are picked up when
-// the cluster is managed again.
-func (m *replicaMoves) run(begin, work context.Context) {
-	for failures := 0; begin.Err() == nil; {
-		pause, failed := m.turn(work, false, failures)
-		failures = failed
-		m.wait(begin, pause)
+// run drives the engine until managedCtx is canceled, which means that Sluice has stopped managing the cluster's topics. It
+// then tells the engine to end the reassignments in progress, and keeps calling the engine until they have ended or drainCtx is
+// canceled too. Any remaining reassignments are picked up when the cluster is managed again.
+func (m *engineRunner) run(managedCtx, drainCtx context.Context) {
+	for failures := 0; managedCtx.Err() == nil; {
+		pause, newFailures := m.advanceReassignments(drainCtx, false, failures)
+		failures = newFailures
+		m.wait(managedCtx, pause)
 	}
-	for failures := 0; work.Err() == nil; {
-		pause, failed := m.turn(work, true, failures)
-		failures = failed
+	for failures := 0; drainCtx.Err() == nil; {
+		pause, newFailures := m.advanceReassignments(drainCtx, true, failures)
+		failures = newFailures
 		if pause == 0 {
 			break
 		}
-		m.wait(work, pause)
+		m.wait(drainCtx, pause)
 	}
-	m.use(nil)
+	m.switchEngine(nil)
 }
 
 // wake makes run call the engine immediately.
-func (m *replicaMoves) wake() {
+func (m *engineRunner) wake() {
 	select {
-	case m.begun <- struct{}{}:
+	case m.wakeSignal <- struct{}{}:
 	default: // a signal is already pending
 	}
 }
 
-// turn calls Engine.Turn once. It returns the pause before the next call, which is zero if there is nothing to do, and the new
-// count of consecutive failures.
-func (m *replicaMoves) turn(ctx context.Context, stop bool, failures int) (pause time.Duration, failed int) {
+// advanceReassignments calls Engine.Turn once. If stop is true, the engine is told to end its reassignments. The results are
+// the pause before the next call, which is zero if there is nothing to do, and the new count of consecutive failures.
+func (m *engineRunner) advanceReassignments(
+	ctx context.Context, stop bool, failures int,
+) (pause time.Duration, newFailures int) {
 	lease := m.connection.Lease()
 	defer lease.Release()
-	if m.use(lease.Engine); lease.Engine == nil {
+	if m.switchEngine(lease.Engine); lease.Engine == nil {
 		return 0, 0
 	}
-	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
+	ctx, cancel := context.WithTimeout(ctx, engineCallTimeout)
 	defer cancel()
 	pause, err := lease.Engine.Turn(ctx, stop)
 	if err == nil {
@@ -77,9 +79,10 @@ func (m *replicaMoves) turn(ctx context.Context, stop bool, failures int) (pause
 	return batch.Backoff(failures), failures + 1
 }
 
-// use switches to another engine. It releases the previous engine, whose connection was replaced or closed, because that
-// engine's lock on the cluster would keep everything else from moving replicas.
-func (m *replicaMoves) use(engine connection.Engine) {
+// switchEngine makes engine the current engine, and releases the previous engine, whose connection was replaced or closed. An
+// engine holds a lock that lets only one component move replicas in the cluster, so an unreleased engine would block all other
+// reassignments.
+func (m *engineRunner) switchEngine(engine connection.Engine) {
 	if m.engine != nil && m.engine != engine {
 		m.engine.Release()
 	}
@@ -87,7 +90,7 @@ func (m *replicaMoves) use(engine connection.Engine) {
 }
 
 // wait returns after pause, or when wake is called. A zero pause waits only for wake.
-func (m *replicaMoves) wait(ctx context.Context, pause time.Duration) {
+func (m *engineRunner) wait(ctx context.Context, pause time.Duration) {
 	var due <-chan time.Time
 	if pause > 0 {
 		timer := m.clock.NewTimer(pause)
@@ -96,7 +99,7 @@ func (m *replicaMoves) wait(ctx context.Context, pause time.Duration) {
 	}
 	select {
 	case <-ctx.Done():
-	case <-m.begun:
+	case <-m.wakeSignal:
 	case <-due:
 	}
 }

@@ -31,7 +31,7 @@ func (e *env) moving() (unserve, kill func(), ended chan struct{}) {
 	work, kill := context.WithCancel(e.ctx)
 	begin, unserve := context.WithCancel(work)
 	ended = make(chan struct{})
-	go func() { defer close(ended); e.loop.moves.run(begin, work) }()
+	go func() { defer close(ended); e.loop.engineRunner.run(begin, work) }()
 	e.T.Cleanup(kill)
 	return unserve, kill, ended
 }
@@ -78,7 +78,7 @@ func TestReplicaMovesAreStoppedWhenTheirClusterIsNoLongerManaged(t *testing.T) {
 	}
 }
 
-func TestShutdownLeavesReplicaMovesToTheNextProcess(t *testing.T) {
+func TestOperatorShutdownDoesNotCancelReassignments(t *testing.T) {
 	e := changing(t)
 	_, kill, ended := e.moving()
 	e.wantTurns(1)
@@ -94,7 +94,7 @@ func TestLockOnReplicaMovesIsReleasedWhenTheClusterIsDisconnected(t *testing.T) 
 	e.moving()
 	e.wantTurns(1)
 	e.loop.connection.Disconnect(fake.ErrOutage)
-	e.loop.moves.wake()
+	e.loop.engineRunner.wake()
 	e.Await("others can move replicas", func() bool { _, released := e.engine.Turns(); return released == 1 })
 }
 

@@ -48,7 +48,7 @@ func TestResyncQueuesTopicsInEvenlySpacedBatches(t *testing.T) {
 func TestControllerRunsUntilItIsStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEnv(t)
-		handler := e.c.handler()
+		handler := e.c.topicEventHandler()
 		ready, behind := aTopic("ready"), aTopic("behind")
 		for _, kt := range []*apiv1.KafkaTopic{ready, behind} {
 			e.CreateObject(kt)
@@ -77,14 +77,14 @@ func TestControllerRunsUntilItIsStopped(t *testing.T) {
 	})
 }
 
-func TestLoopWithoutProgressIsUnhealthy(t *testing.T) {
+func TestHealthCheckFailsIfAReconcileLoopMakesNoProgress(t *testing.T) {
 	e := newEnv(t)
 	if err := e.c.Healthy(); err != nil {
 		t.Errorf("a standby: %v", err)
 	}
 	e.Create(aTopic("orders"))
 	e.kafka.BeforeCall = func(string, []string) { e.clock.Step(stuckAfter) }
-	e.loop.hearts[0].Beat()
+	e.loop.heartbeats[0].Beat()
 	if err := e.c.Healthy(); err != nil {
 		t.Errorf("at the start of a batch: %v", err)
 	}
@@ -119,7 +119,7 @@ func TestInvalidControllerOptionsAreRefused(t *testing.T) {
 		"a cluster twice":              {opts: Options{UseFinalizers: true, Clusters: []connection.Cluster{good, good}}, wantErr: "configured twice"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := test.opts.complete()
+			got, err := test.opts.validateAndDefault()
 			if test.wantErr != "" {
 				if err == nil || !strings.Contains(err.Error(), test.wantErr) {
 					t.Errorf("error: %v, want one on %q", err, test.wantErr)

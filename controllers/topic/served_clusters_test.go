@@ -63,7 +63,7 @@ func (e *env) recordDials() (dials func() []string) {
 	}
 }
 
-func TestChangedSecretReplacesTheConnectionAfterTheBatch(t *testing.T) {
+func TestSecretChangedDuringABatchClosesTheOldConnectionOnlyAfterwards(t *testing.T) {
 	e := newEnv(t, withCA)
 	e.loop.connection.Disconnect(nil)
 	dials := e.recordDials()
@@ -170,7 +170,7 @@ func TestAuthenticationFailureCausesTheSecretToBeReadImmediately(t *testing.T) {
 	})
 }
 
-func TestRemovedClustersReconcileLoopFinishesItsBatchBeforeClosingTheConnection(t *testing.T) {
+func TestRemovingAClusterClosesItsConnectionOnlyAfterTheRunningBatch(t *testing.T) {
 	e := newEnv(t, fast)
 	began, goOn := make(chan struct{}), make(chan struct{})
 	e.kafka.BeforeCall = func(call string, _ []string) {
@@ -184,17 +184,17 @@ func TestRemovedClustersReconcileLoopFinishesItsBatchBeforeClosingTheConnection(
 		e.Create(aTopic("orders"))
 		<-began
 		l := e.loop
-		e.c.abandon("east", false)
+		e.c.stopManagingCluster("east", false)
 		select {
-		case <-l.ended:
+		case <-l.endedSignal:
 			t.Error("the loop ended with a batch in progress")
 		default:
 		}
 		// The cluster's new loop waits for the old loop, because both would write to the same resource.
-		second := e.c.serve(l.cluster, nil)
+		second := e.c.manageCluster(l.cluster, nil)
 		closed := e.kafka.Closed()
 		close(goOn)
-		<-l.ended
+		<-l.endedSignal
 		if e.kafka.Closed() == closed {
 			t.Error("the connection was not closed")
 		}
@@ -241,7 +241,7 @@ func TestKafkaClusterConfiguredUnderTwoNamesGetsNoTopicsThroughTheSecondName(t *
 	}
 }
 
-func TestClusterThatStartsLateIsConnected(t *testing.T) {
+func TestUnreachableKafkaGetsItsTopicsOnceItStartsToAnswer(t *testing.T) {
 	e := newEnv(t, fast)
 	dead := fake.NewAdmin()
 	dead.Unreachable = fmt.Errorf("%w: no broker at west:9092 answers", kafka.ErrUnreachable)
@@ -263,7 +263,7 @@ func TestClusterThatStartsLateIsConnected(t *testing.T) {
 }
 
 // Clusters come and go, and topics move between them, while batches are in progress.
-func TestResourcesCanBeRelabeledWhileClustersAreAddedAndRemovedConcurrently(t *testing.T) {
+func TestKafkaTopicsCanBeRelabeledWhileClustersAreAddedAndRemoved(t *testing.T) {
 	e := newKafkasEnv(t, fast, func(o *Options) { o.MaxBatchSize = 3 })
 	var mu sync.Mutex
 	dial := e.dial
@@ -276,7 +276,7 @@ func TestResourcesCanBeRelabeledWhileClustersAreAddedAndRemovedConcurrently(t *t
 	for i := range topics {
 		e.Create(aTopic(fmt.Sprintf("t%02d", i), fake.InCluster("a")))
 	}
-	e.c.kafkas = nil // shown by hand
+	e.c.kafkaWatcher = nil // shown by hand
 	e.running(func() {
 		for round := range 30 {
 			name, other := "a", "b"
@@ -303,10 +303,10 @@ func TestResourcesCanBeRelabeledWhileClustersAreAddedAndRemovedConcurrently(t *t
 					return false
 				}
 			}
-			return len(e.c.all()) == 4 // with those of the external clusters
+			return len(e.c.allLoops()) == 4 // with those of the external clusters
 		})
 	})
-	a, b := e.c.serving("ns/a"), e.c.serving("ns/b")
+	a, b := e.c.activeLoop("ns/a"), e.c.activeLoop("ns/b")
 	for i := range topics {
 		kt := e.Get(fmt.Sprintf("t%02d", i))
 		inA := kt.Labels[apiv1.LabelCluster] == "a"
@@ -336,7 +336,7 @@ func (e *env) tryChange(name string, edit func(*apiv1.KafkaTopic)) {
 
 func TestSkipClusterConfigReviewOptionPreventsReadingBrokerConfigs(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.SkipClusterConfigReview = true })
-	e.loop.reviewBrokerOptions(e.ctx) // returns
+	e.loop.watchBrokerConfigs(e.ctx) // returns
 	if calls := e.kafka.Calls(); len(calls) > 0 {
 		t.Errorf("calls to Kafka: %v", calls)
 	}
@@ -347,7 +347,7 @@ func TestTopicsAreReconciledWithoutPermissionToDescribeBrokerConfigs(t *testing.
 	e.kafka.BrokerOptionsErr = fake.ErrClusterNotAuthorized
 	ctx, cancel := context.WithCancel(e.ctx)
 	ended := make(chan struct{})
-	go func() { defer close(ended); e.loop.reviewBrokerOptions(ctx) }()
+	go func() { defer close(ended); e.loop.watchBrokerConfigs(ctx) }()
 	e.Await("the first review", e.clock.HasWaiters)
 	e.Create(aTopic("orders"))
 	e.turn()

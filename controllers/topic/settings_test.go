@@ -20,7 +20,7 @@ func TestKafkaAnnotationsDecideWhetherAndHowSluiceConnectsToManageTopics(t *test
 		if c.Mode != settings.RunsCluster {
 			podSets = []string{"east-brokers"}
 		}
-		if decided, _ := decideAction(k, false, podSets); decided != serveTopics {
+		if decided, _ := decideAction(k, false, podSets); decided != manageTopics {
 			return "not served"
 		}
 		api := fake.NewKubernetes(t)

@@ -82,13 +82,13 @@ type watching bool
 
 func (w watching) IsStopped() bool { return !bool(w) }
 
-func TestControllerWithoutAWatchIsUnhealthy(t *testing.T) {
+func TestHealthCheckFailsIfTheKafkaTopicInformerHasStopped(t *testing.T) {
 	e := newEnv(t)
-	e.c.watch = watching(true)
+	e.c.topicInformer = watching(true)
 	if err := e.c.Healthy(); err != nil {
 		t.Errorf("it watches: %v", err)
 	}
-	e.c.watch = watching(false)
+	e.c.topicInformer = watching(false)
 	if err := e.c.Healthy(); err == nil || !strings.Contains(err.Error(), "no longer watched") {
 		t.Errorf("it does not watch any more: %v", err)
 	}

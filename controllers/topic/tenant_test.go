@@ -16,7 +16,7 @@ import (
 
 // Whoever may create a Kafka decides what its brokers report.
 
-func TestKafkasTopicsAreStillReconciledWhenAnotherKafkaReportsItsClusterID(t *testing.T) {
+func TestTopicsAreStillReconciledWhenTwoKafkaResourcesReportTheSameClusterID(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("victim")))
 	e.put(fake.Kafka("victim"))

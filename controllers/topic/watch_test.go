@@ -39,7 +39,7 @@ func TestKafkaTopicDeletionMissedByTheWatchIsVerifiedBeforeTheTopicIsDeleted(t *
 				e.DeleteObject(e.Get("orders"))
 			}
 			e.FailRead = test.unsure
-			e.c.handler().OnDelete(toolscache.DeletedFinalStateUnknown{Key: "ns/orders", Obj: last})
+			e.c.topicEventHandler().OnDelete(toolscache.DeletedFinalStateUnknown{Key: "ns/orders", Obj: last})
 			e.turn()
 			e.clock.Step(batch.MinBackoff)
 			e.turn()
@@ -103,7 +103,7 @@ func TestKafkaTopicsWithAnUnobservedGenerationAreReconciledFirstAtStartup(t *tes
 		t.Fatal(err)
 	}
 	for _, kt := range []*apiv1.KafkaTopic{e.Get("t0"), e.Get("t1"), behind} {
-		c.handler().OnAdd(kt, true)
+		c.topicEventHandler().OnAdd(kt, true)
 	}
 	b, err := c.loops[0].queue.Next(context.WithoutCancel(t.Context()), batch.Window{MaxSize: 3})
 	if err != nil || len(b.Keys) != 2 || b.Keys[0].Name != "t2" {
@@ -112,7 +112,7 @@ func TestKafkaTopicsWithAnUnobservedGenerationAreReconciledFirstAtStartup(t *tes
 }
 
 // One of four workers is blocked in a Kafka call until all events have happened.
-func TestTopicOfTwoDeletedKafkaTopicsIsDeletedEvenIfOneOfFourWorkersStalls(t *testing.T) {
+func TestDeletingTwoKafkaTopicsDeletesTheirSharedTopicEvenIfAWorkerStalls(t *testing.T) {
 	// "+" creates a resource, "-" deletes it.
 	for _, order := range []string{"+a +b -a -b", "+a +b -b -a", "+a -a +b -b", "+b +a -a -b", "+b +a -b -a", "+b -b +a -a"} {
 		for mode, change := range map[string]func(*Options){"finalizers": func(*Options) {}, "none": withoutFinalizers} {

@@ -11,12 +11,15 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// stripMetadata is a cache transform that removes an object's managedFields and annotations, to save memory. An input without
-// metadata is a tombstone (DeletedFinalStateUnknown), whose object was already transformed, and is returned as it is.
+// The controller caches every StrimziPodSet and namespace. To save memory, the cache transforms in this file drop the fields
+// that the controller does not read.
+
+// stripMetadata removes an object's managedFields and annotations. An input without metadata is a tombstone
+// (DeletedFinalStateUnknown), whose object was already transformed, and is returned as it is.
 func stripMetadata(in any) (any, error) {
 	object, err := meta.Accessor(in)
 	if err != nil {
-		return in, nil //nolint:nilerr // a tombstone, which holds one that was here before
+		return in, nil //nolint:nilerr // a tombstone, whose object was already transformed
 	}
 	object.SetManagedFields(nil)
 	object.SetAnnotations(nil)
@@ -34,7 +37,7 @@ func stripPodSet(in any) (any, error) {
 	pods, _, _ := unstructured.NestedSlice(set.Object, "spec", "pods")
 	for i := range pods {
 		if pod, ok := pods[i].(map[string]any); ok {
-			pods[i] = stripEntry(pod)
+			pods[i] = stripPodDefinition(pod)
 		}
 	}
 	set.Object["spec"] = map[string]any{"pods": pods}
@@ -42,52 +45,53 @@ func stripPodSet(in any) (any, error) {
 	return set, nil
 }
 
-// stripEntry drops all fields of a pod in a StrimziPodSet that this controller does not read.
-func stripEntry(pod map[string]any) map[string]any {
-	metadata := child(pod, "metadata")
-	out := map[string]any{"metadata": pick(metadata, "name", "labels")}
-	if revision, ok := child(metadata, "annotations")[apiv1.AnnotationRevision]; ok {
-		child(out, "metadata")["annotations"] = map[string]any{apiv1.AnnotationRevision: revision}
+// stripPodDefinition reduces one entry of a StrimziPodSet's spec.pods to the pod's name, labels, revision annotation and
+// volumes, and the names and volume mounts of its containers.
+func stripPodDefinition(pod map[string]any) map[string]any {
+	metadata := nestedMap(pod, "metadata")
+	out := map[string]any{"metadata": copyFields(metadata, "name", "labels")}
+	if revision, ok := nestedMap(metadata, "annotations")[apiv1.AnnotationRevision]; ok {
+		nestedMap(out, "metadata")["annotations"] = map[string]any{apiv1.AnnotationRevision: revision}
 	}
-	spec := child(pod, "spec")
-	kept := pick(spec, "volumes")
+	spec := nestedMap(pod, "spec")
+	strippedSpec := copyFields(spec, "volumes")
 	for _, field := range []string{"initContainers", "containers"} {
 		containers, ok := spec[field].([]any)
 		if !ok {
 			continue
 		}
-		var names []any
+		var strippedContainers []any
 		for _, c := range containers {
 			if c, ok := c.(map[string]any); ok {
-				names = append(names, pick(c, "name", "volumeMounts"))
+				strippedContainers = append(strippedContainers, copyFields(c, "name", "volumeMounts"))
 			}
 		}
-		kept[field] = names
+		strippedSpec[field] = strippedContainers
 	}
-	out["spec"] = kept
+	out["spec"] = strippedSpec
 	return out
 }
 
-// readEntry decodes one pod from spec.pods of a StrimziPodSet. It returns the pod's name even if the rest is invalid.
-func readEntry(entry any) (name string, pod *corev1.Pod, err error) {
+// decodePodDefinition decodes one pod from spec.pods of a StrimziPodSet. It returns the pod's name even if the rest is invalid.
+func decodePodDefinition(entry any) (name string, pod *corev1.Pod, err error) {
 	content, ok := entry.(map[string]any)
 	if !ok {
 		return "", nil, fmt.Errorf("it is a %T, not an object", entry)
 	}
-	name, _ = child(content, "metadata")["name"].(string)
+	name, _ = nestedMap(content, "metadata")["name"].(string)
 	pod = &corev1.Pod{}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(stripEntry(content), pod); err != nil {
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(stripPodDefinition(content), pod); err != nil {
 		return name, nil, err
 	}
 	return name, pod, nil
 }
 
-func child(m map[string]any, field string) map[string]any {
+func nestedMap(m map[string]any, field string) map[string]any {
 	c, _ := m[field].(map[string]any)
 	return c
 }
 
-func pick(m map[string]any, fields ...string) map[string]any {
+func copyFields(m map[string]any, fields ...string) map[string]any {
 	out := map[string]any{}
 	for _, f := range fields {
 		if v, ok := m[f]; ok {

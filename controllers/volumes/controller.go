@@ -30,91 +30,94 @@ import (
 const (
 	// reconciliationTimeout bounds one reconciliation of one cluster, its writes included.
 	reconciliationTimeout = time.Minute
-	// firstRetry and lastRetry are the shortest and the longest pause after a failure.
-	firstRetry = 200 * time.Millisecond
-	lastRetry  = time.Minute
+	// minRetryDelay and maxRetryDelay are the shortest and the longest pause after a failure.
+	minRetryDelay = 200 * time.Millisecond
+	maxRetryDelay = time.Minute
 )
 
-// Controller restarts pods while this replica is the leader.
+// Controller has pods with outdated templated volumes restarted, while this operator pod is the leader.
 type Controller struct {
-	clock      clock.Clock
-	config     *rest.Config
-	httpClient *http.Client
-	scheme     *runtime.Scheme
-	mapper     meta.RESTMapper
-	owners     cache.Cache
-	live       client.Reader
-	writer     client.Client
-	recorder   events.Recorder
+	clock        clock.Clock
+	config       *rest.Config
+	httpClient   *http.Client
+	scheme       *runtime.Scheme
+	mapper       meta.RESTMapper
+	managerCache cache.Cache
+	apiReader    client.Reader
+	writer       client.Client
+	recorder     events.Recorder
 }
 
 // Add adds the volumes controller to a manager.
 func Add(mgr ctrl.Manager) error {
 	return mgr.Add(&Controller{
-		clock:      clock.RealClock{},
-		config:     mgr.GetConfig(),
-		httpClient: mgr.GetHTTPClient(),
-		scheme:     mgr.GetScheme(),
-		mapper:     mgr.GetRESTMapper(),
-		owners:     mgr.GetCache(),
-		live:       mgr.GetAPIReader(),
-		writer:     mgr.GetClient(),
-		recorder:   events.For(mgr, "sluice-volumes"),
+		clock:        clock.RealClock{},
+		config:       mgr.GetConfig(),
+		httpClient:   mgr.GetHTTPClient(),
+		scheme:       mgr.GetScheme(),
+		mapper:       mgr.GetRESTMapper(),
+		managerCache: mgr.GetCache(),
+		apiReader:    mgr.GetAPIReader(),
+		writer:       mgr.GetClient(),
+		recorder:     events.For(mgr, "sluice-volumes"),
 	})
 }
 
-// NeedLeaderElection implements manager.LeaderElectionRunnable. Only the leader may run this controller, because two replicas
-// could restart two pods at once.
+// NeedLeaderElection implements manager.LeaderElectionRunnable. Only the leader may run this controller, because two operator
+// pods could restart two pods of one cluster at once.
 func (c *Controller) NeedLeaderElection() bool { return true }
 
-// Start implements manager.Runnable. Nothing is watched or cached until this replica is the leader and the StrimziPodSet CRD is
-// installed, without which no pod of Strimzi can exist. It returns after all of its work has ended.
+// Start implements manager.Runnable. Nothing is watched or cached until this operator pod is the leader and the StrimziPodSet
+// CRD is installed, because Strimzi can have no pods without that CRD. Start returns after all of its work has ended.
 func (c *Controller) Start(ctx context.Context) error {
-	podSets, ok := c.waitServed(ctx)
+	podSetGVK, ok := c.waitForCRDs(ctx)
 	if !ok {
 		return nil // ctx ended while the CRDs were still missing
 	}
-	pods, err := c.newPodCache(podSets)
+	podCache, err := c.newPodCache(podSetGVK)
 	if err != nil {
 		return fmt.Errorf("watching pods and StrimziPodSets: %w", err)
 	}
-	cached := gatherer{owners: c.owners, sets: pods, pods: labelled.NewReader(pods, c.live), podSets: podSets}
-	live := gatherer{owners: c.live, sets: c.live, pods: c.live, podSets: podSets}
-	work, err := controller.NewTypedUnmanaged("volumes", controller.TypedOptions[key]{
+	cached := clusterReader{
+		ownerReader: c.managerCache, podSetReader: podCache, podReader: labelled.NewReader(podCache, c.apiReader),
+		podSetGVK: podSetGVK,
+	}
+	live := clusterReader{ownerReader: c.apiReader, podSetReader: c.apiReader, podReader: c.apiReader, podSetGVK: podSetGVK}
+	volumesController, err := controller.NewTypedUnmanaged("volumes", controller.TypedOptions[clusterKey]{
 		Reconciler:            newReconciler(cached, live, c.writer, c.recorder, c.clock),
-		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, lastRetry),
+		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[clusterKey](minRetryDelay, maxRetryDelay),
 		ReconciliationTimeout: reconciliationTimeout,
 		Logger:                ctrl.LoggerFrom(ctx),
 	})
 	if err != nil {
 		return fmt.Errorf("setting up the volumes controller: %w", err)
 	}
-	for _, source := range c.sources(pods, podSets) {
-		if err := work.Watch(source); err != nil {
+	for _, source := range c.watchSources(podCache, podSetGVK) {
+		if err := volumesController.Watch(source); err != nil {
 			return fmt.Errorf("setting up the volumes controller: %w", err)
 		}
 	}
-	stopped := make(chan error, 1)
+	cacheStopped := make(chan error, 1)
 	ctx, cancel := context.WithCancel(ctx)
-	go func() { stopped <- pods.Start(ctx) }()
-	err = work.Start(ctx)
+	go func() { cacheStopped <- podCache.Start(ctx) }()
+	err = volumesController.Start(ctx)
 	cancel()
-	if cacheErr := <-stopped; err == nil {
+	if cacheErr := <-cacheStopped; err == nil {
 		err = cacheErr
 	}
 	return err
 }
 
-// waitServed waits until the API server serves all kinds that are needed, and returns the version of StrimziPodSets. ok is
-// false if ctx ends first.
-func (c *Controller) waitServed(ctx context.Context) (podSets schema.GroupVersionKind, ok bool) {
+// waitForCRDs waits until the API server serves all kinds that the controller watches, and returns the served version of the
+// StrimziPodSet kind. ok is false if ctx ends first.
+func (c *Controller) waitForCRDs(ctx context.Context) (podSetGVK schema.GroupVersionKind, ok bool) {
 	ok = served.Wait(ctx, ctrl.LoggerFrom(ctx), c.clock, func() error {
 		mapping, err := c.mapper.RESTMapping(schema.GroupKind{Group: apiv1.GroupStrimziPodSet, Kind: apiv1.KindStrimziPodSet})
 		if err != nil {
 			return fmt.Errorf("looking for %s: %w", apiv1.KindStrimziPodSet, err)
 		}
-		podSets = mapping.GroupVersionKind
+		podSetGVK = mapping.GroupVersionKind
 		return served.Find(c.mapper, apiv1.Group, apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2)
 	})
-	return podSets, ok
+	return podSetGVK, ok
 }

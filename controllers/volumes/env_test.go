@@ -23,7 +23,7 @@ import (
 
 var (
 	podSets = schema.GroupVersionKind{Group: apiv1.GroupStrimziPodSet, Version: "v1", Kind: apiv1.KindStrimziPodSet}
-	kafkaC  = key{component: apiv1.ComponentKafka, namespace: "kafka", name: "c"}
+	kafkaC  = clusterKey{component: apiv1.ComponentKafka, namespace: "kafka", name: "c"}
 )
 
 // env is a reconciler whose writes and Events are recorded.
@@ -56,7 +56,7 @@ func newEnv(t *testing.T, objects ...client.Object) *env {
 			return c.Delete(ctx, o, opts...)
 		},
 	}).Build()
-	from := gatherer{owners: e.store, sets: e.store, pods: e.store, podSets: podSets}
+	from := clusterReader{ownerReader: e.store, podSetReader: e.store, podReader: e.store, podSetGVK: podSets}
 	e.reconciler = newReconciler(from, from, e.store, e, e.time)
 	return e
 }

@@ -11,36 +11,38 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
-// subject identifies a note, which is a warning about the templated volumes of a resource (the owner). It is the key under
-// which the reconciler remembers that the note's Event was recorded.
-type subject struct {
-	cluster         key
-	owner           types.UID
-	reason, subject string
+// warningKey identifies a warning (a volumerestarts.Note) about the per-pod volumes of a resource, such as a Kafka or a
+// KafkaNodePool. The reconciler remembers under this key that it has recorded the warning's Event.
+type warningKey struct {
+	cluster clusterKey
+	// ownerUID is the UID of the resource that the warning is about.
+	ownerUID types.UID
+	// noteSubject tells apart the warnings that have the same resource and reason.
+	reason, noteSubject string
 }
 
-// recordEvents records an Event for each new note of a cluster, and forgets the notes that no longer apply. A note with a delay
-// (After) is recorded only once it has applied for that long. recordEvents returns the time until the next such note is due, or
-// zero if there is none.
-func (r *reconciler) recordEvents(k key, observed *volumerestarts.Cluster, notes []volumerestarts.Note) (next time.Duration) {
-	lasting := map[subject]bool{}
+// recordEvents records an Event for each new warning of a cluster, and forgets the warnings that have stopped applying. A
+// warning with a delay (Note.After) is recorded only once it has applied for that long. recordEvents returns the time until the
+// next delayed warning is due, or zero if there is none.
+func (r *reconciler) recordEvents(k clusterKey, observed *volumerestarts.Cluster, notes []volumerestarts.Note) (next time.Duration) {
+	stillApplies := map[warningKey]bool{}
 	for _, n := range notes {
 		owner, ok := observed.Object(n.Owner).(client.Object)
 		if !ok {
 			continue
 		}
-		s := subject{cluster: k, owner: owner.GetUID(), reason: n.Reason, subject: n.Subject}
-		lasting[s] = true
-		if _, known := r.notedSince[s]; !known {
-			r.notedSince[s] = r.clock.Now()
+		s := warningKey{cluster: k, ownerUID: owner.GetUID(), reason: n.Reason, noteSubject: n.Subject}
+		stillApplies[s] = true
+		if _, known := r.warningSince[s]; !known {
+			r.warningSince[s] = r.clock.Now()
 		}
-		if wait := n.After - r.clock.Since(r.notedSince[s]); wait > 0 {
-			next = sooner(next, wait)
-		} else if r.reported.IsNew(s, n.Message) {
+		if wait := n.After - r.clock.Since(r.warningSince[s]); wait > 0 {
+			next = earliestDelay(next, wait)
+		} else if r.reportedWarnings.IsNew(s, n.Message) {
 			r.recorder.Eventf(owner, nil, corev1.EventTypeWarning, n.Reason, "Compare", "%s", n.Message)
 		}
 	}
-	r.reported.EndFunc(func(s subject) bool { return s.cluster == k && !lasting[s] })
-	maps.DeleteFunc(r.notedSince, func(s subject, _ time.Time) bool { return s.cluster == k && !lasting[s] })
+	r.reportedWarnings.EndFunc(func(s warningKey) bool { return s.cluster == k && !stillApplies[s] })
+	maps.DeleteFunc(r.warningSince, func(s warningKey, _ time.Time) bool { return s.cluster == k && !stillApplies[s] })
 	return next
 }

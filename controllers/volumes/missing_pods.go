@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
-// While Sluice is down, the API server refuses to create a pod that gets its templated volumes from Sluice's webhook. Strimzi
-// then tries again only when the StrimziPodSet or one of its pods changes, or after five minutes (see its
+// Sluice's webhook adds per-pod volumes to some of Strimzi's pods. While Sluice is down, the API server refuses to create such
+// a pod. Strimzi then tries again only when the StrimziPodSet or one of its pods changes, or after five minutes (see its
 // StrimziPodSetController). To shorten the outage, this controller "reminds" Strimzi by changing an annotation of the
 // StrimziPodSet.
 
@@ -28,46 +28,51 @@ var reminderTimes = []time.Duration{10 * time.Second, 30 * time.Second, time.Min
 
 // missingPodKey identifies a missing pod.
 type missingPodKey struct {
-	cluster key
+	cluster clusterKey
 	pod     string
 }
 
-// reminders records since when a pod has been missing, and how many reminders were sent.
-type reminders struct {
-	since time.Time
-	sent  int
+// reminderState records since when a pod has been missing, and how many reminders were sent.
+type reminderState struct {
+	missingSince time.Time
+	sent         int
 }
 
-// remindStrimzi has Strimzi try again to create the missing pods. It returns the time until the next
-// reminder; zero if there is none.
-func (r *reconciler) remindStrimzi(ctx context.Context, k key, observed *volumerestarts.Cluster, missing []volumerestarts.MissingPod) (next time.Duration, err error) {
-	before := maps.Clone(r.absences)
-	maps.DeleteFunc(r.absences, func(a missingPodKey, _ *reminders) bool { return a.cluster == k })
+// remindStrimzi sends the reminders that are due for the missing pods of a cluster. It returns the time until the next
+// reminder, or zero if there is none.
+func (r *reconciler) remindStrimzi(
+	ctx context.Context, k clusterKey, observed *volumerestarts.Cluster, missing []volumerestarts.MissingPod,
+) (next time.Duration, err error) {
+	// Rebuild the cluster's entries: a pod that is still missing keeps its state, and a pod that exists again is dropped.
+	previous := maps.Clone(r.missingPods)
+	maps.DeleteFunc(r.missingPods, func(podKey missingPodKey, _ *reminderState) bool { return podKey.cluster == k })
 	for _, pod := range missing {
-		a := missingPodKey{k, pod.Name}
-		if r.absences[a] = before[a]; before[a] == nil {
-			r.absences[a] = &reminders{since: r.clock.Now()}
+		podKey := missingPodKey{k, pod.Name}
+		if r.missingPods[podKey] = previous[podKey]; previous[podKey] == nil {
+			r.missingPods[podKey] = &reminderState{missingSince: r.clock.Now()}
 		}
 	}
 	for _, pod := range missing {
-		state := r.absences[missingPodKey{k, pod.Name}]
-		if state.sent < len(reminderTimes) && r.clock.Since(state.since) >= reminderTimes[state.sent] {
-			if err := r.remind(ctx, k, observed, pod); err != nil {
+		state := r.missingPods[missingPodKey{k, pod.Name}]
+		if state.sent < len(reminderTimes) && r.clock.Since(state.missingSince) >= reminderTimes[state.sent] {
+			if err := r.touchPodSet(ctx, k, observed, pod); err != nil {
 				return 0, err
 			}
 			state.sent++
 		}
 		if state.sent < len(reminderTimes) {
-			next = sooner(next, max(time.Second, reminderTimes[state.sent]-r.clock.Since(state.since)))
+			next = earliestDelay(next, max(time.Second, reminderTimes[state.sent]-r.clock.Since(state.missingSince)))
 		}
 	}
 	return next, nil
 }
 
-// remind changes an annotation of a missing pod's StrimziPodSet, which makes Strimzi reconcile the pod set.
-func (r *reconciler) remind(ctx context.Context, k key, observed *volumerestarts.Cluster, pod volumerestarts.MissingPod) error {
+// touchPodSet changes an annotation of a missing pod's StrimziPodSet, which makes Strimzi reconcile the pod set.
+func (r *reconciler) touchPodSet(
+	ctx context.Context, k clusterKey, observed *volumerestarts.Cluster, pod volumerestarts.MissingPod,
+) error {
 	ctrl.LoggerFrom(ctx).Info("Asking Strimzi to try again to create a pod", "pod", pod.Name, "podSet", pod.Set)
-	set := newPodSet(r.live.podSets)
+	set := newPodSet(r.live.podSetGVK)
 	set.SetNamespace(k.namespace)
 	set.SetName(pod.Set)
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, apiv1.AnnotationRetriedAt, r.clock.Now().UTC().Format(time.RFC3339))
@@ -82,8 +87,8 @@ func (r *reconciler) remind(ctx context.Context, k key, observed *volumerestarts
 	return nil
 }
 
-// sooner returns the shorter of two delays. Zero means that nothing is scheduled.
-func sooner(a, b time.Duration) time.Duration {
+// earliestDelay returns the shorter of two delays. Zero means that nothing is scheduled.
+func earliestDelay(a, b time.Duration) time.Duration {
 	if a == 0 || b == 0 {
 		return max(a, b)
 	}

@@ -37,7 +37,7 @@ func (e *env) follow(t *testing.T) []time.Duration {
 	return nil
 }
 
-func TestStrimziPodSetIsPatchedFourTimesSoThatStrimziRetriesCreatingAMissingPod(t *testing.T) {
+func TestStrimziIsPromptedFourTimesToCreateAMissingPod(t *testing.T) {
 	e := newEnv(t, cluster(ready("c-brokers-0", "creds-0"))...)
 	if times, want := e.follow(t), []time.Duration{10 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute}; !slices.Equal(times, want) {
 		t.Errorf("reminded after %v, want %v", times, want)

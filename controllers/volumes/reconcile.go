@@ -12,55 +12,58 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
-// staleRetry is the pause before another attempt if a write failed because its object had been changed or deleted.
-const staleRetry = time.Second
+// staleWriteRetryDelay is the pause before another attempt if a write failed because its object had been changed or deleted.
+const staleWriteRetryDelay = time.Second
 
-// reconciler reconciles one cluster at a time.
+// reconciler has Strimzi's pods restarted when their templated volumes, which Sluice's webhook fills in for each pod, are
+// outdated. It reconciles one Kafka, Kafka Connect or MirrorMaker 2 cluster at a time.
 type reconciler struct {
-	cached, live gatherer
-	writer       client.Client
-	recorder     events.Recorder
-	reported     events.Once[subject]
-	clock        clock.PassiveClock
-	// notedSince has, for each warning (volumerestarts.Note), the time at which it first applied. Some warnings become Events
+	// cached reads from the informers' caches, and live reads from the API server.
+	cached, live     clusterReader
+	writer           client.Client
+	recorder         events.Recorder
+	reportedWarnings events.Once[warningKey]
+	clock            clock.PassiveClock
+	// warningSince has, for each warning (volumerestarts.Note), the time at which it first applied. Some warnings become Events
 	// only after a delay.
-	notedSince map[subject]time.Time
-	// absences has, for each missing pod, since when it has been missing and how often Strimzi was asked to create it.
-	absences map[missingPodKey]*reminders
+	warningSince map[warningKey]time.Time
+	// missingPods has, for each missing pod, since when it has been missing and how often Strimzi was asked to create it.
+	missingPods map[missingPodKey]*reminderState
 }
 
-func newReconciler(cached, live gatherer, writer client.Client, recorder events.Recorder, c clock.PassiveClock) *reconciler {
+func newReconciler(cached, live clusterReader, writer client.Client, recorder events.Recorder, c clock.PassiveClock) *reconciler {
 	return &reconciler{
 		cached: cached, live: live, writer: writer, recorder: recorder, clock: c,
-		notedSince: map[subject]time.Time{}, absences: map[missingPodKey]*reminders{},
+		warningSince: map[warningKey]time.Time{}, missingPods: map[missingPodKey]*reminderState{},
 	}
 }
 
-// Reconcile decides from the caches whether there is anything to do. Before it writes, it decides again from live reads,
-// because an outdated cache could make it restart a second pod.
-func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
+// Reconcile decides from the caches whether there is anything to do. Before it writes, it reads from the API server and decides
+// again, because an outdated cache could make it restart a second pod while the first is still restarting.
+func (r *reconciler) Reconcile(ctx context.Context, k clusterKey) (ctrl.Result, error) {
 	log := ctrl.LoggerFrom(ctx).WithValues("component", k.component, "namespace", k.namespace, "name", k.name)
 	ctx = ctrl.LoggerInto(ctx, log)
-	observed, err := r.cached.gather(ctx, k)
+	observed, err := r.cached.readCluster(ctx, k)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
 	decision := volumerestarts.Decide(observed)
 	if decision.Writes() {
-		if observed, err = r.live.gather(ctx, k); err != nil {
+		if observed, err = r.live.readCluster(ctx, k); err != nil {
 			return ctrl.Result{}, err
 		}
 		decision = volumerestarts.Decide(observed)
 	}
 	log.V(1).Info("Decided on the restart of pods", "action", decision.Action, "reason", decision.Reason)
-	var nextNote time.Duration
+	var nextWarning time.Duration
+	// Undecided means that the cluster was skipped, for example because it is being deleted. Its warnings are then unknown.
 	if !decision.Undecided {
-		nextNote = r.recordEvents(k, observed, decision.Notes)
+		nextWarning = r.recordEvents(k, observed, decision.Notes)
 	}
 	if err := r.apply(ctx, k, observed, decision); err != nil {
-		if isStale(err) {
+		if isStaleWrite(err) {
 			log.V(1).Info("Something changed meanwhile: trying again", "error", err.Error())
-			return ctrl.Result{RequeueAfter: staleRetry}, nil
+			return ctrl.Result{RequeueAfter: staleWriteRetryDelay}, nil
 		}
 		return ctrl.Result{}, err
 	}
@@ -68,5 +71,5 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{RequeueAfter: sooner(nextNote, nextReminder)}, nil
+	return ctrl.Result{RequeueAfter: earliestDelay(nextWarning, nextReminder)}, nil
 }

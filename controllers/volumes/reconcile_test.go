@@ -22,7 +22,7 @@ func reconcile(t *testing.T, e *env) {
 	}
 }
 
-func TestAConvergedClusterIsLeftAlone(t *testing.T) {
+func TestPodsWithUpToDateVolumesCauseNoWritesOrEvents(t *testing.T) {
 	e := newEnv(t, cluster(ready("c-brokers-0", "creds-0"), ready("c-brokers-1", "creds-1"))...)
 	reconcile(t, e)
 	if len(e.writes) > 0 || len(e.events) > 0 {
@@ -72,7 +72,7 @@ func TestPodWithOutdatedVolumesThatNeverStartedIsDeleted(t *testing.T) {
 }
 
 // The cache may not show the last restart annotation yet when the next reconciliation runs.
-func TestStaleCacheDoesNotCauseASecondRestart(t *testing.T) {
+func TestStaleCacheDoesNotCauseASecondPodRestart(t *testing.T) {
 	stale := newEnv(t, cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))...)
 	marked := ready("c-brokers-0", "creds-0")
 	marked.Status.Conditions = nil
@@ -147,7 +147,7 @@ func TestInvalidPodSetEntryDoesNotHideOtherPods(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := newEnv(t, objects...)
-	observed, err := e.cached.gather(t.Context(), kafkaC)
+	observed, err := e.cached.readCluster(t.Context(), kafkaC)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +187,7 @@ func TestConnectAndMirrorMaker2WorkerPodsAreReadLikeKafkaPods(t *testing.T) {
 			}
 			pod.OwnerReferences[0].UID = "the-workers"
 			e := newEnv(t, append(objects, tc.owner, set, pod)...)
-			if _, err := e.Reconcile(t.Context(), key{component: tc.component, namespace: "kafka", name: "w"}); err != nil {
+			if _, err := e.Reconcile(t.Context(), clusterKey{component: tc.component, namespace: "kafka", name: "w"}); err != nil {
 				t.Fatal(err)
 			}
 			if diff := cmp.Diff([]string{"patch " + tc.kind + " w", "patch Pod " + tc.pod}, e.writes); diff != "" {
@@ -198,7 +198,7 @@ func TestConnectAndMirrorMaker2WorkerPodsAreReadLikeKafkaPods(t *testing.T) {
 }
 
 // The fields that the cache drops must not affect any decision.
-func TestTrimmingAStrimziPodSetForTheCacheKeepsVolumesMountsAndRevision(t *testing.T) {
+func TestCachedStrimziPodSetKeepsTheVolumesMountsAndRevisionOfItsPods(t *testing.T) {
 	set := cluster()[3].(*unstructured.Unstructured)
 	whole, _, _ := unstructured.NestedSlice(set.Object, "spec", "pods")
 	if _, err := stripPodSet(set); err != nil {
@@ -209,8 +209,8 @@ func TestTrimmingAStrimziPodSetForTheCacheKeepsVolumesMountsAndRevision(t *testi
 		t.Error("nothing was dropped")
 	}
 	for i := range whole {
-		_, a, errA := readEntry(whole[i])
-		_, b, errB := readEntry(stripped[i])
+		_, a, errA := decodePodDefinition(whole[i])
+		_, b, errB := decodePodDefinition(stripped[i])
 		if err := errors.Join(errA, errB); err != nil {
 			t.Fatal(err)
 		}

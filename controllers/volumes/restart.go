@@ -17,12 +17,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
-// isStale reports whether a write was refused because its object was changed or deleted meanwhile.
-func isStale(err error) bool { return apierrors.IsConflict(err) || apierrors.IsNotFound(err) }
+// isStaleWrite reports whether a write was refused because its object was changed or deleted meanwhile.
+func isStaleWrite(err error) bool { return apierrors.IsConflict(err) || apierrors.IsNotFound(err) }
 
-// apply carries out a decision. Before it restarts a pod, it records the restart in an annotation of the resource that lists
-// the pod's templated volumes. Without that record, a restart that does not fix the pod would be repeated forever.
-func (r *reconciler) apply(ctx context.Context, k key, observed *volumerestarts.Cluster, d volumerestarts.Decision) error {
+// apply carries out a decision about a pod whose templated volumes, which Sluice's webhook fills in for each pod, are outdated.
+// Normally it annotates the pod so that Strimzi restarts it. A pod that never started is deleted instead.
+//
+// First, apply records the restart in an annotation of the pod's owner, which here is the resource that lists the volumes, such
+// as a KafkaNodePool. Without that annotation, a restart that does not fix the pod would be repeated forever.
+func (r *reconciler) apply(ctx context.Context, k clusterKey, observed *volumerestarts.Cluster, d volumerestarts.Decision) error {
 	log := ctrl.LoggerFrom(ctx)
 	for _, rec := range d.Records {
 		owner, ok := observed.Object(rec.Owner).(client.Object)
@@ -42,24 +45,24 @@ func (r *reconciler) apply(ctx context.Context, k key, observed *volumerestarts.
 		return nil
 	}
 	log = log.WithValues("pod", d.Pod.Name, "reason", d.Reason, "change", d.Change)
-	var did string
+	var eventFormat string
 	switch d.Action {
 	case volumerestarts.Mark:
 		log.Info("Marking a pod for a restart")
 		if err := r.annotate(ctx, d.Pod, apiv1.AnnotationManualRollingUpdate, "true"); err != nil {
 			return fmt.Errorf("marking pod %s/%s for a restart: %w", k.namespace, d.Pod.Name, err)
 		}
-		did = "Asked Strimzi to restart pod %s. %s"
+		eventFormat = "Asked Strimzi to restart pod %s. %s"
 	case volumerestarts.Delete:
 		log.Info("Deleting a pod that never started")
 		err := r.writer.Delete(ctx, d.Pod, client.Preconditions{UID: &d.Pod.UID, ResourceVersion: &d.Pod.ResourceVersion})
 		if err != nil {
 			return fmt.Errorf("deleting pod %s/%s: %w", k.namespace, d.Pod.Name, err)
 		}
-		did = "Deleted pod %s, which never started, to replace it. %s"
+		eventFormat = "Deleted pod %s, which never started, to replace it. %s"
 	}
 	if owner, ok := observed.Object(d.Owner).(runtime.Object); ok {
-		r.recorder.Eventf(owner, d.Pod, corev1.EventTypeNormal, "VolumesRestart", string(d.Action), did, d.Pod.Name, d.Change)
+		r.recorder.Eventf(owner, d.Pod, corev1.EventTypeNormal, "VolumesRestart", string(d.Action), eventFormat, d.Pod.Name, d.Change)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func (m *growingMapper) serve(gvk schema.GroupVersionKind) {
 	m.RESTMapper.(*meta.DefaultRESTMapper).Add(gvk, meta.RESTScopeNamespace)
 }
 
-func TestControllerWaitsUntilAllKindsAreServed(t *testing.T) {
+func TestControllerWaitsUntilAllRequiredCRDsAreInstalled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mapper := &growingMapper{RESTMapper: meta.NewDefaultRESTMapper([]schema.GroupVersion{apiv1.GroupVersion, podSets.GroupVersion()})}
 		clock := testingclock.NewFakeClock(time.Unix(0, 0))
@@ -42,7 +42,7 @@ func TestControllerWaitsUntilAllKindsAreServed(t *testing.T) {
 		}
 		found := make(chan schema.GroupVersionKind, 1)
 		go func() {
-			gvk, _ := c.waitServed(t.Context())
+			gvk, _ := c.waitForCRDs(t.Context())
 			found <- gvk
 		}()
 		synctest.Wait()

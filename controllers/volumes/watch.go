@@ -22,20 +22,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/labelled"
 )
 
-// key names a cluster: a Kafka, KafkaConnect or KafkaMirrorMaker2.
-type key struct {
+// clusterKey names a cluster: a Kafka, KafkaConnect or KafkaMirrorMaker2.
+type clusterKey struct {
 	component, namespace, name string
 }
 
-// components maps the kind of a resource to the component label of its pods.
-var components = map[string]string{
+// componentByKind maps the kind of a resource to the component label of its pods.
+var componentByKind = map[string]string{
 	apiv1.KindKafka:             apiv1.ComponentKafka,
 	apiv1.KindKafkaConnect:      apiv1.ComponentKafkaConnect,
 	apiv1.KindKafkaMirrorMaker2: apiv1.ComponentMirrorMaker2,
 }
 
 func kindOf(component string) string {
-	for kind, c := range components {
+	for kind, c := range componentByKind {
 		if c == component {
 			return kind
 		}
@@ -43,10 +43,11 @@ func kindOf(component string) string {
 	return ""
 }
 
-// newPodCache creates the cache of pods, pod sets and namespaces. The cache exists only while this controller runs. It holds
-// only the fields that the controller reads, and of pods only their identity and a few labels.
-func (c *Controller) newPodCache(podSets schema.GroupVersionKind) (cache.Cache, error) {
-	ours, err := labels.NewRequirement(apiv1.LabelComponentType, selection.In,
+// newPodCache creates the cache of pods, StrimziPodSets and namespaces, which exists only while this controller runs. To save
+// memory, it holds only the fields that the controller reads. Of a pod, it holds only the name, namespace, UID, resource
+// version and a few labels.
+func (c *Controller) newPodCache(podSetGVK schema.GroupVersionKind) (cache.Cache, error) {
+	componentRequirement, err := labels.NewRequirement(apiv1.LabelComponentType, selection.In,
 		[]string{apiv1.ComponentKafka, apiv1.ComponentKafkaConnect, apiv1.ComponentMirrorMaker2})
 	if err != nil {
 		return nil, err
@@ -57,18 +58,20 @@ func (c *Controller) newPodCache(podSets schema.GroupVersionKind) (cache.Cache, 
 		Mapper:      c.mapper,
 		NewInformer: newInformer,
 		ByObject: map[client.Object]cache.ByObject{
-			&corev1.Pod{}:          {Label: labels.NewSelector().Add(*ours), Transform: labelled.Stub},
-			newPodSet(podSets):     {Transform: stripPodSet},
+			&corev1.Pod{}:          {Label: labels.NewSelector().Add(*componentRequirement), Transform: labelled.Stub},
+			newPodSet(podSetGVK):   {Transform: stripPodSet},
 			newNamespaceMetadata(): {Transform: stripMetadata},
 		},
 	})
 }
 
-func newInformer(from toolscache.ListerWatcher, of runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
-	if _, pods := of.(*corev1.Pod); pods {
-		return labelled.NewInformer(from, of, resync, indexers)
+func newInformer(
+	listWatch toolscache.ListerWatcher, objectType runtime.Object, resync time.Duration, indexers toolscache.Indexers,
+) toolscache.SharedIndexInformer {
+	if _, isPod := objectType.(*corev1.Pod); isPod {
+		return labelled.NewInformer(listWatch, objectType, resync, indexers)
 	}
-	return toolscache.NewSharedIndexInformer(from, of, resync, indexers)
+	return toolscache.NewSharedIndexInformer(listWatch, objectType, resync, indexers)
 }
 
 func newPodSet(gvk schema.GroupVersionKind) *unstructured.Unstructured {
@@ -83,49 +86,54 @@ func newNamespaceMetadata() *metav1.PartialObjectMetadata {
 	return ns
 }
 
-// sources returns all changes that may affect a cluster.
-func (c *Controller) sources(pods cache.Cache, podSets schema.GroupVersionKind) []source.TypedSource[key] {
-	return []source.TypedSource[key]{
-		watch(c.owners, &apiv1.Kafka{}, func(_ context.Context, o *apiv1.Kafka) []key { return keysFor(apiv1.KindKafka, o, o.Name) }),
-		watch(c.owners, &apiv1.KafkaNodePool{}, func(_ context.Context, o *apiv1.KafkaNodePool) []key {
+// watchSources returns a watch for each kind of object that can affect the volumes of a cluster's pods. Each watch maps a
+// changed object to the clusters to reconcile.
+func (c *Controller) watchSources(podCache cache.Cache, podSetGVK schema.GroupVersionKind) []source.TypedSource[clusterKey] {
+	return []source.TypedSource[clusterKey]{
+		watch(c.managerCache, &apiv1.Kafka{}, func(_ context.Context, o *apiv1.Kafka) []clusterKey {
+			return keysFor(apiv1.KindKafka, o, o.Name)
+		}),
+		watch(c.managerCache, &apiv1.KafkaNodePool{}, func(_ context.Context, o *apiv1.KafkaNodePool) []clusterKey {
 			return keysFor(apiv1.KindKafka, o, o.Labels[apiv1.LabelCluster])
 		}),
-		watch(c.owners, &apiv1.KafkaConnect{}, func(_ context.Context, o *apiv1.KafkaConnect) []key {
+		watch(c.managerCache, &apiv1.KafkaConnect{}, func(_ context.Context, o *apiv1.KafkaConnect) []clusterKey {
 			return keysFor(apiv1.KindKafkaConnect, o, o.Name)
 		}),
-		watch(c.owners, &apiv1.KafkaMirrorMaker2{}, func(_ context.Context, o *apiv1.KafkaMirrorMaker2) []key {
+		watch(c.managerCache, &apiv1.KafkaMirrorMaker2{}, func(_ context.Context, o *apiv1.KafkaMirrorMaker2) []clusterKey {
 			return keysFor(apiv1.KindKafkaMirrorMaker2, o, o.Name)
 		}),
-		watch(pods, &corev1.Pod{}, func(_ context.Context, o *corev1.Pod) []key {
+		watch(podCache, &corev1.Pod{}, func(_ context.Context, o *corev1.Pod) []clusterKey {
 			return keysFor(kindOf(o.Labels[apiv1.LabelComponentType]), o, o.Labels[apiv1.LabelCluster])
 		}),
-		watch(pods, newPodSet(podSets), func(_ context.Context, o *unstructured.Unstructured) []key {
+		watch(podCache, newPodSet(podSetGVK), func(_ context.Context, o *unstructured.Unstructured) []clusterKey {
 			return keysFor(o.GetLabels()[apiv1.LabelKind], o, o.GetLabels()[apiv1.LabelCluster])
 		}),
-		watch(pods, newNamespaceMetadata(), c.inNamespace),
+		watch(podCache, newNamespaceMetadata(), c.clustersInNamespace),
 	}
 }
 
-func watch[T client.Object](from cache.Cache, obj T, clusters func(context.Context, T) []key) source.TypedSource[key] {
-	return source.TypedKind(from, obj, handler.TypedEnqueueRequestsFromMapFunc(clusters))
+func watch[T client.Object](
+	from cache.Cache, obj T, affectedClusters func(context.Context, T) []clusterKey,
+) source.TypedSource[clusterKey] {
+	return source.TypedKind(from, obj, handler.TypedEnqueueRequestsFromMapFunc(affectedClusters))
 }
 
 // keysFor returns the key of the cluster with the given kind and name in an object's namespace, or no key if the kind is
 // unknown or the name is empty.
-func keysFor(kind string, beside client.Object, name string) []key {
-	component, ok := components[kind]
+func keysFor(kind string, object client.Object, name string) []clusterKey {
+	component, ok := componentByKind[kind]
 	if !ok || name == "" {
 		return nil
 	}
-	return []key{{component: component, namespace: beside.GetNamespace(), name: name}}
+	return []clusterKey{{component: component, namespace: object.GetNamespace(), name: name}}
 }
 
-// inNamespace returns the clusters in a namespace. They are reconciled when the namespace changes, because a label on the
+// clustersInNamespace returns the clusters in a namespace. They are reconciled when the namespace changes, because a label on the
 // namespace can turn off Sluice's webhooks, without which restarted pods would not get their volumes.
-func (c *Controller) inNamespace(ctx context.Context, ns *metav1.PartialObjectMetadata) []key {
-	var keys []key
+func (c *Controller) clustersInNamespace(ctx context.Context, ns *metav1.PartialObjectMetadata) []clusterKey {
+	var keys []clusterKey
 	for _, list := range []client.ObjectList{&apiv1.KafkaList{}, &apiv1.KafkaConnectList{}, &apiv1.KafkaMirrorMaker2List{}} {
-		if err := c.owners.List(ctx, list, client.InNamespace(ns.Name)); err != nil {
+		if err := c.managerCache.List(ctx, list, client.InNamespace(ns.Name)); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to list the clusters of a namespace", "namespace", ns.Name)
 			continue
 		}

@@ -14,15 +14,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// ReviewInterval is how often the brokers' own configs are checked. They have to be polled, because they can change when a
-// broker restarts, and nothing notifies Sluice of that.
+// ReviewInterval is how often the broker config auto.create.topics.enable is checked. It has to be polled, because it can
+// change when a broker restarts, and nothing notifies Sluice of that.
 const ReviewInterval = 10 * time.Minute
 
-// optionAutoCreate makes Kafka create the topics that clients request.
-const optionAutoCreate = "auto.create.topics.enable"
+// autoCreateTopicsConfig makes Kafka create the topics that clients request.
+const autoCreateTopicsConfig = "auto.create.topics.enable"
 
-// finding is the result of a check; reason is empty if nothing is wrong.
-type finding struct {
+// configWarning has the reason and message of a warning Event about the broker configs. It is empty if nothing is wrong.
+type configWarning struct {
 	reason, message string
 }
 
@@ -34,10 +34,10 @@ func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	}
 	for failures := 0; ; {
 		pause := ReviewInterval
-		found, err := c.reviewBrokerOptions(ctx)
+		warning, err := c.checkAutoCreateTopics(ctx)
 		if err == nil {
 			failures = 0
-			c.reportFinding(ctx, found)
+			c.reportConfigWarning(ctx, warning)
 		} else {
 			// An unreachable Kafka is reported when KafkaTopics are reconciled, so it is only logged here.
 			ctrl.LoggerFrom(ctx).V(1).Info("Failed to read the brokers' options: trying again", "error", err.Error())
@@ -54,34 +54,34 @@ func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	}
 }
 
-// reviewBrokerOptions reads auto.create.topics.enable once, and returns the warning to report, if any. A missing permission is
-// such a warning. An error means that the read should be retried.
-func (c *Connection) reviewBrokerOptions(ctx context.Context) (finding, error) {
+// checkAutoCreateTopics reads auto.create.topics.enable once. It returns a warning if the config is true, or if Sluice has no
+// permission to read it. An error means that the read should be retried.
+func (c *Connection) checkAutoCreateTopics(ctx context.Context) (configWarning, error) {
 	lease := c.Lease()
-	lease.Release() // the connection need not be kept open for this call
-	options, err := lease.Admin.BrokerOptions(ctx, []string{optionAutoCreate})
+	lease.Release() // released early, because it does no harm if a reconnect interrupts this call
+	configs, err := lease.Admin.BrokerOptions(ctx, []string{autoCreateTopicsConfig})
 	switch {
 	case errors.Is(err, kafka.ErrUnsupportedVersion):
-		return finding{}, nil // this hosted Kafka service hides broker configs, so retrying would not help
+		return configWarning{}, nil // this hosted Kafka service hides broker configs, so retrying would not help
 	case errors.Is(err, kafka.ErrAuthorization):
-		return finding{reason: "PermissionMissing", message: fmt.Sprintf(
+		return configWarning{reason: "PermissionMissing", message: fmt.Sprintf(
 			"Sluice has no permission to read whether the brokers of the Kafka cluster %s have %s=true: %v. Everything else works: "+
 				"grant the right, or disable the check with %s",
-			c.ID, optionAutoCreate, err, c.skipSetting())}, nil
+			c.ID, autoCreateTopicsConfig, err, c.describeHowToSkipCheck())}, nil
 	case err != nil:
-		return finding{}, err
-	case !strings.EqualFold(options[optionAutoCreate], "true"):
-		return finding{}, nil
+		return configWarning{}, err
+	case !strings.EqualFold(configs[autoCreateTopicsConfig], "true"):
+		return configWarning{}, nil
 	}
-	return finding{reason: "TopicsCreatedByClients", message: fmt.Sprintf(
+	return configWarning{reason: "TopicsCreatedByClients", message: fmt.Sprintf(
 		"The brokers of the Kafka cluster %s have %s=true: a client that asks for a topic before its KafkaTopic is reconciled gets one "+
 			"with the brokers' defaults, a topic that is deleted comes back while clients use it, and topics appear that have no KafkaTopic. "+
 			"Set %s=false on the brokers, or disable this check with %s",
-		c.ID, optionAutoCreate, optionAutoCreate, c.skipSetting())}, nil
+		c.ID, autoCreateTopicsConfig, autoCreateTopicsConfig, c.describeHowToSkipCheck())}, nil
 }
 
-// skipSetting names the setting that disables the check of this cluster's broker configs.
-func (c *Connection) skipSetting() string {
+// describeHowToSkipCheck names the flag or Helm chart value that disables the check of this cluster's broker configs.
+func (c *Connection) describeHowToSkipCheck() string {
 	const flag = "--skip-cluster-config-review"
 	if cluster, _ := c.Cluster(); cluster.Kafka != nil || cluster.Login != nil { // only the standalone topic operator sets Login
 		return flag
@@ -89,13 +89,14 @@ func (c *Connection) skipSetting() string {
 	return "skipClusterConfigReview: true in its entry of externalClusters, or for all clusters with " + flag
 }
 
-func (c *Connection) reportFinding(ctx context.Context, now finding) {
-	if now.reason == "" && c.reported.Lasts(aboutBrokerOptions) {
+// reportConfigWarning records an Event for a new or changed warning. An empty warning means that an earlier problem is over.
+func (c *Connection) reportConfigWarning(ctx context.Context, warning configWarning) {
+	if warning.reason == "" && c.reportedEvents.Lasts(brokerConfigWarning) {
 		ctrl.LoggerFrom(ctx).Info("The brokers' options are fixed")
 	}
-	if c.reported.IsNew(aboutBrokerOptions, now.message) {
-		ctrl.LoggerFrom(ctx).Info("The brokers' options need attention", "reason", now.reason, "message", now.message)
+	if c.reportedEvents.IsNew(brokerConfigWarning, warning.message) {
+		ctrl.LoggerFrom(ctx).Info("The brokers' options need attention", "reason", warning.reason, "message", warning.message)
 		cluster, _ := c.Cluster()
-		c.pool.Recorder.Eventf(cluster.Reference(), nil, corev1.EventTypeWarning, now.reason, "Review", "%s", now.message)
+		c.pool.Recorder.Eventf(cluster.Reference(), nil, corev1.EventTypeWarning, warning.reason, "Review", "%s", warning.message)
 	}
 }

@@ -104,16 +104,16 @@ func TestExternalClusterWithSkipClusterConfigReviewReadsNoBrokerConfigs(t *testi
 		t.Errorf("calls to Kafka: %v", calls)
 	}
 	const field = "skipClusterConfigReview: true in its entry"
-	if got := e.east.skipSetting(); !strings.Contains(got, field) {
+	if got := e.east.describeHowToSkipCheck(); !strings.Contains(got, field) {
 		t.Errorf("the advice for an entry is %s", got)
 	}
 	e = newEnv(t, func(c *Cluster) { c.Kafka = &types.NamespacedName{Name: c.Name} })
-	if got := e.east.skipSetting(); strings.Contains(got, field) {
+	if got := e.east.describeHowToSkipCheck(); strings.Contains(got, field) {
 		t.Errorf("the advice for a Kafka is %s", got)
 	}
 }
 
-func TestUnsupportedVersionErrorOnReadingBrokerConfigsCausesNoEventOrEarlyRetry(t *testing.T) {
+func TestKafkaThatCannotDescribeBrokerConfigsCausesNoEventOrEarlyRetry(t *testing.T) {
 	e := newConnectedEnv(t)
 	e.kafka.BrokerOptionsErr = kafka.ErrUnsupportedVersion
 	e.reviewing()

@@ -17,14 +17,16 @@ type Clients struct {
 	Engine Engine
 }
 
-// Admin is the set of Kafka calls that the topic controller makes, each for a whole batch. Results have an entry for every
-// requested name, and the returned error is set only if the whole call failed. If an Admin also implements loss.DefaultsReader,
-// the controller can read the brokers' defaults. It needs them before it removes a config from a topic that is protected
-// against data loss, to check that the default deletes no records.
+// Admin is the set of Kafka calls that the topic controller makes, each for a whole batch of topics. Results have an entry for
+// every requested name, and the returned error is set only if the whole call failed.
+//
+// An Admin may also implement loss.DefaultsReader, which reads the brokers' default configs. Before the controller removes a
+// config from a topic that is protected against data loss, it needs these defaults to check that falling back to the default
+// deletes no records.
 type Admin interface {
 	DescribeTopics(ctx context.Context, names []string) (map[string]kafka.TopicDescription, error)
-	// DescribeTopicConfigs returns at least the configs that are set on each topic, and the named
-	// configs; all configs if none are named.
+	// DescribeTopicConfigs returns at least the configs that are set on each topic and the configs that options names. If
+	// options is empty, it returns all configs.
 	DescribeTopicConfigs(ctx context.Context, names []string, options ...string) (map[string]kafka.TopicConfig, error)
 	CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[string]kafka.CreatedTopic, error)
 	CreatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error)
@@ -44,7 +46,7 @@ type Admin interface {
 	ClusterID(ctx context.Context) (string, error)
 	// Reassignments returns the reassignments in progress, by topic. Topics that are not being reassigned have no entry.
 	Reassignments(ctx context.Context, topics []string) (map[string][]observed.Partition, error)
-	// Close ends all calls.
+	// Close closes the client, which ends the calls in progress.
 	Close()
 }
 
@@ -64,84 +66,84 @@ type Engine interface {
 	// Turn advances the changes in progress, and returns the time until it should be called again, or zero if nothing is left
 	// to do. If stop is true, Turn ends the changes that can be ended and removes their replication throttles.
 	Turn(ctx context.Context, stop bool) (time.Duration, error)
-	// Release gives up the engine's lock on the cluster, so that other components can move replicas.
+	// Release gives up the engine's lock, which lets only one component at a time move replicas in the cluster.
 	Release()
 }
 
-// notConnected is an Admin whose calls all fail. It is used while a cluster has no connection.
-type notConnected struct{ why error }
+// disconnectedAdmin is an Admin whose calls all fail. It is used while a cluster has no connection.
+type disconnectedAdmin struct{ cause error }
 
 // err returns ErrUnreachable. The cause is included as text instead of being wrapped, so that callers treat every such failure
 // as an outage, and do not react a second time to the error that prevented the connection.
-func (n notConnected) err() error {
-	if n.why == nil {
+func (n disconnectedAdmin) err() error {
+	if n.cause == nil {
 		return fmt.Errorf("%w: there is no connection yet", kafka.ErrUnreachable)
 	}
-	return fmt.Errorf("%w: %s", kafka.ErrUnreachable, n.why.Error())
+	return fmt.Errorf("%w: %s", kafka.ErrUnreachable, n.cause.Error())
 }
 
 // DescribeTopics implements Admin.
-func (n notConnected) DescribeTopics(context.Context, []string) (map[string]kafka.TopicDescription, error) {
+func (n disconnectedAdmin) DescribeTopics(context.Context, []string) (map[string]kafka.TopicDescription, error) {
 	return nil, n.err()
 }
 
 // DescribeTopicConfigs implements Admin.
-func (n notConnected) DescribeTopicConfigs(context.Context, []string, ...string) (map[string]kafka.TopicConfig, error) {
+func (n disconnectedAdmin) DescribeTopicConfigs(context.Context, []string, ...string) (map[string]kafka.TopicConfig, error) {
 	return nil, n.err()
 }
 
 // CreateTopics implements Admin.
-func (n notConnected) CreateTopics(context.Context, []kafka.NewTopic) (map[string]kafka.CreatedTopic, error) {
+func (n disconnectedAdmin) CreateTopics(context.Context, []kafka.NewTopic) (map[string]kafka.CreatedTopic, error) {
 	return nil, n.err()
 }
 
 // CreatePartitions implements Admin.
-func (n notConnected) CreatePartitions(context.Context, []kafka.PartitionGrowth) (map[string]error, error) {
+func (n disconnectedAdmin) CreatePartitions(context.Context, []kafka.PartitionGrowth) (map[string]error, error) {
 	return nil, n.err()
 }
 
 // AlterTopicConfigs implements Admin.
-func (n notConnected) AlterTopicConfigs(context.Context, []kafka.TopicConfigChange) (map[string]error, error) {
+func (n disconnectedAdmin) AlterTopicConfigs(context.Context, []kafka.TopicConfigChange) (map[string]error, error) {
 	return nil, n.err()
 }
 
 // ValidatePartitions implements Admin.
-func (n notConnected) ValidatePartitions(context.Context, []kafka.PartitionGrowth) (map[string]error, error) {
+func (n disconnectedAdmin) ValidatePartitions(context.Context, []kafka.PartitionGrowth) (map[string]error, error) {
 	return nil, n.err()
 }
 
 // ValidateTopicConfigs implements Admin.
-func (n notConnected) ValidateTopicConfigs(context.Context, []kafka.TopicConfigChange) (map[string]error, error) {
+func (n disconnectedAdmin) ValidateTopicConfigs(context.Context, []kafka.TopicConfigChange) (map[string]error, error) {
 	return nil, n.err()
 }
 
 // DeleteTopics implements Admin.
-func (n notConnected) DeleteTopics(context.Context, []kafka.TopicDeletion) (map[string]error, error) {
+func (n disconnectedAdmin) DeleteTopics(context.Context, []kafka.TopicDeletion) (map[string]error, error) {
 	return nil, n.err()
 }
 
 // Written implements Admin.
-func (n notConnected) Written(context.Context, map[string]int32) (map[string]observed.Value[bool], error) {
+func (n disconnectedAdmin) Written(context.Context, map[string]int32) (map[string]observed.Value[bool], error) {
 	return nil, n.err()
 }
 
 // Reassignments implements Admin.
-func (n notConnected) Reassignments(context.Context, []string) (map[string][]observed.Partition, error) {
+func (n disconnectedAdmin) Reassignments(context.Context, []string) (map[string][]observed.Partition, error) {
 	return nil, n.err()
 }
 
 // ClusterID implements Admin.
-func (n notConnected) ClusterID(context.Context) (string, error) { return "", n.err() }
+func (n disconnectedAdmin) ClusterID(context.Context) (string, error) { return "", n.err() }
 
 // DescribeCluster implements Admin.
-func (n notConnected) DescribeCluster(context.Context) (observed.Registration, error) {
+func (n disconnectedAdmin) DescribeCluster(context.Context) (observed.Registration, error) {
 	return observed.Registration{}, n.err()
 }
 
 // BrokerOptions implements Admin.
-func (n notConnected) BrokerOptions(context.Context, []string) (map[string]string, error) {
+func (n disconnectedAdmin) BrokerOptions(context.Context, []string) (map[string]string, error) {
 	return nil, n.err()
 }
 
 // Close implements Admin.
-func (notConnected) Close() {}
+func (disconnectedAdmin) Close() {}

@@ -42,15 +42,16 @@ type Cluster struct {
 	CA *SecretKey
 	// Credentials, if set, names a Secret whose data security.Parse reads.
 	Credentials *types.NamespacedName
-	// Login, if set, replaces Security, CA and Credentials. It reads the current settings on each call. Its errors contain no
-	// secrets.
+	// Login, if set, is a function that loads the current TLS and SASL settings on each call. It is used instead of Security,
+	// CA and Credentials. Its errors contain no secrets.
 	Login func(ctx context.Context) (security.Config, error)
-	// NoEngine explains to the user why Sluice cannot change replication factors in this cluster, and how to enable that;
-	// NoEngineExternal is an example. If it is empty, a general message is used.
+	// NoEngine is a message for a cluster without an Engine, the component that changes replication factors. It tells the user
+	// why Sluice cannot change them and how to enable that; NoEngineExternal is an example. If it is empty, a general message
+	// is used.
 	NoEngine string
 	// Alterable lists the topic configs that may be altered in this cluster. If it is nil, the operator-wide list applies.
 	Alterable *topicplan.Alterable
-	// SkipReview leaves out the check of the brokers' own configs for this cluster.
+	// SkipReview disables, for this cluster, the check that warns if the brokers have auto.create.topics.enable=true.
 	SkipReview bool
 	// Distinct declares that this is a separate Kafka cluster, even if another configured cluster has the same cluster ID.
 	Distinct bool
@@ -66,8 +67,8 @@ type SecretKey struct {
 	Key string
 }
 
-// ID identifies a cluster, also in metrics and logs: namespace/name of its Kafka resource, or else
-// its name.
+// ID returns the name under which the cluster appears in metrics and logs: namespace/name of its Kafka resource, or Name if it
+// has no such resource. It is not the cluster ID that Kafka reports.
 func (c Cluster) ID() string {
 	if c.Kafka != nil {
 		return c.Kafka.String()
@@ -88,8 +89,7 @@ func (c Cluster) Check() error {
 	return nil
 }
 
-// Serves reports whether resources with this cluster label in this namespace belong to the
-// cluster.
+// Serves reports whether a KafkaTopic belongs to this cluster, given its namespace and its label strimzi.io/cluster.
 func (c Cluster) Serves(namespace, label string) bool {
 	return (c.Unlabelled || label == c.Name) && slices.Contains(c.Namespaces, namespace)
 }

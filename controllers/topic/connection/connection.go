@@ -25,17 +25,17 @@ type Pool struct {
 	Recorder events.Recorder
 	Metrics  *metrics.Topic
 	Clock    clock.Clock
-	// RunsClusters is set if this process also runs Kafka clusters, and may therefore read the operator's certificates for
-	// them.
+	// RunsClusters is set if this process also runs the brokers of Kafka clusters. It may then read the client certificates
+	// with which the operator authenticates to those brokers.
 	RunsClusters bool
 	// UnreachableAfter is how long a cluster must be unreachable before the outage is reported.
 	UnreachableAfter time.Duration
 
-	identities identities
+	clusterIDs clusterIDRegistry
 }
 
-// Owner is the loop that uses a Connection to reconcile the cluster's topics. It is notified when the state of the connection
-// changes.
+// Owner is the user of a Connection: the reconcile loop for the cluster's topics. It is notified when the state of the
+// connection changes.
 type Owner interface {
 	// Connected is called after a new connection was made.
 	Connected()
@@ -51,32 +51,36 @@ type Connection struct {
 
 	pool   *Pool
 	owner  Owner
-	leases leases
+	leases leaseTracker
 	outage outage
 	// connectedWith has the settings of the current clients. Only Check uses it.
-	connectedWith Cluster
-	reported      events.Once[subject]
-	recheck       chan struct{}
+	connectedWith  Cluster
+	reportedEvents events.Once[problemKind]
+	recheckSignal  chan struct{}
 
 	mu      sync.Mutex
 	cluster Cluster
+	// blocker is the problem in the cluster's settings that prevents connecting, or nil.
 	blocker *BlockedError
 	// servers are the addresses that Check connected to last.
 	servers []string
 }
 
-// subject identifies a lasting problem, so that its Event is recorded only once.
-type subject int
+// problemKind is the key under which Connection.reportedEvents remembers an ongoing problem, so that the problem's Event is
+// recorded only once.
+type problemKind int
 
 const (
-	aboutBlocker subject = iota
-	aboutBrokerOptions
+	connectionBlocked problemKind = iota
+	brokerConfigWarning
 )
 
 // New returns an unconnected Connection, which Check or Maintain connects. blocker is the problem that prevents connecting, or
 // nil.
 func (p *Pool) New(cluster Cluster, blocker *BlockedError, owner Owner) *Connection {
-	return &Connection{ID: cluster.ID(), pool: p, owner: owner, cluster: cluster, blocker: blocker, recheck: make(chan struct{}, 1)}
+	return &Connection{
+		ID: cluster.ID(), pool: p, owner: owner, cluster: cluster, blocker: blocker, recheckSignal: make(chan struct{}, 1),
+	}
 }
 
 // Cluster returns the current settings of the cluster, and the problem in them that prevents connecting, or nil.
@@ -117,7 +121,7 @@ func (c *Connection) lastServers() []string {
 // Recheck makes Maintain check the connection immediately.
 func (c *Connection) Recheck() {
 	select {
-	case c.recheck <- struct{}{}:
+	case c.recheckSignal <- struct{}{}:
 	default: // a signal is already pending
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-func TestAmbientAWSKeysOAuthEndpointsAndUnencryptedPasswordsAreRefusedForAKafkaResource(t *testing.T) {
+func TestUnsafeSASLCredentialsAreRefusedForAKafkaResource(t *testing.T) {
 	for name, test := range map[string]struct {
 		secret map[string]string
 		named  bool
@@ -54,11 +54,11 @@ func TestAmbientAWSKeysOAuthEndpointsAndUnencryptedPasswordsAreRefusedForAKafkaR
 			if test.tls {
 				cluster.Security.TLS = &security.TLS{}
 			}
-			if why := whyCredentialsAreRefused(cluster, own); (why == "") != (test.says == "") || !strings.Contains(why, test.says) {
+			if why := explainRefusedCredentials(cluster, own); (why == "") != (test.says == "") || !strings.Contains(why, test.says) {
 				t.Errorf("refused since %q, want %q", why, test.says)
 			}
 			cluster.Kafka = nil
-			if why := whyCredentialsAreRefused(cluster, own); why != "" {
+			if why := explainRefusedCredentials(cluster, own); why != "" {
 				t.Errorf("refused for an external cluster: %s", why)
 			}
 		})

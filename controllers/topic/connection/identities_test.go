@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-func TestKafkaClusterWithTwoNamesIsConnectedOnce(t *testing.T) {
+func TestOnlyOneOfTwoConnectionsToTheSameKafkaClusterIsUsed(t *testing.T) {
 	e := newEnv(t)
 	e.westKafka.ID = e.kafka.ID
 	// west connects first, although east takes precedence.
@@ -38,9 +38,9 @@ func TestKafkaClusterWithTwoNamesIsConnectedOnce(t *testing.T) {
 		t.Errorf("events: %q", events)
 	}
 	// When east is closed, west is checked immediately.
-	drain(e.west.recheck)
+	drain(e.west.recheckSignal)
 	e.east.Close()
-	if !drain(e.west.recheck) {
+	if !drain(e.west.recheckSignal) {
 		t.Error("the second is not checked")
 	}
 	if err := e.west.Check(e.ctx); err != nil {

@@ -18,6 +18,8 @@ import (
 func ClusterOf(k *apiv1.Kafka) (Cluster, *BlockedError) {
 	name := client.ObjectKeyFromObject(k)
 	cluster := Cluster{Name: k.Name, Namespaces: []string{k.Namespace}, Kafka: &name, UID: k.UID}
+	// If the Kafka leaves reassignments to another tool, such as Cruise Control, keep the message that explains why Sluice
+	// cannot change replication factors.
 	if blocker := moves.PolicyOf(k).Blocker(moves.ReplicationFactor); blocker.Cause == moves.OtherEngine {
 		cluster.NoEngine = blocker.Message
 	}
@@ -25,16 +27,18 @@ func ClusterOf(k *apiv1.Kafka) (Cluster, *BlockedError) {
 		cluster.Credentials = &client.ObjectKey{Namespace: k.Namespace, Name: secret}
 	}
 	cluster.ListenerNamed = k.Annotations[apiv1.AnnotationTopicsListener] != ""
+	// HandedOver means that the Kafka is annotated for Sluice to run it.
 	cluster.OwnCertificate = k.HandedOver() && !cluster.ListenerNamed && cluster.Credentials == nil
 	listeners := adminlistener.Of(k)
 	if cluster.Credentials != nil {
 		cluster.listeners = &listeners
 	}
-	return cluster.atListener(listeners, nil)
+	return cluster.withListener(listeners, nil)
 }
 
-// ConfigOf returns the client configuration for a Kafka that another operator, such as Strimzi, runs. It has the same listener
-// and credentials that the topic controller uses. An error says what to correct. live should read from the API server itself.
+// ConfigOf returns the client configuration for a Kafka that another operator, such as Strimzi, runs. The configuration has the
+// same listener and credentials that the topic controller uses. An error tells the user what to correct. live should bypass the
+// cache.
 func ConfigOf(ctx context.Context, live client.Reader, k *apiv1.Kafka) (kafka.Config, error) {
 	cluster, blocker := ClusterOf(k)
 	if blocker != nil {

@@ -103,7 +103,7 @@ func TestClusterOfDerivesConnectionSettingsFromAKafka(t *testing.T) {
 	}
 }
 
-func TestCruiseControlSpecAndRebalanceAnnotationsDecideWhetherReplicationFactorsCanBeChanged(t *testing.T) {
+func TestCruiseControlSettingsOfAKafkaDecideWhetherReplicationFactorsCanChange(t *testing.T) {
 	cruiseControl := func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }
 	for name, test := range map[string]struct {
 		kafka *apiv1.Kafka

@@ -7,10 +7,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// atListener returns the cluster with the address and CA of a listener that accepts the credentials. login describes these
-// credentials. It is nil if there is no Secret, or if the Secret has not been read yet.
-func (c Cluster) atListener(listeners adminlistener.Listeners, login *adminlistener.Login) (Cluster, *BlockedError) {
-	listener, problem := listeners.Choose(login)
+// withListener chooses a listener of the Kafka resource that accepts Sluice's credentials, and returns the cluster with the
+// address and CA of that listener. authentication describes the credentials. It is nil if the Kafka names no credentials
+// Secret, or if the Secret has not been read yet.
+func (c Cluster) withListener(listeners adminlistener.Listeners, authentication *adminlistener.Login) (Cluster, *BlockedError) {
+	listener, problem := listeners.Choose(authentication)
 	if problem != nil {
 		blocker := &BlockedError{Message: problem.Message}
 		switch problem.Cause {
@@ -30,17 +31,20 @@ func (c Cluster) atListener(listeners adminlistener.Listeners, login *adminliste
 	return c, nil
 }
 
-// atListenerFor chooses the listener again after the credentials have been read. The returned Cluster no longer has the list of
-// all listeners. Any change of a Cluster causes a reconnect, and a change to an unused listener should not.
-func (c Cluster) atListenerFor(own security.Config) (Cluster, *BlockedError) {
+// withListenerForCredentials chooses the listener again after the credentials Secret has been read. It drops the list of all
+// listeners from the returned Cluster: any change of a Cluster causes a reconnect, and a change to an unused listener should
+// not cause one.
+func (c Cluster) withListenerForCredentials(credentials security.Config) (Cluster, *BlockedError) {
 	if c.listeners == nil {
 		return c, nil
 	}
-	login := adminlistener.Login{TLS: own.TLS != nil, Certificate: own.TLS != nil && len(own.TLS.Certificate) > 0}
-	if own.SASL != nil {
-		login.Mechanism = own.SASL.Mechanism
+	authentication := adminlistener.Login{
+		TLS: credentials.TLS != nil, Certificate: credentials.TLS != nil && len(credentials.TLS.Certificate) > 0,
+	}
+	if credentials.SASL != nil {
+		authentication.Mechanism = credentials.SASL.Mechanism
 	}
 	listeners := *c.listeners
 	c.listeners = nil
-	return c.atListener(listeners, &login)
+	return c.withListener(listeners, &authentication)
 }

@@ -34,11 +34,13 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 	}
 }
 
-// PublishedFacts reads the observed state of a Kafka cluster from the ConfigMap in which the cluster controller publishes it.
-// found is false if the ConfigMap does not exist.
-func PublishedFacts(ctx context.Context, from client.Reader, kafka types.NamespacedName) (published facts.Cluster, found bool, err error) {
+// PublishedFacts reads the facts of a Kafka cluster, which are the state that the cluster controller has observed and published
+// in a ConfigMap. found is false if the ConfigMap does not exist.
+func PublishedFacts(
+	ctx context.Context, reader client.Reader, kafka types.NamespacedName,
+) (published facts.Cluster, found bool, err error) {
 	cm := &corev1.ConfigMap{}
-	err = from.Get(ctx, types.NamespacedName{Namespace: kafka.Namespace, Name: facts.Name(kafka.Name)}, cm)
+	err = reader.Get(ctx, types.NamespacedName{Namespace: kafka.Namespace, Name: facts.Name(kafka.Name)}, cm)
 	if apierrors.IsNotFound(err) {
 		return facts.Cluster{}, false, nil
 	}

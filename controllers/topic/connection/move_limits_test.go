@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-func TestCordonedAndDrainingBrokersAreClosedToReplicationFactorChanges(t *testing.T) {
+func TestReplicationFactorChangesPutNoReplicasOnCordonedOrDrainingBrokers(t *testing.T) {
 	published := &facts.Cluster{ObservedAt: time.Unix(1, 0), Brokers: []facts.Broker{{ID: 1}, {ID: 2, Draining: true}, {ID: 3, Draining: true}}}
 	for name, test := range map[string]struct {
 		cordon    string

@@ -17,31 +17,36 @@ import (
 )
 
 const (
-	// recordKey is the ConfigMap key with the state of the replication factor changes in progress. clusterKey has the cluster's
-	// name, for human readers.
-	recordKey, clusterKey = "copying", "cluster"
+	// stateKey is the ConfigMap key with the state of the replication factor changes in progress. clusterKey has the cluster's
+	// name, for people who inspect the ConfigMap.
+	stateKey, clusterKey = "copying", "cluster"
 )
 
-// record is the ConfigMap in which the Engine, which changes replication factors, stores the reassignments that it has in
-// progress, so that they survive a restart. The ConfigMap is in the operator's own namespace, because anyone who can write to
-// it could make Sluice move replicas, and because an external cluster has no namespace of its own.
-type record struct {
-	live    client.Reader
-	writer  client.Client
-	key     types.NamespacedName
-	cluster string
+// configMapStore is a replicationfactor.Store that is backed by a ConfigMap. The Engine, which changes replication factors,
+// saves its reassignments in progress there, so that they survive a restart. The ConfigMap is in the operator's own namespace,
+// because anyone who can write to it could make Sluice move replicas, and because an external cluster has no namespace of its
+// own.
+type configMapStore struct {
+	apiReader client.Reader
+	writer    client.Client
+	key       types.NamespacedName
+	cluster   string
 }
 
-// MoveRecord returns the store for the engine of a cluster. Its ConfigMap exists only while replicas are being copied.
-func MoveRecord(live client.Reader, writer client.Client, namespace string, of Cluster) replicationfactor.Store {
+// MoveRecord returns the store in which a cluster's Engine saves its reassignments in progress. The ConfigMap behind the store
+// exists only while replicas are being copied.
+func MoveRecord(live client.Reader, writer client.Client, namespace string, cluster Cluster) replicationfactor.Store {
 	// The name of a cluster is hashed, because it may not be a valid name for a ConfigMap.
-	sum := sha256.Sum256([]byte(of.ID()))
-	return record{live: live, writer: writer, cluster: of.ID(), key: types.NamespacedName{Namespace: namespace, Name: "sluice-copying-" + hex.EncodeToString(sum[:8])}}
+	sum := sha256.Sum256([]byte(cluster.ID()))
+	return configMapStore{
+		apiReader: live, writer: writer, cluster: cluster.ID(),
+		key: types.NamespacedName{Namespace: namespace, Name: "sluice-copying-" + hex.EncodeToString(sum[:8])},
+	}
 }
 
-func (r record) get(ctx context.Context) (*corev1.ConfigMap, error) {
+func (r configMapStore) get(ctx context.Context) (*corev1.ConfigMap, error) {
 	cm := &corev1.ConfigMap{}
-	err := r.live.Get(ctx, r.key, cm)
+	err := r.apiReader.Get(ctx, r.key, cm)
 	if apierrors.IsNotFound(err) {
 		return nil, nil
 	}
@@ -52,18 +57,18 @@ func (r record) get(ctx context.Context) (*corev1.ConfigMap, error) {
 }
 
 // Load implements replicationfactor.Store.
-func (r record) Load(ctx context.Context) ([]byte, error) {
+func (r configMapStore) Load(ctx context.Context) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 	defer cancel()
 	cm, err := r.get(ctx)
 	if cm == nil || err != nil {
 		return nil, err
 	}
-	return cm.BinaryData[recordKey], nil
+	return cm.BinaryData[stateKey], nil
 }
 
-// Save implements replicationfactor.Store.
-func (r record) Save(ctx context.Context, data []byte) error {
+// Save implements replicationfactor.Store. If data is nil, it deletes the ConfigMap.
+func (r configMapStore) Save(ctx context.Context, data []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 	defer cancel()
 	cm := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}}
@@ -73,15 +78,15 @@ func (r record) Save(ctx context.Context, data []byte) error {
 		}
 		return nil
 	}
-	present, err := r.get(ctx)
+	existing, err := r.get(ctx)
 	if err != nil {
 		return err
 	}
-	if present != nil {
-		cm = present
+	if existing != nil {
+		cm = existing
 	}
-	cm.Data, cm.BinaryData = map[string]string{clusterKey: r.cluster}, map[string][]byte{recordKey: data}
-	if present != nil {
+	cm.Data, cm.BinaryData = map[string]string{clusterKey: r.cluster}, map[string][]byte{stateKey: data}
+	if existing != nil {
 		err = r.writer.Update(ctx, cm, client.FieldOwner(apiv1.FieldManager))
 	} else {
 		err = r.writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))

@@ -7,14 +7,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 )
 
-// target returns the cluster's settings with the address to connect to. Normally, that is the listener which was chosen from
-// the Kafka resource.
+// resolveAddress returns the cluster's settings with the address to connect to. Normally, that is the address of the listener
+// that was chosen from the Kafka resource.
 //
-// If Sluice runs the cluster and its brokers use TLS, target returns the address at which the brokers accept the operator's own
-// client certificate, whatever the Kafka's listeners require. Whether they use TLS is read from the broker pods. If that fails,
-// for example because a new cluster has no pods yet, an existing connection keeps its settings. Without a connection, the
-// failure is returned in place of an error about an unsuitable listener, because no listener may be needed in the end.
-func (c *Connection) target(ctx context.Context) (Cluster, error) {
+// The exception is a cluster that Sluice runs itself and whose brokers use TLS. These brokers accept the operator's own client
+// certificate at a separate address, whatever the Kafka's listeners require, so resolveAddress returns that address. Whether
+// the brokers use TLS is read from their pods.
+func (c *Connection) resolveAddress(ctx context.Context) (Cluster, error) {
 	cluster, blocker := c.Cluster()
 	if cluster.OwnCertificate && c.pool.RunsClusters {
 		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
@@ -25,8 +24,11 @@ func (c *Connection) target(ctx context.Context) (Cluster, error) {
 			cluster.BootstrapServers, cluster.Security = []string{brokerhosts.Bootstrap(*cluster.Kafka)}, security.Config{}
 			return cluster, nil
 		case err != nil && c.Connected():
+			// The pods cannot be read, or none exists at the moment. The existing connection keeps its settings.
 			return c.connectedWith, nil
 		case err != nil && (blocker == nil || !blocker.Temporary):
+			// For example, a new cluster has no pods yet. This error is returned even if no listener is suitable (blocker),
+			// because no listener is needed if the brokers turn out to use TLS.
 			return cluster, err
 		}
 	}

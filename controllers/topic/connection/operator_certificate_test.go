@@ -27,7 +27,7 @@ const (
 	listenerAddress = "k-kafka-bootstrap.ns.svc:9092"
 )
 
-func TestAddressOfAManagedClusterDependsOnItsEncryption(t *testing.T) {
+func TestClusterRunBySluiceIsDialedAtTheOperatorCertificateAddressOnlyIfBrokersUseTLS(t *testing.T) {
 	managed := fake.Annotated(apiv1.AnnotationSluiceManaged, "true")
 	noListener := func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners, k.Status.Listeners = nil, nil }
 	encrypted := []*corev1.Pod{broker("k-brokers-0", brokerconfig.PortsEncrypted), broker("k-brokers-1", brokerconfig.Encrypted)}
@@ -79,7 +79,7 @@ func TestAddressOfAManagedClusterDependsOnItsEncryption(t *testing.T) {
 	}
 }
 
-func TestClusterThatGetsEncryptedIsConnectedAgainOnce(t *testing.T) {
+func TestEnablingTLSOnTheBrokersCausesExactlyOneReconnect(t *testing.T) {
 	e := newEnv(t)
 	e.pool.RunsClusters = true
 	cluster, blocker := ClusterOf(fake.Kafka("k", fake.Annotated(apiv1.AnnotationSluiceManaged, "true")))

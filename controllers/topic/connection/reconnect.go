@@ -19,11 +19,11 @@ import (
 const PodInterval = 5 * time.Second
 
 // Maintain connects, and reconnects when the settings or Secrets of the cluster change. It never gives up with an error,
-// because a problem of one cluster must not stop the operator for all others. It returns only when ctx ends or the caller
-// closes the channel that it passed. It calls tried after each attempt.
-func (c *Connection) Maintain(ctx context.Context, closed <-chan struct{}, tried func()) {
+// because a problem of one cluster must not stop the operator for all others. It returns only when ctx ends or stop is closed.
+// It calls afterAttempt after each check of the connection, whether or not the check succeeded.
+func (c *Connection) Maintain(ctx context.Context, stop <-chan struct{}, afterAttempt func()) {
 	for failures := 0; ; {
-		pause := credentialsInterval
+		pause := secretPollInterval
 		err := c.Check(ctx)
 		if ctx.Err() != nil {
 			return
@@ -37,23 +37,23 @@ func (c *Connection) Maintain(ctx context.Context, closed <-chan struct{}, tried
 			}
 			failures++
 		}
-		tried()
-		if !c.wait(ctx, closed, pause) {
+		afterAttempt()
+		if !c.waitForNextCheck(ctx, stop, pause) {
 			return
 		}
 	}
 }
 
-// wait waits until the next check is due. It returns false if the connection is no longer needed.
-func (c *Connection) wait(ctx context.Context, closed <-chan struct{}, pause time.Duration) bool {
+// waitForNextCheck waits until the next check is due. It returns false if the connection is no longer needed.
+func (c *Connection) waitForNextCheck(ctx context.Context, stop <-chan struct{}, pause time.Duration) bool {
 	timer := c.pool.Clock.NewTimer(pause)
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return false
-	case <-closed:
+	case <-stop:
 		return false
-	case <-c.recheck:
+	case <-c.recheckSignal:
 	case <-timer.C():
 	}
 	return true
@@ -63,15 +63,15 @@ func (c *Connection) wait(ctx context.Context, closed <-chan struct{}, pause tim
 // works: if a Secret cannot be read, for example, the old credentials may well still be valid. A problem that prevents
 // connecting is reported once.
 func (c *Connection) Check(ctx context.Context) error {
-	err := c.check(ctx)
+	err := c.connectIfNeeded(ctx)
 	if err != nil && ctx.Err() == nil {
-		c.report(ctx, err)
+		c.reportConnectFailure(ctx, err)
 	}
 	return err
 }
 
-func (c *Connection) check(ctx context.Context) error {
-	cluster, err := c.target(ctx)
+func (c *Connection) connectIfNeeded(ctx context.Context) error {
+	cluster, err := c.resolveAddress(ctx)
 	if err != nil {
 		return err
 	}
@@ -80,9 +80,9 @@ func (c *Connection) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	had, same := c.Connected(), reflect.DeepEqual(cluster, c.connectedWith)
-	if had && same && !c.reachesAnotherCluster(ctx) {
-		c.reported.End(aboutBlocker) // what was wrong is fixed
+	wasConnected, unchanged := c.Connected(), reflect.DeepEqual(cluster, c.connectedWith)
+	if wasConnected && unchanged && !c.reachesAnotherCluster(ctx) {
+		c.reportedEvents.End(connectionBlocked) // any problem that was reported earlier is over
 		return nil
 	}
 	id, err := c.connect(ctx, cluster)
@@ -90,11 +90,12 @@ func (c *Connection) check(ctx context.Context) error {
 		return err
 	}
 	c.connectedWith = cluster
-	c.reported.End(aboutBlocker)
+	c.reportedEvents.End(connectionBlocked)
 	c.Answered(ctx)
 	c.owner.Connected()
-	ctrl.LoggerFrom(ctx).Info("Connected to Kafka", "bootstrapServers", cluster.BootstrapServers, "clusterID", id, "reconnected", had)
-	if had && !same {
+	ctrl.LoggerFrom(ctx).Info("Connected to Kafka", "bootstrapServers", cluster.BootstrapServers,
+		"clusterID", id, "reconnected", wasConnected)
+	if wasConnected && !unchanged {
 		c.pool.Recorder.Eventf(cluster.Reference(), nil, corev1.EventTypeNormal, ReasonTopicsCredentialsChanged, "Reconcile",
 			"The topics of the Kafka cluster %s are reconciled with its new settings and credentials", c.ID)
 	}
@@ -110,14 +111,14 @@ func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, e
 	}
 	id, err = clients.Admin.ClusterID(ctx)
 	if err == nil {
-		err = c.pool.identities.use(c, id, clients)
+		err = c.pool.clusterIDs.register(c, id, clients)
 	}
 	if err == nil {
 		return id, nil
 	}
 	clients.Admin.Close()
-	if at, ok := errors.AsType[*transport.AddressError](err); ok && errors.Is(err, kafka.ErrForeignAddress) {
-		foreign := foreignAddress(c.ID, at.Address)
+	if addressErr, ok := errors.AsType[*transport.AddressError](err); ok && errors.Is(err, kafka.ErrForeignAddress) {
+		foreign := foreignAddressError(c.ID, addressErr.Address)
 		c.Disconnect(foreign)
 		return "", foreign
 	}
@@ -129,30 +130,31 @@ func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, e
 // are reconciled.
 func (c *Connection) reachesAnotherCluster(ctx context.Context) bool {
 	lease := c.Lease()
-	lease.Release() // the connection need not be kept open for this call
+	lease.Release() // released early, because it does no harm if a reconnect interrupts this call
 	id, err := lease.Admin.ClusterID(ctx)
-	return err == nil && id != c.pool.identities.known(c) || errors.Is(err, kafka.ErrForeignAddress)
+	return err == nil && id != c.pool.clusterIDs.lastClusterID(c) || errors.Is(err, kafka.ErrForeignAddress)
 }
 
-// report logs the problem that prevents connecting, and records one Event for it.
-func (c *Connection) report(ctx context.Context, err error) {
-	had := c.Connected()
-	if !had {
+// reportConnectFailure logs the problem that prevents connecting, and records one Event for it.
+func (c *Connection) reportConnectFailure(ctx context.Context, err error) {
+	wasConnected := c.Connected()
+	if !wasConnected {
 		c.Disconnect(err)
 	}
 	switch blocker, ok := errors.AsType[*BlockedError](err); {
-	case ok && c.reported.IsNew(aboutBlocker, blocker.Message):
+	case ok && c.reportedEvents.IsNew(connectionBlocked, blocker.Message):
 		eventType := corev1.EventTypeWarning
 		if blocker.Temporary {
 			eventType = corev1.EventTypeNormal
 		}
-		ctrl.LoggerFrom(ctx).Info("Cannot connect to Kafka: its topics wait", "reason", blocker.Reason, "message", blocker.Message, "oldConnectionKept", had)
+		ctrl.LoggerFrom(ctx).Info("Cannot connect to Kafka: its topics wait",
+			"reason", blocker.Reason, "message", blocker.Message, "oldConnectionKept", wasConnected)
 		cluster, _ := c.Cluster()
 		c.pool.Recorder.Eventf(cluster.Reference(), nil, eventType, blocker.Reason, "Reconcile", "%s", blocker.Message)
-	case !ok && had:
+	case !ok && wasConnected:
 		ctrl.LoggerFrom(ctx).Info("Failed to connect to Kafka with new settings or credentials: the old connection is kept, trying again", "error", err.Error())
 	}
-	if !had {
+	if !wasConnected {
 		c.reportOutage(ctx, err)
 	}
 }
@@ -160,5 +162,5 @@ func (c *Connection) report(ctx context.Context, err error) {
 // Close disconnects permanently. It is called when the cluster's topics are no longer managed.
 func (c *Connection) Close() {
 	c.Disconnect(errClosed)
-	c.pool.identities.forget(c)
+	c.pool.clusterIDs.forget(c)
 }

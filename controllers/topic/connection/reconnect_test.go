@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 )
 
-func TestSecretThatIsMissingAgainIsReportedAgain(t *testing.T) {
+func TestSecretThatGoesMissingASecondTimeIsReportedAgain(t *testing.T) {
 	e := newEnv(t, func(c *Cluster) {
 		c.CA = &SecretKey{NamespacedName: types.NamespacedName{Namespace: "sluice", Name: "ca"}, Key: "ca.crt"}
 	})

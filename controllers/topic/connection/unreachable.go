@@ -16,25 +16,24 @@ import (
 
 // outage tracks a period during which a Kafka cluster is unreachable.
 type outage struct {
-	mu       sync.Mutex
-	since    time.Time // zero while the cluster answers
-	last     time.Time // time of the latest unanswered call
-	reported bool
+	mu          sync.Mutex
+	since       time.Time // zero while the cluster answers
+	lastFailure time.Time // time of the latest unanswered call
+	reported    bool
 }
 
-// outageGap is the longest gap between two failed calls that still count as the same outage. It is longer than the longest
-// backoff plus the timeout of a call, so the retries of a waiting topic all count as one outage. After a longer gap, Kafka may
-// have been reachable in between, so a new outage begins.
-const outageGap = 5 * time.Minute
+// maxGapWithinOutage is the longest gap between two failed calls that still count as the same outage. It is longer than the
+// longest backoff plus the timeout of a call, so the retries of a waiting topic all count as one outage. After a longer gap,
+// Kafka may have been reachable in between, so a new outage begins.
+const maxGapWithinOutage = 5 * time.Minute
 
-// begins records a call without an answer, and reports whether it is the first of an
-// outage.
-func (o *outage) begins(now time.Time) bool {
-	first := o.since.IsZero() || now.Sub(o.last) > outageGap
+// recordFailure records a call that Kafka did not answer, and reports whether this call begins a new outage.
+func (o *outage) recordFailure(now time.Time) bool {
+	first := o.since.IsZero() || now.Sub(o.lastFailure) > maxGapWithinOutage
 	if first {
 		o.since = now
 	}
-	o.last = now
+	o.lastFailure = now
 	return first
 }
 
@@ -56,8 +55,9 @@ func (c *Connection) Answered(ctx context.Context) {
 	o.since, o.reported = time.Time{}, false
 }
 
-// Unanswered records that the cluster did not answer a call, and returns how long it has not
-// answered any.
+// Unanswered records that the cluster did not answer a call, and returns how long the outage has lasted. If authentication
+// failed or a broker advertised an address outside the Kafka's own pods, it also triggers a check of the connection, which
+// reads the Secrets and settings again.
 func (c *Connection) Unanswered(ctx context.Context, err error) time.Duration {
 	if errors.Is(err, kafka.ErrAuthentication) || errors.Is(err, kafka.ErrForeignAddress) {
 		c.Recheck()
@@ -69,45 +69,46 @@ func (c *Connection) Unanswered(ctx context.Context, err error) time.Duration {
 // UnreachableAfter, it is reported with one Event.
 func (c *Connection) reportOutage(ctx context.Context, err error) time.Duration {
 	// A blocking problem, such as a missing Secret, has already been reported with its own Event.
-	_, blocked := c.disconnectedBy()
+	_, blocked := c.disconnectBlocker()
 	o := &c.outage
 	o.mu.Lock()
 	now := c.pool.Clock.Now()
-	first := o.begins(now)
-	lasts := now.Sub(o.since)
-	lasting := lasts >= c.pool.UnreachableAfter
-	report := lasting && !o.reported && !blocked
-	o.reported = o.reported || report
+	isNewOutage := o.recordFailure(now)
+	duration := now.Sub(o.since)
+	isLongOutage := duration >= c.pool.UnreachableAfter
+	needsEvent := isLongOutage && !o.reported && !blocked
+	o.reported = o.reported || needsEvent
 	o.mu.Unlock()
 
 	c.pool.Metrics.Reachable(c.ID, false)
 	if blocked {
-		return lasts
+		return duration
 	}
 	cluster, _ := c.Cluster()
 	log := ctrl.LoggerFrom(ctx)
-	if first || report {
-		log.Error(err, "Kafka does not answer: trying again until it does", "lasting", lasting, "bootstrapServers", c.lastServers())
+	if isNewOutage || needsEvent {
+		log.Error(err, "Kafka does not answer: trying again until it does",
+			"lasting", isLongOutage, "bootstrapServers", c.lastServers())
 	} else {
 		log.V(1).Info("Kafka does not answer", "error", err.Error())
 	}
-	if report {
+	if needsEvent {
 		message := c.UnreachableMessage()
 		c.pool.Recorder.Eventf(cluster.Reference(), nil, corev1.EventTypeWarning, "KafkaUnreachable", "Reconcile", "%s: %v", message, err)
 		c.owner.OutageReported(ctx, message)
 	}
-	return lasts
+	return duration
 }
 
 // UnreachableMessage explains why the topics are not being reconciled. The text stays the same throughout an outage.
 func (c *Connection) UnreachableMessage() string {
-	if blocker, ok := c.disconnectedBy(); ok {
+	if blocker, ok := c.disconnectBlocker(); ok {
 		return fmt.Sprintf("the topics of the Kafka cluster %s are not reconciled: %s", c.ID, blocker.Message)
 	}
-	at := ""
+	addresses := ""
 	if servers := c.lastServers(); len(servers) > 0 {
-		at = " (" + strings.Join(servers, ",") + ")"
+		addresses = " (" + strings.Join(servers, ",") + ")"
 	}
 	return fmt.Sprintf("the Kafka cluster %s%s has not answered for more than %s. It is tried again until it does: "+
-		"check that the brokers run and can be reached from the operator", c.ID, at, c.pool.UnreachableAfter)
+		"check that the brokers run and can be reached from the operator", c.ID, addresses, c.pool.UnreachableAfter)
 }

@@ -30,11 +30,11 @@ type Topic struct {
 type Admin struct {
 	mu     sync.Mutex
 	topics map[string]Topic
-	// behind is the stale view of the topics that the brokers return between FallBehind and CatchUp. Otherwise it is nil.
-	behind map[string]Topic
-	nextID int
-	calls  []string
-	closed int
+	// staleTopics is the stale view of the topics that the brokers return between FallBehind and CatchUp. Otherwise it is nil.
+	staleTopics map[string]Topic
+	nextID      int
+	calls       []string
+	closeCount  int
 
 	// Each of these errors makes the next call of the method that it is named after fail entirely, and is then cleared.
 	NextDescribeTopicsErr, NextDescribeConfigsErr, NextCreateTopicsErr error
@@ -45,7 +45,7 @@ type Admin struct {
 	// TopicErrs are the errors for single topics, by "<call> <topic>", such as "CreateTopics orders". An error applies until
 	// the test removes it.
 	TopicErrs map[string]error
-	// Shown overrides what DescribeTopics returns, by topic.
+	// Shown overrides the answer of DescribeTopics, by topic.
 	Shown map[string]kafka.TopicDescription
 	// ShownConfigs overrides which configs DescribeTopicConfigs shows as set on a
 	// topic.
@@ -54,8 +54,8 @@ type Admin struct {
 	Moving map[string][]observed.Partition
 	// MinInSync is the cluster's min.insync.replicas; 1 if empty.
 	MinInSync string
-	// HidesDefaults never shows a config as set on a topic if it has the value of the cluster's
-	// default, as Redpanda does (override_if_not_default in its config_response_utils.cc).
+	// HidesDefaults makes the cluster report a topic config as not set if its value equals the cluster's default, as Redpanda
+	// does (override_if_not_default in its config_response_utils.cc).
 	HidesDefaults bool
 	// Normalise changes each config value before it is stored, to simulate a Kafka service that alters values.
 	Normalise func(option, value string) string
@@ -66,8 +66,8 @@ type Admin struct {
 	Brokers int
 	// OnlyRunning makes DescribeCluster report that it lists only running brokers, as Kafka 3 does.
 	OnlyRunning bool
-	// OptionsOfBroker has broker configs that are set on single brokers, by broker ID. Only OptionsOfBrokers shows them: topics
-	// are described as if a broker without these configs had answered.
+	// OptionsOfBroker has broker configs that are set on single brokers, by broker ID. Only the method OptionsOfBrokers returns
+	// them. They do not affect the defaults that DescribeTopicConfigs returns.
 	OptionsOfBroker map[int32]map[string]string
 	// BrokerOptionsErr is the error of every call of BrokerOptions, if it is set.
 	BrokerOptionsErr error
@@ -77,18 +77,18 @@ type Admin struct {
 	NextClusterIDErr error
 	// BeforeCall is called with each call before it is answered.
 	BeforeCall func(call string, names []string)
-	// brokerOptions are the configs that all brokers have; SetBrokerOption sets one.
-	brokerOptions map[string]string
+	// brokerConfigs are the configs that all brokers have; SetBrokerOption sets one.
+	brokerConfigs map[string]string
 }
 
-// clusters counts the clusters, so that each gets its own ID.
-var clusters atomic.Int64
+// clusterCount counts the clusters, so that each gets its own ID.
+var clusterCount atomic.Int64
 
 // NewAdmin returns an empty cluster with its own ID.
 func NewAdmin() *Admin {
 	a := &Admin{
-		topics: map[string]Topic{}, ID: fmt.Sprintf("kafka-%d", clusters.Add(1)),
-		brokerOptions: map[string]string{"auto.create.topics.enable": "false", TieredStorage: "true"},
+		topics: map[string]Topic{}, ID: fmt.Sprintf("kafka-%d", clusterCount.Add(1)),
+		brokerConfigs: map[string]string{"auto.create.topics.enable": "false", TieredStorage: "true"},
 	}
 	a.Reset()
 	return a
@@ -148,20 +148,20 @@ func (a *Admin) RemoveTopic(name string) {
 func (a *Admin) FallBehind() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.behind = maps.Clone(a.shown())
+	a.staleTopics = maps.Clone(a.visibleTopics())
 }
 
 // CatchUp ends FallBehind, so that the brokers report the latest state again.
 func (a *Admin) CatchUp() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.behind = nil
+	a.staleTopics = nil
 }
 
-// shown returns the topics as the brokers know them.
-func (a *Admin) shown() map[string]Topic {
-	if a.behind != nil {
-		return a.behind
+// visibleTopics returns the topics as the brokers know them.
+func (a *Admin) visibleTopics() map[string]Topic {
+	if a.staleTopics != nil {
+		return a.staleTopics
 	}
 	return a.topics
 }
@@ -170,19 +170,19 @@ func (a *Admin) shown() map[string]Topic {
 func (a *Admin) SetBrokerOption(name, value string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.brokerOptions[name] = value
+	a.brokerConfigs[name] = value
 }
 
 // RemoveBrokerOption restores the default of a config of all brokers.
 func (a *Admin) RemoveBrokerOption(name string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	delete(a.brokerOptions, name)
+	delete(a.brokerConfigs, name)
 }
 
 // ClusterID implements the controller's Admin.
 func (a *Admin) ClusterID(ctx context.Context) (string, error) {
-	err := a.begin(ctx, "ClusterID", nil, &a.NextClusterIDErr)
+	err := a.lockAndRecordCall(ctx, "ClusterID", nil, &a.NextClusterIDErr)
 	defer a.mu.Unlock()
 	return a.ID, err
 }
@@ -191,23 +191,24 @@ func (a *Admin) ClusterID(ctx context.Context) (string, error) {
 func (a *Admin) Close() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.closed++
+	a.closeCount++
 }
 
 // Closed returns how many connections to the cluster were closed.
 func (a *Admin) Closed() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.closed
+	return a.closeCount
 }
 
-// begin records a call and returns the error that the test injected, if any. It locks a.mu, which the caller must unlock.
-func (a *Admin) begin(ctx context.Context, call string, names []string, next *error) error {
+// lockAndRecordCall records a call and returns the error that the test injected, if any. oneTimeErr points to the call's
+// Next...Err field, which is cleared. lockAndRecordCall locks a.mu, which the caller must unlock.
+func (a *Admin) lockAndRecordCall(ctx context.Context, call string, names []string, oneTimeErr *error) error {
 	a.BeforeCall(call, names)
 	a.mu.Lock()
 	a.calls = append(a.calls, call)
-	err := *next
-	*next = nil
+	err := *oneTimeErr
+	*oneTimeErr = nil
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -227,18 +228,18 @@ func (a *Admin) topicErr(call, name string) error { return a.TopicErrs[call+" "+
 // Errors of Kafka for single topics, from the protocol's error table
 // (org.apache.kafka.common.protocol.Errors).
 var (
-	ErrUnknownTopic         = answer(3, "UNKNOWN_TOPIC_OR_PARTITION")
-	ErrInvalidTopic         = answer(17, "INVALID_TOPIC_EXCEPTION")
-	ErrNotAuthorized        = answer(29, "TOPIC_AUTHORIZATION_FAILED")
-	ErrClusterNotAuthorized = answer(31, "CLUSTER_AUTHORIZATION_FAILED")
-	ErrUnknownTopicID       = answer(100, "UNKNOWN_TOPIC_ID")
-	ErrTopicExists          = answer(36, "TOPIC_ALREADY_EXISTS")
-	ErrInvalidFactor        = answer(38, "INVALID_REPLICATION_FACTOR")
-	ErrInvalidPartitions    = answer(37, "INVALID_PARTITIONS")
-	ErrInvalidConfig        = answer(40, "INVALID_CONFIG")
-	ErrInvalidRequest       = answer(42, "INVALID_REQUEST")
-	ErrDeletionDisabled     = answer(73, "TOPIC_DELETION_DISABLED")
-	ErrTimedOut             = answer(7, "REQUEST_TIMED_OUT")
+	ErrUnknownTopic         = kafkaError(3, "UNKNOWN_TOPIC_OR_PARTITION")
+	ErrInvalidTopic         = kafkaError(17, "INVALID_TOPIC_EXCEPTION")
+	ErrNotAuthorized        = kafkaError(29, "TOPIC_AUTHORIZATION_FAILED")
+	ErrClusterNotAuthorized = kafkaError(31, "CLUSTER_AUTHORIZATION_FAILED")
+	ErrUnknownTopicID       = kafkaError(100, "UNKNOWN_TOPIC_ID")
+	ErrTopicExists          = kafkaError(36, "TOPIC_ALREADY_EXISTS")
+	ErrInvalidFactor        = kafkaError(38, "INVALID_REPLICATION_FACTOR")
+	ErrInvalidPartitions    = kafkaError(37, "INVALID_PARTITIONS")
+	ErrInvalidConfig        = kafkaError(40, "INVALID_CONFIG")
+	ErrInvalidRequest       = kafkaError(42, "INVALID_REQUEST")
+	ErrDeletionDisabled     = kafkaError(73, "TOPIC_DELETION_DISABLED")
+	ErrTimedOut             = kafkaError(7, "REQUEST_TIMED_OUT")
 )
 
 // ErrOutage is the error of a call to a broker that is down.
@@ -249,14 +250,14 @@ func Throttled(wait time.Duration) error {
 	return &kafka.Error{Code: 89, Name: "THROTTLING_QUOTA_EXCEEDED", Message: "as a test wants it", Wait: wait}
 }
 
-func answer(code int16, name string) error {
+func kafkaError(code int16, name string) error {
 	return &kafka.Error{Code: code, Name: name, Message: "as a test wants it"}
 }
 
-// about wraps a Kafka error with the topic name, as the real client does. It returns nil if err is nil.
-func about(verb, name string, err error) error {
+// wrapTopicError wraps a Kafka error with the topic name, as the real client does. It returns nil if err is nil.
+func wrapTopicError(operation, name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s topic %q: %w", verb, name, err)
+	return fmt.Errorf("%s topic %q: %w", operation, name, err)
 }

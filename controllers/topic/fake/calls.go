@@ -11,7 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Names of the calls, as Calls and TopicErrs use them.
+// This file has the calls that read from Admin, the fake Kafka cluster. They implement the topic controller's connection.Admin.
+
+// Names of the calls, as they appear in Admin.Calls and in the keys of Admin.TopicErrs.
 const (
 	DescribeTopics   = "DescribeTopics"
 	DescribeConfigs  = "DescribeTopicConfigs"
@@ -38,22 +40,22 @@ const (
 
 // DescribeTopics implements the controller's Admin.
 func (a *Admin) DescribeTopics(ctx context.Context, names []string) (map[string]kafka.TopicDescription, error) {
-	err := a.begin(ctx, DescribeTopics, names, &a.NextDescribeTopicsErr)
+	err := a.lockAndRecordCall(ctx, DescribeTopics, names, &a.NextDescribeTopicsErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
 	}
 	answer := map[string]kafka.TopicDescription{}
 	for _, name := range names {
-		t, ok := a.shown()[name]
-		shown, overridden := a.Shown[name]
+		t, ok := a.visibleTopics()[name]
+		override, overridden := a.Shown[name]
 		switch {
 		case a.topicErr(DescribeTopics, name) != nil:
 			answer[name] = kafka.TopicDescription{Err: a.topicErr(DescribeTopics, name)}
 		case overridden:
-			answer[name] = shown
+			answer[name] = override
 		case !ok:
-			answer[name] = kafka.TopicDescription{Err: about("describe", name, absent(name))}
+			answer[name] = kafka.TopicDescription{Err: wrapTopicError("describe", name, missingTopicError(name))}
 		default:
 			answer[name] = Description(t)
 		}
@@ -75,36 +77,38 @@ func Description(t Topic) kafka.TopicDescription {
 }
 
 // DescribeTopicConfigs implements the controller's Admin.
-func (a *Admin) DescribeTopicConfigs(ctx context.Context, names []string, options ...string) (map[string]kafka.TopicConfig, error) {
-	err := a.begin(ctx, DescribeConfigs, names, &a.NextDescribeConfigsErr)
+func (a *Admin) DescribeTopicConfigs(
+	ctx context.Context, names []string, configNames ...string,
+) (map[string]kafka.TopicConfig, error) {
+	err := a.lockAndRecordCall(ctx, DescribeConfigs, names, &a.NextDescribeConfigsErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
 	}
 	answer := map[string]kafka.TopicConfig{}
 	for _, name := range names {
-		t, ok := a.shown()[name]
+		t, ok := a.visibleTopics()[name]
 		if err := a.topicErr(DescribeConfigs, name); err != nil {
 			answer[name] = kafka.TopicConfig{Err: err}
 			continue
 		}
 		if !ok {
-			answer[name] = kafka.TopicConfig{Err: about("describe the configuration of", name, absent(name))}
+			answer[name] = kafka.TopicConfig{Err: wrapTopicError("describe the configuration of", name, missingTopicError(name))}
 			continue
 		}
 		config := t.Config
-		if shown, ok := a.ShownConfigs[name]; ok {
-			config = shown
+		if override, ok := a.ShownConfigs[name]; ok {
+			config = override
 		}
-		answer[name] = kafka.TopicConfig{Entries: a.entries(config, options)}
+		answer[name] = kafka.TopicConfig{Entries: a.configEntries(config, configNames)}
 	}
 	return answer, nil
 }
 
 // DescribeCluster implements the controller's Admin.
 func (a *Admin) DescribeCluster(ctx context.Context) (observed.Registration, error) {
-	var none error
-	err := a.begin(ctx, DescribeCluster, nil, &none)
+	var noInjectedErr error
+	err := a.lockAndRecordCall(ctx, DescribeCluster, nil, &noInjectedErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return observed.Registration{}, err
@@ -116,50 +120,51 @@ func (a *Admin) DescribeCluster(ctx context.Context) (observed.Registration, err
 	return r, nil
 }
 
-// BrokerOptions implements the controller's Admin.
+// BrokerOptions implements the controller's Admin. It returns the named broker configs, if they are set for all brokers.
 func (a *Admin) BrokerOptions(ctx context.Context, names []string) (map[string]string, error) {
-	var none error
-	err := a.begin(ctx, BrokerOptions, names, &none)
+	var noInjectedErr error
+	err := a.lockAndRecordCall(ctx, BrokerOptions, names, &noInjectedErr)
 	defer a.mu.Unlock()
 	if err = cmp.Or(err, a.BrokerOptionsErr); err != nil {
 		return nil, err
 	}
 	answer := map[string]string{}
 	for _, name := range names {
-		if value, ok := a.brokerOptions[name]; ok {
+		if value, ok := a.brokerConfigs[name]; ok {
 			answer[name] = value
 		}
 	}
 	return answer, nil
 }
 
-// OptionsOfBrokers implements loss.DefaultsReader. Like Kafka, it also shows the broker configs that have their defaults.
+// OptionsOfBrokers implements loss.DefaultsReader. It returns the named broker configs of each broker. Like Kafka, it returns
+// the default of a config that is not set.
 func (a *Admin) OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error) {
-	set, err := a.BrokerOptions(ctx, names)
+	explicit, err := a.BrokerOptions(ctx, names)
 	if err != nil {
 		return nil, err
 	}
-	shown := map[string]string{}
+	clusterWide := map[string]string{}
 	for _, name := range names {
 		if o, _ := configdef.Broker(KafkaVersion, name); o.Default != nil {
-			shown[name] = *o.Default
+			clusterWide[name] = *o.Default
 		}
 	}
-	maps.Copy(shown, set)
+	maps.Copy(clusterWide, explicit)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	answers := map[int32]observed.Value[map[string]string]{}
 	for id := range int32(a.Brokers) {
-		own := maps.Clone(shown)
-		maps.Copy(own, a.OptionsOfBroker[id])
-		answers[id] = observed.Known(own)
+		brokerConfigs := maps.Clone(clusterWide)
+		maps.Copy(brokerConfigs, a.OptionsOfBroker[id])
+		answers[id] = observed.Known(brokerConfigs)
 	}
 	return answers, nil
 }
 
 // Reassignments implements the controller's Admin.
 func (a *Admin) Reassignments(ctx context.Context, topics []string) (map[string][]observed.Partition, error) {
-	err := a.begin(ctx, Reassignments, topics, &a.NextReassignmentsErr)
+	err := a.lockAndRecordCall(ctx, Reassignments, topics, &a.NextReassignmentsErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
@@ -173,22 +178,23 @@ func (a *Admin) Reassignments(ctx context.Context, topics []string) (map[string]
 	return answer, nil
 }
 
-// Written implements the controller's Admin.
+// Written implements the controller's Admin. It reports whether any record was ever written to each topic. topics maps topic
+// names to partition counts.
 func (a *Admin) Written(ctx context.Context, topics map[string]int32) (map[string]observed.Value[bool], error) {
-	var none error
-	err := a.begin(ctx, Written, slices.Sorted(maps.Keys(topics)), &none)
+	var noInjectedErr error
+	err := a.lockAndRecordCall(ctx, Written, slices.Sorted(maps.Keys(topics)), &noInjectedErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
 	}
 	answer := map[string]observed.Value[bool]{}
 	for name, partitions := range topics {
-		t, ok := a.shown()[name]
+		t, ok := a.visibleTopics()[name]
 		switch err := a.topicErr(Written, name); {
 		case err != nil:
 			answer[name] = observed.Unknown[bool](err)
 		case !ok, t.Unwritten && partitions > t.Partitions:
-			answer[name] = observed.Unknown[bool](about("read the offsets of", name, ErrUnknownTopic))
+			answer[name] = observed.Unknown[bool](wrapTopicError("read the offsets of", name, ErrUnknownTopic))
 		default:
 			answer[name] = observed.Known(!t.Unwritten)
 		}

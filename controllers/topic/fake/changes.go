@@ -9,13 +9,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
+// This file has the calls that change the topics of Admin, the fake Kafka cluster. They implement the topic controller's
+// connection.Admin.
+
 // CreateTopics implements the controller's Admin.
 func (a *Admin) CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[string]kafka.CreatedTopic, error) {
 	var names []string
 	for _, t := range topics {
 		names = append(names, t.Name)
 	}
-	err := a.begin(ctx, CreateTopics, names, &a.NextCreateTopicsErr)
+	err := a.lockAndRecordCall(ctx, CreateTopics, names, &a.NextCreateTopicsErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
@@ -31,8 +34,8 @@ func (a *Admin) CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[
 	return answer, nil
 }
 
-func (a *Admin) create(n kafka.NewTopic) kafka.CreatedTopic {
-	t := Topic{Partitions: n.Partitions, Replicas: n.ReplicationFactor, Unwritten: true}
+func (a *Admin) create(request kafka.NewTopic) kafka.CreatedTopic {
+	t := Topic{Partitions: request.Partitions, Replicas: request.ReplicationFactor, Unwritten: true}
 	if t.Partitions == -1 {
 		t.Partitions = DefaultPartitions
 	}
@@ -40,24 +43,24 @@ func (a *Admin) create(n kafka.NewTopic) kafka.CreatedTopic {
 		t.Replicas = DefaultReplicas
 	}
 	var ops []kafka.ConfigOp
-	for _, option := range slices.Sorted(maps.Keys(n.Config)) {
-		ops = append(ops, kafka.ConfigOp{Name: option, Value: n.Config[option]})
+	for _, configName := range slices.Sorted(maps.Keys(request.Config)) {
+		ops = append(ops, kafka.ConfigOp{Name: configName, Value: request.Config[configName]})
 	}
-	var refusal error
-	t.Config, refusal = a.altered(nil, ops)
+	var configErr error
+	t.Config, configErr = a.applyConfigOps(nil, ops)
 	// The checks have the same order as in Kafka (createTopics in ReplicationControlManager), so that the same error wins.
-	if err := cmp.Or(a.validateNewName(n.Name), refusal, a.validateSize(t)); err != nil {
-		return kafka.CreatedTopic{Err: about("create", n.Name, err)}
+	if err := cmp.Or(a.validateNewName(request.Name), configErr, a.validateSize(t)); err != nil {
+		return kafka.CreatedTopic{Err: wrapTopicError("create", request.Name, err)}
 	}
 	t.ID = a.newID()
-	a.topics[n.Name] = t
-	entries := a.entries(t.Config, nil)
-	for option, e := range entries {
-		e.Type = kafka.ConfigTypeUnknown // CreateTopicsResponse has no field for it
+	a.topics[request.Name] = t
+	entries := a.configEntries(t.Config, nil)
+	for configName, e := range entries {
+		e.Type = kafka.ConfigTypeUnknown // CreateTopicsResponse has no field for the type
 		if e.Dynamic {
-			e.Value = t.Config[option] // Kafka's controller answers a creation, and returns the values unparsed
+			e.Value = t.Config[configName] // unlike DescribeConfigs, CreateTopics returns a value exactly as it was sent
 		}
-		entries[option] = e
+		entries[configName] = e
 	}
 	return kafka.CreatedTopic{ID: t.ID, Partitions: t.Partitions, ReplicationFactor: t.Replicas}.WithEntries(entries)
 }
@@ -74,20 +77,21 @@ func (a *Admin) validateSize(t Topic) error {
 
 // CreatePartitions implements the controller's Admin.
 func (a *Admin) CreatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error) {
-	return a.grow(ctx, CreatePartitions, growth)
+	return a.addPartitions(ctx, CreatePartitions, growth)
 }
 
 // ValidatePartitions implements the controller's Admin.
 func (a *Admin) ValidatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error) {
-	return a.grow(ctx, ValidatePartitions, growth)
+	return a.addPartitions(ctx, ValidatePartitions, growth)
 }
 
-func (a *Admin) grow(ctx context.Context, call string, growth []kafka.PartitionGrowth) (map[string]error, error) {
+// addPartitions answers the call CreatePartitions or ValidatePartitions. Only CreatePartitions changes the topics.
+func (a *Admin) addPartitions(ctx context.Context, call string, growth []kafka.PartitionGrowth) (map[string]error, error) {
 	var names []string
 	for _, g := range growth {
 		names = append(names, g.Name)
 	}
-	err := a.begin(ctx, call, names, &a.NextCreatePartitionsErr)
+	err := a.lockAndRecordCall(ctx, call, names, &a.NextCreatePartitionsErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
@@ -99,9 +103,9 @@ func (a *Admin) grow(ctx context.Context, call string, growth []kafka.PartitionG
 		case a.topicErr(CreatePartitions, g.Name) != nil:
 			answer[g.Name] = a.topicErr(CreatePartitions, g.Name)
 		case !ok:
-			answer[g.Name] = about("add partitions to", g.Name, ErrUnknownTopic)
+			answer[g.Name] = wrapTopicError("add partitions to", g.Name, ErrUnknownTopic)
 		case g.Total <= t.Partitions:
-			answer[g.Name] = about("add partitions to", g.Name, ErrInvalidPartitions)
+			answer[g.Name] = wrapTopicError("add partitions to", g.Name, ErrInvalidPartitions)
 		case call == ValidatePartitions:
 			answer[g.Name] = nil
 		default:
@@ -115,38 +119,39 @@ func (a *Admin) grow(ctx context.Context, call string, growth []kafka.PartitionG
 
 // AlterTopicConfigs implements the controller's Admin.
 func (a *Admin) AlterTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error) {
-	return a.configure(ctx, AlterConfigs, changes)
+	return a.alterConfigs(ctx, AlterConfigs, changes)
 }
 
 // ValidateTopicConfigs implements the controller's Admin.
 func (a *Admin) ValidateTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error) {
-	return a.configure(ctx, ValidateConfigs, changes)
+	return a.alterConfigs(ctx, ValidateConfigs, changes)
 }
 
-func (a *Admin) configure(ctx context.Context, call string, changes []kafka.TopicConfigChange) (map[string]error, error) {
+// alterConfigs answers the call AlterConfigs or ValidateConfigs. Only AlterConfigs changes the topics.
+func (a *Admin) alterConfigs(ctx context.Context, call string, changes []kafka.TopicConfigChange) (map[string]error, error) {
 	var names []string
 	for _, c := range changes {
 		names = append(names, c.Name)
 	}
-	err := a.begin(ctx, call, names, &a.NextAlterConfigsErr)
+	err := a.lockAndRecordCall(ctx, call, names, &a.NextAlterConfigsErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
 	}
-	answer, times := map[string]error{}, map[string]int{}
+	answer, occurrences := map[string]error{}, map[string]int{}
 	for _, name := range names {
-		times[name]++
+		occurrences[name]++
 	}
 	for _, c := range changes {
 		t, exists := a.topics[c.Name]
-		config, err := a.altered(t.Config, c.Ops)
+		config, err := a.applyConfigOps(t.Config, c.Ops)
 		switch {
-		case times[c.Name] > 1:
+		case occurrences[c.Name] > 1:
 			err = ErrInvalidRequest
 		case err == nil && !exists:
 			err = ErrUnknownTopic
 		}
-		answer[c.Name] = cmp.Or(a.topicErr(AlterConfigs, c.Name), about("alter the configuration of", c.Name, err))
+		answer[c.Name] = cmp.Or(a.topicErr(AlterConfigs, c.Name), wrapTopicError("alter the configuration of", c.Name, err))
 		if answer[c.Name] == nil && call == AlterConfigs {
 			t.Config = config
 			a.topics[c.Name] = t
@@ -161,7 +166,7 @@ func (a *Admin) DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) 
 	for _, t := range topics {
 		names = append(names, t.Name)
 	}
-	err := a.begin(ctx, DeleteTopics, names, &a.NextDeleteTopicsErr)
+	err := a.lockAndRecordCall(ctx, DeleteTopics, names, &a.NextDeleteTopicsErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
@@ -172,7 +177,7 @@ func (a *Admin) DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) 
 			continue
 		}
 		if answer[t.Name] = a.topicErr(DeleteTopics, t.Name); answer[t.Name] == nil {
-			answer[t.Name] = about("delete", t.Name, a.delete(t))
+			answer[t.Name] = wrapTopicError("delete", t.Name, a.delete(t))
 		}
 	}
 	return answer, nil

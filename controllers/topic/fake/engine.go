@@ -12,12 +12,12 @@ import (
 )
 
 // Engine is a fake of the topic controller's connection.Engine, which changes replication factors. It moves no replicas: it
-// records the calls, and answers as its fields say. They may be set between calls.
+// records the calls, and returns the answers that a test has put in its fields. The fields may be set between calls.
 type Engine struct {
-	mu       sync.Mutex
-	sessions int
-	changes  []map[string]int16
-	polls    []map[string]string
+	mu           sync.Mutex
+	sessionCount int
+	changes      []map[string]int16
+	polls        []map[string]string
 
 	// Each of these errors makes the next call of ChangeReplicas or PollReplicas, respectively, fail entirely, and is then
 	// cleared.
@@ -30,11 +30,13 @@ type Engine struct {
 	Progress map[string]replicationfactor.Progress
 	// Withdrawn are the topics of all calls of Withdraw.
 	Withdrawn []string
-	// Left is the number of calls of Turn until the work is done. NextTurnErr makes the next Turn fail once.
-	Left        int
-	NextTurnErr error
-	turns       []bool
-	released    int
+	// Left is the number of calls of Turn that remain until the simulated reassignments are done. The controller calls Turn
+	// repeatedly to advance them.
+	Left int
+	// NextTurnErr makes the next call of Turn fail, and is then cleared.
+	NextTurnErr  error
+	turnStopArgs []bool
+	releaseCount int
 }
 
 // NewEngine returns an engine that starts every requested change.
@@ -52,8 +54,8 @@ func (e *Engine) ChangeReplicas(_ context.Context, targets map[string]int16) (ma
 		e.NextChangeErr = nil
 		return nil, err
 	}
-	e.sessions++
-	session := fmt.Sprintf("session-%d", e.sessions)
+	e.sessionCount++
+	session := fmt.Sprintf("session-%d", e.sessionCount)
 	answer := map[string]replicationfactor.Started{}
 	for topic := range targets {
 		if err := e.Errs[topic]; err != nil {
@@ -93,7 +95,7 @@ func (e *Engine) Withdraw(topic string) {
 func (e *Engine) Turn(_ context.Context, stop bool) (time.Duration, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.turns = append(e.turns, stop)
+	e.turnStopArgs = append(e.turnStopArgs, stop)
 	if err := e.NextTurnErr; err != nil {
 		e.NextTurnErr = nil
 		return 0, err
@@ -108,14 +110,14 @@ func (e *Engine) Turn(_ context.Context, stop bool) (time.Duration, error) {
 func (e *Engine) Release() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.released++
+	e.releaseCount++
 }
 
 // Turns returns the stop argument of each call of Turn, and the number of calls of Release.
 func (e *Engine) Turns() (stops []bool, released int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Clone(e.turns), e.released
+	return slices.Clone(e.turnStopArgs), e.releaseCount
 }
 
 // SetLeft sets Left, the number of calls of Turn until the work is done.

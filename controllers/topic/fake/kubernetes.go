@@ -41,9 +41,9 @@ type Kubernetes struct {
 	// response.
 	AfterWrite func(write string)
 	// FailRead, if set, makes the next metadata-only read fail. The controller makes such reads where it must bypass its cache.
-	// Reads counts them.
 	FailRead error
-	Reads    int
+	// Reads counts the metadata-only reads.
+	Reads int
 }
 
 // NewKubernetes returns an empty fake API server whose schema has all status fields.
@@ -74,7 +74,7 @@ func (k *Kubernetes) read(ctx context.Context, c client.WithWatch, name client.O
 }
 
 func (k *Kubernetes) patch(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
-	if err := k.record("finalizer " + o.GetName()); err != nil {
+	if err := k.recordWrite("finalizer " + o.GetName()); err != nil {
 		return err
 	}
 	if err := c.Patch(ctx, o, p, opts...); err != nil {
@@ -87,7 +87,7 @@ func (k *Kubernetes) patch(ctx context.Context, c client.WithWatch, o client.Obj
 }
 
 func (k *Kubernetes) patchStatus(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
-	if err := k.record(sub + " " + o.GetName()); err != nil {
+	if err := k.recordWrite(sub + " " + o.GetName()); err != nil {
 		return err
 	}
 	if err := c.SubResource(sub).Patch(ctx, o, p, opts...); err != nil {
@@ -96,7 +96,7 @@ func (k *Kubernetes) patchStatus(ctx context.Context, c client.Client, sub strin
 	return k.Schema.prune(ctx, c, o.(*apiv1.KafkaTopic))
 }
 
-func (k *Kubernetes) record(write string) error {
+func (k *Kubernetes) recordWrite(write string) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.FailWrite != nil {
@@ -156,7 +156,7 @@ func (k *Kubernetes) Create(topics ...*apiv1.KafkaTopic) {
 			k.T.Fatal(err)
 		}
 	}
-	k.changed()
+	k.notifyChanged()
 }
 
 // Get returns the KafkaTopic with this name in the tests' namespace, which is called "ns".
@@ -189,7 +189,7 @@ func (k *Kubernetes) Change(name string, edit func(*apiv1.KafkaTopic)) {
 	if err := k.Client.Update(k.T.Context(), kt); err != nil {
 		k.T.Fatal(err)
 	}
-	k.changed()
+	k.notifyChanged()
 }
 
 // Delete deletes resources as a user would.
@@ -200,7 +200,7 @@ func (k *Kubernetes) Delete(names ...string) {
 			k.T.Fatal(err)
 		}
 	}
-	k.changed()
+	k.notifyChanged()
 }
 
 // CreateObject creates an object of any kind.
@@ -228,21 +228,21 @@ func (k *Kubernetes) CreateNamespace(onUnreachable string, finalizers ...string)
 	}})
 }
 
-func (k *Kubernetes) changed() {
+func (k *Kubernetes) notifyChanged() {
 	k.T.Helper()
 	if k.Changed != nil {
 		k.Changed()
 	}
 }
 
-// Patience limits a wait for another goroutine. It expires only in a failing test, so it can be long enough for a very slow
-// machine.
+// Patience is the timeout for a test that waits for another goroutine. It expires only in a failing test, so it can be long
+// enough for a very slow machine.
 const Patience = 2 * time.Minute
 
 // Await polls a condition until it is true, and fails the test after Patience.
-func (k *Kubernetes) Await(what string, holds func() bool) {
+func (k *Kubernetes) Await(what string, condition func() bool) {
 	k.T.Helper()
-	for deadline := time.Now().Add(Patience); !holds(); {
+	for deadline := time.Now().Add(Patience); !condition(); {
 		if time.Now().After(deadline) {
 			k.T.Fatalf("waited in vain until %s", what)
 		}
@@ -271,7 +271,7 @@ func (k *Kubernetes) WantReason(name, reason string) string {
 	return c.Message
 }
 
-// MainCondition returns the first condition; an empty one if there is none.
+// MainCondition returns the first condition of a KafkaTopic, or the zero value if it has no conditions.
 func MainCondition(kt *apiv1.KafkaTopic) apiv1.Condition {
 	if len(kt.Status.Conditions) == 0 {
 		return apiv1.Condition{}
@@ -283,16 +283,16 @@ func MainCondition(kt *apiv1.KafkaTopic) apiv1.Condition {
 // context therefore returns at once, while a function that has a result ready still returns it. cancel must be the cancel
 // function of ctx.
 func WithoutWaiting(ctx context.Context, cancel context.CancelFunc) context.Context {
-	return withoutWaiting{ctx, cancel}
+	return cancelOnDoneContext{ctx, cancel}
 }
 
-type withoutWaiting struct {
+type cancelOnDoneContext struct {
 	context.Context
 	cancel context.CancelFunc
 }
 
 // Done implements context.Context.
-func (c withoutWaiting) Done() <-chan struct{} {
+func (c cancelOnDoneContext) Done() <-chan struct{} {
 	c.cancel()
 	return c.Context.Done()
 }

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// validName is the rule of validate in org.apache.kafka.common.internals.Topic, which also
-// refuses "." and "..".
+// validName matches the topic names that Kafka allows (validate in org.apache.kafka.common.internals.Topic). Kafka also refuses
+// "." and "..", which isValidName checks.
 var validName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 func isValidName(name string) bool { return validName.MatchString(name) && name != "." && name != ".." }
 
-// absent returns Kafka's error for a topic that does not exist.
-func absent(name string) error {
+// missingTopicError returns Kafka's error for a topic that does not exist.
+func missingTopicError(name string) error {
 	if !isValidName(name) {
 		return ErrInvalidTopic
 	}
@@ -24,21 +24,21 @@ func (a *Admin) validateNewName(name string) error {
 	if _, exists := a.topics[name]; exists {
 		return ErrTopicExists
 	}
-	if !isValidName(name) || a.collides(name) {
+	if !isValidName(name) || a.collidesWithExistingTopic(name) {
 		return ErrInvalidTopic
 	}
 	return nil
 }
 
-// collides reports whether the name differs from an existing topic's name only in periods and underscores. Kafka refuses such a
-// name, because metric names replace periods with underscores (hasCollision in Kafka's Topic class).
-func (a *Admin) collides(name string) bool {
+// collidesWithExistingTopic reports whether the name differs from an existing topic's name only in periods and underscores.
+// Kafka refuses such a name, because metric names replace periods with underscores (hasCollision in Kafka's Topic class).
+func (a *Admin) collidesWithExistingTopic(name string) bool {
 	if !strings.ContainsAny(name, "._") {
 		return false
 	}
-	inMetrics := strings.ReplaceAll(name, ".", "_")
+	metricName := strings.ReplaceAll(name, ".", "_")
 	for other := range a.topics {
-		if strings.ReplaceAll(other, ".", "_") == inMetrics {
+		if strings.ReplaceAll(other, ".", "_") == metricName {
 			return true
 		}
 	}

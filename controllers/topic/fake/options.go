@@ -13,17 +13,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
+// This file makes Admin, the fake Kafka cluster, describe and validate topic configs as Kafka does.
+
 // KafkaVersion is the version of Kafka whose config definitions the fake cluster uses.
 const KafkaVersion = "4.3.2"
 
-// TieredStorage is the config of brokers without which topics cannot use tiered storage. Unlike in
-// Kafka it is true until SetBrokerOption changes it.
+// TieredStorage is the broker config without which topics cannot use tiered storage. Kafka's default is false, but in the fake
+// cluster it is true until SetBrokerOption changes it.
 const TieredStorage = "remote.log.storage.system.enable"
 
-const minInSync = "min.insync.replicas"
+const minInSyncReplicasConfig = "min.insync.replicas"
 
-// definitions are the configs of topics by name.
-var definitions = sync.OnceValue(func() map[string]configdef.Option {
+// topicConfigDefs returns Kafka's definitions of the topic configs, by name.
+var topicConfigDefs = sync.OnceValue(func() map[string]configdef.Option {
 	all := map[string]configdef.Option{}
 	for _, name := range configdef.TopicNames() {
 		if o, ok := configdef.Topic(KafkaVersion, name); ok {
@@ -42,48 +44,50 @@ var configTypes = map[configdef.Type]kafka.ConfigType{
 	configdef.List:    kafka.ConfigTypeList,
 }
 
-// entries returns the effective configs of a topic whose overrides are in config. The overrides are always included. Of the
-// other configs, only those in named are included, or all if named is empty.
-func (a *Admin) entries(config map[string]string, named []string) map[string]kafka.ConfigEntry {
-	if len(named) == 0 {
-		named = slices.Collect(maps.Keys(definitions()))
+// configEntries returns the effective configs of a topic. overrides are the configs that are set on the topic, and are always
+// included. The result also has the defaults of the requested configs, or of all configs if requested is empty.
+func (a *Admin) configEntries(overrides map[string]string, requested []string) map[string]kafka.ConfigEntry {
+	if len(requested) == 0 {
+		requested = slices.Collect(maps.Keys(topicConfigDefs()))
 	}
 	entries := map[string]kafka.ConfigEntry{}
-	for _, option := range named {
-		if value, ok := a.defaultOf(option); ok {
-			entries[option] = kafka.ConfigEntry{Value: value, Type: configTypes[definitions()[option].Type]}
+	for _, name := range requested {
+		if value, ok := a.defaultOf(name); ok {
+			entries[name] = kafka.ConfigEntry{Value: value, Type: configTypes[topicConfigDefs()[name].Type]}
 		}
 	}
-	for option, value := range config {
-		value = parsed(option, value)
-		if byDefault, ok := a.defaultOf(option); !a.HidesDefaults || !ok || byDefault != value {
-			entries[option] = kafka.ConfigEntry{Value: value, Type: configTypes[definitions()[option].Type], Dynamic: true}
+	for name, value := range overrides {
+		value = canonicalValue(name, value)
+		if defaultValue, ok := a.defaultOf(name); !a.HidesDefaults || !ok || defaultValue != value {
+			entries[name] = kafka.ConfigEntry{Value: value, Type: configTypes[topicConfigDefs()[name].Type], Dynamic: true}
 		}
 	}
 	return entries
 }
 
-func (a *Admin) defaultOf(option string) (string, bool) {
-	o := definitions()[option]
+// defaultOf returns the value that a topic config has if it is not set on the topic: the value of the matching broker config,
+// or else Kafka's built-in default. It returns false if there is neither.
+func (a *Admin) defaultOf(name string) (string, bool) {
+	o := topicConfigDefs()[name]
 	for _, synonym := range o.Synonyms {
-		if value, set := a.brokerOptions[synonym.Name]; set && option != minInSync {
-			return parsed(option, synonym.Convert(value)), true
+		if value, set := a.brokerConfigs[synonym.Name]; set && name != minInSyncReplicasConfig {
+			return canonicalValue(name, synonym.Convert(value)), true
 		}
 	}
 	switch {
 	case o.Default == nil:
 		return "", false
-	case option == minInSync:
+	case name == minInSyncReplicasConfig:
 		return cmp.Or(a.MinInSync, *o.Default), true
 	}
 	return *o.Default, true
 }
 
-// parsed returns a value as Kafka describes it. Kafka stores the text that was written, but parses and formats it again for a
-// description, so that " TRUE" becomes "true" (parseValue and convertToString in ConfigDef).
-func parsed(option, value string) string {
+// canonicalValue returns a value as Kafka describes it. Kafka stores the text that was written, but parses and formats it again
+// for a description, so that " TRUE" becomes "true" (parseValue and convertToString in ConfigDef).
+func canonicalValue(name, value string) string {
 	text := strings.TrimSpace(value)
-	switch definitions()[option].Type {
+	switch topicConfigDefs()[name].Type {
 	case configdef.String:
 		return text
 	case configdef.Boolean:
@@ -126,8 +130,8 @@ func javaDouble(n float64) string {
 	return digits + exponent
 }
 
-// altered returns the configs of a topic after a change, or the error with which Kafka refuses the whole change.
-func (a *Admin) altered(before map[string]string, ops []kafka.ConfigOp) (map[string]string, error) {
+// applyConfigOps returns the configs of a topic after a change, or the error with which Kafka refuses the whole change.
+func (a *Admin) applyConfigOps(before map[string]string, ops []kafka.ConfigOp) (map[string]string, error) {
 	after := make(map[string]string, len(before))
 	maps.Copy(after, before)
 	for i, op := range ops {
@@ -145,77 +149,77 @@ func (a *Admin) altered(before map[string]string, ops []kafka.ConfigOp) (map[str
 		}
 		after[op.Name] = a.Normalise(op.Name, op.Value)
 	}
-	return after, a.validateTogether(before, after)
+	return after, a.validateCombination(before, after)
 }
 
-func (a *Admin) validateValue(option, value string) error {
-	o, known := definitions()[option]
+func (a *Admin) validateValue(name, value string) error {
+	o, known := topicConfigDefs()[name]
 	switch {
-	case !known && slices.Contains(a.OwnOptions, option):
+	case !known && slices.Contains(a.OwnOptions, name):
 		return nil
 	case !known:
-		return invalidConfig("Unknown topic config name: %s", option)
+		return invalidConfig("Unknown topic config name: %s", name)
 	}
-	if err := o.Check(parsed(option, value)); err != nil {
-		return invalidConfig("Invalid value %s for configuration %s: %v", value, option, err)
+	if err := o.Check(canonicalValue(name, value)); err != nil {
+		return invalidConfig("Invalid value %s for configuration %s: %v", value, name, err)
 	}
 	return nil
 }
 
-// validateTogether checks the configs of a topic against each other, with the rules of validateTopicLogConfigValues in Kafka's
+// validateCombination checks the configs of a topic against each other, with the rules of validateTopicLogConfigValues in Kafka's
 // LogConfig.
-func (a *Admin) validateTogether(before, after map[string]string) error {
-	was, is := inEffect{a, before}, inEffect{a, after}
+func (a *Admin) validateCombination(before, after map[string]string) error {
+	oldConfig, newConfig := effectiveConfig{a, before}, effectiveConfig{a, after}
 	switch {
-	case is.number("min.compaction.lag.ms") > is.number("max.compaction.lag.ms"):
+	case newConfig.number("min.compaction.lag.ms") > newConfig.number("max.compaction.lag.ms"):
 		return invalidConfig("min.compaction.lag.ms is above max.compaction.lag.ms")
-	case is.on("remote.storage.enable"):
-		return a.validateTiered(is)
-	case was.on("remote.storage.enable") && !is.on("remote.log.delete.on.disable"):
+	case newConfig.isTrue("remote.storage.enable"):
+		return a.validateTieredStorage(newConfig)
+	case oldConfig.isTrue("remote.storage.enable") && !newConfig.isTrue("remote.log.delete.on.disable"):
 		return invalidConfig("It is invalid to disable remote storage without deleting remote data")
 	}
 	return nil
 }
 
-func (a *Admin) validateTiered(is inEffect) error {
+func (a *Admin) validateTieredStorage(config effectiveConfig) error {
 	switch {
-	case a.brokerOptions[TieredStorage] != "true":
+	case a.brokerConfigs[TieredStorage] != "true":
 		return invalidConfig("Tiered Storage functionality is disabled in the broker")
-	case strings.Contains(is.value("cleanup.policy"), "compact"):
+	case strings.Contains(config.value("cleanup.policy"), "compact"):
 		return invalidConfig("Remote log storage is unsupported for the compacted topics")
 	}
-	const unlimited, asInTotal = -1, -2
-	for _, option := range []string{"retention.ms", "retention.bytes"} {
-		switch total, local := is.number(option), is.number("local."+option); {
-		case local == asInTotal || local == total:
-		case is.on("remote.log.copy.disable"):
-			return invalidConfig("local.%s and %[1]s must be identical when remote.log.copy.disable is true", option)
+	const unlimited, sameAsTotal = -1, -2
+	for _, name := range []string{"retention.ms", "retention.bytes"} {
+		switch total, local := config.number(name), config.number("local."+name); {
+		case local == sameAsTotal || local == total:
+		case config.isTrue("remote.log.copy.disable"):
+			return invalidConfig("local.%s and %[1]s must be identical when remote.log.copy.disable is true", name)
 		case total > unlimited && (local == unlimited || local > total):
-			return invalidConfig("local.%s must not be more than %[1]s", option)
+			return invalidConfig("local.%s must not be more than %[1]s", name)
 		}
 	}
 	return nil
 }
 
-// inEffect reads the configs of a topic, with the defaults for those that are not set.
-type inEffect struct {
-	cluster *Admin
-	config  map[string]string
+// effectiveConfig reads the configs of a topic, and falls back to the cluster's default for a config that is not set.
+type effectiveConfig struct {
+	cluster   *Admin
+	overrides map[string]string
 }
 
-func (e inEffect) value(option string) string {
-	if value, set := e.config[option]; set {
-		return parsed(option, value)
+func (e effectiveConfig) value(name string) string {
+	if value, set := e.overrides[name]; set {
+		return canonicalValue(name, value)
 	}
-	value, _ := e.cluster.defaultOf(option)
+	value, _ := e.cluster.defaultOf(name)
 	return value
 }
 
-func (e inEffect) on(option string) bool { return e.value(option) == "true" }
+func (e effectiveConfig) isTrue(name string) bool { return e.value(name) == "true" }
 
 // number returns zero if a test has stored a value that is not a number.
-func (e inEffect) number(option string) int64 {
-	n, _ := strconv.ParseInt(e.value(option), 10, 64)
+func (e effectiveConfig) number(name string) int64 {
+	n, _ := strconv.ParseInt(e.value(name), 10, 64)
 	return n
 }
 

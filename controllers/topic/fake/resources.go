@@ -47,7 +47,7 @@ func CreatedAfter(d time.Duration) func(*apiv1.KafkaTopic) {
 	return func(kt *apiv1.KafkaTopic) { kt.CreationTimestamp = metav1.NewTime(Start.Add(d)) }
 }
 
-// Annotation sets an annotation of a topic.
+// Annotation sets an annotation of a KafkaTopic.
 func Annotation(name, value string) func(*apiv1.KafkaTopic) {
 	return func(kt *apiv1.KafkaTopic) {
 		if kt.Annotations == nil {
@@ -58,12 +58,12 @@ func Annotation(name, value string) func(*apiv1.KafkaTopic) {
 }
 
 // Config sets an entry of spec.config. json is the value, encoded as JSON.
-func Config(option, json string) func(*apiv1.KafkaTopic) {
+func Config(name, json string) func(*apiv1.KafkaTopic) {
 	return func(kt *apiv1.KafkaTopic) {
 		if kt.Spec.Config == nil {
 			kt.Spec.Config = apiv1.Config{}
 		}
-		kt.Spec.Config[option] = apiextensionsv1.JSON{Raw: []byte(json)}
+		kt.Spec.Config[name] = apiextensionsv1.JSON{Raw: []byte(json)}
 	}
 }
 
@@ -84,13 +84,13 @@ func FinalizedByStrimzi(kt *apiv1.KafkaTopic) {
 	}}
 }
 
-// HasFinalizer reports whether a topic has Sluice's finalizer.
+// HasFinalizer reports whether a KafkaTopic has Sluice's finalizer.
 func HasFinalizer(kt *apiv1.KafkaTopic) bool {
 	return slices.Contains(kt.Finalizers, apiv1.FinalizerTopic)
 }
 
-// Kafka makes a Kafka whose topics Sluice manages, with one listener whose address is in the
-// status.
+// Kafka returns a Kafka in the namespace "ns" that is annotated for Sluice to manage its topics. It has one listener, whose
+// address is in the status.
 func Kafka(name string, edits ...func(*apiv1.Kafka)) *apiv1.Kafka {
 	k := &apiv1.Kafka{
 		ObjectMeta: metav1.ObjectMeta{

@@ -12,7 +12,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Schema is the OpenAPI schema of KafkaTopics. Like the API server, the fake drops the status fields that the schema lacks.
+// Schema is a fake of the API server's OpenAPI endpoint, which serves the schema of KafkaTopics. Like a real API server, the
+// fake API server of this package drops the status fields that this schema lacks.
 type Schema struct {
 	// Fields are the optional status fields that the schema has.
 	Fields []string

@@ -21,43 +21,44 @@ type key = types.NamespacedName
 // made from one consistent snapshot. The responses to this process's own writes are stored too, so the index can be ahead of
 // the informer.
 type Index struct {
-	mu      sync.Mutex
+	mu sync.Mutex
+	// entries has the KafkaTopics that exist, by namespace and name.
 	entries sortedMap[key, entry]
-	claims  sortedMap[string, claims]
-	// moved has the resources that came from another Kafka cluster and have not managed a topic in this cluster yet.
-	moved map[key]types.UID
+	// claims has, for each topic name, the KafkaTopics that claim it.
+	claims sortedMap[string, nameClaims]
+	// fromOtherCluster has the resources that came from another Kafka cluster and have not managed a topic in this cluster yet.
+	fromOtherCluster map[key]types.UID
 	// deleted holds, by key and oldest first, the resources that no longer exist and
 	// whose topics still have to be deleted.
-	deleted map[key][]lastState
-	// states counts the resources by state, such as ready or paused, so that a metrics scrape does not iterate over all of
+	deleted map[key][]deletedResource
+	// countByState counts the resources by state, such as ready or paused, so that a metrics scrape does not iterate over all of
 	// them.
-	states map[topicplan.State]int
+	countByState map[topicplan.State]int
 }
 
-// entry is the latest known state of a resource. The object is shared with the informer and never
-// changed.
+// entry is the latest known state of a KafkaTopic. The KafkaTopic object is shared with the informer and must not be changed.
 type entry struct {
 	topic *apiv1.KafkaTopic
 	// claims has all claims to the resource's topic name, including this resource's claim.
-	claims *claims
+	claims *nameClaims
 	// releasing marks a resource that no longer belongs to this cluster, for example because its label was changed. It stays in
 	// the index until Sluice's finalizer has been removed.
 	releasing bool
 	// finalizing marks a resource that was deleted while it had Sluice's finalizer: its topic
 	// is deleted before the finalizer is removed.
 	finalizing bool
-	// state is the key of Index.states under which the resource is counted.
+	// state is the key of Index.countByState under which the resource is counted.
 	state topicplan.State
 }
 
 // New returns an empty index.
 func New() *Index {
 	return &Index{
-		entries: newSortedMap[key, entry](CompareKeys),
-		claims:  newSortedMap[string, claims](strings.Compare),
-		moved:   map[key]types.UID{},
-		deleted: map[key][]lastState{},
-		states:  map[topicplan.State]int{},
+		entries:          newSortedMap[key, entry](CompareKeys),
+		claims:           newSortedMap[string, nameClaims](strings.Compare),
+		fromOtherCluster: map[key]types.UID{},
+		deleted:          map[key][]deletedResource{},
+		countByState:     map[topicplan.State]int{},
 	}
 }
 
@@ -65,37 +66,42 @@ func New() *Index {
 type Update struct {
 	// Old is the state before; nil if the resource was not known.
 	Old *apiv1.KafkaTopic
-	// WasReleasing reports that the resource did not belong to this cluster before.
+	// WasReleasing reports that the resource had left this cluster, and was waiting for the removal of Sluice's finalizer.
 	WasReleasing bool
-	// Rivals are the other resources that claim a topic name which this resource has just claimed, given up or stopped
-	// protecting. They must be reconciled again.
+	// Rivals are other resources that claim the same topic name and must be reconciled again. They are listed if this resource
+	// has just claimed the name, given the name up, or stopped protecting the topic from deletion.
 	Rivals []types.NamespacedName
 }
 
-// Put stores an observed state; releasing marks a resource that no longer belongs to
-// this cluster. It returns false if the state is not new.
+// Put stores a version of a KafkaTopic that the watch delivered. releasing is true if the KafkaTopic has left this cluster and
+// only its finalizer remains to be removed. Put returns false if the index already has this version or a newer version, with
+// the same value of releasing.
 func (x *Index) Put(t *apiv1.KafkaTopic, releasing bool) (Update, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	old, known := x.entry(client.ObjectKeyFromObject(t))
+	old, known := x.copyOfEntry(client.ObjectKeyFromObject(t))
 	if known && old.releasing == releasing {
-		switch age := compareAge(t, old.topic); {
-		case age < 0:
+		switch order := compareVersions(t, old.topic); {
+		case order < 0:
 			return Update{}, false
-		case age == 0:
+		case order == 0:
 			// Replace the index's copy with the informer's copy, so that only one stays in memory.
 			x.set(t, releasing)
 			return Update{}, false
 		}
 	}
 	x.set(t, releasing)
-	return Update{Old: old.topic, WasReleasing: old.releasing, Rivals: x.rivals(old, entry{topic: t, releasing: releasing})}, true
+	return Update{
+		Old: old.topic, WasReleasing: old.releasing, Rivals: x.affectedRivals(old, entry{topic: t, releasing: releasing}),
+	}, true
 }
 
-// PutWritten stores the API server's response to one of this process's writes. It does nothing if the resource was deleted,
-// replaced or changed in the meantime. If the watch has already delivered this version, the informer's copy is kept to save
-// memory. The exception is a write that deletes a resource by removing its last finalizer: its response is stored although it
-// has the old resource version (deleteWithoutFinalizers in k8s.io/apiserver's generic registry).
+// PutWritten stores the API server's response to one of this process's writes, if the response is newer than the version in the
+// index. It does nothing if the resource was deleted, replaced or changed in the meantime.
+//
+// If the index already has the same resource version, the informer's copy is normally kept, to save memory. But for a resource
+// that is being deleted, the response is stored: a write that removes the last finalizer is answered with changed content under
+// the old resource version (deleteWithoutFinalizers in k8s.io/apiserver's generic registry).
 func (x *Index) PutWritten(t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -103,13 +109,13 @@ func (x *Index) PutWritten(t *apiv1.KafkaTopic) {
 	if old == nil || old.topic.UID != t.UID {
 		return
 	}
-	if age := compareAge(t, old.topic); age > 0 || age == 0 && t.DeletionTimestamp != nil {
+	if order := compareVersions(t, old.topic); order > 0 || order == 0 && t.DeletionTimestamp != nil {
 		x.set(t, old.releasing)
 	}
 }
 
-// entry returns a copy of an entry, which later changes do not affect.
-func (x *Index) entry(k key) (entry, bool) {
+// copyOfEntry returns a copy of an entry, which later changes do not affect.
+func (x *Index) copyOfEntry(k key) (entry, bool) {
 	if e := x.entries.get(k); e != nil {
 		return *e, true
 	}
@@ -122,7 +128,7 @@ func (x *Index) set(t *apiv1.KafkaTopic, releasing bool) {
 	k := client.ObjectKeyFromObject(t)
 	e := x.entries.get(k)
 	if e != nil {
-		x.states[e.state]--
+		x.countByState[e.state]--
 		x.removeClaim(e)
 	} else {
 		e = &entry{}
@@ -132,7 +138,7 @@ func (x *Index) set(t *apiv1.KafkaTopic, releasing bool) {
 		finalizing: isFinalizing(t) || e.finalizing && e.topic.UID == t.UID,
 	}
 	x.entries.set(k, e)
-	x.states[e.state]++
+	x.countByState[e.state]++
 	x.addClaim(e)
 }
 
@@ -140,7 +146,7 @@ func (x *Index) set(t *apiv1.KafkaTopic, releasing bool) {
 func (x *Index) Remove(k types.NamespacedName) (rivals []types.NamespacedName) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.rivals(x.remove(k), entry{})
+	return x.affectedRivals(x.remove(k), entry{})
 }
 
 // RemoveReleased removes a resource that has left this cluster, once its finalizer is gone. Nothing is removed if the resource
@@ -160,8 +166,8 @@ func (x *Index) remove(k key) entry {
 		return entry{}
 	}
 	x.entries.delete(k)
-	delete(x.moved, k)
-	x.states[old.state]--
+	delete(x.fromOtherCluster, k)
+	x.countByState[old.state]--
 	x.removeClaim(old)
 	x.removeManager(old.topic.ClaimedName(), old.topic.UID)
 	return *old
@@ -171,7 +177,7 @@ func (x *Index) remove(k key) entry {
 func (x *Index) Get(k types.NamespacedName) (*apiv1.KafkaTopic, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	e, known := x.entry(k)
+	e, known := x.copyOfEntry(k)
 	return e.topic, known
 }
 
@@ -181,7 +187,8 @@ func (x *Index) Has(k types.NamespacedName) bool {
 	return known
 }
 
-// Len returns the number of resources, including those that are being released.
+// Len returns the number of resources, including resources that have left this cluster and wait for the removal of their
+// finalizer.
 func (x *Index) Len() int {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -238,7 +245,7 @@ func (x *Index) CountByState() map[string]int {
 	defer x.mu.Unlock()
 	counts := make(map[string]int, len(topicplan.States))
 	for _, s := range topicplan.States {
-		counts[string(s)] = x.states[s]
+		counts[string(s)] = x.countByState[s]
 	}
 	return counts
 }

@@ -10,7 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestResourceDeletedDuringItsBatchManagesNoTopic(t *testing.T) {
+func TestKafkaTopicDeletedDuringReconciliationLeavesItsTopicNameFree(t *testing.T) {
 	x := New()
 	topic := func(name string) *apiv1.KafkaTopic {
 		return &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(name)}}
@@ -37,7 +37,7 @@ func resource(name, topicName, version string) *apiv1.KafkaTopic {
 	}
 }
 
-func TestIndexKeepsOnlyTheInformersCopyOfAWrittenResource(t *testing.T) {
+func TestIndexKeepsOneCopyOfAKafkaTopicThatWasBothWrittenAndWatched(t *testing.T) {
 	for _, first := range []string{"answer", "watch"} {
 		x := New()
 		x.Put(resource("a", "a", "1"), false)
@@ -55,7 +55,7 @@ func TestIndexKeepsOnlyTheInformersCopyOfAWrittenResource(t *testing.T) {
 	}
 }
 
-func TestTopicNameClaimsAreUpdatedAndRemovedWithTheirResources(t *testing.T) {
+func TestIndexByTopicNameFollowsChangedAndRemovedKafkaTopics(t *testing.T) {
 	x := New()
 	a, b, c := key{Namespace: "ns", Name: "a"}, key{Namespace: "ns", Name: "b"}, key{Namespace: "ns", Name: "c"}
 	x.Put(resource("c", "orders", "1"), false)

@@ -19,8 +19,8 @@ type Manager struct {
 	Heir bool
 }
 
-// SetManager records that the KafkaTopic t manages the named topic. If t was deleted while it was being reconciled, the record
-// is added to its last state, so that the right topic is deleted.
+// SetManager records that the KafkaTopic t manages the named topic. If t was deleted while it was being reconciled, m is stored
+// with the last state that the index keeps of t, so that the right topic is deleted.
 func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -31,11 +31,11 @@ func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 		}
 		c := e.claims
 		if e.topic.ClaimedName() != name {
-			c = x.claimsTo(name)
+			c = x.getOrCreateClaims(name)
 		}
 		c.manager = m
 		if t.Status.TopicName == name && t.Status.TopicID == m.TopicID {
-			delete(x.moved, k) // the status now describes the topic in this cluster, not in the previous cluster
+			delete(x.fromOtherCluster, k) // the status now describes the topic in this cluster, not in the previous cluster
 		}
 	}
 	for i, s := range x.deleted[k] {
@@ -45,7 +45,7 @@ func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 	}
 }
 
-// RemoveManager records that a resource no longer manages the topic with a name.
+// RemoveManager records that the KafkaTopic with this UID has stopped managing the named topic.
 func (x *Index) RemoveManager(name string, uid types.UID) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -59,13 +59,13 @@ func (x *Index) removeManager(name string, uid types.UID) {
 	}
 }
 
-// HandOver passes the topic with this name and ID from a deleted KafkaTopic to its heir, whose key is the last argument. It
-// returns false if the heir was deleted too, or no longer claims the name.
-func (x *Index) HandOver(name, topicID string, to types.NamespacedName) bool {
+// HandOver makes the KafkaTopic heir the manager of a topic whose previous manager was deleted. It returns false if heir was
+// deleted too, or has stopped naming this topic.
+func (x *Index) HandOver(name, topicID string, heir types.NamespacedName) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	e, _ := x.entry(to)
-	if claimed, ok := e.claim(); !ok || claimed != name {
+	e, _ := x.copyOfEntry(heir)
+	if claimed, ok := e.activeClaim(); !ok || claimed != name {
 		return false
 	}
 	e.claims.manager = Manager{UID: e.topic.UID, TopicID: topicID, Heir: true}
@@ -77,12 +77,11 @@ func (x *Index) HandOver(name, topicID string, to types.NamespacedName) bool {
 func (x *Index) SetMoved(t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.moved[client.ObjectKeyFromObject(t)] = t.UID
+	x.fromOtherCluster[client.ObjectKeyFromObject(t)] = t.UID
 }
 
-// manager returns the Manager record of the entry's topic if that record names the entry's own resource, and otherwise the zero
-// value.
-func (e *entry) manager() Manager {
+// ownManagerRecord returns the topic's Manager if the entry's KafkaTopic is that manager, and otherwise the zero value.
+func (e *entry) ownManagerRecord() Manager {
 	if m := e.claims.manager; m.UID == e.topic.UID {
 		return m
 	}

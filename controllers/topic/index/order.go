@@ -10,12 +10,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Urgent reports whether a resource is being deleted or has a change that was not
-// reconciled yet.
+// Urgent reports whether a KafkaTopic is being deleted or has a change that has not been reconciled yet. Such KafkaTopics are
+// reconciled first.
 func Urgent(t *apiv1.KafkaTopic) bool {
 	return t.DeletionTimestamp != nil || t.Status.ObservedGeneration != t.Generation
 }
 
+// isFinalizing reports whether a KafkaTopic is being deleted and still has Sluice's finalizer.
 func isFinalizing(t *apiv1.KafkaTopic) bool {
 	return t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic)
 }
@@ -28,9 +29,9 @@ func CompareKeys(a, b types.NamespacedName) int {
 	return strings.Compare(a.Name, b.Name)
 }
 
-// compareAge compares two versions of a resource, and returns a positive number if a is newer. If the UIDs differ or the
+// compareVersions compares two versions of a resource, and returns a positive number if a is newer. If the UIDs differ or the
 // resource versions cannot be compared, a counts as newer.
-func compareAge(a, b *apiv1.KafkaTopic) int {
+func compareVersions(a, b *apiv1.KafkaTopic) int {
 	if a.UID != b.UID {
 		return 1
 	}

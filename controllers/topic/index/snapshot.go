@@ -14,16 +14,19 @@ import (
 type Subject struct {
 	topicplan.ActionInput
 	Priority batch.Priority
-	// Manager is the index's record that this resource manages its topic, or the zero value if there is no such record.
+	// Manager is set if this process has seen the KafkaTopic manage its topic. Otherwise it is the zero value.
 	Manager Manager
 	// Unconfirmed reports that the resource seems to be deleted, but that the watch missed the delete event, so the API server
 	// has to be asked.
 	Unconfirmed bool
 }
 
-// Snapshot returns a consistent view of the resources of a batch. A key normally yields the existing resource of that name. But
-// if earlier resources of that name were deleted and their topics still have to be deleted, the key yields the oldest of those.
-// A key is omitted if it is unknown, or if its topic name has changed since the batch was formed.
+// Snapshot returns a consistent view of the KafkaTopics of a batch, with at most one Subject for each key:
+//   - Normally, the Subject is the existing KafkaTopic with that namespace and name.
+//   - If earlier KafkaTopics of that name were deleted and their topics still have to be deleted, the Subject is the oldest of
+//     the deleted KafkaTopics.
+//   - A key is omitted if it is unknown, or if its topic name has changed since the batch was formed. The batch has locked only
+//     the old topic name (b.Locks).
 func (x *Index) Snapshot(b batch.Batch[types.NamespacedName]) []Subject {
 	subjects := make([]Subject, 0, len(b.Keys))
 	for s := range x.Subjects(b) {
@@ -33,8 +36,8 @@ func (x *Index) Snapshot(b batch.Batch[types.NamespacedName]) []Subject {
 	return subjects
 }
 
-// Subjects is like Snapshot, but iterates without copying. The index is locked during the iteration, and the Claims of a
-// subject are valid only until the next subject is yielded.
+// Subjects is like Snapshot, but iterates without copying. The index is locked during the iteration. Subject.Claims, which
+// lists the KafkaTopics that name the same topic, is valid only until the next Subject is yielded.
 func (x *Index) Subjects(b batch.Batch[types.NamespacedName]) iter.Seq[Subject] {
 	return func(yield func(Subject) bool) {
 		x.mu.Lock()
@@ -43,9 +46,10 @@ func (x *Index) Subjects(b batch.Batch[types.NamespacedName]) iter.Seq[Subject] 
 		for i, k := range b.Keys {
 			s := Subject{Priority: b.Priorities[i]}
 			if deleted := x.deleted[k]; len(deleted) > 0 {
-				s.ActionInput, s.Manager, s.Unconfirmed = x.deletedSubject(deleted[0]), deleted[0].manager, deleted[0].unconfirmed
+				s.ActionInput, s.Manager, s.Unconfirmed = x.actionInputForDeleted(deleted[0]),
+					deleted[0].manager, deleted[0].unconfirmed
 			} else if e := x.entries.get(k); e != nil {
-				s.ActionInput, s.Manager = x.subject(e, claims[:0]), e.manager()
+				s.ActionInput, s.Manager = x.actionInput(e, claims[:0]), e.ownManagerRecord()
 				claims = s.Claims
 			}
 			if s.Topic != nil && s.Topic.ClaimedName() == b.Locks[i] && !yield(s) {
@@ -61,16 +65,17 @@ func (x *Index) All() []Subject {
 	defer x.mu.Unlock()
 	subjects := make([]Subject, 0, x.entries.len())
 	for _, e := range x.entries.all() {
-		subjects = append(subjects, Subject{ActionInput: x.subject(e, nil)})
+		subjects = append(subjects, Subject{ActionInput: x.actionInput(e, nil)})
 	}
 	return subjects
 }
 
-// subject returns the planning input for an entry. It appends to claims, so that callers can reuse the slice.
-func (x *Index) subject(e *entry, claims []topicplan.Claim) topicplan.ActionInput {
+// actionInput returns the input from which topicplan decides what to do with a KafkaTopic. The result's Claims are appended to
+// claims, so that callers can reuse the slice.
+func (x *Index) actionInput(e *entry, claims []topicplan.Claim) topicplan.ActionInput {
 	return topicplan.ActionInput{
-		Topic: e.topic, Selected: !e.releasing, Moved: x.moved[e.key()] == e.topic.UID, Claims: x.appendClaims(claims, e.claims),
-		ProtectedBy: e.claims.protector(e.topic),
+		Topic: e.topic, Selected: !e.releasing, Moved: x.fromOtherCluster[e.key()] == e.topic.UID,
+		Claims: x.appendClaims(claims, e.claims), ProtectedBy: e.claims.protectingResource(e.topic),
 	}
 }
 

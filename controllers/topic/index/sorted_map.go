@@ -6,10 +6,10 @@ import (
 	"k8s.io/utils/third_party/forked/golang/btree"
 )
 
-// sortedMap is a B-tree that is used instead of a Go map for collections with an element for every topic, because it is cheaper
-// to garbage collect. The garbage collector follows the pointers of a hash map to random addresses, and with 100,000 topics
-// each pointer misses the CPU cache. The API server lists resources in order, so neighbors in a tree are mostly neighbors in
-// memory.
+// sortedMap is a map that is stored as a B-tree. It replaces a Go map in collections with an element for every topic, because
+// it is cheaper to garbage collect. In a hash map, the garbage collector follows pointers to random addresses, and with 100,000
+// topics each pointer misses the CPU cache. In a tree, neighbors are mostly neighbors in memory too, because the API server
+// lists the resources in sorted order, and they are allocated in that order.
 type sortedMap[K, V any] struct{ tree *btree.BTree[pair[K, V]] }
 
 type pair[K, V any] struct {
