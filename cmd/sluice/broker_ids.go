@@ -18,22 +18,22 @@ type brokerIDs []int32
 const maxBrokerIDs = 10_000
 
 var (
-	idOrRange     = regexp.MustCompile(`^\+?(\d+)(?:-(\d+))?$`)
-	spacedHyphen  = regexp.MustCompile(`\s*[-–]\s*`)
-	errNoBrokerID = errors.New("write the IDs of brokers, such as 3,4 or 3-5")
+	idOrRangePattern  = regexp.MustCompile(`^\+?(\d+)(?:-(\d+))?$`)
+	dashWithSpaces    = regexp.MustCompile(`\s*[-–]\s*`)
+	errBrokerIDSyntax = errors.New("write the IDs of brokers, such as 3,4 or 3-5")
 )
 
 // Set implements pflag.Value. It also accepts a list in brackets, such as "[3, 4]", which is how Strimzi's annotations list IDs.
 func (ids *brokerIDs) Set(text string) error {
 	text = strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(text), "["), "]")
 	// An empty entry is an error, because it may come from an unset variable in a script.
-	for entry := range strings.SplitSeq(spacedHyphen.ReplaceAllString(text, "-"), ",") {
+	for entry := range strings.SplitSeq(dashWithSpaces.ReplaceAllString(text, "-"), ",") {
 		items := strings.FieldsFunc(entry, unicode.IsSpace)
 		if len(items) == 0 {
-			return fmt.Errorf("an entry is empty: %w, without spaces", errNoBrokerID)
+			return fmt.Errorf("an entry is empty: %w, without spaces", errBrokerIDSyntax)
 		}
 		for _, item := range items {
-			if err := ids.add(item); err != nil {
+			if err := ids.addIDOrRange(item); err != nil {
 				return err
 			}
 		}
@@ -41,14 +41,15 @@ func (ids *brokerIDs) Set(text string) error {
 	return nil
 }
 
-func (ids *brokerIDs) add(item string) error {
+// addIDOrRange appends one ID, such as "3", or all IDs of a range, such as "3-5".
+func (ids *brokerIDs) addIDOrRange(item string) error {
 	// Version 0.2.0 accepted hexadecimal IDs, so existing scripts may use them.
 	if id, err := strconv.ParseInt(item, 0, 32); err == nil && strings.HasPrefix(strings.ToLower(item), "0x") {
 		item = strconv.FormatInt(id, 10)
 	}
-	match := idOrRange.FindStringSubmatch(item)
+	match := idOrRangePattern.FindStringSubmatch(item)
 	if match == nil {
-		return errNoBrokerID
+		return errBrokerIDSyntax
 	}
 	if match[2] == "" {
 		match[2] = match[1]

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-const checkName = "check"
+const checkCommandName = "check"
 
 type checkOptions struct {
 	connection connectionFlags
@@ -27,7 +27,7 @@ type checkOptions struct {
 func newCheckCommand() *cobra.Command {
 	var opts checkOptions
 	cmd := &cobra.Command{
-		Use:     checkName + " --bootstrap-server HOST:PORT",
+		Use:     checkCommandName + " --bootstrap-server HOST:PORT",
 		Short:   "Show what is broken, and what would break next",
 		GroupID: groupKafka,
 		Long: `Shows what is broken now, and which partitions would go offline or reject writes
@@ -44,9 +44,10 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 		Example: "  sluice check --bootstrap-server kafka:9092\n" +
 			"  sluice check --bootstrap-server kafka:9092 --without-brokers 3,4\n" +
 			"  sluice check --bootstrap-server kafka:9092 --without-rack b -o json",
-		Args: onlyFlags,
+		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, check.Formats), opts.parseRack(), opts.parseTopics(),
+			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmptyFlags(cmd.Flags()),
+				parseOutputFormat(&opts.Output, check.Formats), opts.parseRack(), opts.parseTopics(),
 				parsePercent("--disk-limit", opts.diskLimit, &opts.DiskLimit)); err != nil {
 				return err
 			}
@@ -63,7 +64,7 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 	f.StringArrayVar(&opts.ExcludedTopics, "exclude-topics", nil, "do not check these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringVar(&opts.diskLimit, "disk-limit", "", "report a disk as nearly full only if it has reached both 85% and this `PERCENT`")
 	f.StringVarP(&opts.Output, "output", "o", check.FormatTable, "`FORMAT` of the output: "+words.OneOf(check.Formats))
-	completeWith(cmd, "output", check.Formats...)
+	completeFlagValues(cmd, "output", check.Formats...)
 	return cmd
 }
 

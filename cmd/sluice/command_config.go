@@ -9,7 +9,7 @@ import (
 )
 
 // readCommandConfig reads the TLS and SASL settings from the properties file that --command-config names. Problems that are not
-// fatal, such as an unused key, are printed to warnings.
+// fatal, such as an unused key, are printed to the warnings writer.
 func readCommandConfig(path string, warnings io.Writer) (security.Config, error) {
 	file, err := security.ParseFile(path)
 	if err != nil {

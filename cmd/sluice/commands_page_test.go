@@ -38,7 +38,7 @@ This page lists all commands and their flags. To read the same text in a termina
 `
 
 func commandsPage() string {
-	root := newRoot()
+	root := newRootCommand()
 	root.InitDefaultCompletionCmd()
 	var index, sections strings.Builder
 	for _, group := range root.Groups() {
@@ -99,7 +99,7 @@ func writeExamples(b *strings.Builder, examples string) {
 }
 
 func writeFlagTables(b *strings.Builder, cmd *cobra.Command) {
-	for _, group := range visibleFlags(cmd) {
+	for _, group := range visibleFlagGroups(cmd) {
 		fmt.Fprintf(b, "\n%s:\n\n| Flag | Description |\n| --- | --- |\n", group.title)
 		for _, f := range group.flags {
 			_, description := pflag.UnquoteUsage(f)

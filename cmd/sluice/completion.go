@@ -12,32 +12,33 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// completeWith registers fixed values for the shell completion of a flag.
-func completeWith(cmd *cobra.Command, flag string, values ...string) {
-	completeWithFunc(cmd, flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveKeepOrder))
+// completeFlagValues registers fixed values for the shell completion of a flag.
+func completeFlagValues(cmd *cobra.Command, flag string, values ...string) {
+	completeFlagWithFunc(cmd, flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveKeepOrder))
 }
 
-func completeWithFunc(cmd *cobra.Command, flag string, values cobra.CompletionFunc) {
+func completeFlagWithFunc(cmd *cobra.Command, flag string, values cobra.CompletionFunc) {
 	_ = cmd.RegisterFlagCompletionFunc(flag, values) // fails only for a wrong flag name, which a test would catch
 }
 
-// completeOnlyPaths turns off the completion of file names, except for flags and arguments that take a path. Completion never
-// contacts a cluster, so that the Tab key always responds immediately.
-func completeOnlyPaths(cmd *cobra.Command) {
+// limitFileCompletionToPaths turns off the completion of file names, except for flags and arguments that take a path. Completion
+// never contacts a cluster, so that the Tab key always responds immediately.
+func limitFileCompletionToPaths(cmd *cobra.Command) {
 	if cmd.ValidArgsFunction == nil {
 		cmd.ValidArgsFunction = cobra.NoFileCompletions
 	}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		placeholder, _ := pflag.UnquoteUsage(f)
-		if _, offered := cmd.GetFlagCompletionFunc(f.Name); !offered && !slices.Contains([]string{"FILE", "PATH", "PATTERN"}, placeholder) {
-			completeWithFunc(cmd, f.Name, cobra.NoFileCompletions)
+		if _, hasCompletion := cmd.GetFlagCompletionFunc(f.Name); !hasCompletion &&
+			!slices.Contains([]string{"FILE", "PATH", "PATTERN"}, placeholder) {
+			completeFlagWithFunc(cmd, f.Name, cobra.NoFileCompletions)
 		}
 	})
 }
 
-// describeForCompletion removes the backquotes from all flag descriptions if args is a request for shell completion. pflag uses
-// backquotes to mark the name of a flag's value, as in `FILE`, and shells would display them.
-func describeForCompletion(root *cobra.Command, args []string) {
+// stripBackquotesForCompletion removes the backquotes from all flag descriptions if args is a request for shell completion. pflag
+// uses backquotes to mark the name of a flag's value, as in `FILE`, and shells would display them.
+func stripBackquotesForCompletion(root *cobra.Command, args []string) {
 	if len(args) == 0 || args[0] != cobra.ShellCompRequestCmd {
 		return
 	}
@@ -46,8 +47,8 @@ func describeForCompletion(root *cobra.Command, args []string) {
 	}
 }
 
-// refuseUnknownShells adds cobra's completion command, and makes it fail for an unknown shell. By default, cobra prints the help
-// and exits with 0. Set the output of root before calling this function, because the completion command keeps that writer.
+// refuseUnknownShells adds cobra's completion command, and makes it fail for an unknown shell. By default, cobra would print the
+// help and exit with 0. Call root.SetOut first, because cobra captures the output writer when it creates the command.
 func refuseUnknownShells(root *cobra.Command) {
 	root.InitDefaultCompletionCmd()
 	completion, _, err := root.Find([]string{"completion"})
@@ -67,8 +68,8 @@ func refuseUnknownShells(root *cobra.Command) {
 	}
 }
 
-// kubeContexts returns the names of the contexts in the kubeconfig, for shell completion.
-func kubeContexts(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
+// completeKubeContexts returns the names of the contexts in the kubeconfig, for shell completion.
+func completeKubeContexts(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = cmd.Flag("kubeconfig").Value.String()
 	config, err := rules.Load()

@@ -35,7 +35,8 @@ func requireBootstrapServer(cmd *cobra.Command) error {
 	return nil
 }
 
-// arguments returns the connection flags as command-line arguments, for use in suggested commands.
+// arguments returns the connection flags as command-line arguments. Sluice includes them when it prints a follow-up command for
+// the user to copy.
 func (c *connectionFlags) arguments() []string {
 	args := []string{"--bootstrap-server", strings.Join(c.bootstrapServers, ",")}
 	if c.commandConfig != "" {
@@ -58,7 +59,7 @@ func (c *connectionFlags) newClient(clientID string, warnings io.Writer) (_ *kaf
 		if strings.Contains(server, "@") { // the error omits the address, which may contain a password
 			return nil, errors.New("--bootstrap-server takes no credentials: write HOST:PORT, and put them into the file of --command-config")
 		}
-		address, err := brokerAddress(server, cfg.Security)
+		address, err := parseBrokerAddress(server, cfg.Security)
 		if err != nil {
 			return nil, fmt.Errorf("--bootstrap-server=%s: %w", words.Command(server), err)
 		}
@@ -67,47 +68,48 @@ func (c *connectionFlags) newClient(clientID string, warnings io.Writer) (_ *kaf
 	return kafka.New(cfg)
 }
 
-// brokerAddress validates a bootstrap server and returns it as HOST:PORT. Like Kafka's clients, it also accepts the form
+// parseBrokerAddress validates a bootstrap server and returns it as HOST:PORT. Like Kafka's clients, it also accepts the form
 // LISTENER://HOST:PORT of advertised.listeners.
-func brokerAddress(server string, settings security.Config) (string, error) {
+func parseBrokerAddress(server string, settings security.Config) (string, error) {
 	address := strings.TrimSuffix(strings.TrimSpace(server), "/")
 	if listener, rest, found := strings.Cut(address, "://"); found {
-		if err := checkListener(strings.ToUpper(listener), settings); err != nil {
+		if err := checkListenerName(strings.ToUpper(listener), settings); err != nil {
 			return "", err
 		}
 		address = rest
 	}
 	host, port, err := net.SplitHostPort(address)
-	number, errPort := strconv.ParseUint(port, 10, 16)
+	portNumber, errPort := strconv.ParseUint(port, 10, 16)
 	switch {
-	case hostName.MatchString(address) && strings.Trim(address, "0123456789") != "":
+	case hostNamePattern.MatchString(address) && strings.Trim(address, "0123456789") != "":
 		return "", fmt.Errorf("the port is missing: write HOST:PORT, such as %s:9092", address)
 	case err != nil:
 		return "", errors.New("write HOST:PORT, with commas between several, and an IPv6 address in brackets")
-	case errPort != nil || number == 0:
+	case errPort != nil || portNumber == 0:
 		return "", errors.New("the port must be a number from 1 to 65535")
 	}
 	return net.JoinHostPort(host, port), nil
 }
 
-var hostName = regexp.MustCompile(`^[\w.-]+$`)
+var hostNamePattern = regexp.MustCompile(`^[\w.-]+$`)
 
-// checkListener returns an error if the listener name in an address implies a protocol that contradicts the security settings.
-// Kafka's clients ignore the name, but a user who writes SSL:// expects encryption. Names that imply no protocol are accepted.
-func checkListener(name string, settings security.Config) error {
+// checkListenerName returns an error if the listener name in an address contradicts the settings from --command-config, such as
+// SSL://kafka:9093 without TLS settings. Kafka's clients ignore the listener name, but a user who writes SSL:// expects
+// encryption. Names that imply no protocol, such as INTERNAL, are accepted.
+func checkListenerName(name string, settings security.Config) error {
 	usesTLS := strings.Contains(name, "SSL") || strings.Contains(name, "TLS")
 	protocol := security.ProtocolSASLPlain
 	if usesTLS {
 		protocol = security.ProtocolSASLTLS
 	}
-	const remedy = "%s:// asks for %s, which the address alone does not turn on: add --command-config with a file that sets security.protocol=%s"
+	const missingSettingFormat = "%s:// asks for %s, which the address alone does not turn on: add --command-config with a file that sets security.protocol=%s"
 	switch {
 	case name == "HTTP" || name == "HTTPS":
 		return errors.New("brokers do not speak HTTP: write HOST:PORT of a broker")
 	case strings.Contains(name, "SASL") && settings.SASL == nil:
-		return fmt.Errorf(remedy+" and the credentials", name, "authentication", protocol)
+		return fmt.Errorf(missingSettingFormat+" and the credentials", name, "authentication", protocol)
 	case usesTLS && settings.TLS == nil:
-		return fmt.Errorf(remedy+" or %s", name, "TLS", security.ProtocolTLS, security.ProtocolSASLTLS)
+		return fmt.Errorf(missingSettingFormat+" or %s", name, "TLS", security.ProtocolTLS, security.ProtocolSASLTLS)
 	case strings.HasSuffix(name, security.ProtocolPlain) && settings.TLS != nil:
 		return errors.New("the address asks for no encryption, and --command-config for TLS: correct one of them")
 	}

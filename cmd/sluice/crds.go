@@ -25,7 +25,7 @@ func newCRDsCommand() *cobra.Command {
 		Long: "Prints the custom resource definitions of Sluice's kinds:\n\n" +
 			"  sluice crds | kubectl apply --server-side -f -\n\n" +
 			"This is needed only if the operator is not allowed to create missing CRDs.\nStrimzi's CRDs work as well.",
-		Args: onlyFlags,
+		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return crds.Print(cmd.OutOrStdout()) },
 	}
 }
@@ -46,15 +46,17 @@ func ensureCRDs(ctx context.Context, config *rest.Config, install bool) error {
 	return crds.Install(ctx, c)
 }
 
-// addStrimziCheck adds a background check to the manager, which warns if Strimzi's operator runs in a cluster that has Sluice's
-// CRDs instead of Strimzi's own.
+// addStrimziCheck adds a background check to the manager. Sluice's CRDs have the same names as Strimzi's, and the check warns if
+// Strimzi's operator runs in a Kubernetes cluster that has Sluice's version of the CRDs.
 func addStrimziCheck(mgr ctrl.Manager, opts options.Operator) error {
-	documents, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	discoveryClient, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("creating a client for the API server's schemas: %w", err)
 	}
-	check := &crds.StrimziCheck{Mapper: mgr.GetRESTMapper(), Documents: documents.OpenAPIV3WithContext(context.Background())}
-	if !opts.Namespaced() && len(opts.Controllers) > 0 { // otherwise the operator's RBAC rules do not allow these Events
+	check := &crds.StrimziCheck{Mapper: mgr.GetRESTMapper(), Documents: discoveryClient.OpenAPIV3WithContext(context.Background())}
+	// The warning is also recorded as an Event, but only if the operator watches all namespaces and runs controllers.
+	// In other installations, its RBAC rules do not allow Events about cluster-scoped objects such as CRDs.
+	if !opts.Namespaced() && len(opts.Controllers) > 0 {
 		check.Recorder = events.For(mgr, "sluice")
 	}
 	return mgr.Add(check)

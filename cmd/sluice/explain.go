@@ -12,11 +12,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rulesdoc"
 )
 
-const explainName = "explain"
+const explainCommandName = "explain"
 
 func newExplainCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:        explainName + " [RULE]",
+		Use:        explainCommandName + " [RULE]",
 		Short:      "Explain a rule that refused a resource or warned about it",
 		GroupID:    groupManifests,
 		SuggestFor: []string{"rule", "rules"},
@@ -27,7 +27,7 @@ lists all rules. It needs neither a cluster nor network access.
 Exit codes: 0 if it printed an explanation, and 2 if it could not.`,
 		Example: "  sluice explain topic-partitions-shrink\n" +
 			"  sluice explain",
-		ValidArgsFunction: completeRule,
+		ValidArgsFunction: completeRuleNames,
 		RunE:              runExplain,
 	}
 }
@@ -51,8 +51,8 @@ func runExplain(cmd *cobra.Command, names []string) (err error) {
 	return nil
 }
 
-func completeRule(_ *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	names := slices.DeleteFunc(rulesdoc.Names(), func(name string) bool { return len(args) > 0 || !strings.HasPrefix(name, typed) })
+func completeRuleNames(_ *cobra.Command, args []string, prefix string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	names := slices.DeleteFunc(rulesdoc.Names(), func(name string) bool { return len(args) > 0 || !strings.HasPrefix(name, prefix) })
 	return names, cobra.ShellCompDirectiveNoFileComp
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-const exportName = "export"
+const exportCommandName = "export"
 
 type exportOptions struct {
 	connection connectionFlags
@@ -26,7 +26,7 @@ type exportOptions struct {
 func newExportCommand() *cobra.Command {
 	var opts exportOptions
 	cmd := &cobra.Command{
-		Use:     exportName + " --bootstrap-server HOST:PORT --cluster NAME",
+		Use:     exportCommandName + " --bootstrap-server HOST:PORT --cluster NAME",
 		Short:   "Print existing topics as KafkaTopic manifests",
 		GroupID: groupKafka,
 		Long: `Prints a protected KafkaTopic for each topic, with its partitions, its replicas
@@ -44,9 +44,9 @@ run, and 3 if it left out topics whose configs it could not read.`,
 		Example: "  sluice export --bootstrap-server kafka:9092 --cluster my-cluster > topics.yaml\n" +
 			"  sluice export --bootstrap-server kafka:9092 --cluster my-cluster \\\n" +
 			"    --topics 'shop\\..*' -n shop --output-dir topics/",
-		Args: onlyFlags,
+		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), opts.complete()); err != nil {
+			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmptyFlags(cmd.Flags()), opts.parseFlags()); err != nil {
 				return err
 			}
 			if err := runExport(cmd, opts); err != nil {
@@ -62,11 +62,12 @@ run, and 3 if it left out topics whose configs it could not read.`,
 	f.StringArrayVar(&opts.Scope.Topics, "topics", nil, "export only these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringArrayVar(&opts.Scope.ExcludedTopics, "exclude-topics", nil, "skip these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringVar(&opts.Folder, "output-dir", "", "write one file for each topic into the folder at this `PATH`; existing files are kept")
-	f.Var(&singleFile{&opts.policyFile}, "policies", "YAML `FILE` with the policies of an external cluster; the manifests then also state the inherited values that the policies limit")
+	f.Var(&singleFileFlag{&opts.policyFile}, "policies", "YAML `FILE` with the policies of an external cluster; the manifests then also state the inherited values that the policies limit")
 	return cmd
 }
 
-func (o *exportOptions) complete() error {
+// parseFlags validates --cluster and --namespace, and splits the topic lists into their entries.
+func (o *exportOptions) parseFlags() error {
 	switch {
 	case o.Cluster == "":
 		return errors.New("--cluster is missing: name the Kafka resource or the external cluster that the topics belong to")
@@ -86,7 +87,7 @@ func runExport(cmd *cobra.Command, opts exportOptions) (err error) {
 		return err
 	}
 	for _, p := range opts.Policies {
-		if namespace, _ := p.DependsOn(); namespace && opts.Namespace == "" {
+		if needsNamespace, _ := p.DependsOn(); needsNamespace && opts.Namespace == "" {
 			return fmt.Errorf("--namespace is missing, and the policy %s depends on it: name the namespace that the manifests are for", p.Name)
 		}
 	}

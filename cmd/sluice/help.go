@@ -25,23 +25,24 @@ var commandGroups = []*cobra.Group{
 	{ID: groupOther, Title: "Other commands"},
 }
 
-// The width of the help, and the columns in which descriptions begin.
+// helpWidth is the line width of the help. commandColumn and flagColumn are the columns in which the descriptions of commands and
+// of flags begin.
 const (
 	helpWidth     = 80
 	commandColumn = 21
 	flagColumn    = 28
 )
 
-// flagGroups is the key of the cobra annotation that stores a command's flag groups. Each group is one line, which consists of
-// the title, a tab, and the flag names.
-const flagGroups = "flag-groups"
+// flagGroupsAnnotation is the key of the cobra annotation that stores a command's flag groups. Each group is one line, which
+// consists of the title, a tab, and the flag names.
+const flagGroupsAnnotation = "flag-groups"
 
 // groupFlags lists the named flags under a title in the help. Groups and flags appear in the order in which they are passed.
 func groupFlags(cmd *cobra.Command, title string, names ...string) {
 	if cmd.Annotations == nil {
 		cmd.Annotations = map[string]string{}
 	}
-	cmd.Annotations[flagGroups] += title + "\t" + strings.Join(names, " ") + "\n"
+	cmd.Annotations[flagGroupsAnnotation] += title + "\t" + strings.Join(names, " ") + "\n"
 }
 
 // printUsage prints the part of the help that follows a command's description: usage, subcommands, examples and flags.
@@ -77,7 +78,7 @@ func printCommands(out io.Writer, parent *cobra.Command) {
 }
 
 func printFlags(out io.Writer, cmd *cobra.Command) {
-	for _, group := range visibleFlags(cmd) {
+	for _, group := range visibleFlagGroups(cmd) {
 		fmt.Fprintf(out, "\n%s:\n", group.title)
 		for _, f := range group.flags {
 			_, description := pflag.UnquoteUsage(f)
@@ -94,41 +95,41 @@ type flagGroup struct {
 	flags []*pflag.Flag
 }
 
-// visibleFlags returns a command's flags for the help: first the groups that groupFlags has defined, and then one group with all
-// other flags that are not hidden.
-func visibleFlags(cmd *cobra.Command) (groups []flagGroup) {
-	var listed []*pflag.Flag
-	others := flagGroup{title: "Flags"}
-	for line := range strings.Lines(cmd.Annotations[flagGroups]) {
+// visibleFlagGroups returns a command's flags for the help: first the groups that groupFlags has defined, and then one group with
+// all other flags that are not hidden.
+func visibleFlagGroups(cmd *cobra.Command) (groups []flagGroup) {
+	var groupedFlags []*pflag.Flag
+	ungrouped := flagGroup{title: "Flags"}
+	for line := range strings.Lines(cmd.Annotations[flagGroupsAnnotation]) {
 		title, names, _ := strings.Cut(line, "\t")
 		group := flagGroup{title: title}
 		for name := range strings.FieldsSeq(names) {
 			group.flags = append(group.flags, cmd.Flags().Lookup(name))
 		}
-		groups, listed = append(groups, group), append(listed, group.flags...)
-		others.title = "Other flags"
+		groups, groupedFlags = append(groups, group), append(groupedFlags, group.flags...)
+		ungrouped.title = "Other flags"
 	}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden && !slices.Contains(listed, f) {
-			others.flags = append(others.flags, f)
+		if !f.Hidden && !slices.Contains(groupedFlags, f) {
+			ungrouped.flags = append(ungrouped.flags, f)
 		}
 	})
-	if len(others.flags) > 0 {
-		groups = append(groups, others)
+	if len(ungrouped.flags) > 0 {
+		groups = append(groups, ungrouped)
 	}
 	return groups
 }
 
 // flagSyntax returns a flag as the help shows it, indented so that the long names of all flags line up.
 func flagSyntax(f *pflag.Flag) string {
-	written := "    --" + f.Name
+	syntax := "    --" + f.Name
 	if f.Shorthand != "" {
-		written = "-" + f.Shorthand + ", --" + f.Name
+		syntax = "-" + f.Shorthand + ", --" + f.Name
 	}
 	if placeholder, _ := pflag.UnquoteUsage(f); f.NoOptDefVal == "" {
-		written += " " + strings.ToUpper(placeholder)
+		syntax += " " + strings.ToUpper(placeholder)
 	}
-	return written
+	return syntax
 }
 
 // flagDefault returns the default of a flag for the help, or an empty string if the default is a zero value.

@@ -7,7 +7,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// The executable names under which kubectl looks for the plugin and for the plugin's completion helper.
+// The sluice binary also works as a kubectl plugin if it is installed under these names. kubectl runs pluginProgram for `kubectl
+// sluice`, and completionProgram to complete the plugin's arguments in a shell.
 const (
 	pluginProgram     = "kubectl-sluice"
 	completionProgram = "kubectl_complete-sluice"
@@ -15,22 +16,23 @@ const (
 
 func programName(path string) string { return strings.TrimSuffix(filepath.Base(path), ".exe") }
 
-// argumentsOf returns the arguments to pass to cobra. When kubectl runs this program as the completion helper, it passes the
+// cobraArguments returns the arguments to pass to cobra. When kubectl runs this program as the completion helper, it passes the
 // words typed so far, and expects the output of cobra's hidden __complete command.
-func argumentsOf(program string, args []string) []string {
+func cobraArguments(program string, args []string) []string {
 	if programName(program) == completionProgram {
 		return append([]string{cobra.ShellCompRequestCmd}, args...)
 	}
 	return args
 }
 
-// nameAsPlugin makes the help say "kubectl sluice" if kubectl runs the program.
-func nameAsPlugin(root *cobra.Command, program string) {
+// usePluginNameInHelp makes the help say "kubectl sluice" if kubectl runs the program.
+func usePluginNameInHelp(root *cobra.Command, program string) {
 	if name := programName(program); name != pluginProgram && name != completionProgram {
 		return
 	}
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl sluice"}
-	// Cobra's completion scripts would complete "sluice", not "kubectl sluice". kubectl's own scripts complete the plugin.
+	// Remove the completion command, because its scripts would complete "sluice", not "kubectl sluice". The shell completion of
+	// kubectl already covers plugins.
 	root.CompletionOptions.DisableDefaultCmd = true
 	for _, cmd := range root.Commands() {
 		rename := strings.NewReplacer(" sluice "+cmd.Name(), " "+cmd.CommandPath())

@@ -10,8 +10,8 @@ func TestHelpSaysKubectlSluiceOnlyWhenRunAsAPlugin(t *testing.T) {
 		"/usr/local/bin/kubectl-sluice": "kubectl sluice",
 		"/opt/kubectl-sluice/sluice":    "sluice",
 	} {
-		root := newRoot()
-		nameAsPlugin(root, program)
+		root := newRootCommand()
+		usePluginNameInHelp(root, program)
 		var out strings.Builder
 		root.SetOut(&out)
 		root.SetArgs([]string{"validate", "--help"})
@@ -28,10 +28,10 @@ func TestHelpSaysKubectlSluiceOnlyWhenRunAsAPlugin(t *testing.T) {
 
 func TestKubectlCompletionHelperCompletesPluginArguments(t *testing.T) {
 	typed := []string{"top", "-o", ""}
-	if out, _, code := run(t, "", argumentsOf("/usr/local/bin/kubectl_complete-sluice", typed)...); code != 0 || !strings.HasPrefix(out, "table\njson\n:") {
+	if out, _, code := run(t, "", cobraArguments("/usr/local/bin/kubectl_complete-sluice", typed)...); code != 0 || !strings.HasPrefix(out, "table\njson\n:") {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
-	if got := argumentsOf("/usr/local/bin/kubectl-sluice", typed); len(got) != len(typed) {
+	if got := cobraArguments("/usr/local/bin/kubectl-sluice", typed); len(got) != len(typed) {
 		t.Errorf("the plugin gets %q", got)
 	}
 }

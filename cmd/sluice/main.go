@@ -18,14 +18,14 @@ import (
 )
 
 func main() {
-	os.Exit(execute(ctrl.SetupSignalHandler(), argumentsOf(os.Args[0], os.Args[1:]), os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(execute(ctrl.SetupSignalHandler(), cobraArguments(os.Args[0], os.Args[1:]), os.Stdin, os.Stdout, os.Stderr))
 }
 
 // execute runs the command line and returns the exit code.
 func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	root := newRoot()
-	nameAsPlugin(root, os.Args[0])
-	describeForCompletion(root, args)
+	root := newRootCommand()
+	usePluginNameInHelp(root, os.Args[0])
+	stripBackquotesForCompletion(root, args)
 	root.SetArgs(args)
 	root.SetIn(stdin)
 	root.SetOut(stdout)
@@ -35,30 +35,31 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	switch {
 	case err == nil:
 		return 0
-	case errors.Is(err, errRefused), errors.Is(err, rebalance.ErrIncomplete), errors.Is(err, check.ErrFailed):
+	case errors.Is(err, errManifestRefused), errors.Is(err, rebalance.ErrIncomplete), errors.Is(err, check.ErrFailed):
 		return 1 // the command has already printed the reason
 	case errors.Is(err, check.ErrUnknown), errors.Is(err, export.ErrIncomplete):
 		return 3
 	}
 	if isUsageError(err) {
-		err = explainUsage(cmd, args, err)
+		err = explainUsageError(cmd, args, err)
 		printError(stderr, err)
 		fmt.Fprintf(stderr, "See '%s --help'.\n", cmd.CommandPath())
-		if cmd.Name() == rebalanceName {
-			endStream(args, stdout, err)
+		if cmd.Name() == rebalanceCommandName {
+			printUsageErrorAsJSONL(args, stdout, err)
 		}
 	} else {
 		printError(stderr, err)
 	}
 	// The commands listed here exit with 2 if they cannot run. The other commands exit with 1 in that case, as they did in
 	// earlier releases, so that existing scripts keep working.
-	if slices.Contains([]string{validateName, checkName, rebalanceName, exportName, statusName, explainName}, cmd.Name()) {
+	if slices.Contains([]string{validateCommandName, checkCommandName, rebalanceCommandName,
+		exportCommandName, statusCommandName, explainCommandName}, cmd.Name()) {
 		return 2
 	}
 	return 1
 }
 
-func newRoot() *cobra.Command {
+func newRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "sluice",
 		Short: "Makes it safe to change Apache Kafka on Kubernetes",
@@ -85,7 +86,7 @@ this at kubectl apply and when a cluster is scaled.`,
 	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newExplainCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(),
 		newExportCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newCopyExporterCommand(), newVersionCommand())
 	for _, cmd := range root.Commands() {
-		completeOnlyPaths(cmd)
+		limitFileCompletionToPaths(cmd)
 	}
 	return root
 }

@@ -32,6 +32,9 @@ import (
 	"github.com/sluice-kafka/sluice/webhooks"
 )
 
+// This file configures the controller-runtime manager in which the operator runs: its connection to the API server, its cache,
+// and its webhook and metrics servers.
+
 func restConfig(opts options.Operator) (*rest.Config, error) {
 	var config *rest.Config
 	var err error
@@ -52,7 +55,7 @@ func restConfig(opts options.Operator) (*rest.Config, error) {
 	return config, nil
 }
 
-func managerOptions(opts options.Operator, source *certs.Source, log logr.Logger) ctrl.Options {
+func managerOptions(opts options.Operator, certSource *certs.Source, log logr.Logger) ctrl.Options {
 	return ctrl.Options{
 		Scheme: newScheme(),
 		Logger: log,
@@ -65,11 +68,11 @@ func managerOptions(opts options.Operator, source *certs.Source, log logr.Logger
 			// much memory, and more permissions.
 			Cache: &client.CacheOptions{DisableFor: []client.Object{&corev1.Secret{}, &corev1.ConfigMap{}}},
 		},
-		Metrics: metricsOptions(opts, source),
+		Metrics: metricsOptions(opts, certSource),
 		WebhookServer: webhook.NewServer(webhook.Options{
 			Host:    opts.Webhooks.BindAddress,
 			Port:    opts.Webhooks.Port,
-			TLSOpts: []func(*tls.Config){source.Configure},
+			TLSOpts: []func(*tls.Config){certSource.Configure},
 		}),
 		HealthProbeBindAddress: opts.Serving.HealthProbeBindAddress,
 		LeaderElection:         opts.LeaderElect,
@@ -94,14 +97,15 @@ func newScheme() *runtime.Scheme {
 // newInformer creates informers that use less memory than the default. KafkaTopics get no namespace index: nothing lists them by
 // namespace alone, and with very many topics the index would take a large part of each garbage collection. ConfigMaps get an
 // informer that shrinks each ConfigMap as it is listed, instead of first holding the complete list in memory.
-func newInformer(source toolscache.ListerWatcher, of runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
-	switch of.(type) {
+func newInformer(listWatcher toolscache.ListerWatcher, exampleObject runtime.Object, resync time.Duration,
+	indexers toolscache.Indexers) toolscache.SharedIndexInformer {
+	switch exampleObject.(type) {
 	case *apiv1.KafkaTopic:
 		indexers = toolscache.Indexers{}
 	case *corev1.ConfigMap:
-		return labelled.NewInformer(source, of, resync, indexers)
+		return labelled.NewInformer(listWatcher, exampleObject, resync, indexers)
 	}
-	return toolscache.NewSharedIndexInformer(source, of, resync, indexers)
+	return toolscache.NewSharedIndexInformer(listWatcher, exampleObject, resync, indexers)
 }
 
 // shrinkCachedObjects returns the cache transform that removes data that Sluice does not need from objects. This saves much
@@ -110,7 +114,8 @@ func shrinkCachedObjects() toolscache.TransformFunc {
 	compactor := new(topicplan.Compactor)
 	return func(in any) (any, error) {
 		if t, ok := in.(*apiv1.KafkaTopic); ok {
-			// Compacted KafkaTopics share their annotation maps, so dropLastApplied must not delete from those maps.
+			// Compact also drops the last-applied annotation, and lets KafkaTopics with equal annotations share one map. Skip
+			// dropLastApplied, because it would write to that shared map.
 			compactor.Compact(t)
 			return t, nil
 		}
@@ -119,12 +124,13 @@ func shrinkCachedObjects() toolscache.TransformFunc {
 }
 
 // dropLastApplied removes kubectl's last-applied-configuration annotation, which is a copy of the whole object, from a cached
-// object. The annotation stays on the API server, because Sluice changes users' resources only with patches, which do not mention
-// it. managedFields are kept, because they show who added a finalizer.
+// object. The API server keeps the annotation, because Sluice changes users' resources only with patches, never by writing a
+// cached object back. managedFields are kept, because they show who added a finalizer.
 func dropLastApplied(in any) (any, error) {
 	object, err := meta.Accessor(in)
 	if err != nil {
-		// The input is a tombstone. The object inside it was already transformed when it entered the cache.
+		// The input is a tombstone (DeletedFinalStateUnknown). The object inside was already transformed when it entered the
+		// cache.
 		return in, nil //nolint:nilerr // nothing to remove
 	}
 	if annotations := object.GetAnnotations(); annotations != nil {
@@ -134,14 +140,14 @@ func dropLastApplied(in any) (any, error) {
 	return in, nil
 }
 
-func metricsOptions(opts options.Operator, source *certs.Source) metricsserver.Options {
+func metricsOptions(opts options.Operator, certSource *certs.Source) metricsserver.Options {
 	m := metricsserver.Options{BindAddress: opts.Serving.MetricsBindAddress}
 	if opts.Serving.MetricsSecure {
 		m.SecureServing = true
 		m.FilterProvider = metrics.Guard
 		if opts.Webhooks.Enabled {
 			// The metrics server shares the webhook certificate. Without webhooks, it generates a self-signed certificate.
-			m.TLSOpts = []func(*tls.Config){source.Configure}
+			m.TLSOpts = []func(*tls.Config){certSource.Configure}
 		}
 	}
 	if opts.Serving.EnableDebug {

@@ -37,7 +37,7 @@ func TestInformerCacheDropsTheLastAppliedAnnotationAndKeepsOtherMetadata(t *test
 func TestInformerCacheDropsManagedFieldsAndTheLastAppliedAnnotationOfKafkaTopics(t *testing.T) {
 	for mode, transform := range map[string]cache.TransformFunc{
 		"operator":   managerOptions(options.Default(), nil, logr.Discard()).Cache.DefaultTransform,
-		"topic-only": topicOnlyManager(options.DefaultTopicOnly(), logr.Discard()).Cache.DefaultTransform,
+		"topic-only": topicOnlyManagerOptions(options.DefaultTopicOnly(), logr.Discard()).Cache.DefaultTransform,
 	} {
 		out, err := transform(&apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{
 			Annotations:   map[string]string{corev1.LastAppliedConfigAnnotation: "{}"},
@@ -62,7 +62,7 @@ func (c *stagedCache) WaitForCacheSync(context.Context) bool {
 }
 
 func TestOperatorStaysReadyOnceItsCachesHaveSynced(t *testing.T) {
-	check := cachesSynced(&stagedCache{answers: []bool{false, true, false}})
+	check := newCacheSyncCheck(&stagedCache{answers: []bool{false, true, false}})
 	req := httptest.NewRequest("GET", "/readyz", nil)
 	for i, want := range []error{errNotSynced, nil, nil} {
 		if err := check(req); !errors.Is(err, want) {

@@ -36,7 +36,7 @@ and the leader runs the controllers. Stops on SIGTERM or Ctrl-C.
 
 Each flag has an environment variable, named in brackets. The flag overrides it.
 Lists are separated by commas.`,
-		Args: onlyFlags,
+		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := options.BindEnv(cmd.Flags(), os.LookupEnv); err != nil {
 				return err
@@ -44,7 +44,7 @@ Lists are separated by commas.`,
 			if err := opts.Complete(); err != nil {
 				return err
 			}
-			log, err := startLog(opts.Log, cmd.ErrOrStderr())
+			log, err := setUpLogging(opts.Log, cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -52,16 +52,16 @@ Lists are separated by commas.`,
 		},
 	}
 	opts.AddFlags(cmd.Flags())
-	completeWith(cmd, "controllers", opts.Controllers...)
-	completeWith(cmd, "cert-mode", options.CertModeSelfSigned, options.CertModeCertManager)
-	completeWith(cmd, "on-unreachable", apiv1.OnUnreachableWait, apiv1.OnUnreachableOrphan)
-	completeWith(cmd, "log-level", "debug", "info", "error")
-	completeWith(cmd, "log-format", options.LogFormatJSON, options.LogFormatConsole)
+	completeFlagValues(cmd, "controllers", opts.Controllers...)
+	completeFlagValues(cmd, "cert-mode", options.CertModeSelfSigned, options.CertModeCertManager)
+	completeFlagValues(cmd, "on-unreachable", apiv1.OnUnreachableWait, apiv1.OnUnreachableOrphan)
+	completeFlagValues(cmd, "log-level", "debug", "info", "error")
+	completeFlagValues(cmd, "log-format", options.LogFormatJSON, options.LogFormatConsole)
 	return cmd
 }
 
-// startLog creates the operator's logger, and makes controller-runtime and client-go (klog) use it too.
-func startLog(opts options.Log, out io.Writer) (logr.Logger, error) {
+// setUpLogging creates the operator's logger, and makes controller-runtime and client-go (klog) use it too.
+func setUpLogging(opts options.Log, out io.Writer) (logr.Logger, error) {
 	log, err := logging.New(opts, out)
 	if err != nil {
 		return logr.Logger{}, err
@@ -83,16 +83,18 @@ func runOperator(ctx context.Context, opts options.Operator, log logr.Logger) er
 	if err := ensureCRDs(ctx, config, opts.InstallCRDs); err != nil {
 		log.Error(err, "Not all CRDs are installed")
 	}
-	source := certs.NewSource(clock.RealClock{})
-	settings := managerOptions(opts, source, log)
-	ctx, settings.WebhookServer = webhooks.Drain(ctx, settings.WebhookServer, clock.RealClock{}, opts.Webhooks.ShutdownDelay)
-	mgr, err := ctrl.NewManager(config, settings)
+	certSource := certs.NewSource(clock.RealClock{})
+	managerOpts := managerOptions(opts, certSource, log)
+	// After SIGTERM, keep serving webhooks for ShutdownDelay, because API servers still call this pod for a while. The new ctx is
+	// canceled only after that delay.
+	ctx, managerOpts.WebhookServer = webhooks.Drain(ctx, managerOpts.WebhookServer, clock.RealClock{}, opts.Webhooks.ShutdownDelay)
+	mgr, err := ctrl.NewManager(config, managerOpts)
 	if err != nil {
 		return fmt.Errorf("creating the manager: %w", err)
 	}
-	health := newHealth(mgr, opts, source)
+	health := newHealthChecks(mgr, opts, certSource)
 	if opts.Webhooks.Enabled {
-		if err := addWebhooks(mgr, opts, source); err != nil {
+		if err := addWebhooks(mgr, opts, certSource); err != nil {
 			return err
 		}
 	}
@@ -112,8 +114,9 @@ func runOperator(ctx context.Context, opts options.Operator, log logr.Logger) er
 	return nil
 }
 
-func addWebhooks(mgr ctrl.Manager, opts options.Operator, source *certs.Source) error {
-	err := certs.Add(mgr, source, certs.Options{
+// addWebhooks adds the admission webhooks to the manager, together with the management of the webhook certificate.
+func addWebhooks(mgr ctrl.Manager, opts options.Operator, certSource *certs.Source) error {
+	err := certs.Add(mgr, certSource, certs.Options{
 		Mode:                    certs.Mode(opts.Certificates.Mode),
 		Namespace:               opts.Namespace,
 		SecretName:              opts.Certificates.Secret,
@@ -129,23 +132,24 @@ func addWebhooks(mgr ctrl.Manager, opts options.Operator, source *certs.Source) 
 		return fmt.Errorf("preparing the serving certificate: %w", err)
 	}
 	metrics.RegisterServingCertificate(ctrlmetrics.Registry, func() (renewal, expiry time.Time) {
-		return source.Schedule(certs.Mode(opts.Certificates.Mode))
+		return certSource.Schedule(certs.Mode(opts.Certificates.Mode))
 	})
-	clusters := make([]webhooks.Cluster, 0, len(opts.Topics.ExternalClusters))
+	externalClusters := make([]webhooks.Cluster, 0, len(opts.Topics.ExternalClusters))
 	for _, c := range opts.Topics.ExternalClusters {
-		own, err := c.Alterable()
+		alterableConfigs, err := c.Alterable()
 		if err != nil {
 			return err
 		}
-		clusters = append(clusters, webhooks.Cluster{Name: c.Name, Namespaces: c.Namespaces, ReplicasEngine: c.ReplicasEngine != "", Alterable: own})
+		externalClusters = append(externalClusters, webhooks.Cluster{Name: c.Name, Namespaces: c.Namespaces,
+			ReplicasEngine: c.ReplicasEngine != "", Alterable: alterableConfigs})
 	}
-	alterable, err := topicplan.ParseAlterable(opts.Topics.AlterableConfig)
+	defaultAlterableConfigs, err := topicplan.ParseAlterable(opts.Topics.AlterableConfig)
 	if err != nil {
 		return fmt.Errorf("reading the alterable options of topics: %w", err)
 	}
 	if err := webhooks.Add(mgr, webhooks.Options{
 		StrictConfig: opts.Webhooks.StrictConfig, AllowPrivilegedPods: opts.Clusters.AllowPrivilegedPods, ClusterCertificates: opts.Clusters.Certificates,
-		Alterable: alterable, Clusters: clusters, WarnOnly: opts.Webhooks.WarnOnly, Policies: opts.Policies,
+		Alterable: defaultAlterableConfigs, Clusters: externalClusters, WarnOnly: opts.Webhooks.WarnOnly, Policies: opts.Policies,
 	}); err != nil {
 		return fmt.Errorf("preparing the webhooks: %w", err)
 	}

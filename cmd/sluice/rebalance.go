@@ -15,12 +15,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-const rebalanceName = "rebalance"
+const rebalanceCommandName = "rebalance"
 
 func newRebalanceCommand() *cobra.Command {
 	var opts rebalanceOptions
 	cmd := &cobra.Command{
-		Use:        rebalanceName + " --bootstrap-server HOST:PORT",
+		Use:        rebalanceCommandName + " --bootstrap-server HOST:PORT",
 		Short:      "Drain, fill or balance brokers, and roll that back",
 		GroupID:    groupKafka,
 		SuggestFor: []string{"reassign", "drain", "balance", "rollback"},
@@ -53,9 +53,9 @@ balancing the whole cluster is only a warning.`,
 
   # Run a reviewed plan, or a rollback file
   sluice rebalance --bootstrap-server kafka:9092 --execute plan.json`,
-		Args: onlyFlags,
+		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := opts.complete(cmd); err != nil {
+			if err := opts.parseFlags(cmd); err != nil {
 				return err
 			}
 			if err := runRebalance(cmd, opts); err != nil {
@@ -91,10 +91,10 @@ func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 	// If the output is piped, as into tee, Ctrl-C also ends the process that reads it. The next write would then raise SIGPIPE,
 	// and kill this process before it has cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
-	stop, abandon := stopAndAbandonContexts(cmd.Context())
+	stopCtx, abandonCtx := stopAndAbandonContexts(cmd.Context())
 	opts.Invocation = append(strings.Fields(cmd.CommandPath()), opts.connection.arguments()...)
-	run := rebalance.Command{Kafka: client, Options: opts.Options, Console: console, Abandon: abandon}
-	return kafka.Explain(run.Run(stop))
+	command := rebalance.Command{Kafka: client, Options: opts.Options, Console: console, Abandon: abandonCtx}
+	return kafka.Explain(command.Run(stopCtx))
 }
 
 // terminalWidth returns the width of the terminal.
@@ -105,32 +105,34 @@ func terminalWidth() int {
 	return proposal.Width // the terminal does not report its width
 }
 
-// stopAndAbandonContexts returns the two contexts that end a rebalance. first asks for a clean stop, and is canceled by the first
-// SIGINT or SIGTERM, when the terminal closes, or when ctx is done. second asks for an exit without cleanup, and is canceled by
-// the next SIGINT or SIGTERM.
-func stopAndAbandonContexts(ctx context.Context) (first, second context.Context) {
-	ending := []os.Signal{os.Interrupt, syscall.SIGTERM}
+// stopAndAbandonContexts returns the two contexts through which the user ends a rebalance:
+//
+//   - stopCtx asks for a clean stop. It is canceled by the first SIGINT or SIGTERM, when the terminal closes, or when ctx is
+//     done.
+//   - abandonCtx asks for an immediate exit without cleanup. It is canceled by the next SIGINT or SIGTERM.
+func stopAndAbandonContexts(ctx context.Context) (stopCtx, abandonCtx context.Context) {
+	stopSignals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	// Remove controller-runtime's signal handler, which main has installed. It would exit at the second signal without telling
 	// the user which reassignments and throttles are left behind.
-	signal.Reset(ending...)
+	signal.Reset(stopSignals...)
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, ending...)
-	// SIGHUP never counts as the second signal, because a broken connection may send it several times. Under nohup, it stays
-	// ignored.
+	signal.Notify(signals, stopSignals...)
+	// SIGHUP (the terminal has closed) never counts as the second signal, because a broken SSH connection may send it several
+	// times. If SIGHUP is already ignored, as under nohup, it stays ignored.
 	hangups := make(chan os.Signal, 1)
 	if !signal.Ignored(syscall.SIGHUP) {
 		signal.Notify(hangups, syscall.SIGHUP)
 	}
-	first, cancelFirst := context.WithCancel(ctx)
-	second, cancelSecond := context.WithCancel(context.WithoutCancel(ctx))
+	stopCtx, stop := context.WithCancel(ctx)
+	abandonCtx, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	go func() {
 		select {
 		case <-signals:
 		case <-hangups:
 		}
-		cancelFirst()
+		stop()
 		<-signals
-		cancelSecond()
+		abandon()
 	}()
-	return first, second
+	return stopCtx, abandonCtx
 }

@@ -17,22 +17,24 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// rebalanceOptions holds the flags of `sluice rebalance`. The unexported fields are raw flag values, most of which parseFlags
+// converts into the embedded Options.
 type rebalanceOptions struct {
-	connection       connectionFlags
-	remove, add      brokerIDs
-	demote, promote  brokerIDs
-	leadersOnly      bool
-	removeDisks      []string
-	relieve, balance string
-	factor           string
-	diskLimit        string
-	throttle         string
-	fromSnapshot     string
-	scope            placement.Scope
+	connection                     connectionFlags
+	removeBrokers, addBrokers      brokerIDs
+	demoteBrokers, promoteBrokers  brokerIDs
+	leadersOnly                    bool
+	removeDisks                    []string
+	relievePercent, balancePercent string
+	replicationFactor              string
+	diskLimit                      string
+	throttle                       string
+	fromSnapshot                   string
+	scope                          placement.Scope
 	rebalance.Options
 }
 
-// goalFlags are the flags that select a goal other than the default, which is to balance the whole cluster.
+// goalFlags are the flags that say what the rebalance should achieve. Without any of them, it balances the whole cluster.
 var goalFlags = []string{"remove-brokers", "add-brokers", "remove-disks", "relieve", "leaders-only", "demote-brokers", "promote-brokers", "replication-factor"}
 
 func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
@@ -40,14 +42,14 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	o.connection.addTo(f)
 	groupFlags(cmd, "Connect to Kafka", "bootstrap-server", "command-config")
 
-	f.Var(&o.remove, "remove-brokers", "move all replicas off the brokers with these `IDS`, such as 3,4 or 3-5, so that you can remove them")
-	f.Var(&o.add, "add-brokers", "move replicas only to the brokers with these `IDS`, until they hold their share")
+	f.Var(&o.removeBrokers, "remove-brokers", "move all replicas off the brokers with these `IDS`, such as 3,4 or 3-5, so that you can remove them")
+	f.Var(&o.addBrokers, "add-brokers", "move replicas only to the brokers with these `IDS`, until they hold their share")
 	f.StringArrayVar(&o.removeDisks, "remove-disks", nil, "move all replicas from the log directory `BROKER:PATH` to the broker's other log directories; can be repeated")
-	f.StringVar(&o.relieve, "relieve", "", "move just enough to bring every disk below this `PERCENT`, such as 85%")
+	f.StringVar(&o.relievePercent, "relieve", "", "move just enough to bring every disk below this `PERCENT`, such as 85%")
 	f.BoolVar(&o.leadersOnly, "leaders-only", false, "balance only leadership, which copies no data; uses leader counts, or throughput with --traffic")
-	f.Var(&o.demote, "demote-brokers", "move all leadership off the brokers with these `IDS`, and keep it off in later plans; they keep their replicas")
-	f.Var(&o.promote, "promote-brokers", "undo --demote-brokers: give the brokers with these `IDS` their share of leaders again")
-	f.StringVar(&o.factor, "replication-factor", "", "raise or lower the replication factor of --topics to `N`")
+	f.Var(&o.demoteBrokers, "demote-brokers", "move all leadership off the brokers with these `IDS`, and keep it off in later plans; they keep their replicas")
+	f.Var(&o.promoteBrokers, "promote-brokers", "undo --demote-brokers: give the brokers with these `IDS` their share of leaders again")
+	f.StringVar(&o.replicationFactor, "replication-factor", "", "raise or lower the replication factor of --topics to `N`")
 	groupFlags(cmd, "Choose a goal (without one, the whole cluster is balanced)", goalFlags...)
 
 	// The topic flags are string arrays, which pflag does not split at commas, because a regular expression may contain commas.
@@ -60,7 +62,7 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 
 	f.BoolVar(&o.Traffic, "traffic", false, "measure partition throughput first, and balance it as well")
 	f.DurationVar(&o.Window, "window", traffic.DefaultWindow, "sampling `TIME` for --traffic, from 5s to 24h")
-	f.StringVar(&o.balance, "balance", "", "`PERCENT` by which disk usage may differ from the mean; a lower value moves more data (default: 4.2%)")
+	f.StringVar(&o.balancePercent, "balance", "", "`PERCENT` by which disk usage may differ from the mean; a lower value moves more data (default: 4.2%)")
 	f.StringVar(&o.diskLimit, "disk-limit", "", "do not fill any disk beyond this `PERCENT` (default: 80%)")
 	groupFlags(cmd, "Tune the plan", "traffic", "window", "balance", "disk-limit")
 
@@ -77,27 +79,28 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.PlanFile, "plan", "", "`FILE` that stores the plan while the rebalance runs (default: sluice-rebalance-CLUSTER.plan in the current folder)")
 	groupFlags(cmd, "Run, stop or roll back", "yes", "throttle", "execute", "stop", "plan")
 
-	completeWith(cmd, "output", rebalance.Formats...)
-	completeWith(cmd, "throttle", "10MB", "50MB", "100MB")
-	completeWith(cmd, "replication-factor", "2", "3")
-	completeWith(cmd, "window", windows...)
-	completeWith(cmd, "relieve", "75%", "80%", "85%", "90%")
-	completeWith(cmd, "disk-limit", "75%", "80%", "85%", "90%")
-	completeWith(cmd, "balance", "2%", "5%", "10%")
+	completeFlagValues(cmd, "output", rebalance.Formats...)
+	completeFlagValues(cmd, "throttle", "10MB", "50MB", "100MB")
+	completeFlagValues(cmd, "replication-factor", "2", "3")
+	completeFlagValues(cmd, "window", windowCompletions...)
+	completeFlagValues(cmd, "relieve", "75%", "80%", "85%", "90%")
+	completeFlagValues(cmd, "disk-limit", "75%", "80%", "85%", "90%")
+	completeFlagValues(cmd, "balance", "2%", "5%", "10%")
 }
 
-// complete validates the flags, and converts them into o.Options. It returns the first mistake that it finds.
-func (o *rebalanceOptions) complete(cmd *cobra.Command) error {
+// parseFlags validates the flags, and converts them into o.Options. It returns the first mistake that it finds.
+func (o *rebalanceOptions) parseFlags(cmd *cobra.Command) error {
 	flags := cmd.Flags()
 	if !flags.Changed("bootstrap-server") && !flags.Changed("from-snapshot") {
 		return fmt.Errorf("--bootstrap-server is missing: name a broker, or give a file with --from-snapshot. For example, this shows a plan and moves nothing:\n"+
 			"%s --bootstrap-server kafka:9092 --dry-run", cmd.CommandPath())
 	}
-	return cmp.Or(refuseEmpty(flags), refuseAlternatives(flags), refusePlanningFlags(flags), refuseIncompatible(flags, o), o.parse())
+	return cmp.Or(refuseEmptyFlags(flags), refuseMutuallyExclusive(flags), refusePlanningFlags(flags), refuseIncompatible(flags, o),
+		o.parseValues())
 }
 
-// alternatives are the sets of flags of which only one may be given.
-var alternatives = []struct {
+// mutuallyExclusiveFlags are the sets of flags of which only one may be given.
+var mutuallyExclusiveFlags = []struct {
 	flags []string
 	why   string
 }{
@@ -107,8 +110,8 @@ var alternatives = []struct {
 	{[]string{"bootstrap-server", "from-snapshot"}, "a plan is made from a cluster or from a file, so remove one of them"},
 }
 
-func refuseAlternatives(flags *pflag.FlagSet) error {
-	for _, set := range alternatives {
+func refuseMutuallyExclusive(flags *pflag.FlagSet) error {
+	for _, set := range mutuallyExclusiveFlags {
 		given := slices.DeleteFunc(slices.Clone(set.flags), func(name string) bool { return !flags.Changed(name) })
 		if len(given) > 1 {
 			return fmt.Errorf("--%s does not go with --%s: %s", given[0], given[1], set.why)
@@ -117,11 +120,12 @@ func refuseAlternatives(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// incompatibleFlags lists combinations of flags that are refused: each flag in flags would have no effect together with any flag
-// in beside. why describes the flag in beside, and completes the error message.
+// incompatibleFlags lists combinations that are refused because a flag would be silently ignored. Each of ignoredFlags has no
+// effect together with any of otherFlags. why completes the error message, as in "--throttle does not go with --leaders-only,
+// which copies nothing".
 var incompatibleFlags = []struct {
-	flags, beside []string
-	why           string
+	ignoredFlags, otherFlags []string
+	why                      string
 }{
 	{[]string{"throttle", "balance", "disk-limit", "to-brokers"}, []string{"leaders-only", "demote-brokers", "promote-brokers"}, "copies nothing"},
 	{[]string{"topics", "exclude-topics"}, []string{"demote-brokers", "promote-brokers"}, "is for all topics"},
@@ -131,20 +135,20 @@ var incompatibleFlags = []struct {
 }
 
 func refuseIncompatible(flags *pflag.FlagSet, opts *rebalanceOptions) error {
-	set := func(name string) bool {
+	isSet := func(name string) bool {
 		f := flags.Lookup(name)
 		return f.Changed && (f.Value.Type() != "bool" || f.Value.String() == "true")
 	}
-	for _, s := range incompatibleFlags {
-		for _, flag := range s.flags {
-			for _, other := range s.beside {
-				if set(flag) && set(other) {
-					return fmt.Errorf("--%s does not go with --%s, which %s: remove one of them", flag, other, s.why)
+	for _, rule := range incompatibleFlags {
+		for _, flag := range rule.ignoredFlags {
+			for _, other := range rule.otherFlags {
+				if isSet(flag) && isSet(other) {
+					return fmt.Errorf("--%s does not go with --%s, which %s: remove one of them", flag, other, rule.why)
 				}
 			}
 		}
 	}
-	if set("window") && !opts.Traffic {
+	if isSet("window") && !opts.Traffic {
 		return errors.New("--window is how long traffic is measured: add --traffic, or remove it")
 	}
 	if err := traffic.CheckWindow(opts.Window); err != nil {
@@ -153,9 +157,9 @@ func refuseIncompatible(flags *pflag.FlagSet, opts *rebalanceOptions) error {
 	return nil
 }
 
-// parse converts the flag values that need parsing, such as the output format, the topic lists and the throttle.
-func (o *rebalanceOptions) parse() error {
-	if err := parseFormat(&o.Output, rebalance.Formats); err != nil {
+// parseValues converts the flag values that need parsing, such as the output format, the topic lists and the throttle.
+func (o *rebalanceOptions) parseValues() error {
+	if err := parseOutputFormat(&o.Output, rebalance.Formats); err != nil {
 		return err
 	}
 	if err := o.parseOperation(); err != nil {
@@ -172,22 +176,22 @@ func (o *rebalanceOptions) parse() error {
 func (o *rebalanceOptions) setMode() {
 	o.Operation.Mode = placement.Full
 	switch {
-	case len(o.remove) > 0:
-		o.Operation.Mode, o.Operation.Brokers = placement.RemoveBrokers, o.remove
-	case len(o.add) > 0:
-		o.Operation.Mode, o.Operation.Brokers = placement.AddBrokers, o.add
+	case len(o.removeBrokers) > 0:
+		o.Operation.Mode, o.Operation.Brokers = placement.RemoveBrokers, o.removeBrokers
+	case len(o.addBrokers) > 0:
+		o.Operation.Mode, o.Operation.Brokers = placement.AddBrokers, o.addBrokers
 	case len(o.removeDisks) > 0:
 		o.Operation.Mode, o.Operation.Disks = placement.RemoveDisks, map[int32][]string{}
-	case o.relieve != "":
+	case o.relievePercent != "":
 		o.Operation.Mode = placement.Relieve
-	case o.factor != "":
+	case o.replicationFactor != "":
 		o.Operation.Mode = placement.ChangeReplicas
 	case o.leadersOnly:
 		o.Operation.Mode = placement.Leaders
-	case len(o.demote) > 0:
-		o.Operation.Mode, o.Operation.Brokers = placement.DemoteBrokers, o.demote
-	case len(o.promote) > 0:
-		o.Operation.Mode, o.Operation.Brokers = placement.PromoteBrokers, o.promote
+	case len(o.demoteBrokers) > 0:
+		o.Operation.Mode, o.Operation.Brokers = placement.DemoteBrokers, o.demoteBrokers
+	case len(o.promoteBrokers) > 0:
+		o.Operation.Mode, o.Operation.Brokers = placement.PromoteBrokers, o.promoteBrokers
 	}
 }
 
@@ -203,17 +207,19 @@ func (o *rebalanceOptions) parseOperation() error {
 	}
 	slices.Sort(o.Operation.Brokers)
 	o.Operation.Brokers = slices.Compact(o.Operation.Brokers)
-	return cmp.Or(o.parseFactor(), parsePercent("--disk-limit", o.diskLimit, &o.Operation.DiskLimit), parsePercent("--relieve", o.relieve, &o.Operation.DiskLimit),
-		parsePercent("--balance", o.balance, &o.Operation.Deviation))
+	return cmp.Or(o.parseReplicationFactor(), parsePercent("--disk-limit", o.diskLimit, &o.Operation.DiskLimit),
+		parsePercent("--relieve", o.relievePercent, &o.Operation.DiskLimit),
+		parsePercent("--balance", o.balancePercent, &o.Operation.Deviation))
 }
 
-func (o *rebalanceOptions) parseFactor() error {
-	if o.factor == "" {
+func (o *rebalanceOptions) parseReplicationFactor() error {
+	if o.replicationFactor == "" {
 		return nil
 	}
-	factor, err := strconv.ParseInt(o.factor, 10, 16)
+	factor, err := strconv.ParseInt(o.replicationFactor, 10, 16)
 	if err != nil || factor < 1 {
-		return fmt.Errorf("--replication-factor=%s: write the number of replicas that each partition should have, such as 3", words.Command(o.factor))
+		return fmt.Errorf("--replication-factor=%s: write the number of replicas that each partition should have, such as 3",
+			words.Command(o.replicationFactor))
 	}
 	if len(o.scope.Topics) == 0 {
 		return errors.New("--replication-factor needs --topics: name the topics to change, or write --topics '.*' for all of them")
@@ -222,12 +228,12 @@ func (o *rebalanceOptions) parseFactor() error {
 	return nil
 }
 
-// parsePercent parses the percentage in text, and stores it in share as a fraction. An empty text leaves share unchanged.
-func parsePercent(flag, text string, share *float64) (err error) {
+// parsePercent parses a percentage such as "85%", and stores it in fraction as 0.85. An empty text leaves fraction unchanged.
+func parsePercent(flag, text string, fraction *float64) (err error) {
 	if text == "" {
 		return nil
 	}
-	if *share, err = placement.ParseShare(text); err != nil {
+	if *fraction, err = placement.ParseShare(text); err != nil {
 		return fmt.Errorf("%s=%s: %w", flag, words.Command(text), err)
 	}
 	return nil

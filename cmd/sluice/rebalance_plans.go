@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 )
 
-// allowedWithExecute lists the flags that may be combined with --execute, because they do not select what to plan.
+// allowedWithExecute lists the flags that may be combined with `sluice rebalance --execute`, which runs a plan from a file. All
+// other flags are planning flags: they say how to make a new plan.
 var allowedWithExecute = []string{
 	"execute", "bootstrap-server", "command-config", "from-snapshot", "snapshot", "disk-limit", "throttle",
 	"dry-run", "yes", "stop", "plan", "output",
@@ -27,15 +28,16 @@ func refusePlanningFlags(flags *pflag.FlagSet) (err error) {
 	return err
 }
 
-// endStream is called after a usage error. If the user asked for -o jsonl, it prints the result line with which that format must
-// always end. It parses the arguments again to find the output format, because the original parsing stopped at the first mistake.
-func endStream(args []string, stdout io.Writer, refusal error) {
-	flags := pflag.NewFlagSet(rebalanceName, pflag.ContinueOnError)
+// printUsageErrorAsJSONL prints a usage error of `sluice rebalance` as a JSON result line if the user asked for -o jsonl, because
+// that format promises to always end with a result line. It parses the arguments again to find the output format, because the
+// original parsing stopped at the first mistake.
+func printUsageErrorAsJSONL(args []string, stdout io.Writer, usageErr error) {
+	flags := pflag.NewFlagSet(rebalanceCommandName, pflag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	flags.ParseErrorsAllowlist.UnknownFlags = true
 	output := flags.StringP("output", "o", "", "")
-	_ = flags.Parse(args) // refusal already describes any parsing error
+	_ = flags.Parse(args) // usageErr already describes any parsing error
 	if strings.EqualFold(*output, rebalance.FormatJSONL) {
-		rebalance.NewStream(stdout).End(refusal)
+		rebalance.NewStream(stdout).End(usageErr)
 	}
 }

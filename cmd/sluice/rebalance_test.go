@@ -90,7 +90,7 @@ func TestRebalanceRefusesAnInvalidWindowFlagBeforeItConnects(t *testing.T) {
 	}
 }
 
-func TestRebalanceTakesAPlanFromAFile(t *testing.T) {
+func TestRebalanceReadsThePlanFileGivenToTheExecuteFlag(t *testing.T) {
 	dir := t.TempDir()
 	offline := []string{"rebalance", "--from-snapshot", write(t, dir, "cluster.json", snapshot)}
 	plan, _, _ := run(t, "", append(offline, "--remove-brokers", "0", "-o", "json")...)

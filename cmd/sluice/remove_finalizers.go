@@ -20,8 +20,8 @@ import (
 
 type removeFinalizersFlags struct {
 	uninstall.Options
-	kubeconfig, selector string
-	external             []string
+	kubeconfig, topicSelector string
+	externalClusters          []string
 }
 
 func newRemoveFinalizersCommand() *cobra.Command {
@@ -35,9 +35,9 @@ KafkaRebalances, so that they can be deleted without the operator. Topics, pods
 and PVCs are kept. helm uninstall runs this command for you.
 
 The flags describe the installation that was removed.`,
-		Args: onlyFlags,
+		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := f.complete(); err != nil {
+			if err := f.parseFlags(); err != nil {
 				return err
 			}
 			ctrl.SetLogger(logr.Discard())
@@ -61,13 +61,13 @@ The flags describe the installation that was removed.`,
 	fs.StringVar(&f.Namespace, "namespace", "", "namespace in which the operator was installed; it does not select resources")
 	fs.StringSliceVar(&f.WatchNamespaces, "watch-namespaces", nil, "namespaces of the resources; empty for all")
 	fs.StringSliceVar(&f.Controllers, "controllers", options.Default().Controllers, "controllers whose finalizers are removed")
-	fs.StringVar(&f.selector, "topic-selector", "", "label selector for the KafkaTopics that the operator managed")
-	fs.StringSliceVar(&f.external, "external-cluster", nil, "`NAMESPACE/NAME` of an external cluster; repeat the flag for each namespace that contains its KafkaTopics")
-	completeWith(cmd, "controllers", options.Default().Controllers...)
+	fs.StringVar(&f.topicSelector, "topic-selector", "", "label selector for the KafkaTopics that the operator managed")
+	fs.StringSliceVar(&f.externalClusters, "external-cluster", nil, "`NAMESPACE/NAME` of an external cluster; repeat the flag for each namespace that contains its KafkaTopics")
+	completeFlagValues(cmd, "controllers", options.Default().Controllers...)
 	return cmd
 }
 
-func (f *removeFinalizersFlags) complete() (err error) {
+func (f *removeFinalizersFlags) parseFlags() (err error) {
 	if f.Namespace == "" {
 		return errors.New("--namespace is required: name the namespace in which the operator was installed")
 	}
@@ -77,10 +77,10 @@ func (f *removeFinalizersFlags) complete() (err error) {
 			return fmt.Errorf("--controllers: %q is unknown: use %s", name, strings.Join(known, ", "))
 		}
 	}
-	if f.TopicSelector, err = labels.Parse(f.selector); err != nil {
+	if f.TopicSelector, err = labels.Parse(f.topicSelector); err != nil {
 		return fmt.Errorf("--topic-selector: %w", err)
 	}
-	for _, cluster := range f.external {
+	for _, cluster := range f.externalClusters {
 		namespace, name, ok := strings.Cut(cluster, "/")
 		if !ok {
 			return fmt.Errorf("--external-cluster: %q must be NAMESPACE/NAME", cluster)

@@ -16,18 +16,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-const statusName = "status"
+const statusCommandName = "status"
 
 type statusOptions struct {
-	kubeconfig, context  string
-	allNamespaces, watch bool
+	kubeconfig, kubeContext string
+	allNamespaces, watch    bool
 	status.Options
 }
 
 func newStatusCommand() *cobra.Command {
 	var opts statusOptions
 	cmd := &cobra.Command{
-		Use:     statusName + " [NAME]",
+		Use:     statusCommandName + " [NAME]",
 		Short:   "Show what is going on, and what to do next",
 		GroupID: groupManifests,
 		Long: `Shows the operator and each Kafka in a namespace, or only the Kafka called NAME.
@@ -42,7 +42,8 @@ Exit codes: 0 if it printed a status, even a bad one, and 2 if it could not.`,
 			"  sluice status my-cluster -n kafka --watch\n" +
 			"  sluice status -n kafka --context prod -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := cmp.Or(refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, status.Formats), opts.parseNames(args)); err != nil {
+			if err := cmp.Or(refuseEmptyFlags(cmd.Flags()), parseOutputFormat(&opts.Output, status.Formats),
+				opts.parseNames(args)); err != nil {
 				return err
 			}
 			if err := runStatus(cmd, opts); err != nil {
@@ -58,15 +59,15 @@ Exit codes: 0 if it printed a status, even a bad one, and 2 if it could not.`,
 		}
 		return pflag.NormalizedName(name)
 	})
-	f.StringVar(&opts.context, "context", "", "`NAME` of the context in the kubeconfig (default: the current one)")
+	f.StringVar(&opts.kubeContext, "context", "", "`NAME` of the context in the kubeconfig (default: the current one)")
 	f.StringVar(&opts.kubeconfig, "kubeconfig", "", "kubeconfig `FILE` (default: $KUBECONFIG, else ~/.kube/config)")
 	f.StringVarP(&opts.Namespace, "namespace", "n", "", "`NAME` of the namespace (default: the context's namespace)")
 	f.BoolVarP(&opts.allNamespaces, "all-namespaces", "A", false, "show the clusters in all namespaces")
 	f.StringVar(&opts.OperatorNamespace, "operator-namespace", "", "`NAME` of the operator's namespace, needed only if that namespace is not called sluice and you lack permission to search all namespaces")
 	f.BoolVarP(&opts.watch, "watch", "w", false, "keep showing the status as it changes")
 	f.StringVarP(&opts.Output, "output", "o", status.FormatTable, "`FORMAT` of the output: "+words.OneOf(status.Formats))
-	completeWith(cmd, "output", status.Formats...)
-	completeWithFunc(cmd, "context", kubeContexts)
+	completeFlagValues(cmd, "output", status.Formats...)
+	completeFlagWithFunc(cmd, "context", completeKubeContexts)
 	return cmd
 }
 
@@ -89,11 +90,11 @@ func (o *statusOptions) parseNames(args []string) error {
 }
 
 func runStatus(cmd *cobra.Command, opts statusOptions) error {
-	cluster, namespace, err := livecluster.Open(opts.kubeconfig, opts.context)
+	cluster, contextNamespace, err := livecluster.Open(opts.kubeconfig, opts.kubeContext)
 	if err != nil {
 		return err
 	}
-	if opts.Namespace = cmp.Or(opts.Namespace, namespace); opts.allNamespaces {
+	if opts.Namespace = cmp.Or(opts.Namespace, contextNamespace); opts.allNamespaces {
 		opts.Namespace = ""
 	}
 	for _, name := range []string{"kubeconfig", "context"} {

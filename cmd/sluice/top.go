@@ -15,12 +15,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// topWindow is the default sampling time of `sluice top`. It is shorter than that of `sluice rebalance --traffic`, because a user
-// is waiting for the result, and no replicas are moved based on the result.
-const topWindow = 30 * time.Second
+// defaultTopWindow is the default sampling time of `sluice top`. It is shorter than the sampling time of `sluice rebalance
+// --traffic`, because a user is waiting for the result, and no replicas are moved based on it.
+const defaultTopWindow = 30 * time.Second
 
-// windows are the values that shell completion offers for --window.
-var windows = []string{"10s", "30s", "2m", "10m", "1h"}
+// windowCompletions are the values that shell completion offers for --window.
+var windowCompletions = []string{"10s", "30s", "2m", "10m", "1h"}
 
 type topOptions struct {
 	connection connectionFlags
@@ -52,9 +52,10 @@ Exit codes: 0 if it showed the traffic, and 1 if it could not.`,
 			"  sluice top --bootstrap-server kafka:9092 --command-config client.properties\n" +
 			"  sluice top --bootstrap-server kafka:9092 --once --broker 3\n" +
 			"  sluice top --bootstrap-server kafka:9092 --window 5m --limit 0 -o json",
-		Args: onlyFlags,
+		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, top.Formats), opts.parseFilters(), opts.Validate()); err != nil {
+			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmptyFlags(cmd.Flags()),
+				parseOutputFormat(&opts.Output, top.Formats), opts.parseFilters(), opts.Validate()); err != nil {
 				return err
 			}
 			if err := runTop(cmd, opts); err != nil {
@@ -65,17 +66,19 @@ Exit codes: 0 if it showed the traffic, and 1 if it could not.`,
 	}
 	f := cmd.Flags()
 	opts.connection.addTo(f)
-	f.DurationVar(&opts.Window, "window", topWindow, "sampling `TIME`, from 5s to 24h")
+	f.DurationVar(&opts.Window, "window", defaultTopWindow, "sampling `TIME`, from 5s to 24h")
 	f.IntVar(&opts.Limit, "limit", 10, "`NUMBER` of topics, partitions and groups to list; 0 lists all")
 	f.StringVarP(&opts.Output, "output", "o", top.FormatTable, "`FORMAT` of the output: "+words.OneOf(top.Formats))
 	f.BoolVar(&opts.once, "once", false, "print one report instead of showing the live view")
 	f.Var((*brokerIDs)(&opts.brokers), "broker", "show only the traffic of the broker with this `ID`")
 	f.StringArrayVar(&opts.topics, "topic", nil, "show only the traffic of the topic with this `NAME`")
-	completeWith(cmd, "output", top.Formats...)
-	completeWith(cmd, "window", windows...)
+	completeFlagValues(cmd, "output", top.Formats...)
+	completeFlagValues(cmd, "window", windowCompletions...)
 	return cmd
 }
 
+// parseFilters sets o.Broker and o.Topic from --broker and --topic. The flags are collected as lists only so that a second value
+// can be refused, instead of silently replacing the first.
 func (o *topOptions) parseFilters() error {
 	if len(o.brokers) > 1 || len(o.topics) > 1 || slices.Contains(o.topics, "") {
 		return errors.New("--broker and --topic each take one value: name one, or leave the flag out to show all")
@@ -93,10 +96,10 @@ func runTop(cmd *cobra.Command, opts topOptions) error {
 	}
 	defer client.Close()
 	opts.Program, opts.Connection = strings.Fields(cmd.Root().CommandPath()), opts.connection.arguments()
-	run := top.Command{Kafka: top.Impatient(client), Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
+	command := top.Command{Kafka: top.Impatient(client), Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
 	printsReport := opts.once || cmd.Flags().Changed("window") || cmd.Flags().Changed("output")
 	if !printsReport && isTerminal(cmd.InOrStdin()) && isTerminal(cmd.OutOrStdout()) && os.Getenv("TERM") != "dumb" {
-		return kafka.Explain(run.Live(cmd.Context(), cmd.InOrStdin()))
+		return kafka.Explain(command.Live(cmd.Context(), cmd.InOrStdin()))
 	}
-	return kafka.Explain(run.Run(cmd.Context()))
+	return kafka.Explain(command.Run(cmd.Context()))
 }

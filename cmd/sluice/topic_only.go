@@ -19,6 +19,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
+// newTopicOnlyCommand returns the hidden command that runs Sluice as a drop-in replacement for Strimzi's standalone topic
+// operator: only the topic controller, configured by Strimzi's environment variables.
 func newTopicOnlyCommand() *cobra.Command {
 	opts := options.DefaultTopicOnly()
 	cmd := &cobra.Command{
@@ -30,15 +32,15 @@ func newTopicOnlyCommand() *cobra.Command {
 			"without effect are named in the log. A flag overrides its own variable, which is named in brackets,\n" +
 			"and this variable overrides those of Strimzi. Serves /healthy, /ready and /metrics at one address.\n" +
 			"Stops on SIGTERM or Ctrl-C.",
-		// Users never type this command. Its name is the path of the script that the Deployment of Strimzi's topic operator
-		// passes as the container's argument, so that Deployment runs this command once its image is replaced.
+		// Users never type this command. The Deployment of Strimzi's topic operator passes the path of a start script as the
+		// container's argument. This command has that path as its name, so users only need to replace the image.
 		Hidden: true,
-		Args:   onlyFlags,
+		Args:   refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := opts.Read(cmd.Flags(), os.Environ()); err != nil {
 				return err
 			}
-			log, err := startLog(opts.Log, cmd.ErrOrStderr())
+			log, err := setUpLogging(opts.Log, cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -59,14 +61,14 @@ func runTopicOnly(ctx context.Context, opts options.TopicOnly, log logr.Logger) 
 		return err
 	}
 	p := newProbes()
-	settings := topicOnlyManager(opts, log)
-	settings.Metrics.ExtraHandlers = p.handlers(settings.Metrics.ExtraHandlers)
-	mgr, err := ctrl.NewManager(config, settings)
+	managerOpts := topicOnlyManagerOptions(opts, log)
+	managerOpts.Metrics.ExtraHandlers = p.mergeHandlers(managerOpts.Metrics.ExtraHandlers)
+	mgr, err := ctrl.NewManager(config, managerOpts)
 	if err != nil {
 		return fmt.Errorf("creating the manager: %w", err)
 	}
-	p.ready.Checks["caches"] = cachesSynced(mgr.GetCache())
-	if err := controllers.AddTopicOnly(probedManager{mgr, p}, opts); err != nil {
+	p.ready.Checks["caches"] = newCacheSyncCheck(mgr.GetCache())
+	if err := controllers.AddTopicOnly(managerWithProbes{mgr, p}, opts); err != nil {
 		return err
 	}
 	metrics.RegisterBuild(ctrlmetrics.Registry, currentVersion())
@@ -80,7 +82,7 @@ func runTopicOnly(ctx context.Context, opts options.TopicOnly, log logr.Logger) 
 	return nil
 }
 
-func topicOnlyManager(opts options.TopicOnly, log logr.Logger) ctrl.Options {
+func topicOnlyManagerOptions(opts options.TopicOnly, log logr.Logger) ctrl.Options {
 	return ctrl.Options{
 		Scheme: newScheme(),
 		Logger: log,
@@ -103,8 +105,8 @@ func newProbes() probes {
 	}
 }
 
-// handlers returns the given handlers together with the handlers for /healthy and /ready.
-func (p probes) handlers(others map[string]http.Handler) map[string]http.Handler {
+// mergeHandlers returns the given handlers together with the handlers for /healthy and /ready.
+func (p probes) mergeHandlers(others map[string]http.Handler) map[string]http.Handler {
 	all := map[string]http.Handler{
 		"/healthy": http.StripPrefix("/healthy", p.healthy),
 		"/ready":   http.StripPrefix("/ready", p.ready),
@@ -115,21 +117,21 @@ func (p probes) handlers(others map[string]http.Handler) map[string]http.Handler
 	return all
 }
 
-// probedManager wraps a manager so that health and readiness checks are added to the handlers in probes, instead of to the
+// managerWithProbes wraps a manager so that health and readiness checks are added to the handlers in probes, instead of to the
 // manager's own probe server.
-type probedManager struct {
+type managerWithProbes struct {
 	ctrl.Manager
 	probes probes
 }
 
 // AddHealthzCheck implements manager.Manager.
-func (m probedManager) AddHealthzCheck(name string, check healthz.Checker) error {
+func (m managerWithProbes) AddHealthzCheck(name string, check healthz.Checker) error {
 	m.probes.healthy.Checks[name] = check
 	return nil
 }
 
 // AddReadyzCheck implements manager.Manager.
-func (m probedManager) AddReadyzCheck(name string, check healthz.Checker) error {
+func (m managerWithProbes) AddReadyzCheck(name string, check healthz.Checker) error {
 	m.probes.ready.Checks[name] = check
 	return nil
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-func TestProbesHaveSamePathsAsInStrimzi(t *testing.T) {
+func TestTopicOnlyCommandServesHealthProbesAtTheSamePathsAsStrimzi(t *testing.T) {
 	p := newProbes()
-	var mgr manager.Manager = probedManager{probes: p}
+	var mgr manager.Manager = managerWithProbes{probes: p}
 	failure := error(nil)
 	check := func(*http.Request) error { return failure }
 	if err := errors.Join(mgr.AddHealthzCheck("loop", check), mgr.AddReadyzCheck("loop", check)); err != nil {
 		t.Fatal(err)
 	}
-	handlers := p.handlers(map[string]http.Handler{"/debug": http.NotFoundHandler()})
+	handlers := p.mergeHandlers(map[string]http.Handler{"/debug": http.NotFoundHandler()})
 	if handlers["/debug"] == nil {
 		t.Error("another handler is missing")
 	}
@@ -41,7 +41,7 @@ func TestProbesHaveSamePathsAsInStrimzi(t *testing.T) {
 func TestTopicOnlyCommandReportsAllMissingAndInvalidEnvironmentVariablesAtOnce(t *testing.T) {
 	t.Setenv("STRIMZI_NAMESPACE", "")
 	t.Setenv("STRIMZI_MAX_BATCH_SIZE", "-1")
-	root := newRoot()
+	root := newRootCommand()
 	root.SetArgs([]string{options.TopicOnlyScript})
 	root.SetErr(&bytes.Buffer{})
 	err := root.ExecuteContext(t.Context())
@@ -53,8 +53,8 @@ func TestTopicOnlyCommandReportsAllMissingAndInvalidEnvironmentVariablesAtOnce(t
 }
 
 // Strimzi's Deployment runs the script with its path.
-func TestPathOfStrimzisTopicOperatorScriptSelectsTheTopicOnlyCommand(t *testing.T) {
-	cmd, rest, err := newRoot().Find([]string{"/opt/strimzi/bin/topic_operator_run.sh"})
+func TestTopicOnlyCommandRunsIfTheArgumentIsStrimzisStartScript(t *testing.T) {
+	cmd, rest, err := newRootCommand().Find([]string{"/opt/strimzi/bin/topic_operator_run.sh"})
 	if err != nil || len(rest) > 0 || cmd.Name() != options.TopicOnlyScript {
 		t.Fatalf("found %s with %v, %v", cmd.Name(), rest, err)
 	}

@@ -23,15 +23,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-const validateName = "validate"
+const validateCommandName = "validate"
 
-// errRefused is returned if a manifest would be refused.
-var errRefused = errors.New("a manifest would be refused")
+// errManifestRefused is returned if a manifest would be refused.
+var errManifestRefused = errors.New("a manifest would be refused")
 
 func newValidateCommand() *cobra.Command {
 	var opts validateOptions
 	cmd := &cobra.Command{
-		Use:        validateName + " (PATH... | --kube-context NAME (-A | -n NAMESPACE))",
+		Use:        validateCommandName + " (PATH... | --kube-context NAME (-A | -n NAMESPACE))",
 		Short:      "Find mistakes in Strimzi's resources, in files or a cluster",
 		GroupID:    groupManifests,
 		SuggestFor: []string{"lint", "verify"},
@@ -59,7 +59,7 @@ with 2 if it could not run.`,
 			"  sluice validate --kube-context prod -A",
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, paths []string) error {
-			if err := opts.complete(paths); err != nil {
+			if err := opts.parseFlags(paths); err != nil {
 				return err
 			}
 			return runValidate(cmd, opts)
@@ -77,14 +77,14 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(validateGCPercent)
 	}
-	req, err := opts.request(cmd.InOrStdin())
+	req, err := opts.buildRequest(cmd.InOrStdin())
 	if err != nil {
 		return err
 	}
-	if req.Policies, err = policy.Load(opts.policies); err != nil {
+	if req.Policies, err = policy.Load(opts.policyFile); err != nil {
 		return runError{err}
 	}
-	if opts.onlyPolicies() {
+	if opts.checksOnlyPolicyFile() {
 		fmt.Fprintln(cmd.ErrOrStderr(), "The policies are valid. To check topics against them, also name files or a cluster.")
 		return nil
 	}
@@ -94,9 +94,9 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 			return err
 		}
 		defer client.Close()
-		req.Kafka = &validate.Kafka{Admin: client, Name: opts.cluster, Clock: clock.RealClock{}}
+		req.Kafka = &validate.Kafka{Admin: client, Name: opts.kafkaCluster, Clock: clock.RealClock{}}
 	}
-	bar := &progress{out: cmd.ErrOrStderr()}
+	bar := &progressBar{out: cmd.ErrOrStderr()}
 	if isTerminal(cmd.ErrOrStderr()) {
 		req.Progress = bar
 	}
@@ -116,34 +116,34 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 		suggestExplain(cmd, report)
 	}
 	if runErr == nil && report.Count(validate.Error) > 0 {
-		return errRefused
+		return errManifestRefused
 	}
 	return runErr
 }
 
-// request builds the validation request from the flags. It lists the new files, which are the ones to check, and the old files,
-// which are their previous versions from --old.
-func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
-	req := validate.Request{Namespace: o.namespace, Rules: o.rules, WarnOnly: o.warnOnly, ExternalClusters: o.external}
+// buildRequest builds the validation request from the flags. It lists the new files, which are the manifests to check, and the
+// old files, which are the previous versions of those manifests from --old.
+func (o validateOptions) buildRequest(stdin io.Reader) (validate.Request, error) {
+	req := validate.Request{Namespace: o.namespace, Rules: o.rules, WarnOnly: o.warnOnly, ExternalClusters: o.externalClusters}
 	exclude, err := validate.ParseExclude(o.exclude)
 	if err != nil {
 		return req, fmt.Errorf("--exclude: %w", err)
 	}
-	for _, path := range o.files {
+	for _, path := range o.paths {
 		files, err := listFiles("", path, o.recursive, exclude, stdin)
 		// With --old, an empty folder is not an error, because the change may have removed its last manifest.
-		if emptied := len(o.old) > 0 && errors.Is(err, validate.ErrNoFiles) && !hasManifests(path); err != nil && !emptied {
+		if isEmptiedFolder := len(o.oldPaths) > 0 && errors.Is(err, validate.ErrNoFiles) && !hasManifests(path); err != nil && !isEmptiedFolder {
 			return req, err
 		}
-		// Templates cannot be validated. They are listed only with --old, so that a changed template can be reported as not
-		// compared.
-		if req.Files = append(req.Files, files...); len(o.old) > 0 {
+		// Templates, such as Helm's, cannot be validated. With --old, they are listed anyway, so that the report can say that a
+		// template has changed and was not checked.
+		if req.Files = append(req.Files, files...); len(o.oldPaths) > 0 {
 			req.Files = append(req.Files, listTemplates(path, o.recursive, exclude)...)
 		}
 	}
-	req.Files = withoutOld(req.Files, o.files, o.old)
-	scope := validate.Scope{Paths: o.files, OldPaths: o.old, Recursive: o.recursive, Exclude: exclude, Files: req.Files}
-	for _, path := range o.old {
+	req.Files = withoutOldFiles(req.Files, o.paths, o.oldPaths)
+	scope := validate.Scope{Paths: o.paths, OldPaths: o.oldPaths, Recursive: o.recursive, Exclude: exclude, Files: req.Files}
+	for _, path := range o.oldPaths {
 		files, err := listFiles("--old=", path, o.recursive, exclude, nil)
 		// An empty --old folder is an error. It may come from a failed checkout, and the change would then seem to remove
 		// nothing.
@@ -153,18 +153,20 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 			return req, err
 		}
 		files = append(files, listTemplates(path, o.recursive, exclude)...)
+		// Record which new file corresponds to each old file.
 		scope.FindSuccessors(path, files)
 		req.Old = append(req.Old, files...)
 	}
 	return req, nil
 }
 
-// withoutOld removes the files below the --old paths (olds) from the list of new files. This is needed if an old folder is inside
-// a folder to check, as with `-f . --old .old`. An old path is skipped if one of the paths to check (given) lies within it.
-func withoutOld(files []validate.File, given, olds []string) []validate.File {
-	for _, old := range olds {
-		if !slices.ContainsFunc(given, func(name string) bool { return validate.Within(name, old) }) {
-			files = slices.DeleteFunc(files, func(f validate.File) bool { return f.Name != validate.Stdin && validate.Within(f.Name, old) })
+// withoutOldFiles removes the files under oldPaths from the list of new files. For example, with `-f . --old .old`, the files in
+// .old must not be checked as new. As an exception, an old path removes nothing if one of newPaths lies within it, as with `-f
+// manifests/next --old manifests`.
+func withoutOldFiles(files []validate.File, newPaths, oldPaths []string) []validate.File {
+	for _, oldPath := range oldPaths {
+		if !slices.ContainsFunc(newPaths, func(name string) bool { return validate.Within(name, oldPath) }) {
+			files = slices.DeleteFunc(files, func(f validate.File) bool { return f.Name != validate.Stdin && validate.Within(f.Name, oldPath) })
 		}
 	}
 	return files
@@ -180,26 +182,26 @@ func (o validateOptions) run(ctx context.Context, req validate.Request) (*valida
 		return nil, err
 	}
 	req.Cluster = cluster
-	if len(o.files) == 0 {
+	if len(o.paths) == 0 {
 		return validate.RunStored(ctx, cluster, req)
 	}
 	req.Namespace = cmp.Or(req.Namespace, namespace)
 	return validate.Run(ctx, req)
 }
 
-// listFiles returns the manifest files at the path name, which is a file, a folder, or "-" for the standard input. prefix is the
-// flag that the path came from, such as "--old=", and is put before the path in error messages.
-func listFiles(prefix, name string, recursive bool, exclude validate.Exclude, stdin io.Reader) ([]validate.File, error) {
+// listFiles returns the manifest files at the path name, which is a file, a folder, or "-" for the standard input. flagPrefix is
+// the flag that the path came from, such as "--old=", and is put before the path in error messages.
+func listFiles(flagPrefix, name string, recursive bool, exclude validate.Exclude, stdin io.Reader) ([]validate.File, error) {
 	if name == validate.Stdin {
 		if stdin == nil {
-			return nil, fmt.Errorf("%s-: the standard input is not supported: name a file or folder", prefix)
+			return nil, fmt.Errorf("%s-: the standard input is not supported: name a file or folder", flagPrefix)
 		}
 		return []validate.File{validate.OneFile(name, func() (io.ReadCloser, error) { return io.NopCloser(stdin), nil })}, nil
 	}
 	info, err := os.Stat(name)
 	switch {
 	case err != nil:
-		return nil, words.FileError(prefix, name, err)
+		return nil, words.FileError(flagPrefix, name, err)
 	case info.IsDir():
 		return listFolder(name, recursive, exclude)
 	}
@@ -207,8 +209,8 @@ func listFiles(prefix, name string, recursive bool, exclude validate.Exclude, st
 }
 
 func listFolder(name string, recursive bool, exclude validate.Exclude) ([]validate.File, error) {
-	files, err := validate.Folder(os.DirFS(name), recursive, shownBelow(name), exclude)
-	if errors.Is(err, validate.ErrNoFiles) && !recursive && hasFolders(name) {
+	files, err := validate.Folder(os.DirFS(name), recursive, displayPathFunc(name), exclude)
+	if errors.Is(err, validate.ErrNoFiles) && !recursive && hasSubfolders(name) {
 		return nil, fmt.Errorf("%w; -R also reads subfolders", err)
 	}
 	return files, err
@@ -220,12 +222,13 @@ func listTemplates(name string, recursive bool, exclude validate.Exclude) []vali
 	if name == validate.Stdin {
 		return nil
 	}
-	return validate.Templates(os.DirFS(name), recursive, shownBelow(name), exclude)
+	return validate.Templates(os.DirFS(name), recursive, displayPathFunc(name), exclude)
 }
 
-// shownBelow returns a function that converts a path relative to folder into the path to show in messages, by prepending folder.
-func shownBelow(folder string) func(string) string {
-	return func(below string) string { return filepath.Join(folder, filepath.FromSlash(below)) }
+// displayPathFunc returns a function that converts a path relative to folder into the path to show in messages, by prepending
+// folder.
+func displayPathFunc(folder string) func(string) string {
+	return func(relativePath string) string { return filepath.Join(folder, filepath.FromSlash(relativePath)) }
 }
 
 // hasManifests reports whether a folder or any of its subfolders contains a manifest file.
@@ -234,7 +237,7 @@ func hasManifests(name string) bool {
 	return len(files) > 0
 }
 
-func hasFolders(name string) bool {
+func hasSubfolders(name string) bool {
 	entries, err := os.ReadDir(name)
 	return err == nil && slices.ContainsFunc(entries, fs.DirEntry.IsDir)
 }
@@ -245,14 +248,14 @@ func isTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// progress shows a progress bar on a terminal.
-type progress struct {
+// progressBar shows a progress bar on a terminal.
+type progressBar struct {
 	out io.Writer
 	bar *progressbar.ProgressBar
 }
 
 // Start implements validate.Progress.
-func (p *progress) Start(steps int) {
+func (p *progressBar) Start(steps int) {
 	p.bar = progressbar.NewOptions(steps,
 		progressbar.OptionSetWriter(p.out), progressbar.OptionSetDescription("Checking"),
 		progressbar.OptionShowCount(), progressbar.OptionClearOnFinish(), progressbar.OptionSetWidth(30))
@@ -260,9 +263,9 @@ func (p *progress) Start(steps int) {
 
 // Step implements validate.Progress. It is safe for concurrent use, and ignores errors of the
 // terminal.
-func (p *progress) Step() { _ = p.bar.Add(1) }
+func (p *progressBar) Step() { _ = p.bar.Add(1) }
 
-func (p *progress) finish() {
+func (p *progressBar) finish() {
 	if p.bar != nil {
 		_ = p.bar.Finish()
 	}

@@ -16,20 +16,20 @@ import (
 )
 
 type validateOptions struct {
-	files, old    []string
-	exclude       []string
-	external      []string
-	recursive     bool
-	allNamespaces bool
-	warnOnly      bool
-	namespace     string
-	kubeconfig    string
-	kubeContext   string
-	output        string
-	policies      string
-	connection    connectionFlags
-	cluster       string
-	rules         rule.Options
+	paths, oldPaths  []string
+	exclude          []string
+	externalClusters []string
+	recursive        bool
+	allNamespaces    bool
+	warnOnly         bool
+	namespace        string
+	kubeconfig       string
+	kubeContext      string
+	output           string
+	policyFile       string
+	connection       connectionFlags
+	kafkaCluster     string
+	rules            rule.Options
 }
 
 func (o *validateOptions) addFlags(cmd *cobra.Command) {
@@ -40,10 +40,10 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 		}
 		return pflag.NormalizedName(name)
 	})
-	f.StringArrayVarP(&o.files, "filename", "f", nil, "`PATH` of a file or folder to check, or - for the standard input; can be repeated")
+	f.StringArrayVarP(&o.paths, "filename", "f", nil, "`PATH` of a file or folder to check, or - for the standard input; can be repeated")
 	f.BoolVarP(&o.recursive, "recursive", "R", false, "also read subfolders")
 	f.StringArrayVar(&o.exclude, "exclude", nil, "skip the files and subfolders that match this `PATTERN`, written as in .gitignore; can be repeated")
-	f.StringArrayVar(&o.old, "old", nil, "`PATH` of a file or folder with the previous manifests, so that changes are checked as updates; can be repeated")
+	f.StringArrayVar(&o.oldPaths, "old", nil, "`PATH` of a file or folder with the previous manifests, so that changes are checked as updates; can be repeated")
 	groupFlags(cmd, "Choose files", "filename", "recursive", "exclude", "old")
 
 	f.StringVar(&o.kubeContext, "kube-context", "",
@@ -55,13 +55,13 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 	groupFlags(cmd, "Read a Kubernetes cluster", "kube-context", "kubeconfig", "namespace", "all-namespaces")
 
 	o.connection.addTo(f)
-	f.StringVar(&o.cluster, "cluster", "", "`NAME` of the cluster at --bootstrap-server, as in the label strimzi.io/cluster; needed if the manifests belong to several")
+	f.StringVar(&o.kafkaCluster, "cluster", "", "`NAME` of the cluster at --bootstrap-server, as in the label strimzi.io/cluster; needed if the manifests belong to several")
 	groupFlags(cmd, "Compare with a Kafka cluster", "bootstrap-server", "command-config", "cluster")
 
-	f.Var(&singleFile{&o.policies}, "policies", "YAML `FILE` with your own policies for topics, under the key \"policies\" as in the chart's values; without manifests, only this file is checked")
+	f.Var(&singleFileFlag{&o.policyFile}, "policies", "YAML `FILE` with your own policies for topics, under the key \"policies\" as in the chart's values; without manifests, only this file is checked")
 	f.StringVar(&o.rules.KafkaVersion, "kafka-version", "", "Kafka `VERSION` to check configs against if there is no Kafka resource: "+
 		words.OneOf(configdef.Versions())+" (default: accept what is valid in any of these)")
-	f.StringSliceVar(&o.external, "external-cluster", nil,
+	f.StringSliceVar(&o.externalClusters, "external-cluster", nil,
 		"`NAME` of an entry in the operator's externalClusters, whose topics may have configs and values that Apache Kafka lacks; can be repeated")
 	f.BoolVar(&o.rules.StrictConfig, "strict-config", false, "refuse configs that would be ignored or would make writes fail, instead of warning about them")
 	f.BoolVar(&o.warnOnly, "warn-only", false, "warn instead of refusing, except where a rule protects data or other tenants")
@@ -71,62 +71,64 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 
 	f.StringVarP(&o.output, "output", "o", validate.FormatText, "`FORMAT` of the report: "+words.OneOf(validate.Formats))
 
-	completeWith(cmd, "output", validate.Formats...)
-	completeWith(cmd, "kafka-version", configdef.Versions()...)
-	completeWithFunc(cmd, "kube-context", kubeContexts)
+	completeFlagValues(cmd, "output", validate.Formats...)
+	completeFlagValues(cmd, "kafka-version", configdef.Versions()...)
+	completeFlagWithFunc(cmd, "kube-context", completeKubeContexts)
 }
 
-// complete adds the paths from the positional arguments to the files to check, and validates the flags.
-func (o *validateOptions) complete(paths []string) error {
+// parseFlags adds the paths from the positional arguments to the files to check, and validates the flags.
+func (o *validateOptions) parseFlags(paths []string) error {
 	if err := o.addPaths(paths); err != nil {
 		return err
 	}
 	if o.kubeconfig != "" && o.kubeContext == "" {
 		return errors.New("--kubeconfig is given without --kube-context: name the context to use")
 	}
-	return cmp.Or(parseFormat(&o.output, validate.Formats), o.checkSource(), o.checkConnection(), parseKafkaVersion(&o.rules.KafkaVersion))
+	return cmp.Or(parseOutputFormat(&o.output, validate.Formats), o.requireSomethingToCheck(), o.checkConnection(),
+		parseKafkaVersion(&o.rules.KafkaVersion))
 }
 
-// addPaths adds the positional arguments to the files to check. It refuses them together with --exclude or --old: if the shell
-// has expanded a pattern in one of those flags, all matches but the first would be checked as new files.
+// addPaths adds the positional arguments to the paths to check. It refuses positional arguments together with --exclude or --old,
+// because they may come from an unquoted pattern. For example, the shell expands `--old old/*` to `--old old/a old/b`, and old/b
+// would then be checked as a new file.
 func (o *validateOptions) addPaths(paths []string) error {
 	switch {
 	case len(paths) == 0:
 	case len(o.exclude) > 0:
 		return fmt.Errorf("%s may be a file to check, or a match of the pattern of --exclude that the shell has expanded: "+
 			"put the pattern in quotes, and name what to check with -f", words.Quote(paths[0]))
-	case len(o.old) > 0:
+	case len(o.oldPaths) > 0:
 		return fmt.Errorf("%s may be a new file, or an old one from a pattern that the shell has expanded: "+
 			"name each new file or folder with -f, and each old one with --old", words.Quote(paths[0]))
 	}
-	o.files = append(o.files, paths...)
+	o.paths = append(o.paths, paths...)
 	return nil
 }
 
 // parseKafkaVersion validates --kafka-version, and expands a minor version such as 4.3 to its newest known patch release.
 func parseKafkaVersion(version *string) error {
-	written := strings.TrimPrefix(*version, "v")
+	fullVersion := strings.TrimPrefix(*version, "v")
 	for _, known := range configdef.Versions() {
-		if strings.Count(written, ".") == 1 && strings.HasPrefix(known, written+".") {
-			written = known
+		if strings.Count(fullVersion, ".") == 1 && strings.HasPrefix(known, fullVersion+".") {
+			fullVersion = known
 		}
 	}
-	if _, _, ok := configdef.ReleaseOf(written); !ok && *version != "" {
+	if _, _, ok := configdef.ReleaseOf(fullVersion); !ok && *version != "" {
 		return fmt.Errorf("--kafka-version=%s: the known versions are %s", words.Command(*version), strings.Join(configdef.Versions(), ", "))
 	}
-	*version = written
+	*version = fullVersion
 	return nil
 }
 
-// checkSource returns an error unless the flags select something to check: files, only the policy file, or the resources that are
-// stored in a Kubernetes cluster.
-func (o *validateOptions) checkSource() error {
+// requireSomethingToCheck returns an error unless the flags select something to check: files, only the policy file, or the
+// resources that are stored in a Kubernetes cluster.
+func (o *validateOptions) requireSomethingToCheck() error {
 	switch {
-	case o.allNamespaces && (len(o.files) > 0 || o.namespace != ""):
+	case o.allNamespaces && (len(o.paths) > 0 || o.namespace != ""):
 		return errors.New("--all-namespaces checks all stored resources: remove it, or remove the files and --namespace")
-	case len(o.files) > 0, o.onlyPolicies():
+	case len(o.paths) > 0, o.checksOnlyPolicyFile():
 		return nil
-	case !o.allNamespaces && o.namespace == "", len(o.old) > 0, len(o.exclude) > 0, o.recursive:
+	case !o.allNamespaces && o.namespace == "", len(o.oldPaths) > 0, len(o.exclude) > 0, o.recursive:
 		return errors.New("there is nothing to check: name a file or folder, or - for the standard input; to check stored resources, use only --kube-context with -A or -n")
 	case o.kubeContext == "":
 		return errors.New("--kube-context is missing: name the cluster whose resources to check, or name a file or folder")
@@ -136,27 +138,28 @@ func (o *validateOptions) checkSource() error {
 
 func (o *validateOptions) checkConnection() error {
 	switch connects := len(o.connection.bootstrapServers) > 0; {
-	case connects && len(o.files) == 0:
+	case connects && len(o.paths) == 0:
 		return errors.New("--bootstrap-server compares files with Kafka: name a file or folder")
-	case !connects && (o.cluster != "" || o.connection.commandConfig != ""):
+	case !connects && (o.kafkaCluster != "" || o.connection.commandConfig != ""):
 		return errors.New("--cluster and --command-config need --bootstrap-server: name a broker, as in kafka:9092")
 	}
 	return nil
 }
 
-// onlyPolicies reports whether the policy file is all that there is to check.
-func (o *validateOptions) onlyPolicies() bool {
-	return o.policies != "" && len(o.files)+len(o.old)+len(o.exclude) == 0 && o.kubeContext+o.namespace == "" && !o.allNamespaces && !o.recursive
+// checksOnlyPolicyFile reports whether the policy file is all that there is to check.
+func (o *validateOptions) checksOnlyPolicyFile() bool {
+	return o.policyFile != "" && len(o.paths)+len(o.oldPaths)+len(o.exclude) == 0 && o.kubeContext+o.namespace == "" &&
+		!o.allNamespaces && !o.recursive
 }
 
-// singleFile is the value of a flag that takes exactly one file. It refuses an empty value and a repeated flag, because either
-// would silently turn checks off.
-type singleFile struct{ path *string }
+// singleFileFlag is the value of a flag that takes exactly one file, such as --policies. It refuses an empty value and a repeated
+// flag, because in both cases policies that the user expects would silently not be checked.
+type singleFileFlag struct{ path *string }
 
-func (f *singleFile) String() string { return *f.path }
-func (*singleFile) Type() string     { return "string" }
+func (f *singleFileFlag) String() string { return *f.path }
+func (*singleFileFlag) Type() string     { return "string" }
 
-func (f *singleFile) Set(path string) error {
+func (f *singleFileFlag) Set(path string) error {
 	if path == "" || *f.path != "" {
 		return errors.New("name exactly one file")
 	}

@@ -113,7 +113,7 @@ func TestExamplePoliciesFilePassesValidation(t *testing.T) {
 	}
 }
 
-func TestAddingPartitionsAboveThePolicyLimitSuggestsTheCurrentCount(t *testing.T) {
+func TestValidateSuggestsKeepingThePartitionCountIfItAlreadyExceedsThePolicyLimit(t *testing.T) {
 	inFolder(t, map[string]string{"policies.yaml": "policies: [{name: p, partitions: {max: 12}}]", "old.yaml": cases.Short("partitions: 24").Topic("a")})
 	if messages, _ := validateJSON(t, cases.Short("partitions: 30").Topic("a"), "-f - --old old.yaml --policies policies.yaml"); messages[0].Suggestion != "24" {
 		t.Error("partitions cannot be removed, so only 24 would pass")

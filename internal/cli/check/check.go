@@ -36,8 +36,8 @@ var (
 
 // Options are the flags of the command.
 type Options struct {
-	// WithoutBrokers and WithoutRack select nodes that the user wants to stop. If either is set, the check is a "gate": it only
-	// decides whether all of these nodes can be stopped at the same time.
+	// WithoutBrokers and WithoutRack select nodes that the user wants to stop. If either is set, the command runs a "stop check"
+	// instead of a full health check: it only decides whether all of these nodes can be stopped at the same time.
 	WithoutBrokers []int32
 	WithoutRack    string
 	// ExcludedTopics are names or regular expressions, as in a placement.Scope.
@@ -51,7 +51,7 @@ type Options struct {
 	Progress io.Writer
 }
 
-func (o Options) isGate() bool { return len(o.WithoutBrokers) > 0 || o.WithoutRack != "" }
+func (o Options) isStopCheck() bool { return len(o.WithoutBrokers) > 0 || o.WithoutRack != "" }
 
 // Verdict is the overall result.
 type Verdict string
@@ -72,10 +72,11 @@ type Result struct {
 	Broken         []Problem `json:"broken"`
 	// Without has one entry for each simulated outage of brokers or of a rack, with the partitions that it would break.
 	Without []health.Outage `json:"without"`
-	Risks   []Problem       `json:"risks"`
-	Unknown []Problem       `json:"unknown"`
-	Notices []Problem       `json:"notices"`
-	Quorum  Quorum          `json:"quorum"`
+	// Risks may break something later, Unknown lists what could not be checked, and Notices do not affect the verdict.
+	Risks   []Problem `json:"risks"`
+	Unknown []Problem `json:"unknown"`
+	Notices []Problem `json:"notices"`
+	Quorum  Quorum    `json:"quorum"`
 	// ExcludedTopics are the topics that matched --exclude-topics.
 	ExcludedTopics []string `json:"excludedTopics"`
 }
@@ -90,8 +91,8 @@ type Quorum struct {
 	// Behind are the voters that are down or not caught up.
 	Behind []int32 `json:"behind,omitempty"`
 
-	// dedicated are the voters that are not also brokers.
-	dedicated []int32
+	// dedicatedControllers are the voters that are not also brokers.
+	dedicatedControllers []int32
 }
 
 func quorumOf(cluster *health.Cluster) Quorum {
@@ -103,7 +104,7 @@ func quorumOf(cluster *health.Cluster) Quorum {
 	for _, v := range state.Voters {
 		q.Voters = append(q.Voters, v.ID)
 		if _, isBroker := cluster.Registration.Broker(v.ID); !isBroker {
-			q.dedicated = append(q.dedicated, v.ID)
+			q.dedicatedControllers = append(q.dedicatedControllers, v.ID)
 		}
 	}
 	return q
@@ -119,15 +120,15 @@ func Run(ctx context.Context, kafka health.Kafka, opts Options, out io.Writer) e
 	if err != nil {
 		return err
 	}
-	if err := opts.checkNames(cluster); err != nil {
+	if err := opts.checkNodesAndRackExist(cluster); err != nil {
 		return err
 	}
 	cluster.DiskLimit = opts.DiskLimit
-	result := judge(cluster, isExcluded, opts)
+	result := evaluateCluster(cluster, isExcluded, opts)
 	if opts.Output == FormatJSON {
 		err = words.WriteJSON(out, result, "")
 	} else {
-		_, err = io.WriteString(out, result.text(opts))
+		_, err = io.WriteString(out, result.formatText(opts))
 	}
 	switch {
 	case err != nil:
@@ -152,21 +153,21 @@ func (o Options) observe(ctx context.Context, kafka health.Kafka) (*health.Clust
 	return health.Observe(ctx, kafka)
 }
 
-// checkNames returns an error if the flags name a node or a rack that does not exist. Stopping such a node would break nothing,
-// so a typo would otherwise pass the check.
-func (o Options) checkNames(cluster *health.Cluster) error {
-	const maxNamed = 20
+// checkNodesAndRackExist returns an error if the flags name a node or a rack that does not exist. Stopping such a node would
+// break nothing, so a typo would otherwise pass the check.
+func (o Options) checkNodesAndRackExist(cluster *health.Cluster) error {
+	const maxListed = 20
 	var brokers []int32
 	for _, b := range cluster.Registration.Brokers {
 		brokers = append(brokers, b.ID)
 	}
 	q := quorumOf(cluster)
-	// Without an active controller, the voters are unknown, so an unknown ID may belong to a controller. The gate cannot pass in
-	// that state anyway.
+	// Without an active controller, the voters are unknown, so an ID that is no broker may still be a controller. Accepting the
+	// ID is safe, because the check never passes without an active controller.
 	if missing := brokerids.Without(o.WithoutBrokers, slices.Concat(brokers, q.Voters)); len(missing) > 0 && !cluster.LacksController() {
-		nodes := words.Brokers(brokers, maxNamed)
-		if len(q.dedicated) > 0 {
-			nodes += ", and " + words.Named("controller", q.dedicated, maxNamed)
+		nodes := words.Brokers(brokers, maxListed)
+		if len(q.dedicatedControllers) > 0 {
+			nodes += ", and " + words.Named("controller", q.dedicatedControllers, maxListed)
 		}
 		return fmt.Errorf("--without-brokers: the cluster has no broker %d; it has %s", missing[0], nodes)
 	}
@@ -176,38 +177,44 @@ func (o Options) checkNames(cluster *health.Cluster) error {
 	case len(racks) == 0:
 		return errors.New("--without-rack: no broker has broker.rack set; name the brokers with --without-brokers")
 	default:
-		return fmt.Errorf("--without-rack: the cluster has no rack %s; it has %s", words.Quote(o.WithoutRack), words.Named("rack", racks, maxNamed))
+		return fmt.Errorf("--without-rack: the cluster has no rack %s; it has %s", words.Quote(o.WithoutRack),
+			words.Named("rack", racks, maxListed))
 	}
 }
 
-// judge evaluates the observed cluster, and returns the findings and the verdict. whole includes the excluded topics.
-func judge(whole *health.Cluster, isExcluded func(topic string) bool, opts Options) Result {
-	r := Result{ClusterID: whole.Registration.ClusterID, BrokerCount: len(whole.Registration.Brokers), Quorum: quorumOf(whole), ExcludedTopics: []string{}}
-	for i := range whole.Partitions {
-		if !whole.Partitions[i].Unlisted {
+// evaluateCluster returns the findings and the verdict for the observed cluster. fullCluster still includes the topics of
+// --exclude-topics.
+func evaluateCluster(fullCluster *health.Cluster, isExcluded func(topic string) bool, opts Options) Result {
+	r := Result{ClusterID: fullCluster.Registration.ClusterID, BrokerCount: len(fullCluster.Registration.Brokers),
+		Quorum: quorumOf(fullCluster), ExcludedTopics: []string{}}
+	for i := range fullCluster.Partitions {
+		if !fullCluster.Partitions[i].Unlisted {
 			r.PartitionCount++
 		}
 	}
-	cluster := whole
+	cluster := fullCluster
 	if len(opts.ExcludedTopics) > 0 {
-		cluster, r.ExcludedTopics = whole.Excluding(isExcluded)
+		cluster, r.ExcludedTopics = fullCluster.Excluding(isExcluded)
 	}
 	report := cluster.Judge()
-	if opts.isGate() {
+	if opts.isStopCheck() {
 		outage := cluster.Without(opts.WithoutRack, opts.WithoutBrokers...)
 		r.Without = []health.Outage{outage}
+		// General risks do not matter for stopping these nodes, and unreadable data matters only if it could affect this outage.
 		report.Risks = nil
 		report.Unknown = cluster.UnknownFor(outage)
 	} else {
 		r.Without = cluster.WithoutEach()
 	}
-	advice := newAdvisor(whole, opts)
-	r.Broken = advice.problems(report.Broken)
-	r.Risks = advice.problems(report.Risks)
-	r.Unknown = advice.problems(report.Unknown)
-	r.Notices = advice.problems(report.Notices)
+	advice := newAdvisor(fullCluster, opts)
+	r.Broken = advice.withRemedies(report.Broken)
+	r.Risks = advice.withRemedies(report.Risks)
+	r.Unknown = advice.withRemedies(report.Unknown)
+	r.Notices = advice.withRemedies(report.Notices)
+	// Any harmful outage fails the check. A full health check also fails on anything that is already broken or at risk.
 	switch {
-	case slices.ContainsFunc(r.Without, func(o health.Outage) bool { return !o.Harmless() }), !opts.isGate() && len(r.Broken)+len(r.Risks) > 0:
+	case slices.ContainsFunc(r.Without, func(o health.Outage) bool { return !o.Harmless() }),
+		!opts.isStopCheck() && len(r.Broken)+len(r.Risks) > 0:
 		r.Verdict = Failed
 	case len(r.Unknown) > 0:
 		r.Verdict = Unknown

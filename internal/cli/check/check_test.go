@@ -38,7 +38,7 @@ func run(t *testing.T, c *simulated.Cluster, opts Options) (string, error) {
 	return out.String(), err
 }
 
-func TestCheckPassesIfHealthyFailsOnRisksAndIsUnknownOnUnreadableClusterState(t *testing.T) {
+func TestVerdictDistinguishesHealthyAtRiskAndUnreadableClusters(t *testing.T) {
 	failing := func(name string) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {
 			c.Fail(func(call simulated.Call) (f simulated.Fault) {
@@ -96,7 +96,7 @@ func TestUnknownBrokerOrRackIsAnError(t *testing.T) {
 	}
 }
 
-func TestExampleInTheManualMatchesTheOutput(t *testing.T) {
+func TestExampleOutputInTheCheckGuideIsUpToDate(t *testing.T) {
 	manual, err := os.ReadFile("../../../docs/guides/check.md")
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func TestExampleInTheManualMatchesTheOutput(t *testing.T) {
 	}
 }
 
-func TestReportForALargeClusterWithOddNamesFitsAScreen(t *testing.T) {
+func TestReportFitsAScreenDespiteManyBrokersAndLongNames(t *testing.T) {
 	c := newCluster(60, "a\x1b[2J\n::error::x", strings.Repeat("b", 200), "c\t##[error]")
 	for id := range int32(60) {
 		c.Create(fmt.Sprint(strings.Repeat("long.", 12), id), [][]int32{{id}}, 0)

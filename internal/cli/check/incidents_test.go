@@ -81,7 +81,7 @@ func TestStoppingNodesIsRefusedIfTheQuorumWouldLoseItsMajority(t *testing.T) {
 	}
 }
 
-func TestCheckAdvisesAgainstStoppingADedicatedControllerNamedInTheWithoutBrokersFlag(t *testing.T) {
+func TestWithoutBrokersFlagAlsoChecksWhetherADedicatedControllerCanBeStopped(t *testing.T) {
 	out, err := run(t, newFourBrokers(minimumOfTwo), without(1000))
 	if !errors.Is(err, ErrFailed) || !strings.Contains(out, "do not stop controller 1000") {
 		t.Errorf("%v\n%s", err, out)
@@ -98,14 +98,14 @@ func TestCheckFailsAndSuggestsNoCommandWithoutAnActiveController(t *testing.T) {
 	}
 }
 
-func TestStoppingABrokerWithZooKeeperPassesAndReportsTheQuorumAsUnchecked(t *testing.T) {
+func TestCheckAllowsStoppingABrokerOfAZooKeeperClusterWithoutCheckingTheQuorum(t *testing.T) {
 	if r := result(t, newFourBrokers(simulated.Options{Release: simulated.ZooKeeper3}), without(2)); r.Verdict != Passed || r.Quorum.Checked {
 		t.Errorf("%+v", r)
 	}
 }
 
 // Requests go to the brokers in turn, so each scenario is checked several times.
-func TestBrokerStopThatWouldBlockWritesNeverPassesOnStaleMetadata(t *testing.T) {
+func TestStaleMetadataNeverMakesCheckAllowAnUnsafeBrokerShutdown(t *testing.T) {
 	for name, test := range map[string]struct {
 		release simulated.Release
 		damage  func(*simulated.Cluster)
@@ -148,7 +148,7 @@ func TestCheckAllowsStoppingABrokerThatIsCutOffFromTheCluster(t *testing.T) {
 	}
 }
 
-func TestReassigningTopicThatACLsHideIsReportedAsUnknownInsteadOfOffline(t *testing.T) {
+func TestTopicHiddenByACLsIsNotReportedAsOfflineDuringItsReassignment(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	c.Create("payments", [][]int32{{0, 1, 2}}, 50e9)
 	reassign(t, c, "payments", 3, 1, 2)

@@ -12,18 +12,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file formats the result of `sluice check` as text for a terminal. An outage is a simulated failure of brokers or of a
+// rack. A full check simulates each broker and rack in turn. A stop check (--without-brokers or --without-rack) simulates only
+// one outage, of the nodes that the user wants to stop.
+
 // maxRows limits the rows in the table of simulated outages, which then shows only the worst outages. It also limits how many
 // brokers, racks or topics a sentence names.
 const maxRows = 20
 
-// maxCommandLength is the length, about twelve lines on a screen, above which a suggested command is replaced by a hint to use -o
-// json.
+// maxCommandLength is the length of the longest suggested command that is printed, about twelve lines on a screen. A longer
+// command is replaced by a hint to use JSON output.
 const maxCommandLength = 1000
 
+// page collects the text of the report, and wraps its paragraphs.
 type page struct{ words.Page }
 
-func (r *Result) text(opts Options) string {
-	isGate := opts.isGate()
+func (r *Result) formatText(opts Options) string {
+	isStopCheck := opts.isStopCheck()
 	var p page
 	p.Paragraph("", fmt.Sprintf("Cluster %s: %s, %s", r.ClusterID, words.Count(r.BrokerCount, "broker"), words.Count(r.PartitionCount, "partition")))
 	switch {
@@ -32,32 +37,32 @@ func (r *Result) text(opts Options) string {
 	case len(opts.ExcludedTopics) > 0:
 		p.Paragraph("", "No topic was excluded, because --exclude-topics matches none.")
 	}
-	p.problems("Broken now", r.Broken)
-	if isGate {
-		p.outage(r.Without[0], r.stoppedNodes())
+	p.writeProblems("Broken now", r.Broken)
+	if isStopCheck {
+		p.writeOutage(r.Without[0], r.describeNodesToStop())
 	} else {
-		p.outages(r.Without)
-		p.quorumLosses(r.Without)
+		p.writeOutageTable(r.Without)
+		p.writeQuorumLosses(r.Without)
 	}
-	p.problems("Risks", r.Risks)
-	p.problems("Unknown", r.Unknown)
-	p.problems("Notices", r.Notices)
+	p.writeProblems("Risks", r.Risks)
+	p.writeProblems("Unknown", r.Unknown)
+	p.writeProblems("Notices", r.Notices)
 	p.WriteString("\n")
-	p.Paragraph("", string(r.Verdict)+": "+r.summary(isGate)+".")
+	p.Paragraph("", string(r.Verdict)+": "+r.explainVerdict(isStopCheck)+".")
 	switch {
 	case !r.Quorum.Checked:
 		p.Paragraph("", "Kafka did not show the controller quorum, so it was not checked.")
-	case opts.WithoutRack != "" && len(r.Quorum.dedicated) > 0:
-		p.Paragraph("", "Kafka does not report the racks of "+words.Named("controller", r.Quorum.dedicated, maxRows)+
+	case opts.WithoutRack != "" && len(r.Quorum.dedicatedControllers) > 0:
+		p.Paragraph("", "Kafka does not report the racks of "+words.Named("controller", r.Quorum.dedicatedControllers, maxRows)+
 			". Name those in this rack with --without-brokers.")
 	}
 	return p.String()
 }
 
-// stoppedNodes names the nodes that --without-brokers or --without-rack selects, such as "brokers 3, 4".
-func (r *Result) stoppedNodes() string {
+// describeNodesToStop names the nodes that --without-brokers or --without-rack selects, such as "brokers 3, 4".
+func (r *Result) describeNodesToStop() string {
 	nodes, noun := r.Without[0].Brokers, "node"
-	switch len(brokerids.Without(nodes, r.Quorum.dedicated)) {
+	switch len(brokerids.Without(nodes, r.Quorum.dedicatedControllers)) {
 	case 0:
 		noun = "controller"
 	case len(nodes):
@@ -66,14 +71,14 @@ func (r *Result) stoppedNodes() string {
 	return words.Named(noun, nodes, maxRows)
 }
 
-func (r *Result) summary(isGate bool) string {
+func (r *Result) explainVerdict(isStopCheck bool) string {
 	switch {
 	case r.Verdict == Unknown:
 		return "no problem was found, but not everything could be checked"
-	case isGate && r.Verdict == Passed:
-		return r.stoppedNodes() + " can be stopped without making a partition unavailable"
-	case isGate:
-		return "do not stop " + r.stoppedNodes() + " now"
+	case isStopCheck && r.Verdict == Passed:
+		return r.describeNodesToStop() + " can be stopped without making a partition unavailable"
+	case isStopCheck:
+		return "do not stop " + r.describeNodesToStop() + " now"
 	case len(r.Broken) > 0:
 		return "the cluster is not healthy"
 	case r.Verdict == Failed:
@@ -90,7 +95,7 @@ func includesRacks(outages []health.Outage) bool {
 	return slices.ContainsFunc(outages, func(o health.Outage) bool { return o.Rack != "" })
 }
 
-func (p *page) problems(heading string, problems []Problem) {
+func (p *page) writeProblems(heading string, problems []Problem) {
 	if len(problems) > 0 {
 		p.WriteString("\n" + heading + "\n")
 	}
@@ -106,7 +111,7 @@ func (p *page) problems(heading string, problems []Problem) {
 	}
 }
 
-func (p *page) outage(o health.Outage, nodes string) {
+func (p *page) writeOutage(o health.Outage, nodes string) {
 	if o.Harmless() {
 		return
 	}
@@ -123,18 +128,18 @@ func (p *page) outage(o health.Outage, nodes string) {
 	}
 }
 
-func name(o health.Outage) string {
+func describeOutage(o health.Outage) string {
 	if o.Rack != "" {
 		return "rack " + o.Rack
 	}
 	return words.Brokers(o.Brokers, 1)
 }
 
-func (p *page) quorumLosses(judged []health.Outage) {
+func (p *page) writeQuorumLosses(outages []health.Outage) {
 	var names []string
-	for _, o := range judged {
+	for _, o := range outages {
 		if o.LosesQuorum {
-			names = append(names, name(o))
+			names = append(names, describeOutage(o))
 		}
 	}
 	if len(names) > 0 {
@@ -144,8 +149,8 @@ func (p *page) quorumLosses(judged []health.Outage) {
 	}
 }
 
-func (p *page) outages(judged []health.Outage) {
-	harmful := slices.DeleteFunc(slices.Clone(judged), func(o health.Outage) bool { return len(o.Offline)+len(o.BelowMinISR) == 0 })
+func (p *page) writeOutageTable(outages []health.Outage) {
+	harmful := slices.DeleteFunc(slices.Clone(outages), func(o health.Outage) bool { return len(o.Offline)+len(o.BelowMinISR) == 0 })
 	if len(harmful) == 0 {
 		return
 	}
@@ -159,15 +164,16 @@ func (p *page) outages(judged []health.Outage) {
 	fmt.Fprintln(table, "  WITHOUT\tOFFLINE\tNO WRITES\tFOR EXAMPLE")
 	for _, o := range harmful[:min(len(harmful), maxRows)] {
 		example := slices.Concat(o.Offline.Names(1), o.BelowMinISR.Names(1))[0]
-		fmt.Fprintf(table, "  %s\t%7d\t%9d\t%s\n", words.CutMiddle(words.Line(name(o)), 24), o.Offline.Count(), o.BelowMinISR.Count(), words.CutMiddle(words.Line(example), 32))
+		fmt.Fprintf(table, "  %s\t%7d\t%9d\t%s\n", words.CutMiddle(words.Line(describeOutage(o)), 24), o.Offline.Count(),
+			o.BelowMinISR.Count(), words.CutMiddle(words.Line(example), 32))
 	}
 	_ = table.Flush() // it writes to memory
 	switch {
 	case len(harmful) > maxRows:
 		p.Paragraph("  ", fmt.Sprintf("These are the worst %d of %d; -o json lists all.", maxRows, len(harmful)))
-	case len(harmful) < len(judged) && includesRacks(judged):
+	case len(harmful) < len(outages) && includesRacks(outages):
 		p.Paragraph("  ", "No such partition was found for the other brokers and racks.")
-	case len(harmful) < len(judged):
+	case len(harmful) < len(outages):
 		p.Paragraph("  ", "No such partition was found for the other brokers.")
 	}
 }

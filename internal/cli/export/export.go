@@ -49,7 +49,8 @@ type Options struct {
 // ErrIncomplete means that some topics could not be read, and were left out.
 var ErrIncomplete = errors.New("some topics were not exported")
 
-// Run writes the manifests, sorted by topic. Remarks and the summary are written to notes.
+// Run writes the manifests to out or into opts.Folder, sorted by topic. Messages for the user, such as skipped topics and the
+// summary, are written to notes.
 func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) error {
 	e := exporter{Options: opts, admin: admin, notes: notes}
 	topics, err := e.listTopics(ctx)
@@ -59,31 +60,32 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 	names := slices.Sorted(maps.Keys(topics))
 	// Of the configs that topics inherit from the brokers, request only those that the policies need. Otherwise the response
 	// would contain every default for every topic.
-	inherited := append(opts.Policies.BoundedConfigs(), effective.CleanupPolicy)
-	configs, err := admin.TopicConfigs(ctx, names, inherited...)
+	inheritedConfigNames := append(opts.Policies.BoundedConfigs(), effective.CleanupPolicy)
+	configs, err := admin.TopicConfigs(ctx, names, inheritedConfigNames...)
 	if err != nil {
 		return err
 	}
-	if len(inherited) > 1 {
-		e.findUnevenDefaults(ctx, inherited)
+	if len(inheritedConfigNames) > 1 { // a policy limits at least one config
+		e.findDifferingDefaults(ctx, inheritedConfigNames)
 	}
 	var manifests []manifest
-	var unread, uneven []string
+	var unreadableTopics, topicsWithoutFactor []string
 	for _, name := range names {
 		described, exists := configs[name]
-		switch own, known := described.Get(); {
+		switch topicConfigs, known := described.Get(); {
 		case known:
-			m := e.manifestOf(name, topics[name], own)
-			e.stateInherited(&m, own)
+			m := e.manifestOf(name, topics[name], topicConfigs)
+			e.addInheritedConfigs(&m, topicConfigs)
 			if manifests = append(manifests, m); m.Spec.Replicas == 0 {
-				uneven = append(uneven, name)
+				topicsWithoutFactor = append(topicsWithoutFactor, name)
 			}
-		case exists: // the configs are unknown, and applying a manifest without them would reset them
-			unread = append(unread, name)
+		case exists: // the topic's configs could not be read, and applying a manifest without them would reset them
+			unreadableTopics = append(unreadableTopics, name)
 		}
 	}
-	if len(uneven) > 0 {
-		e.notef("note: spec.replicas is left out for the %s, because the replication factor is uneven or may be changing", words.Named("topic", uneven, words.Few))
+	if len(topicsWithoutFactor) > 0 {
+		e.notef("note: spec.replicas is left out for the %s, because the replication factor is uneven or may be changing",
+			words.Named("topic", topicsWithoutFactor, words.Few))
 	}
 	if len(opts.Policies) == 0 && slices.ContainsFunc(manifests, func(m manifest) bool { return m.Spec.Config[effective.RetentionMs] == "" }) {
 		e.notef("note: inherited configs are left out; if the cluster is external and has policies, add --policies to state the values that they limit")
@@ -91,8 +93,9 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 	if err := e.write(manifests, out); err != nil {
 		return err
 	}
-	if len(unread) > 0 {
-		e.notef("error: left out the %s: %s", words.Named("topic", unread, words.Few), observed.Reason(configs[unread[0]].Err()))
+	if len(unreadableTopics) > 0 {
+		e.notef("error: left out the %s: %s", words.Named("topic", unreadableTopics, words.Few),
+			observed.Reason(configs[unreadableTopics[0]].Err()))
 		return ErrIncomplete
 	}
 	return nil
@@ -102,44 +105,46 @@ type exporter struct {
 	Options
 	admin Admin
 	notes io.Writer
-	// reassignmentsHidden is true if the reassignments in flight could not be listed, because the user lacks the permission or
+	// reassignmentsUnknown is true if the reassignments in flight could not be listed, because the user lacks the permission or
 	// the Kafka service does not support the request.
-	reassignmentsHidden bool
-	// unevenDefaults has the configs for which the brokers have different defaults.
-	unevenDefaults map[string]bool
+	reassignmentsUnknown bool
+	// differingDefaults has the configs for which the brokers have different defaults.
+	differingDefaults map[string]bool
 }
 
 func (e *exporter) notef(format string, args ...any) {
 	fmt.Fprintln(e.notes, words.Line(fmt.Sprintf(format, args...)))
 }
 
-// listTopics returns the partitions of the selected topics.
+// listTopics returns the partitions of the selected topics. Internal topics are skipped unless --topics names them exactly.
 func (e *exporter) listTopics(ctx context.Context) (map[string][]observed.Partition, error) {
-	selected, err := e.Scope.TopicFilter()
+	isSelected, err := e.Scope.TopicFilter()
 	if err != nil {
 		return nil, err
 	}
+	// ListedPartitions reads only the metadata. Partitions also lists the reassignments in flight, which may not be permitted.
 	partitions, err := e.admin.ListedPartitions(ctx)
 	if err != nil {
 		return nil, err
 	}
 	withReassignments, err := e.admin.Partitions(ctx)
-	if e.reassignmentsHidden = err != nil; err == nil {
+	if e.reassignmentsUnknown = err != nil; err == nil {
 		partitions = withReassignments
 	}
-	topics, internal := map[string][]observed.Partition{}, []string(nil)
+	topics, skippedInternal := map[string][]observed.Partition{}, []string(nil)
 	for _, p := range partitions {
 		switch isInternal := topicplan.IsInternal(p.Topic) || strings.HasPrefix(p.Topic, "__"); {
-		case !selected(p.Topic):
+		case !isSelected(p.Topic):
 		case !isInternal || slices.Contains(e.Scope.Topics, p.Topic):
 			topics[p.Topic] = append(topics[p.Topic], p)
-		case p.ID == 0:
-			internal = append(internal, p.Topic)
+		case p.ID == 0: // list each skipped topic once
+			skippedInternal = append(skippedInternal, p.Topic)
 		}
 	}
-	if len(internal) > 0 {
-		e.notef("note: skipped the %s; to export one, name it with --topics", words.Named("internal topic", internal, words.Few))
+	if len(skippedInternal) > 0 {
+		e.notef("note: skipped the %s; to export one, name it with --topics", words.Named("internal topic", skippedInternal, words.Few))
 	}
+	// HiddenPattern returns a pattern of topic names that ACLs may hide from this user, or "" if no topic can be hidden.
 	if pattern, err := e.admin.HiddenPattern(ctx); err != nil || pattern != "" {
 		e.notef("note: there may be more topics, because Kafka lists only those that this user may describe")
 	}

@@ -44,18 +44,19 @@ func (e *exporter) manifestOf(topic string, partitions []observed.Partition, con
 		m.Spec.TopicName = topic
 	}
 	m.Spec.Partitions, m.Spec.Replicas, m.Spec.Config = len(partitions), e.replicationFactor(partitions), map[string]string{}
-	var secret []string
+	var sensitiveConfigs []string
 	for name, config := range configs {
 		switch {
-		case !config.Own || topicplan.IsThrottle(name):
+		case !config.Own || topicplan.IsThrottle(name): // skip inherited values and replication throttles
 		case config.Sensitive:
-			secret = append(secret, name)
+			sensitiveConfigs = append(sensitiveConfigs, name)
 		default:
 			m.Spec.Config[name] = config.Value
 		}
 	}
-	if slices.Sort(secret); len(secret) > 0 {
-		m.Metadata.Annotations[apiv1.AnnotationUnmanagedConfig] = strings.Join(secret, ",")
+	if slices.Sort(sensitiveConfigs); len(sensitiveConfigs) > 0 {
+		// Kafka does not reveal sensitive values. List these configs as unmanaged, so that applying the manifest keeps them.
+		m.Metadata.Annotations[apiv1.AnnotationUnmanagedConfig] = strings.Join(sensitiveConfigs, ",")
 	}
 	return m
 }
@@ -64,27 +65,27 @@ func (e *exporter) manifestOf(topic string, partitions []observed.Partition, con
 // applying the manifest could move replicas. That is so in two cases:
 //
 //   - The partitions have different replication factors.
-//   - Reassignments could not be listed, and a replica is outside the ISR. That replica may belong to a reassignment, during
-//     which Kafka lists both the old and the new replicas, so their number may be too high.
+//   - Reassignments could not be listed, and a replica is outside the ISR. A reassignment may then be in flight, during which
+//     Kafka lists both the old and the new replicas, so the replica count may be too high.
 func (e *exporter) replicationFactor(partitions []observed.Partition) int {
 	factor := len(partitions[0].Replicas) - len(partitions[0].Removing)
 	for _, p := range partitions {
-		if len(p.Replicas)-len(p.Removing) != factor || e.reassignmentsHidden && len(p.InSync) < len(p.Replicas) {
+		if len(p.Replicas)-len(p.Removing) != factor || e.reassignmentsUnknown && len(p.InSync) < len(p.Replicas) {
 			return 0
 		}
 	}
 	return factor
 }
 
-var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+var nonAlphanumeric = regexp.MustCompile(`[^a-z0-9]+`)
 
 // resourceName returns the topic's name if that is a valid Kubernetes name. Otherwise it returns a sanitized name that ends with
-// a hash, so that Orders and ORDERS get different names, which are the same in every export.
+// a hash of the topic's name. The hash gives Orders and ORDERS different resource names, and is the same in every export.
 func resourceName(topic string) string {
 	if len(validation.IsDNS1123Subdomain(topic)) == 0 {
 		return topic
 	}
-	readable := notInName.ReplaceAllString(strings.ToLower(topic), "-")
+	readable := nonAlphanumeric.ReplaceAllString(strings.ToLower(topic), "-")
 	hash := sha256.Sum256([]byte(topic))
 	return fmt.Sprintf("%s-%x", cmp.Or(strings.Trim(readable[:min(len(readable), 200)], "-"), "topic"), hash[:4])
 }

@@ -23,7 +23,7 @@ import (
 type Console struct {
 	In       io.Reader
 	Out, Err io.Writer
-	// Answers is true if In is a terminal, so that the user can be asked for confirmation.
+	// Answers is true if the command is interactive: In is a terminal, so the user can answer the confirmation prompt.
 	Answers bool
 	// Columns returns the width of the terminal behind Err. It is nil if Err is not a terminal, and no progress bar is shown
 	// then.
@@ -40,33 +40,34 @@ func (c Console) say(format string, args ...any) {
 	fmt.Fprint(c.Err, proposal.Wrap(fmt.Sprintf(format, args...), width))
 }
 
-// confirm asks the user to confirm plan p. before is the snapshot that p was made from. The answer may take hours, so confirm
-// then reads the cluster again, and returns errOutOfDate if someone else has moved replicas meanwhile.
+// confirm asks the user to confirm plan p, which was made from the cluster snapshot named before. The user may take hours to
+// answer, so confirm then reads the cluster again, and returns errPlanOutOfDate if someone else has moved replicas meanwhile.
 //
-// With --yes it asks nothing, but still checks that no other tool is moving replicas. This is the last chance to refuse cleanly:
-// once two rebalances have both started, each may notice the other and stop.
+// With --yes it asks nothing, but still checks that no other tool is moving replicas. Refusing here is cheaper than later: once
+// two rebalances have both started, each may notice the other and stop.
 func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
 	// Remember the current throttles of all brokers, including newly added ones, so that they are all restored afterward.
 	if p.Throttles = before.Throttles; c.Options.Yes {
 		return c.refuseOtherMoves(ctx, nil)
 	}
-	if err := c.ask(ctx, p); err != nil {
+	if err := c.askForConfirmation(ctx, p); err != nil {
 		return err
 	}
-	now, err := c.observeAlone(ctx)
+	after, err := c.observeIdleCluster(ctx)
 	if err != nil {
 		return err
 	}
-	if !c.onlyChangesLeaders() && moved(before, now) {
-		again := "made"
-		if c.given != nil {
-			again = "checked"
+	if !c.onlyChangesLeaders() && hasAssignmentChanged(before, after) {
+		verb := "made"
+		if c.userPlan != nil {
+			verb = "checked"
 		}
-		c.say("Somebody else has moved replicas meanwhile, so the plan is %s again.", again)
-		return errOutOfDate
+		c.say("Somebody else has moved replicas meanwhile, so the plan is %s again.", verb)
+		return errPlanOutOfDate
 	}
-	if p.Throttles = now.Throttles; c.given != nil {
-		_, err = c.propose(ctx, now)
+	// Repeat the safety checks, because the cluster or min.insync.replicas may have changed while the prompt was waiting.
+	if p.Throttles = after.Throttles; c.userPlan != nil {
+		_, err = c.makeCheckedProposal(ctx, after)
 	} else {
 		_, err = c.checkMinInSync(ctx, p.Operation.Factors)
 	}
@@ -75,20 +76,20 @@ func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *pro
 
 var errCannotAsk = errors.New("cannot ask for confirmation, because the input is not a terminal: add --yes to move replicas, or --dry-run to only see the plan")
 
-func (c *Command) ask(ctx context.Context, p *proposal.Proposal) error {
+func (c *Command) askForConfirmation(ctx context.Context, p *proposal.Proposal) error {
 	if !c.Console.Answers {
 		return errCannotAsk
 	}
-	what := "Move " + words.Size(p.Bytes()+p.Within())
+	question := "Move " + words.Size(p.Bytes()+p.Within())
 	switch {
 	case p.Operation.Mode.OnlyReorders():
-		what = "Change the leadership"
+		question = "Change the leadership"
 	case len(p.Replaces) > 0:
-		what = fmt.Sprintf("Cancel %s and move %s", words.Count(len(p.Replaces), "reassignment"), words.Size(p.Bytes()+p.Within()))
+		question = fmt.Sprintf("Cancel %s and move %s", words.Count(len(p.Replaces), "reassignment"), words.Size(p.Bytes()+p.Within()))
 	case len(p.Operation.Factors) > 0:
-		what = "Change the replication factor"
+		question = "Change the replication factor"
 	}
-	fmt.Fprintf(c.Console.Err, "\n%s now? [y/N] ", what)
+	fmt.Fprintf(c.Console.Err, "\n%s now? [y/N] ", question)
 	answer := make(chan string, 1)
 	go func() {
 		// A read error, such as the end of the input, counts as the answer "no".
@@ -110,24 +111,24 @@ func (c *Command) ask(ctx context.Context, p *proposal.Proposal) error {
 }
 
 const (
-	// lineEvery is how often a line of progress is printed if there is no terminal for a progress bar.
-	lineEvery = 30 * time.Second
-	// repeatEvery is how often the same "Waiting: ..." message is printed again.
-	repeatEvery = 10 * time.Minute
+	// progressLineInterval is how often a line of progress is printed if there is no terminal for a progress bar.
+	progressLineInterval = 30 * time.Second
+	// waitMessageInterval is how often the same "Waiting: ..." message is printed again.
+	waitMessageInterval = 10 * time.Minute
 )
 
 // progressView shows the progress of the moves: as a bar on a terminal, and otherwise as occasional lines.
 type progressView struct {
-	console Console
-	clock   clock.PassiveClock
-	bar     *progressbar.ProgressBar
-	written time.Time
-	// reported is when each reason to wait was last shown.
-	reported map[string]time.Time
+	console    Console
+	clock      clock.PassiveClock
+	bar        *progressbar.ProgressBar
+	lastLineAt time.Time
+	// waitShownAt is when each reason to wait was last shown.
+	waitShownAt map[string]time.Time
 }
 
 func newProgressView(console Console, clock clock.PassiveClock) *progressView {
-	v := &progressView{console: console, clock: clock, reported: map[string]time.Time{}}
+	v := &progressView{console: console, clock: clock, waitShownAt: map[string]time.Time{}}
 	if console.Columns != nil {
 		v.bar = progressbar.NewOptions64(1, progressbar.OptionSetWriter(console.Err), progressbar.OptionSetWidth(20),
 			progressbar.OptionSetPredictTime(false), progressbar.OptionClearOnFinish())
@@ -136,11 +137,11 @@ func newProgressView(console Console, clock clock.PassiveClock) *progressView {
 }
 
 func (v *progressView) show(p executor.Progress) {
-	v.console.Stream.progress(p)
+	v.console.Stream.writeProgress(p)
 	now := v.clock.Now()
 	for _, w := range p.Waits {
-		if last, said := v.reported[w.Reason]; !said || now.Sub(last) >= repeatEvery {
-			v.reported[w.Reason] = now
+		if last, wasShown := v.waitShownAt[w.Reason]; !wasShown || now.Sub(last) >= waitMessageInterval {
+			v.waitShownAt[w.Reason] = now
 			v.say("Waiting: %s", w.Message)
 		}
 	}
@@ -150,27 +151,27 @@ func (v *progressView) show(p executor.Progress) {
 		if total == 0 {
 			total, done = int64(max(1, p.Partitions)), int64(p.Finished+p.Skipped)
 		}
-		v.bar.Describe(summary(p, v.console.Columns()-leastBar))
+		v.bar.Describe(formatProgress(p, v.console.Columns()-minBarWidth))
 		v.bar.ChangeMax64(total)
 		_ = v.bar.Set64(min(done, total)) // a closed terminal does not stop the rebalance
 		return
 	}
-	if v.written.IsZero() || now.Sub(v.written) >= lineEvery {
-		v.written = now
+	if v.lastLineAt.IsZero() || now.Sub(v.lastLineAt) >= progressLineInterval {
+		v.lastLineAt = now
 		if p.Bytes > 0 {
 			fmt.Fprintf(v.console.Err, "%s of %s copied, ", words.Size(p.Copied), words.Size(p.Bytes))
 		}
-		fmt.Fprintln(v.console.Err, summary(p, proposal.Width))
+		fmt.Fprintln(v.console.Err, formatProgress(p, proposal.Width))
 	}
 }
 
-// leastBar is the number of columns that are reserved for the progress bar, next to its text. If the two did not fit into one
-// line, every update would wrap and add a line.
-const leastBar = 16
+// minBarWidth is the number of columns that are reserved for the progress bar, next to its text. Bar and text must fit into one
+// line, or every update would wrap and add a line.
+const minBarWidth = 16
 
-// summary returns the text for the progress: finished partitions, copy rate and remaining time. If the text is wider than width,
-// parts are dropped from the front, so that the remaining time is kept.
-func summary(p executor.Progress, width int) string {
+// formatProgress returns the text for the progress: finished partitions, copy rate and remaining time. If the text is wider than
+// width, parts are dropped from the front, so that the remaining time is kept.
+func formatProgress(p executor.Progress, width int) string {
 	parts := []string{fmt.Sprintf("%d/%d partitions", p.Finished+p.Skipped, p.Partitions)}
 	if p.Rate > 0 {
 		parts = append(parts, words.Size(p.Rate)+"/s")
@@ -199,9 +200,9 @@ func (v *progressView) finish() {
 	}
 }
 
-// end prints how the execution of a plan has ended, and sets r.resumable if the same command can continue the plan. A nil error
-// does not mean success yet: Command.conclude still has to check the goal with Kafka.
-func (r *execution) end(result moves.Result) error {
+// reportEnd prints how the execution of a plan has ended, and sets r.resumable if the same command can continue the plan. A nil
+// error does not mean success yet: Command.finishOrReplan still has to confirm the result with Kafka.
+func (r *execution) reportEnd(result moves.Result) error {
 	p := result.Progress
 	r.view.finish()
 	if p.Skipped > 0 {
@@ -209,49 +210,49 @@ func (r *execution) end(result moves.Result) error {
 		fmt.Fprint(r.Console.Err, proposal.Reasons(p.SkippedSteps))
 	}
 	r.warn(p.Warnings)
-	done := summaryOfEnd(p)
+	summary := describeFinalProgress(p)
 	if r.onlyChangesLeaders() {
-		done = fmt.Sprintf("%d of %s changed.", p.Finished, words.Count(p.Partitions, "partition"))
+		summary = fmt.Sprintf("%d of %s changed.", p.Finished, words.Count(p.Partitions, "partition"))
 	}
 	switch {
 	case p.State == executor.Failed:
-		r.say("Failed: %s", done)
+		r.say("Failed: %s", summary)
 		r.resumable = len(p.Warnings) > 0 && !r.Options.Stop
 		return fmt.Errorf("%s; fix that, then run the same command again", p.Note)
-	case r.yielded:
-		r.say("Stopped: %s", done)
+	case r.stoppedForConflict:
+		r.say("Stopped: %s", summary)
 		return errors.New("replicas are already being moved by somebody else: wait until that is done")
 	case r.Options.Stop:
-		r.sayResult("Stopped for good: %s", done)
+		r.sayResult("Stopped for good: %s", summary)
 		if len(p.Warnings) > 0 {
 			return ErrIncomplete
 		}
 		return nil
 	case p.State == executor.Done:
-		r.say("The moves have ended: %s", done)
+		r.say("The moves have ended: %s", summary)
 		return nil
-	case r.gaveUpOffline:
+	case r.stoppedForOffline:
 		// Only offline partitions are left. The plan file is not kept, because it would block the other rebalance commands
 		// that the user may need to repair the outage.
-		r.say("Stopped: %s", done)
-		return errOnlyOffline
-	case result.State == moves.Moved && r.given != nil:
-		r.sayResult("Stopped, because too much of %s no longer applies: %s", r.Options.Execute, done)
+		r.say("Stopped: %s", summary)
+		return errOnlyOfflineLeft
+	case result.State == moves.Moved && r.userPlan != nil: // the plan from --execute became outdated, and is not replaced
+		r.sayResult("Stopped, because too much of %s no longer applies: %s", r.Options.Execute, summary)
 		return ErrIncomplete
 	case result.State == moves.Moved: // the plan became outdated, and the caller makes a new one
-		r.say("Stopped: %s", done)
+		r.say("Stopped: %s", summary)
 		return nil
-	case r.file == "":
-		r.sayResult("Stopped: %s Run the same command again for the rest.", done)
+	case r.planPath == "":
+		r.sayResult("Stopped: %s Run the same command again for the rest.", summary)
 		return errStopped
 	default:
-		r.sayResult("Stopped: %s Run the same command again to continue; the plan is in %s.", done, r.file)
+		r.sayResult("Stopped: %s Run the same command again to continue; the plan is in %s.", summary, r.planPath)
 		r.resumable = true
 		return errStopped
 	}
 }
 
-func summaryOfEnd(p executor.Progress) string {
+func describeFinalProgress(p executor.Progress) string {
 	text := fmt.Sprintf("%d of %s moved", p.Finished, words.Count(p.Partitions, "partition"))
 	if len(p.Warnings) == 0 {
 		text += ", and the throttles are as they were before"
@@ -266,20 +267,21 @@ func summaryOfEnd(p executor.Progress) string {
 
 func (c *Command) warn(warnings []string) {
 	for _, warning := range warnings {
-		c.Console.Stream.noteWarning(warning)
+		c.Console.Stream.addWarning(warning)
 		c.say("Warning: %s.", warning)
 	}
 }
 
-// leftBehind tells the user what may remain in Kafka when the command exits without cleaning up, as after a second Ctrl-C.
-func (r *execution) leftBehind() error {
+// reportExitWithoutCleanup tells the user what may remain in Kafka when the command exits without cleaning up, as after a second
+// Ctrl-C.
+func (r *execution) reportExitWithoutCleanup() error {
 	r.view.finish()
-	if r.file == "" {
+	if r.planPath == "" {
 		r.sayResult("Stopped at once. Run the same command again for the rest.")
 		return errStopped
 	}
 	r.resumable = true
 	r.sayResult("Stopped at once: replicas may still be copied, and throttles may be set.")
-	r.say("Run the same command again to continue, or with --stop to end the copies and to remove the throttles. The plan is in %s.", r.file)
+	r.say("Run the same command again to continue, or with --stop to end the copies and to remove the throttles. The plan is in %s.", r.planPath)
 	return errStopped
 }

@@ -14,20 +14,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// marked returns the brokers whose demotion mark an operation changes, and whether it sets the mark or removes it. A demotion
-// mark is a cluster-wide Kafka config which tells later plans to give a broker no leaders. --demote-brokers sets the mark, and
-// --promote-brokers removes it.
-func marked(op placement.Operation) (brokers []int32, demoted bool) {
+// A demoted broker keeps its replicas, but must not lead partitions. --demote-brokers records the demotion in a cluster-wide
+// Kafka config, the demotion config, so that later plans give the broker no leaders either. --promote-brokers removes that
+// config.
+
+// demotionChange returns the brokers that an operation demotes (demoted is true) or promotes (demoted is false). It returns no
+// brokers for other operations.
+func demotionChange(op placement.Operation) (brokers []int32, demoted bool) {
 	if !op.Mode.OnlyReorders() {
 		return nil, false
 	}
 	return brokerids.Union(op.Brokers), op.Mode == placement.DemoteBrokers
 }
 
-// changesMarks reports whether an operation would set or remove a demotion mark. It then changes Kafka, and needs confirmation,
-// even if its plan has no steps.
-func changesMarks(s *proposal.Snapshot, op placement.Operation) bool {
-	brokers, demoted := marked(op)
+// changesDemotionConfig reports whether an operation would set or remove a demotion config. Such an operation needs the user's
+// confirmation even if no leader has to change.
+func changesDemotionConfig(s *proposal.Snapshot, op placement.Operation) bool {
+	brokers, demoted := demotionChange(op)
 	return slices.ContainsFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return slices.Contains(brokers, b.ID) && b.Demoted != demoted })
 }
 
@@ -42,12 +45,12 @@ func checkDemotion(s *proposal.Snapshot, op placement.Operation) error {
 	return nil
 }
 
-// mark sets or removes the demotion marks of an operation in Kafka. It runs before any leader is changed, so that no other plan
-// undoes the changes. It waits until all responding brokers report the new marks, because the next plan reads the marks from
-// them.
-func (c *Command) mark(ctx context.Context, op placement.Operation) error {
-	brokers, demoted := marked(op)
-	if len(brokers) == 0 || c.Options.Stop || c.marksShow(ctx, brokers, demoted) {
+// updateDemotionConfig sets or removes the demotion configs of an operation in Kafka. It runs before any leader is changed, so
+// that no concurrent rebalance moves the leaders back. It then waits until all responding brokers report the change, because the
+// next plan may read the config from any broker.
+func (c *Command) updateDemotionConfig(ctx context.Context, op placement.Operation) error {
+	brokers, demoted := demotionChange(op)
+	if len(brokers) == 0 || c.Options.Stop || c.isDemotionConfigApplied(ctx, brokers, demoted) {
 		return nil
 	}
 	if err := c.Kafka.MarkDemoted(ctx, brokers, demoted); err != nil {
@@ -58,7 +61,7 @@ func (c *Command) mark(ctx context.Context, op placement.Operation) error {
 	} else {
 		c.say("The demotion of %s has ended: later plans may put leaders there, whatever comes of this run.", words.Brokers(brokers, words.All))
 	}
-	for began := c.Clock.Now(); !c.marksShow(ctx, brokers, demoted); {
+	for began := c.Clock.Now(); !c.isDemotionConfigApplied(ctx, brokers, demoted); {
 		if c.Clock.Since(began) > goal.SettleTimeout || !c.pause(ctx, goal.RecheckInterval) {
 			return fmt.Errorf("not all brokers show the change of the option %s; run the same command again", observed.DemotionMark(brokers[0]))
 		}
@@ -66,31 +69,33 @@ func (c *Command) mark(ctx context.Context, op placement.Operation) error {
 	return nil
 }
 
-// marksShow reports whether the demotion marks of the given brokers have the desired state on all responding brokers. It returns
-// false if no broker responds.
-func (c *Command) marksShow(ctx context.Context, brokers []int32, demoted bool) bool {
+// isDemotionConfigApplied reports whether all responding brokers agree that the given brokers are demoted or, if demoted is
+// false, that they are not. It returns false if no broker responds.
+func (c *Command) isDemotionConfigApplied(ctx context.Context, brokers []int32, demoted bool) bool {
 	registration, _ := c.Kafka.DescribeCluster(ctx) // after an error, no broker is asked, and the result is false
-	asked := slices.DeleteFunc(slices.Clone(registration.Brokers), func(b observed.Broker) bool {
+	brokersToAsk := slices.DeleteFunc(slices.Clone(registration.Brokers), func(b observed.Broker) bool {
 		return b.Fenced || demoted && slices.Contains(brokers, b.ID) // skip a demoted broker, which may be slow
 	})
-	answered := false
-	for _, answer := range observed.AskEach(asked, func(b observed.Broker) observed.Value[observed.Config] {
+	anyAnswered := false
+	for _, answer := range observed.AskEach(brokersToAsk, func(b observed.Broker) observed.Value[observed.Config] {
 		return observed.From(c.Kafka.BrokerConfig(ctx, b.ID))
 	}) {
 		config, known := answer.Get()
 		if known && slices.ContainsFunc(brokers, func(id int32) bool { return config.Demotes(id) != demoted }) {
 			return false
 		}
-		answered = answered || known
+		anyAnswered = anyAnswered || known
 	}
-	return answered
+	return anyAnswered
 }
 
 // onlyChangesLeaders reports whether the command only changes leaders, and copies no data. Such a command may run while other
 // reassignments are in flight, and ignores throttles.
 func (c *Command) onlyChangesLeaders() bool {
-	if c.given != nil {
-		return c.given.Reviewed != nil && c.given.Reviewed.OnlyChangesLeaders()
+	if c.userPlan != nil {
+		// Reviewed is nil if the file from --execute is in Kafka's reassignment format, instead of a plan that Sluice has
+		// printed.
+		return c.userPlan.Reviewed != nil && c.userPlan.Reviewed.OnlyChangesLeaders()
 	}
 	return c.Options.Operation.Mode.OnlyReorders() && !c.Options.Stop
 }

@@ -106,7 +106,7 @@ func TestBrokerThatIsDownCanBeDemotedButNotPromoted(t *testing.T) {
 	w.leads(1, 0)
 }
 
-func TestLeaderBalancingPromotionAndDemotionElectThePreferredLeader(t *testing.T) {
+func TestLeaderOnlyRebalancesElectThePreferredLeaderAfterABrokerRestart(t *testing.T) {
 	for _, opts := range []rebalance.Options{inMode(placement.Leaders), inMode(placement.PromoteBrokers, 1), inMode(placement.DemoteBrokers, 2)} {
 		w := newWorld(t)
 		w.kafka.Kill(1)
@@ -162,7 +162,7 @@ func TestSavedPlanIsRefusedIfItMovesLeadersToABrokerDemotedAfterPlanning(t *test
 	w.fails(given, "was demoted since the plan was made")
 }
 
-func TestDemotionRunsDuringAnotherRebalanceAndNamesTheMovingPartitions(t *testing.T) {
+func TestBrokerDemotionDuringAnotherRebalanceSkipsPartitionsBeingReassigned(t *testing.T) {
 	for name, rest := range map[string]func(*world) rebalance.Options{
 		"removal":       func(*world) rebalance.Options { return removal(0) },
 		"full":          func(*world) rebalance.Options { return inMode(placement.Full) },

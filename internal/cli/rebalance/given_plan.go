@@ -13,18 +13,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// readGiven reads the "given" plan, which is the plan in the file that the user passes with --execute. It returns nil if that
-// flag is not set. The command never writes to this file.
-func readGiven(opts Options, console Console) (*proposal.Given, error) {
+// The command either makes its own plan, or runs the user's plan (a proposal.Given) from the file that --execute names. This file
+// turns both into a proposal.Proposal: the list of steps to execute, with one step for each partition to change.
+
+// readUserPlan reads the plan in the file that --execute names. It returns nil if that flag is not set. The command never writes
+// to this file.
+func readUserPlan(opts Options, console Console) (*proposal.Given, error) {
 	if opts.Execute == "" {
 		return nil, nil
 	}
-	given, err := readFile(opts.Execute, proposal.ReadGiven)
+	userPlan, err := readFile(opts.Execute, proposal.ReadGiven)
 	if err != nil {
 		return nil, words.FileError("--execute=", opts.Execute, err)
 	}
-	console.say("Using %s in %s.", given.Origin(), opts.Execute)
-	return given, nil
+	console.say("Using %s in %s.", userPlan.Origin(), opts.Execute)
+	return userPlan, nil
 }
 
 // readFile opens a file and parses it with read, which is one of the Read functions of the package proposal. Those functions
@@ -44,80 +47,83 @@ func sameFile(a, b string) bool {
 	return errA == nil && errB == nil && os.SameFile(first, second)
 }
 
-// propose returns the proposal to execute. With a given plan, that consists of the plan's steps that are not done yet. Otherwise
-// propose makes a new plan for the operation in opts. In both cases, it plans as if the reassignments that the command replaces
-// were already canceled.
-func propose(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSync map[string]int) (p *proposal.Proposal, err error) {
-	if given == nil {
-		if err := checkBrokers(s, opts.Operation); err != nil {
+// makeProposal returns the proposal to execute. Normally it makes a new plan for the operation in opts. If userPlan is set, the
+// proposal consists of the steps of userPlan that are not done yet.
+//
+// Reassignments in flight that add a replica to a broker that is being removed will be canceled first. makeProposal therefore
+// plans as if they were already canceled, and lists them in p.Replaces.
+func makeProposal(s *proposal.Snapshot, opts Options, userPlan *proposal.Given, minISR map[string]int) (p *proposal.Proposal, err error) {
+	if userPlan == nil {
+		if err := checkOperation(s, opts.Operation); err != nil {
 			return nil, err
 		}
 	}
-	replaces := replaced(s, opts, given, minInSync)
-	s = s.AfterCanceling(replaces)
+	toCancel := reassignmentsToReplace(s, opts, userPlan, minISR)
+	s = s.AfterCanceling(toCancel)
 	switch {
-	case given != nil:
-		if p, err = given.Propose(s, proposal.Limits{Disk: opts.Operation.DiskLimit, MinInSync: minInSync}); err != nil {
+	case userPlan != nil:
+		if p, err = userPlan.Propose(s, proposal.Limits{Disk: opts.Operation.DiskLimit, MinInSync: minISR}); err != nil {
 			err = fmt.Errorf("%s cannot run as it is, so nothing was moved: %w", words.Printable(opts.Execute), err)
 		}
 	case opts.Operation.Mode == placement.ChangeReplicas:
-		p, err = proposeFactor(s, opts.Operation, opts.ReplicationFactor)
+		p, err = planReplicationFactorChange(s, opts.Operation, opts.ReplicationFactor)
 	default:
 		p, err = proposal.Make(s, opts.Operation)
 	}
 	if err != nil {
 		return nil, err
 	}
-	p.Replaces = replaces
+	p.Replaces = toCancel
 	return p, nil
 }
 
-// operation returns what the command is to achieve: the operation of the given plan, or else the one that the flags select.
+// operation returns what the user asked for, such as removing broker 3. It comes from the user's plan, or else from the flags.
 func (c *Command) operation() placement.Operation {
-	if c.given != nil {
-		return c.given.Operation()
+	if c.userPlan != nil {
+		return c.userPlan.Operation()
 	}
 	return c.Options.Operation
 }
 
-// propose reads the min.insync.replicas that planning needs from Kafka, and then makes the proposal and checks it.
-func (c *Command) propose(ctx context.Context, s *proposal.Snapshot) (*proposal.Proposal, error) {
-	// Collect the topics that may lose replicas, either through the given plan or through a canceled reassignment.
+// makeCheckedProposal reads the min.insync.replicas that planning needs from Kafka, and then makes the proposal and checks it.
+func (c *Command) makeCheckedProposal(ctx context.Context, s *proposal.Snapshot) (*proposal.Proposal, error) {
+	// Collect the topics that may lose replicas, either through the user's plan or through a canceled reassignment.
 	var topics []string
-	if c.given != nil {
-		topics = c.given.Shrinks(s)
+	if c.userPlan != nil {
+		topics = c.userPlan.Shrinks(s)
 	}
 	for i := range s.Partitions {
-		if p := &s.Partitions[i]; c.takesOver(p.Topic, p.Adding) {
+		if p := &s.Partitions[i]; c.targetsRemovedBroker(p.Topic, p.Adding) {
 			topics = append(topics, p.Topic)
 		}
 	}
 	slices.Sort(topics)
-	minInSync, err := c.Kafka.MinInSyncReplicas(ctx, slices.Compact(topics))
+	minISR, err := c.Kafka.MinInSyncReplicas(ctx, slices.Compact(topics))
 	if err != nil {
 		return nil, err
 	}
-	p, err := propose(s, c.Options, c.given, minInSync)
+	p, err := makeProposal(s, c.Options, c.userPlan, minISR)
 	if err == nil && p.Operation.Mode == placement.ChangeReplicas {
-		err = c.checkFactors(ctx, s, p)
+		err = c.checkReplicationFactors(ctx, s, p)
 	}
 	return p, err
 }
 
-// commandGoal returns the goal to check after a proposal has run. It lets a removed broker count as empty even if one of its log
-// directories is offline, because users also empty a broker in order to repair the replicas of a failed log directory.
-func commandGoal(p *proposal.Proposal) goal.Goal {
+// goalAllowingOfflineDirs returns the goal of a proposal: the state that Kafka must report afterward, such as "broker 3 is
+// empty". A removed broker counts as empty even if one of its log directories is offline, because users also drain a broker to
+// replace the replicas of a failed log directory.
+func goalAllowingOfflineDirs(p *proposal.Proposal) goal.Goal {
 	g := goal.Of(p)
 	g.AllowsOfflineDirs = true
 	return g
 }
 
-// goalOf returns the goal of a proposal. For a given plan, the goal covers all steps in its file, including those that were
-// already done when the proposal was made.
-func (c *Command) goalOf(p *proposal.Proposal) goal.Goal {
-	g := commandGoal(p)
-	if c.given != nil {
-		g.Operation, g.Steps = c.given.Operation(), c.given.Steps()
+// goalToVerify returns the goal to check after a proposal has run. For the user's plan, the goal covers all steps in the file,
+// including the steps that were already done when the proposal was made.
+func (c *Command) goalToVerify(p *proposal.Proposal) goal.Goal {
+	g := goalAllowingOfflineDirs(p)
+	if c.userPlan != nil {
+		g.Operation, g.Steps = c.userPlan.Operation(), c.userPlan.Steps()
 	}
 	return g
 }

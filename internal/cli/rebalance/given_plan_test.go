@@ -106,7 +106,7 @@ func (w *world) writesNothing(do func()) {
 	}
 }
 
-func TestSavedPlanRunsUnchangedAndExecutingItAgainWritesNothing(t *testing.T) {
+func TestExecutingASavedPlanTwiceChangesKafkaOnlyOnce(t *testing.T) {
 	for _, format := range []string{rebalance.FormatJSON, rebalance.FormatKafka} {
 		for name, opts := range map[string]rebalance.Options{
 			"remove":  removal(1),
@@ -223,7 +223,7 @@ func TestSavedPlanDoesNotMovePartitionsThatWereCreatedLater(t *testing.T) {
 	w.writesNothing(func() { w.ends(given, rebalance.ErrIncomplete, "new-0") })
 }
 
-func TestSavedPlanToFreeDiskSpaceEndsIncompleteIfADiskFilledAfterPlanning(t *testing.T) {
+func TestFreeingDiskSpaceIsIncompleteIfADiskFillsUpAfterPlanning(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(rebalance.Options{Operation: placement.Operation{Mode: placement.Relieve}}, rebalance.FormatJSON)
 	w.kafka.Fill(0, w.onlyDir(0), 900*gb)
@@ -246,7 +246,7 @@ func TestPlanFromAFileIsNotReplannedWhenItBecomesOutdated(t *testing.T) {
 	w.atRest()
 }
 
-func TestSavedPlanRestoresTheThrottleRatesFromExecutionTimeNotFromPlanningTime(t *testing.T) {
+func TestExecutingASavedPlanPreservesThrottleRatesThatChangedAfterPlanning(t *testing.T) {
 	w := newWorld(t)
 	set := func(id int32, rate *int64) {
 		if err := w.kafka.SetThrottleRates(t.Context(), id, observed.ThrottleRates{Leader: rate}); err != nil {
@@ -350,7 +350,7 @@ func TestAnAssignmentThatDoesNotFitTheClusterIsRefused(t *testing.T) {
 	}
 }
 
-func TestAssignmentFileObeysTheDiskLimitAndWarnsAboutFewerRacks(t *testing.T) {
+func TestReassignmentFileIsCheckedForDiskSpaceAndRackSpread(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Add(simulated.Broker{ID: 4, Rack: "0"})
 	w.kafka.Fill(4, w.onlyDir(4), 900*gb)

@@ -57,7 +57,7 @@ func TestLeftoverThrottlesAreReportedAndRemovedWithoutAPlanFile(t *testing.T) {
 	w.hasPlan(false)
 }
 
-func TestThrottlesOfACrashedRebalanceSurviveTheNextRebalanceUntilTheStopFlagRemovesThem(t *testing.T) {
+func TestOnlyTheStopFlagRemovesThrottlesLeftByACrashedRebalance(t *testing.T) {
 	w := newWorld(t)
 	w.die(removal(2))
 	w.kafka.Step(time.Hour)
@@ -100,7 +100,7 @@ func TestDryRunDoesNotRemoveLeftoverThrottles(t *testing.T) {
 	}
 }
 
-func TestStopFailsIfLeftoverThrottlesCannotBeRemoved(t *testing.T) {
+func TestStopFlagFailsIfLeftoverThrottlesCannotBeRemoved(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.SetLists("orders", "0:0", "0:3")
 	w.kafka.RefuseLists("orders", simulated.Denied("ALTER_CONFIGS on the topic"))

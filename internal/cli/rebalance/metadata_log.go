@@ -13,9 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// warnOfMetadataLogs warns if a log directory that --remove-disks empties also holds the KRaft metadata log. No reassignment
+// warnAboutMetadataLogs warns if a log directory that --remove-disks empties also holds the KRaft metadata log. No reassignment
 // moves that log, and DescribeLogDirs does not list it, so the directory seems to be empty although it is still in use.
-func (c *Command) warnOfMetadataLogs(ctx context.Context, op placement.Operation) {
+func (c *Command) warnAboutMetadataLogs(ctx context.Context, op placement.Operation) {
 	for _, id := range slices.Sorted(maps.Keys(op.Disks)) {
 		config, err := c.Kafka.BrokerConfig(ctx, id)
 		if err != nil {
@@ -28,18 +28,18 @@ func (c *Command) warnOfMetadataLogs(ctx context.Context, op placement.Operation
 
 // metadataLogWarning returns a warning if a broker's metadata log is in one of the emptied log directories. It returns an empty
 // string if the log is elsewhere, or if the broker has no metadata log because the cluster uses ZooKeeper.
-func metadataLogWarning(broker int32, config observed.Config, emptied []string) string {
+func metadataLogWarning(broker int32, config observed.Config, emptiedDirs []string) string {
 	roles := config["process.roles"].Value
 	// If metadata.log.dir is not set, Kafka uses the first log directory (KafkaConfig.metadataLogDir).
-	first, _, _ := strings.Cut(cmp.Or(config["log.dirs"].Value, config["log.dir"].Value), ",")
-	dir := path.Clean(cmp.Or(config["metadata.log.dir"].Value, strings.TrimSpace(first)))
-	if roles == "" || !slices.Contains(emptied, dir) {
+	firstLogDir, _, _ := strings.Cut(cmp.Or(config["log.dirs"].Value, config["log.dir"].Value), ",")
+	dir := path.Clean(cmp.Or(config["metadata.log.dir"].Value, strings.TrimSpace(firstLogDir)))
+	if roles == "" || !slices.Contains(emptiedDirs, dir) {
 		return ""
 	}
-	risk := "Stop the broker and set metadata.log.dir to another disk before you remove this one"
+	advice := "Stop the broker and set metadata.log.dir to another disk before you remove this one"
 	if strings.Contains(roles, "controller") {
-		risk = "This node is a controller, so wiping the disk destroys a copy of the cluster's metadata. " +
+		advice = "This node is a controller, so wiping the disk destroys a copy of the cluster's metadata. " +
 			"Stop the node, copy __cluster_metadata-0 to another disk and set metadata.log.dir to it before you remove this one"
 	}
-	return fmt.Sprintf("%s of broker %d also holds the metadata log, which no rebalance moves. %s", dir, broker, risk)
+	return fmt.Sprintf("%s of broker %d also holds the metadata log, which no rebalance moves. %s", dir, broker, advice)
 }

@@ -15,33 +15,33 @@ import (
 )
 
 const (
-	// offlineWait is how long the command waits when all remaining partitions are offline. It is long enough for a leader
-	// election. A longer outage needs an administrator to repair it, so the command ends instead of keeping that person waiting.
-	offlineWait = 30 * time.Second
-	// maxOfflineNamed is the maximum number of offline partitions that a message names.
-	maxOfflineNamed = 5
+	// offlineTimeout is how long the command waits if all partitions that are left to move are offline. That is long enough for a
+	// leader election. A longer outage needs a manual repair, so the command ends instead of keeping the user waiting.
+	offlineTimeout = 30 * time.Second
+	// maxListedOfflinePartitions is the maximum number of offline partitions that a message names.
+	maxListedOfflinePartitions = 5
 )
 
-// errOnlyOffline means that a plan was ended because only offline partitions were left.
-var errOnlyOffline = errors.New("only offline partitions are left")
+// errOnlyOfflineLeft means that a plan was ended because only offline partitions were left.
+var errOnlyOfflineLeft = errors.New("only offline partitions are left")
 
-// hasWaitedForOffline reports whether all remaining steps of the plan have been waiting for their partitions to get a leader for
-// at least offlineWait. It records the start of that wait in r.onlyOfflineSince.
-func (r *execution) hasWaitedForOffline(p executor.Progress) bool {
-	left := p.Partitions - p.Finished - p.Skipped
-	if !slices.ContainsFunc(p.Waits, func(w executor.Wait) bool { return w.Reason == executor.NoLeader && w.Partitions >= left }) {
+// hasOfflineWaitTimedOut reports whether all partitions that are left to move have had no leader for at least offlineTimeout. It
+// records the start of that wait in r.onlyOfflineSince.
+func (r *execution) hasOfflineWaitTimedOut(p executor.Progress) bool {
+	remaining := p.Partitions - p.Finished - p.Skipped
+	if !slices.ContainsFunc(p.Waits, func(w executor.Wait) bool { return w.Reason == executor.NoLeader && w.Partitions >= remaining }) {
 		r.onlyOfflineSince = time.Time{}
 		return false
 	}
 	if r.onlyOfflineSince.IsZero() {
 		r.onlyOfflineSince = r.Clock.Now()
 	}
-	return r.Clock.Since(r.onlyOfflineSince) >= offlineWait
+	return r.Clock.Since(r.onlyOfflineSince) >= offlineTimeout
 }
 
-// nameOfflineSteps warns, before anything moves, of the steps that add a replica to an offline partition, which has no leader to
-// copy from. It returns ErrIncomplete if there are such steps.
-func (c *Command) nameOfflineSteps(s *proposal.Snapshot, p *proposal.Proposal) error {
+// warnAboutOfflineMoves warns, before anything moves, if plan p adds a replica to an offline partition, which has no leader to
+// copy from. It returns ErrIncomplete in that case.
+func (c *Command) warnAboutOfflineMoves(s *proposal.Snapshot, p *proposal.Proposal) error {
 	var names []string
 	for i := range p.Steps {
 		step := &p.Steps[i]
@@ -52,20 +52,21 @@ func (c *Command) nameOfflineSteps(s *proposal.Snapshot, p *proposal.Proposal) e
 	if len(names) == 0 {
 		return nil
 	}
-	c.warn([]string{words.Named("offline partition", names, maxOfflineNamed) + " cannot be moved without a leader to copy from"})
+	c.warn([]string{words.Named("offline partition", names, maxListedOfflinePartitions) +
+		" cannot be moved without a leader to copy from"})
 	return ErrIncomplete
 }
 
-// sayIncomplete prints why the goal of the rebalance is not met, and returns ErrIncomplete. If partitions could not be moved
-// because they are offline, it names them, and suggests `sluice check`.
+// sayIncomplete prints why the rebalance is not complete, and returns ErrIncomplete. If partitions could not be moved because
+// they are offline, it names them, and suggests `sluice check`.
 func (c *Command) sayIncomplete(ctx context.Context, p *proposal.Proposal, why string) error {
-	offline := c.offlinePartitions(ctx, p)
+	offline := c.describeUnmovedOfflinePartitions(ctx, p)
 	if len(offline) == 0 {
 		c.sayResult("Not complete: %s.", why)
 		return ErrIncomplete
 	}
 	c.sayResult("Not complete: %s. Offline, and so not moved: %s. Run `sluice check` to see how to get a leader back, and then run this command again.",
-		why, words.List(offline, maxOfflineNamed))
+		why, words.List(offline, maxListedOfflinePartitions))
 	if i := slices.Index(c.Options.Invocation, "rebalance"); i >= 0 {
 		// Print the suggested command without line wrapping, so that the user can copy it.
 		fmt.Fprintf(c.Console.Err, "  %s\n", words.Command(slices.Replace(slices.Clone(c.Options.Invocation), i, i+1, "check")...))
@@ -73,10 +74,11 @@ func (c *Command) sayIncomplete(ctx context.Context, p *proposal.Proposal, why s
 	return ErrIncomplete
 }
 
-// offlinePartitions returns the partitions that are offline now, and that the proposal should have moved but has not. Each entry
-// names the partition and the brokers that hold its replicas, as in "orders-3 (on broker 2)".
-func (c *Command) offlinePartitions(ctx context.Context, p *proposal.Proposal) (out []string) {
+// describeUnmovedOfflinePartitions lists the offline partitions that plan p should have moved but has not. Each entry names the
+// partition and the brokers that hold its replicas, as in "orders-3 (on broker 2)".
+func (c *Command) describeUnmovedOfflinePartitions(ctx context.Context, p *proposal.Proposal) (out []string) {
 	targets := map[observed.TopicPartition][]int32{}
+	// LeftOut lists the partitions that should move, but for which the planner found no target assignment.
 	for _, l := range p.LeftOut {
 		targets[observed.TopicPartition{Topic: l.Topic, Partition: l.Partition}] = nil
 	}
@@ -85,9 +87,12 @@ func (c *Command) offlinePartitions(ctx context.Context, p *proposal.Proposal) (
 	}
 	partitions, _ := c.Kafka.Partitions(ctx) // after an error, the message just names no partitions
 	for i := range partitions {
-		now := &partitions[i]
-		if to, required := targets[now.Key()]; required && now.Leader < 0 && !now.Unlisted && (now.Reassigning() || !slices.Equal(now.Replicas, to)) {
-			out = append(out, fmt.Sprintf("%s-%d (on %s)", now.Topic, now.ID, words.Brokers(brokerids.Without(now.Replicas, now.Adding), words.All)))
+		current := &partitions[i]
+		// An Unlisted partition is missing from the metadata, so it is unknown whether it has a leader.
+		if target, shouldMove := targets[current.Key()]; shouldMove && current.Leader < 0 && !current.Unlisted &&
+			(current.Reassigning() || !slices.Equal(current.Replicas, target)) {
+			out = append(out, fmt.Sprintf("%s-%d (on %s)", current.Topic, current.ID,
+				words.Brokers(brokerids.Without(current.Replicas, current.Adding), words.All)))
 		}
 	}
 	return out

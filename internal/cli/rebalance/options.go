@@ -14,6 +14,8 @@ import (
 
 // Options are the flags of `sluice rebalance`.
 type Options struct {
+	// Operation says what the rebalance should achieve, such as removing brokers 3 and 4, and which topics and brokers it may
+	// use.
 	Operation placement.Operation
 	// ReplicationFactor is the value of --replication-factor: the new replication factor for the topics that Operation selects.
 	ReplicationFactor int16
@@ -23,8 +25,8 @@ type Options struct {
 	// traffic.DefaultWindow.
 	Traffic bool
 	Window  time.Duration
-	// Throttle is the replication throttle for each broker, in bytes per second. If it is zero, the executor adapts the throttle
-	// to what the cluster can spare.
+	// Throttle is the replication throttle for each broker, in bytes per second. If it is zero, the throttle is adjusted
+	// automatically while replicas move.
 	Throttle int64
 	// DryRun shows the plan, and moves nothing.
 	DryRun bool
@@ -34,10 +36,10 @@ type Options struct {
 	Stop bool
 	// Output is one of Formats.
 	Output string
-	// PlanFile is where the plan is stored during the rebalance; by default it is named after the
-	// cluster, in the current directory.
+	// PlanFile is the file in which the plan is saved during the rebalance. The default is a file in the current directory that
+	// is named after the cluster ID.
 	PlanFile string
-	// Snapshot is the file to write the observed state of the cluster to; none if empty.
+	// Snapshot is the file to which the brokers and partitions of the cluster are written. If it is empty, no file is written.
 	Snapshot string
 	// Invocation is the command line up to and including the connection flags, such as "sluice rebalance --bootstrap-server
 	// kafka:9092". The commands that are suggested to the user begin with it.
@@ -56,8 +58,9 @@ func ParseRate(text string) (int64, error) {
 	return rate, nil
 }
 
-// rate returns the bytes per second at which a broker is expected to copy. It is used to estimate the duration of a plan.
-func rate(opts Options) int64 { return cmp.Or(opts.Throttle, executor.MaxRate) }
+// expectedCopyRate returns the bytes per second at which a broker is expected to copy. It is used to estimate the duration of a
+// plan.
+func expectedCopyRate(opts Options) int64 { return cmp.Or(opts.Throttle, executor.MaxRate) }
 
 // Formats of a plan.
 const (
@@ -72,28 +75,28 @@ const (
 // Formats are the values of --output.
 var Formats = []string{FormatTable, FormatJSON, FormatJSONL, FormatKafka}
 
-// show prints a plan in the chosen format. With FormatJSONL and FormatKafka, the standard output is meant for a program, so show
-// also prints the table for the user on the standard error.
-func show(p *proposal.Proposal, opts Options, console Console) error {
+// printPlan prints a plan in the chosen format. With FormatJSONL and FormatKafka, the standard output is meant for a program, so
+// show also prints the table for the user on the standard error.
+func printPlan(p *proposal.Proposal, opts Options, console Console) error {
 	switch opts.Output {
 	case FormatJSONL:
-		_ = p.Write(console.Err, rate(opts)) // write errors on the standard error are ignored
-		return console.Stream.plan(p, false)
+		_ = p.Write(console.Err, expectedCopyRate(opts)) // write errors on the standard error are ignored
+		return console.Stream.writePlan(p, false)
 	case FormatKafka:
-		_ = p.Write(console.Err, rate(opts))
-		return export(p, console)
+		_ = p.Write(console.Err, expectedCopyRate(opts))
+		return printKafkaFormat(p, console)
 	case FormatJSON:
 		return words.WriteJSON(console.Out, p, "  ")
 	}
-	return p.Write(console.Out, rate(opts))
+	return p.Write(console.Out, expectedCopyRate(opts))
 }
 
-// export prints a plan in FormatKafka, and tells the user which parts of the plan that format cannot express.
-func export(p *proposal.Proposal, console Console) error {
+// printKafkaFormat prints a plan in FormatKafka, and tells the user which parts of the plan that format cannot express.
+func printKafkaFormat(p *proposal.Proposal, console Console) error {
 	if slices.ContainsFunc(p.Steps, func(s proposal.Step) bool { return s.Elects() }) {
 		console.say("Kafka's format has no elections: if another tool runs this plan, elect the preferred leaders afterwards.")
 	}
-	if brokers, _ := marked(p.Operation); len(brokers) > 0 {
+	if brokers, _ := demotionChange(p.Operation); len(brokers) > 0 {
 		console.say("Kafka's format does not say which brokers are demoted: later plans only learn that if you run this command, or its -o json.")
 	}
 	if len(p.Replaces) > 0 {

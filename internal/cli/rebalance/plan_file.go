@@ -19,8 +19,8 @@ import (
 // is written before the first change in Kafka, and deleted after the last change. The zero value stores nothing.
 type planFile struct {
 	path string
-	// held is the open, locked file. It is nil until hold is called.
-	held *os.File
+	// lockedFile is the open, locked file. It is nil until lockAndWrite is called.
+	lockedFile *os.File
 }
 
 // newPlanFile returns the plan file at path. If path is empty, the file is in the current directory, and is named after the
@@ -52,10 +52,10 @@ func (f *planFile) read(clusterID string) (*proposal.Proposal, error) {
 	p, err := proposal.Decode(data)
 	switch kind := proposal.KindOf(data); {
 	case err == nil:
-	case kind == proposal.PlanFile:
+	case kind == proposal.PlanFile: // the output of --dry-run -o json, which belongs to --execute
 		return nil, fmt.Errorf("--plan names the file in which a rebalance is stored while it runs; to run the plan in this file, "+
 			"remove the flags that say what to plan, and replace --plan by %s", words.Command("--execute", f.path))
-	case kind == proposal.StoredPlanFile:
+	case kind == proposal.StoredPlanFile: // the right kind of file, but it cannot be decoded
 		return nil, words.FileError("--plan=", f.path, fmt.Errorf("%w; remove the file if it is not the plan of an interrupted rebalance", err))
 	default:
 		return nil, words.FileError("--plan=", f.path, errors.New(kind.Advice()))
@@ -66,8 +66,8 @@ func (f *planFile) read(clusterID string) (*proposal.Proposal, error) {
 	return p, nil
 }
 
-// hold writes a plan and locks the file, so that no other process executes it at the same time.
-func (f *planFile) hold(p *proposal.Proposal) error {
+// lockAndWrite locks the file, so that no other process executes the plan at the same time, and writes the plan to it.
+func (f *planFile) lockAndWrite(p *proposal.Proposal) error {
 	if f.path == "" {
 		return nil
 	}
@@ -75,55 +75,55 @@ func (f *planFile) hold(p *proposal.Proposal) error {
 	if err != nil {
 		return err
 	}
-	f.held, err = os.OpenFile(f.path, os.O_RDWR|os.O_CREATE, 0o600)
+	f.lockedFile, err = os.OpenFile(f.path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return f.notSaved(err)
+		return f.explainWriteError(err)
 	}
-	if err := lock(f.held); err != nil {
-		return errors.Join(fmt.Errorf("another `sluice rebalance` is using %s: %w", words.Printable(f.path), err), f.held.Close())
+	if err := lock(f.lockedFile); err != nil {
+		return errors.Join(fmt.Errorf("another `sluice rebalance` is using %s: %w", words.Printable(f.path), err), f.lockedFile.Close())
 	}
-	if _, err = f.held.WriteAt(data, 0); err == nil { // truncating first would lose the old plan if the disk is full
-		err = errors.Join(f.held.Truncate(int64(len(data))), f.held.Sync())
+	if _, err = f.lockedFile.WriteAt(data, 0); err == nil { // truncating first would lose the old plan if the disk is full
+		err = errors.Join(f.lockedFile.Truncate(int64(len(data))), f.lockedFile.Sync())
 	}
 	if err != nil {
-		return errors.Join(f.notSaved(err), f.held.Close())
+		return errors.Join(f.explainWriteError(err), f.lockedFile.Close())
 	}
 	return nil
 }
 
-const chooseFolder = "give --plan a file in a folder that you can write to"
+const writableFolderAdvice = "give --plan a file in a folder that you can write to"
 
-func (f *planFile) notSaved(err error) error {
-	return fmt.Errorf("%w; %s", words.FileError("cannot write the plan to ", f.path, err), chooseFolder)
+func (f *planFile) explainWriteError(err error) error {
+	return fmt.Errorf("%w; %s", words.FileError("cannot write the plan to ", f.path, err), writableFolderAdvice)
 }
 
-// release unlocks the plan file. If ended is true, the rebalance is over, and release also deletes the file.
-func (f *planFile) release(ended bool) error {
-	if f.held == nil {
+// release unlocks the plan file. If deleteFile is true, because the rebalance is over, it also deletes the file.
+func (f *planFile) release(deleteFile bool) error {
+	if f.lockedFile == nil {
 		return nil
 	}
 	var err error
-	if ended {
+	if deleteFile {
 		err = os.Remove(f.path)
 	}
-	return errors.Join(err, f.held.Close())
+	return errors.Join(err, f.lockedFile.Close())
 }
 
-// continues reports whether the flags of this command ask for the same rebalance as a saved plan, so that the command may
+// matchesSavedPlan reports whether the flags of this command ask for the same rebalance as a saved plan, so that the command may
 // continue that plan.
-func (c *Command) continues(saved *proposal.Proposal) bool {
-	if c.given != nil {
-		return c.given.Covers(saved)
+func (c *Command) matchesSavedPlan(saved *proposal.Proposal) bool {
+	if c.userPlan != nil {
+		return c.userPlan.Covers(saved)
 	}
-	// The --traffic flag must match too, because a plan that balances only sizes does not balance traffic. Operations that empty
-	// brokers or disks are exempt, because their follow-up plans may have been made without traffic data.
-	return c.Options.asksFor(saved.Operation) && (c.Options.Traffic == (saved.Traffic != nil) || empties(saved.Operation))
+	// The --traffic flag must match too, because a plan that balances only sizes does not balance traffic. Drains are exempt: if
+	// replicas remain after the first plan, a drain saves a follow-up plan, which may lack traffic data despite --traffic.
+	return c.Options.matchesOperation(saved.Operation) && (c.Options.Traffic == (saved.Traffic != nil) || isDrain(saved.Operation))
 }
 
 // resume continues the saved plan of an interrupted rebalance or, with --stop, ends it. Without --stop, it returns an error
 // unless the command has the same operation, or the same --execute file, as the saved plan.
 func (c *Command) resume(ctx context.Context, file planFile, saved *proposal.Proposal) error {
-	if !c.Options.Stop && !c.continues(saved) {
+	if !c.Options.Stop && !c.matchesSavedPlan(saved) {
 		title := proposal.Title(saved.Operation)
 		if saved.Traffic != nil {
 			title += ", with --traffic"
@@ -136,14 +136,14 @@ func (c *Command) resume(ctx context.Context, file planFile, saved *proposal.Pro
 	verb := "Continuing"
 	if c.Options.Stop {
 		verb = "Ending"
-		c.Console.Stream.noteSuccess(outcomeStopped)
+		c.Console.Stream.setSuccessOutcome(outcomeStopped)
 	} else if err := c.refuseOtherMoves(ctx, saved.Steps); err != nil {
 		return err
 	} else if _, err := c.checkMinInSync(ctx, saved.Operation.Factors); err != nil {
 		return fmt.Errorf("%w; --stop ends the interrupted rebalance", err)
 	}
 	c.say("%s the rebalance that was planned at %s: %s.", verb, saved.MadeAt.Format(time.RFC3339), proposal.Title(saved.Operation))
-	_ = c.Console.Stream.plan(saved, true) // a closed output pipe must not stop the rebalance
-	c.rollback.began = saved.MadeAt
-	return c.carryOut(ctx, file, saved, false)
+	_ = c.Console.Stream.writePlan(saved, true) // a closed output pipe must not stop the rebalance
+	c.rollback.startTime = saved.MadeAt
+	return c.executeUntilGoalIsMet(ctx, file, saved, false)
 }

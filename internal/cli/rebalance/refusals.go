@@ -12,22 +12,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// checkBrokers refuses an operation that names a broker that does not exist. Otherwise, removing a mistyped broker ID would seem
-// to succeed, because that broker has no replicas. It then also checks the selected topics and brokers, and a demotion.
-func checkBrokers(s *proposal.Snapshot, op placement.Operation) error {
-	var known []int32
+// checkOperation refuses an operation that does not fit the cluster in snapshot s. First, every broker that the operation names
+// must exist. Otherwise, removing a mistyped broker ID would seem to succeed, because that broker has no replicas. Then
+// checkScope validates the topic and broker filters, and checkDemotion makes sure that some broker may still lead partitions.
+func checkOperation(s *proposal.Snapshot, op placement.Operation) error {
+	var knownIDs []int32
 	for i := range s.Brokers {
-		known = append(known, s.Brokers[i].ID)
+		knownIDs = append(knownIDs, s.Brokers[i].ID)
 	}
 	for _, id := range brokerids.Union(op.Brokers, slices.Collect(maps.Keys(op.Disks)), op.Scope.Brokers, op.Scope.ExcludedBrokers) {
 		// A broker that is not registered still counts as existing if a partition lists it as a replica.
-		holds := func(p proposal.PartitionSnapshot) bool { return slices.Contains(p.Replicas, id) }
-		if !slices.Contains(known, id) && !slices.ContainsFunc(s.Partitions, holds) {
+		hasReplicaOnBroker := func(p proposal.PartitionSnapshot) bool { return slices.Contains(p.Replicas, id) }
+		if !slices.Contains(knownIDs, id) && !slices.ContainsFunc(s.Partitions, hasReplicaOnBroker) {
 			if s.OnlyRunning {
 				return fmt.Errorf("broker %d does not run, and no partition that this user may describe names it: check the ID, or start the broker; "+
-					"before 4.0, Kafka does not list stopped brokers, and the others are %s", id, words.Join(known, " "))
+					"before 4.0, Kafka does not list stopped brokers, and the others are %s", id, words.Join(knownIDs, " "))
 			}
-			return fmt.Errorf("there is no broker %d: the cluster has %s", id, words.Join(known, " "))
+			return fmt.Errorf("there is no broker %d: the cluster has %s", id, words.Join(knownIDs, " "))
 		}
 	}
 	return cmp.Or(checkScope(s, op), checkDemotion(s, op))

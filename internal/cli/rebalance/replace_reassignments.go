@@ -12,42 +12,46 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// replaced returns the reassignments in flight that the command will cancel and replace with its own steps. These are
-// reassignments that add a replica to a broker that is being removed. A plan from --execute (given) replaces only the
-// reassignments that its file lists, because the user has reviewed only those.
-func replaced(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSync map[string]int) []proposal.Step {
-	if given == nil {
-		return s.Replaceable(opts.Operation, minInSync)
+// When the user removes a broker, a reassignment in flight may still be adding a replica to that broker. Waiting for it would be
+// pointless, so the command replaces it: it cancels the reassignment, and then moves the partition according to its own plan.
+
+// reassignmentsToReplace returns the reassignments in flight that the command will cancel. A plan from --execute (userPlan)
+// cancels only the reassignments that its file lists, because the user has not reviewed any others.
+func reassignmentsToReplace(s *proposal.Snapshot, opts Options, userPlan *proposal.Given, minISR map[string]int) []proposal.Step {
+	if userPlan == nil {
+		return s.Replaceable(opts.Operation, minISR)
 	}
-	return slices.DeleteFunc(s.Replaceable(given.Operation(), minInSync), func(s proposal.Step) bool { return !given.Lists(s) })
+	return slices.DeleteFunc(s.Replaceable(userPlan.Operation(), minISR), func(s proposal.Step) bool { return !userPlan.Lists(s) })
 }
 
-// takesOver reports whether a reassignment, which adds replicas of topic to the brokers in adding, targets a broker that the
-// command removes. Unlike other reassignments in flight, such a reassignment does not keep the command from running, even if it
-// cannot be canceled.
-func (c *Command) takesOver(topic string, adding []int32) bool {
+// targetsRemovedBroker reports whether a reassignment adds a replica to a broker that the command removes. adding lists the
+// brokers to which the reassignment adds replicas. Unlike other reassignments in flight, such a reassignment does not keep the
+// command from running, even if it cannot be canceled.
+func (c *Command) targetsRemovedBroker(topic string, adding []int32) bool {
 	return !c.Options.Stop && proposal.AddsToRemovedBroker(c.operation(), topic, adding)
 }
 
-// countTakenOver counts the reassignments in a snapshot that are copying data, and for which takesOver is true.
-func (c *Command) countTakenOver(s *proposal.Snapshot) (n int) {
+// countCopiesToRemovedBrokers counts the reassignments in a snapshot that are copying data to a broker that the command removes.
+func (c *Command) countCopiesToRemovedBrokers(s *proposal.Snapshot) (n int) {
 	for i := range s.Partitions {
-		if p := &s.Partitions[i]; copies(p) && c.takesOver(p.Topic, p.Adding) {
+		if p := &s.Partitions[i]; isCopying(p) && c.targetsRemovedBroker(p.Topic, p.Adding) {
 			n++
 		}
 	}
 	return n
 }
 
-// cancelReplaced cancels the reassignments that a proposal replaces, and removes their throttles. To do so, it hands them to an
-// executor as if they were its own steps, and tells the executor to stop. That reuses the executor's safety checks, so no replica
-// that is still needed is deleted. It returns errOutOfDate if the replicas afterward differ from what the proposal expects.
-func (c *Command) cancelReplaced(ctx context.Context, planned *proposal.Snapshot, p *proposal.Proposal) error {
-	engine := moves.Engine{Turn: executor.New(c.Kafka, executor.Adopt(c.latest, p), c.Clock).Turn}
-	run := moves.NewRun(moves.Command, c.Clock)
+// cancelReplacedReassignments cancels the reassignments in p.Replaces, and removes their throttles. before is the snapshot that
+// plan p was made from. It returns errPlanOutOfDate if the replica assignment afterward differs from what p expects.
+//
+// The work is done by an executor, the component that normally runs a plan. It adopts the reassignments as if it had started
+// them, and is told to stop at once. This reuses the executor's safety checks, so no replica that is still needed is deleted.
+func (c *Command) cancelReplacedReassignments(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
+	engine := moves.Engine{Turn: executor.New(c.Kafka, executor.Adopt(c.latestSnapshot, p), c.Clock).Turn}
+	tracker := moves.NewRun(moves.Command, c.Clock)
 	c.say("Canceling %s.", words.Count(len(p.Replaces), "reassignment"))
 	for {
-		result := run.Move(c.Abandon, engine, executor.Settings{Stop: true, Lost: planned.Down(p.Operation.Brokers)})
+		result := tracker.Move(c.Abandon, engine, executor.Settings{Stop: true, Lost: before.Down(p.Operation.Brokers)})
 		if result.Progress.State == executor.Failed {
 			return fmt.Errorf("%s; fix that, then run the same command again", result.Progress.Note)
 		}
@@ -56,20 +60,20 @@ func (c *Command) cancelReplaced(ctx context.Context, planned *proposal.Snapshot
 			break
 		}
 		// Canceling is cleanup, so it continues after the first Ctrl-C. Only the second Ctrl-C, which cancels c.Abandon, ends it.
-		if !c.pause(c.Abandon, max(result.Again, firstRetry)) {
+		if !c.pause(c.Abandon, max(result.Again, minRetryDelay)) {
 			c.sayResult("Stopped at once: reassignments may still be in flight, and throttles may be set. Run the same command again.")
 			return errStopped
 		}
 	}
-	now, err := c.awaitCancellations(ctx, p.Replaces)
+	after, err := c.awaitCancellations(ctx, p.Replaces)
 	if err != nil {
 		return err
 	}
-	if moved(planned.AfterCanceling(p.Replaces), now) {
+	if hasAssignmentChanged(before.AfterCanceling(p.Replaces), after) {
 		c.say("Replicas have moved meanwhile, so the plan no longer applies.")
-		return errOutOfDate
+		return errPlanOutOfDate
 	}
-	p.Throttles = now.Throttles
+	p.Throttles = after.Throttles
 	return nil
 }
 
@@ -77,18 +81,18 @@ func (c *Command) cancelReplaced(ctx context.Context, planned *proposal.Snapshot
 // this. The wait is needed because the broker that answers may have stale metadata.
 func (c *Command) awaitCancellations(ctx context.Context, canceled []proposal.Step) (*proposal.Snapshot, error) {
 	for began := c.Clock.Now(); ctx.Err() == nil; c.pause(ctx, goal.RecheckInterval) {
-		now, err := c.observe(c.Abandon)
+		snapshot, err := c.observe(c.Abandon)
 		if err != nil {
 			return nil, err
 		}
 		i := slices.IndexFunc(canceled, func(s proposal.Step) bool {
-			p := now.Partition(s.Topic, s.Partition)
+			p := snapshot.Partition(s.Topic, s.Partition)
 			return p != nil && p.Reassigning()
 		})
 		if i < 0 {
-			return now, nil
+			return snapshot, nil
 		}
-		if c.Clock.Since(began) >= betweenMoves {
+		if c.Clock.Since(began) >= maxGapBetweenMoves {
 			c.sayResult("Not complete: %s-%d is still being reassigned. If another tool keeps starting that reassignment, stop the tool. Then run the same command again.", canceled[i].Topic, canceled[i].Partition)
 			return nil, ErrIncomplete
 		}

@@ -102,7 +102,7 @@ func TestBrokerRemovalCancelsAReassignmentEvenIfItsAddedReplicaIsTheLeader(t *te
 	w.undamaged()
 }
 
-func TestBrokerRemovalFinishesDespiteAnotherToolsLowWildcardThrottleAndRestoresIt(t *testing.T) {
+func TestLowThrottleOnAllReplicasIsRestoredAfterABrokerRemoval(t *testing.T) {
 	w := newWorld(t)
 	w.crawl([]int32{1, 0}, []int32{3, 0}, "*")
 	w.lose(3)
@@ -197,7 +197,7 @@ func TestBrokerRemovalGivesUpIfAnotherToolKeepsRestartingACanceledReassignment(t
 	w.undamaged()
 }
 
-func TestRefusalSuggestsRemovingTheDeadBrokerThatBlocksAReassignment(t *testing.T) {
+func TestRebalanceSuggestsRemovingADeadBrokerThatBlocksAnotherReassignment(t *testing.T) {
 	for name, c := range map[string]struct {
 		opts    rebalance.Options
 		removed []int32

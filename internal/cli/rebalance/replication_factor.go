@@ -13,21 +13,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// proposeFactor makes a plan that changes the replication factor of the topics that op selects.
-func proposeFactor(s *proposal.Snapshot, op placement.Operation, factor int16) (*proposal.Proposal, error) {
-	includes, err := op.Scope.TopicFilter()
+// planReplicationFactorChange makes a plan that changes the replication factor of the topics that op selects.
+func planReplicationFactorChange(s *proposal.Snapshot, op placement.Operation, factor int16) (*proposal.Proposal, error) {
+	isSelected, err := op.Scope.TopicFilter()
 	if err != nil {
 		return nil, err
 	}
 	op.Factors = map[string]int16{}
-	changes := false
+	anyFactorChanges := false
 	for i := range s.Partitions {
-		if p := &s.Partitions[i]; includes(p.Topic) {
+		if p := &s.Partitions[i]; isSelected(p.Topic) {
 			op.Factors[p.Topic] = factor
-			changes = changes || len(p.Replicas)-len(p.Removing) != int(factor)
+			anyFactorChanges = anyFactorChanges || len(p.Replicas)-len(p.Removing) != int(factor)
 		}
 	}
-	if err := checkEnoughBrokers(s, op.Scope, factor); changes && err != nil {
+	// Too few brokers are no error if all partitions already have the requested replication factor.
+	if err := checkEnoughBrokers(s, op.Scope, factor); anyFactorChanges && err != nil {
 		return nil, err
 	}
 	return proposal.Make(s, op)
@@ -68,19 +69,19 @@ func (c *Command) checkMinInSync(ctx context.Context, factors map[string]int16) 
 	return minInSync, nil
 }
 
-// checkFactors refuses a change of replication factors that would endanger a partition:
+// checkReplicationFactors refuses a change of replication factors that would endanger a partition:
 //
-//   - The factor is below min.insync.replicas.
-//   - A partition loses replicas, and keeps one that is not in the ISR. It could be left with too few in-sync
-//     replicas, and Kafka would not complete the reassignment.
+//   - The new factor is below min.insync.replicas.
+//   - A partition would lose replicas, but keep a replica that is not in the ISR. The partition could be left with too few
+//     in-sync replicas, and Kafka would not complete the reassignment.
 //
-// The executor checks the ISR again before it removes a replica.
-func (c *Command) checkFactors(ctx context.Context, s *proposal.Snapshot, p *proposal.Proposal) error {
+// The ISR is checked again while the plan runs, just before a replica is removed.
+func (c *Command) checkReplicationFactors(ctx context.Context, s *proposal.Snapshot, p *proposal.Proposal) error {
 	minInSync, err := c.checkMinInSync(ctx, p.Operation.Factors)
 	if err != nil {
 		return err
 	}
-	var belowMinimum []string
+	var topicsBelowMinISR []string
 	for i := range p.Steps {
 		step := &p.Steps[i]
 		lagging := brokerids.Both(step.To, s.Partition(step.Topic, step.Partition).OutOfSync)
@@ -89,26 +90,28 @@ func (c *Command) checkFactors(ctx context.Context, s *proposal.Snapshot, p *pro
 				words.Printable(step.Topic), step.Partition, lagging[0])
 		}
 		if len(step.From) < minInSync[step.Topic] {
-			belowMinimum = append(belowMinimum, step.Topic)
+			topicsBelowMinISR = append(topicsBelowMinISR, step.Topic)
 		}
 	}
-	if len(belowMinimum) > 0 {
-		// For a write with acks=all, Kafka requires the ISR to have min.insync.replicas members, or all replicas if the partition
-		// has fewer (Partition.effectiveMinIsr). Replicas that are being added count as replicas, so they raise the requirement
-		// before they are in sync.
+	if len(topicsBelowMinISR) > 0 {
+		// Kafka caps min.insync.replicas at the number of replicas (Partition.effectiveMinIsr), and counts replicas that are
+		// still being added. For example, a partition with one replica and min.insync.replicas=2 accepts writes with acks=all. As
+		// soon as a second replica is added, the minimum becomes 2, and those writes fail until the new replica is in sync.
 		c.warn([]string{fmt.Sprintf("min.insync.replicas is above the current replication factor of %s, so writes with acks=all fail on each partition until its new replicas are in sync, "+
-			"and a rollback is refused. To avoid both, lower that topic config first", words.Named("topic", slices.Compact(belowMinimum), words.Few))})
+			"and a rollback is refused. To avoid both, lower that topic config first",
+			words.Named("topic", slices.Compact(topicsBelowMinISR), words.Few))})
 	}
 	return nil
 }
 
-// asksFor reports whether the options request the same operation as op, which comes from a saved plan.
-func (o *Options) asksFor(op placement.Operation) bool {
+// matchesOperation reports whether the options request the same operation as op, which comes from the saved plan of an
+// interrupted rebalance.
+func (o *Options) matchesOperation(op placement.Operation) bool {
 	for _, factor := range op.Factors {
 		if factor != o.ReplicationFactor {
 			return false
 		}
 	}
-	op.Factors = nil // o.Operation has no Factors, because proposeFactor fills them in
+	op.Factors = nil // o.Operation has no Factors, because planReplicationFactorChange fills them in
 	return reflect.DeepEqual(op, o.Operation)
 }

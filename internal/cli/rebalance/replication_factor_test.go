@@ -92,7 +92,7 @@ func TestNewReplicasGoToAnotherRackAndNotToExcludedBrokers(t *testing.T) {
 	w.hasAssignment("single", []int32{0, 2}, []int32{0, 2}, []int32{0, 2})
 }
 
-func TestInterruptedFactorChangeContinuesOnlyWithTheSameFactor(t *testing.T) {
+func TestInterruptedReplicationFactorChangeResumesOnlyWithTheSameFactor(t *testing.T) {
 	w := newWorld(t)
 	opts := factorChange(3, "ord.*")
 	opts.Throttle = gb / 100
@@ -109,7 +109,7 @@ func TestInterruptedFactorChangeContinuesOnlyWithTheSameFactor(t *testing.T) {
 	w.throttled()
 }
 
-func TestExecutingADryRunsPlanChangesTheReplicationFactor(t *testing.T) {
+func TestPlanSavedByADryRunChangesTheReplicationFactorWhenExecuted(t *testing.T) {
 	w := newWorld(t)
 	opts := factorChange(3, "orders")
 	opts.Yes, opts.DryRun, opts.Output = false, true, rebalance.FormatJSON
@@ -164,7 +164,7 @@ func TestUnsafeOrImpossibleReplicationFactorIsRefused(t *testing.T) {
 	}
 }
 
-func TestReplicationFactorBelowMinISRIsRaisedWithAWarning(t *testing.T) {
+func TestRaisingAReplicationFactorThatIsBelowMinISRWarnsOfFailingWrites(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("single", [][]int32{{0}}, gb)
 	w.kafka.Configure("single", simulated.TopicConfig{MinInSync: 2})

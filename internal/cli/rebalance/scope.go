@@ -27,14 +27,15 @@ func SetScope(op *placement.Operation, flags placement.Scope) error {
 	op.Scope = placement.Scope{
 		Topics: topics, ExcludedTopics: excluded, Brokers: brokerids.Union(flags.Brokers), ExcludedBrokers: brokerids.Union(flags.ExcludedBrokers),
 	}
+	// If the user asks for nothing else, --topics with --to-brokers means: move these topics entirely to those brokers.
 	if op.Mode == placement.Full && len(topics) > 0 && len(flags.Brokers) > 0 {
 		op.Mode = placement.MoveTopics
 	}
 	return refuseContradictions(op)
 }
 
-// shellPattern matches a shell glob such as orders*. Globs are refused, because as regular expressions they would match other
-// topics than the user means.
+// shellPattern matches a shell glob such as orders*. Globs are refused, because they mean something else as regular expressions:
+// orders* would match "order" and "orderss", but not "orders-eu".
 var shellPattern = regexp.MustCompile(`^([\w.*-]*[\w-])?\*[\w.*-]*$`)
 
 // ParseTopics parses the values of a flag that takes lists of topic names and regular expressions. It returns the entries sorted
@@ -79,6 +80,7 @@ func splitList(value string) []string {
 	return append(entries, strings.TrimSpace(value[begin:]))
 }
 
+// refuseContradictions returns an error if the flags both allow and forbid moving replicas or leaders to the same broker.
 func refuseContradictions(op *placement.Operation) error {
 	scope := op.Scope
 	if both := brokerids.Both(scope.Brokers, scope.ExcludedBrokers); len(both) > 0 {
@@ -87,6 +89,7 @@ func refuseContradictions(op *placement.Operation) error {
 	if both := brokerids.Both(op.Brokers, scope.ExcludedBrokers); op.Mode == placement.PromoteBrokers && len(both) > 0 {
 		return fmt.Errorf("--promote-brokers and --exclude-brokers both name broker %d: remove it from one", both[0])
 	}
+	// receivers are the brokers that must be allowed to get replicas. --remove-disks moves replicas within each of its brokers.
 	flag, receivers := "--remove-disks", slices.Sorted(maps.Keys(op.Disks))
 	if op.Mode == placement.AddBrokers {
 		flag, receivers = "--add-brokers", op.Brokers
@@ -116,15 +119,16 @@ func checkScope(s *proposal.Snapshot, op placement.Operation) error {
 		factors[p.Topic] = max(factors[p.Topic], len(p.Replicas)-len(p.Removing))
 	}
 	topics := slices.Sorted(maps.Keys(factors))
-	includes, err := op.Scope.TopicFilter()
-	if err := cmp.Or(err, matchAll("--topics", op.Scope.Topics, topics), matchAll("--exclude-topics", op.Scope.ExcludedTopics, topics)); err != nil {
+	isSelected, err := op.Scope.TopicFilter()
+	if err := cmp.Or(err, checkEntriesMatchTopics("--topics", op.Scope.Topics, topics),
+		checkEntriesMatchTopics("--exclude-topics", op.Scope.ExcludedTopics, topics)); err != nil {
 		return err
 	}
-	if err := refuseEmptyScope(s, op.Scope, topics, includes); err != nil || op.Mode != placement.MoveTopics {
+	if err := refuseEmptyScope(s, op.Scope, topics, isSelected); err != nil || op.Mode != placement.MoveTopics {
 		return err
 	}
 	for _, topic := range topics {
-		if includes(topic) && factors[topic] > len(op.Scope.Brokers) {
+		if isSelected(topic) && factors[topic] > len(op.Scope.Brokers) {
 			return fmt.Errorf("--to-brokers names %s, and topic %s has a replication factor of %d: name at least as many",
 				words.Count(len(op.Scope.Brokers), "broker"), words.Quote(topic), factors[topic])
 		}
@@ -132,9 +136,9 @@ func checkScope(s *proposal.Snapshot, op placement.Operation) error {
 	return nil
 }
 
-// matchAll returns an error for the first entry, a topic name or a regular expression, that matches none of the topics. topics
-// must be sorted.
-func matchAll(flag string, entries, topics []string) error {
+// checkEntriesMatchTopics returns an error for the first entry, a topic name or a regular expression, that matches none of the
+// topics. topics must be sorted.
+func checkEntriesMatchTopics(flag string, entries, topics []string) error {
 	for _, entry := range entries {
 		if !placement.IsTopicName(entry) {
 			if matches, err := placement.ParseTopics(entry); err != nil || !slices.ContainsFunc(topics, matches) {
@@ -151,13 +155,14 @@ func matchAll(flag string, entries, topics []string) error {
 	return nil
 }
 
-func refuseEmptyScope(s *proposal.Snapshot, scope placement.Scope, topics []string, includes func(string) bool) error {
+// refuseEmptyScope returns an error if the filters leave no topic or no broker, or exclude a topic that --topics names.
+func refuseEmptyScope(s *proposal.Snapshot, scope placement.Scope, topics []string, isSelected func(string) bool) error {
 	for _, entry := range scope.Topics {
-		if placement.IsTopicName(entry) && !includes(entry) {
+		if placement.IsTopicName(entry) && !isSelected(entry) {
 			return fmt.Errorf("--topics names %s, and --exclude-topics excludes it: remove it from one", words.Quote(entry))
 		}
 	}
-	if len(topics) > 0 && !slices.ContainsFunc(topics, includes) {
+	if len(topics) > 0 && !slices.ContainsFunc(topics, isSelected) {
 		return errors.New("--exclude-topics leaves no topic to move: exclude fewer")
 	}
 	if !slices.ContainsFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return !scope.ExcludesBroker(b.ID) }) {

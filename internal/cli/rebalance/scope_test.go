@@ -82,7 +82,7 @@ func TestInvalidTopicOrBrokerSelectionIsRefused(t *testing.T) {
 	}
 }
 
-func TestNeitherTheFirstNorAFollowUpPlanPutsReplicasOnAnExcludedBroker(t *testing.T) {
+func TestExcludedBrokerGetsNoReplicasEvenAfterReplanning(t *testing.T) {
 	w := newWorld(t)
 	w.duringEveryWait = func() {
 		w.duringEveryWait = nil

@@ -22,17 +22,17 @@ func PlanOffline(path string, opts Options, console Console) error {
 	if !s.Counted {
 		note := fmt.Sprintf(`%s has no "partitionCount", like the snapshots of Sluice 0.2.0 and older, so Sluice cannot tell whether it was cut short. It has %s`,
 			path, words.Count(len(s.Partitions), "partition"))
-		console.Stream.noteWarning(note)
+		console.Stream.addWarning(note)
 		console.say("Note: %s.", note)
 	}
 	if opts.Traffic && !s.HasTraffic() {
 		return errors.New("--traffic: the snapshot has no bytesIn or bytesOut; write one with --traffic --snapshot, or remove the flag")
 	}
-	given, err := readGiven(opts, console)
+	given, err := readUserPlan(opts, console)
 	if err != nil {
 		return err
 	}
-	p, err := propose(s, opts, given, nil)
+	p, err := makeProposal(s, opts, given, nil)
 	if err != nil {
 		return err
 	}
@@ -42,18 +42,18 @@ func PlanOffline(path string, opts Options, console Console) error {
 	if opts.ReplicationFactor > 0 {
 		console.say("A snapshot does not have min.insync.replicas, so that is checked when the plan runs.")
 	}
-	console.Stream.noteSuccess(outcomePlanned)
-	return errors.Join(show(p, opts, console), complete(p))
+	console.Stream.setSuccessOutcome(outcomePlanned)
+	return errors.Join(printPlan(p, opts, console), checkPlanIsComplete(p))
 }
 
-// observe takes a snapshot of the live cluster, adds any measured traffic, and keeps it in c.latest. With --snapshot, it also
-// writes the snapshot to that file.
+// observe takes a snapshot of the live cluster, adds any measured traffic, and keeps the snapshot in c.latestSnapshot. With
+// --snapshot, it also writes the snapshot to that file.
 func (c *Command) observe(ctx context.Context) (*proposal.Snapshot, error) {
 	s, err := proposal.Observe(ctx, c.Kafka, proposal.ObserveOptions{Clock: c.Clock, WithoutThrottles: c.onlyChangesLeaders() && c.Options.Snapshot == ""})
 	if err == nil {
-		s.SetTraffic(c.measured)
+		s.SetTraffic(c.measuredTraffic)
 	}
-	if c.latest = s; err == nil && c.Options.Snapshot != "" {
+	if c.latestSnapshot = s; err == nil && c.Options.Snapshot != "" {
 		err = writeSnapshot(s, c.Options.Snapshot)
 	}
 	return s, err

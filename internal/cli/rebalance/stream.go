@@ -16,7 +16,7 @@ import (
 // final result line. A nil Stream writes nothing.
 type Stream struct {
 	out io.Writer
-	// result is the final line. The note methods fill it in while the command runs, and End writes it.
+	// result is the final line. Setters such as setMessage fill it in while the command runs, and End writes it.
 	result resultLine
 }
 
@@ -73,14 +73,14 @@ const (
 
 func (s *Stream) write(line any) error { return words.WriteJSON(s.out, line, "") }
 
-func (s *Stream) plan(p *proposal.Proposal, resumed bool) error {
+func (s *Stream) writePlan(p *proposal.Proposal, resumed bool) error {
 	if s == nil {
 		return nil
 	}
 	return s.write(planLine{Type: "plan", Resumed: resumed, Warnings: p.Warnings(), Plan: p})
 }
 
-func (s *Stream) progress(p executor.Progress) {
+func (s *Stream) writeProgress(p executor.Progress) {
 	if s == nil {
 		return
 	}
@@ -97,26 +97,30 @@ func (s *Stream) progress(p executor.Progress) {
 	}
 }
 
-// note changes the result that End writes.
-func (s *Stream) note(change func(*resultLine)) {
+// updateResult changes the result that End writes.
+func (s *Stream) updateResult(change func(*resultLine)) {
 	if s != nil {
 		change(&s.result)
 	}
 }
 
-func (s *Stream) noteRollback(path string) { s.note(func(r *resultLine) { r.RollbackFile = path }) }
+func (s *Stream) setRollbackFile(path string) {
+	s.updateResult(func(r *resultLine) { r.RollbackFile = path })
+}
 
-// notePlanFile records the path of the saved plan, from which running the same command again continues the rebalance.
-func (s *Stream) notePlanFile(path string) { s.note(func(r *resultLine) { r.PlanFile = path }) }
+// setPlanFile records the path of the saved plan, from which running the same command again continues the rebalance.
+func (s *Stream) setPlanFile(path string) { s.updateResult(func(r *resultLine) { r.PlanFile = path }) }
 
-// noteSuccess sets the outcome that End reports if the command returns no error. Dry runs and --stop call it, because the default
-// outcome, "complete", would claim that a rebalance has reached its goal.
-func (s *Stream) noteSuccess(outcome string) { s.note(func(r *resultLine) { r.Outcome = outcome }) }
+// setSuccessOutcome sets the outcome that End reports if the command returns no error. Dry runs and --stop call it, because the
+// default outcome, "complete", would wrongly say that all replicas have been moved.
+func (s *Stream) setSuccessOutcome(outcome string) {
+	s.updateResult(func(r *resultLine) { r.Outcome = outcome })
+}
 
-func (s *Stream) noteMessage(text string) { s.note(func(r *resultLine) { r.Message = text }) }
+func (s *Stream) setMessage(text string) { s.updateResult(func(r *resultLine) { r.Message = text }) }
 
-func (s *Stream) noteWarning(text string) {
-	s.note(func(r *resultLine) {
+func (s *Stream) addWarning(text string) {
+	s.updateResult(func(r *resultLine) {
 		if !slices.Contains(r.Warnings, text) {
 			r.Warnings = append(r.Warnings, text)
 		}

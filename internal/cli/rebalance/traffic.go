@@ -13,23 +13,23 @@ import (
 // per command: later plans reuse the measurement. Measuring takes a while, so mistakes such as an unknown broker ID are refused
 // before it starts.
 func (c *Command) observeForPlan(ctx context.Context) (*proposal.Snapshot, error) {
-	s, err := c.observeAlone(ctx)
-	if err != nil || !c.Options.Traffic || c.measured != nil {
+	s, err := c.observeIdleCluster(ctx)
+	if err != nil || !c.Options.Traffic || c.measuredTraffic != nil {
 		return s, err
 	}
-	if err := checkBrokers(s, c.Options.Operation); err != nil {
+	if err := checkOperation(s, c.Options.Operation); err != nil {
 		return nil, err
 	}
 	if !c.Options.DryRun && !c.Options.Yes && !c.Console.Answers {
 		return nil, errCannotAsk
 	}
-	if c.measured, err = c.measure(ctx); err != nil {
+	if c.measuredTraffic, err = c.measureTraffic(ctx); err != nil {
 		return nil, err
 	}
-	return c.observeAlone(ctx)
+	return c.observeIdleCluster(ctx)
 }
 
-func (c *Command) measure(ctx context.Context) (*traffic.Measurement, error) {
+func (c *Command) measureTraffic(ctx context.Context) (*traffic.Measurement, error) {
 	window := cmp.Or(c.Options.Window, traffic.DefaultWindow)
 	c.say("Measuring traffic for %s; --window sets that time.", window)
 	m, err := traffic.Measure(ctx, c.Kafka, traffic.Options{Window: window, Clock: c.Clock, Progress: traffic.SayProgress(window, c.say)})

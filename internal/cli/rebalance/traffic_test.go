@@ -87,7 +87,7 @@ func TestNothingMovesIfTheTrafficMeasurementIsInterruptedOrFails(t *testing.T) {
 }
 
 // Goals count replicas, bytes and leaders. Plans have to satisfy them however uneven the traffic is.
-func TestRebalanceByTrafficWarnsOfNoImbalanceEvenWithVeryUnevenPartitionTraffic(t *testing.T) {
+func TestUnevenPartitionTrafficCausesNoImbalanceWarningAfterBalancingByTraffic(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w, r := newWorld(t), rand.New(rand.NewPCG(seed, 1))

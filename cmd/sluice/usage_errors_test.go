@@ -172,7 +172,7 @@ func TestUnknownFlagGivesTheDocumentedExitCodeOfEachCommand(t *testing.T) {
 func TestOutputFlagAcceptsTextAndTableAsSynonyms(t *testing.T) {
 	for _, want := range []string{"text", "table"} {
 		for _, format := range []string{"text", "Table"} {
-			if err := parseFormat(&format, []string{want, "json"}); err != nil || format != want {
+			if err := parseOutputFormat(&format, []string{want, "json"}); err != nil || format != want {
 				t.Errorf("got %s and %v, want %s", format, err, want)
 			}
 		}

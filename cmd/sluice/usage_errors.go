@@ -13,49 +13,53 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// explainUsage replaces an error of the flag parser with a message that says what is wrong and what to write instead.
-func explainUsage(cmd *cobra.Command, args []string, err error) error {
-	if dashes := checkDashes(cmd, args); dashes != nil {
-		return dashes
+// This file detects common mistakes on the command line, such as a mistyped flag or a missing value, and turns them into error
+// messages that say what to write instead.
+
+// explainUsageError replaces an error of the flag parser with a message that says what is wrong and what to write instead.
+func explainUsageError(cmd *cobra.Command, args []string, err error) error {
+	if dashErr := checkDashes(cmd, args); dashErr != nil {
+		return dashErr
 	}
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		return unknownFlag(cmd, unknown)
+		return explainUnknownFlag(cmd, unknown)
 	}
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		return fmt.Errorf("--%s=%s: %s", invalid.GetFlag().Name, words.Command(words.CutMiddle(invalid.GetValue(), 80)), options.ExpectedValue(invalid))
 	}
 	if missing, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
-		return missingValue(missing.GetFlag())
+		return explainMissingValue(missing.GetFlag())
 	}
 	if stray, ok := errors.AsType[strayArgumentError](err); ok {
 		return stray.explain(cmd, args)
 	}
 	if !cmd.HasParent() {
-		return unknownCommand(cmd, args, err)
+		return explainUnknownCommand(cmd, args, err)
 	}
 	return err
 }
 
-func missingValue(f *pflag.Flag) error {
+func explainMissingValue(f *pflag.Flag) error {
 	placeholder, _ := pflag.UnquoteUsage(f)
 	return fmt.Errorf("--%[1]s needs a value: write --%[1]s %[2]s", f.Name, strings.ToUpper(placeholder))
 }
 
-// checkDashes returns an error if a long flag does not begin with exactly two hyphens. With one hyphen, the parser would read the
-// flag as several short flags. A long dash appears when a command is copied from a word processor.
+// checkDashes returns an error if a long flag does not begin with exactly two hyphens. With one hyphen, as in -dry-run, the
+// parser would read the flag as several short flags. Typographic dashes, as in –dry-run, come from word processors.
 func checkDashes(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
-		written, _, _ := strings.Cut(arg, "=")
-		name := strings.TrimLeft(written, "-‐‑‒–—−")
-		if dashes := strings.TrimSuffix(written, name); dashes != "" && dashes != "--" && cmd.Flags().Lookup(name) != nil {
-			return fmt.Errorf("%s: write --%s, with two hyphens", written, name)
+		typedFlag, _, _ := strings.Cut(arg, "=")
+		name := strings.TrimLeft(typedFlag, "-‐‑‒–—−")
+		if dashes := strings.TrimSuffix(typedFlag, name); dashes != "" && dashes != "--" && cmd.Flags().Lookup(name) != nil {
+			return fmt.Errorf("%s: write --%s, with two hyphens", typedFlag, name)
 		}
 	}
 	return nil
 }
 
-// namesInOtherTools maps each flag to the names that Kafka's tools, kubectl and similar commands use for it. These names lead to a
-// suggestion but are not accepted as aliases, because their meaning or their values may differ.
+// namesInOtherTools maps each Sluice flag to the names that Kafka's tools, kubectl and similar commands use for the same purpose.
+// A user who types --broker-list, for example, is asked "did you mean --bootstrap-server?". These names are not accepted as
+// aliases, because their meaning or their values may differ.
 var namesInOtherTools = map[string][]string{
 	"bootstrap-server": {"broker-list", "brokers", "broker", "server", "servers", "zookeeper", "b"},
 	"command-config":   {"config", "consumer.config", "producer.config", "admin.config", "client-config", "properties"},
@@ -72,42 +76,43 @@ var namesInOtherTools = map[string][]string{
 	"window":           {"duration", "interval"},
 }
 
-func unknownFlag(cmd *cobra.Command, unknown *pflag.NotExistError) error {
-	name, written := unknown.GetSpecifiedName(), "--"+unknown.GetSpecifiedName()
+func explainUnknownFlag(cmd *cobra.Command, unknown *pflag.NotExistError) error {
+	name, typedFlag := unknown.GetSpecifiedName(), "--"+unknown.GetSpecifiedName()
 	if unknown.GetSpecifiedShortnames() != "" {
-		written = "-" + name
+		typedFlag = "-" + name
 	}
-	problem := "unknown flag " + words.Printable(words.CutEnd(written, 80))
+	problem := "unknown flag " + words.Printable(words.CutEnd(typedFlag, 80))
 	if suggested := suggestedFlags(cmd.Flags(), name); len(suggested) > 0 {
 		return fmt.Errorf("%s: did you mean %s?", problem, words.OneOf(suggested))
 	}
-	var owners []string
+	var commandsWithFlag []string
 	for _, other := range cmd.Root().Commands() {
 		if other.Flags().Lookup(name) != nil || len(name) == 1 && other.Flags().ShorthandLookup(name) != nil {
-			owners = append(owners, other.CommandPath())
+			commandsWithFlag = append(commandsWithFlag, other.CommandPath())
 		}
 	}
-	if len(owners) > 0 {
-		return fmt.Errorf("%s: it belongs to %s", problem, words.OneOf(owners))
+	if len(commandsWithFlag) > 0 {
+		return fmt.Errorf("%s: it belongs to %s", problem, words.OneOf(commandsWithFlag))
 	}
 	return errors.New(problem)
 }
 
-// suggestedFlags returns the flags that a user may have meant by an unknown name. A flag that has this name as its shorthand or
-// in another tool takes precedence over flags with a similar spelling.
-func suggestedFlags(flags *pflag.FlagSet, written string) []string {
+// suggestedFlags returns the flags that a user may have meant by unknownName. It first looks for the name among the shorthands
+// and in namesInOtherTools. Only if that finds nothing does it return flags with a similar spelling.
+func suggestedFlags(flags *pflag.FlagSet, unknownName string) []string {
 	var all, suggested []string
 	flags.VisitAll(func(f *pflag.Flag) {
 		if f.Hidden {
 			return
 		}
 		all = append(all, f.Name)
-		if slices.Contains(namesInOtherTools[f.Name], strings.ToLower(written)) || written != "" && strings.EqualFold(f.Shorthand, written) {
+		if slices.Contains(namesInOtherTools[f.Name], strings.ToLower(unknownName)) ||
+			unknownName != "" && strings.EqualFold(f.Shorthand, unknownName) {
 			suggested = append(suggested, f.Name)
 		}
 	})
 	if len(suggested) == 0 {
-		suggested = words.Suggestions(written, all)
+		suggested = words.Suggestions(unknownName, all)
 	}
 	slices.Sort(suggested)
 	for i, name := range suggested {
@@ -116,7 +121,7 @@ func suggestedFlags(flags *pflag.FlagSet, written string) []string {
 	return suggested
 }
 
-func unknownCommand(root *cobra.Command, args []string, err error) error {
+func explainUnknownCommand(root *cobra.Command, args []string, err error) error {
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return err
 	}
@@ -139,8 +144,8 @@ func (e strayArgumentError) Error() string {
 	return "unexpected argument " + words.Quote(string(e))
 }
 
-// onlyFlags is a cobra argument validator that refuses all positional arguments.
-func onlyFlags(_ *cobra.Command, args []string) error {
+// refusePositionalArgs is a cobra argument validator that refuses all positional arguments.
+func refusePositionalArgs(_ *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return strayArgumentError(args[0])
 	}
@@ -152,8 +157,9 @@ func (e strayArgumentError) explain(cmd *cobra.Command, args []string) error {
 	stray := string(e)
 	f, value := flagBefore(cmd.Flags(), args, stray)
 	switch {
+	// In pflag, NoOptDefVal is empty if a flag requires a value.
 	case f != nil && f.NoOptDefVal == "" && strings.HasPrefix(value, "-"):
-		return missingValue(f) // the flag consumed the next flag as its value
+		return explainMissingValue(f) // the flag consumed the next flag as its value
 	case f != nil && f.Value.Type() == "bool" && slices.Contains([]string{"true", "false"}, stray):
 		return fmt.Errorf("%w: write --%s=%s", e, f.Name, stray)
 	case strings.Contains(stray, ":") && cmd.Flags().Lookup("bootstrap-server") != nil && !cmd.Flags().Changed("bootstrap-server"):
@@ -164,11 +170,13 @@ func (e strayArgumentError) explain(cmd *cobra.Command, args []string) error {
 	return fmt.Errorf("%w: %s", e, secondValueAdvice(f, value, stray))
 }
 
+// secondValueAdvice says what to write instead if a flag is followed by two values, as in `--remove-brokers 3 4`.
 func secondValueAdvice(f *pflag.Flag, first, second string) string {
 	placeholder, _ := pflag.UnquoteUsage(f)
 	switch {
 	case f.Name == "remove-disks":
 		return "repeat --remove-disks for each log directory"
+	// Only flags that take a list have this default.
 	case f.DefValue == "[]":
 		return "separate the values with commas and no spaces, as in " + words.Command("--"+f.Name, strings.TrimSuffix(first, ",")+","+strings.Trim(second, ","))
 	case placeholder == "FILE":
@@ -183,8 +191,8 @@ func flagBefore(flags *pflag.FlagSet, args []string, stray string) (f *pflag.Fla
 		if args[i] == stray {
 			return f, value
 		}
-		written, inline, hasValue := strings.Cut(args[i], "=")
-		f, value = lookup(flags, written), inline
+		typedFlag, inline, hasValue := strings.Cut(args[i], "=")
+		f, value = lookupFlag(flags, typedFlag), inline
 		if f != nil && !hasValue && f.NoOptDefVal == "" && i+1 < len(args) {
 			i++
 			value = args[i]
@@ -193,19 +201,20 @@ func flagBefore(flags *pflag.FlagSet, args []string, stray string) (f *pflag.Fla
 	return nil, ""
 }
 
-func lookup(flags *pflag.FlagSet, written string) *pflag.Flag {
-	if name, isLong := strings.CutPrefix(written, "--"); isLong {
+func lookupFlag(flags *pflag.FlagSet, typedFlag string) *pflag.Flag {
+	if name, isLong := strings.CutPrefix(typedFlag, "--"); isLong {
 		return flags.Lookup(name)
 	}
-	if len(written) == 2 && written[0] == '-' {
-		return flags.ShorthandLookup(written[1:])
+	if len(typedFlag) == 2 && typedFlag[0] == '-' {
+		return flags.ShorthandLookup(typedFlag[1:])
 	}
 	return nil
 }
 
-// refuseEmpty refuses flags with an empty value, which may come from an unset variable in a script. An empty value would count as
-// an absent flag, so an empty --relieve, for example, would select the default goal and balance the whole cluster.
-func refuseEmpty(flags *pflag.FlagSet) (err error) {
+// refuseEmptyFlags refuses flags with an empty value, which may come from an unset variable in a script. An empty value would
+// count as an absent flag. For example, `sluice rebalance --relieve ""` would balance the whole cluster instead of only freeing
+// space on full disks.
+func refuseEmptyFlags(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
 		if f.Value.String() == "" {
 			err = fmt.Errorf("--%s is empty: set a value, or remove the flag", f.Name)
@@ -214,9 +223,9 @@ func refuseEmpty(flags *pflag.FlagSet) (err error) {
 	return err
 }
 
-// parseFormat validates and normalizes the value of --output, ignoring case. Some commands call the human-readable format "text"
-// and others call it "table", so every command accepts both names.
-func parseFormat(format *string, known []string) error {
+// parseOutputFormat validates and normalizes the value of --output, ignoring case. Some commands call the human-readable format
+// "text" and others call it "table", so every command accepts both names.
+func parseOutputFormat(format *string, known []string) error {
 	if synonym := map[string]string{"text": "table", "table": "text"}[strings.ToLower(*format)]; slices.Contains(known, synonym) {
 		*format = synonym
 	}
