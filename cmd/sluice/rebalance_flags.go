@@ -95,8 +95,11 @@ func (o *rebalanceOptions) parseFlags(cmd *cobra.Command) error {
 		return fmt.Errorf("--bootstrap-server is missing: name a broker, or give a file with --from-snapshot. For example, this shows a plan and moves nothing:\n"+
 			"%s --bootstrap-server kafka:9092 --dry-run", cmd.CommandPath())
 	}
-	return cmp.Or(refuseEmptyFlags(flags), refuseMutuallyExclusive(flags), refusePlanningFlags(flags), refuseIncompatible(flags, o),
-		o.parseValues())
+	if err := cmp.Or(refuseEmptyFlags(flags), refuseMutuallyExclusive(flags), refusePlanningFlags(flags), refuseIncompatible(flags, o)); err != nil {
+		return err
+	}
+	// parseValues relies on the checks above, so it cannot join them: cmp.Or evaluates all of its arguments.
+	return o.parseValues()
 }
 
 // mutuallyExclusiveFlags are the sets of flags of which only one may be given.

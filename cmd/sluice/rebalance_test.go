@@ -53,6 +53,8 @@ func TestRebalancePlansFromASnapshotWithoutACluster(t *testing.T) {
 		"a demotion of one topic":          {args: []string{"--demote-brokers", "0", "--topics", "t"}, code: 2, want: "is for all topics"},
 		"a promotion":                      {args: []string{"--promote-brokers", "1"}, want: "give leadership back to broker 1"},
 		"promoted and excluded":            {args: []string{"--promote-brokers", "1", "--exclude-brokers", "1"}, code: 2, want: "both name broker 1"},
+		"removed brokers and disks":        {args: []string{"--remove-brokers", "0", "--remove-disks", "1:/a"}, code: 2, want: "does not go with"},
+		"added brokers and removed disks":  {args: []string{"--add-brokers", "0", "--remove-disks", "1:/a"}, code: 2, want: "does not go with"},
 		"demoted and promoted":             {args: []string{"--promote-brokers", "1", "--demote-brokers", "0"}, code: 2, want: "--demote-brokers does not go with --promote-brokers"},
 		"a throttle for leaders":           {args: []string{"--leaders-only", "--throttle", "5MB"}, code: 2, want: "copies nothing"},
 		"traffic for disks":                {args: []string{"--traffic", "--relieve", "85%"}, code: 2, want: "only goes by sizes"},
@@ -126,9 +128,8 @@ func TestRebalanceJSONLOutputAlwaysEndsWithTheExitCode(t *testing.T) {
 	}
 }
 
-// TestTwoSignals checks that the first and the second signal cancel separate contexts. It runs in a separate process, with the
-// same signal handler as main.
-func TestTwoSignals(t *testing.T) {
+// The test runs in a separate process, with the same signal handler as main.
+func TestFirstAndSecondSignalCancelSeparateContexts(t *testing.T) {
 	if os.Getenv("SLUICE_TEST_SIGNALS") != "" {
 		first, second := stopAndAbandonContexts(ctrl.SetupSignalHandler())
 		fmt.Println("ready")
@@ -150,7 +151,7 @@ func testTwoSignals(t *testing.T, signals ...os.Signal) {
 	defer signal.Stop(caught)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	child := exec.CommandContext(ctx, os.Args[0], "-test.run=TestTwoSignals$")
+	child := exec.CommandContext(ctx, os.Args[0], "-test.run=TestFirstAndSecondSignalCancelSeparateContexts$")
 	child.Env = append(os.Environ(), "SLUICE_TEST_SIGNALS=1")
 	out, err := child.StdoutPipe()
 	if err != nil {
