@@ -17,10 +17,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// A broker's advertised addresses are in its configuration file, so the broker is neither created nor restarted until its
-// Services have addresses and its certificate covers them. The exception is the address of the broker's Kubernetes node, which
-// is known only after the pod is scheduled. The file has a placeholder for it. The operator writes the resolved listeners to
-// the key brokerpod.KeyAdvertised of the broker's ConfigMap, and the container does not start until that key exists.
+// This file determines the addresses that brokers advertise. These addresses are in a broker's configuration file, so the
+// broker is neither created nor restarted until its Services have addresses and its certificate covers them.
+//
+// The exception is a node port listener. It advertises the address of the broker's Kubernetes node, which is known only after
+// the pod is scheduled, so the configuration file has a placeholder instead. Once the address is known, the operator writes the
+// resolved listeners to the key brokerpod.KeyAdvertised of the broker's ConfigMap. The container does not start until that key
+// exists.
 
 // advertisedAddresses returns a node's known advertised addresses by listener port. missing describes an address that is not
 // known yet.
@@ -30,16 +33,16 @@ func (p *Plan) advertisedAddresses(s *State, n nodepool.Node) (_ map[int64]apiv1
 		if !n.Broker || !brokerconfig.NeedsExternalAccess(l) {
 			continue
 		}
-		own, err := brokerconfig.ConfigurationOf(l).Of(n)
+		override, err := brokerconfig.ConfigurationOf(l).Of(n)
 		name := brokerpod.BrokerServiceName(p.kafka.Name, n, l)
 		service, a := s.Services[name], apiv1.ListenerAddress{Host: s.podHost(n.Pod), Port: l.Port}
 		if brokerconfig.IsExternal(l) {
 			a = serviceAddress(service, l)
 		}
 		if l.Type == apiv1.ListenerLoadBalancer {
-			a.Host = keptIngress(service, hostOn(brokerconfig.Endpoints(s.optionsOf(n.Pod)), l.Port), a.Host)
+			a.Host = chooseLoadBalancerHost(service, hostOfListener(brokerconfig.Endpoints(s.configsOf(n.Pod)), l.Port), a.Host)
 		}
-		a.Host, a.Port = cmp.Or(own.AdvertisedHost, a.Host), cmp.Or(own.AdvertisedPort, a.Port)
+		a.Host, a.Port = cmp.Or(override.AdvertisedHost, a.Host), cmp.Or(override.AdvertisedPort, a.Port)
 		switch {
 		case err != nil:
 			missing = fmt.Sprintf("a valid address on listener %s: %v", l.Name, err)
@@ -52,9 +55,9 @@ func (p *Plan) advertisedAddresses(s *State, n nodepool.Node) (_ map[int64]apiv1
 	return all, missing
 }
 
-// keptIngress returns the host that a broker currently advertises if its load balancer still has that host. Otherwise, it
-// returns the load balancer's first host.
-func keptIngress(service *corev1.Service, current, first string) string {
+// chooseLoadBalancerHost returns current, the host that a broker advertises, if the load balancer still has that host.
+// Otherwise, it returns first, the load balancer's first host.
+func chooseLoadBalancerHost(service *corev1.Service, current, first string) string {
 	if service != nil && current != "" && slices.ContainsFunc(service.Status.LoadBalancer.Ingress, func(i corev1.LoadBalancerIngress) bool {
 		return i.Hostname == current || i.IP == current
 	}) {
@@ -63,8 +66,8 @@ func keptIngress(service *corev1.Service, current, first string) string {
 	return first
 }
 
-// hostOn returns the host of the endpoint that belongs to the listener with the given port; empty if there is none.
-func hostOn(endpoints []brokerconfig.Endpoint, port int64) string {
+// hostOfListener returns the host of the endpoint that belongs to the listener with the given port; empty if there is none.
+func hostOfListener(endpoints []brokerconfig.Endpoint, port int64) string {
 	for _, e := range endpoints {
 		if e.ListenerPort() == port {
 			return e.Host
@@ -77,12 +80,12 @@ func (s *State) podHost(pod string) string {
 	return brokerconfig.PodHost(s.Kafka.Name, s.Kafka.Namespace, pod)
 }
 
-// pendingAddresses returns a warning that says which brokers and listeners wait for an address. It adds advice for a possible
-// deadlock: some load balancers get an address only once they have a pod, and the pod waits for that address.
-func (p *Plan) pendingAddresses(s *State) string {
+// describePendingAddresses returns a warning that says which brokers and listeners wait for an address. It adds advice for a
+// possible deadlock: some load balancers get an address only once they have a pod, and the pod waits for that address.
+func (p *Plan) describePendingAddresses(s *State) string {
 	message := words.List(p.addressWaits, words.Few)
 	for _, l := range brokerconfig.Listeners(p.kafka) {
-		if l.Type == apiv1.ListenerLoadBalancer && slices.ContainsFunc(p.Nodes, func(m Node) bool { return m.awaitsServiceWithoutEndpoints(s, l) }) {
+		if l.Type == apiv1.ListenerLoadBalancer && slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.awaitsServiceWithoutEndpoints(s, l) }) {
 			message += fmt.Sprintf("; if your load balancers get an address only once they have endpoints, they and the brokers wait for each other: "+
 				"set advertisedHostTemplate of listener %s to a name such as kafka-{nodeId}.example.com, and unless you create these DNS names, "+
 				"remove it when the Services have addresses", l.Name)
@@ -94,15 +97,15 @@ func (p *Plan) pendingAddresses(s *State) string {
 // awaitsServiceWithoutEndpoints reports whether a broker needs the address of a Service that does not select its pod yet.
 func (n *Node) awaitsServiceWithoutEndpoints(s *State, l apiv1.KafkaListener) bool {
 	service, pod := s.Services[brokerpod.BrokerServiceName(s.Kafka.Name, n.Node, l)], s.Pods[n.Pod]
-	if _, known := n.advertised[l.Port]; known || service == nil || len(service.Status.LoadBalancer.Ingress) > 0 {
+	if _, known := n.advertisedAddresses[l.Port]; known || service == nil || len(service.Status.LoadBalancer.Ingress) > 0 {
 		return false
 	}
 	return pod == nil || !labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(pod.Labels))
 }
 
-// provisioningTime is how long a cloud may take to create a load balancer, and an issuer to issue a certificate for its
-// address. A longer wait is a fault.
-const provisioningTime = 10 * time.Minute
+// provisioningTimeout is how long it may take to create a load balancer and to issue a certificate for its address. A longer
+// wait is reported as a problem that will not resolve by itself.
+const provisioningTimeout = 10 * time.Minute
 
 // hasAwaitedAddressesFor reports whether the AddressPending warning is at least d old. It uses the condition's timestamp,
 // which survives a restart of the operator.
@@ -144,11 +147,12 @@ func (s *State) resolveHost(n nodepool.Node, port int64, host string) string {
 
 // nodeAddress picks the address of a broker's Kubernetes node that replaces a placeholder on the listener with the given port.
 func (s *State) nodeAddress(n nodepool.Node, port int64, placeholder string) corev1.NodeAddress {
-	return brokerconfig.ResolveHost(placeholder, s.nodeAddressesOf(n.Pod), s.ipFamilies(n, port), hostOn(s.writtenEndpoints(n.Pod), port))
+	return brokerconfig.ResolveHost(placeholder, s.nodeAddressesOf(n.Pod), s.ipFamilies(n, port),
+		hostOfListener(s.endpointsInConfigMap(n.Pod), port))
 }
 
-// nodeAddressesOf are the addresses of the Kubernetes node that a pod runs on. If the operator may not read Nodes
-// (RacksUnreadable), they are the host IPs in the pod's status.
+// nodeAddressesOf returns the addresses of the Kubernetes node that the named pod runs on. If the operator may not read Nodes,
+// which s.RacksUnreadable reports, it returns the host IPs in the pod's status instead.
 func (s *State) nodeAddressesOf(name string) []corev1.NodeAddress {
 	pod := s.Pods[name]
 	switch {
@@ -179,12 +183,12 @@ func (s *State) ipFamilies(n nodepool.Node, port int64) []corev1.IPFamily {
 	return nil
 }
 
-// writtenEndpoints returns the endpoints under the key brokerpod.KeyAdvertised of a pod's ConfigMap.
-func (s *State) writtenEndpoints(pod string) []brokerconfig.Endpoint {
-	return parseEndpoints(s.writtenListeners(pod))
+// endpointsInConfigMap returns the endpoints under the key brokerpod.KeyAdvertised of a pod's ConfigMap.
+func (s *State) endpointsInConfigMap(pod string) []brokerconfig.Endpoint {
+	return parseEndpoints(s.listenersInConfigMap(pod))
 }
 
-func (s *State) writtenListeners(pod string) string {
+func (s *State) listenersInConfigMap(pod string) string {
 	if cm := s.ConfigMaps[pod]; cm != nil {
 		return cm.Data[brokerpod.KeyAdvertised]
 	}
@@ -215,9 +219,10 @@ func (n *Node) configuredEndpoints() []brokerconfig.Endpoint {
 	return brokerconfig.Endpoints(brokerconfig.ParseContent(n.configMap.Data[brokerpod.KeyServerConfig]))
 }
 
-// issuedSecret returns the name of the Secret whose certificate must cover an endpoint's host in addition to the pod's own
-// DNS names. It returns "" if cert-manager does not have to add the host to any certificate.
-func (s *State) issuedSecret(pod string, e brokerconfig.Endpoint) string {
+// certificateSecretFor returns the name of the Secret in which cert-manager has to issue a certificate for an endpoint's host.
+// It returns "" if the host is the pod's own DNS name, which is covered anyway, or if the endpoint uses no certificate from
+// cert-manager.
+func (s *State) certificateSecretFor(pod string, e brokerconfig.Endpoint) string {
 	switch {
 	case e.Host == s.podHost(pod):
 	case e.Certificate == brokerconfig.FileNode:
@@ -228,19 +233,20 @@ func (s *State) issuedSecret(pod string, e brokerconfig.Endpoint) string {
 	return ""
 }
 
-// missingCertificate describes the first certificate that lacks the host of its endpoint; empty if none does.
-func (s *State) missingCertificate(pod string, endpoints []brokerconfig.Endpoint) string {
+// describeMissingCertificate describes the first certificate that lacks the host of its endpoint; empty if none does.
+func (s *State) describeMissingCertificate(pod string, endpoints []brokerconfig.Endpoint) string {
 	for _, e := range endpoints {
-		if secret := s.issuedSecret(pod, e); secret != "" && !brokerconfig.HasNodePlaceholder(e.Host) && !clustercerts.Covers(s.Secrets[secret], e.Host) {
+		if secret := s.certificateSecretFor(pod, e); secret != "" &&
+			!brokerconfig.HasNodePlaceholder(e.Host) && !clustercerts.Covers(s.Secrets[secret], e.Host) {
 			return fmt.Sprintf("a certificate for %s in Secret %s", e.Host, secret)
 		}
 	}
 	return ""
 }
 
-// certificateTime is how long a new pod waits for a certificate with the address of its Kubernetes node. After that, the pod
+// certificateTimeout is how long a new pod waits for a certificate with the address of its Kubernetes node. After that, the pod
 // starts without such a certificate, so that its replicas and its other listeners are available.
-const certificateTime = 2 * time.Minute
+const certificateTimeout = 2 * time.Minute
 
 func scheduledAt(pod *corev1.Pod) time.Time {
 	for _, c := range pod.Status.Conditions {
@@ -251,13 +257,13 @@ func scheduledAt(pod *corev1.Pod) time.Time {
 	return pod.CreationTimestamp.Time
 }
 
-// skipForbiddenCertificates lets a pod start without waiting for a certificate if the CA may not sign one of the pod's hosts,
-// so that the certificate will never be issued.
+// skipForbiddenCertificates lets a pod start without waiting for its certificate if the CA's name constraints forbid one of the
+// pod's hosts. Such a certificate would never be issued.
 func (p *Plan) skipForbiddenCertificates(s *State) {
 	for i := range p.Nodes {
-		m := &p.Nodes[i]
-		m.mayAwaitCertificate = m.mayAwaitCertificate &&
-			!slices.ContainsFunc(m.resolvedEndpoints(s), func(e brokerconfig.Endpoint) bool { return p.Certificates.Forbids(e.Host) })
+		n := &p.Nodes[i]
+		n.mayAwaitCertificate = n.mayAwaitCertificate &&
+			!slices.ContainsFunc(n.resolvedEndpoints(s), func(e brokerconfig.Endpoint) bool { return p.Certificates.Forbids(e.Host) })
 	}
 }
 
@@ -265,14 +271,17 @@ func (n *Node) needsNodeAddress() bool {
 	return n.configMap != nil && brokerconfig.HasNodePlaceholder(n.configMap.Data[brokerpod.KeyServerConfig])
 }
 
-// withNodeAddress returns the ConfigMap of a node. If the node advertises the address of its Kubernetes node, it adds the key
-// brokerpod.KeyAdvertised, which lets the container start. The key is added once that address is known, but not while the pod
-// still waits, for a limited time, for a certificate that covers the address. missing names the address or certificate that the
-// pod still lacks.
+// configMapWithNodeAddress returns the desired ConfigMap of a Kafka node. For a broker that advertises the address of its
+// Kubernetes node, it adds the key brokerpod.KeyAdvertised, which lets the container start, when both of these are true:
+//
+//   - The address is known.
+//   - The certificate covers the address, or the pod has stopped waiting for that certificate (see certificateTimeout).
+//
+// missing describes the address or certificate that the pod still lacks.
 //
 // The key never changes while the pod exists, so it always shows what the broker advertises, even after the kubelet has
 // restarted the container.
-func (n *Node) withNodeAddress(s *State) (_ *corev1.ConfigMap, missing string) {
+func (n *Node) configMapWithNodeAddress(s *State) (_ *corev1.ConfigMap, missing string) {
 	if !n.needsNodeAddress() {
 		return n.configMap, ""
 	}
@@ -281,7 +290,7 @@ func (n *Node) withNodeAddress(s *State) (_ *corev1.ConfigMap, missing string) {
 	if !IsLive(s.Pods[n.Pod]) {
 		return cm, ""
 	}
-	written := s.writtenListeners(n.Pod)
+	written := s.listenersInConfigMap(n.Pod)
 	if written != "" {
 		cm.Data[brokerpod.KeyAdvertised] = written
 	}
@@ -289,7 +298,7 @@ func (n *Node) withNodeAddress(s *State) (_ *corev1.ConfigMap, missing string) {
 	if slices.ContainsFunc(endpoints, func(e brokerconfig.Endpoint) bool { return e.Host == "" }) {
 		return cm, "the address of its Kubernetes node"
 	}
-	if missing = s.missingCertificate(n.Pod, endpoints); written == "" && (missing == "" || !n.mayAwaitCertificate) {
+	if missing = s.describeMissingCertificate(n.Pod, endpoints); written == "" && (missing == "" || !n.mayAwaitCertificate) {
 		cm.Data[brokerpod.KeyAdvertised] = formatEndpoints(endpoints)
 	}
 	return cm, missing

@@ -24,25 +24,25 @@ func uncertifiedNodePort() (*Plan, *State) {
 	}
 }
 
-func TestBrokerDoesNotWaitForACertificateForAnAddressThatNameConstraintsForbid(t *testing.T) {
+func TestBrokerDoesNotWaitForACertificateIfTheCAMayNotSignItsAddress(t *testing.T) {
 	t.Parallel()
 	for forbidden, want := range map[string]string{"192.0.2.2": "OUT-9095://192.0.2.2:32000", "192.0.2.3": ""} {
 		p, s := uncertifiedNodePort()
 		p.Certificates.ForbiddenHosts = []string{forbidden}
 		p.skipForbiddenCertificates(s)
-		if cm, missing := p.Nodes[0].withNodeAddress(s); cm.Data[brokerpod.KeyAdvertised] != want || missing == "" {
+		if cm, missing := p.Nodes[0].configMapWithNodeAddress(s); cm.Data[brokerpod.KeyAdvertised] != want || missing == "" {
 			t.Errorf("with %s forbidden, the pod gets %q and lacks %q", forbidden, cm.Data[brokerpod.KeyAdvertised], missing)
 		}
 	}
 }
 
-func TestARestartForANewAddressWaitsForItsCertificate(t *testing.T) {
+func TestBrokerIsNotRestartedUntilItsCertificateCoversItsNewAddress(t *testing.T) {
 	t.Parallel()
 	p, s := uncertifiedNodePort()
-	p.Nodes[0].addressChange = addressChange{difference: "another address", restarts: true}
+	p.Nodes[0].addressChange = addressChange{difference: "another address", causesRestart: true}
 	start := time.Now()
-	p.timeAddressChanges(s, nil, start)
-	p.timeAddressChanges(s, p.addressChanges(), start.Add(time.Hour))
+	p.updateAddressChangeTimers(s, nil, start)
+	p.updateAddressChangeTimers(s, p.addressChanges(), start.Add(time.Hour))
 	if c := p.Nodes[0].addressChange; c.isDue || c.isRecent {
 		t.Errorf("after an hour, the change is %+v", c)
 	}

@@ -19,18 +19,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// The address of a Kubernetes node or a load balancer can change while a broker runs, and Kafka reads its advertised
-// listeners only at its start. The broker is restarted for a new address, except in these cases:
+// The address of a Kubernetes node or a load balancer can change while a broker runs, and Kafka reads its advertised listeners
+// only at its start. The broker is therefore restarted for a new address, except in these cases:
 //
-//   - The address changed under an earlier release of Sluice, and upgrading Sluice must not restart brokers. Such a broker's
-//     ConfigMap lacks apiv1.AnnotationAddressTypes. The ConfigMap gets that annotation with a new pod, or once the broker
-//     reports that it advertises the right addresses.
-//   - There is no new address of the same type. That includes a Kubernetes node that has lost its ExternalIP, say, and has only
-//     an InternalIP left.
+//   - The address changed under an earlier release of Sluice, and upgrading Sluice must not restart brokers. Such a broker is
+//     recognized by its ConfigMap, which lacks apiv1.AnnotationAddressTypes. The annotation is added when the pod is replaced,
+//     or once the broker reports that it advertises the right addresses.
+//   - The new address has another type than the old address. For example, the Kubernetes node has lost its ExternalIP, and has
+//     only an InternalIP left.
 //   - The new address has not lasted for addressStableTime.
-//   - The broker's certificate does not have the new address yet.
-//   - The pod is not ready. Its machine may be down, and then the pod would not terminate.
-//   - The cluster's metadata would be lost with the pod.
+//   - The broker's certificate does not cover the new address yet.
+//   - The pod is not ready. Its Kubernetes node may be down, and then the pod would not terminate.
+//   - The pod has the cluster's metadata on an ephemeral volume, so a restart would lose the metadata.
 
 // Reasons of the warnings about advertised addresses.
 const (
@@ -47,88 +47,92 @@ const addressStableTime = 2 * time.Minute
 type addressChange struct {
 	// difference is a text such as "advertises a:9094 instead of b:9094". It is empty if the addresses are the same.
 	difference string
-	pod        types.UID
-	// restarts reports that the broker is going to be restarted to pick up the new address.
-	restarts bool
+	podUID     types.UID
+	// causesRestart reports that the broker is going to be restarted to pick up the new address.
+	causesRestart bool
 	// since is when the difference was first seen. isRecent reports that this was less than addressStableTime ago. isDue
 	// reports that addressStableTime has passed and that the certificate covers the new address.
 	since           time.Time
 	isRecent, isDue bool
 }
 
+// isDueFor reports whether it is time to restart a pod for the change. The pod must be ready, and must be the same pod in which
+// the change was observed.
 func (c addressChange) isDueFor(pod *corev1.Pod) bool {
-	return c.isDue && podIsReady(pod) && pod.UID == c.pod
+	return c.isDue && podIsReady(pod) && pod.UID == c.podUID
 }
 
 // compareAddresses compares the addresses that a running broker advertises with the addresses that it should advertise, and
-// sets m.addressChange and m.addressTypes. file is the configuration file that the broker would get with a restart.
-func (p *Plan) compareAddresses(s *State, m *Node, file brokerconfig.File, observation observed.Cluster) {
-	if !m.Broker || m.configMap == nil {
+// sets n.addressChange and n.addressTypes. file is the configuration file that the broker would get with a restart.
+func (p *Plan) compareAddresses(s *State, n *Node, file brokerconfig.File, observation observed.Cluster) {
+	if !n.Broker || n.configMap == nil {
 		return
 	}
-	pod, written := s.Pods[m.Pod], s.writtenEndpoints(m.Pod)
-	if !IsLive(pod) || m.needsNodeAddress() && written == nil {
-		m.addressTypes = p.addressTypes(s, m) // the broker has yet to start
+	pod, written := s.Pods[n.Pod], s.endpointsInConfigMap(n.Pod)
+	if !IsLive(pod) || n.needsNodeAddress() && written == nil {
+		n.addressTypes = p.addressTypes(s, n) // the broker has yet to start
 		return
 	}
-	if cm := s.ConfigMaps[m.Pod]; cm != nil {
-		m.addressTypes = cm.Annotations[apiv1.AnnotationAddressTypes]
+	if cm := s.ConfigMaps[n.Pod]; cm != nil {
+		n.addressTypes = cm.Annotations[apiv1.AnnotationAddressTypes]
 	}
-	running, desired := m.configuredEndpoints(), m.resolvedEndpoints(s)
-	if m.needsNodeAddress() {
+	running, desired := n.configuredEndpoints(), n.resolvedEndpoints(s)
+	if n.needsNodeAddress() {
 		running = written
 	}
-	if hosts := p.changedLoadBalancers(m, pod, file); hosts != nil {
-		m.desired = brokerpod.Revision(pod) // count the pod as up to date, so that the rules at the top of this file decide
+	if hosts := p.changedLoadBalancers(n, pod, file); hosts != nil {
+		// Count the pod as up to date, so that it is restarted only under the rules at the top of this file.
+		n.desiredRevision = brokerpod.Revision(pod)
 		desired = withHosts(desired, hosts)
 	}
-	if difference := addressDifference(running, desired); difference != "" {
-		restarts := m.addressTypes != "" && !m.losesMetadata && !s.lostAddressType(m)
-		m.addressChange = addressChange{difference: difference, pod: pod.UID, restarts: restarts}
+	if difference := describeAddressDifference(running, desired); difference != "" {
+		restarts := n.addressTypes != "" && !n.restartLosesMetadata && !s.hasLostAddressType(n)
+		n.addressChange = addressChange{difference: difference, podUID: pod.UID, causesRestart: restarts}
 		return
 	}
 	// Release 0.3.0 wrote a node's new address to the ConfigMap of a running broker, so the ConfigMap may be wrong about what
 	// the broker advertises. Compare with the config that the broker itself reports, too.
-	config, _ := observation.Configs[m.ID].Get()
+	config, _ := observation.Configs[n.ID].Get()
 	reported := config[brokerconfig.AdvertisedListeners].Value
 	if reported == "" || brokerconfig.HasNodePlaceholder(reported) || !podIsReady(pod) {
 		return
 	}
-	m.addressChange.difference = addressDifference(parseEndpoints(reported), desired)
-	if m.addressChange.difference == "" && !slices.ContainsFunc(desired, func(e brokerconfig.Endpoint) bool { return e.Host == "" }) {
-		m.addressTypes = p.addressTypes(s, m)
+	n.addressChange.difference = describeAddressDifference(parseEndpoints(reported), desired)
+	if n.addressChange.difference == "" && !slices.ContainsFunc(desired, func(e brokerconfig.Endpoint) bool { return e.Host == "" }) {
+		n.addressTypes = p.addressTypes(s, n)
 	}
 }
 
 // changedLoadBalancers returns the new hosts of a broker's load balancers by listener port, if these hosts are the only
 // difference between the running pod and the next pod. Otherwise it returns nil, because any other change restarts the
 // broker anyway.
-func (p *Plan) changedLoadBalancers(m *Node, pod *corev1.Pod, file brokerconfig.File) map[int64]string {
-	if m.desired == brokerpod.Revision(pod) {
+func (p *Plan) changedLoadBalancers(n *Node, pod *corev1.Pod, file brokerconfig.File) map[int64]string {
+	if n.desiredRevision == brokerpod.Revision(pod) {
 		return nil
 	}
-	running, before, now := m.configuredEndpoints(), map[int64]string{}, map[int64]string{}
+	running, oldHosts, newHosts := n.configuredEndpoints(), map[int64]string{}, map[int64]string{}
 	for _, l := range brokerconfig.Listeners(p.kafka) {
-		own, _ := brokerconfig.ConfigurationOf(l).Of(m.Node)
-		was, is := hostOn(running, l.Port), m.advertised[l.Port].Host
-		if l.Type == apiv1.ListenerLoadBalancer && own.AdvertisedHost == "" && was != "" && is != "" && was != is {
-			before[l.Port], now[l.Port] = was, is
+		override, _ := brokerconfig.ConfigurationOf(l).Of(n.Node)
+		oldHost, newHost := hostOfListener(running, l.Port), n.advertisedAddresses[l.Port].Host
+		if l.Type == apiv1.ListenerLoadBalancer && override.AdvertisedHost == "" && oldHost != "" && newHost != "" && oldHost != newHost {
+			oldHosts[l.Port], newHosts[l.Port] = oldHost, newHost
 		}
 	}
-	if len(now) == 0 {
+	if len(newHosts) == 0 {
 		return nil
 	}
+	// Render the next pod with the old hosts. If the result equals the running pod, nothing but the hosts has changed.
 	file.Options = maps.Clone(file.Options)
-	file.Options[brokerconfig.AdvertisedListeners] = formatEndpoints(withHosts(brokerconfig.Endpoints(file.Options), before))
-	in := m.input
+	file.Options[brokerconfig.AdvertisedListeners] = formatEndpoints(withHosts(brokerconfig.Endpoints(file.Options), oldHosts))
+	in := n.input
 	in.ConfigurationHash = file.Hash()
 	if unchanged, err := brokerpod.Pod(in); err != nil || brokerpod.Revision(unchanged) != brokerpod.Revision(pod) {
 		return nil
 	}
-	return now
+	return newHosts
 }
 
-// withHosts replaces the hosts of endpoints, by the port of the listener.
+// withHosts replaces the hosts of endpoints in place. hosts has the new hosts by listener port.
 func withHosts(endpoints []brokerconfig.Endpoint, hosts map[int64]string) []brokerconfig.Endpoint {
 	for i, e := range endpoints {
 		if host, ok := hosts[e.ListenerPort()]; ok {
@@ -138,12 +142,12 @@ func withHosts(endpoints []brokerconfig.Endpoint, hosts map[int64]string) []brok
 	return endpoints
 }
 
-// addressDifference describes the hosts that differ. A missing host is no difference.
-func addressDifference(running, desired []brokerconfig.Endpoint) string {
+// describeAddressDifference describes the hosts that differ. A host that is unknown on either side is skipped.
+func describeAddressDifference(running, desired []brokerconfig.Endpoint) string {
 	var all []string
 	for _, e := range desired {
-		if was := hostOn(running, e.ListenerPort()); was != "" && e.Host != "" && was != e.Host {
-			all = append(all, net.JoinHostPort(was, e.Port)+" instead of "+net.JoinHostPort(e.Host, e.Port))
+		if oldHost := hostOfListener(running, e.ListenerPort()); oldHost != "" && e.Host != "" && oldHost != e.Host {
+			all = append(all, net.JoinHostPort(oldHost, e.Port)+" instead of "+net.JoinHostPort(e.Host, e.Port))
 		}
 	}
 	if len(all) == 0 {
@@ -161,24 +165,25 @@ func addressType(a corev1.NodeAddress) string {
 	return strings.TrimSuffix(string(a.Type)+"/"+string(brokerconfig.FamilyOf(a.Address)), "/")
 }
 
-// addressTypes lists the types of the addresses that a broker would get now.
-func (p *Plan) addressTypes(s *State, m *Node) string {
+// addressTypes lists the types of the addresses that a broker would advertise after a restart, separated by spaces.
+func (p *Plan) addressTypes(s *State, n *Node) string {
 	var all []string
 	if slices.ContainsFunc(brokerconfig.Listeners(p.kafka), func(l apiv1.KafkaListener) bool { return l.Type == apiv1.ListenerLoadBalancer }) {
 		all = append(all, loadBalancerType)
 	}
-	for _, e := range m.configuredEndpoints() {
+	for _, e := range n.configuredEndpoints() {
 		if brokerconfig.HasNodePlaceholder(e.Host) {
-			all = append(all, addressType(s.nodeAddress(m.Node, e.ListenerPort(), e.Host)))
+			all = append(all, addressType(s.nodeAddress(n.Node, e.ListenerPort(), e.Host)))
 		}
 	}
 	return strings.TrimSpace(strings.Join(slices.Compact(slices.Sorted(slices.Values(all))), " "))
 }
 
-// lostAddressType reports whether a broker's Kubernetes node has no address left of a type that the broker advertises.
-func (s *State) lostAddressType(m *Node) bool {
-	return slices.ContainsFunc(strings.Fields(m.addressTypes), func(used string) bool {
-		return used != loadBalancerType && !slices.ContainsFunc(s.nodeAddressesOf(m.Pod), func(a corev1.NodeAddress) bool { return addressType(a) == used })
+// hasLostAddressType reports whether a broker's Kubernetes node has no address left of a type that the broker advertises.
+func (s *State) hasLostAddressType(n *Node) bool {
+	return slices.ContainsFunc(strings.Fields(n.addressTypes), func(used string) bool {
+		return used != loadBalancerType &&
+			!slices.ContainsFunc(s.nodeAddressesOf(n.Pod), func(a corev1.NodeAddress) bool { return addressType(a) == used })
 	})
 }
 
@@ -191,21 +196,21 @@ func (n *Node) withAddressTypes(cm *corev1.ConfigMap) *corev1.ConfigMap {
 	return cm
 }
 
-// timeAddressChanges decides which restarts for a new address are due. earlier has the address changes of the previous plan,
-// by pod name.
-func (p *Plan) timeAddressChanges(s *State, earlier map[string]addressChange, now time.Time) {
+// updateAddressChangeTimers tracks how long each new address has lasted, and decides which restarts are due. earlier has the
+// address changes that the previous reconciliation found, by pod name.
+func (p *Plan) updateAddressChangeTimers(s *State, earlier map[string]addressChange, now time.Time) {
 	for i := range p.Nodes {
-		m := &p.Nodes[i]
-		c := &m.addressChange
-		if !c.restarts {
+		n := &p.Nodes[i]
+		c := &n.addressChange
+		if !c.causesRestart {
 			continue
 		}
 		c.since = now
-		if before := earlier[m.Pod]; before.difference == c.difference {
+		if before := earlier[n.Pod]; before.difference == c.difference {
 			c.since = before.since
 		}
 		c.isRecent = now.Sub(c.since) < addressStableTime
-		_, missing := m.withNodeAddress(s)
+		_, missing := n.configMapWithNodeAddress(s)
 		c.isDue = !c.isRecent && missing == ""
 	}
 }
@@ -213,27 +218,27 @@ func (p *Plan) timeAddressChanges(s *State, earlier map[string]addressChange, no
 // addressChanges returns the address changes for which brokers are going to be restarted, by pod name.
 func (p *Plan) addressChanges() map[string]addressChange {
 	all := map[string]addressChange{}
-	for _, m := range p.Nodes {
-		if m.addressChange.restarts {
-			all[m.Pod] = m.addressChange
+	for _, n := range p.Nodes {
+		if n.addressChange.causesRestart {
+			all[n.Pod] = n.addressChange
 		}
 	}
 	return all
 }
 
-// outdatedAddresses names the brokers that advertise a wrong address, and says what happens next.
-func (p *Plan) outdatedAddresses(s *State) string {
-	var automatic, manual, pods, ephemeral, unserved []string
-	for _, m := range p.Nodes {
-		switch text := fmt.Sprintf("broker %d %s", m.ID, m.addressChange.difference); {
-		case m.addressChange.difference == "":
-			unserved = append(unserved, s.unservedAddresses(m)...)
-		case m.addressChange.restarts:
+// describeOutdatedAddresses names the brokers that advertise a wrong address, and says what happens next.
+func (p *Plan) describeOutdatedAddresses(s *State) string {
+	var automatic, manual, pods, ephemeral, wrongFamily []string
+	for _, n := range p.Nodes {
+		switch text := fmt.Sprintf("broker %d %s", n.ID, n.addressChange.difference); {
+		case n.addressChange.difference == "":
+			wrongFamily = append(wrongFamily, s.describeWrongFamilyAddresses(n)...)
+		case n.addressChange.causesRestart:
 			automatic = append(automatic, text)
-		case m.losesMetadata:
+		case n.restartLosesMetadata:
 			ephemeral = append(ephemeral, text)
 		default:
-			manual, pods = append(manual, text), append(pods, m.Pod)
+			manual, pods = append(manual, text), append(pods, n.Pod)
 		}
 	}
 	var messages []string
@@ -244,36 +249,37 @@ func (p *Plan) outdatedAddresses(s *State) string {
 	}
 	add(automatic, "Sluice restarts a broker when its new address has lasted for two minutes and its pod is ready")
 	add(ephemeral, "Sluice does not restart it, because the cluster's metadata would be lost with its pod")
-	add(unserved, "give the Kubernetes node an address of that family, or set advertisedHostTemplate")
+	add(wrongFamily, "give the Kubernetes node an address of that family, or set advertisedHostTemplate")
 	add(manual, "Sluice restarts no broker for a difference from before its own upgrade, or for an address that a Kubernetes node has lost. "+
 		"For a safe restart with the new address, run: "+words.Kubectl("annotate", "pod", pods, s.Kafka.Namespace, apiv1.AnnotationManualRollingUpdate+"=true"))
 	return strings.Join(messages, "; ")
 }
 
-// unservedAddresses describes the addresses that a broker advertises in the wrong IP family, because its Kubernetes node has
-// no address in the family of the node port.
-func (s *State) unservedAddresses(m Node) (all []string) {
-	if !m.needsNodeAddress() {
+// describeWrongFamilyAddresses describes the addresses that a broker advertises in the wrong IP family, because its Kubernetes
+// node has no address in the family of the node port.
+func (s *State) describeWrongFamilyAddresses(n Node) (all []string) {
+	if !n.needsNodeAddress() {
 		return nil
 	}
-	for _, e := range m.configuredEndpoints() {
-		host, families := s.resolveHost(m.Node, e.ListenerPort(), e.Host), s.ipFamilies(m.Node, e.ListenerPort())
+	for _, e := range n.configuredEndpoints() {
+		host, families := s.resolveHost(n.Node, e.ListenerPort(), e.Host), s.ipFamilies(n.Node, e.ListenerPort())
 		if brokerconfig.HasNodePlaceholder(e.Host) && !brokerconfig.IsServed(host, families) {
-			all = append(all, fmt.Sprintf("broker %d advertises %s, but its node port is served only over %s", m.ID, net.JoinHostPort(host, e.Port), families[0]))
+			all = append(all, fmt.Sprintf("broker %d advertises %s, but its node port is served only over %s",
+				n.ID, net.JoinHostPort(host, e.Port), families[0]))
 		}
 	}
 	return all
 }
 
-// sharedAddresses names the addresses that several brokers advertise. KRaft accepts duplicate addresses, but clients then
+// describeSharedAddresses names the addresses that several brokers advertise. KRaft accepts duplicate addresses, but clients then
 // reach only one of the brokers.
-func (p *Plan) sharedAddresses(s *State) string {
+func (p *Plan) describeSharedAddresses(s *State) string {
 	brokers := map[string][]int32{}
-	for _, m := range p.Nodes {
-		for port, a := range m.advertised {
-			a.Host = strings.ToLower(s.resolveHost(m.Node, port, a.Host))
-			if address := brokerconfig.HostPort(a); a.Host != "" && !slices.Contains(brokers[address], m.ID) {
-				brokers[address] = append(brokers[address], m.ID)
+	for _, n := range p.Nodes {
+		for port, a := range n.advertisedAddresses {
+			a.Host = strings.ToLower(s.resolveHost(n.Node, port, a.Host))
+			if address := brokerconfig.HostPort(a); a.Host != "" && !slices.Contains(brokers[address], n.ID) {
+				brokers[address] = append(brokers[address], n.ID)
 			}
 		}
 	}

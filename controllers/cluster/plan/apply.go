@@ -18,6 +18,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// This file decides whether a Kubernetes object needs a server-side apply, by comparing the desired object with the live
+// object.
+
 // appendApply appends a change that applies the desired object, unless the live object already matches it.
 func appendApply(changes *[]Change, desired, live client.Object) error {
 	desired, err := withHash(desired)
@@ -28,7 +31,7 @@ func appendApply(changes *[]Change, desired, live client.Object) error {
 		*changes = append(*changes, Change{Verb: Apply, Object: desired, Reason: "it does not exist"})
 		return nil
 	}
-	why, err := difference(desired, live)
+	why, err := firstDifferingField(desired, live)
 	if err != nil {
 		return err
 	}
@@ -38,12 +41,13 @@ func appendApply(changes *[]Change, desired, live client.Object) error {
 	return nil
 }
 
-// withHash returns a copy of an object with a hash of its labels, annotations and spec in an annotation. The hash reveals that
-// a field was removed from the desired object. Comparing fields cannot reveal that, because the leftover field in the live
-// object looks like a field that somebody else added. When the hash differs, the object is applied again, which removes the
-// field.
+// withHash returns a copy of an object with an annotation that holds a hash of its labels, annotations and spec.
 //
-// ConfigMaps and Secrets get no hash, because their data is the only field from which a user's change can remove anything.
+// The hash reveals that a field was removed from the desired object. Comparing fields cannot reveal that, because the leftover
+// field in the live object looks like a field that somebody else added. When the hash differs, the object is applied again,
+// which removes the field.
+//
+// ConfigMaps and Secrets get no hash, because a change by the user can remove only entries of their data.
 func withHash(desired client.Object) (client.Object, error) {
 	switch desired.(type) {
 	case *corev1.ConfigMap, *corev1.Secret:
@@ -54,7 +58,7 @@ func withHash(desired client.Object) (client.Object, error) {
 		return nil, err
 	}
 	if _, ok := desired.(*policyv1.PodDisruptionBudget); ok {
-		delete(fields, "spec") // opening and closing the PDB changes its spec without a new hash; budgetWith compares the spec
+		delete(fields, "spec") // the spec changes whenever evictions are allowed or blocked; pdbChangesForSpec compares it
 	}
 	annotations := map[string]string{}
 	maps.Copy(annotations, desired.GetAnnotations())
@@ -70,15 +74,17 @@ func withHash(desired client.Object) (client.Object, error) {
 	return hashed, nil
 }
 
-// difference names the first field whose live value is not the desired value; empty if there is none. Fields that others added
-// or the API server defaulted do not count, except in the data of a ConfigMap and in the rules of a NetworkPolicy, where an
-// extra field could open the ports to every client.
-func difference(desired, live client.Object) (string, error) {
-	w, err := fieldsOf(desired)
+// firstDifferingField returns the path of the first field whose live value is not the desired value; empty if there is none.
+// Extra fields in the live object, such as defaults, are ignored, with two exceptions that must match exactly:
+//
+//   - The data of a ConfigMap.
+//   - The rules of a NetworkPolicy, where an extra field could open the ports to every client.
+func firstDifferingField(desired, live client.Object) (string, error) {
+	desiredFields, err := fieldsOf(desired)
 	if err != nil {
 		return "", err
 	}
-	l, err := fieldsOf(live)
+	liveFields, err := fieldsOf(live)
 	if err != nil {
 		return "", err
 	}
@@ -92,8 +98,8 @@ func difference(desired, live client.Object) (string, error) {
 			return ".spec", nil
 		}
 	}
-	delete(w, "status")
-	return missingField(w, l, ""), nil
+	delete(desiredFields, "status")
+	return firstMismatch(desiredFields, liveFields, ""), nil
 }
 
 // hasSameRules reports whether two NetworkPolicies have exactly the same pod selector and ingress rules. A server-side apply
@@ -102,6 +108,7 @@ func hasSameRules(a, b networkingv1.NetworkPolicySpec) bool {
 	return equality.Semantic.DeepEqual(a.PodSelector, b.PodSelector) && equality.Semantic.DeepEqual(a.Ingress, b.Ingress)
 }
 
+// fieldsOf returns an object as generic JSON, without its kind and apiVersion.
 func fieldsOf(o client.Object) (map[string]any, error) {
 	data, err := json.Marshal(o)
 	if err != nil {
@@ -116,25 +123,25 @@ func fieldsOf(o client.Object) (map[string]any, error) {
 	return fields, nil
 }
 
-// missingField returns the path of the first desired field that is missing or different in the live value; empty if there is
+// firstMismatch returns the path of the first desired field that is missing or different in the live value; empty if there is
 // none. Lists are compared item by item.
-func missingField(desired, live any, path string) string {
-	switch w := desired.(type) {
+func firstMismatch(desired, live any, path string) string {
+	switch want := desired.(type) {
 	case nil:
 		return ""
 	case map[string]any:
-		l, ok := live.(map[string]any)
-		if !ok && len(w) > 0 {
+		liveMap, ok := live.(map[string]any)
+		if !ok && len(want) > 0 {
 			return path
 		}
-		for _, name := range slices.Sorted(maps.Keys(w)) {
-			if at := missingField(w[name], l[name], path+"."+name); at != "" {
+		for _, name := range slices.Sorted(maps.Keys(want)) {
+			if at := firstMismatch(want[name], liveMap[name], path+"."+name); at != "" {
 				return at
 			}
 		}
 		return ""
 	case []any:
-		return missingInList(w, live, path)
+		return firstMismatchInList(want, live, path)
 	}
 	if !reflect.DeepEqual(desired, live) {
 		return path
@@ -145,21 +152,23 @@ func missingField(desired, live any, path string) string {
 // sharedLists are the lists in which a server-side apply keeps the items of other field managers.
 var sharedLists = []string{".metadata.finalizers", ".metadata.ownerReferences", ".spec.ports"}
 
-func missingInList(desired []any, live any, path string) string {
-	l, ok := live.([]any)
+// firstMismatchInList is firstMismatch for a list. One of the sharedLists only has to contain the desired items, in any order.
+// Any other list must match in length and order.
+func firstMismatchInList(desired []any, live any, path string) string {
+	liveItems, ok := live.([]any)
 	if slices.Contains(sharedLists, path) {
 		for _, item := range desired {
-			if !slices.ContainsFunc(l, func(other any) bool { return missingField(item, other, path+"[]") == "" }) {
+			if !slices.ContainsFunc(liveItems, func(other any) bool { return firstMismatch(item, other, path+"[]") == "" }) {
 				return path
 			}
 		}
 		return ""
 	}
-	if !ok || len(l) != len(desired) {
+	if !ok || len(liveItems) != len(desired) {
 		return path
 	}
 	for i := range desired {
-		if at := missingField(desired[i], l[i], fmt.Sprintf("%s[%d]", path, i)); at != "" {
+		if at := firstMismatch(desired[i], liveItems[i], fmt.Sprintf("%s[%d]", path, i)); at != "" {
 			return at
 		}
 	}

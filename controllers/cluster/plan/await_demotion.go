@@ -10,14 +10,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// demotionTime is the longest time for which cordoning a broker is postponed until the broker is demoted. A broker is demoted
-// by moving it to the end of its partitions' replica lists, so that it is no longer their preferred leader.
-const demotionTime = 2 * time.Minute
+// demotionTimeout limits how long the cordon of a broker is postponed while the broker is being demoted. To demote a broker, a
+// rebalance moves it to the end of its partitions' replica lists, so that it stops being their preferred leader.
+const demotionTimeout = 2 * time.Minute
 
-// awaitDemotion postpones the cordon of brokers that are being demoted, because Kafka 4.3.2 and later refuses to reorder an
-// assignment that includes a cordoned broker. It never lifts an existing cordon, and never delays the cordon of a broker that
-// is being removed. since is when the wait began according to the previous plan, or zero.
-func (p *Plan) awaitDemotion(kafka *apiv1.Kafka, observation observed.Cluster, since time.Time) {
+// postponeCordonsUntilDemoted postpones the cordon of brokers that are being demoted, because Kafka 4.3.2 and later refuses to
+// reorder a replica list that includes a cordoned broker. (A cordoned broker takes no new replicas.)
+//
+// It never lifts an existing cordon, and never delays the cordon of a broker that is being removed. since is when an earlier
+// reconciliation began this wait, or zero.
+func (p *Plan) postponeCordonsUntilDemoted(kafka *apiv1.Kafka, observation observed.Cluster, since time.Time) {
 	demoted, _ := moves.PolicyOf(kafka).Demoted() // the rebalance controller reports an invalid list
 	var waiting []int32
 	for id := range demoted {
@@ -27,10 +29,10 @@ func (p *Plan) awaitDemotion(kafka *apiv1.Kafka, observation observed.Cluster, s
 		}
 	}
 	partitions, _ := observation.Partitions.Get()
-	if len(waiting) == 0 || !slices.ContainsFunc(partitions, func(p observed.Partition) bool { return prefersDemoted(p, demoted) }) {
+	if len(waiting) == 0 || !slices.ContainsFunc(partitions, func(p observed.Partition) bool { return needsReordering(p, demoted) }) {
 		return
 	}
-	if p.demotingSince = cmp.Or(since, observation.At); observation.At.Sub(p.demotingSince) >= demotionTime {
+	if p.demotionWaitStart = cmp.Or(since, observation.At); observation.At.Sub(p.demotionWaitStart) >= demotionTimeout {
 		return
 	}
 	slices.Sort(waiting)
@@ -40,8 +42,9 @@ func (p *Plan) awaitDemotion(kafka *apiv1.Kafka, observation observed.Cluster, s
 	}
 }
 
-// prefersDemoted reports whether a demoted replica comes before an in-sync replica that could lead in its place.
-func prefersDemoted(p observed.Partition, demoted map[int32]bool) bool {
+// needsReordering reports whether a partition lists a demoted broker before an in-sync replica that could lead in its place.
+// For example, with broker 1 demoted and all replicas in sync, that is true of [1, 2, 3] and false of [2, 3, 1].
+func needsReordering(p observed.Partition, demoted map[int32]bool) bool {
 	first := slices.IndexFunc(p.Replicas, func(id int32) bool { return demoted[id] })
 	return first >= 0 && slices.ContainsFunc(p.Replicas[first:], func(id int32) bool { return !demoted[id] && slices.Contains(p.InSync, id) })
 }

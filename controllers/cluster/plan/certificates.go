@@ -16,89 +16,96 @@ import (
 	kafkarules "github.com/sluice-kafka/sluice/internal/validation/kafka"
 )
 
-// decideCertificates plans the cluster's certificates, if its nodes need any.
+// decideCertificates plans the cluster's certificates, if its Kafka nodes need any. It also delays the creation or restart of
+// pods that would serve a certificate that clients cannot verify.
 func (p *Plan) decideCertificates(s *State, now time.Time, domain string) {
 	if !brokerconfig.UsesCertificates(p.kafka, max(p.encryption.stage, p.encryption.lowest, p.encryption.target)) {
 		return
 	}
 	p.Certificates = clustercerts.Decide(clustercerts.Input{
-		Kafka: p.kafka, Nodes: p.certifiedNodes(s), Domain: domain, Certificates: s.Certificates, Secrets: s.Secrets, IssuerCA: s.IssuerCA, Trust: s.Trust,
-		Issuers: s.Issuers, UnreadSecrets: s.UnreadSecrets,
-		NoCertManager: s.NoCertManager, NodesReady: !slices.ContainsFunc(p.Nodes, func(m Node) bool { return !podIsReady(s.Pods[m.Pod]) && (s.Pods[m.Pod] != nil || !m.awaitsHeldService) }),
+		Kafka: p.kafka, Nodes: p.nodesNeedingCertificates(s), Domain: domain, Certificates: s.Certificates, Secrets: s.Secrets,
+		IssuerCA: s.IssuerCA, Trust: s.Trust, Issuers: s.Issuers, UnreadSecrets: s.UnreadSecrets,
+		NoCertManager: s.NoCertManager,
+		NodesReady: !slices.ContainsFunc(p.Nodes, func(n Node) bool {
+			return !podIsReady(s.Pods[n.Pod]) && (s.Pods[n.Pod] != nil || !n.awaitsWithheldService)
+		}),
 		Mounted: s.mountedSecrets(), Now: now, CanStartPlain: s.hasNeverRun() && !kafkarules.NeedsCertificates(s.Kafka),
-		ExternalHosts: p.externalHosts(s, p.certifiedNodes(s)), ListenerCertificates: p.listenerCertificates(s),
+		ExternalHosts: p.externalHosts(s, p.nodesNeedingCertificates(s)), ListenerCertificates: p.listenerCertificates(s),
 	})
 	for i := range p.Nodes {
-		m := &p.Nodes[i]
-		m.lacksCertificate = m.lacksCertificate || beginsToMount(s.Pods[m.Pod], m.Next.Pod, p.Certificates.Unverified)
+		n := &p.Nodes[i]
+		n.lacksCertificate = n.lacksCertificate || wouldNewlyMount(s.Pods[n.Pod], n.Next.Pod, p.Certificates.Unverified)
 	}
-	p.holdNewNodes(s)
+	p.delayNewNodes(s)
 }
 
-// issuerWait is the reason why new nodes get no pods yet. Higher values are more serious.
+// issuerWait is the reason why new nodes wait for the certificate issuer before they get pods. Higher values are more serious.
 type issuerWait int
 
 const (
 	noWait issuerWait = iota
-	notIssued
-	notVerified
+	certificateNotIssued
+	certificateNotVerifiable
 )
 
 func (w issuerWait) String() string {
 	return [...]string{
-		notIssued:   "it is created when the certificates are issued",
-		notVerified: "it is created when a CA that clients get verifies the certificates of your issuer",
+		certificateNotIssued:     "it is created when the certificates are issued",
+		certificateNotVerifiable: "it is created when a CA that clients get verifies the certificates of your issuer",
 	}[w]
 }
 
-// holdNewNodes delays the pods of new nodes until clients can verify the certificates from the user's own issuer, because a pod
+// delayNewNodes delays the pods of new nodes until clients can verify the certificates from the user's own issuer, because a pod
 // would serve these certificates as soon as they exist. All new nodes wait, so that the nodes of a new cluster still start
 // together.
-func (p *Plan) holdNewNodes(s *State) {
+func (p *Plan) delayNewNodes(s *State) {
 	mounted := s.mountedSecrets()
 	alreadyServed := slices.ContainsFunc(p.Certificates.Unverified, func(name string) bool { return mounted[name] })
-	var fresh []*Node
+	var newNodes []*Node
 	var wait issuerWait
 	for i := range p.Nodes {
-		m := &p.Nodes[i]
-		if m.DesiredPod == nil || s.Pods[m.Pod] != nil || s.hadPod(m.Pod) {
+		n := &p.Nodes[i]
+		if n.DesiredPod == nil || s.Pods[n.Pod] != nil || s.hadPod(n.Pod) {
 			continue
 		}
-		fresh = append(fresh, m)
-		wait = max(wait, m.issuerWait(p.Certificates.Unverified, alreadyServed))
+		newNodes = append(newNodes, n)
+		wait = max(wait, n.issuerWait(p.Certificates.Unverified, alreadyServed))
 	}
 	if wait == noWait {
 		return
 	}
-	for _, m := range fresh {
-		m.DesiredPod, m.Incomplete, m.awaitsIssuer = nil, true, wait
+	for _, n := range newNodes {
+		n.DesiredPod, n.Incomplete, n.issuerWaitReason = nil, true, wait
 	}
 }
 
 // issuerWait returns why a new node has to wait for its listener certificate. unverified names the Secrets whose certificates
-// clients cannot verify. If a running broker already serves such a certificate (alreadyServed), that is no reason to wait.
+// clients cannot verify. alreadyServed reports that a running broker serves such a certificate, in which case the new node may
+// serve an unverified certificate too.
 func (n *Node) issuerWait(unverified []string, alreadyServed bool) issuerWait {
 	switch secret := brokerpod.ListenerCertificate(n.Pod); {
 	case !slices.Contains(brokerpod.CertificateSecrets(n.DesiredPod), secret):
 		return noWait
 	case slices.Contains(unverified, secret) && !alreadyServed:
-		return notVerified
+		return certificateNotVerifiable
 	case n.lacksCertificate:
-		return notIssued
+		return certificateNotIssued
 	}
 	return noWait
 }
 
-// beginsToMount reports whether a node's next pod mounts one of the given Secrets, and its current pod does not mount that
-// Secret yet. The caller passes the Secrets whose certificates clients cannot verify, to hold back such a restart. A broker
-// that already serves such a certificate is not held back, because its clients evidently get the CA from another source.
-func beginsToMount(pod, next *corev1.Pod, secrets []string) bool {
+// wouldNewlyMount reports whether next, the pod that replaces pod in a restart, mounts one of the given Secrets that pod does
+// not mount.
+//
+// The caller passes the Secrets whose certificates clients cannot verify, and delays the restart if the result is true. A
+// broker that already serves such a certificate is not delayed, because its clients evidently get the CA from another source.
+func wouldNewlyMount(pod, next *corev1.Pod, secrets []string) bool {
 	return pod != nil && next != nil && slices.ContainsFunc(brokerpod.CertificateSecrets(next), func(name string) bool {
 		return slices.Contains(secrets, name) && !slices.Contains(brokerpod.CertificateSecrets(pod), name)
 	})
 }
 
-// mountedSecrets are the Secrets with certificates that pods mount.
+// mountedSecrets returns the names of the certificate Secrets that existing pods mount.
 func (s *State) mountedSecrets() map[string]bool {
 	mounted := map[string]bool{}
 	for _, pod := range s.Pods {
@@ -109,12 +116,12 @@ func (s *State) mountedSecrets() map[string]bool {
 	return mounted
 }
 
-// certifiedNodes returns the nodes that need certificates: the desired nodes, and removed nodes whose pods still exist.
-func (p *Plan) certifiedNodes(s *State) []nodepool.Node {
+// nodesNeedingCertificates returns the nodes that need certificates: the desired nodes, and removed nodes whose pods still exist.
+func (p *Plan) nodesNeedingCertificates(s *State) []nodepool.Node {
 	nodes, desired := make([]nodepool.Node, 0, len(p.Nodes)), map[string]bool{}
-	for _, m := range p.Nodes {
-		nodes = append(nodes, m.Node)
-		desired[m.Pod] = true
+	for _, n := range p.Nodes {
+		nodes = append(nodes, n.Node)
+		desired[n.Pod] = true
 	}
 	for _, pod := range s.Pods {
 		pool := pod.Labels[apiv1.LabelPoolName]
@@ -129,17 +136,17 @@ func (p *Plan) certifiedNodes(s *State) []nodepool.Node {
 	return nodes
 }
 
-// lacksCertificate reports whether a node could not start after a restart, or the operator could not connect to it, because a
-// certificate or the trusted CAs are missing.
-func (s *State) lacksCertificate(m *Node, now time.Time) bool {
-	if m.Next.Pod == nil {
+// lacksCertificate reports whether a certificate or the trusted CAs that a node needs after its next restart are missing.
+// Without them, the node could not start, or the operator could not connect to it.
+func (s *State) lacksCertificate(n *Node, now time.Time) bool {
+	if n.Next.Pod == nil {
 		return false
 	}
-	secrets := brokerpod.CertificateSecrets(m.Next.Pod)
+	secrets := brokerpod.CertificateSecrets(n.Next.Pod)
 	if len(secrets) == 0 {
 		return false
 	}
-	if m.input.Encryption != brokerconfig.Plain {
+	if n.input.Encryption != brokerconfig.Plain {
 		secrets = append(secrets, brokerpod.OperatorCertificate(s.Kafka.Name))
 	}
 	return s.Trust == nil || slices.ContainsFunc(secrets, func(name string) bool { return !clustercerts.IsUsable(s.Secrets[name], now) })
@@ -171,11 +178,11 @@ func (p *Plan) certificateChanges(s *State) ([]Change, error) {
 func (s *State) liveCertificateObject(o client.Object) client.Object {
 	switch o.(type) {
 	case *certmanagerv1.Issuer:
-		return live(s.Issuers, o.GetName())
+		return liveObject(s.Issuers, o.GetName())
 	case *certmanagerv1.Certificate:
-		return live(s.Certificates, o.GetName())
+		return liveObject(s.Certificates, o.GetName())
 	case *corev1.Secret:
-		return live(s.Secrets, o.GetName())
+		return liveObject(s.Secrets, o.GetName())
 	}
 	if s.Trust == nil {
 		return nil

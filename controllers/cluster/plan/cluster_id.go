@@ -19,19 +19,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file chooses the cluster ID for a Kafka resource whose status has none yet. Normally the cluster is new, and gets a new
+// ID. But pods or PVCs may exist already, for example after a restore from a backup. The cluster must then keep its old ID, and
+// is not started if that could harm the data.
+
 // These errors say why a cluster is not started. They occur only while the Kafka's status has no cluster ID.
 var (
-	// ErrLeftovers means that the cluster must wait for the garbage collector.
+	// ErrLeftovers means that the cluster must wait until Kubernetes has deleted the pods and PVCs of an earlier cluster.
 	ErrLeftovers = errors.New("objects of an earlier Kafka of this name are still being deleted")
-	// ErrClusterIDLost means that the cluster must wait until a node answers.
+	// ErrClusterIDLost means that the cluster must wait until one of its running Kafka nodes reports the ID.
 	ErrClusterIDLost = errors.New("the cluster's ID is not known")
 	// ErrKeptDisks means that the cluster must wait until a user decides what happens to the old disks.
 	ErrKeptDisks = errors.New("disks of an earlier cluster exist, and no node is started that could harm their data")
 )
 
-// clusterIDFor is the ID of the cluster that is created for a Kafka. It is derived from the Kafka's UID, so a cluster with any
-// other ID is known to have been restored or taken over. It has the form of Kafka's org.apache.kafka.common.Uuid: 16 bytes in
-// Base64, which must not begin with a dash, because that would start an option on a command line.
+// clusterIDFor returns the ID for a new cluster. It is derived from the UID of the Kafka resource, so a cluster with any other
+// ID is known to have been restored or taken over. It has the form of Kafka's org.apache.kafka.common.Uuid: 16 bytes in Base64.
+// It must not begin with a dash, which a command line would read as a flag.
 func clusterIDFor(kafka types.UID) string {
 	sum := sha256.Sum256([]byte(kafka))
 	for {
@@ -50,28 +54,28 @@ func isClusterID(text string) bool {
 // existingClusterID finds the ID of an existing cluster. It returns "" for a new cluster, and one of the errors above if it
 // is not safe to decide yet.
 func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.Registration]) (string, error) {
-	left := s.leftovers()
-	if known, ok := registration.Get(); ok && len(left) == 0 {
+	leftovers := s.leftoversOfDeletedKafka()
+	if known, ok := registration.Get(); ok && len(leftovers) == 0 {
 		return known.ClusterID, nil
 	}
-	for name, claim := range s.Claims {
-		if claim.DeletionTimestamp != nil {
-			left = append(left, "PersistentVolumeClaim "+name)
+	for name, pvc := range s.Claims {
+		if pvc.DeletionTimestamp != nil {
+			leftovers = append(leftovers, "PersistentVolumeClaim "+name)
 		}
 	}
-	if len(left) > 0 {
-		slices.Sort(left)
-		return "", fmt.Errorf("%w: the cluster starts when these are gone: %s", ErrLeftovers, words.List(slices.Compact(left), words.Few))
+	if len(leftovers) > 0 {
+		slices.Sort(leftovers)
+		return "", fmt.Errorf("%w: the cluster starts when these are gone: %s", ErrLeftovers, words.List(slices.Compact(leftovers), words.Few))
 	}
 	if len(s.Claims)+len(s.Pods) == 0 {
 		return "", nil // the pools' statuses may have an old ID, but no disk of that cluster is left
 	}
-	id, err := s.recordedID()
+	id, err := s.recordedClusterID()
 	if err != nil {
 		return "", err
 	}
 	if len(s.Claims) > 0 {
-		if err := p.checkMetadata(s); err != nil {
+		if err := p.checkControllerDisks(s); err != nil {
 			return "", err
 		}
 	}
@@ -82,73 +86,76 @@ func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.
 	return id, nil
 }
 
-// leftovers are pods and PVCs of a deleted Kafka of the same name, which the garbage collector deletes.
-func (s *State) leftovers() []string {
-	var left []string
+// leftoversOfDeletedKafka names the pods and PVCs that are owned by a deleted Kafka of the same name. The garbage collector is
+// going to delete them.
+func (s *State) leftoversOfDeletedKafka() []string {
+	var leftovers []string
 	add := func(kind string, o client.Object) {
 		if owner := metav1.GetControllerOf(o); owner != nil && owner.UID != s.Kafka.UID {
-			left = append(left, kind+" "+o.GetName())
+			leftovers = append(leftovers, kind+" "+o.GetName())
 		}
 	}
 	for _, pod := range s.Pods {
 		add("Pod", pod)
 	}
-	for _, claim := range s.Claims {
-		add("PersistentVolumeClaim", claim)
+	for _, pvc := range s.Claims {
+		add("PersistentVolumeClaim", pvc)
 	}
-	return left
+	return leftovers
 }
 
-// recordedID returns the cluster ID from the pools' statuses and the PVCs' annotations; empty if there is none.
-func (s *State) recordedID() (string, error) {
-	by := map[string][]string{}
+// recordedClusterID returns the cluster ID from the pools' statuses and the PVCs' annotations; empty if there is none.
+func (s *State) recordedClusterID() (string, error) {
+	objectsByID := map[string][]string{}
 	for _, p := range s.Pools {
 		if id := p.Status.ClusterID; id != "" {
-			by[id] = append(by[id], "KafkaNodePool "+p.Name)
+			objectsByID[id] = append(objectsByID[id], "KafkaNodePool "+p.Name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Claims)) {
 		if id := s.Claims[name].Annotations[apiv1.AnnotationClusterID]; id != "" {
-			by[id] = append(by[id], "PersistentVolumeClaim "+name)
+			objectsByID[id] = append(objectsByID[id], "PersistentVolumeClaim "+name)
 		}
 	}
-	ids := slices.Sorted(maps.Keys(by))
+	ids := slices.Sorted(maps.Keys(objectsByID))
 	switch {
 	case len(ids) > 1:
 		var clusters []string
 		for _, id := range ids {
-			clusters = append(clusters, fmt.Sprintf("%s of %s", words.List(by[id], words.Few), id))
+			clusters = append(clusters, fmt.Sprintf("%s of %s", words.List(objectsByID[id], words.Few), id))
 		}
 		return "", fmt.Errorf("%w: they belong to several Kafka clusters: %s. Delete the claims of all but one, or of all for a new, empty cluster: %s",
-			ErrKeptDisks, strings.Join(clusters, "; "), s.deleteClaims())
+			ErrKeptDisks, strings.Join(clusters, "; "), s.deletePVCsCommand())
 	case len(ids) == 1 && !isClusterID(ids[0]):
 		return "", fmt.Errorf("%w: %s has the annotation %s: %q, which is not the ID of a Kafka cluster. Set it to the cluster.id in meta.properties on the disk",
-			ErrKeptDisks, words.List(by[ids[0]], words.Few), apiv1.AnnotationClusterID, ids[0])
+			ErrKeptDisks, words.List(objectsByID[ids[0]], words.Few), apiv1.AnnotationClusterID, ids[0])
 	case len(ids) == 0 && len(s.Claims) > 0 && len(s.Pods) == 0:
 		return "", fmt.Errorf("%w: it is not known which Kafka cluster they belong to. Annotate the claims with %s=ID, which is the cluster.id in meta.properties "+
-			"on each disk, or delete them for a new, empty cluster: %s", ErrKeptDisks, apiv1.AnnotationClusterID, s.deleteClaims())
+			"on each disk, or delete them for a new, empty cluster: %s", ErrKeptDisks, apiv1.AnnotationClusterID, s.deletePVCsCommand())
 	}
 	return strings.Join(ids, ""), nil
 }
 
-func (s *State) deleteClaims() string {
+func (s *State) deletePVCsCommand() string {
 	return words.Kubectl("delete", "pvc", nil, s.Kafka.Namespace, "-l", apiv1.LabelCluster+"="+s.Kafka.Name)
 }
 
-// checkMetadata returns an error unless a cluster that starts from existing disks will have its metadata. Without it, brokers
-// would treat the replicas on their disks as stray and stop serving them (LogManager.isStrayKraftReplica in Kafka). Committed
-// metadata is on a majority of the earlier controllers, so a majority of their disks is needed, and every controller disk that
-// exists has to be used.
-func (p *Plan) checkMetadata(s *State) error {
+// checkControllerDisks returns an error if a cluster that starts from existing disks might lack its KRaft metadata. Without the
+// metadata, brokers would treat the replicas on their disks as stray and stop serving them (LogManager.isStrayKraftReplica in
+// Kafka).
+//
+// Committed metadata is only guaranteed to be on a majority of the earlier controllers. So every existing controller disk has
+// to be used, and a majority of the controllers, such as 2 of 3, must have their old disks.
+func (p *Plan) checkControllerDisks(s *State) error {
 	controllers := map[string]bool{}
 	var missing []string
-	for _, m := range p.Nodes {
-		if !m.Controller {
+	for _, n := range p.Nodes {
+		if !n.Controller {
 			continue
 		}
-		controllers[m.Pod] = true
-		if s.Pods[m.Pod] == nil && !m.hasMetadata(s) {
-			missing = append(missing, m.Pod)
+		controllers[n.Pod] = true
+		if s.Pods[n.Pod] == nil && !n.hasMetadataPVC(s) {
+			missing = append(missing, n.Pod)
 		}
 	}
 	var unused []string
@@ -163,21 +170,22 @@ func (p *Plan) checkMetadata(s *State) error {
 	}
 	if 2*len(missing) >= len(controllers) {
 		return fmt.Errorf("%w: the cluster's metadata is missing, without which brokers set their partitions aside: these controllers have no disk "+
-			"of the earlier cluster: %s. Restore their claims or, for a new, empty cluster, delete all: %s", ErrKeptDisks, words.List(missing, words.Few), s.deleteClaims())
+			"of the earlier cluster: %s. Restore their claims or, for a new, empty cluster, delete all: %s",
+			ErrKeptDisks, words.List(missing, words.Few), s.deletePVCsCommand())
 	}
 	return nil
 }
 
-// hasMetadata reports whether the PVC that holds a controller's metadata log exists.
-func (n *Node) hasMetadata(s *State) bool {
+// hasMetadataPVC reports whether the PVC that holds a controller's metadata log exists.
+func (n *Node) hasMetadataPVC(s *State) bool {
 	return slices.ContainsFunc(brokerconfig.Volumes(n.pool, n.Node), func(v brokerconfig.Volume) bool {
 		return v.Metadata && v.ClaimName != "" && s.Claims[v.ClaimName] != nil
 	})
 }
 
-// isNew reports whether a cluster was created for its Kafka and has never run. A restored cluster has
-// an ID that was derived from another Kafka.
-func (s *State) isNew() bool {
+// isNewCluster reports whether the cluster was created from scratch and has never run. A restored cluster is not new: its ID
+// was derived from the UID of another Kafka resource.
+func (s *State) isNewCluster() bool {
 	status := s.Kafka.Status
 	return status.ClusterID == clusterIDFor(s.Kafka.UID) && status.KafkaMetadataVersion == ""
 }

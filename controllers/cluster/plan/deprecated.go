@@ -1,6 +1,6 @@
 package plan
 
-// Names that these reasons had in earlier releases.
+// Former names of the constants for condition reasons. They remain so that code that imports them still compiles.
 const (
 	// Deprecated: Use ReasonReconciliationFailed.
 	ReasonFailed = ReasonReconciliationFailed
@@ -36,12 +36,12 @@ const (
 	ReasonControllersKept = ReasonControllersCannotChange
 )
 
-// Memory is what earlier plans of a cluster have found out.
+// Memory is the former name of Evidence, the state that one reconciliation of a cluster passes on to the next.
 //
 // Deprecated: Use Evidence.
 type Memory = Evidence
 
-// UpdateMemory stores what the plan has found out.
+// UpdateMemory is the former name of UpdateEvidence.
 //
 // Deprecated: Use UpdateEvidence.
 func (p *Plan) UpdateMemory(e *Evidence) { p.UpdateEvidence(e) }

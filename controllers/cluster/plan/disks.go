@@ -19,16 +19,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// offlineLogDirs names the log directories that brokers stopped using after an error, and their disks. A broker with another
-// directory keeps running without the replicas in the failed directory, and uses that directory again only after a restart
-// (LogManager.handleLogDirFailure in Kafka).
-func (p *Plan) offlineLogDirs(observation observed.Cluster) string {
+// This file finds problems with the disks of Kafka nodes, including the cases in which restarting a node would lose data. Each
+// describe method of Plan returns the text of a warning for the Kafka's status, or "" if there is nothing to report.
+
+// describeOfflineLogDirs names the log directories that are offline after a disk error, and their PVCs. A broker that still has
+// a healthy directory keeps running without the replicas in the failed directory. It uses the failed directory again only after
+// a restart (LogManager.handleLogDirFailure in Kafka).
+func (p *Plan) describeOfflineLogDirs(observation observed.Cluster) string {
 	var offline []string
-	for _, m := range p.Nodes {
-		dirs, _ := observation.LogDirs[m.ID].Get()
+	for _, n := range p.Nodes {
+		dirs, _ := observation.LogDirs[n.ID].Get()
 		for _, d := range dirs {
 			if d.Offline {
-				offline = append(offline, fmt.Sprintf("%s of pod %s%s", d.Path, m.Pod, diskOf(m, d.Path)))
+				offline = append(offline, fmt.Sprintf("%s of pod %s%s", d.Path, n.Pod, formatPVCOfLogDir(n, d.Path)))
 			}
 		}
 	}
@@ -39,9 +42,9 @@ func (p *Plan) offlineLogDirs(observation observed.Cluster) string {
 		"Repair the disk, then annotate the pod with %s: \"true\" to restart it", words.List(offline, words.Few), apiv1.AnnotationManualRollingUpdate)
 }
 
-// diskOf names the PVC of a log directory in parentheses; empty if the directory has no PVC.
-func diskOf(m Node, logDir string) string {
-	for _, v := range brokerconfig.Volumes(m.pool, m.Node) {
+// formatPVCOfLogDir names the PVC of a log directory in parentheses; empty if the directory has no PVC.
+func formatPVCOfLogDir(n Node, logDir string) string {
+	for _, v := range brokerconfig.Volumes(n.pool, n.Node) {
 		if v.LogDir == logDir && v.ClaimName != "" {
 			return " (PersistentVolumeClaim " + v.ClaimName + ")"
 		}
@@ -49,36 +52,36 @@ func diskOf(m Node, logDir string) string {
 	return ""
 }
 
-// keptClasses describes the PVCs whose storage class differs from the class in their pool, because Kubernetes cannot change
-// the class of a PVC. A pool that names no class is skipped: its PVCs have the class that was the default when they were
+// describeStorageClassMismatches names the PVCs whose storage class differs from the class in their pool. Kubernetes cannot
+// change the class of a PVC. A pool that names no class is skipped: its PVCs have the class that was the default when they were
 // created.
-func (p *Plan) keptClasses(s *State) string {
-	var kept, unbound []string
+func (p *Plan) describeStorageClassMismatches(s *State) string {
+	var bound, unbound []string
 	var advice string
-	for _, m := range p.Nodes {
-		for _, c := range m.claims {
+	for _, n := range p.Nodes {
+		for _, c := range n.pvcs {
 			live := s.Claims[c.Name]
 			if live == nil || c.Spec.StorageClassName == nil {
 				continue
 			}
-			has := ptr.Deref(live.Spec.StorageClassName, "")
-			claim := fmt.Sprintf("%s (%s instead of %s)", c.Name, cmp.Or(has, "none"), *c.Spec.StorageClassName)
+			liveClass := ptr.Deref(live.Spec.StorageClassName, "")
+			description := fmt.Sprintf("%s (%s instead of %s)", c.Name, cmp.Or(liveClass, "none"), *c.Spec.StorageClassName)
 			switch {
-			case has == *c.Spec.StorageClassName:
-			case s.isPending(c.Name):
-				unbound = append(unbound, claim)
+			case liveClass == *c.Spec.StorageClassName:
+			case s.isPVCPending(c.Name):
+				unbound = append(unbound, description)
 			default:
-				kept = append(kept, claim)
-				if advice == "" || nodepool.HasControllers(m.pool) {
-					advice = "in KafkaNodePool " + m.pool.Name + ", " + nodepool.AdviceForOtherDisks(m.pool)
+				bound = append(bound, description)
+				if advice == "" || nodepool.HasControllers(n.pool) {
+					advice = "in KafkaNodePool " + n.pool.Name + ", " + nodepool.AdviceForOtherDisks(n.pool)
 				}
 			}
 		}
 	}
 	var messages []string
-	if len(kept) > 0 {
+	if len(bound) > 0 {
 		messages = append(messages, fmt.Sprintf("the storage class of existing disks cannot change. These PersistentVolumeClaims keep theirs: %s. Only nodes and volumes "+
-			"that are added get the new class; %s", words.List(kept, words.Few), advice))
+			"that are added get the new class; %s", words.List(bound, words.Few), advice))
 	}
 	if len(unbound) > 0 {
 		messages = append(messages, fmt.Sprintf("these PersistentVolumeClaims have no disk yet, and their storage class is not that of their KafkaNodePool: %s. "+
@@ -87,22 +90,23 @@ func (p *Plan) keptClasses(s *State) string {
 	return strings.Join(messages, ". ")
 }
 
-// returnedClaims returns the old PVCs that a node would mount again after a restart, because their volumes were removed from
-// its pool and later added back. In between, the broker may have recreated the partitions of these disks on its other disks,
-// and Kafka does not start with two copies of a partition (LogManager.loadLog; observed with 4.3.2).
-func (s *State) returnedClaims(m *Node) []string {
+// readdedPVCs returns the old PVCs that a node would mount again after a restart, because their volumes were removed from its
+// pool and later added back. Mounting them is unsafe. In between, the broker may have recreated their partitions on its other
+// disks, and Kafka does not start with two copies of a partition (LogManager.loadLog; observed with 4.3.2).
+func (s *State) readdedPVCs(n *Node) []string {
 	var names []string
-	for _, c := range m.claims {
+	for _, c := range n.pvcs {
 		live := s.Claims[c.Name]
-		if live != nil && live.Annotations[apiv1.AnnotationVolumeRemoved] == "true" && !slices.Contains(claimNames(s.Pods[m.Pod]), c.Name) {
+		if live != nil && live.Annotations[apiv1.AnnotationVolumeRemoved] == "true" &&
+			!slices.Contains(mountedPVCNames(s.Pods[n.Pod]), c.Name) {
 			names = append(names, c.Name)
 		}
 	}
 	return names
 }
 
-// claimNames returns the names of the PVCs that a pod mounts.
-func claimNames(pod *corev1.Pod) []string {
+// mountedPVCNames returns the names of the PVCs that a pod mounts.
+func mountedPVCNames(pod *corev1.Pod) []string {
 	if pod == nil {
 		return nil
 	}
@@ -115,43 +119,44 @@ func claimNames(pod *corev1.Pod) []string {
 	return names
 }
 
-// returnedDisks returns a warning about the nodes that are not restarted because they would mount the old PVC of a volume that
-// was removed and added back.
-func (p *Plan) returnedDisks() string {
-	var claims, pods []string
-	for _, m := range p.Nodes {
-		if len(m.returnedClaims) > 0 {
-			claims, pods = append(claims, m.returnedClaims...), append(pods, m.Pod)
+// describeReaddedPVCs returns a warning about the nodes that are not restarted because they would mount the old PVC of a volume
+// that was removed and added back.
+func (p *Plan) describeReaddedPVCs() string {
+	var pvcs, pods []string
+	for _, n := range p.Nodes {
+		if len(n.readdedPVCs) > 0 {
+			pvcs, pods = append(pvcs, n.readdedPVCs...), append(pods, n.Pod)
 		}
 	}
 	if len(pods) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("these PersistentVolumeClaims date from before their volume was removed: %s. Kafka does not start with two copies of a partition, "+
-		"so these pods are not changed: %s. To start with an empty volume, delete the claims or give the volume another id", words.List(claims, words.Few), words.List(pods, words.Few))
+		"so these pods are not changed: %s. To start with an empty volume, delete the claims or give the volume another id",
+		words.List(pvcs, words.Few), words.List(pods, words.Few))
 }
 
-// terminatingClaims returns the PVCs of a running pod that are being deleted. Kubernetes removes them as soon as no pod uses
-// them.
-func (s *State) terminatingClaims(pod *corev1.Pod) []string {
+// terminatingPVCs returns the PVCs that are being deleted although a running pod mounts them. Kubernetes removes them as soon
+// as no pod uses them.
+func (s *State) terminatingPVCs(pod *corev1.Pod) []string {
 	if !IsLive(pod) {
 		return nil
 	}
 	var names []string
-	for _, name := range claimNames(pod) {
-		if claim := s.Claims[name]; claim != nil && claim.DeletionTimestamp != nil {
+	for _, name := range mountedPVCNames(pod) {
+		if pvc := s.Claims[name]; pvc != nil && pvc.DeletionTimestamp != nil {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// terminatingDisks says which nodes are not restarted because that would delete their disks.
-func (p *Plan) terminatingDisks(s *State) string {
-	var claims, pods []string
-	for _, m := range p.Nodes {
-		if names := s.terminatingClaims(s.Pods[m.Pod]); len(names) > 0 {
-			claims, pods = append(claims, names...), append(pods, m.Pod)
+// describeTerminatingPVCs says which nodes are not restarted because that would delete their disks.
+func (p *Plan) describeTerminatingPVCs(s *State) string {
+	var pvcs, pods []string
+	for _, n := range p.Nodes {
+		if names := s.terminatingPVCs(s.Pods[n.Pod]); len(names) > 0 {
+			pvcs, pods = append(pvcs, names...), append(pods, n.Pod)
 		}
 	}
 	if len(pods) == 0 {
@@ -159,15 +164,15 @@ func (p *Plan) terminatingDisks(s *State) string {
 	}
 	return fmt.Sprintf("these PersistentVolumeClaims were deleted, and their data is lost when their pods stop: %s. These pods are therefore not restarted: %s. "+
 		"To keep the data, set persistentVolumeReclaimPolicy: Retain on the PersistentVolumes. To get empty disks, delete the pods one by one "+
-		"once other nodes have all of the data", words.List(claims, words.Few), words.List(pods, words.Few))
+		"once other nodes have all of the data", words.List(pvcs, words.Few), words.List(pods, words.Few))
 }
 
-// otherClustersDisks names the PVCs that are annotated with the ID of another Kafka cluster. Their pods are created anyway,
-// because Kafka compares the IDs itself, and the annotation may be wrong.
-func (p *Plan) otherClustersDisks(s *State) string {
+// describePVCsOfOtherClusters names the PVCs that are annotated with the ID of another Kafka cluster. Their pods are created
+// anyway, because Kafka compares the IDs itself, and the annotation may be wrong.
+func (p *Plan) describePVCsOfOtherClusters(s *State) string {
 	var names []string
-	for _, m := range p.Nodes {
-		for _, c := range m.claims {
+	for _, n := range p.Nodes {
+		for _, c := range n.pvcs {
 			id := ""
 			if live := s.Claims[c.Name]; live != nil {
 				id = live.Annotations[apiv1.AnnotationClusterID]
@@ -184,33 +189,33 @@ func (p *Plan) otherClustersDisks(s *State) string {
 		"Delete each of them with its pod for an empty disk", words.List(names, words.Few))
 }
 
-// Admission does not let a pool drop a volume that holds replicas. If the volume was dropped while admission was off, the
-// brokers keep the volume until it is empty.
-
-// volumesInUse lists the volumes that were removed from a broker's pool, so that a restart would unmount them, although they
-// hold or may hold replicas. Kafka would replace these replicas with empty ones, even if there is no other copy.
-func (s *State) volumesInUse(m *Node, observation observed.Cluster) []string {
-	pod := s.Pods[m.Pod]
+// removedVolumesWithReplicas describes the volumes that were removed from a broker's pool but may still hold replicas. A
+// restart would unmount them, and Kafka would replace their replicas with empty replicas, even if there is no other copy.
+//
+// The admission webhook normally refuses to remove such a volume. If the webhook was off, the broker keeps the volume until it
+// is empty.
+func (s *State) removedVolumesWithReplicas(n *Node, observation observed.Cluster) []string {
+	pod := s.Pods[n.Pod]
 	if !IsLive(pod) || pod.Labels[apiv1.LabelBrokerRole] != "true" || s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true" {
 		return nil
 	}
-	var kept []string
-	next := brokerconfig.Volumes(m.pool, m.Node)
+	var volumes []string
+	next := brokerconfig.Volumes(n.pool, n.Node)
 	for _, mount := range brokerpod.KafkaContainer(pod).VolumeMounts {
-		dir, claim := brokerconfig.LogDirAt(mount.MountPath, m.ID), claimNameOf(pod, mount.Name)
-		stays := func(v brokerconfig.Volume) bool { return v.LogDir == dir && v.ClaimName == claim }
-		if dir == "" || s.isPending(claim) || slices.ContainsFunc(next, stays) {
+		dir, pvc := brokerconfig.LogDirAt(mount.MountPath, n.ID), pvcNameOf(pod, mount.Name)
+		isSameVolume := func(v brokerconfig.Volume) bool { return v.LogDir == dir && v.ClaimName == pvc }
+		if dir == "" || s.isPVCPending(pvc) || slices.ContainsFunc(next, isSameVolume) {
 			continue
 		}
-		if holds := replicasIn(dir, m.ID, observation); holds != "" {
-			kept = append(kept, fmt.Sprintf("%s of broker %d (%s)", mount.Name, m.ID, holds))
+		if contents := describeReplicasIn(dir, n.ID, observation); contents != "" {
+			volumes = append(volumes, fmt.Sprintf("%s of broker %d (%s)", mount.Name, n.ID, contents))
 		}
 	}
-	return kept
+	return volumes
 }
 
-// claimNameOf returns the name of the PVC behind a pod's volume; empty if the volume has no PVC.
-func claimNameOf(pod *corev1.Pod, volume string) string {
+// pvcNameOf returns the name of the PVC behind a pod's volume; empty if the volume has no PVC.
+func pvcNameOf(pod *corev1.Pod, volume string) string {
 	for _, v := range pod.Spec.Volumes {
 		if v.Name == volume && v.PersistentVolumeClaim != nil {
 			return v.PersistentVolumeClaim.ClaimName
@@ -219,15 +224,15 @@ func claimNameOf(pod *corev1.Pod, volume string) string {
 	return ""
 }
 
-// isPending reports whether a PVC is not bound yet, and thus holds no data.
-func (s *State) isPending(claim string) bool {
-	c := s.Claims[claim]
+// isPVCPending reports whether a PVC is not bound yet, and thus holds no data.
+func (s *State) isPVCPending(pvc string) bool {
+	c := s.Claims[pvc]
 	return c != nil && c.Status.Phase == corev1.ClaimPending
 }
 
-// replicasIn describes the replicas in a log directory; empty if there are none. The contents of a failed disk are unknown,
-// so it counts as empty only if every partition of its broker has an in-sync replica on another broker.
-func replicasIn(dir string, broker int32, observation observed.Cluster) string {
+// describeReplicasIn describes the replicas in a log directory; empty if there are none. The contents of a failed disk are
+// unknown, so it counts as empty only if every partition of its broker has an in-sync replica on another broker.
+func describeReplicasIn(dir string, broker int32, observation observed.Cluster) string {
 	dirs, ok := observation.LogDirs[broker].Get()
 	if !ok {
 		if hasReplicasElsewhere(broker, observation) {
@@ -255,42 +260,43 @@ func hasReplicasElsewhere(broker int32, observation observed.Cluster) bool {
 	})
 }
 
-// volumesInUse says which brokers are not changed because they would lose volumes.
-func (p *Plan) volumesInUse(s *State, observation observed.Cluster) string {
-	var kept []string
+// describeRemovedVolumesWithReplicas says which brokers are not restarted because they would lose volumes that hold replicas.
+func (p *Plan) describeRemovedVolumesWithReplicas(s *State, observation observed.Cluster) string {
+	var volumes []string
 	for i := range p.Nodes {
-		kept = append(kept, s.volumesInUse(&p.Nodes[i], observation)...)
+		volumes = append(volumes, s.removedVolumesWithReplicas(&p.Nodes[i], observation)...)
 	}
-	if len(kept) == 0 {
+	if len(volumes) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("node pools no longer list volumes that hold replicas, which would be lost: %s. These brokers keep their volumes and are not restarted. "+
 		"Put the volumes back, and empty them first with a KafkaRebalance of mode %s. To lose the replicas, annotate the Kafka with %s: \"true\"",
-		words.List(kept, words.Few), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
+		words.List(volumes, words.Few), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
 }
 
-// removedVolumes returns the changes that annotate each mounted PVC with whether the next restart removes its volume from the
-// pod. returnedClaims reads that annotation if the volume is added back later.
-func (p *Plan) removedVolumes(s *State) []Change {
+// annotateRemovedVolumes returns the patches that keep apiv1.AnnotationVolumeRemoved up to date on the mounted PVCs. The
+// annotation is "true" if the next restart removes the PVC from its pod. readdedPVCs reads it if the volume is added back
+// later.
+func (p *Plan) annotateRemovedVolumes(s *State) []Change {
 	var changes []Change
-	for _, m := range p.Nodes {
-		pod := s.Pods[m.Pod]
-		if m.Next.Pod == nil || !IsLive(pod) {
+	for _, n := range p.Nodes {
+		pod := s.Pods[n.Pod]
+		if n.Next.Pod == nil || !IsLive(pod) {
 			continue
 		}
-		next := claimNames(m.Next.Pod)
-		for _, name := range claimNames(pod) {
-			claim := s.Claims[name]
-			if claim == nil || claim.Status.Phase == corev1.ClaimPending {
+		next := mountedPVCNames(n.Next.Pod)
+		for _, name := range mountedPVCNames(pod) {
+			pvc := s.Claims[name]
+			if pvc == nil || pvc.Status.Phase == corev1.ClaimPending {
 				continue // nothing was ever written to it
 			}
 			removed := !slices.Contains(next, name)
-			if removed == (claim.Annotations[apiv1.AnnotationVolumeRemoved] == "true") {
+			if removed == (pvc.Annotations[apiv1.AnnotationVolumeRemoved] == "true") {
 				continue
 			}
-			changed := claim.DeepCopy()
+			changed := pvc.DeepCopy()
 			metav1.SetMetaDataAnnotation(&changed.ObjectMeta, apiv1.AnnotationVolumeRemoved, strconv.FormatBool(removed))
-			changes = append(changes, Change{Verb: Patch, Object: changed, Live: claim, Reason: "its volume is removed from the node, or no longer removed"})
+			changes = append(changes, Change{Verb: Patch, Object: changed, Live: pvc, Reason: "its volume is removed from the node, or no longer removed"})
 		}
 	}
 	return changes

@@ -11,10 +11,11 @@ import (
 	kafkarules "github.com/sluice-kafka/sluice/internal/validation/kafka"
 )
 
-// encryption says how the connections between nodes are encrypted. A running cluster gets from plaintext to TLS, or back,
-// through a series of stages (see brokerconfig.Encryption). Each stage takes one rolling restart.
+// encryption says how the connections between Kafka nodes are encrypted. A running cluster gets from plaintext to TLS, or back,
+// through a series of stages, from brokerconfig.Plain (the lowest) to brokerconfig.Encrypted (the highest). Each stage takes
+// one rolling restart.
 type encryption struct {
-	// stage is the stage that nodes get with their next restart, and lowest is the stage that all nodes have reached.
+	// stage is the stage that nodes get with their next restart, and lowest is the lowest stage that any node is in.
 	stage, lowest brokerconfig.Encryption
 	// target is the stage that the cluster moves to.
 	target brokerconfig.Encryption
@@ -25,10 +26,10 @@ type encryption struct {
 // decideEncryption returns the next stage of a cluster. All nodes reach a stage before the next stage begins, because only
 // nodes in adjacent stages can connect to each other.
 func (p *Plan) decideEncryption(s *State) encryption {
-	desired := s.Kafka.Annotations[apiv1.AnnotationEncryption]
+	annotation := s.Kafka.Annotations[apiv1.AnnotationEncryption]
 	stages := p.encryptionStages(s)
 	if len(stages) == 0 || s.hasNeverRun() {
-		return s.firstEncryption()
+		return s.initialEncryption()
 	}
 	slices.Sort(stages)
 	lowest, highest := stages[0], stages[len(stages)-1]
@@ -38,8 +39,9 @@ func (p *Plan) decideEncryption(s *State) encryption {
 		e := stages[len(stages)/2]
 		return encryption{stage: e, lowest: lowest, target: e}
 	}
+	// Without the annotation, a plain cluster stays plain, and any other cluster moves on to full encryption.
 	target := brokerconfig.Plain
-	if desired == "true" || desired != "false" && highest > brokerconfig.Plain {
+	if annotation == "true" || annotation != "false" && highest > brokerconfig.Plain {
 		target = brokerconfig.Encrypted
 	}
 	if s.NoCertManager {
@@ -50,27 +52,31 @@ func (p *Plan) decideEncryption(s *State) encryption {
 
 // hasNeverRun reports whether a cluster is new and has no ready pod. Its nodes can then go straight to any stage.
 func (s *State) hasNeverRun() bool {
-	return s.isNew() && !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), podIsReady)
+	return s.isNewCluster() && !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), podIsReady)
 }
 
-// firstEncryption returns the stage of a cluster that is not running. If its Kafka asks for encryption or ACLs, it never starts
-// without them: Kafka without an authorizer ignores the ACLs on kept disks. Such a Kafka can exist without cert-manager if the
-// admission webhook was off, or if cert-manager is installed later. The result then has a refusal.
-func (s *State) firstEncryption() encryption {
-	needed, stage := kafkarules.NeedsCertificates(s.Kafka), brokerconfig.Encrypted
-	if s.Kafka.Annotations[apiv1.AnnotationEncryption] == "false" || s.NoCertManager && !needed {
+// initialEncryption returns the stage in which a cluster that is not running starts. By default it starts encrypted, or in
+// plaintext if cert-manager is missing.
+//
+// If the Kafka asks for encryption or ACLs and cert-manager is missing, the result has a refusal, and the cluster does not
+// start. Starting in plaintext would be unsafe: Kafka would run without an authorizer, and ignore any ACLs on existing disks.
+// This case arises if the admission webhook was off, or if cert-manager is installed after the Kafka is created.
+func (s *State) initialEncryption() encryption {
+	needsCertificates, stage := kafkarules.NeedsCertificates(s.Kafka), brokerconfig.Encrypted
+	if s.Kafka.Annotations[apiv1.AnnotationEncryption] == "false" || s.NoCertManager && !needsCertificates {
 		stage = brokerconfig.Plain
 	}
 	e := encryption{stage: stage, lowest: stage, target: stage}
-	if needed && s.NoCertManager {
+	if needsCertificates && s.NoCertManager {
 		e.refusal = fmt.Sprintf("Kafka %s: it asks for encryption or authorization, which need certificates, and no node starts without them: %s",
-			s.Kafka.Name, s.neededForCertificates())
+			s.Kafka.Name, s.explainHowToEnableCertificates())
 	}
 	return e
 }
 
-// nextStage returns the stage that nodes get with their next restart. While nodes are in two stages, it is the one of these
-// that is closer to the target. When all nodes are in the same stage, it is one stage further toward the target.
+// nextStage returns the stage that nodes get with their next restart. When all nodes are in the same stage, the next stage is
+// one step closer to the target. During a rolling restart, nodes are in two stages, and all nodes get the stage that is closer
+// to the target. For example, nodes in stages 1 and 2 all get stage 2 on the way up, and stage 1 on the way down.
 func nextStage(lowest, highest, target brokerconfig.Encryption) brokerconfig.Encryption {
 	switch {
 	case lowest != highest && target >= highest:
@@ -91,11 +97,11 @@ func (p *Plan) encryptionStages(s *State) []brokerconfig.Encryption {
 	for _, pod := range s.Pods {
 		stages = append(stages, brokerconfig.EncryptionOf(pod))
 	}
-	for _, m := range p.Nodes {
-		if s.Pods[m.Pod] != nil {
+	for _, n := range p.Nodes {
+		if s.Pods[n.Pod] != nil {
 			continue
 		}
-		if parts := s.lastParts(m.Pod); parts.Pod != nil {
+		if parts := s.lastParts(n.Pod); parts.Pod != nil {
 			stages = append(stages, brokerconfig.EncryptionOf(parts.Pod))
 		}
 	}
@@ -104,48 +110,53 @@ func (p *Plan) encryptionStages(s *State) []brokerconfig.Encryption {
 
 // usesTemporaryPorts reports whether nodes open the extra ports that are needed between the plain and the encrypted stage.
 func (e encryption) usesTemporaryPorts() bool {
-	between := func(stage brokerconfig.Encryption) bool {
+	isIntermediate := func(stage brokerconfig.Encryption) bool {
 		return stage > brokerconfig.Plain && stage < brokerconfig.Encrypted
 	}
-	return between(e.stage) || between(e.lowest)
+	return isIntermediate(e.stage) || isIntermediate(e.lowest)
 }
 
-// encryptionSteps is how many rolling restarts it takes to encrypt a plain cluster.
-const encryptionSteps = int(brokerconfig.Encrypted)
+// restartsToEncrypt is how many rolling restarts it takes to encrypt a plain cluster.
+const restartsToEncrypt = int(brokerconfig.Encrypted)
 
-// encryptionProgress is the warning about connections that are not, or not completely, encrypted. It is empty once all
-// connections are encrypted.
-func (p *Plan) encryptionProgress(s *State) (reason, message string) {
+// describeEncryptionProgress returns a warning while the connections between nodes are in plaintext or only partly encrypted.
+// Both results are empty once all connections are encrypted.
+func (p *Plan) describeEncryptionProgress(s *State) (reason, message string) {
 	switch e := p.encryption; {
 	case e.lowest == brokerconfig.Encrypted && e.target == brokerconfig.Encrypted:
 		return "", ""
 	case s.NoCertManager && max(e.lowest, e.stage) != brokerconfig.Plain && s.Kafka.Annotations[apiv1.AnnotationEncryption] != "false":
-		return reasonEncryptingNodes, "the connections between nodes are not completely encrypted yet, and the next rolling restart waits: " + s.neededForCertificates()
+		return reasonEncryptingNodes, "the connections between nodes are not completely encrypted yet, and the next rolling restart waits: " +
+			s.explainHowToEnableCertificates()
 	case e.stage != brokerconfig.Plain && e.target == brokerconfig.Encrypted:
-		return reasonEncryptingNodes, fmt.Sprintf("the connections between nodes are being encrypted: rolling restart %d of %d", e.stage, encryptionSteps)
+		return reasonEncryptingNodes, fmt.Sprintf("the connections between nodes are being encrypted: rolling restart %d of %d",
+			e.stage, restartsToEncrypt)
 	case e.lowest != brokerconfig.Plain || e.stage != brokerconfig.Plain:
 		return reasonEncryptingNodes, fmt.Sprintf("the encryption between nodes is being removed, because the annotation %s is \"false\": %d more rolling restarts",
 			apiv1.AnnotationEncryption, max(e.stage, 1))
 	}
 	message = fmt.Sprintf("the connections between nodes, to the ports %d and %d, are neither encrypted nor authenticated: the NetworkPolicy %s blocks other clients "+
 		"if the network plugin enforces it. ", brokerconfig.ControlPlanePort, brokerconfig.ReplicationPort, brokerpod.NetworkPolicyName(s.Kafka.Name))
-	advice := fmt.Sprintf("To encrypt them, annotate this Kafka with %s=true: all nodes restart %d times, one after another", apiv1.AnnotationEncryption, encryptionSteps)
+	advice := fmt.Sprintf("To encrypt them, annotate this Kafka with %s=true: all nodes restart %d times, one after another",
+		apiv1.AnnotationEncryption, restartsToEncrypt)
 	if s.NoCertManager {
-		advice = fmt.Sprintf("To encrypt them, %s, then annotate this Kafka with %s=true", s.neededForCertificates(), apiv1.AnnotationEncryption)
+		advice = fmt.Sprintf("To encrypt them, %s, then annotate this Kafka with %s=true",
+			s.explainHowToEnableCertificates(), apiv1.AnnotationEncryption)
 	}
 	return reasonPlainListeners, message + advice
 }
 
-// neededForCertificates says what to do if there are no certificates.
-func (s *State) neededForCertificates() string {
+// explainHowToEnableCertificates says what the user must do so that certificates can be issued. s.Secrets is nil if the
+// operator is not permitted to read Secrets.
+func (s *State) explainHowToEnableCertificates() string {
 	if s.Secrets == nil {
 		return "set the chart value clusters.certificates to true"
 	}
 	return "install cert-manager"
 }
 
-// openAuthorization returns a warning if the Kafka asks for authorization that is not in effect yet.
-func (p *Plan) openAuthorization(s *State) string {
+// describeUnenforcedAuthorization returns a warning if the Kafka asks for authorization that is not in effect yet.
+func (p *Plan) describeUnenforcedAuthorization(s *State) string {
 	if !brokerconfig.Authorizes(s.Kafka, brokerconfig.Encrypted) || brokerconfig.Authorizes(s.Kafka, p.encryption.lowest) {
 		return ""
 	}

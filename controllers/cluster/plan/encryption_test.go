@@ -73,21 +73,21 @@ func TestEncryptionWarningSaysHowToEnableCertificates(t *testing.T) {
 			"not permitted": {nil, "clusters.certificates"},
 		} {
 			p, s := &Plan{encryption: encryption{stage: lowest, lowest: lowest, target: lowest}}, &State{Kafka: &apiv1.Kafka{}, Secrets: test.secrets, NoCertManager: true}
-			if _, message := p.encryptionProgress(s); !strings.Contains(message, test.want) {
+			if _, message := p.describeEncryptionProgress(s); !strings.Contains(message, test.want) {
 				t.Errorf("%s, %s: %q does not say %q", lowest, name, message, test.want)
 			}
 		}
 	}
 }
 
-func TestAuthorizationThatIsNotInEffectIsReported(t *testing.T) {
+func TestWarningSaysAuthorizationIsNotEnforcedUntilNodesUseTLS(t *testing.T) {
 	for lowest := brokerconfig.Plain; lowest <= brokerconfig.Encrypted; lowest++ {
 		p, s := &Plan{encryption: encryption{lowest: lowest}}, &State{Kafka: &apiv1.Kafka{}}
-		if message := p.openAuthorization(s); message != "" {
+		if message := p.describeUnenforcedAuthorization(s); message != "" {
 			t.Errorf("%s: without authorization it says %q", lowest, message)
 		}
 		s.Kafka.Spec.Kafka.Authorization = &apiextensionsv1.JSON{Raw: []byte(`{"type":"simple"}`)}
-		if reported := p.openAuthorization(s) != ""; reported != (lowest < brokerconfig.PortsEncrypted) {
+		if reported := p.describeUnenforcedAuthorization(s) != ""; reported != (lowest < brokerconfig.PortsEncrypted) {
 			t.Errorf("%s: reported: %v", lowest, reported)
 		}
 	}

@@ -15,18 +15,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file creates, updates and deletes the Services through which clients outside of Kubernetes reach the brokers.
+
 // externalServiceChanges returns the changes to the external Services. Deletions come first, because they may free a node
 // port. A broker that is being removed keeps its Services until its pod is gone.
 func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 	var brokers []brokerpod.Input
-	leaving, unused := maps.Clone(s.Pods), maps.Clone(s.Services)
-	for _, m := range p.Nodes {
-		if m.Broker {
-			brokers = append(brokers, m.input)
-			delete(leaving, m.Pod)
+	nonBrokerPods, unused := maps.Clone(s.Pods), maps.Clone(s.Services)
+	for _, n := range p.Nodes {
+		if n.Broker {
+			brokers = append(brokers, n.input)
+			delete(nonBrokerPods, n.Pod)
 		}
 	}
-	services, err := brokerpod.ExternalServices(p.kafka, brokers, p.services.listenerFirst...)
+	services, err := brokerpod.ExternalServices(p.kafka, brokers, p.services.listenersOverridingTemplate...)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +38,7 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
 		service := unused[name]
-		pod := leaving[service.Labels[apiv1.LabelPodName]]
+		pod := nonBrokerPods[service.Labels[apiv1.LabelPodName]]
 		inUse := pod != nil && brokerpod.HasListenerLabel(pod.Labels)
 		if brokerpod.HasListenerLabel(service.Spec.Selector) && service.DeletionTimestamp == nil && !inUse {
 			changes = append(changes, Change{Verb: Remove, Object: service, Reason: "its broker or its listener was removed"})
@@ -52,22 +54,24 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 	return changes, nil
 }
 
-// serviceChange returns the change that applies an external Service, unless the Service is up to date, or is held back because
+// serviceChange returns the change that applies an external Service, unless the Service is up to date, or is withheld because
 // it might expose a broker more than the user intended.
 func (p *Plan) serviceChange(s *State, desired *corev1.Service) (changes []Change, _ error) {
-	if slices.Contains(p.services.held, desired.Name) {
+	if slices.Contains(p.services.withheld, desired.Name) {
 		return nil, nil
 	}
-	if p.services.templateFirst[desired.Name] {
-		metav1.SetMetaDataAnnotation(&desired.ObjectMeta, apiv1.AnnotationPrecedence, ofTemplate)
+	if p.services.templateWins[desired.Name] {
+		metav1.SetMetaDataAnnotation(&desired.ObjectMeta, apiv1.AnnotationPrecedence, precedenceTemplate)
 	}
 	existing := s.Services[desired.Name]
-	err := appendApply(&changes, desired, live(s.Services, desired.Name))
+	err := appendApply(&changes, desired, liveObject(s.Services, desired.Name))
 	if err != nil || len(changes) == 0 || !isLoadBalancer(existing) || desired.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		return changes, err
 	}
-	// The load balancer has to be applied. Keep its current class, which is immutable, and the annotations that a leaving
-	// broker must not lose. They are copied only now, so that they never cause an apply by themselves: somebody else may have
+	// An existing load balancer has to be applied. Copy two things from it: its class, which is immutable, and, if its broker
+	// is being removed, the annotations that may keep it private.
+	//
+	// They are copied only after the comparison above, so that they never cause an apply by themselves. Somebody else may have
 	// set them, as the AWS Load Balancer Controller does with the class of new Services.
 	desired.Spec.LoadBalancerClass = existing.Spec.LoadBalancerClass
 	for _, key := range p.services.keptAnnotations[desired.Name] {
@@ -85,19 +89,20 @@ func isLoadBalancer(service *corev1.Service) bool {
 	return service != nil && service.DeletionTimestamp == nil && service.Spec.Type == corev1.ServiceTypeLoadBalancer
 }
 
-// warnOfClass names the Services that do not have their listener's class. Kubernetes refuses to change that field.
-func (p *Plan) warnOfClass(s *State, l apiv1.KafkaListener, services []string) {
+// warnAboutLoadBalancerClass warns about the Services whose loadBalancerClass differs from the class in their listener.
+// Kubernetes refuses to change that field.
+func (p *Plan) warnAboutLoadBalancerClass(s *State, l apiv1.KafkaListener, services []string) {
 	class := brokerconfig.ConfigurationOf(l).Class
 	if class == nil || l.Type != apiv1.ListenerLoadBalancer {
 		return
 	}
-	others := slices.DeleteFunc(slices.Clone(services), func(name string) bool {
+	mismatched := slices.DeleteFunc(slices.Clone(services), func(name string) bool {
 		return !isLoadBalancer(s.Services[name]) || ptr.Equal(s.Services[name].Spec.LoadBalancerClass, class)
 	})
-	if len(others) > 0 {
+	if len(mismatched) > 0 {
 		p.warn(apiv1.ReasonLoadBalancerClassNotChanged, "listener %s: Kubernetes cannot change the class of a load balancer to %s. Restore the previous class, "+
 			"or have the load balancers created again, which changes their addresses and cuts off their clients: %s",
-			l.Name, *class, words.Kubectl("delete", "service", others, s.Kafka.Namespace))
+			l.Name, *class, words.Kubectl("delete", "service", mismatched, s.Kafka.Namespace))
 	}
 }
 
@@ -105,8 +110,9 @@ func (p *Plan) warnOfClass(s *State, l apiv1.KafkaListener, services []string) {
 // a cluster whose Kubernetes nodes are replaced often.
 const maxPublishedHosts = 50
 
-// publishedHosts are the bootstrap hosts that clients of a node port may have copied from the status, the latest first. They
-// stay in the certificates: a Kubernetes node that no longer runs a broker still forwards connections to a broker.
+// publishedHosts returns the bootstrap hosts that the Kafka's status has shown for a node port listener, the latest first.
+// Clients may have copied these hosts, so they stay in the certificates. They keep working, because a node port forwards
+// connections even on a Kubernetes node that has stopped running a broker.
 func (s *State) publishedHosts(l apiv1.KafkaListener) []string {
 	service := s.Services[brokerpod.ExternalBootstrapName(s.Kafka.Name, l)]
 	if service == nil || l.Type != apiv1.ListenerNodePort {
@@ -125,7 +131,8 @@ func (p *Plan) recordPublishedHosts(s *State, service *corev1.Service) {
 			continue
 		}
 		var hosts []string
-		// During a restart, the status also has earlier addresses, which may belong to another type of listener.
+		// During a restart, p.bootstrap also has earlier addresses, which may date from when the listener had another type.
+		// Record only the current addresses.
 		current := p.bootstrapAddresses(s, l)
 		for _, a := range p.bootstrap[l.Name] {
 			if len(p.addressWaits) == 0 && slices.Contains(current, a) {

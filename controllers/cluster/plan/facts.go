@@ -9,10 +9,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// PublishedFacts returns the ConfigMap with the cluster's "facts", or nil if there is nothing to write. The facts are the
-// observed state of Kafka, such as its brokers and their replicas, which the admission webhooks and the other controllers read
-// instead of asking Kafka. Values that could not be observed are left out. If Kafka did not answer at all, the previous facts
-// stay, and are marked with the time from which they may be outdated.
+// PublishedFacts returns the desired ConfigMap with the cluster's "facts", or nil if there is nothing to write. The facts are
+// the observed state of Kafka, such as its brokers and their replicas. The admission webhooks and the other controllers read
+// the facts instead of asking Kafka.
+//
+// Values that could not be observed are left out. If Kafka did not answer at all, the previous facts stay, and are marked with
+// the time from which they may be outdated.
 func (p *Plan) PublishedFacts(s *State, observation observed.Cluster) (*corev1.ConfigMap, error) {
 	current := facts.Of(observation)
 	if current != nil {

@@ -47,11 +47,11 @@ func (p *Plan) HealthWarnings(s *State, observation observed.Cluster, minISR map
 	for _, f := range cluster.Judge().Findings() {
 		switch f.Kind {
 		case health.NoActiveController:
-			warnings = append(warnings, Warning{ReasonNoActiveController, f.Message + ". " + p.controllersToCheck()})
+			warnings = append(warnings, Warning{ReasonNoActiveController, f.Message + ". " + p.explainHowToCheckControllers()})
 		case health.OfflinePartitions:
-			warnings = append(warnings, Warning{ReasonOfflinePartitions, f.Message + p.describeMissing(f.Brokers)})
+			warnings = append(warnings, Warning{ReasonOfflinePartitions, f.Message + p.describeMissingReplicas(f.Brokers)})
 		case health.UnderMinISR:
-			warnings = append(warnings, Warning{ReasonUnderMinISR, f.Message + p.describeMissing(f.Brokers)})
+			warnings = append(warnings, Warning{ReasonUnderMinISR, f.Message + p.describeMissingReplicas(f.Brokers)})
 		case health.DisksNearlyFull:
 			warnings = append(warnings, Warning{ReasonDisksNearlyFull, p.describeFullDisks(f.Disks)})
 		}
@@ -59,22 +59,23 @@ func (p *Plan) HealthWarnings(s *State, observation observed.Cluster, minISR map
 	return warnings
 }
 
-func (p *Plan) controllersToCheck() string {
+func (p *Plan) explainHowToCheckControllers() string {
 	var pods []string
-	for _, m := range p.Nodes {
-		if m.Controller {
-			pods = append(pods, m.Pod)
+	for _, n := range p.Nodes {
+		if n.Controller {
+			pods = append(pods, n.Pod)
 		}
 	}
 	return "The controllers run in " + words.Named("pod", pods, nodepool.MaxControllersNamed) + ": read the Events and the log there, and check the network between them and the brokers"
 }
 
-// describeMissing returns the rest of a warning, which says how to get the replicas on the given brokers back.
-func (p *Plan) describeMissing(brokers []int32) (text string) {
+// describeMissingReplicas returns the sentences to append to a warning about partitions. They say how to get the replicas on
+// the given brokers back.
+func (p *Plan) describeMissingReplicas(brokers []int32) (text string) {
 	var pods []string
 	var removed []int32
 	for _, id := range brokers {
-		if i := slices.IndexFunc(p.Nodes, func(m Node) bool { return m.ID == id && m.Broker }); i >= 0 {
+		if i := slices.IndexFunc(p.Nodes, func(n Node) bool { return n.ID == id && n.Broker }); i >= 0 {
 			pods = append(pods, p.Nodes[i].Pod)
 		} else {
 			removed = append(removed, id)
@@ -94,8 +95,8 @@ func (p *Plan) describeFullDisks(disks []health.Disk) string {
 	var names []string
 	for _, d := range disks {
 		name := fmt.Sprintf("%d%% on broker %d", d.UsedPercent, d.Broker)
-		if i := slices.IndexFunc(p.Nodes, func(m Node) bool { return m.ID == d.Broker }); i >= 0 {
-			name += diskOf(p.Nodes[i], d.Path)
+		if i := slices.IndexFunc(p.Nodes, func(n Node) bool { return n.ID == d.Broker }); i >= 0 {
+			name += formatPVCOfLogDir(p.Nodes[i], d.Path)
 		}
 		names = append(names, name)
 	}
@@ -103,9 +104,9 @@ func (p *Plan) describeFullDisks(disks []health.Disk) string {
 		"or move replicas away with a KafkaRebalance that has the annotation %s: \"80%%\"", words.List(names, words.Few), apiv1.AnnotationRelieve)
 }
 
-// DescribeEmptyDisks says which data a broker has lost if a newly created object replaces one of its disks. Such an object
-// is either a PVC that the broker had before, or a pod with ephemeral storage. The result is empty for a broker that had no
-// replicas.
+// DescribeEmptyDisks says which data a broker has lost because it starts with an empty disk. created has the objects that were
+// just created for the broker. A disk is empty if its PVC was created again, or if it is an ephemeral volume of a new pod. The
+// result is "" if no disk was replaced, or if the broker had no replicas.
 func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, created []Change) string {
 	volumes := brokerconfig.Volumes(n.pool, n.Node)
 	var empty []string
@@ -140,9 +141,11 @@ func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, create
 	return text + cmp.Or(strings.Join(losses, ". "), "No records are lost: it copies its replicas from the other brokers")
 }
 
-// replacesDisk reports whether a newly created object replaces a volume with an empty disk. That is true of a pod with an
-// ephemeral volume, and of a PVC that the node has mounted before. It is also assumed for the PVC of a node that never had a
-// pod, because the node may reuse the ID of a removed broker that still has replicas.
+// replacesDisk reports whether a newly created object replaces the volume v with an empty disk. That is the case for:
+//
+//   - A pod, if v is ephemeral.
+//   - The PVC of v, if the node has mounted a PVC of that name before.
+//   - The PVC of v, if the node never had a pod. The node may reuse the ID of a removed broker that still has replicas.
 func (n *Node) replacesDisk(s *State, v brokerconfig.Volume, created Change) bool {
 	switch o := created.Object.(type) {
 	case *corev1.PersistentVolumeClaim:
@@ -153,7 +156,7 @@ func (n *Node) replacesDisk(s *State, v brokerconfig.Volume, created Change) boo
 	return false
 }
 
-// listPartitions names about as many partitions as an Event has room for.
+// listPartitions lists partitions by name, and shortens the list so that it fits into an Event.
 func listPartitions(partitions health.Partitions) string {
 	return words.List(partitions.Names(partitions.Count()), 20)
 }

@@ -10,32 +10,33 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// validate checks the Kafka and its pools, and returns a message for each fault. It applies the admission rules again, because
-// admission may have been off when the resources were written, and runs the checks that need all resources together. While
-// there are faults, no pod is changed. Only rules that declare StopsCluster count, so that a new rule does not halt the
-// reconciliation of an existing cluster.
+// validate checks the Kafka and its pools, and returns a message for each fault. While there are faults, no pod is changed.
 //
-// The resources are validated as if they were new. The Kafka's status is left out: the rules that use it are
-// about changes, which are checked elsewhere in this package.
+// It applies the rules of the admission webhook again, because the webhook may have been off when the resources were written.
+// Only rules that declare StopsCluster count, so that a rule added in a new release does not halt the reconciliation of an
+// existing cluster. It also runs the checks that need all resources together.
 //
-// missing are the roles that no pool has. They are faults, too, but expected in a new cluster whose pools are
-// applied after their Kafka.
-func validate(s *State, kafka *apiv1.Kafka) (faults, missing []string) {
+// The resources are validated as if they were being created. The Kafka's status is left out, because the rules that read it are
+// about updates, and other code in this package guards against unsafe updates.
+//
+// missingRoles has a message for each role (broker or controller) that no pool has. These faults are returned separately
+// because they are expected in a new cluster whose pools are applied after the Kafka.
+func validate(s *State, kafka *apiv1.Kafka) (faults, missingRoles []string) {
 	kafka = kafka.DeepCopy()
 	kafka.Status = apiv1.KafkaStatus{}
 	pools := make([]apiv1.KafkaNodePool, 0, len(s.Pools))
 	for _, p := range s.Pools {
 		pools = append(pools, *p)
 	}
-	add := func(of string, r rule.Result) {
+	add := func(resource string, r rule.Result) {
 		r.Refusals = slices.DeleteFunc(r.Refusals, func(f rule.Finding) bool {
 			if f.Rule == kafkarules.RuleRoleMissing {
-				missing = append(missing, of+": "+f.Message)
+				missingRoles = append(missingRoles, resource+": "+f.Message)
 			}
 			return !validation.RuleOf(f).StopsCluster || f.Rule == kafkarules.RuleRoleMissing
 		})
 		for _, err := range r.Errors() {
-			faults = append(faults, of+": "+err.Error())
+			faults = append(faults, resource+": "+err.Error())
 		}
 	}
 	// Allow privileged pods here, so that they do not halt the whole cluster. If they are forbidden, rendering the affected
@@ -55,8 +56,8 @@ func validate(s *State, kafka *apiv1.Kafka) (faults, missing []string) {
 		faults = append(faults, "Kafka "+kafka.Name+": spec.kafka.rack: a namespaced installation of Sluice cannot read the labels of "+
 			"Kubernetes nodes: remove the field, or install Sluice without watchNamespaces")
 	}
-	if gone := s.controllersWithoutPool(); len(gone) > 0 {
-		return append(faults, gone...), nil
+	if poolFaults := s.describeDeletedControllerPools(); len(poolFaults) > 0 {
+		return append(faults, poolFaults...), nil
 	}
-	return faults, missing
+	return faults, missingRoles
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Older versions only warned of these settings, or accepted them.
-func TestSecuritySettingsThatOnlyEarlierReleasesAdmittedDoNotHaltReconciliation(t *testing.T) {
+func TestReconciliationToleratesInvalidSecuritySettingsThatOlderReleasesAccepted(t *testing.T) {
 	t.Parallel()
 	raw := func(text string) *apiextensionsv1.JSON { return &apiextensionsv1.JSON{Raw: []byte(text)} }
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", Annotations: map[string]string{
@@ -31,7 +31,7 @@ func TestSecuritySettingsThatOnlyEarlierReleasesAdmittedDoNotHaltReconciliation(
 	}
 }
 
-func TestAnImageWithAMisleadingTagDoesNotHaltReconciliation(t *testing.T) {
+func TestReconciliationContinuesIfTheImageTagContradictsTheKafkaVersion(t *testing.T) {
 	t.Parallel()
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "orders", Annotations: map[string]string{apiv1.AnnotationSluiceManaged: "true"}}}
 	kafka.Spec.Kafka.Version, kafka.Spec.Kafka.Image = "4.3.2", "example.com/kafka:4.1.0"
@@ -44,7 +44,7 @@ func TestAnImageWithAMisleadingTagDoesNotHaltReconciliation(t *testing.T) {
 }
 
 // Older versions accepted these settings, and ran the other pools and disks.
-func TestPoolSettingsThatOnlyEarlierReleasesAdmittedDoNotHaltReconciliation(t *testing.T) {
+func TestReconciliationToleratesInvalidNodePoolSettingsThatOlderReleasesAccepted(t *testing.T) {
 	t.Parallel()
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "orders", Annotations: map[string]string{apiv1.AnnotationSluiceManaged: "true"}}}
 	pool := &apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Name: "nodes", Labels: map[string]string{apiv1.LabelCluster: "orders"}}}

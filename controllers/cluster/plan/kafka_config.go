@@ -12,44 +12,50 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// acceptedFiles returns the configuration files with which the nodes start. A dynamic config is written to the files only
-// after the brokers have accepted it, so that no node starts with a value that Kafka refuses.
+// This file decides which Kafka configs go into the nodes' configuration files, and which dynamic configs have to be changed on
+// the running brokers. In exported names, "option" means a Kafka config.
+
+// acceptedFiles returns the configuration files with which the nodes start. files has the desired files, in the order of
+// p.Nodes. refused has the values that Kafka refused, by config name.
 //
-// While no broker answers, the last accepted value stays. The exception is a node whose container keeps crashing. It gets the
-// new value unless Kafka has refused that value, because the old value may cause the crashes. refused has the values that Kafka
-// refused, by config name.
+// A changed dynamic config is written to the files only after the running brokers have accepted it, so that no node starts with
+// a value that Kafka refuses. Until then, and while no broker answers, the files keep the old value.
+//
+// There is one exception: if no broker answers and a node keeps crashing, the old value may be the cause. That node gets the
+// new value, unless Kafka has already refused it.
 func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation observed.Cluster, refused map[string]string) []brokerconfig.File {
 	pending := sync.OnceValues(func() (map[string]bool, bool) { return brokerconfig.Pending(files, liveConfig(observation)) })
-	before := make([]map[string]string, len(files))
-	var others map[string]string // the configs of an existing node, which new nodes start from
-	for i, m := range p.Nodes {
-		if before[i] = s.optionsOf(m.Pod); others == nil || before[i] != nil && m.Broker {
-			others = before[i]
+	currentConfigs := make([]map[string]string, len(files))
+	var newNodeConfigs map[string]string // the configs of an existing node, which new nodes start from
+	for i, n := range p.Nodes {
+		if currentConfigs[i] = s.configsOf(n.Pod); newNodeConfigs == nil || currentConfigs[i] != nil && n.Broker {
+			newNodeConfigs = currentConfigs[i]
 		}
 	}
 	accepted := slices.Clone(files)
-	for i, m := range p.Nodes {
-		if before[i] == nil {
-			before[i] = others
+	for i, n := range p.Nodes {
+		if currentConfigs[i] == nil {
+			currentConfigs[i] = newNodeConfigs
 		}
-		if before[i] == nil {
+		if currentConfigs[i] == nil {
 			continue // a new cluster has no earlier configs
 		}
-		accepted[i] = files[i].Accepted(before[i], func(option string) bool {
-			options, answered := pending()
+		// The callback reports whether a config keeps its old value.
+		accepted[i] = files[i].Accepted(currentConfigs[i], func(name string) bool {
+			isPending, answered := pending()
 			if answered {
-				return options[option]
+				return isPending[name]
 			}
-			value, isRefused := refused[option]
-			return isRefused && value == files[i].Options[option] || !hasFailed(s.Pods[m.Pod])
+			value, isRefused := refused[name]
+			return isRefused && value == files[i].Options[name] || !isCrashLooping(s.Pods[n.Pod])
 		})
 	}
 	return accepted
 }
 
-// optionsOf returns the configs in a node's configuration file; nil if the node has no file yet. If the operator has stopped
+// configsOf returns the configs in a node's configuration file; nil if the node has no file yet. If the operator has stopped
 // the node to apply a change, it returns the configs with which the node will start again.
-func (s *State) optionsOf(pod string) map[string]string {
+func (s *State) configsOf(pod string) map[string]string {
 	cm := s.ConfigMaps[pod]
 	if stored := s.revisionsOf(pod); len(stored) > 1 && !IsLive(s.Pods[pod]) {
 		if parts, err := brokerpod.ReadAccepted(stored[0]); err == nil {
@@ -62,9 +68,9 @@ func (s *State) optionsOf(pod string) map[string]string {
 	return brokerconfig.ParseContent(cm.Data[brokerpod.KeyServerConfig])
 }
 
-// pendingOptions returns the configs whose desired values are not in the files yet. Configs that Kafka refused are left out,
+// pendingConfigs returns the configs whose desired values are not in the files yet. Configs that Kafka refused are left out,
 // because a warning reports them.
-func pendingOptions(files, accepted []brokerconfig.File, refused map[string]string) []string {
+func pendingConfigs(files, accepted []brokerconfig.File, refused map[string]string) []string {
 	pending := map[string]bool{}
 	for i, f := range files {
 		for name := range f.Changes(accepted[i]) {
@@ -76,9 +82,9 @@ func pendingOptions(files, accepted []brokerconfig.File, refused map[string]stri
 	return slices.Sorted(maps.Keys(pending))
 }
 
-// emptiedDirs are the log directories that KafkaRebalances are emptying, by broker. They take no new
-// replicas meanwhile.
-func (s *State) emptiedDirs() map[int32][]string {
+// logDirsBeingEmptied returns the log directories that KafkaRebalances are emptying, by broker ID. These directories take no
+// new replicas meanwhile.
+func (s *State) logDirsBeingEmptied() map[int32][]string {
 	all := map[int32][]string{}
 	for _, rebalance := range s.Rebalances {
 		if kafkarebalance.KafkaOf(rebalance) != s.Kafka.Name {
@@ -91,16 +97,16 @@ func (s *State) emptiedDirs() map[int32][]string {
 	return all
 }
 
-// listenerNames are Kafka's names of the brokers' listeners, by port.
+// listenerNames returns the names that the listeners have in the nodes' configuration files, by port.
 func (s *State) listenerNames() map[int64]string {
 	names := map[int64]string{}
 	for _, pod := range slices.Backward(slices.Sorted(maps.Keys(s.ConfigMaps))) {
-		maps.Copy(names, brokerconfig.ListenerNames(s.optionsOf(pod)["listeners"]))
+		maps.Copy(names, brokerconfig.ListenerNames(s.configsOf(pod)["listeners"]))
 	}
 	return names
 }
 
-// liveConfig is the observed configuration.
+// liveConfig returns the configs that the running brokers report.
 func liveConfig(observation observed.Cluster) brokerconfig.LiveConfig {
 	return brokerconfig.LiveConfig{Brokers: observation.Configs, Default: observation.Default, Features: observation.Features}
 }
@@ -121,38 +127,38 @@ type BrokerChange struct {
 func (p *Plan) BrokerChanges(observation observed.Cluster) []BrokerChange {
 	live := liveConfig(observation)
 	changes := []BrokerChange{}
-	for _, m := range p.Nodes {
-		if m.Broker {
+	for _, n := range p.Nodes {
+		if n.Broker {
 			changes = append(changes, BrokerChange{
-				ID: m.ID, Pod: m.Pod, DesiredCordon: m.config.Cordon, IsCordoned: p.Cordoned[m.ID], BrokerChange: brokerconfig.DiffBroker(m.config, live),
+				ID: n.ID, Pod: n.Pod, DesiredCordon: n.config.Cordon, IsCordoned: p.Cordoned[n.ID], BrokerChange: brokerconfig.DiffBroker(n.config, live),
 			})
 		}
 	}
 	return changes
 }
 
-// DefaultChange returns the changes that the default configuration of all brokers needs.
+// DefaultChange returns the changes that the cluster-wide defaults of dynamic broker configs need.
 func (p *Plan) DefaultChange(observation observed.Cluster) []brokerconfig.Op {
-	return brokerconfig.DiffDefault(p.files(), liveConfig(observation)).Options
+	return brokerconfig.DiffDefault(p.configFiles(), liveConfig(observation)).Options
 }
 
 // DesiredOption returns the desired value of a config that is the same for all nodes.
 func (p *Plan) DesiredOption(name string) string { return p.Nodes[0].config.Options[name] }
 
-func (p *Plan) files() []brokerconfig.File {
+func (p *Plan) configFiles() []brokerconfig.File {
 	files := make([]brokerconfig.File, 0, len(p.Nodes))
-	for _, m := range p.Nodes {
-		files = append(files, m.config)
+	for _, n := range p.Nodes {
+		files = append(files, n.config)
 	}
 	return files
 }
 
-// IgnoredOptions says which entries of spec.kafka.config are not rendered, and why.
+// IgnoredOptions says which entries of spec.kafka.config are left out of the configuration files, and why.
 func (p *Plan) IgnoredOptions() string {
 	listed := map[string]bool{}
 	var ignored []string
-	for _, m := range p.Nodes {
-		for _, r := range m.config.Refused {
+	for _, n := range p.Nodes {
+		for _, r := range n.config.Refused {
 			if !listed[r.Key] {
 				listed[r.Key] = true
 				ignored = append(ignored, r.Key+": "+r.Reason)

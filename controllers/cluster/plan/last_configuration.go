@@ -17,10 +17,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// A node's "parts" are its ConfigMap, its PVCs and its pod. They are stored in a ControllerRevision as soon as the pod exists,
-// and a pod that goes missing is recreated from that revision. Before a node is stopped for a change, its new parts are stored
-// in addition to the old parts. A node without a pod therefore has two revisions if it is being restarted, and one if its pod
-// merely went missing. Stored parts are also called "accepted".
+// This file remembers the configuration that each Kafka node last ran with, so that a missing pod is recreated as it was.
+//
+// A node's "parts" are its ConfigMap, its PVCs and its pod. They are stored in a ControllerRevision as soon as the pod exists.
+// Stored parts are also called "accepted". Before a node is stopped for a change, its new parts are stored in a second
+// ControllerRevision. So a node without a pod has two ControllerRevisions if it is being restarted, and only one if its pod
+// went missing for another reason.
 
 // revisionsOf returns the ControllerRevisions with a node's stored parts, the latest first.
 func (s *State) revisionsOf(pod string) []*appsv1.ControllerRevision {
@@ -36,9 +38,9 @@ func (s *State) revisionsOf(pod string) []*appsv1.ControllerRevision {
 	return all
 }
 
-// owns reports whether a pod belongs to the cluster. Until they are adopted, pods have no owner if they were restored
-// from a backup, or if their Kafka was deleted with --cascade=orphan, to keep its nodes running, and applied again.
-func (s *State) owns(pod *corev1.Pod) bool {
+// ownsPod reports whether a pod belongs to the cluster. A pod without an owner counts too, and is adopted later. Pods have no
+// owner after a restore from a backup, or after their Kafka was deleted with --cascade=orphan and applied again.
+func (s *State) ownsPod(pod *corev1.Pod) bool {
 	return len(pod.OwnerReferences) == 0 || metav1.IsControlledBy(pod, s.Kafka)
 }
 
@@ -80,20 +82,20 @@ func (s *State) RestoreRevisions() {
 	slices.Sort(s.Unannotated)
 }
 
-// accepted returns the last parts of a node, with this Kafka as their owner. Their Pod is nil if no parts are known.
-func (s *State) accepted(name string) brokerpod.Parts {
+// acceptedParts returns the last parts of a node, with this Kafka as their owner. Their Pod is nil if no parts are known.
+func (s *State) acceptedParts(name string) brokerpod.Parts {
 	return s.lastParts(name).OwnedBy(s.Kafka)
 }
 
-// lastParts returns the parts of a node's existing pod or, if the pod is missing, its latest stored parts. Their owner may
-// still be an earlier Kafka of the same name. If an existing pod has no stored parts, as with older versions of the operator,
-// they are derived from the pod itself.
+// lastParts returns the parts of a node's existing pod or, if the pod is missing, its latest stored parts. The owner of the
+// parts may still be an earlier Kafka of the same name. Older versions of the operator stored no parts, so the parts of their
+// pods are derived from the pod itself.
 func (s *State) lastParts(name string) brokerpod.Parts {
 	pod, revisions := s.Pods[name], s.revisionsOf(name)
-	if pod != nil && s.owns(pod) {
+	if pod != nil && s.ownsPod(pod) {
 		i := slices.IndexFunc(revisions, func(r *appsv1.ControllerRevision) bool { return r.Name == brokerpod.AcceptedName(pod) })
 		if i < 0 {
-			return s.partsOfRunning(pod)
+			return s.partsOfRunningPod(pod)
 		}
 		revisions = revisions[i:]
 	}
@@ -105,10 +107,11 @@ func (s *State) lastParts(name string) brokerpod.Parts {
 	return brokerpod.Parts{}
 }
 
-// partsOfRunning returns the parts of a running pod for which this Kafka owns no revision. If a revision lost its owner
-// together with the pod, that revision is preferred to the pod itself, because a restore from a backup may have added init
-// containers to the pod that can complete only once.
-func (s *State) partsOfRunning(pod *corev1.Pod) brokerpod.Parts {
+// partsOfRunningPod returns the parts of a running pod for which this Kafka owns no ControllerRevision. They are normally
+// derived from the live pod. But after a restore from a backup, the pod's ControllerRevision may exist without an owner. The
+// pod stored there is preferred, because the restore may have added init containers to the live pod that can complete only
+// once.
+func (s *State) partsOfRunningPod(pod *corev1.Pod) brokerpod.Parts {
 	running := brokerpod.Parts{ConfigMap: s.ConfigMaps[pod.Name], Pod: brokerpod.Recreated(pod)}
 	for _, r := range s.Revisions[pod.Name] {
 		if len(r.OwnerReferences) > 0 || r.Name != brokerpod.AcceptedName(pod) {
@@ -121,9 +124,9 @@ func (s *State) partsOfRunning(pod *corev1.Pod) brokerpod.Parts {
 	return running
 }
 
-// removeUnowned returns a node's revisions that have an owner, and the changes that delete its other revisions, which would
-// outlive this Kafka.
-func (s *State) removeUnowned(pod string) (owned []*appsv1.ControllerRevision, changes []Change) {
+// removeUnownedRevisions returns the changes that delete a node's ControllerRevisions without an owner, which would outlive
+// this Kafka. owned has the node's other ControllerRevisions.
+func (s *State) removeUnownedRevisions(pod string) (owned []*appsv1.ControllerRevision, changes []Change) {
 	for _, r := range s.Revisions[pod] {
 		if len(r.OwnerReferences) > 0 {
 			owned = append(owned, r)
@@ -137,12 +140,12 @@ func (s *State) removeUnowned(pod string) (owned []*appsv1.ControllerRevision, c
 // partsToStore returns the parts that must be stored for a node:
 //
 //   - The parts of its running pod, or of the pod that is being created. A terminating pod is skipped if the node has stored
-//     parts, because those already describe its replacement.
-//   - The parts that the node gets with its next restart, if a user has annotated the pod for a restart. The restart may have
-//     to wait, and the user may then delete the pod by hand.
+//     parts, because the stored parts already describe its replacement.
+//   - The parts that the node gets with its next restart, if a user has annotated the pod for a restart. If the restart has to
+//     wait and the user deletes the pod by hand, the new pod still gets these parts.
 func (n *Node) partsToStore(s *State) []brokerpod.Parts {
 	pod := s.Pods[n.Pod]
-	if pod != nil && !s.owns(pod) {
+	if pod != nil && !s.ownsPod(pod) {
 		return nil
 	}
 	var all []brokerpod.Parts
@@ -155,17 +158,18 @@ func (n *Node) partsToStore(s *State) []brokerpod.Parts {
 	return all
 }
 
-// storeAccepted returns the changes that store the parts of a node's pod and delete the node's obsolete revisions.
-func (n *Node) storeAccepted(s *State) ([]Change, error) {
+// revisionChanges returns the changes that store the parts of a node's pod and delete the node's obsolete revisions.
+func (n *Node) revisionChanges(s *State) ([]Change, error) {
 	all := n.partsToStore(s)
 	if len(all) == 0 {
 		return nil, nil
 	}
-	owned, changes := s.removeUnowned(n.Pod)
+	owned, changes := s.removeUnownedRevisions(n.Pod)
 	names := map[string]bool{}
 	for _, parts := range all {
 		name := brokerpod.AcceptedName(parts.Pod)
-		if !names[name] && !s.isUnreadable(name) && !slices.ContainsFunc(owned, func(r *appsv1.ControllerRevision) bool { return r.Name == name }) {
+		if !names[name] && !s.isRevisionUnreadable(name) &&
+			!slices.ContainsFunc(owned, func(r *appsv1.ControllerRevision) bool { return r.Name == name }) {
 			store, err := s.Store(parts, int64(len(names)), "the parts of the node's pod are not stored")
 			if err != nil {
 				return nil, err
@@ -185,8 +189,8 @@ func (n *Node) storeAccepted(s *State) ([]Change, error) {
 	return changes, nil
 }
 
-// Store returns the change that stores parts as a node's latest revision. pending is the number of other revisions that are
-// being stored for the node.
+// Store returns the change that stores parts as a node's latest ControllerRevision. pending is the number of
+// ControllerRevisions that the caller has already planned for the node, so that each gets its own revision number.
 func (s *State) Store(parts brokerpod.Parts, pending int64, reason string) (Change, error) {
 	number := 1 + pending
 	if stored := s.revisionsOf(parts.Pod.Name); len(stored) > 0 {
@@ -202,19 +206,19 @@ func PausedPlan(s *State) *Plan {
 	p := &Plan{Problems: []string{"paused"}}
 	for _, pool := range s.Pools {
 		for _, id := range slices.Sorted(slices.Values(nodepool.ValidIDs(pool.Status.NodeIDs))) {
-			m := Node{pool: pool, Node: nodepool.Node{
+			n := Node{pool: pool, Node: nodepool.Node{
 				ID: id, Pool: pool.Name, Pod: nodepool.PodName(s.Kafka.Name, pool.Name, id), Broker: s.wasBroker(pool), Controller: s.wasController(pool),
 			}}
-			m.input = brokerpod.Input{Kafka: s.Kafka, Pool: pool, Node: m.Node, ClusterID: s.Kafka.Status.ClusterID}
-			m.useParts(s, s.accepted(m.Pod))
-			p.Nodes = append(p.Nodes, m)
+			n.input = brokerpod.Input{Kafka: s.Kafka, Pool: pool, Node: n.Node, ClusterID: s.Kafka.Status.ClusterID}
+			n.useParts(s, s.acceptedParts(n.Pod))
+			p.Nodes = append(p.Nodes, n)
 		}
 	}
 	return p
 }
 
-// PausedMessage says what waits for the end of a pause, and which pods are down.
-func (p *Plan) PausedMessage(s *State, failed error) string {
+// PausedMessage returns the status message of a paused cluster: which work waits until the pause ends, and which pods are down.
+func (p *Plan) PausedMessage(s *State, reconcileErr error) string {
 	message := fmt.Sprintf("changes of the Kafka and its node pools, rebalances, scaling and restarts wait until the annotation %s is removed; "+
 		"pods that go missing are recreated as they were", apiv1.AnnotationPauseReconciliation)
 	for _, r := range s.Rebalances {
@@ -223,13 +227,13 @@ func (p *Plan) PausedMessage(s *State, failed error) string {
 		}
 	}
 	var unready, lost []string
-	for _, m := range p.Nodes {
-		pod := s.Pods[m.Pod]
+	for _, n := range p.Nodes {
+		pod := s.Pods[n.Pod]
 		switch {
-		case pod == nil && m.DesiredPod == nil:
-			lost = append(lost, m.Pod)
+		case pod == nil && n.DesiredPod == nil:
+			lost = append(lost, n.Pod)
 		case !podIsReady(pod):
-			unready = append(unready, m.Pod+s.notReadyReason(m, pod))
+			unready = append(unready, n.Pod+s.notReadyReason(n, pod))
 		}
 	}
 	if len(unready) > 0 {
@@ -238,11 +242,11 @@ func (p *Plan) PausedMessage(s *State, failed error) string {
 	if len(lost) > 0 {
 		message += "; these pods stay down until then because their last configuration is not known: " + strings.Join(lost, ", ")
 	}
-	if unreadable := s.unreadableRevisions(); unreadable != "" {
+	if unreadable := s.describeUnreadableRevisions(); unreadable != "" {
 		message += "; " + unreadable
 	}
-	if failed != nil {
-		message += "; " + failed.Error()
+	if reconcileErr != nil {
+		message += "; " + reconcileErr.Error()
 	}
 	return message
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
+// This file determines the bootstrap addresses of the listeners, which go into the Kafka's status, and the hosts that the
+// brokers' certificates must cover.
+
 // decideListeners finds the bootstrap addresses, and reports the listeners that cannot be used yet.
 func (p *Plan) decideListeners(s *State, now time.Time) {
 	for _, l := range s.Kafka.Spec.Kafka.Listeners {
@@ -21,17 +24,17 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 			p.warn(ReasonListenerNotOpened, "listener %s is not opened, because %s", l.Name, why)
 		}
 	}
-	for _, m := range p.Nodes {
-		if m.awaitsHeldService {
+	for _, n := range p.Nodes {
+		if n.awaitsWithheldService {
 			continue // waiting does not help, and another warning tells the user what to do
 		}
 		var missing string
-		if pod := s.Pods[m.Pod]; pod != nil && pod.Spec.NodeName != "" { // an unscheduled pod waits for the scheduler, not for an address
-			_, missing = m.withNodeAddress(s)
+		if pod := s.Pods[n.Pod]; pod != nil && pod.Spec.NodeName != "" { // an unscheduled pod waits for the scheduler, not for an address
+			_, missing = n.configMapWithNodeAddress(s)
 		}
-		p.awaitAddress(fmt.Sprint("broker ", m.ID), cmp.Or(m.awaitsAddress, missing))
+		p.recordAddressWait(fmt.Sprint("broker ", n.ID), cmp.Or(n.missingAddress, missing))
 	}
-	p.addressOverdue = s.hasAwaitedAddressesFor(provisioningTime, now)
+	p.addressOverdue = s.hasAwaitedAddressesFor(provisioningTimeout, now)
 	p.bootstrap = map[string][]apiv1.ListenerAddress{}
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		all := p.bootstrapAddresses(s, l)
@@ -41,7 +44,7 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 		// that are missing. So its Service is reported only if it has no node port yet.
 		hasNodePort := l.Type == apiv1.ListenerNodePort && serviceAddress(s.Services[name], l).Port != 0
 		if len(known) == 0 && brokerpod.HasBootstrapService(l) && !hasNodePort {
-			p.awaitAddress("listener "+l.Name, "the address of Service "+name)
+			p.recordAddressWait("listener "+l.Name, "the address of Service "+name)
 		}
 		// Keep the earlier addresses while some are unknown. Otherwise, each restart would remove an address from the status
 		// and the certificates, and then add it again.
@@ -57,8 +60,9 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 	}
 }
 
-// awaitAddress records that a broker or listener waits for an address or certificate, unless missing is empty.
-func (p *Plan) awaitAddress(who, missing string) {
+// recordAddressWait records a message such as "broker 1 waits for the address of Service x". It does nothing if missing is
+// empty.
+func (p *Plan) recordAddressWait(who, missing string) {
 	if missing != "" {
 		p.addressWaits = append(p.addressWaits, who+" waits for "+missing)
 	}
@@ -69,32 +73,32 @@ func (p *Plan) bootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.
 	if !brokerconfig.IsExternal(l) {
 		return []apiv1.ListenerAddress{{Host: brokerpod.BootstrapServiceName(p.kafka.Name) + "." + p.kafka.Namespace + ".svc", Port: l.Port}}
 	}
-	shared := serviceAddress(s.Services[brokerpod.ExternalBootstrapName(p.kafka.Name, l)], l)
+	bootstrapService := serviceAddress(s.Services[brokerpod.ExternalBootstrapName(p.kafka.Name, l)], l)
 	if l.Type == apiv1.ListenerLoadBalancer && brokerpod.HasBootstrapService(l) {
-		return []apiv1.ListenerAddress{shared}
+		return []apiv1.ListenerAddress{bootstrapService}
 	}
-	for _, m := range p.Nodes {
-		a := m.advertised[l.Port]
+	for _, n := range p.Nodes {
+		a := n.advertisedAddresses[l.Port]
 		if l.Type == apiv1.ListenerNodePort {
-			a = apiv1.ListenerAddress{Host: s.resolveHost(m.Node, l.Port, a.Host), Port: shared.Port}
+			a = apiv1.ListenerAddress{Host: s.resolveHost(n.Node, l.Port, a.Host), Port: bootstrapService.Port}
 		}
-		if m.Broker {
+		if n.Broker {
 			all = append(all, a)
 		}
 	}
 	return all
 }
 
-// hostsOn returns the hosts through which clients may reach a broker on a listener. They include the bootstrap hosts, which
-// lead to any broker.
-func (p *Plan) hostsOn(s *State, l apiv1.KafkaListener, pod string) []string {
+// clientFacingHosts returns the hosts through which clients may reach a broker on a listener. They include the bootstrap hosts,
+// which lead to any broker.
+func (p *Plan) clientFacingHosts(s *State, l apiv1.KafkaListener, pod string) []string {
 	hosts := slices.Concat(brokerconfig.ConfigurationOf(l).Bootstrap.AlternativeNames, s.publishedHosts(l))
 	for _, a := range p.bootstrap[l.Name] {
 		hosts = append(hosts, a.Host)
 	}
-	for _, m := range p.Nodes {
-		if m.Pod == pod {
-			hosts = append(hosts, s.resolveHost(m.Node, l.Port, m.advertised[l.Port].Host))
+	for _, n := range p.Nodes {
+		if n.Pod == pod {
+			hosts = append(hosts, s.resolveHost(n.Node, l.Port, n.advertisedAddresses[l.Port].Host))
 		}
 	}
 	return slices.DeleteFunc(hosts, func(host string) bool { return !brokerconfig.IsCertificateName(host) })
@@ -108,12 +112,12 @@ func (p *Plan) externalHosts(s *State, nodes []nodepool.Node) map[int32][]string
 		var hosts []string
 		for _, l := range brokerconfig.Listeners(p.kafka) {
 			if n.Broker && l.TLS && brokerconfig.NeedsExternalAccess(l) && brokerconfig.ConfigurationOf(l).Certificate == nil {
-				hosts = append(hosts, p.hostsOn(s, l, n.Pod)...)
+				hosts = append(hosts, p.clientFacingHosts(s, l, n.Pod)...)
 			}
 		}
-		for _, e := range brokerconfig.Endpoints(s.optionsOf(n.Pod)) {
-			for _, host := range []string{s.resolveHost(n, e.ListenerPort(), e.Host), hostOn(s.writtenEndpoints(n.Pod), e.ListenerPort())} {
-				if s.issuedSecret(n.Pod, e) != "" && brokerconfig.IsHost(host) {
+		for _, e := range brokerconfig.Endpoints(s.configsOf(n.Pod)) {
+			for _, host := range []string{s.resolveHost(n, e.ListenerPort(), e.Host), hostOfListener(s.endpointsInConfigMap(n.Pod), e.ListenerPort())} {
+				if s.certificateSecretFor(n.Pod, e) != "" && brokerconfig.IsHost(host) {
 					hosts = append(hosts, host)
 				}
 			}
@@ -130,13 +134,13 @@ func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertif
 		if source == nil {
 			continue
 		}
-		one := clustercerts.ListenerCertificate{Listener: l, Secret: s.ListenerSecrets[source.SecretName]}
-		for _, m := range p.Nodes {
-			if host := s.resolveHost(m.Node, l.Port, m.advertised[l.Port].Host); host != "" {
-				one.Hosts = append(one.Hosts, host)
+		certificate := clustercerts.ListenerCertificate{Listener: l, Secret: s.ListenerSecrets[source.SecretName]}
+		for _, n := range p.Nodes {
+			if host := s.resolveHost(n.Node, l.Port, n.advertisedAddresses[l.Port].Host); host != "" {
+				certificate.Hosts = append(certificate.Hosts, host)
 			}
 		}
-		all = append(all, one)
+		all = append(all, certificate)
 	}
 	return all
 }
@@ -144,9 +148,10 @@ func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertif
 // awaitBootstrapCertificates keeps the cluster from being ready while a broker's certificate does not cover the bootstrap
 // hosts, because clients would fail to verify the broker.
 func (p *Plan) awaitBootstrapCertificates() {
-	for _, m := range p.Nodes {
-		if covers, known := p.Certificates.CoversExternalHosts[m.ID]; known && !covers && !m.awaitsHeldService && len(p.addressWaits) == 0 {
-			p.awaitAddress(fmt.Sprint("broker ", m.ID), "a certificate with the bootstrap addresses")
+	for _, n := range p.Nodes {
+		if covers, known := p.Certificates.CoversExternalHosts[n.ID]; known && !covers &&
+			!n.awaitsWithheldService && len(p.addressWaits) == 0 {
+			p.recordAddressWait(fmt.Sprint("broker ", n.ID), "a certificate with the bootstrap addresses")
 		}
 	}
 }

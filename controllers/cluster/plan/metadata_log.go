@@ -17,10 +17,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file protects the KRaft metadata log. It tracks which volume holds each node's log, finds the controllers whose restart
+// would lose the log, and controls when a controller may format an empty disk.
+
 // metadataVolume returns the name of the volume that holds a node's metadata log. The name comes from the node's
 // configuration file or, if the node is being restored from its disks, from the annotation of a PVC.
 func (s *State) metadataVolume(pool *apiv1.KafkaNodePool, node nodepool.Node) string {
-	if name := brokerconfig.MetadataVolume(s.optionsOf(node.Pod)); name != "" {
+	if name := brokerconfig.MetadataVolume(s.configsOf(node.Pod)); name != "" {
 		return name
 	}
 	for _, v := range brokerconfig.Volumes(pool, node) {
@@ -31,70 +34,69 @@ func (s *State) metadataVolume(pool *apiv1.KafkaNodePool, node nodepool.Node) st
 	return ""
 }
 
-// metadataVolumes are the IDs of the JBOD volumes on which each pool's nodes have their metadata
-// logs, by the pool's name.
+// metadataVolumes returns, by pool name, the IDs of the JBOD volumes that hold the metadata logs of the pool's nodes.
 func (p *Plan) metadataVolumes() map[string][]int64 {
 	all := map[string][]int64{}
-	for _, m := range p.Nodes {
-		if m.pool.Spec.Storage == nil || m.pool.Spec.Storage.Type != apiv1.StorageJBOD {
+	for _, n := range p.Nodes {
+		if n.pool.Spec.Storage == nil || n.pool.Spec.Storage.Type != apiv1.StorageJBOD {
 			continue
 		}
-		for _, v := range brokerconfig.Volumes(m.pool, m.Node) {
-			if v.Metadata && v.Name == m.MetadataVolume && !slices.Contains(all[m.Pool], v.ID) {
-				all[m.Pool] = append(all[m.Pool], v.ID)
+		for _, v := range brokerconfig.Volumes(n.pool, n.Node) {
+			if v.Metadata && v.Name == n.MetadataVolume && !slices.Contains(all[n.Pool], v.ID) {
+				all[n.Pool] = append(all[n.Pool], v.ID)
 			}
 		}
 	}
 	return all
 }
 
-// keptMetadataLogs returns a warning about the nodes whose metadata log is not on the volume that has kraftMetadata: shared.
-// Sluice never moves an existing metadata log. The result is empty if there are no such nodes.
-func (p *Plan) keptMetadataLogs() string {
+// describeUnmovedMetadataLogs returns a warning about the nodes whose metadata log is not on the volume that has kraftMetadata:
+// shared. Sluice never moves an existing metadata log. The result is empty if there are no such nodes.
+func (p *Plan) describeUnmovedMetadataLogs() string {
 	var messages []string
-	for _, m := range p.Nodes {
-		volumes := brokerconfig.Volumes(m.pool, m.Node)
+	for _, n := range p.Nodes {
+		volumes := brokerconfig.Volumes(n.pool, n.Node)
 		desired := slices.IndexFunc(volumes, func(v brokerconfig.Volume) bool { return v.Shared })
-		is := slices.IndexFunc(volumes, func(v brokerconfig.Volume) bool { return v.Metadata })
-		if desired >= 0 && !volumes[is].Shared {
+		actual := slices.IndexFunc(volumes, func(v brokerconfig.Volume) bool { return v.Metadata })
+		if desired >= 0 && !volumes[actual].Shared {
 			messages = append(messages, fmt.Sprintf("KafkaNodePool %s: the metadata log of node %d stays on volume %d because Kafka does not start after it is moved: "+
-				"remove kraftMetadata from volume %d", m.Pool, m.ID, volumes[is].ID, volumes[desired].ID))
+				"remove kraftMetadata from volume %d", n.Pool, n.ID, volumes[actual].ID, volumes[desired].ID))
 		}
 	}
 	return strings.Join(messages, "; ")
 }
 
-// findEphemeralMetadata sets losesMetadata on the controllers whose restart would lose the cluster's metadata. That is the case
-// if a controller's metadata log is on an ephemeral volume and the cluster has fewer than three controllers, so that the
-// remaining controllers are not a majority from which the log could be restored.
+// findEphemeralMetadata sets restartLosesMetadata on the controllers whose restart would lose the cluster's metadata. That is
+// the case if a controller's metadata log is on an ephemeral volume and the cluster has fewer than three controllers. With
+// three or more, the other controllers are a majority, and the restarted controller gets the log back from them.
 func (p *Plan) findEphemeralMetadata() {
 	var ephemeral []*Node
 	controllers := 0
 	for i := range p.Nodes {
-		m := &p.Nodes[i]
-		if !m.Controller {
+		n := &p.Nodes[i]
+		if !n.Controller {
 			continue
 		}
 		controllers++
-		if slices.ContainsFunc(brokerconfig.Volumes(m.pool, m.Node), func(v brokerconfig.Volume) bool { return v.Metadata && v.ClaimName == "" }) {
-			ephemeral = append(ephemeral, m)
+		if slices.ContainsFunc(brokerconfig.Volumes(n.pool, n.Node), func(v brokerconfig.Volume) bool { return v.Metadata && v.ClaimName == "" }) {
+			ephemeral = append(ephemeral, n)
 		}
 	}
-	for _, m := range ephemeral {
-		m.losesMetadata = controllers < 3
+	for _, n := range ephemeral {
+		n.restartLosesMetadata = controllers < 3
 	}
 }
 
-// ephemeralMetadata says which pods are not restarted because the cluster's metadata is lost with them.
-func (p *Plan) ephemeralMetadata(s *State) string {
+// describeEphemeralMetadata says which pods are not restarted because the cluster's metadata is lost with them.
+func (p *Plan) describeEphemeralMetadata(s *State) string {
 	var names, outdated []string
-	for _, m := range p.Nodes {
-		if !m.losesMetadata {
+	for _, n := range p.Nodes {
+		if !n.restartLosesMetadata {
 			continue
 		}
-		names = append(names, m.Pod)
-		if pod := s.Pods[m.Pod]; m.Next.Pod != nil && IsLive(pod) && brokerpod.Revision(pod) != brokerpod.Revision(m.Next.Pod) {
-			outdated = append(outdated, m.Pod)
+		names = append(names, n.Pod)
+		if pod := s.Pods[n.Pod]; n.Next.Pod != nil && IsLive(pod) && brokerpod.Revision(pod) != brokerpod.Revision(n.Next.Pod) {
+			outdated = append(outdated, n.Pod)
 		}
 	}
 	if len(names) == 0 {
@@ -108,44 +110,44 @@ func (p *Plan) ephemeralMetadata(s *State) string {
 	return message
 }
 
-// runsControllers reports whether all controllers are ready.
-func (p *Plan) runsControllers(s *State) bool {
-	runs := false
-	for _, m := range p.Nodes {
-		if m.Controller {
-			if pod := s.Pods[m.Pod]; !podIsReady(pod) {
+// areControllersReady reports whether all controllers are ready.
+func (p *Plan) areControllersReady(s *State) bool {
+	hasController := false
+	for _, n := range p.Nodes {
+		if n.Controller {
+			if pod := s.Pods[n.Pod]; !podIsReady(pod) {
 				return false
 			}
-			runs = true
+			hasController = true
 		}
 	}
-	return runs
+	return hasController
 }
 
-// newPod returns the pod to create for a node. In a new cluster, a controller's pod is permitted to format its empty disk.
-// Otherwise a controller without a metadata log waits for that permission, so that lost disks do not result in an empty
-// cluster.
+// newPod returns the pod to create for a node. In a new cluster, a controller's pod is permitted to format its empty disk. In
+// an existing cluster, a controller without a metadata log waits until that permission is given separately, so that lost disks
+// do not result in an empty cluster.
 func (n *Node) newPod(s *State) *corev1.Pod {
-	if !n.Controller || !s.isNew() {
+	if !n.Controller || !s.isNewCluster() {
 		return n.DesiredPod
 	}
 	return PermitFormatting(n.DesiredPod)
 }
 
-// PermitFormatting returns a copy of a controller's pod that may format an empty disk.
+// PermitFormatting returns a copy of a controller's pod with the annotation that permits it to format an empty disk.
 func PermitFormatting(pod *corev1.Pod) *corev1.Pod {
 	pod = pod.DeepCopy()
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, apiv1.AnnotationStart, "true")
 	return pod
 }
 
-// ControllerPods returns the controller pods that wait for permission to format their disks, and the pods that have the
-// permission but no longer need it.
+// ControllerPods returns two groups of controller pods. waiting has the pods that wait for permission to format their disks.
+// done has the ready pods that still have the permission, although they are finished with it.
 func (p *Plan) ControllerPods(s *State) (waiting, done []*corev1.Pod) {
-	for _, m := range p.Nodes {
-		pod := s.Pods[m.Pod]
+	for _, n := range p.Nodes {
+		pod := s.Pods[n.Pod]
 		switch {
-		case !m.Controller || !IsLive(pod):
+		case !n.Controller || !IsLive(pod):
 		case brokerpod.AwaitsMetadata(pod):
 			waiting = append(waiting, pod)
 		case podIsReady(pod) && pod.Annotations[apiv1.AnnotationStart] == "true":
@@ -155,30 +157,30 @@ func (p *Plan) ControllerPods(s *State) (waiting, done []*corev1.Pod) {
 	return waiting, done
 }
 
-// awaitsFiles reports whether a pod waits before it starts Kafka, either for a metadata log or because a user has annotated it
-// with sluice.dev/start=false. The user may be copying files to or from its disk.
-func awaitsFiles(pod *corev1.Pod) bool {
+// isWaitingToStartKafka reports whether a pod delays the start of Kafka, either because it has no metadata log or because a
+// user has annotated it with sluice.dev/start=false. The user may be copying files to or from its disk.
+func isWaitingToStartKafka(pod *corev1.Pod) bool {
 	return IsLive(pod) && (brokerpod.AwaitsMetadata(pod) || pod.Annotations[apiv1.AnnotationStart] == "false")
 }
 
-// FormattingInput is the observed state that decides whether controllers may format their disks. The
-// caller adds the quorum.
+// FormattingInput returns the input from which package emptydisks decides whether controllers may format their disks. The field
+// Quorum is left unknown, for the caller to fill in.
 func (p *Plan) FormattingInput(s *State, observation observed.Cluster) emptydisks.Input {
 	in := emptydisks.Input{
-		Controllers: map[int32]emptydisks.State{}, New: s.isNew(), Ephemeral: len(s.Claims) == 0,
+		Controllers: map[int32]emptydisks.State{}, New: s.isNewCluster(), Ephemeral: len(s.Claims) == 0,
 		Quorum: observed.Unknown[observed.Quorum](observation.Registration.Err()),
 	}
-	for _, m := range p.Nodes {
-		if !m.Controller {
+	for _, n := range p.Nodes {
+		if !n.Controller {
 			continue
 		}
-		switch pod := s.Pods[m.Pod]; {
+		switch pod := s.Pods[n.Pod]; {
 		case pod != nil && brokerpod.AwaitsMetadata(pod):
-			in.Controllers[m.ID] = emptydisks.Waiting
+			in.Controllers[n.ID] = emptydisks.Waiting
 		case podIsReady(pod):
-			in.Controllers[m.ID] = emptydisks.Ready
+			in.Controllers[n.ID] = emptydisks.Ready
 		default:
-			in.Controllers[m.ID] = emptydisks.Down
+			in.Controllers[n.ID] = emptydisks.Down
 		}
 	}
 	return in

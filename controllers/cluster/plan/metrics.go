@@ -11,39 +11,40 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/component"
 )
 
-// maxMetricsRules is the maximum size of the metrics exporter's rules, in bytes. The rules are copied into each node's
+// maxMetricsRulesBytes is the maximum size of the metrics exporter's rules, in bytes. The rules are copied into each node's
 // ConfigMap and ControllerRevision, which must stay within the size limit of Kubernetes objects.
-const maxMetricsRules = 256 << 10
+const maxMetricsRulesBytes = 256 << 10
 
-// metricsRules returns a function that gives the exporter's rules for a pod; an empty string means that the pod runs no
-// exporter. While the user's rules are missing or invalid, nodes keep their current rules, so that no node is restarted.
+// metricsRules returns a function that gives the rules of the Prometheus JMX Exporter for a pod. An empty string means that the
+// pod runs no exporter. While the user's rules are missing or invalid, nodes keep their current rules, so that no node is
+// restarted.
 func (p *Plan) metricsRules(s *State, image string) func(pod string) string {
-	none := func(string) string { return "" }
+	noRules := func(string) string { return "" }
 	switch {
 	case p.kafka.Spec.Kafka.MetricsConfig == nil:
-		return none
+		return noRules
 	case brokerpod.MetricsOf(p.kafka).Type != brokerpod.JMXExporter:
 		p.warn(ReasonMetricsConfigIgnored, "the nodes export no metrics: set spec.kafka.metricsConfig.type to %s, the only type that Sluice supports", brokerpod.JMXExporter)
-		return none
+		return noRules
 	case image == "":
 		p.warn(ReasonMetricsConfigIgnored, "the nodes export no metrics: start the operator with --cluster-exporter-image")
-		return none
+		return noRules
 	}
-	rules, err := s.declaredRules()
+	rules, err := s.userMetricsRules()
 	if err == nil {
 		return func(string) string { return rules }
 	}
 	p.warn(ReasonMetricsConfigIgnored, "spec.kafka.metricsConfig: %s. Until that is corrected, nodes keep the rules that they have, or export no metrics", truncate(err.Error()))
 	return func(pod string) string {
-		if own := s.ConfigMaps[pod]; own != nil {
-			return own.Data[brokerpod.KeyMetricsRules]
+		if configMap := s.ConfigMaps[pod]; configMap != nil {
+			return configMap.Data[brokerpod.KeyMetricsRules]
 		}
 		return ""
 	}
 }
 
-// declaredRules returns the validated rules from the user's ConfigMap that spec.kafka.metricsConfig names.
-func (s *State) declaredRules() (string, error) {
+// userMetricsRules returns the validated rules from the user's ConfigMap that spec.kafka.metricsConfig names.
+func (s *State) userMetricsRules() (string, error) {
 	source := brokerpod.MetricsOf(s.Kafka).ValueFrom.Rules
 	if source.Name == "" || source.Key == "" {
 		return "", errors.New("valueFrom.configMapKeyRef needs a name and a key")
@@ -64,10 +65,11 @@ func (s *State) declaredRules() (string, error) {
 	return rules, nil
 }
 
-// checkRules finds common mistakes with which the exporter would keep a node from starting (JmxCollector.loadConfig).
+// checkRules finds common mistakes in the rules that would make the exporter fail, and so keep Kafka from starting
+// (JmxCollector.loadConfig in the exporter).
 func checkRules(text string) error {
-	if len(text) > maxMetricsRules {
-		return fmt.Errorf("it has more than %d KiB", maxMetricsRules>>10)
+	if len(text) > maxMetricsRulesBytes {
+		return fmt.Errorf("it has more than %d KiB", maxMetricsRulesBytes>>10)
 	}
 	var file struct {
 		Rules []struct {

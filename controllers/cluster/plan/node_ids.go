@@ -16,6 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file assigns Kafka node IDs to node pools.
+//
 // A pool's nodes and roles are "committed" once they are written to the pool's status (nodeIds and roles). Pods are created and
 // deleted only after that, so that an operator that crashes in between continues with the same decision.
 
@@ -25,8 +27,8 @@ type poolNodes struct {
 	nodepool.Assignment
 	// broker and controller are the desired roles.
 	broker, controller bool
-	// wasBroker reports that the nodes have been brokers until now. While it differs from broker, the
-	// change of their role is not committed.
+	// wasBroker reports that the nodes have been brokers until now. It differs from broker until a change of that role is
+	// committed.
 	wasBroker bool
 	// wasController reports that the nodes have been controllers until now.
 	wasController bool
@@ -41,22 +43,21 @@ type layout struct {
 	pools []poolNodes
 	// leaving are the nodes whose removal is committed (recorded in the pool's status) but not complete, by ID.
 	leaving map[int32]leavingNode
-	// waiting are the pools whose new nodes wait until Kafka reports which IDs are free.
-	waiting []string
+	// poolsAwaitingIDs names the pools whose new nodes wait until Kafka reports which IDs are free.
+	poolsAwaitingIDs []string
 }
 
-// currentIDs returns the IDs of each pool's existing nodes, by pool name. These are the IDs in the pool's status and the IDs of
-// its pods that are not being deleted. If the status has neither node IDs nor a cluster ID, the pool may have been applied
-// again to reuse its old disks, so the IDs of its PVCs count too. At other times PVCs do not count, because they may have
-// outlived their nodes.
+// currentIDs returns the IDs of each pool's existing nodes, by pool name. These are the IDs in the pool's status, and the IDs
+// of its pods that are not being deleted.
 //
-// Another pool may have been given the node ID of a retained PVC. That pool keeps the ID, because two nodes with the same ID
-// would fence each other.
+// PVCs normally do not count, because they may have outlived their nodes. They do count for a pool whose status has neither
+// node IDs nor a cluster ID, because the pool may have been applied again to reuse its old disks. Even then, a PVC is skipped
+// if another pool has its node ID by now, because two nodes with the same ID would fence each other.
 func (s *State) currentIDs() map[string][]int32 {
-	current, pools := map[string][]int32{}, map[int32]string{}
+	current, poolByID := map[string][]int32{}, map[int32]string{}
 	reserve := func(pool string, ids []int32) {
 		for _, id := range ids {
-			pools[id] = cmp.Or(pools[id], pool)
+			poolByID[id] = cmp.Or(poolByID[id], pool)
 		}
 	}
 	for _, p := range s.Pools {
@@ -73,7 +74,7 @@ func (s *State) currentIDs() map[string][]int32 {
 		}
 		if id, ok := nodeIDOf(c, s.Kafka.Name, p.Name); ok {
 			reserve(p.Name, []int32{id})
-			if pools[id] == p.Name {
+			if poolByID[id] == p.Name {
 				current[p.Name] = append(current[p.Name], id)
 			}
 		}
@@ -81,16 +82,16 @@ func (s *State) currentIDs() map[string][]int32 {
 	return current
 }
 
-// newestFirst orders PVCs by age. If two PVCs have the same node ID, the newer PVC was used last.
+// newestFirst orders PVCs from the newest to the oldest. If two PVCs have the same node ID, the newer PVC was used last.
 func newestFirst(a, b *corev1.PersistentVolumeClaim) int {
 	return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
 }
 
-// assignNodes assigns node IDs to the pools. back maps the IDs of brokers that must be restored to their pools. These
-// brokers got replicas after their removal had been committed.
-func assignNodes(s *State, registration observed.Value[observed.Registration], back map[int32]string) layout {
+// assignNodes assigns node IDs to the pools. registration has the brokers that are registered with Kafka. restored has the
+// brokers whose committed removal must be undone because they got replicas again, as a map from broker ID to pool name.
+func assignNodes(s *State, registration observed.Value[observed.Registration], restored map[int32]string) layout {
 	var pools []nodepool.Pool
-	known, answered := registration.Get()
+	registered, answered := registration.Get()
 	out := layout{leaving: map[int32]leavingNode{}}
 	current := map[int32]bool{}
 	currentIDs := s.currentIDs()
@@ -100,7 +101,7 @@ func assignNodes(s *State, registration observed.Value[observed.Registration], b
 			wasBroker: s.wasBroker(pool), wasController: s.wasController(pool),
 		}
 		ids := currentIDs[pool.Name]
-		for id, name := range back {
+		for id, name := range restored {
 			if name == pool.Name {
 				n.wasBroker = true
 				ids = append(ids, id)
@@ -112,28 +113,28 @@ func assignNodes(s *State, registration observed.Value[observed.Registration], b
 		}
 		out.pools = append(out.pools, n)
 		want := nodepool.Desired(n.pool, ids, n.wasBroker)
-		if have := int64(len(ids)); want.Replicas > have && !answered && s.hasRegistration(currentIDs) {
+		if have := int64(len(ids)); want.Replicas > have && !answered && s.hasBrokersToAsk(currentIDs) {
 			want.Replicas = have
-			out.waiting = append(out.waiting, pool.Name)
+			out.poolsAwaitingIDs = append(out.poolsAwaitingIDs, pool.Name)
 		}
 		pools = append(pools, want)
 	}
-	assigned := nodepool.Assign(pools, s.takenIDs(known))
+	assigned := nodepool.Assign(pools, s.takenIDs(registered))
 	for i := range out.pools {
 		out.pools[i].Assignment = assigned[out.pools[i].pool.Name]
 	}
-	out.keepControllers(s)
-	s.findLeaving(&out, current)
+	out.refuseControllerChanges(s)
+	s.findLeavingNodes(&out, current)
 	if answered {
-		s.findUnknownBrokers(&out, current, known)
+		s.findStaleRegistrations(&out, current, registered)
 	}
 	return out
 }
 
 // takenIDs returns the node IDs that no new node may get, in addition to the IDs of the pools' current nodes.
-func (s *State) takenIDs(known observed.Registration) []int32 {
+func (s *State) takenIDs(registered observed.Registration) []int32 {
 	var taken []int32
-	for _, b := range known.Brokers {
+	for _, b := range registered.Brokers {
 		taken = append(taken, b.ID)
 	}
 	for _, pool := range s.Pools {
@@ -150,33 +151,34 @@ func (s *State) takenIDs(known observed.Registration) []int32 {
 	return taken
 }
 
-// hasRegistration reports whether the cluster has brokers that can be asked which broker IDs are registered. If so, new nodes
-// wait for the answer. A registered broker may no longer exist in Kubernetes but still hold replicas, and a new broker with its
-// ID would replace it with an empty disk.
-func (s *State) hasRegistration(currentIDs map[string][]int32) bool {
+// hasBrokersToAsk reports whether the cluster has brokers that can be asked which broker IDs are registered. If so, new nodes
+// wait for the answer. A registered broker may be gone from Kubernetes but still have replicas assigned. A new broker with the
+// same ID would take its place with an empty disk.
+func (s *State) hasBrokersToAsk(currentIDs map[string][]int32) bool {
 	return s.Kafka.Status.KafkaMetadataVersion != "" && slices.ContainsFunc(s.Pools, func(p *apiv1.KafkaNodePool) bool {
 		return s.wasBroker(p) && len(currentIDs[p.Name]) > 0
 	})
 }
 
-// stayingBrokers returns all desired brokers, and separately the new brokers, which include existing nodes that gain the
-// broker role.
-func (l layout) stayingBrokers() (staying, gained []int32) {
+// desiredBrokers returns the IDs of all desired brokers. added has the IDs of those that are not brokers yet: new nodes, and
+// existing nodes that gain the broker role.
+func (l layout) desiredBrokers() (desired, added []int32) {
 	for _, n := range l.pools {
 		switch {
 		case !n.broker:
 			continue
 		case n.wasBroker:
-			gained = append(gained, n.Added...)
+			added = append(added, n.Added...)
 		default:
-			gained = append(gained, n.Desired...)
+			added = append(added, n.Desired...)
 		}
-		staying = append(staying, n.Desired...)
+		desired = append(desired, n.Desired...)
 	}
-	return staying, gained
+	return desired, added
 }
 
-// PoolsToKeep returns the pools that still lack the finalizer that keeps a deleted pool until its brokers are empty.
+// PoolsToKeep returns the pools to which the finalizer has yet to be added. The finalizer keeps a deleted pool until its
+// brokers are empty.
 func (p *Plan) PoolsToKeep(s *State) []*apiv1.KafkaNodePool {
 	var pools []*apiv1.KafkaNodePool
 	for _, pool := range s.Pools {
@@ -187,7 +189,7 @@ func (p *Plan) PoolsToKeep(s *State) []*apiv1.KafkaNodePool {
 	return pools
 }
 
-// PoolsToRelease are the deleted pools that no longer need the finalizer, because their nodes are gone.
+// PoolsToRelease returns the deleted pools whose finalizer can be removed, because their nodes are gone.
 func (p *Plan) PoolsToRelease(s *State) []*apiv1.KafkaNodePool {
 	var pools []*apiv1.KafkaNodePool
 	for _, n := range p.layout.pools {
@@ -215,27 +217,27 @@ func (p *Plan) UncommittedPools(s *State) []*apiv1.KafkaNodePool {
 	return pools
 }
 
-// SkipPool removes the changes of a pool's nodes from the plan, because its status or finalizer cannot be written. It
-// returns false if the pool cannot be skipped because its controllers change: every node's configuration lists the
-// controllers.
+// SkipPool is called when a pool's status or finalizer cannot be written. It removes the pool's uncommitted node changes from
+// the plan, so that the other pools can go ahead. It returns false if these changes involve controllers. The pool cannot be
+// skipped then, because every node's configuration lists the controllers.
 func (p *Plan) SkipPool(s *State, pool *apiv1.KafkaNodePool, changes *Changes) bool {
-	ofPool := func(n nodepool.Node) bool { return n.Pool == pool.Name }
-	if slices.ContainsFunc(p.Removed, func(n nodepool.Node) bool { return ofPool(n) && n.Controller }) {
+	isInPool := func(n nodepool.Node) bool { return n.Pool == pool.Name }
+	if slices.ContainsFunc(p.Removed, func(n nodepool.Node) bool { return isInPool(n) && n.Controller }) {
 		return false
 	}
 	sameRoles := slices.Equal(pool.Status.Roles, p.commitments[pool.Name].roles) && pool.Status.ClusterID == s.Kafka.Status.ClusterID
 	for i := range p.Nodes {
-		m := &p.Nodes[i]
-		if !ofPool(m.Node) || sameRoles && slices.Contains(pool.Status.NodeIDs, int64(m.ID)) {
+		n := &p.Nodes[i]
+		if !isInPool(n.Node) || sameRoles && slices.Contains(pool.Status.NodeIDs, int64(n.ID)) {
 			continue
 		}
-		if m.Controller {
+		if n.Controller {
 			return false
 		}
-		m.Incomplete = true
+		n.Incomplete = true
 		delete(changes.Nodes, i)
 	}
-	p.Removed = slices.DeleteFunc(p.Removed, ofPool)
+	p.Removed = slices.DeleteFunc(p.Removed, isInPool)
 	return true
 }
 
@@ -259,17 +261,17 @@ func commitmentOf(n poolNodes, ids []int32, broker bool) commitment {
 	return c
 }
 
-// newNodesWait says which pools get no new nodes while Kafka does not answer; empty if there are none.
-func (p *Plan) newNodesWait(observation observed.Cluster) string {
-	if len(p.layout.waiting) == 0 {
+// describePoolsAwaitingIDs says which pools get no new nodes while Kafka does not answer; empty if there are none.
+func (p *Plan) describePoolsAwaitingIDs(observation observed.Cluster) string {
+	if len(p.layout.poolsAwaitingIDs) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("new nodes of the node pools %s are created when a broker answers: only Kafka knows which node IDs are in use (%v)",
-		strings.Join(p.layout.waiting, ", "), observation.Registration.Err())
+		strings.Join(p.layout.poolsAwaitingIDs, ", "), observation.Registration.Err())
 }
 
-// ignoredPools names the pools whose nodes belong to another Kafka cluster; empty if there are none.
-func (s *State) ignoredPools() string {
+// describeIgnoredPools names the pools whose nodes belong to another Kafka cluster; empty if there are none.
+func (s *State) describeIgnoredPools() string {
 	if len(s.OtherPools) == 0 {
 		return ""
 	}

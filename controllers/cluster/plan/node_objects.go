@@ -14,128 +14,131 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// A change reaches a node only when the node is restarted. Until then, the node keeps its ConfigMap and its pod spec, even if
-// the pod goes missing and is recreated. A change that keeps pods from starting therefore affects only one node.
+// This file renders the "parts" of each Kafka node: its ConfigMap, PVCs and pod. A node has two sets of parts:
 //
-// A node's "parts" are its ConfigMap, PVCs and pod. Its next parts are rendered from the current Kafka and pool. Its stored, or
-// accepted, parts are those that it last ran with, and are kept in a ControllerRevision.
+//   - Its next parts are rendered from the current Kafka and pool resources.
+//   - Its stored parts, also called accepted parts, are the parts that it last ran with. They are kept in a ControllerRevision.
+//
+// A node gets its next parts only when the operator restarts it. Until then it keeps its stored parts, even if its pod goes
+// missing and is recreated. A change that keeps pods from starting therefore affects only one node.
 
-// composeNodes renders the configuration and the objects of each node.
-func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[string]string, opts Options) {
-	emptied, listeners := s.emptiedDirs(), s.listenerNames()
+// renderNodes renders the configuration and the objects of each node.
+func (p *Plan) renderNodes(s *State, observation observed.Cluster, refusedConfigs map[string]string, opts Options) {
+	emptied, listeners := s.logDirsBeingEmptied(), s.listenerNames()
 	var controllers []nodepool.Node
-	for _, m := range p.Nodes {
-		if m.Controller {
-			controllers = append(controllers, m.Node)
+	for _, n := range p.Nodes {
+		if n.Controller {
+			controllers = append(controllers, n.Node)
 		}
 	}
 	files, kafkas := make([]brokerconfig.File, len(p.Nodes)), make([]*apiv1.Kafka, len(p.Nodes))
 	for i := range p.Nodes {
-		m := &p.Nodes[i]
-		kafkas[i] = p.decideAddresses(s, m)
-		m.config = brokerconfig.Render(brokerconfig.Input{
-			Kafka: kafkas[i], Pool: m.pool, Node: m.Node, Controllers: controllers,
-			Version: p.versions.desired, Cordoned: p.Cordoned[m.ID], EmptiedDirs: emptied[m.ID], ListenerNames: listeners,
-			Encryption: p.encryption.stage, Advertised: m.advertised,
+		n := &p.Nodes[i]
+		kafkas[i] = p.decideAddresses(s, n)
+		n.config = brokerconfig.Render(brokerconfig.Input{
+			Kafka: kafkas[i], Pool: n.pool, Node: n.Node, Controllers: controllers,
+			Version: p.versions.desired, Cordoned: p.Cordoned[n.ID], EmptiedDirs: emptied[n.ID], ListenerNames: listeners,
+			Encryption: p.encryption.stage, Advertised: n.advertisedAddresses,
 		})
-		m.awaitsAddress = cmp.Or(m.awaitsAddress, s.missingCertificate(m.Pod, brokerconfig.Endpoints(m.config.Options)))
-		files[i] = m.config
+		n.missingAddress = cmp.Or(n.missingAddress, s.describeMissingCertificate(n.Pod, brokerconfig.Endpoints(n.config.Options)))
+		files[i] = n.config
 	}
-	accepted := p.acceptedFiles(s, files, observation, refused)
-	p.pendingOptions = pendingOptions(files, accepted, refused)
+	accepted := p.acceptedFiles(s, files, observation, refusedConfigs)
+	p.pendingConfigs = pendingConfigs(files, accepted, refusedConfigs)
 	rulesOf := p.metricsRules(s, opts.ExporterImage)
 	for i := range p.Nodes {
-		m := &p.Nodes[i]
-		m.input = brokerpod.Input{
-			Kafka: kafkas[i], Pool: m.pool, Node: m.Node, Version: p.versions.desired,
+		n := &p.Nodes[i]
+		n.input = brokerpod.Input{
+			Kafka: kafkas[i], Pool: n.pool, Node: n.Node, Version: p.versions.desired,
 			ClusterID: s.Kafka.Status.ClusterID, ConfigurationHash: accepted[i].Hash(),
 			AssignsUsers: opts.AssignsUsers, AllowPrivileged: opts.AllowPrivileged, Encryption: p.encryption.stage,
-			NeedsNodeAddress: brokerconfig.HasNodePlaceholder(m.config.Options[brokerconfig.AdvertisedListeners]),
-			MetricsRules:     rulesOf(m.Pod), ExporterImage: opts.ExporterImage,
+			NeedsNodeAddress: brokerconfig.HasNodePlaceholder(n.config.Options[brokerconfig.AdvertisedListeners]),
+			MetricsRules:     rulesOf(n.Pod), ExporterImage: opts.ExporterImage,
 		}
-		p.chooseParts(s, m, accepted[i], observation)
-		p.compareAddresses(s, m, accepted[i], observation)
+		p.chooseParts(s, n, accepted[i], observation)
+		p.compareAddresses(s, n, accepted[i], observation)
 	}
 }
 
-// chooseParts renders a node's next parts (its ConfigMap, PVCs and pod), and decides whether the node gets them now.
-func (p *Plan) chooseParts(s *State, m *Node, file brokerconfig.File, observation observed.Cluster) {
-	if pod := s.Pods[m.Pod]; pod != nil {
-		m.mayAwaitCertificate = observation.At.Sub(scheduledAt(pod)) < certificateTime
+// chooseParts renders a node's next parts, and decides whether the node gets them now.
+func (p *Plan) chooseParts(s *State, n *Node, file brokerconfig.File, observation observed.Cluster) {
+	if pod := s.Pods[n.Pod]; pod != nil {
+		n.mayAwaitCertificate = observation.At.Sub(scheduledAt(pod)) < certificateTimeout
 	}
-	m.Incomplete = m.awaitsAddress != ""
-	if m.claims, m.Err = brokerpod.Claims(m.input); m.Err == nil {
-		m.Next.Pod, m.Err = brokerpod.Pod(m.input)
+	n.Incomplete = n.missingAddress != ""
+	if n.pvcs, n.Err = brokerpod.Claims(n.input); n.Err == nil {
+		n.Next.Pod, n.Err = brokerpod.Pod(n.input)
 	}
-	if m.Err == nil {
-		m.desired = brokerpod.Revision(m.Next.Pod)
+	if n.Err == nil {
+		n.desiredRevision = brokerpod.Revision(n.Next.Pod)
 	}
-	m.returnedClaims = s.returnedClaims(m)
-	if len(p.Problems) > 0 || m.Err != nil || m.Incomplete || s.changeEndangersDisks(m, observation) {
-		m.Next.Pod = nil
-		m.useParts(s, s.accepted(m.Pod))
+	n.readdedPVCs = s.readdedPVCs(n)
+	if len(p.Problems) > 0 || n.Err != nil || n.Incomplete || s.changeEndangersDisks(n, observation) {
+		n.Next.Pod = nil
+		n.useParts(s, s.acceptedParts(n.Pod))
 		return
 	}
-	m.Next.Claims = m.claims
-	m.Next.ConfigMap = brokerpod.ConfigMap(m.input, file.Content(), p.versions.metadata, s.rackFor(m))
-	m.lacksCertificate = s.lacksCertificate(m, observation.At)
-	if s.usesNext(m) {
-		m.useNext()
-	} else if parts := s.accepted(m.Pod); parts.Pod != nil {
-		m.useParts(s, parts)
+	n.Next.Claims = n.pvcs
+	n.Next.ConfigMap = brokerpod.ConfigMap(n.input, file.Content(), p.versions.metadata, s.rackFor(n))
+	n.lacksCertificate = s.lacksCertificate(n, observation.At)
+	if s.shouldUseNextParts(n) {
+		n.useNextParts()
+	} else if parts := s.acceptedParts(n.Pod); parts.Pod != nil {
+		n.useParts(s, parts)
 	} else {
-		m.useNext()
+		n.useNextParts()
 	}
 }
 
 // changeEndangersDisks reports whether a node must not change because that would harm the data on its disks.
-func (s *State) changeEndangersDisks(m *Node, observation observed.Cluster) bool {
-	return len(s.terminatingClaims(s.Pods[m.Pod])) > 0 || len(s.volumesInUse(m, observation)) > 0 || len(m.returnedClaims) > 0
+func (s *State) changeEndangersDisks(n *Node, observation observed.Cluster) bool {
+	return len(s.terminatingPVCs(s.Pods[n.Pod])) > 0 || len(s.removedVolumesWithReplicas(n, observation)) > 0 || len(n.readdedPVCs) > 0
 }
 
-// usesNext reports whether a node gets its next parts now, rather than keeping its stored parts. That is the case for:
+// shouldUseNextParts reports whether a node gets its next parts now, rather than keeping its stored parts. That is the case
+// for:
 //
 //   - A node whose pod already runs with the next parts.
 //   - A new node, which has no stored parts.
 //   - A node that the operator stopped for a change, which has both its old and its new parts stored. If the user has corrected
 //     the change since then, the node gets the corrected parts.
-//   - A controller that the operator never restarts because the cluster's metadata would be lost, once a user has deleted its
-//     pod.
-func (s *State) usesNext(m *Node) bool {
-	if pod := s.Pods[m.Pod]; IsLive(pod) {
-		return brokerpod.Revision(pod) == brokerpod.Revision(m.Next.Pod)
+//   - A controller with the cluster's metadata on an ephemeral volume, once a user has deleted its pod. The operator never
+//     restarts such a controller itself.
+func (s *State) shouldUseNextParts(n *Node) bool {
+	if pod := s.Pods[n.Pod]; IsLive(pod) {
+		return brokerpod.Revision(pod) == brokerpod.Revision(n.Next.Pod)
 	}
-	stored, next := s.revisionsOf(m.Pod), brokerpod.AcceptedName(m.Next.Pod)
-	// The last condition covers an unreadable ControllerRevision that has the name under which the next parts would be stored.
-	// A restart cannot store them then, so the node would come back with its old parts and be restarted forever.
-	return m.losesMetadata || len(stored) != 1 || stored[0].Name == next || s.isUnreadable(next)
+	stored, next := s.revisionsOf(n.Pod), brokerpod.AcceptedName(n.Next.Pod)
+	// The last condition is for an unreadable ControllerRevision that occupies the name for the next parts. A restart cannot
+	// store the next parts then, so without this condition the node would come back with its old parts and be restarted
+	// forever.
+	return n.restartLosesMetadata || len(stored) != 1 || stored[0].Name == next || s.isRevisionUnreadable(next)
 }
 
-func (n *Node) useNext() {
-	n.parts, n.configMap, n.claims, n.DesiredPod = n.Next, n.Next.ConfigMap, n.Next.Claims, n.Next.Pod
+func (n *Node) useNextParts() {
+	n.parts, n.configMap, n.pvcs, n.DesiredPod = n.Next, n.Next.ConfigMap, n.Next.Claims, n.Next.Pod
 }
 
-// useParts keeps or restores a node's objects as the given parts describe them. If the parts have no pod, no objects are
-// created.
+// useParts makes the given parts the node's desired objects. If the parts have no pod, no objects are created.
 func (n *Node) useParts(s *State, parts brokerpod.Parts) {
 	n.parts, n.DesiredPod, n.configMap = parts, parts.Pod, parts.ConfigMap
 	if n.Controller && n.DesiredPod != nil {
 		n.DesiredPod = brokerpod.WithMetadataWait(n.DesiredPod)
 	}
-	n.claims = n.acceptedClaims(s)
+	n.pvcs = n.pvcsWithStoredParts(s)
 	if live := s.ConfigMaps[n.Pod]; live != nil && (IsLive(s.Pods[n.Pod]) || n.configMap == nil) {
 		n.configMap = live // the live ConfigMap has the dynamic configs that changed after the parts were stored
 	}
 	if n.configMap != nil {
-		n.configMap = brokerpod.WithRack(n.configMap, s.acceptedRack(n))
+		n.configMap = brokerpod.WithRack(n.configMap, s.rackWithStoredParts(n))
 		if len(n.configMap.OwnerReferences) == 0 {
 			n.configMap = brokerpod.Parts{ConfigMap: n.configMap}.OwnedBy(s.Kafka).ConfigMap
 		}
 	}
 }
 
-// fallbacks returns the alternatives for a node whose pod is missing and whose objects the API server refuses: first the
-// node's earlier parts, and then its desired parts.
+// fallbacks returns copies of the node with other parts, to try if its pod is missing and the API server refuses its objects.
+// The copies with stored parts come first, and then the copy with the next parts.
 func (n *Node) fallbacks(s *State) []Node {
 	var all []Node
 	for _, r := range s.revisionsOf(n.Pod) {
@@ -150,19 +153,20 @@ func (n *Node) fallbacks(s *State) []Node {
 	}
 	if n.Next.Pod != nil && brokerpod.Revision(n.DesiredPod) != brokerpod.Revision(n.Next.Pod) {
 		desired := *n
-		desired.useNext()
+		desired.useNextParts()
 		all = append(all, desired)
 	}
 	return all
 }
 
-// rackFor is the rack of a node's pod; nil if there is none, or if it is not known yet.
-func (s *State) rackFor(m *Node) *string {
-	pod := s.Pods[m.Pod]
-	if brokerpod.RackKey(m.input) == "" || !IsLive(pod) || pod.Spec.NodeName == "" {
+// rackFor returns the rack of a node's pod: the rack that is already in its ConfigMap, or else the rack of its Kubernetes node.
+// It returns nil if the cluster uses no racks, or if the rack is not known yet.
+func (s *State) rackFor(n *Node) *string {
+	pod := s.Pods[n.Pod]
+	if brokerpod.RackKey(n.input) == "" || !IsLive(pod) || pod.Spec.NodeName == "" {
 		return nil
 	}
-	if rack, ok := s.WrittenRack(m.Pod); ok {
+	if rack, ok := s.WrittenRack(n.Pod); ok {
 		return &rack
 	}
 	if rack, ok := s.Racks[pod.Spec.NodeName]; ok {
@@ -171,7 +175,7 @@ func (s *State) rackFor(m *Node) *string {
 	return nil
 }
 
-// WrittenRack is the rack in the ConfigMap of a pod, and whether there is one.
+// WrittenRack returns the rack in the ConfigMap of a pod, and whether the ConfigMap has a rack.
 func (s *State) WrittenRack(pod string) (string, bool) {
 	cm := s.ConfigMaps[pod]
 	if cm == nil {
@@ -181,22 +185,23 @@ func (s *State) WrittenRack(pod string) (string, bool) {
 	return rack, ok
 }
 
-// acceptedRack returns the rack of a pod that runs with its stored parts. If the resources are invalid and no longer name a
-// rack label, or if the label cannot be read, the rack of the node's last pod is the best guess.
-func (s *State) acceptedRack(m *Node) *string {
-	if brokerpod.RackKey(m.input) != "" && !s.RacksUnreadable {
-		return s.rackFor(m)
+// rackWithStoredParts returns the rack of a node that keeps its stored parts. The stored parts may need a rack although the
+// current resources name no rack label, or although the label cannot be read. The rack of the node's last pod is then the best
+// guess.
+func (s *State) rackWithStoredParts(n *Node) *string {
+	if brokerpod.RackKey(n.input) != "" && !s.RacksUnreadable {
+		return s.rackFor(n)
 	}
-	if rack, ok := s.WrittenRack(m.Pod); ok {
+	if rack, ok := s.WrittenRack(n.Pod); ok {
 		return &rack
 	}
 	return nil
 }
 
-// acceptedClaims returns the PVCs that a node has or had. They get the size that the pool asks for even while the node keeps
-// its stored parts, because a full disk must be able to grow while another change is refused. PVCs of new volumes are included
-// only if the node's next pod could be rendered.
-func (n *Node) acceptedClaims(s *State) []*corev1.PersistentVolumeClaim {
+// pvcsWithStoredParts returns the desired PVCs of a node that keeps its stored parts: the PVCs that the node has or had. They
+// still get the size that the pool asks for, because a full disk must be able to grow while another change is refused. PVCs of
+// new volumes are included only if the node's next pod could be rendered.
+func (n *Node) pvcsWithStoredParts(s *State) []*corev1.PersistentVolumeClaim {
 	all := map[string]*corev1.PersistentVolumeClaim{}
 	for _, c := range n.parts.Claims {
 		all[c.Name] = c
@@ -206,26 +211,26 @@ func (n *Node) acceptedClaims(s *State) []*corev1.PersistentVolumeClaim {
 			all[name] = brokerpod.IdentifiedClaim(n.input, c)
 		}
 	}
-	for _, c := range n.claims {
+	for _, c := range n.pvcs {
 		if all[c.Name] != nil || n.Next.Pod != nil {
 			all[c.Name] = c
 		}
 	}
-	claims := make([]*corev1.PersistentVolumeClaim, 0, len(all))
+	pvcs := make([]*corev1.PersistentVolumeClaim, 0, len(all))
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		claims = append(claims, all[name])
+		pvcs = append(pvcs, all[name])
 	}
-	return claims
+	return pvcs
 }
 
 // Alternatives returns other sets of changes that create the node, best first, for use when the API server refuses its
 // objects.
 func (n *Node) Alternatives(s *State) [][]Change {
-	unwritten := *s
-	unwritten.ConfigMaps = nil // the node's ConfigMap may have been written since the state was read
+	withoutConfigMaps := *s
+	withoutConfigMaps.ConfigMaps = nil // the node's ConfigMap may have been written since the state was read
 	var all [][]Change
-	for _, other := range n.fallbacks(s) {
-		if changes, err := other.changes(&unwritten); err == nil {
+	for _, fallback := range n.fallbacks(s) {
+		if changes, err := fallback.changes(&withoutConfigMaps); err == nil {
 			all = append(all, changes)
 		}
 	}

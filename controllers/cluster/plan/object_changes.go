@@ -29,21 +29,21 @@ const (
 // Change is a change to one Kubernetes object.
 type Change struct {
 	Verb Verb
-	// Object in its desired state, or the object to delete.
+	// Object is the object in its desired state, or the object to delete.
 	Object client.Object
 	// Live is the observed object; nil if the cluster has none.
 	Live client.Object
-	// Reason for the log.
+	// Reason says why the change is made, for the log.
 	Reason string
-	// WasMounted reports that the node has already run with a PVC that has the name of the PVC to create.
+	// WasMounted is set when a PVC is created again: the node has already run with a PVC of the same name.
 	WasMounted bool
 }
 
 // Changes are the changes to Kubernetes objects that a plan needs.
 type Changes struct {
-	// Cluster has the changes to the internal Services and the NetworkPolicy. budget has the changes to the PDB, which is
+	// Cluster has the changes to the internal Services and the NetworkPolicy. pdb has the changes to the PDB, which is
 	// written after the pods.
-	Cluster, budget []Change
+	Cluster, pdb []Change
 	// External has the changes to the Services of external listeners. They do not depend on each other.
 	External []Change
 	// Certificates has the changes to issuers, certificates and trusted CAs.
@@ -58,10 +58,10 @@ type Changes struct {
 
 // Any reports whether there are any changes.
 func (c Changes) Any() bool {
-	return len(c.Cluster)+len(c.External)+len(c.Certificates)+len(c.budget)+len(c.Kept)+len(c.Nodes) > 0
+	return len(c.Cluster)+len(c.External)+len(c.Certificates)+len(c.pdb)+len(c.Kept)+len(c.Nodes) > 0
 }
 
-// Changes compares the observed with the desired objects.
+// Changes returns the changes that turn the observed Kubernetes objects into the desired objects.
 func (p *Plan) Changes(s *State) (Changes, error) {
 	out := Changes{Nodes: map[int][]Change{}}
 	// While the Kafka or a pool is invalid, the Services, the NetworkPolicy and the PVCs of removed nodes stay as they are.
@@ -69,8 +69,8 @@ func (p *Plan) Changes(s *State) (Changes, error) {
 		if err := p.clusterChanges(s, &out); err != nil {
 			return out, err
 		}
-		out.Kept = append(p.keptClaims(s), p.removedVolumes(s)...)
-		out.Kept = append(out.Kept, p.unusedClaims(s, out.Kept)...)
+		out.Kept = append(p.retainPVCsOfRemovedNodes(s), p.annotateRemovedVolumes(s)...)
+		out.Kept = append(out.Kept, p.protectUnusedPVCs(s, out.Kept)...)
 	}
 	// Certificates are updated even while the resources are invalid, because missing pods cannot be recreated without them.
 	var err error
@@ -95,7 +95,8 @@ func (p *Plan) clusterChanges(s *State, out *Changes) error {
 	if err != nil {
 		return err
 	}
-	for _, annotation := range p.optedIn {
+	// services[0] is the headless Service. Its annotations record decisions that later reconciliations must still know.
+	for _, annotation := range p.optInAnnotations {
 		metav1.SetMetaDataAnnotation(&services[0].ObjectMeta, annotation, "true")
 	}
 	p.services.recordPrecedence(services[0])
@@ -103,20 +104,20 @@ func (p *Plan) clusterChanges(s *State, out *Changes) error {
 		return err
 	}
 	for _, desired := range services {
-		if err := appendApply(&out.Cluster, desired, live(s.Services, desired.Name)); err != nil {
+		if err := appendApply(&out.Cluster, desired, liveObject(s.Services, desired.Name)); err != nil {
 			return err
 		}
 	}
-	if err := p.policyChanges(s, &out.Cluster); err != nil {
+	if err := p.networkPolicyChanges(s, &out.Cluster); err != nil {
 		return err
 	}
-	out.budget, err = p.BudgetChanges(s)
+	out.pdb, err = p.BudgetChanges(s)
 	return err
 }
 
-// policyChanges adds the change that applies or deletes the NetworkPolicy.
-func (p *Plan) policyChanges(s *State, changes *[]Change) error {
-	existing := live(s.Policies, brokerpod.NetworkPolicyName(s.Kafka.Name))
+// networkPolicyChanges adds the change that applies or deletes the NetworkPolicy.
+func (p *Plan) networkPolicyChanges(s *State, changes *[]Change) error {
+	existing := liveObject(s.Policies, brokerpod.NetworkPolicyName(s.Kafka.Name))
 	if p.noNetworkPolicy {
 		if existing != nil {
 			*changes = append(*changes, Change{Verb: Remove, Object: existing, Reason: "network policies are turned off"})
@@ -130,25 +131,27 @@ func (p *Plan) policyChanges(s *State, changes *[]Change) error {
 	return appendApply(changes, policy, existing)
 }
 
-// live returns the object with the given name, or nil. Indexing the map directly would yield a nil pointer, which is not equal
-// to nil once it is converted to client.Object.
-func live[T client.Object](objects map[string]T, name string) client.Object {
+// liveObject returns the object with the given name, or nil. Indexing the map directly would yield a nil pointer, which is not
+// equal to nil once it is converted to client.Object.
+func liveObject[T client.Object](objects map[string]T, name string) client.Object {
 	if o, ok := objects[name]; ok {
 		return o
 	}
 	return nil
 }
 
-// changes returns the changes to a node's objects. It returns none if the pod cannot be created, which a condition reports.
-// The PVCs and the ConfigMap come before the pod, which would wait for them, and would start with old configs if the
-// ConfigMap were outdated. The ConfigMap lists the disks that Kafka writes to, so it comes after the PVCs.
+// changes returns the changes to a Kafka node's objects. It returns none if the pod cannot be created, which a status condition
+// reports. The order matters:
+//
+//   - The PVCs come before the ConfigMap, which lists the disks that Kafka writes to.
+//   - The pod comes after both. It would wait for missing objects, and would start with old configs from an outdated ConfigMap.
 func (n *Node) changes(s *State) ([]Change, error) {
-	if n.DesiredPod == nil || s.hasStrimzisPod(n.Pod) {
+	if n.DesiredPod == nil || s.isStrimziPod(n.Pod) {
 		return nil, nil
 	}
-	changes := n.claimChanges(s)
-	if cm, _ := n.withNodeAddress(s); cm != nil {
-		if err := appendApply(&changes, n.withAddressTypes(cm), live(s.ConfigMaps, cm.Name)); err != nil {
+	changes := n.pvcChanges(s)
+	if cm, _ := n.configMapWithNodeAddress(s); cm != nil {
+		if err := appendApply(&changes, n.withAddressTypes(cm), liveObject(s.ConfigMaps, cm.Name)); err != nil {
 			return nil, err
 		}
 	}
@@ -158,40 +161,41 @@ func (n *Node) changes(s *State) ([]Change, error) {
 	case IsLive(pod) && hasEnded(pod):
 		changes = append(changes, Change{Verb: Remove, Object: pod, Reason: "it has ended: " + pod.Status.Reason})
 	}
-	stored, err := n.storeAccepted(s)
+	stored, err := n.revisionChanges(s)
 	return append(changes, stored...), err
 }
 
-func (n *Node) claimChanges(s *State) []Change {
+func (n *Node) pvcChanges(s *State) []Change {
 	var changes []Change
-	for _, desired := range n.claims {
-		claim := s.Claims[desired.Name]
-		if claim == nil {
+	for _, desired := range n.pvcs {
+		pvc := s.Claims[desired.Name]
+		if pvc == nil {
 			mounted := slices.ContainsFunc(s.lastParts(n.Pod).Claims, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == desired.Name })
 			changes = append(changes, Change{Verb: Create, Object: desired, Reason: "the node's disk has no claim", WasMounted: mounted})
-		} else if resized, why := brokerpod.ClaimChange(claim, desired); resized != nil {
-			changes = append(changes, Change{Verb: Patch, Object: resized, Live: claim, Reason: strings.Join(why, ", ")})
+		} else if resized, why := brokerpod.ClaimChange(pvc, desired); resized != nil {
+			changes = append(changes, Change{Verb: Patch, Object: resized, Live: pvc, Reason: strings.Join(why, ", ")})
 		}
 	}
 	return changes
 }
 
-// unusedClaims are the changes that keep Argo CD from pruning the disks that have outlived their nodes or volumes. A PVC that
-// one of the changes in the argument earlier already patches is handled in the next reconciliation.
-func (p *Plan) unusedClaims(s *State, earlier []Change) []Change {
+// protectUnusedPVCs returns the patches that keep Argo CD from pruning the PVCs that have outlived their nodes or volumes. A
+// PVC that is already patched in plannedChanges is left for the next reconciliation.
+func (p *Plan) protectUnusedPVCs(s *State, plannedChanges []Change) []Change {
 	unused := maps.Clone(s.Claims)
 	for _, n := range p.Nodes {
-		for _, c := range n.claims {
+		for _, c := range n.pvcs {
 			delete(unused, c.Name)
 		}
 	}
-	for _, c := range earlier {
+	for _, c := range plannedChanges {
 		delete(unused, c.Object.GetName())
 	}
 	var changes []Change
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
-		if kept, why := brokerpod.ClaimChange(unused[name], unused[name]); kept != nil && len(kept.OwnerReferences) == 0 {
-			changes = append(changes, Change{Verb: Patch, Object: kept, Live: unused[name], Reason: strings.Join(why, ", ")})
+		// ClaimChange adds the annotations for Argo CD, even if the desired PVC equals the live PVC.
+		if patched, why := brokerpod.ClaimChange(unused[name], unused[name]); patched != nil && len(patched.OwnerReferences) == 0 {
+			changes = append(changes, Change{Verb: Patch, Object: patched, Live: unused[name], Reason: strings.Join(why, ", ")})
 		}
 	}
 	return changes

@@ -12,16 +12,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// optIn is a group of settings that Sluice 0.2.0 accepted and ignored. An upgrade must neither open a port nor restart a
-// broker, so a cluster that already ran with such settings gets them only when its Kafka has an annotation.
+// optIn is a group of settings that Sluice 0.2.0 accepted but ignored. Upgrading Sluice must neither open a port nor restart a
+// broker. So in a cluster that already had such settings, they stay ignored until the user opts in by annotating the Kafka.
 type optIn struct {
 	// annotation is the annotation with which a user opts in.
 	annotation string
 	// settings lists the settings of this group that a Kafka uses, and remove deletes them from the Kafka.
 	settings func(*apiv1.Kafka) []string
 	remove   func(*apiv1.Kafka)
-	// usedBy reports whether a pod already runs with settings of this group.
-	usedBy func(*corev1.Pod) bool
+	// isUsedBy reports whether a pod already runs with settings of this group.
+	isUsedBy func(*corev1.Pod) bool
 }
 
 var optIns = []optIn{
@@ -42,11 +42,11 @@ var optIns = []optIn{
 				l := &k.Spec.Kafka.Listeners[i]
 				l.Configuration = nil
 				if brokerconfig.IsExternal(*l) {
-					keepClosed(l)
+					disableListener(l)
 				}
 			}
 		},
-		usedBy: func(pod *corev1.Pod) bool { return brokerpod.HasListenerLabel(pod.Labels) },
+		isUsedBy: func(pod *corev1.Pod) bool { return brokerpod.HasListenerLabel(pod.Labels) },
 	},
 	{
 		annotation: apiv1.AnnotationBrokerMetrics,
@@ -56,20 +56,21 @@ var optIns = []optIn{
 			}
 			return []string{"metricsConfig"}
 		},
-		remove: func(k *apiv1.Kafka) { k.Spec.Kafka.MetricsConfig = nil },
-		usedBy: func(pod *corev1.Pod) bool { return pod.Annotations[apiv1.AnnotationMetricsRulesHash] != "" },
+		remove:   func(k *apiv1.Kafka) { k.Spec.Kafka.MetricsConfig = nil },
+		isUsedBy: func(pod *corev1.Pod) bool { return pod.Annotations[apiv1.AnnotationMetricsRulesHash] != "" },
 	},
 }
 
 // decideOptIns sets p.kafka, from which all objects are rendered, to the Kafka without the settings that still need an opt-in.
-// It lists the other groups in p.optedIn, including groups that the Kafka does not use at all. That list is recorded on the
-// headless Service, so that a user who adds such settings later needs no annotation.
+//
+// The annotations of all other groups go into p.optInAnnotations, which is recorded on the headless Service. A group that the
+// Kafka does not use at all counts as opted in, so that a user who adds its settings later does not have to annotate the Kafka.
 func (p *Plan) decideOptIns(s *State) {
 	p.kafka = s.Kafka
 	for _, o := range optIns {
 		settings := o.settings(s.Kafka)
 		if len(settings) == 0 || s.hasOptedIn(o) {
-			p.optedIn = append(p.optedIn, o.annotation)
+			p.optInAnnotations = append(p.optInAnnotations, o.annotation)
 			continue
 		}
 		p.kafka = p.kafka.DeepCopy()
@@ -79,9 +80,12 @@ func (p *Plan) decideOptIns(s *State) {
 	}
 }
 
+// hasOptedIn reports whether a group of settings may take effect. That is the case if the user has annotated the Kafka, the
+// headless Service records an opt-in, the cluster has never run, or a pod already uses the settings.
 func (s *State) hasOptedIn(o optIn) bool {
 	headless := s.Services[brokerconfig.HeadlessService(s.Kafka.Name)]
 	recorded := headless != nil && headless.Annotations[o.annotation] == "true"
 	neverRan := len(s.Pods)+len(s.ConfigMaps) == 0 && s.Kafka.Status.KafkaVersion == ""
-	return recorded || neverRan || s.Kafka.Annotations[o.annotation] == "true" || slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), o.usedBy)
+	return recorded || neverRan || s.Kafka.Annotations[o.annotation] == "true" ||
+		slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), o.isUsedBy)
 }

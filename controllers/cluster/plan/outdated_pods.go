@@ -13,13 +13,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 )
 
+// This file decides which pods need a restart, and why. A pod is outdated if its revision, a hash that identifies its
+// configuration, differs from the revision of Node.Next.Pod, the pod that would replace it.
+
 // outdatedPods names the pods that have yet to be restarted.
 func (p *Plan) outdatedPods(s *State) []string {
 	var outdated []string
-	for _, m := range p.Nodes {
-		pod := s.Pods[m.Pod]
-		if IsLive(pod) && !m.losesMetadata && m.desired != "" && m.desired != brokerpod.Revision(pod) || s.isRestartRequested(m) || m.addressChange.restarts {
-			outdated = append(outdated, m.Pod)
+	for _, n := range p.Nodes {
+		pod := s.Pods[n.Pod]
+		if IsLive(pod) && !n.restartLosesMetadata && n.desiredRevision != "" && n.desiredRevision != brokerpod.Revision(pod) ||
+			s.isRestartRequested(n) || n.addressChange.causesRestart {
+			outdated = append(outdated, n.Pod)
 		}
 	}
 	return outdated
@@ -27,17 +31,18 @@ func (p *Plan) outdatedPods(s *State) []string {
 
 // NeedsRestart reports whether any node's pod differs from the desired pod.
 func (p *Plan) NeedsRestart(s *State) bool {
-	return slices.ContainsFunc(p.Nodes, func(m Node) bool {
-		pod := s.Pods[m.Pod]
-		return IsLive(pod) && (brokerpod.Revision(pod) != m.revisionAfter(pod) || s.isRestartRequested(m))
+	return slices.ContainsFunc(p.Nodes, func(n Node) bool {
+		pod := s.Pods[n.Pod]
+		return IsLive(pod) && (brokerpod.Revision(pod) != n.revisionAfterRestart(pod) || s.isRestartRequested(n))
 	})
 }
 
-// revisionAfter returns the revision, which identifies a pod's configuration, that a node's pod will have after its next
-// restart. That is the current revision if no other pod can be created, or if the cluster's metadata would be lost with the
-// current pod.
-func (n Node) revisionAfter(pod *corev1.Pod) string {
-	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.losesMetadata || n.desired == brokerpod.Revision(pod)) {
+// revisionAfterRestart returns the revision that a node's pod will have after its next restart. Normally that is the revision
+// of the next pod. It is the current revision, which means that no restart is due, if the next pod cannot be created yet, or if
+// a restart would lose the cluster's metadata.
+func (n Node) revisionAfterRestart(pod *corev1.Pod) string {
+	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.restartLosesMetadata ||
+		n.desiredRevision == brokerpod.Revision(pod)) {
 		return brokerpod.Revision(pod)
 	}
 	if n.Next.Pod == nil {
@@ -47,71 +52,73 @@ func (n Node) revisionAfter(pod *corev1.Pod) string {
 }
 
 // isRestartRequested reports whether a node must be restarted even if its configuration is unchanged: because its address has
-// changed, or because a user annotated its pod with strimzi.io/manual-rolling-update. The annotation is ignored if the
-// replacement pod would have it too, for example from a template, because the node would be restarted forever. A pod with a
-// terminating PVC is not restarted, because the PVC would be deleted with it.
-func (s *State) isRestartRequested(m Node) bool {
-	pod := s.Pods[m.Pod]
-	if !IsLive(pod) || m.Next.Pod == nil || m.Incomplete || m.lacksCertificate || len(s.terminatingClaims(pod)) > 0 {
+// changed, or because a user annotated its pod with strimzi.io/manual-rolling-update.
+//
+// The annotation is ignored if the replacement pod would have it too, for example from a template, because the node would be
+// restarted forever. A pod with a terminating PVC is not restarted, because Kubernetes deletes the PVC once the pod stops.
+func (s *State) isRestartRequested(n Node) bool {
+	pod := s.Pods[n.Pod]
+	if !IsLive(pod) || n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || len(s.terminatingPVCs(pod)) > 0 {
 		return false
 	}
-	return m.addressChange.isDueFor(pod) ||
-		pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" && m.Next.Pod.Annotations[apiv1.AnnotationManualRollingUpdate] != "true"
+	return n.addressChange.isDueFor(pod) ||
+		pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" && n.Next.Pod.Annotations[apiv1.AnnotationManualRollingUpdate] != "true"
 }
 
 // restartReason says why a node is restarted, in terms of the user's resources. The result is empty if the configuration with
 // which the pod was created is unknown, because older versions of the operator did not store it.
-func (s *State) restartReason(m Node) string {
-	pod, was := s.Pods[m.Pod], s.lastParts(m.Pod)
+func (s *State) restartReason(n Node) string {
+	pod, lastParts := s.Pods[n.Pod], s.lastParts(n.Pod)
 	switch {
-	case m.addressChange.isDueFor(pod):
-		return "it " + m.addressChange.difference
-	case brokerpod.Revision(pod) == m.revisionAfter(pod):
-		return fmt.Sprintf("pod %s has the annotation %s", m.Pod, apiv1.AnnotationManualRollingUpdate)
-	case was.Pod == nil || m.Next.Pod == nil:
+	case n.addressChange.isDueFor(pod):
+		return "it " + n.addressChange.difference
+	case brokerpod.Revision(pod) == n.revisionAfterRestart(pod):
+		return fmt.Sprintf("pod %s has the annotation %s", n.Pod, apiv1.AnnotationManualRollingUpdate)
+	case lastParts.Pod == nil || n.Next.Pod == nil:
 		return ""
 	}
-	option := ""
-	if was.ConfigMap != nil {
-		option = m.config.Change(was.ConfigMap.Data[brokerpod.KeyServerConfig])
+	configChange := ""
+	if lastParts.ConfigMap != nil {
+		configChange = n.config.Change(lastParts.ConfigMap.Data[brokerpod.KeyServerConfig])
 	}
-	return truncate(cmp.Or(brokerpod.Change(was.Pod, m.Next.Pod, option), "its pod template changed, or this version of Sluice renders it differently"))
+	return truncate(cmp.Or(brokerpod.Change(lastParts.Pod, n.Next.Pod, configChange),
+		"its pod template changed, or this version of Sluice renders it differently"))
 }
 
 // awaitsCreation reports whether a node is new and could not be created.
-func (s *State) awaitsCreation(m Node) bool {
-	return s.Pods[m.Pod] == nil && m.Incomplete && !s.hadPod(m.Pod)
+func (s *State) awaitsCreation(n Node) bool {
+	return s.Pods[n.Pod] == nil && n.Incomplete && !s.hadPod(n.Pod)
 }
 
-// cleanupTime is how long a kubelet may take to remove a pod after its grace period, which ends at its
-// deletionTimestamp.
-const cleanupTime = 30 * time.Second
+// podCleanupTimeout is how long a kubelet may take to remove a deleted pod after the pod's grace period has ended, which is at
+// its deletionTimestamp.
+const podCleanupTimeout = 30 * time.Second
 
 // NodesToRoll combines the plan's nodes with the pods in s, in the form that package rolling needs to order the restarts.
 func (p *Plan) NodesToRoll(s *State, now time.Time) []rolling.Node {
 	nodes := make([]rolling.Node, 0, len(p.Nodes))
-	for _, m := range p.Nodes {
-		if s.awaitsCreation(m) {
+	for _, n := range p.Nodes {
+		if s.awaitsCreation(n) {
 			continue // other restarts do not wait for it
 		}
-		pod := s.Pods[m.Pod]
-		n := rolling.Node{
-			ID: m.ID, Pod: m.Pod, Broker: m.Broker, Controller: m.Controller, State: podState(pod), DesiredRevision: m.revisionAfter(pod),
-			Requested: s.isRestartRequested(m),
+		pod := s.Pods[n.Pod]
+		entry := rolling.Node{
+			ID: n.ID, Pod: n.Pod, Broker: n.Broker, Controller: n.Controller, State: podState(pod),
+			DesiredRevision: n.revisionAfterRestart(pod), Requested: s.isRestartRequested(n),
 		}
 		if pod != nil {
-			n.Broker, n.Controller = pod.Labels[apiv1.LabelBrokerRole] == "true", pod.Labels[apiv1.LabelControllerRole] == "true"
-			n.Revision, n.Starting, n.Failed = brokerpod.Revision(pod), isStarting(pod, now), hasFailed(pod)
-			n.Overdue, n.Draining = isOverdue(pod, now), s.CordonedMachines[pod.Spec.NodeName]
+			entry.Broker, entry.Controller = pod.Labels[apiv1.LabelBrokerRole] == "true", pod.Labels[apiv1.LabelControllerRole] == "true"
+			entry.Revision, entry.Starting, entry.Failed = brokerpod.Revision(pod), isStarting(pod, now), isCrashLooping(pod)
+			entry.Overdue, entry.Draining = isStuckTerminating(pod, now), s.CordonedMachines[pod.Spec.NodeName]
 		}
 		// A restart would delete the pod's terminating PVC, or interrupt a user who is copying files to its disk.
-		if len(s.terminatingClaims(pod)) > 0 || awaitsFiles(pod) {
-			n.DesiredRevision, n.Requested = n.Revision, false
+		if len(s.terminatingPVCs(pod)) > 0 || isWaitingToStartKafka(pod) {
+			entry.DesiredRevision, entry.Requested = entry.Revision, false
 		}
-		if n.Requested || n.Revision != "" && n.Revision != n.DesiredRevision {
-			n.Reason = s.restartReason(m)
+		if entry.Requested || entry.Revision != "" && entry.Revision != entry.DesiredRevision {
+			entry.Reason = s.restartReason(n)
 		}
-		nodes = append(nodes, n)
+		nodes = append(nodes, entry)
 	}
 	return nodes
 }

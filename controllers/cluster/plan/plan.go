@@ -21,55 +21,61 @@ import (
 
 // Plan describes the desired state of a cluster and the next actions toward that state.
 type Plan struct {
-	// kafka is the Kafka from which objects are rendered. It lacks the settings that an earlier release ignored, until the user
-	// opts in to them with an annotation. optedIn lists the opt-in annotations that are in effect.
-	kafka   *apiv1.Kafka
-	optedIn []string
-	// bootstrap has the addresses of each listener by name, and addressWaits names the brokers and listeners that lack an
-	// address. addressOverdue reports that this wait has lasted so long that it counts as a fault.
-	bootstrap      map[string][]apiv1.ListenerAddress
-	addressWaits   []string
+	// kafka is the Kafka resource from which objects are rendered. It is the user's resource without the settings that need an
+	// opt-in: an earlier release ignored these settings, so they apply only after the user adds an annotation.
+	kafka *apiv1.Kafka
+	// optInAnnotations lists the opt-in annotations that are in effect.
+	optInAnnotations []string
+	// bootstrap has the bootstrap addresses of each listener, by listener name.
+	bootstrap map[string][]apiv1.ListenerAddress
+	// addressWaits has a message for each broker or listener that waits for an address or a certificate.
+	addressWaits []string
+	// addressOverdue reports that the wait for addresses has lasted so long that it will probably not end by itself.
 	addressOverdue bool
-	// services says which external Services are not created because they might be public by mistake, and whether the listener's
-	// or the template's annotations take precedence on the others.
+	// services has the decisions about the Services of external listeners. For example, a load balancer is withheld (not
+	// created) if it might be public by mistake.
 	services externalServices
-	// ignored are warnings about settings that are not in effect.
-	ignored    []Warning
+	// settingWarnings are warnings about settings that are not in effect.
+	settingWarnings []Warning
+	// layout is the assignment of node IDs to node pools.
 	layout     layout
 	versions   versions
 	encryption encryption
 	// Certificates says which certificates the nodes need, and which CAs they trust.
 	Certificates clustercerts.Decision
-	// ScaleDown says which of the brokers that are to be removed are cordoned, which are drained, and which are "held": kept
-	// because they are not known to be empty yet.
+	// ScaleDown is the decision about the brokers to remove: which to cordon, which to drain, and which are "held", that is,
+	// kept because they are not known to be empty yet.
 	ScaleDown scaledown.Decision
-	// HeldMessage is why brokers are not removed yet; empty if none is held.
+	// HeldMessage says why a scale-down is blocked; empty if it is not.
 	HeldMessage string
-	// Departure says what happens next to the brokers whose removal is recorded in their pool's status.
+	// Departure has the last steps of a scale-down, for the brokers that their pool's status has already dropped: which brokers
+	// to unregister, which are gone from Kafka, and which have to wait.
 	Departure scaledown.Removal
-	// Restored has the brokers whose removal is undone because they got replicas in the meantime. It maps their IDs to their
-	// pools.
+	// Restored has the brokers whose removal is undone because they got replicas in the meantime. It maps each broker ID to the
+	// name of its pool.
 	Restored map[int32]string
-	// Rebalance says how replicas are moved after the nodes changed.
+	// Rebalance is the decision about the automatic KafkaRebalance that moves replicas for a scale-up or a scale-down.
 	Rebalance autorebalance.Decision
 	// Problems says why the Kafka or its pools are invalid, or cannot be applied. While there are problems, nodes keep the
 	// configuration that they last ran with, and the reconciliation runs only the steps that are safe for an invalid cluster.
 	Problems []string
-	// NotStarted says why a cluster without an ID must not start; nil if it may start.
+	// NotStarted says why a cluster whose status has no cluster ID must not start; nil if it may start.
 	NotStarted error
 	// LacksPools reports that the only problem is that a new cluster's pools do not all exist yet.
 	LacksPools bool
-	// pendingOptions are the dynamic configs that have yet to be changed.
-	pendingOptions []string
-	// Nodes are the desired nodes, by ID.
+	// pendingConfigs are the dynamic configs that have yet to be changed.
+	pendingConfigs []string
+	// Nodes are the desired Kafka nodes, sorted by ID.
 	Nodes []Node
-	// Removed are the nodes whose removal this reconciliation commits by recording it in the pool's status, sorted by ID.
+	// Removed are the nodes that this reconciliation drops from their pool's status, sorted by ID. Their pods are deleted only
+	// after that.
 	Removed []nodepool.Node
 	// Cordoned are all brokers that must take no new replicas.
 	Cordoned map[int32]bool
-	// AwaitDemotion are brokers whose cordon has been put off since demotingSince.
-	AwaitDemotion []int32
-	demotingSince time.Time
+	// AwaitDemotion are the brokers that are not cordoned yet, because they must first stop being preferred leaders.
+	// demotionWaitStart is when that wait began.
+	AwaitDemotion     []int32
+	demotionWaitStart time.Time
 	// commitments has the node IDs and roles to record in each pool's status, by pool name.
 	commitments map[string]commitment
 	// operatorNamespace is the namespace whose operator pods may connect to all nodes.
@@ -78,50 +84,51 @@ type Plan struct {
 	noNetworkPolicy bool
 }
 
-// Node is a desired node with its configuration and objects.
+// Node is a desired Kafka node (a broker, a controller or both) with its configuration and its Kubernetes objects.
 type Node struct {
 	nodepool.Node
 	pool *apiv1.KafkaNodePool
-	// input and config are what its objects are rendered from.
+	// input is the input for rendering the node's Kubernetes objects, and config is its Kafka configuration file.
 	input  brokerpod.Input
 	config brokerconfig.File
 	// Next are the parts (ConfigMap, PVCs and pod) that the node gets with its next restart. Next.Pod is nil if the node
 	// must not change, or if no pod can be rendered, in which case Err says why.
 	Next brokerpod.Parts
 	Err  error
-	// desired is the revision (the identifier of a pod's configuration) that the Kafka and the pool ask for, even if the node
-	// cannot be restarted with it yet.
-	desired string
-	// parts are the parts that the node uses until its next restart. configMap, claims and DesiredPod are derived from them.
+	// desiredRevision is the revision that the Kafka and the pool ask for, even if the node cannot be restarted with it yet. A
+	// revision is a hash that identifies a pod's configuration.
+	desiredRevision string
+	// parts are the parts that the node uses until its next restart. configMap, pvcs and DesiredPod are derived from them.
 	parts      brokerpod.Parts
 	configMap  *corev1.ConfigMap
-	claims     []*corev1.PersistentVolumeClaim
+	pvcs       []*corev1.PersistentVolumeClaim
 	DesiredPod *corev1.Pod
-	// returnedClaims are the old PVCs that the next pod would mount again, because their volumes were removed and then added
+	// readdedPVCs are the old PVCs that the next pod would mount again, because their volumes were removed and then added
 	// back.
-	returnedClaims []string
+	readdedPVCs []string
 	// Incomplete reports that the next pod cannot be created yet, because it waits for an address or a certificate, or because
 	// an object that it needs could not be written.
 	Incomplete bool
 	// lacksCertificate reports that the next pod has no certificate yet, or one that clients would refuse.
 	lacksCertificate bool
-	// awaitsIssuer is why a new node gets no pod yet.
-	awaitsIssuer issuerWait
-	// advertised has the node's addresses by listener port. awaitsAddress names a missing address or certificate for which
-	// the next pod waits.
-	advertised    map[int64]apiv1.ListenerAddress
-	awaitsAddress string
-	// awaitsHeldService reports that the node is a new broker, which does not start because its load balancer is held back.
-	awaitsHeldService bool
-	// addressChange says how the addresses of the running broker differ from advertised. addressTypes lists the types of the
-	// addresses that the broker advertises, such as ExternalIP/IPv4, for an annotation of its ConfigMap.
+	// issuerWaitReason is why a new node gets no pod yet.
+	issuerWaitReason issuerWait
+	// advertisedAddresses has the addresses that the broker should advertise, by listener port.
+	advertisedAddresses map[int64]apiv1.ListenerAddress
+	// missingAddress describes an address or certificate for which the next pod waits; empty if nothing is missing.
+	missingAddress string
+	// awaitsWithheldService reports that the node is a new broker, which does not start because its load balancer is withheld.
+	awaitsWithheldService bool
+	// addressChange says how the addresses that the running broker advertises differ from advertisedAddresses.
 	addressChange addressChange
-	addressTypes  string
+	// addressTypes lists the types of the broker's advertised addresses, such as ExternalIP/IPv4. It is stored in an annotation
+	// of the broker's ConfigMap.
+	addressTypes string
 	// mayAwaitCertificate reports that the pod may still wait for a certificate with the address of its Kubernetes node,
-	// because it was scheduled less than certificateTime ago.
+	// because it was scheduled less than certificateTimeout ago.
 	mayAwaitCertificate bool
-	// losesMetadata reports that the cluster's metadata is lost with the node's pod.
-	losesMetadata bool
+	// restartLosesMetadata reports that deleting the pod would lose the cluster's metadata, which is on an ephemeral volume.
+	restartLosesMetadata bool
 }
 
 // Options of the plan, which are the same for all clusters.
@@ -129,9 +136,9 @@ type Options struct {
 	// OperatorNamespace is the namespace whose operator pods may connect to all nodes.
 	OperatorNamespace string
 	// EmptyFor is how long a cordoned broker must be observed empty before it is removed, and
-	// EmptyForUncordoned the same for one that cannot be cordoned.
+	// EmptyForUncordoned is that time for a broker that cannot be cordoned.
 	EmptyFor, EmptyForUncordoned time.Duration
-	// NobodyMoves reports that no controller executes KafkaRebalances.
+	// NobodyMoves reports that the operator's rebalance controller is turned off, so that KafkaRebalances are not executed.
 	NobodyMoves bool
 	// AssignsUsers reports that the platform assigns the user IDs of pods.
 	AssignsUsers bool
@@ -145,15 +152,15 @@ type Options struct {
 	ExporterImage string
 }
 
-// Evidence is what each plan of a cluster passes on to the next plan, such as since when something has been observed. It is
-// kept only in memory, and is gathered again if it is lost.
+// Evidence is the memory that each plan of a cluster passes on to the next plan, such as the time since which a broker has been
+// empty. It is not persisted, and is gathered again after a restart of the operator.
 type Evidence struct {
-	// guard remembers since when the brokers that are being removed have been observed empty.
-	guard scaledown.Evidence
+	// scaleDown remembers since when the brokers that are being removed have been observed empty.
+	scaleDown scaledown.Evidence
 	// rebalance remembers the automatic rebalances that have failed.
 	rebalance autorebalance.Attempts
-	// demotingSince is when cordons began to wait for their brokers to be demoted from preferred leaders. That wait is limited.
-	demotingSince time.Time
+	// demotionWaitStart is when the wait for the brokers in Plan.AwaitDemotion began. That wait has a timeout.
+	demotionWaitStart time.Time
 	// addressChanges records since when each broker has had a new address, by pod name.
 	addressChanges map[string]addressChange
 	// RefusedOptions has the dynamic config values that Kafka refused, by config name. An empty value means that Kafka
@@ -163,55 +170,56 @@ type Evidence struct {
 
 // UpdateEvidence stores in e what the next plan needs to know from this plan.
 func (p *Plan) UpdateEvidence(e *Evidence) {
-	e.guard, e.rebalance, e.demotingSince = p.ScaleDown.Memory, p.Rebalance.Memory, p.demotingSince
+	e.scaleDown, e.rebalance, e.demotionWaitStart = p.ScaleDown.Memory, p.Rebalance.Memory, p.demotionWaitStart
 	e.addressChanges = p.addressChanges()
 }
 
-// Decide returns the plan of a cluster for its observed state. It has no side effects.
+// Decide returns the plan of a cluster for its state in Kubernetes (s) and in Kafka (observation). It has no side effects.
 func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Options) *Plan {
-	p := &Plan{versions: decideVersions(s.Kafka, observation.Features), commitments: map[string]commitment{}, operatorNamespace: opts.OperatorNamespace}
+	p := &Plan{versions: decideVersions(s.Kafka, observation.Features), commitments: map[string]commitment{},
+		operatorNamespace: opts.OperatorNamespace}
 	p.noNetworkPolicy = opts.NoNetworkPolicy
 	p.decideOptIns(s)
-	skip := s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true"
+	skipScaleDownCheck := s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true"
 	in := scaledown.Input{
-		Pods: s.guardedPods(), Observed: observation, VersionCordons: p.versions.cordons(), Skip: skip, Memory: evidence.guard,
-		Interval: opts.EmptyFor, UncordonedInterval: opts.EmptyForUncordoned,
+		Pods: s.podsForScaleDown(), Observed: observation, VersionCordons: p.versions.supportsCordon(),
+		Skip: skipScaleDownCheck, Memory: evidence.scaleDown, Interval: opts.EmptyFor, UncordonedInterval: opts.EmptyForUncordoned,
 	}
 	p.layout = assignNodes(s, observation.Registration, nil)
 	in.Leaving = p.layout.leavingBrokers()
 	p.Departure = scaledown.FinishRemoval(in)
-	if p.Restored = p.layout.poolsToRestore(p.Departure); len(p.Restored) > 0 {
+	if p.Restored = p.layout.brokersToRestore(p.Departure); len(p.Restored) > 0 {
 		p.layout = assignNodes(s, observation.Registration, p.Restored)
 		in.Leaving = p.layout.leavingBrokers()
 	}
 	in.Removing, in.LosingRole = p.layout.brokersToRemove(s)
 	p.ScaleDown = scaledown.Decide(in)
-	p.HeldMessage = heldMessageFor(s.Kafka, p.ScaleDown, opts.NobodyMoves)
-	faults, missing := validate(s, p.kafka)
-	p.Problems = slices.Concat(faults, missing)
+	p.HeldMessage = explainBlockedScaleDown(s.Kafka, p.ScaleDown, opts.NobodyMoves)
+	faults, missingRoles := validate(s, p.kafka)
+	p.Problems = slices.Concat(faults, missingRoles)
 	if s.IsContested() {
 		p.Problems = append(p.Problems, "Strimzi overwrites the objects of this cluster")
 	}
-	p.LacksPools = len(faults) == 0 && len(missing) > 0 && s.Kafka.Status.ClusterID == ""
-	p.reviewListeners(s)
-	staying, gained := p.layout.stayingBrokers()
+	p.LacksPools = len(faults) == 0 && len(missingRoles) > 0 && s.Kafka.Status.ClusterID == ""
+	p.decideExternalServices(s)
+	desiredBrokers, addedBrokers := p.layout.desiredBrokers()
 	p.Rebalance = autorebalance.Decide(autorebalance.Input{
-		Kafka: s.Kafka, Rebalances: s.Rebalances, ScaleDown: p.ScaleDown, Staying: staying, Gained: gained, Observed: observation,
-		NoRebalancer: opts.NobodyMoves, Memory: evidence.rebalance, Blocked: p.services.blockedBrokers,
+		Kafka: s.Kafka, Rebalances: s.Rebalances, ScaleDown: p.ScaleDown, Staying: desiredBrokers, Gained: addedBrokers,
+		Observed: observation, NoRebalancer: opts.NobodyMoves, Memory: evidence.rebalance, Blocked: p.services.blockedBrokers,
 	})
 	p.decideNodes(s)
-	p.awaitDemotion(s.Kafka, observation, evidence.demotingSince)
-	p.releaseLastBrokers(s)
+	p.postponeCordonsUntilDemoted(s.Kafka, observation, evidence.demotionWaitStart)
+	p.finishRemovingLastBrokers(s)
 	p.findEphemeralMetadata()
 	if p.encryption = p.decideEncryption(s); p.encryption.refusal != "" {
 		p.Problems = append(p.Problems, p.encryption.refusal)
 	}
-	p.composeNodes(s, observation, evidence.RefusedOptions, opts)
+	p.renderNodes(s, observation, evidence.RefusedOptions, opts)
 	p.decideListeners(s, observation.At)
 	p.decideCertificates(s, observation.At, opts.Domain)
 	p.awaitBootstrapCertificates()
 	p.skipForbiddenCertificates(s)
-	p.timeAddressChanges(s, evidence.addressChanges, observation.At)
+	p.updateAddressChangeTimers(s, evidence.addressChanges, observation.At)
 	return p
 }
 
@@ -225,7 +233,8 @@ type Outcome struct {
 	RebalanceUnchanged bool
 }
 
-// After returns a copy of the plan that is adjusted for an outcome. Later steps and the statuses use this copy.
+// After returns a copy of the plan that reflects what could not be carried out. The rest of the reconciliation, including the
+// status update, uses this copy.
 func (p *Plan) After(s *State, o Outcome) *Plan {
 	after := *p
 	after.NotStarted, after.Nodes = o.NotStarted, slices.Clone(p.Nodes)
@@ -239,21 +248,22 @@ func (p *Plan) After(s *State, o Outcome) *Plan {
 	return &after
 }
 
-// held reports whether removals have to wait.
-func (p *Plan) held() bool {
+// mustRemovalsWait reports whether no node may be removed yet: a broker is not known to be empty, the removal waits for a
+// rebalance, or the resources are invalid.
+func (p *Plan) mustRemovalsWait() bool {
 	return len(p.ScaleDown.Held) > 0 || p.Rebalance.RemovalWaits != "" || len(p.Problems) > 0
 }
 
-// decideNodes decides on the nodes and their roles. While any removal has to wait, no node is removed, and the previous
-// nodes and roles stay as they are.
+// decideNodes sets the desired, the removed and the cordoned nodes. While any removal has to wait, no node is removed and no
+// node loses the broker role, but new nodes are still added.
 func (p *Plan) decideNodes(s *State) {
-	held := p.held()
+	removalsWait := p.mustRemovalsWait()
 	for _, n := range p.layout.pools {
 		desired := n.Desired
-		if held && len(n.Removed) > 0 {
+		if removalsWait && len(n.Removed) > 0 {
 			desired = slices.Sorted(slices.Values(append(slices.Clone(n.Current), n.Added...)))
 		}
-		broker := n.broker || n.wasBroker && held && len(n.UsedToBeBroker) > 0
+		broker := n.broker || n.wasBroker && removalsWait && len(n.UsedToBeBroker) > 0
 		for _, id := range desired {
 			node := nodepool.Node{
 				ID: id, Pool: n.pool.Name, Pod: nodepool.PodName(s.Kafka.Name, n.pool.Name, id), Broker: broker, Controller: n.controller,
@@ -262,7 +272,7 @@ func (p *Plan) decideNodes(s *State) {
 			p.Nodes = append(p.Nodes, Node{pool: n.pool, Node: node})
 		}
 		for _, id := range n.Removed {
-			if !held {
+			if !removalsWait {
 				p.Removed = append(p.Removed, nodepool.Node{
 					ID: id, Pool: n.pool.Name, Pod: nodepool.PodName(s.Kafka.Name, n.pool.Name, id), Broker: broker, Controller: n.controller,
 				})
@@ -283,17 +293,17 @@ func (p *Plan) desiredCordon(kafka *apiv1.Kafka) map[int32]bool {
 		cordoned[id] = true
 	}
 	// The error is ignored here, because the function validate reports an invalid annotation.
-	byHand, _ := nodepool.ParseCordon(kafka.Annotations[apiv1.AnnotationCordon])
-	for _, m := range p.Nodes {
-		if m.Broker && byHand.Contains(m.ID) {
-			cordoned[m.ID] = true
+	annotatedIDs, _ := nodepool.ParseCordon(kafka.Annotations[apiv1.AnnotationCordon])
+	for _, n := range p.Nodes {
+		if n.Broker && annotatedIDs.Contains(n.ID) {
+			cordoned[n.ID] = true
 		}
 	}
 	return cordoned
 }
 
-// NeedsWrites reports whether carrying out the plan writes anything to Kubernetes, other than the parts of statuses that only
-// inform the user. If so, the caller plans again from uncached reads.
+// NeedsWrites reports whether carrying out the plan writes anything to Kubernetes. If so, the caller plans again from uncached
+// reads. Status fields that only inform the user do not count as writes.
 func (p *Plan) NeedsWrites(s *State) bool {
 	waiting, done := p.ControllerPods(s)
 	changes, err := p.Changes(s)
@@ -312,6 +322,6 @@ func (p *Plan) NeedsWrites(s *State) bool {
 
 // AwaitsKafka reports whether the plan waits for a change in Kafka, or for an address.
 func (p *Plan) AwaitsKafka() bool {
-	return len(p.ScaleDown.Cordon) > 0 || len(p.layout.leaving) > 0 || len(p.layout.waiting) > 0 || len(p.Removed) > 0 ||
-		len(p.addressWaits) > 0 && !p.addressOverdue || slices.ContainsFunc(p.Nodes, func(m Node) bool { return m.addressChange.isRecent })
+	return len(p.ScaleDown.Cordon) > 0 || len(p.layout.leaving) > 0 || len(p.layout.poolsAwaitingIDs) > 0 || len(p.Removed) > 0 ||
+		len(p.addressWaits) > 0 && !p.addressOverdue || slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.addressChange.isRecent })
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestNotReadyReasonNamesOnlyWhatKeepsThePodFromRunning(t *testing.T) {
+func TestStatusMessageExplainsWhyAPodIsNotReady(t *testing.T) {
 	kafka := &apiv1.Kafka{}
 	kafka.Spec.Kafka.Rack = &apiv1.Rack{TopologyKey: "zone"}
 	ended := func(code int32) corev1.PodStatus {
@@ -72,8 +72,8 @@ func TestReadyConditionNamesTheKubernetesNodeOfAPodThatIsStuckTerminating(t *tes
 	s := &State{Pods: map[string]*corev1.Pod{
 		"c-brokers-0": {ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: &deadline}, Spec: corev1.PodSpec{NodeName: "worker-7"}},
 	}}
-	for late, want := range map[time.Duration]bool{-time.Second: false, cleanupTime: false, cleanupTime + time.Second: true} {
-		ready, _ := p.mainCondition(s, observed.Cluster{At: deadline.Add(late)}, nil)
+	for late, want := range map[time.Duration]bool{-time.Second: false, podCleanupTimeout: false, podCleanupTimeout + time.Second: true} {
+		ready, _ := p.readyCondition(s, observed.Cluster{At: deadline.Add(late)}, nil)
 		if ready.Reason != ReasonPodsNotReady || strings.Contains(ready.Message, "worker-7") != want {
 			t.Errorf("%s after the grace period: %+v", late, ready)
 		}

@@ -18,13 +18,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// mainCondition returns the Ready condition, which is true only if no change is outstanding, because scripts wait for it
-// after a change. A blocked scale-down does not count as outstanding: a warning reports it, as with Strimzi. fault reports
-// that the cluster will not become ready by itself.
-func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed error) (_ apiv1.Condition, fault bool) {
+// readyCondition returns the Kafka's Ready condition. isFault reports that the cluster will not become ready by itself.
+//
+// The condition is true only if no change is outstanding, because scripts wait for it after a change. A blocked scale-down does
+// not count as outstanding: a warning reports it, as with Strimzi.
+func (p *Plan) readyCondition(s *State, observation observed.Cluster, reconcileErr error) (_ apiv1.Condition, isFault bool) {
 	if len(p.Problems) > 0 {
 		message := strings.Join(p.Problems, "; ")
-		if slices.ContainsFunc(p.Nodes, func(m Node) bool { return m.DesiredPod != nil }) {
+		if slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.DesiredPod != nil }) {
 			message += "; until this is corrected, the pods keep the last accepted configuration, and missing pods are recreated from it"
 		}
 		return conditions.Unready(apiv1.ReasonInvalidResourceException, message), !p.LacksPools
@@ -35,22 +36,23 @@ func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed erro
 	if p.versions.refusal != "" {
 		return conditions.Unready(ReasonUnsupportedVersion, p.versions.refusal), true
 	}
-	if failed != nil {
-		return conditions.Unready(ReasonReconciliationFailed, failed.Error()), true
+	if reconcileErr != nil {
+		return conditions.Unready(ReasonReconciliationFailed, reconcileErr.Error()), true
 	}
 	if unready := p.unreadyPods(s, observation.At); len(unready) > 0 {
 		return conditions.Unready(ReasonPodsNotReady, "these pods are not ready: "+strings.Join(unready, ", ")), p.hasStuckNode(s, observation.At)
 	}
 	if err := observation.Quorum.Err(); errors.Is(err, observed.ErrNoActiveController) {
-		return conditions.Unready(ReasonNoActiveController, err.Error()+". "+p.controllersToCheck()), false
+		return conditions.Unready(ReasonNoActiveController, err.Error()+". "+p.explainHowToCheckControllers()), false
 	}
-	if len(p.services.held) > 0 {
-		return conditions.Unready(reasonLoadBalancerHeld, "clients cannot connect through these Services, which are held back: "+words.List(p.services.held, words.Few)), true
+	if len(p.services.withheld) > 0 {
+		return conditions.Unready(reasonLoadBalancerHeld,
+			"clients cannot connect through these Services, which are held back: "+words.List(p.services.withheld, words.Few)), true
 	}
 	if len(p.addressWaits) > 0 {
 		return conditions.Unready(ReasonAddressPending, words.List(p.addressWaits, words.Few)), p.addressOverdue
 	}
-	if outstanding := p.outstanding(s, observation); len(outstanding) > 0 {
+	if outstanding := p.describeOutstandingChanges(s, observation); len(outstanding) > 0 {
 		return conditions.Unready(apiv1.ReasonRollingUpdate, strings.Join(outstanding, "; ")), false
 	}
 	return Condition(apiv1.ConditionReady, "", ""), false
@@ -58,95 +60,95 @@ func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed erro
 
 // hasStuckNode reports whether the pod of a node is not expected to become ready by itself.
 func (p *Plan) hasStuckNode(s *State, now time.Time) bool {
-	return slices.ContainsFunc(p.Nodes, func(m Node) bool {
-		pod := s.Pods[m.Pod]
+	return slices.ContainsFunc(p.Nodes, func(n Node) bool {
+		pod := s.Pods[n.Pod]
 		switch state := podState(pod); {
-		case m.Err != nil, m.awaitsHeldService:
+		case n.Err != nil, n.awaitsWithheldService:
 			return true
-		case state == rolling.Missing && m.awaitsAddress != "":
+		case state == rolling.Missing && n.missingAddress != "":
 			return p.addressOverdue
 		case state == rolling.Missing:
-			return m.awaitsIssuer != notIssued && (m.DesiredPod == nil || m.Incomplete)
+			return n.issuerWaitReason != certificateNotIssued && (n.DesiredPod == nil || n.Incomplete)
 		case state == rolling.Terminating:
-			return now.Sub(pod.DeletionTimestamp.Time) >= startTime
+			return now.Sub(pod.DeletionTimestamp.Time) >= podStartTimeout
 		case state == rolling.Unschedulable: // an autoscaler may add a machine
-			return now.Sub(pod.CreationTimestamp.Time) >= startTime
+			return now.Sub(pod.CreationTimestamp.Time) >= podStartTimeout
 		default:
 			return state == rolling.Unready && !isStarting(pod, now)
 		}
 	})
 }
 
-// awaitsUser reports whether a warning describes a problem that blocks a node until a user acts.
-func awaitsUser(w Warning) bool {
+// needsUserAction reports whether a warning describes a problem that blocks a node until a user acts.
+func needsUserAction(w Warning) bool {
 	return slices.Contains([]string{ReasonPodInvalid, ReasonDiskReturned, ReasonDiskTerminating, ReasonVolumesHoldReplicas, ReasonMetadataMissing}, w.Reason)
 }
 
 // unreadyPods names the pods that are not ready, with the reasons.
 func (p *Plan) unreadyPods(s *State, now time.Time) []string {
 	var unready []string
-	for _, m := range p.Nodes {
-		if pod := s.Pods[m.Pod]; !podIsReady(pod) || m.Err != nil {
-			unready = append(unready, m.Pod+cmp.Or(overdueReason(pod, now), s.notReadyReason(m, pod)))
+	for _, n := range p.Nodes {
+		if pod := s.Pods[n.Pod]; !podIsReady(pod) || n.Err != nil {
+			unready = append(unready, n.Pod+cmp.Or(stuckTerminatingReason(pod, now), s.notReadyReason(n, pod)))
 		}
 	}
 	return unready
 }
 
-// outstanding lists the desired changes that are not made yet although all pods are ready.
-func (p *Plan) outstanding(s *State, observation observed.Cluster) []string {
+// describeOutstandingChanges lists the desired changes that are not made yet although all pods are ready.
+func (p *Plan) describeOutstandingChanges(s *State, observation observed.Cluster) []string {
 	var all []string
 	if outdated := p.outdatedPods(s); len(outdated) > 0 {
 		all = append(all, "these pods have yet to be restarted: "+words.List(outdated, words.Few))
 	}
 	leaving := maps.Clone(s.Pods)
-	for _, m := range p.Nodes {
-		delete(leaving, m.Pod)
+	for _, n := range p.Nodes {
+		delete(leaving, n.Pod)
 	}
 	if len(leaving) > 0 {
 		all = append(all, "these pods are being removed: "+words.List(slices.Sorted(maps.Keys(leaving)), words.Few))
 	}
-	if pools := p.layout.waiting; len(pools) > 0 {
+	if pools := p.layout.poolsAwaitingIDs; len(pools) > 0 {
 		all = append(all, "these node pools wait for new nodes: "+words.List(pools, words.Few))
 	}
-	if options := p.pendingOptions; len(options) > 0 {
-		all = append(all, "these options have yet to be changed: "+words.List(options, words.Few))
+	if configs := p.pendingConfigs; len(configs) > 0 {
+		all = append(all, "these options have yet to be changed: "+words.List(configs, words.Few))
 	}
-	if version := p.versions.raise(observation.Features, true); version != "" {
+	if version := p.versions.metadataVersionToFinalize(observation.Features, true); version != "" {
 		all = append(all, "the metadata version has yet to be raised to "+version)
 	}
 	return all
 }
 
-// startTime is how long it may take to create the containers of a pod. It is also the time within which Kafka exits if it
-// cannot run with its configuration.
-const startTime = 5 * time.Minute
+// podStartTimeout is how long it may take to create the containers of a pod. It also serves to recognize a crash at startup: a
+// Kafka process that cannot run with its configuration exits within this time.
+const podStartTimeout = 5 * time.Minute
 
-// isStarting reports whether a pod that is not ready may become ready without a change.
+// isStarting reports whether a pod is not ready but still starting normally, so that it may become ready by itself.
 func isStarting(pod *corev1.Pod, now time.Time) bool {
-	if podState(pod) != rolling.Unready || hasFailed(pod) {
+	if podState(pod) != rolling.Unready || isCrashLooping(pod) {
 		return false
 	}
 	running := len(pod.Status.ContainerStatuses) > 0
 	for _, c := range containersOf(pod) {
 		if c.State.Waiting != nil {
 			running = false
-			if !slices.Contains([]string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}, c.State.Waiting.Reason) && !awaitsKey(c, brokerpod.KeyRack) &&
-				!awaitsKey(c, brokerpod.KeyAdvertised) {
+			if !slices.Contains([]string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}, c.State.Waiting.Reason) &&
+				!awaitsConfigMapKey(c, brokerpod.KeyRack) && !awaitsConfigMapKey(c, brokerpod.KeyAdvertised) {
 				return false
 			}
 		}
 	}
 	// Once it runs, Kafka may recover its logs for hours.
-	return running || now.Sub(pod.CreationTimestamp.Time) < startTime
+	return running || now.Sub(pod.CreationTimestamp.Time) < podStartTimeout
 }
 
-// hasFailed reports whether a container of a pod has repeatedly exited soon after its start. A single exit is no sign of a
+// isCrashLooping reports whether a container of a pod has repeatedly exited soon after its start. A single exit is no sign of a
 // fault, because Kafka also exits after a minute if it finds no controller quorum.
-func hasFailed(pod *corev1.Pod) bool {
+func isCrashLooping(pod *corev1.Pod) bool {
 	return podState(pod) == rolling.Unready && slices.ContainsFunc(containersOf(pod), func(c corev1.ContainerStatus) bool {
 		ended := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)
-		return c.RestartCount > 2 && ended != nil && ended.FinishedAt.Sub(ended.StartedAt.Time) < startTime
+		return c.RestartCount > 2 && ended != nil && ended.FinishedAt.Sub(ended.StartedAt.Time) < podStartTimeout
 	})
 }
 

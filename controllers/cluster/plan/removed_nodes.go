@@ -19,10 +19,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file handles the removal of Kafka nodes. A node is first dropped from its pool's status, and is "leaving" from then on.
+// Its pod is deleted, its broker is unregistered from Kafka, and finally its other objects are deleted. A node that only loses
+// the broker role, and stays as a controller, also counts as leaving.
+//
+// The type layout, which several functions here use, is the assignment of node IDs to pools.
+
 // leavingNode is a node that is being removed, or that is losing its role as a broker.
 type leavingNode struct {
 	id int32
-	// pool of the node; empty if it is not known.
+	// pool is the name of the node's pool; empty if it is not known.
 	pool string
 	// broker reports that the node may be registered with Kafka.
 	broker bool
@@ -30,9 +36,10 @@ type leavingNode struct {
 	staysController bool
 }
 
-// findLeaving finds the nodes that still have objects but are no longer in their pool's status, and the controllers that
-// have lost the broker role but still run as brokers.
-func (s *State) findLeaving(out *layout, current map[int32]bool) {
+// findLeavingNodes adds to out.leaving the nodes that still have objects although their pool's status has dropped them, and the
+// controllers that have lost the broker role but still run as brokers. current has the IDs of the nodes that the pools still
+// have.
+func (s *State) findLeavingNodes(out *layout, current map[int32]bool) {
 	for _, n := range out.pools {
 		for _, id := range s.idsInUse(n.pool) {
 			if current[id] {
@@ -58,9 +65,9 @@ func (s *State) findLeaving(out *layout, current map[int32]bool) {
 	}
 }
 
-// findUnknownBrokers finds brokers that are registered with Kafka, but are no longer brokers in
-// Kubernetes.
-func (s *State) findUnknownBrokers(out *layout, current map[int32]bool, known observed.Registration) {
+// findStaleRegistrations adds to out.leaving the brokers that are still registered with Kafka although no pool has them as
+// brokers. Such a node is either only a controller by now, or it is fenced and has no pod.
+func (s *State) findStaleRegistrations(out *layout, current map[int32]bool, registered observed.Registration) {
 	controllers := map[int32]string{}
 	for _, n := range out.pools {
 		if n.broker || n.wasBroker {
@@ -70,8 +77,8 @@ func (s *State) findUnknownBrokers(out *layout, current map[int32]bool, known ob
 			controllers[id] = n.pool.Name
 		}
 	}
-	pods := s.guardedPods()
-	for _, b := range known.Brokers {
+	pods := s.podsForScaleDown()
+	for _, b := range registered.Brokers {
 		if _, found := out.leaving[b.ID]; found {
 			continue
 		}
@@ -93,33 +100,33 @@ func (l layout) leavingBrokers() []int32 {
 	return slices.Sorted(slices.Values(ids))
 }
 
-// poolsToRestore returns the leaving brokers whose removal must be undone because they have replicas, as a map from ID to pool
+// brokersToRestore returns the leaving brokers whose removal must be undone because they have replicas, as a map from ID to pool
 // name. A node whose pool is not known is left out.
-func (l layout) poolsToRestore(d scaledown.Removal) map[int32]string {
-	back := map[int32]string{}
+func (l layout) brokersToRestore(d scaledown.Removal) map[int32]string {
+	poolByID := map[int32]string{}
 	for _, v := range d.Restore {
 		if pool := l.leaving[v.ID].pool; pool != "" {
-			back[v.ID] = pool
+			poolByID[v.ID] = pool
 		}
 	}
-	return back
+	return poolByID
 }
 
 // brokersToRemove returns the brokers that are to be removed, and the brokers that are to lose the broker role. Neither change
 // is recorded in the pools' statuses yet.
-func (l layout) brokersToRemove(s *State) (removing, losing []int32) {
+func (l layout) brokersToRemove(s *State) (removing, losingRole []int32) {
 	for _, n := range l.pools {
 		for _, id := range n.Removed {
-			broker, running := s.runsAsBroker(nodepool.PodName(s.Kafka.Name, n.pool.Name, id))
-			if broker || !running && (n.wasBroker || n.broker) {
+			broker, hasPod := s.runsAsBroker(nodepool.PodName(s.Kafka.Name, n.pool.Name, id))
+			if broker || !hasPod && (n.wasBroker || n.broker) {
 				removing = append(removing, id)
 			}
 		}
-		losing = append(losing, n.UsedToBeBroker...)
+		losingRole = append(losingRole, n.UsedToBeBroker...)
 	}
 	slices.Sort(removing)
-	slices.Sort(losing)
-	return removing, losing
+	slices.Sort(losingRole)
+	return removing, losingRole
 }
 
 // deletions are the changes that delete a node's remaining objects; none while it has a pod.
@@ -139,18 +146,18 @@ func (l leavingNode) deletions(s *State) []Change {
 		add(cm)
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Claims)) {
-		if claim := s.Claims[name]; l.deletes(s, claim) {
-			add(claim)
+		if pvc := s.Claims[name]; l.shouldDeletePVC(s, pvc) {
+			add(pvc)
 		}
 	}
 	return changes
 }
 
-// deletes reports whether a PVC is deleted with the node.
-func (l leavingNode) deletes(s *State, claim *corev1.PersistentVolumeClaim) bool {
-	id, ok := nodeIDOf(claim, s.Kafka.Name, l.pool)
-	isOfNode := ok && id == l.id && claim.Labels[apiv1.LabelPoolName] == l.pool
-	return isOfNode && claim.DeletionTimestamp == nil && s.isDeletedWithNode(claim) && !s.outlivesNode(claim)
+// shouldDeletePVC reports whether a PVC is deleted with the node.
+func (l leavingNode) shouldDeletePVC(s *State, pvc *corev1.PersistentVolumeClaim) bool {
+	id, ok := nodeIDOf(pvc, s.Kafka.Name, l.pool)
+	isOfNode := ok && id == l.id && pvc.Labels[apiv1.LabelPoolName] == l.pool
+	return isOfNode && pvc.DeletionTimestamp == nil && s.isDeletedWithNode(pvc) && !s.isRetainedByPool(pvc)
 }
 
 // Deletions returns the changes that delete the remaining objects of removed nodes, grouped by node. A broker is included
@@ -175,32 +182,33 @@ func (p *Plan) Deletions(s *State, unregistered []int32) [][]Change {
 // PoolOf names the pool of a leaving node; empty if it is not known.
 func (p *Plan) PoolOf(leaving int32) string { return p.layout.leaving[leaving].pool }
 
-// keptClaims returns the changes that protect the PVCs of removed nodes from being deleted, either with their Kafka or by
-// the operator. This is needed because a user may set deleteClaim: false in the same change as the scale-down.
-func (p *Plan) keptClaims(s *State) []Change {
+// retainPVCsOfRemovedNodes returns the patches that keep the PVCs of removed nodes if their pool has deleteClaim: false. A user
+// may set that field in the same change as the scale-down. The PVCs are then still owned by the Kafka, and without the patches
+// they would be deleted, either with the Kafka or by the operator.
+func (p *Plan) retainPVCsOfRemovedNodes(s *State) []Change {
 	nodes := map[string]bool{}
-	for _, m := range p.Nodes {
-		nodes[m.Pod] = true
+	for _, n := range p.Nodes {
+		nodes[n.Pod] = true
 	}
 	var changes []Change
 	for _, name := range slices.Sorted(maps.Keys(s.Claims)) {
-		claim := s.Claims[name]
-		if nodes[claim.Labels[apiv1.LabelPodName]] || !s.isDeletedWithNode(claim) || !s.outlivesNode(claim) {
+		pvc := s.Claims[name]
+		if nodes[pvc.Labels[apiv1.LabelPodName]] || !s.isDeletedWithNode(pvc) || !s.isRetainedByPool(pvc) {
 			continue
 		}
-		desired := claim.DeepCopy()
+		desired := pvc.DeepCopy()
 		desired.OwnerReferences = nil
 		metav1.SetMetaDataAnnotation(&desired.ObjectMeta, apiv1.AnnotationDeleteClaim, "false")
-		if kept, why := brokerpod.ClaimChange(claim, desired); kept != nil {
-			changes = append(changes, Change{Verb: Patch, Object: kept, Live: claim, Reason: fmt.Sprint(why)})
+		if patched, why := brokerpod.ClaimChange(pvc, desired); patched != nil {
+			changes = append(changes, Change{Verb: Patch, Object: patched, Live: pvc, Reason: fmt.Sprint(why)})
 		}
 	}
 	return changes
 }
 
 // isDeletedWithNode reports whether a PVC is deleted with its node, which is the case if the Kafka owns the PVC.
-func (s *State) isDeletedWithNode(claim *corev1.PersistentVolumeClaim) bool {
-	for _, o := range claim.OwnerReferences {
+func (s *State) isDeletedWithNode(pvc *corev1.PersistentVolumeClaim) bool {
+	for _, o := range pvc.OwnerReferences {
 		if o.UID == s.Kafka.UID {
 			return true
 		}
@@ -208,25 +216,25 @@ func (s *State) isDeletedWithNode(claim *corev1.PersistentVolumeClaim) bool {
 	return false
 }
 
-// outlivesNode reports whether a PVC's pool has deleteClaim: false. It reads the pool, because the PVC's owner reference may
+// isRetainedByPool reports whether a PVC's pool has deleteClaim: false. It reads the pool, because the PVC's owner reference may
 // not reflect that setting yet.
-func (s *State) outlivesNode(claim *corev1.PersistentVolumeClaim) bool {
-	pool := s.Pool(claim.Labels[apiv1.LabelPoolName])
+func (s *State) isRetainedByPool(pvc *corev1.PersistentVolumeClaim) bool {
+	pool := s.Pool(pvc.Labels[apiv1.LabelPoolName])
 	if pool == nil {
 		return false
 	}
-	id, ok := nodeIDOf(claim, s.Kafka.Name, pool.Name)
+	id, ok := nodeIDOf(pvc, s.Kafka.Name, pool.Name)
 	node := nodepool.Node{ID: id, Pod: nodepool.PodName(s.Kafka.Name, pool.Name, id)}
 	return ok && slices.ContainsFunc(brokerconfig.Volumes(pool, node), func(v brokerconfig.Volume) bool {
-		return v.ClaimName == claim.Name && !v.DeleteClaim
+		return v.ClaimName == pvc.Name && !v.DeleteClaim
 	})
 }
 
-// releaseLastBrokers completes the removal of a cluster's last brokers without Kafka: if no broker runs
-// or is desired, none can answer or unregister them.
-func (p *Plan) releaseLastBrokers(s *State) {
-	for _, m := range p.Nodes {
-		if m.Broker {
+// finishRemovingLastBrokers treats all leaving brokers that wait for Kafka as gone if the cluster has no broker left, neither
+// running nor desired. Unregistering them would need a running broker, so the wait would never end.
+func (p *Plan) finishRemovingLastBrokers(s *State) {
+	for _, n := range p.Nodes {
+		if n.Broker {
 			return
 		}
 	}
@@ -251,21 +259,22 @@ func (p *Plan) removesNodes() bool {
 	return false
 }
 
-// heldMessageFor says why brokers are not removed yet, and who has to move their replicas. It is empty if no removal waits.
-func heldMessageFor(kafka *apiv1.Kafka, guard scaledown.Decision, nobodyMoves bool) string {
+// explainBlockedScaleDown says why brokers are not removed yet, and who has to move their replicas. It is empty if no removal
+// waits.
+func explainBlockedScaleDown(kafka *apiv1.Kafka, scaleDown scaledown.Decision, noRebalancer bool) string {
 	switch {
 	case !autorebalance.Enabled(kafka, apiv1.ModeRemoveBrokers):
-		return guard.Message(scaledown.MovesUser)
-	case nobodyMoves:
-		return guard.Message(scaledown.MovesNobody)
+		return scaleDown.Message(scaledown.MovesUser)
+	case noRebalancer:
+		return scaleDown.Message(scaledown.MovesNobody)
 	}
-	return guard.Message(scaledown.MovesSluice)
+	return scaleDown.Message(scaledown.MovesSluice)
 }
 
-// chosenForRemoval returns a warning if the pool's annotation strimzi.io/remove-node-ids lists existing nodes although no
-// scale-down is in progress. The annotation may be left over from an earlier scale-down, and would then apply to newer nodes
-// with the same IDs.
-func (n poolNodes) chosenForRemoval() string {
+// describeLeftoverRemoveNodeIDs returns a warning if the pool's annotation strimzi.io/remove-node-ids lists existing nodes
+// although no scale-down is in progress. The annotation may be left over from an earlier scale-down, and would then apply to
+// newer nodes with the same IDs.
+func (n poolNodes) describeLeftoverRemoveNodeIDs() string {
 	listed, err := nodepool.ParseIDs(n.pool.Annotations[apiv1.AnnotationRemoveNodeIDs])
 	if err != nil || len(n.Removed) > 0 {
 		return ""
@@ -284,8 +293,9 @@ func (n poolNodes) chosenForRemoval() string {
 		words.Kubectl("annotate", "kafkanodepool", []string{n.pool.Name}, n.pool.Namespace, apiv1.AnnotationRemoveNodeIDs+"-"))
 }
 
-// removalWaits says which rebalance the removal of empty brokers waits for; empty if it waits for none.
-func (p *Plan) removalWaits() string {
+// describeRemovalAwaitingRebalance returns a warning if brokers are already empty, but their removal still waits for a
+// rebalance.
+func (p *Plan) describeRemovalAwaitingRebalance() string {
 	if p.Rebalance.RemovalWaits == "" || len(p.ScaleDown.Held) > 0 || !p.removesNodes() {
 		return ""
 	}

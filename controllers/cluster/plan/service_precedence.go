@@ -14,24 +14,27 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// If a listener and a Service template set the same annotation or label, the template takes precedence, as in Strimzi. In
-// Sluice 0.3.0 the listener took precedence. The listeners that 0.3.0 opened keep that behavior, because otherwise an
-// upgrade could make their load balancers public. They are recognized by their Services, which lack AnnotationPrecedence.
+// A listener's configuration and a Service template can set the same annotation or label to different values. These constants
+// say which value takes precedence.
+//
+// Normally the template's value does, as in Strimzi. In Sluice 0.3.0 the listener's value did. Listeners that were created
+// under 0.3.0 keep that behavior, because otherwise an upgrade could make their load balancers public. They are recognized by
+// their Services, which lack apiv1.AnnotationPrecedence.
 const (
-	ofTemplate = "template"
-	ofListener = "listener"
+	precedenceTemplate = "template"
+	precedenceListener = "listener"
 )
 
-// decidePrecedence decides whose values a listener's Services get, and reports the conflicts. While there is a conflict, the
-// decision is also recorded on the cluster's headless Service, so that it is still known if all Services of the listener are
-// deleted.
+// decidePrecedence decides whether a listener's Services get the values of the listener or of the template. conflicts names the
+// annotations and labels that both set differently. While there is a conflict, the user gets a warning, and the decision is
+// recorded on the cluster's headless Service, so that it is still known if all Services of the listener are deleted.
 func (p *Plan) decidePrecedence(s *State, l apiv1.KafkaListener, services, conflicts []string) {
 	precedence, known := s.precedenceOf(l, services)
-	if precedence == ofListener {
-		p.services.listenerFirst = append(p.services.listenerFirst, l.Name)
+	if precedence == precedenceListener {
+		p.services.listenersOverridingTemplate = append(p.services.listenersOverridingTemplate, l.Name)
 	}
 	for _, name := range services {
-		p.services.templateFirst[name] = precedence == ofTemplate
+		p.services.templateWins[name] = precedence == precedenceTemplate
 	}
 	if len(conflicts) == 0 {
 		return
@@ -39,7 +42,7 @@ func (p *Plan) decidePrecedence(s *State, l apiv1.KafkaListener, services, confl
 	conflict := fmt.Sprintf("listener %s has another value for the %s", l.Name, words.List(conflicts, words.Few))
 	if !known {
 		for _, name := range services {
-			p.services.hold(name)
+			p.services.withhold(name)
 		}
 		p.warn(reasonLoadBalancerHeld, "%s. Its Services are not created again, because it is unknown which value they had. Remove one of the two values", conflict)
 		return
@@ -57,18 +60,18 @@ func (s *State) precedenceOf(l apiv1.KafkaListener, services []string) (_ string
 	}
 	existing := s.servicesOf(l, services)
 	switch {
-	case slices.Contains(recorded, l.Name+"="+ofTemplate),
-		slices.ContainsFunc(existing, func(s *corev1.Service) bool { return s.Annotations[apiv1.AnnotationPrecedence] == ofTemplate }):
-		return ofTemplate, true
-	case slices.Contains(recorded, l.Name+"="+ofListener), len(existing) > 0:
-		return ofListener, true
+	case slices.Contains(recorded, l.Name+"="+precedenceTemplate),
+		slices.ContainsFunc(existing, func(s *corev1.Service) bool { return s.Annotations[apiv1.AnnotationPrecedence] == precedenceTemplate }):
+		return precedenceTemplate, true
+	case slices.Contains(recorded, l.Name+"="+precedenceListener), len(existing) > 0:
+		return precedenceListener, true
 	}
 	for _, pod := range s.Pods {
 		if brokerpod.HasLabelOf(pod.Labels, l) {
-			return ofTemplate, false
+			return precedenceTemplate, false
 		}
 	}
-	return ofTemplate, true
+	return precedenceTemplate, true
 }
 
 // servicesOf returns the existing Services of a listener. The Services of a renamed listener are found by the listener's

@@ -23,9 +23,9 @@ import (
 // be changed.
 type State struct {
 	Kafka *apiv1.Kafka
-	// Pools with the cluster's label, sorted by name.
+	// Pools are the node pools with the cluster's label, sorted by name.
 	Pools []*apiv1.KafkaNodePool
-	// OtherPools are the names of pools that also have the cluster's label, but their nodes belong to another Kafka cluster.
+	// OtherPools are the names of pools that have the cluster's label although their nodes belong to another Kafka cluster.
 	OtherPools []string
 	// Pods, ConfigMaps and Claims (PVCs) of the Kafka nodes, by name.
 	Pods       map[string]*corev1.Pod
@@ -38,8 +38,8 @@ type State struct {
 	Certificates map[string]*certmanagerv1.Certificate
 	Issuers      map[string]*certmanagerv1.Issuer
 	Secrets      map[string]*corev1.Secret
-	// UnreadSecrets names the Secrets that are left out of Secrets although they are named like one of the cluster's CAs,
-	// because they lack the cluster's labels or have another owner.
+	// UnreadSecrets names the Secrets that have the name of one of the cluster's CAs, but lack the cluster's labels or have
+	// another owner. They are left out of Secrets.
 	UnreadSecrets []string
 	// IssuerCA is the user's Secret with the CA of the user's own issuer; nil if there is none. It is only read.
 	IssuerCA *corev1.Secret
@@ -47,12 +47,12 @@ type State struct {
 	Trust *corev1.ConfigMap
 	// NoCertManager reports that cert-manager is not installed, or that the operator may not use it.
 	NoCertManager bool
-	// Revisions store the parts of each node (its ConfigMap, PVCs and pod), by pod name.
+	// Revisions are the ControllerRevisions that store the ConfigMap, PVCs and pod that each node last ran with, by pod name.
 	Revisions map[string][]*appsv1.ControllerRevision
-	// unreadable are the ControllerRevisions that cannot be decoded, by revision name.
-	unreadable map[string]unreadableRevision
-	// Unannotated are the names of the pods that lack the revision annotation, which identifies a pod's configuration, sorted.
-	// A mutating webhook may have removed it.
+	// unreadableRevisions are the ControllerRevisions that cannot be decoded, by revision name.
+	unreadableRevisions map[string]unreadableRevision
+	// Unannotated has the sorted names of the pods that lack the revision annotation, which identifies a pod's configuration. A
+	// mutating webhook may have removed the annotation.
 	Unannotated []string
 	// Facts is the ConfigMap in which the operator publishes Kafka's observed state for the webhooks and the other controllers;
 	// nil if there is none.
@@ -62,14 +62,14 @@ type State struct {
 	Rebalances []*apiv1.KafkaRebalance
 	// PodSets are the names of the StrimziPodSets that Strimzi has created for this cluster.
 	PodSets []string
-	// PodSetsHadPods reports that the status of a StrimziPodSet counts pods, which shows that Strimzi ran the cluster. It is
-	// read only if no pod exists.
+	// PodSetsHadPods reports that the status of a StrimziPodSet has a pod count above zero, which shows that Strimzi ran the
+	// cluster. It is filled in only if no pod exists.
 	PodSetsHadPods bool
 	// StrimziPods are the names of the nodes' pods that Strimzi created, sorted.
 	StrimziPods []string
 	// HasEntityOperator reports that a pod of Strimzi's entity operator exists.
 	HasEntityOperator bool
-	// Racks has the rack of each Kubernetes node that had to be read, by node name.
+	// Racks has the racks of Kubernetes nodes, by node name. It has only the nodes whose rack had to be looked up.
 	Racks map[string]string
 	// NodeAddresses has the addresses of the Kubernetes nodes that brokers advertise, by node name.
 	NodeAddresses map[string][]corev1.NodeAddress
@@ -80,7 +80,8 @@ type State struct {
 	MetricsRules *corev1.ConfigMap
 	// ListenerSecrets are the user's Secrets that brokerCertChainAndKey names, by name.
 	ListenerSecrets map[string]*corev1.Secret
-	// RacksUnreadable reports that the operator may not read Kubernetes nodes.
+	// RacksUnreadable reports that the operator may not read Kubernetes nodes, so that it knows neither their racks nor their
+	// addresses.
 	RacksUnreadable bool
 }
 
@@ -115,7 +116,7 @@ func nodeIDOf(o client.Object, cluster, pool string) (int32, bool) {
 	return int32(id), true
 }
 
-// idsOf are the node IDs of a pool's objects for which keep returns true, ascending.
+// idsOf returns the sorted node IDs of those objects that belong to the pool and for which keep returns true.
 func idsOf[T client.Object](objects map[string]T, cluster, pool string, keep func(T) bool) []int32 {
 	var ids []int32
 	for _, o := range objects {
@@ -132,7 +133,7 @@ func idsOf[T client.Object](objects map[string]T, cluster, pool string, keep fun
 func anyObject[T any](T) bool { return true }
 
 // runsAsBroker reports whether a node's pod is a broker, and whether it has a pod.
-func (s *State) runsAsBroker(pod string) (broker, running bool) {
+func (s *State) runsAsBroker(pod string) (broker, hasPod bool) {
 	p := s.Pods[pod]
 	if p == nil {
 		return false, false
@@ -140,8 +141,9 @@ func (s *State) runsAsBroker(pod string) (broker, running bool) {
 	return p.Labels[apiv1.LabelBrokerRole] == "true", true
 }
 
-// wasBroker reports whether a pool's nodes have been brokers until now: according to the roles in the pool's status, which
-// change only when a change of roles is carried out, or according to its pods if the status was lost.
+// wasBroker reports whether a pool's nodes have been brokers until now, whatever its spec says. It reads the roles in the
+// pool's status, which are updated only when a change of roles is carried out. If the status was lost, it reads the pods'
+// labels.
 func (s *State) wasBroker(pool *apiv1.KafkaNodePool) bool {
 	if len(pool.Status.Roles) > 0 {
 		return slices.Contains(pool.Status.Roles, apiv1.RoleBroker)
@@ -154,8 +156,8 @@ func (s *State) wasBroker(pool *apiv1.KafkaNodePool) bool {
 	return false
 }
 
-// wasController reports whether a pool's nodes have been controllers until now: by its status, or by its pods
-// and disks if the pool was deleted and applied again.
+// wasController reports whether a pool's nodes have been controllers until now. It reads the roles in the pool's status. If the
+// pool was deleted and applied again, and so has no status, it reads the labels of the pods and PVCs.
 func (s *State) wasController(pool *apiv1.KafkaNodePool) bool {
 	if len(pool.Status.Roles) > 0 {
 		return slices.Contains(pool.Status.Roles, apiv1.RoleController)
@@ -185,8 +187,8 @@ func (s *State) idsInUse(pool *apiv1.KafkaNodePool) []int32 {
 	return append(ids, idsOf(s.Claims, s.Kafka.Name, pool.Name, s.isDeletedWithNode)...)
 }
 
-// guardedPods returns the pods of all nodes for the scale-down checks, by node ID, including terminating pods.
-func (s *State) guardedPods() map[int32]scaledown.Pod {
+// podsForScaleDown returns the pods of all nodes for the scale-down checks, by node ID, including terminating pods.
+func (s *State) podsForScaleDown() map[int32]scaledown.Pod {
 	pods := map[int32]scaledown.Pod{}
 	for _, pod := range s.Pods {
 		if id, ok := nodeIDOf(pod, s.Kafka.Name, pod.Labels[apiv1.LabelPoolName]); ok {

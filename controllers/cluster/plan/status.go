@@ -26,8 +26,8 @@ func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *apiv1.
 	}
 	status.KafkaNodePools = nil
 	for _, n := range p.layout.pools {
-		// Leave out a pool without nodes that was refused because it would add controllers. The admission webhook treats a pool
-		// in this list as part of the cluster, and would accept it when it is applied again.
+		// Leave out a new pool that was refused because it would add controllers. The admission webhook treats each pool in
+		// this list as part of the cluster, so it would accept the refused pool the next time that the pool is applied.
 		if n.refusal == "" || len(n.Current) > 0 {
 			status.KafkaNodePools = append(status.KafkaNodePools, apiv1.UsedNodePool{Name: n.pool.Name})
 		}
@@ -94,16 +94,21 @@ const (
 	ReasonMetricsConfigIgnored        = "MetricsConfigIgnored"
 )
 
-// Conditions returns the Kafka's conditions: Ready, one warning for each reason, and, if the cluster will not become ready by
-// itself, the conditions that mark a fault. failed is the error of the reconciliation. found has the warnings that arose while
-// the plan was carried out, which are added to the plan's own warnings.
-func (p *Plan) Conditions(s *State, observation observed.Cluster, failed error, found []Warning) []apiv1.Condition {
-	main, fault := p.mainCondition(s, observation, failed)
-	list := []apiv1.Condition{main}
+// Conditions returns the Kafka's conditions:
+//
+//   - Ready.
+//   - Rebalancing, while an automatic rebalance moves replicas.
+//   - One Warning for each reason, which joins all messages with that reason.
+//   - NotReady and Stalled, if the cluster will not become ready by itself.
+//
+// extraWarnings has the warnings that arose while the plan was carried out. They are added to the plan's own warnings.
+func (p *Plan) Conditions(s *State, observation observed.Cluster, reconcileErr error, extraWarnings []Warning) []apiv1.Condition {
+	ready, fault := p.readyCondition(s, observation, reconcileErr)
+	list := []apiv1.Condition{ready}
 	if moving := p.Rebalance.Moving; moving != "" {
 		list = append(list, Condition(apiv1.ConditionRebalancing, p.Rebalance.MovingFor, moving))
 	}
-	all := append(p.warnings(s, observation), found...)
+	all := append(p.warnings(s, observation), extraWarnings...)
 	slices.SortStableFunc(all, func(a, b Warning) int { return strings.Compare(a.Reason, b.Reason) })
 	for i := 0; i < len(all); {
 		reason, messages := all[i].Reason, []string(nil)
@@ -112,7 +117,7 @@ func (p *Plan) Conditions(s *State, observation observed.Cluster, failed error, 
 		}
 		list = append(list, Condition(apiv1.ConditionWarning, reason, strings.Join(messages, "; ")))
 	}
-	if fault || !conditions.Ready(list) && slices.ContainsFunc(all, awaitsUser) {
+	if fault || !conditions.Ready(list) && slices.ContainsFunc(all, needsUserAction) {
 		return conditions.WithFault(list)
 	}
 	return list
@@ -124,47 +129,47 @@ func Condition(kind, reason, message string) apiv1.Condition {
 }
 
 func (p *Plan) warn(reason, format string, args ...any) {
-	p.ignored = append(p.ignored, Warning{reason, fmt.Sprintf(format, args...)})
+	p.settingWarnings = append(p.settingWarnings, Warning{reason, fmt.Sprintf(format, args...)})
 }
 
 // warnings returns the warnings that follow from the plan itself.
 func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
-	warnings := slices.Clone(p.ignored)
+	warnings := slices.Clone(p.settingWarnings)
 	add := func(reason, message string) {
 		if message != "" {
 			warnings = append(warnings, Warning{reason, message})
 		}
 	}
-	add(p.encryptionProgress(s))
-	add(reasonAuthorizationNotInEffect, p.openAuthorization(s))
+	add(p.describeEncryptionProgress(s))
+	add(reasonAuthorizationNotInEffect, p.describeUnenforcedAuthorization(s))
 	for _, w := range p.Certificates.Warnings {
 		add(w.Reason, w.Message)
 	}
 	add(apiv1.ReasonScaleDownPreventionCheck, p.HeldMessage)
-	add(ReasonControllersCannotChange, p.keptControllers())
+	add(ReasonControllersCannotChange, p.describeRefusedControllerChanges())
 	add(p.Rebalance.Warning.Reason, p.Rebalance.Warning.Message)
-	add(ReasonScaleDownAwaitsRebalance, p.removalWaits())
-	add(ReasonDiskOfAnotherCluster, p.otherClustersDisks(s))
-	add(ReasonPoolOfAnotherCluster, s.ignoredPools())
-	add(reasonMetadataLogStays, p.keptMetadataLogs())
-	add(ReasonDiskTerminating, p.terminatingDisks(s))
-	add(ReasonLogDirOffline, p.offlineLogDirs(observation))
-	add(ReasonDiskReturned, p.returnedDisks())
-	add(ReasonStorageClassNotChanged, p.keptClasses(s))
-	add(ReasonMetadataEphemeral, p.ephemeralMetadata(s))
-	add(ReasonVolumesHoldReplicas, p.volumesInUse(s, observation))
-	add(reasonMetadataVersionNotLowered, p.versions.notLowered)
-	add(ReasonRevisionUnreadable, s.unreadableRevisions())
-	add(ReasonStrimziPodsRemain, s.remainingPods())
+	add(ReasonScaleDownAwaitsRebalance, p.describeRemovalAwaitingRebalance())
+	add(ReasonDiskOfAnotherCluster, p.describePVCsOfOtherClusters(s))
+	add(ReasonPoolOfAnotherCluster, s.describeIgnoredPools())
+	add(reasonMetadataLogStays, p.describeUnmovedMetadataLogs())
+	add(ReasonDiskTerminating, p.describeTerminatingPVCs(s))
+	add(ReasonLogDirOffline, p.describeOfflineLogDirs(observation))
+	add(ReasonDiskReturned, p.describeReaddedPVCs())
+	add(ReasonStorageClassNotChanged, p.describeStorageClassMismatches(s))
+	add(ReasonMetadataEphemeral, p.describeEphemeralMetadata(s))
+	add(ReasonVolumesHoldReplicas, p.describeRemovedVolumesWithReplicas(s, observation))
+	add(reasonMetadataVersionNotLowered, p.versions.notLoweredWarning)
+	add(ReasonRevisionUnreadable, s.describeUnreadableRevisions())
+	add(ReasonStrimziPodsRemain, s.describeRemainingStrimziPods())
 	add(ReasonStrimziEntityOperatorRuns, s.RemainingEntityOperator())
-	add(ReasonAddressPending, p.pendingAddresses(s))
-	add(ReasonAddressOutdated, p.outdatedAddresses(s))
-	add(ReasonAddressShared, p.sharedAddresses(s))
-	add(ReasonNewNodesWait, p.newNodesWait(observation))
+	add(ReasonAddressPending, p.describePendingAddresses(s))
+	add(ReasonAddressOutdated, p.describeOutdatedAddresses(s))
+	add(ReasonAddressShared, p.describeSharedAddresses(s))
+	add(ReasonNewNodesWait, p.describePoolsAwaitingIDs(observation))
 	return warnings
 }
 
-// PoolConditions are the warnings about a pool.
+// PoolConditions returns the Warning conditions for the status of a pool.
 func (p *Plan) PoolConditions(pool string) []apiv1.Condition {
 	n := p.layout.pools[slices.IndexFunc(p.layout.pools, func(n poolNodes) bool { return n.pool.Name == pool })]
 	var list []apiv1.Condition
@@ -174,7 +179,7 @@ func (p *Plan) PoolConditions(pool string) []apiv1.Condition {
 	if n.refusal != "" {
 		list = append(list, Condition(apiv1.ConditionWarning, ReasonControllersCannotChange, n.refusal))
 	}
-	if message := n.chosenForRemoval(); message != "" {
+	if message := n.describeLeftoverRemoveNodeIDs(); message != "" {
 		list = append(list, Condition(apiv1.ConditionWarning, ReasonRemoveNodeIDsSet, message))
 	}
 	return list

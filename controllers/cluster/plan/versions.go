@@ -18,17 +18,17 @@ type versions struct {
 	desired string
 	// oldest is the oldest version that a node may still run.
 	oldest string
-	// metadata is the full desired metadata version, with which new log directories are formatted.
+	// metadata is the desired metadata version in its full form, such as 4.3-IV0. New log directories are formatted with it.
 	metadata string
 	// refusal says why spec.kafka.version is not used; empty if it is used.
 	refusal string
-	// notLowered is the warning for a spec.kafka.metadataVersion that is below the finalized version; otherwise it is empty.
-	notLowered string
+	// notLoweredWarning is the warning for a spec.kafka.metadataVersion that is below the finalized version; otherwise it is empty.
+	notLoweredWarning string
 }
 
-// decideVersions returns the versions in the spec, unless spec.kafka.version is unsupported or too old for the finalized
-// metadata version, in which case its controllers could not read the metadata log. The cluster then keeps its current Kafka
-// version.
+// decideVersions normally returns the versions in the spec. The cluster keeps its current Kafka version instead if
+// spec.kafka.version is unsupported, or is too old for the finalized metadata version. Controllers with too old a version could
+// not read the metadata log.
 func decideVersions(kafka *apiv1.Kafka, features observed.Value[observed.Features]) versions {
 	spec, status := kafka.Spec.Kafka, kafka.Status
 	v := versions{desired: cmp.Or(spec.Version, configdef.Latest())}
@@ -51,15 +51,16 @@ func decideVersions(kafka *apiv1.Kafka, features observed.Value[observed.Feature
 			return v
 		}
 	}
-	if older(v.desired, v.oldest) {
+	if isOlderMinorVersion(v.desired, v.oldest) {
 		v.oldest = v.desired
 	}
 	v.decideMetadata(release, spec.MetadataVersion, finalized)
 	return v
 }
 
-// older compares two versions of Kafka by their minor version.
-func older(a, b string) bool {
+// isOlderMinorVersion reports whether Kafka version a is older than b, ignoring the patch version: 4.2.1 is older than 4.3.0,
+// but not older than 4.2.2.
+func isOlderMinorVersion(a, b string) bool {
 	return configdef.CompareMetadataVersions(minorOf(a), minorOf(b)) < 0
 }
 
@@ -68,8 +69,8 @@ func minorOf(version string) string {
 	return strings.Join(parts[:min(len(parts), 2)], ".")
 }
 
-// cordons reports whether all nodes run a version that can cordon.
-func (v versions) cordons() bool { return brokerconfig.CanCordon(v.oldest) }
+// supportsCordon reports whether all nodes run a Kafka version that can cordon brokers (cordoned.log.dirs).
+func (v versions) supportsCordon() bool { return brokerconfig.CanCordon(v.oldest) }
 
 // VersionRefusal says why spec.kafka.version is not used; empty if it is used.
 func (p *Plan) VersionRefusal() string { return p.versions.refusal }
@@ -80,7 +81,7 @@ func (v *versions) decideMetadata(release configdef.Release, desired, finalized 
 	v.metadata = fullMetadataVersion(release, desired)
 	if finalized != "" && configdef.MetadataVersionForm(finalized) && configdef.CompareMetadataVersions(v.metadata, finalized) < 0 {
 		if desired != "" {
-			v.notLowered = fmt.Sprintf("spec.kafka.metadataVersion: the cluster runs at %s, and Kafka's metadata version is not lowered to %s: "+
+			v.notLoweredWarning = fmt.Sprintf("spec.kafka.metadataVersion: the cluster runs at %s, and Kafka's metadata version is not lowered to %s: "+
 				"set it to %s", finalized, v.metadata, finalized)
 		}
 		v.metadata = finalized
@@ -102,8 +103,9 @@ func fullMetadataVersion(release configdef.Release, desired string) string {
 	return full
 }
 
-// raise is the metadata version to finalize next; empty if there is none, or if a node may not support it yet.
-func (v versions) raise(features observed.Value[observed.Features], allUpgraded bool) string {
+// metadataVersionToFinalize returns the desired metadata version if it is higher than the finalized version, and "" otherwise.
+// It also returns "" unless allUpgraded is true, because a node with an older Kafka version may not support it.
+func (v versions) metadataVersionToFinalize(features observed.Value[observed.Features], allUpgraded bool) string {
 	f, answered := features.Get()
 	if !answered || !allUpgraded || v.metadata == "" || !configdef.MetadataVersionForm(f.MetadataVersion) {
 		return ""
@@ -114,21 +116,21 @@ func (v versions) raise(features observed.Value[observed.Features], allUpgraded 
 	return v.metadata
 }
 
-// allNodesUpgraded reports whether every pod, including leaving ones, runs the desired version, and every broker
-// is available to accept a new metadata version.
+// allNodesUpgraded reports whether every pod runs the desired Kafka version, including the pods of nodes that are being
+// removed. Every broker must also be registered and unfenced, so that it can accept a new metadata version.
 func (p *Plan) allNodesUpgraded(s *State, observation observed.Cluster) bool {
 	registration, answered := observation.Registration.Get()
 	if !answered {
 		return false
 	}
-	for _, m := range p.Nodes {
-		if m.awaitsHeldService && s.Pods[m.Pod] == nil {
+	for _, n := range p.Nodes {
+		if n.awaitsWithheldService && s.Pods[n.Pod] == nil {
 			continue // it will start with the desired version
 		}
-		if s.Pods[m.Pod] == nil {
+		if s.Pods[n.Pod] == nil {
 			return false
 		}
-		if b, ok := registration.Broker(m.ID); m.Broker && (!ok || b.Fenced) {
+		if b, ok := registration.Broker(n.ID); n.Broker && (!ok || b.Fenced) {
 			return false
 		}
 	}
@@ -143,18 +145,20 @@ func (p *Plan) allNodesUpgraded(s *State, observation observed.Cluster) bool {
 // NextMetadataVersion is the metadata version to finalize next; empty if there is none. ready reports whether all
 // nodes support it.
 func (p *Plan) NextMetadataVersion(s *State, observation observed.Cluster) (version string, ready bool) {
-	return p.versions.raise(observation.Features, true), p.versions.raise(observation.Features, p.allNodesUpgraded(s, observation)) != ""
+	return p.versions.metadataVersionToFinalize(observation.Features, true),
+		p.versions.metadataVersionToFinalize(observation.Features, p.allNodesUpgraded(s, observation)) != ""
 }
 
-// fillMetadataVersion sets the metadata version in the status. If Kafka has never answered, it uses the version at which the
-// disks were formatted, because a cluster without a metadata version in its status counts as new.
+// fillMetadataVersion sets the metadata version in the status to the version that Kafka reports. If the controllers are ready
+// but Kafka has never answered, it uses the version with which the disks were formatted. Otherwise the field would stay empty,
+// and the cluster would still count as new.
 func (p *Plan) fillMetadataVersion(s *State, observation observed.Cluster, status *apiv1.KafkaStatus) {
 	f, answered := observation.Features.Get()
 	switch {
 	case status.ClusterID == "": // without a cluster ID to compare, the answer may come from another cluster
 	case answered:
 		status.KafkaMetadataVersion = f.MetadataVersion
-	case status.KafkaMetadataVersion == "" && len(p.Problems) == 0 && p.runsControllers(s):
+	case status.KafkaMetadataVersion == "" && len(p.Problems) == 0 && p.areControllersReady(s):
 		status.KafkaMetadataVersion = p.versions.metadata
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestKafkaAndMetadataVersionsFollowTheSpecOnlyWhenSafe(t *testing.T) {
+func TestRequestedKafkaVersionIsUsedUnlessUnsupportedOrAnUnsafeDowngrade(t *testing.T) {
 	unknown := observed.Unknown[observed.Features](errors.New("nobody answers"))
 	at := func(version string) observed.Value[observed.Features] {
 		return observed.Known(observed.Features{MetadataVersion: version})
@@ -49,13 +49,13 @@ func TestKafkaAndMetadataVersionsFollowTheSpecOnlyWhenSafe(t *testing.T) {
 			kafka.Spec.Kafka.Version, kafka.Spec.Kafka.MetadataVersion = tc.version, tc.metadata
 			kafka.Status.KafkaVersion, kafka.Status.KafkaMetadataVersion = tc.statusVersion, tc.statusMetadata
 			got := decideVersions(kafka, tc.features)
-			if got.desired != tc.wantRun || got.metadata != tc.wantMetadata || (got.refusal != "") != tc.wantRefused || (got.notLowered != "") != tc.wantNotLowered {
+			if got.desired != tc.wantRun || got.metadata != tc.wantMetadata || (got.refusal != "") != tc.wantRefused || (got.notLoweredWarning != "") != tc.wantNotLowered {
 				t.Errorf("got %+v", got)
 			}
-			if raise := got.raise(tc.features, true); raise != tc.wantRaise {
+			if raise := got.metadataVersionToFinalize(tc.features, true); raise != tc.wantRaise {
 				t.Errorf("raised to %q, want %q", raise, tc.wantRaise)
 			}
-			if raise := got.raise(tc.features, false); raise != "" {
+			if raise := got.metadataVersionToFinalize(tc.features, false); raise != "" {
 				t.Errorf("raised to %q while a node does not run the version", raise)
 			}
 		})
