@@ -24,12 +24,12 @@ import (
 // configs that spec.config lacks. Instead of resetting them, Sluice lists their names in the annotation
 // sluice.dev/unmanaged-config or sluice.dev/kept-config of the KafkaTopic.
 type adoption struct {
-	// listing names these configs, and the annotation to add them to.
-	listing topicplan.Listing
+	// configsToKeep has the names of these configs, and the annotation to add them to.
+	configsToKeep topicplan.Listing
 	// done reports that the topic was adopted in this batch.
 	done bool
-	// refused is set if admission rejected the annotation that lists these configs.
-	refused bool
+	// annotationRefused is set if admission rejected the annotation that lists these configs.
+	annotationRefused bool
 }
 
 // decideOwners decides whether each resource already manages its existing topic. If not, the resource will try to adopt the
@@ -43,76 +43,82 @@ func (r *reconciliation) decideOwners(context.Context) {
 }
 
 func (r *reconciliation) decideOwnership(w *work) {
-	w.managed = w.managedBefore(w.observed.ID)
-	w.noteRecreated(false)
-	if !w.managed {
+	w.managesTopic = w.alreadyManages(w.observed.ID)
+	w.detectRecreatedTopic(false)
+	if !w.managesTopic {
 		// What Sluice remembers about earlier config writes may concern another topic of this name. Keep only the writes that
 		// are so recent that Kafka may not show them yet.
-		maps.DeleteFunc(w.memory.Writes, func(_ string, write topicplan.Write) bool { return !write.Unsettled(r.now) })
+		maps.DeleteFunc(w.recentWrites.Writes, func(_ string, write topicplan.Write) bool { return !write.Unsettled(r.now) })
 	}
-	// List the configs to keep when a topic is adopted, and again if the annotation that listed them was removed. The
-	// standalone topic operator (TopicOnly) lists none on adoption: it resets them, as Strimzi does.
-	if topicplan.LostListing(w.topic) || !w.managed && !r.config.TopicOnly {
-		w.adoption.listing = w.desired.Keep(w.observed, topicplan.ListFor(w.topic))
-	}
-}
-
-func (w *work) noteRecreated(created bool) {
-	if !w.moved {
-		w.recreated = topicplan.Recreated(w.topic, w.observed, created)
+	// Find the configs to keep when a topic is adopted, and again if the annotation that listed them was removed. The
+	// standalone topic operator (TopicOnly) keeps none on adoption: it resets them, as Strimzi does.
+	if topicplan.LostListing(w.topic) || !w.managesTopic && !r.config.TopicOnly {
+		w.adoption.configsToKeep = w.desired.Keep(w.observed, topicplan.ListFor(w.topic))
 	}
 }
 
-// managedBefore reports whether the index or the status says that the resource manages the topic with
-// this ID.
-func (w *work) managedBefore(id string) bool {
+// detectRecreatedTopic sets w.recreatedWarning if the topic in the resource's status was deleted and replaced by a new one.
+// justCreated says that Sluice itself has just created the topic.
+func (w *work) detectRecreatedTopic(justCreated bool) {
+	if !w.fromOtherCluster {
+		w.recreatedWarning = topicplan.Recreated(w.topic, w.observed, justCreated)
+	}
+}
+
+// alreadyManages reports whether the resource manages the topic with this ID, according to its status or to the in-memory index
+// of KafkaTopics. An heir in the index does not count: it was left the topic by a deleted resource, and has yet to adopt it.
+func (w *work) alreadyManages(id string) bool {
 	if id != "" && id == w.topic.Status.TopicID {
-		w.moved = false // it is back in the cluster that its status is from
+		w.fromOtherCluster = false // the resource has returned to the Kafka cluster that its status describes
 	}
-	recorded := w.manager.UID != "" && !w.manager.Heir && w.manager.TopicID == id
-	return recorded || !w.moved && topicplan.Manages(w.topic, id)
+	isManagerInIndex := w.manager.UID != "" && !w.manager.Heir && w.manager.TopicID == id
+	return isManagerInIndex || !w.fromOtherCluster && topicplan.Manages(w.topic, id)
 }
 
-// takesOver reports whether the resource is about to adopt an existing topic, and no problem has been found so far.
-func (w *work) takesOver() bool {
-	return w.observed != nil && !w.managed && !w.next.retry && len(w.problems()) == 0
+// isAboutToAdopt reports whether the resource is about to adopt an existing topic, and no problem has been found so far.
+func (w *work) isAboutToAdopt() bool {
+	return w.observed != nil && !w.managesTopic && !w.requeue.retry && len(w.problems()) == 0
 }
 
-// checkTakeovers asks Kafka whether it would accept the changes of resources that are about to adopt a topic. If a resource
+// validateAdoptions asks Kafka whether it would accept the changes of resources that are about to adopt a topic. If a resource
 // does not fit the existing topic, its author probably meant a different topic.
-func (r *reconciliation) checkTakeovers(ctx context.Context) {
-	for _, w := range r.planned(func(w *work) bool { return w.takesOver() && w.protectedBy != nil }) {
-		_, held := r.checkWrite(ctx, w, w.plan.Ops)
-		r.reportHeldBack(w, apiv1.ReasonInvalidConfig, held)
+func (r *reconciliation) validateAdoptions(ctx context.Context) {
+	// A protected topic (sluice.dev/deletion-policy: protect) is not adopted if the spec would delete some of its records.
+	for _, w := range r.selectDescribed(func(w *work) bool { return w.isAboutToAdopt() && w.protectedBy != nil }) {
+		_, heldBack := r.checkWrite(ctx, w, w.plan.Ops)
+		r.reportHeldBack(w, apiv1.ReasonInvalidConfig, heldBack)
 	}
-	for _, w := range r.planned(func(w *work) bool { return w.takesOver() && w.replicas.Start }) {
-		if brokers, known := r.registeredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
+	for _, w := range r.selectDescribed(func(w *work) bool { return w.isAboutToAdopt() && w.replicasPlan.Start }) {
+		if brokers, known := r.countRegisteredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
 			w.faults.replicas = &topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 				"spec.replicas: %d replicas need as many brokers, and Kafka has %d. Lower the number, or add brokers", w.desired.Replicas, brokers)}
 		}
 	}
 	// Validate all config changes of a topic together. If Kafka refuses them, validate again without the optional changes,
 	// whose refusal would only cause a warning and must not prevent the adoption.
-	all := func(w *work) []topicplan.ConfigOp { return w.plan.Ops }
-	required := func(w *work) []topicplan.ConfigOp { return w.plan.Required(w.plan.Ops) }
-	refusals := r.validateOptions(ctx, r.planned(func(w *work) bool { return w.takesOver() && len(w.plan.Ops) > 0 }), all)
-	again := r.planned(func(w *work) bool {
-		return refusals[w] != nil && !errors.Is(refusals[w], kafka.ErrAuthorization) && len(required(w)) < len(all(w))
+	allOps := func(w *work) []topicplan.ConfigOp { return w.plan.Ops }
+	requiredOps := func(w *work) []topicplan.ConfigOp { return w.plan.Required(w.plan.Ops) }
+	refusals := r.validateConfigChanges(ctx,
+		r.selectDescribed(func(w *work) bool { return w.isAboutToAdopt() && len(w.plan.Ops) > 0 }), allOps)
+	toRevalidate := r.selectDescribed(func(w *work) bool {
+		return refusals[w] != nil && !errors.Is(refusals[w], kafka.ErrAuthorization) && len(requiredOps(w)) < len(allOps(w))
 	})
-	for _, w := range again {
+	for _, w := range toRevalidate {
 		delete(refusals, w)
 	}
-	again = slices.DeleteFunc(again, func(w *work) bool { return len(required(w)) == 0 })
-	maps.Copy(refusals, r.validateOptions(ctx, again, required))
+	toRevalidate = slices.DeleteFunc(toRevalidate, func(w *work) bool { return len(requiredOps(w)) == 0 })
+	maps.Copy(refusals, r.validateConfigChanges(ctx, toRevalidate, requiredOps))
 	for w, err := range refusals {
-		w.faults.config = append(w.faults.config, configProblem(all(w), nil, err))
+		w.faults.config = append(w.faults.config, configProblem(allOps(w), nil, err))
 	}
-	r.grow(ctx, r.planned(func(w *work) bool { return w.takesOver() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
+	r.requestPartitions(ctx,
+		r.selectDescribed(func(w *work) bool { return w.isAboutToAdopt() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
 }
 
-// validateOptions asks Kafka to validate config changes, and returns the refusals. Topics with a temporary error are retried
+// validateConfigChanges asks Kafka to validate config changes, and returns the refusals. Topics with a temporary error are retried
 // later.
-func (r *reconciliation) validateOptions(ctx context.Context, works []*work, opsOf func(*work) []topicplan.ConfigOp) map[*work]error {
+func (r *reconciliation) validateConfigChanges(ctx context.Context, works []*work,
+	opsOf func(*work) []topicplan.ConfigOp) map[*work]error {
 	refusals := map[*work]error{}
 	if len(works) == 0 {
 		return refusals
@@ -122,12 +128,12 @@ func (r *reconciliation) validateOptions(ctx context.Context, works []*work, ops
 		changes[i] = configChange(w, opsOf(w))
 	}
 	answers, err := r.kafka.ValidateTopicConfigs(ctx, changes)
-	answers, ok := r.answers(ctx, works, "configuring", answers, err)
+	answers, ok := r.topicErrors(ctx, works, "configuring", answers, err)
 	for _, w := range works {
 		switch err := answers[w.name]; {
 		case !ok, err == nil:
 		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
-			w.postpone(err)
+			w.continueAndRetry(err)
 		default:
 			refusals[w] = err
 		}
@@ -139,46 +145,48 @@ func (r *reconciliation) validateOptions(ctx context.Context, works []*work, ops
 // leave unchanged. The adoption is complete only when the status names the topic. If it is interrupted before that, the next
 // batch starts it again, so no config is reset by accident.
 func (r *reconciliation) adopt(ctx context.Context) {
-	var adopts, written []*work
+	var adopters, toPatch []*work
 	patches := map[*work]map[string]any{}
-	for _, w := range r.planned(func(w *work) bool { return w.takesOver() || w.managed && len(w.adoption.listing.Options) > 0 }) {
+	for _, w := range r.selectDescribed(func(w *work) bool {
+		return w.isAboutToAdopt() || w.managesTopic && len(w.adoption.configsToKeep.Options) > 0
+	}) {
 		patch, problem := r.adoptionPatch(w)
 		if problem != nil {
 			w.faults.config = append(w.faults.config, *problem)
 			continue
 		}
-		adopts = append(adopts, w)
+		adopters = append(adopters, w)
 		if patch != nil {
 			patches[w] = patch
-			written = append(written, w)
+			toPatch = append(toPatch, w)
 		}
 	}
-	r.patchAll(ctx, written, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) { return patches[w], false })
-	for _, w := range adopts {
-		switch listing := w.adoption.listing; {
-		case w.next.done, w.adoption.refused:
-		case w.managed:
+	r.patchAll(ctx, toPatch, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) { return patches[w], false })
+	for _, w := range adopters {
+		switch listing := w.adoption.configsToKeep; {
+		case w.requeue.done, w.adoption.annotationRefused:
+		case w.managesTopic:
 			r.log(ctx, w, "Listed options that are left alone", "annotation", listing.Annotation, "options", listing.Options)
 		default:
-			w.managed, w.adoption.done = true, true
+			w.managesTopic, w.adoption.done = true, true
 			r.log(ctx, w, "Adopted an existing topic", "topicID", w.observed.ID, "optionsLeftAlone", listing.Options, "optionsChanged", w.plan.Ops)
 		}
 	}
 }
 
-// handleRefusedListing reports whether err means that admission rejected the annotation which lists the configs to leave
+// handleRefusedAnnotation reports whether err means that admission rejected the annotation which lists the configs to leave
 // unchanged. That happens if a topic policy limits one of these configs. Only the user can resolve that, so the refusal is
 // recorded as a problem for the status.
-func (w *work) handleRefusedListing(err error) bool {
+func (w *work) handleRefusedAnnotation(err error) bool {
 	refusal, ok := errors.AsType[*apierrors.StatusError](err)
-	if !ok || !rule.IsRefusal(err) || len(w.adoption.listing.Options) == 0 || w.adoption.refused {
+	if !ok || !rule.IsRefusal(err) || len(w.adoption.configsToKeep.Options) == 0 || w.adoption.annotationRefused {
 		return false
 	}
 	var values []string
-	for _, name := range w.adoption.listing.Options {
+	for _, name := range w.adoption.configsToKeep.Options {
 		values = append(values, name+"="+w.observed.Options[name].Value)
 	}
-	w.adoption.refused = true
+	w.adoption.annotationRefused = true
 	w.faults.config = append(w.faults.config, topicplan.Problem{Reason: apiv1.ReasonInvalidConfig, Message: fmt.Sprintf(
 		"spec.config: the topic exists with configs that are missing here (%s). Add them, because admission refuses to leave them unmanaged. %s",
 		words.List(values, words.Few), strings.ReplaceAll(refusal.Error(), "\n* ", " "))})
@@ -193,7 +201,7 @@ func (r *reconciliation) adoptionPatch(w *work) (map[string]any, *topicplan.Prob
 		finalizers = append(slices.Clone(finalizers), apiv1.FinalizerTopic)
 	}
 	patch := finalizerPatch(w.topic, finalizers)
-	if listing := w.adoption.listing; len(listing.Options) > 0 {
+	if listing := w.adoption.configsToKeep; len(listing.Options) > 0 {
 		value, problem := listing.Value(w.topic)
 		if problem != nil {
 			return nil, problem
@@ -205,28 +213,29 @@ func (r *reconciliation) adoptionPatch(w *work) (map[string]any, *topicplan.Prob
 	return patch, nil
 }
 
-// recordTakeovers writes each adopted topic to its resource's status before the topic is changed. If the resource has changed
+// writeAdoptionStatuses writes each adopted topic to its resource's status before the topic is changed. If the resource has changed
 // in the meantime, the write fails and the topic is left unchanged.
-func (r *reconciliation) recordTakeovers(ctx context.Context) {
-	works := r.changes(func(w *work) bool {
-		return w.adoption.done && (len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 || w.replicas.Start)
+func (r *reconciliation) writeAdoptionStatuses(ctx context.Context) {
+	works := r.selectManaged(func(w *work) bool {
+		return w.adoption.done && (len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 || w.replicasPlan.Start)
 	})
 	for _, w := range works {
 		r.reportRecreated(ctx, w)
 	}
 	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
-		return statusPatch(w.topic, topicplan.TakeoverStatus(w.topic, r.observation(w), w.plan.Warnings, r.now), r.kept), true
+		return statusPatch(w.topic, topicplan.TakeoverStatus(w.topic, r.statusInput(w), w.plan.Warnings, r.now), r.keptFields), true
 	})
 }
 
 // reportRecreated records an Event that the topic was recreated. It avoids repeating the Event for a resource that cannot adopt
 // the new topic, and whose status therefore keeps the old topic ID.
 func (r *reconciliation) reportRecreated(ctx context.Context, w *work) {
-	if w.recreated == nil || !w.plan.Create && topicplan.Warned(w.topic, *w.recreated) {
+	if w.recreatedWarning == nil || !w.plan.Create && topicplan.Warned(w.topic, *w.recreatedWarning) {
 		return
 	}
 	r.log(ctx, w, "The topic of a resource was deleted with its records, and was created again", "topicID", w.topic.Status.TopicID, "newTopicID", w.observed.ID)
-	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, apiv1.ReasonTopicRecreated, "Reconcile", "%s", w.recreated.Message)
+	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, apiv1.ReasonTopicRecreated, "Reconcile",
+		"%s", w.recreatedWarning.Message)
 }
 
 // recordManagers records in the index which resource manages each topic. If a resource inherited a topic from a deleted
@@ -237,7 +246,7 @@ func (r *reconciliation) recordManagers(context.Context) {
 		case w.adoption.done && !topicplan.Manages(w.topic, w.observed.ID):
 			// The adoption is incomplete until the status names the topic. If the manager were recorded now, deleting the
 			// resource would delete the topic.
-		case w.managed:
+		case w.managesTopic:
 			r.index.SetManager(w.name, index.Manager{UID: w.topic.UID, TopicID: w.observed.ID}, w.topic)
 		case w.observed != nil && w.failed:
 			r.index.RemoveManager(w.name, w.topic.UID)

@@ -12,10 +12,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// configureTopics sets and deletes topic configs in one call. If Kafka refuses a topic's changes, they are split and sent
-// again.
+// configureTopics sets and deletes the configs of all topics of the batch, normally in one call. If Kafka refuses a topic's
+// changes, they are split into smaller requests and sent again. A topicplan.Alteration tracks each topic's remaining requests.
 func (r *reconciliation) configureTopics(ctx context.Context) {
-	works := r.changes(func(w *work) bool { return len(w.plan.Ops) > 0 })
+	works := r.selectManaged(func(w *work) bool { return len(w.plan.Ops) > 0 })
 	alterations := make(map[*work]*topicplan.Alteration, len(works))
 	for _, w := range works {
 		alterations[w] = topicplan.NewAlteration(&w.plan, w.observed)
@@ -23,22 +23,22 @@ func (r *reconciliation) configureTopics(ctx context.Context) {
 	for len(works) > 0 {
 		var writes []checkedWrite
 		works = slices.DeleteFunc(works, func(w *work) bool {
-			write, left := r.nextWrite(ctx, w, alterations[w])
-			if left {
+			write, hasRequest := r.nextWrite(ctx, w, alterations[w])
+			if hasRequest {
 				writes = append(writes, write)
 			}
-			return !left
+			return !hasRequest
 		})
 		if len(works) == 0 {
 			return
 		}
 		answers, err := r.alterConfigs(ctx, writes)
-		answers, ok := r.answers(ctx, works, "configuring", answers, err)
+		answers, ok := r.topicErrors(ctx, works, "configuring", answers, err)
 		if !ok {
 			return
 		}
 		works = slices.DeleteFunc(works, func(w *work) bool {
-			return !r.handleAlteration(ctx, w, alterations[w], answers[w.name])
+			return !r.handleConfigAnswer(ctx, w, alterations[w], answers[w.name])
 		})
 	}
 }
@@ -47,8 +47,8 @@ func (r *reconciliation) configureTopics(ctx context.Context) {
 // (sluice.dev/deletion-policy: protect). It returns false if no request is left.
 func (r *reconciliation) nextWrite(ctx context.Context, w *work, a *topicplan.Alteration) (checkedWrite, bool) {
 	for a.Next() != nil {
-		write, held := r.checkWrite(ctx, w, a.Next())
-		r.reportHeldBack(w, apiv1.ReasonConfigHeldBack, held)
+		write, heldBack := r.checkWrite(ctx, w, a.Next())
+		r.reportHeldBack(w, apiv1.ReasonConfigHeldBack, heldBack)
 		if a.Narrow(write.ops); len(write.ops) > 0 {
 			return write, true
 		}
@@ -64,24 +64,26 @@ func configChange(w *work, ops []topicplan.ConfigOp) kafka.TopicConfigChange {
 	return change
 }
 
-// handleAlteration processes Kafka's answer to a config change, and reports whether more requests have to be sent.
-func (r *reconciliation) handleAlteration(ctx context.Context, w *work, a *topicplan.Alteration, err error) bool {
-	ops, denied := a.Next(), errors.Is(err, kafka.ErrAuthorization)
+// handleConfigAnswer processes Kafka's answer to a config change, and reports whether more requests have to be sent.
+func (r *reconciliation) handleConfigAnswer(ctx context.Context, w *work, a *topicplan.Alteration, err error) bool {
+	ops, unauthorized := a.Next(), errors.Is(err, kafka.ErrAuthorization)
 	switch {
 	case err == nil:
 		r.log(ctx, w, "Changed options", "options", ops)
 		for _, op := range ops {
-			w.memory.Wrote(op, r.config.Clock.Now())
+			w.recentWrites.Wrote(op, r.config.Clock.Now())
 		}
-		r.remember(w)
-		// Kafka may have changed the values: check whether they were applied.
-		w.next.after = topicplan.SettleTime
+		r.saveRecentWrites(w)
+		// Kafka may store other values than it was sent, so describe the topic again soon.
+		w.requeue.delay = topicplan.SettleTime
 		a.Accepted()
 	case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
-		w.postpone(err)
+		w.continueAndRetry(err)
 		return false
-	case !denied && !errors.Is(err, kafka.ErrUnsupportedVersion) && a.Split():
-	case !denied && a.Tolerate(&w.memory, r.config.Clock.Now()):
+	case !unauthorized && !errors.Is(err, kafka.ErrUnsupportedVersion) && a.Split():
+		// The changes are sent again in smaller requests.
+	case !unauthorized && a.Tolerate(&w.recentWrites, r.config.Clock.Now()):
+		// The topic can be ready without these changes, so the refusal is only a warning.
 		r.log(ctx, w, "Kafka refuses to change options", "options", ops, "error", err.Error())
 	default:
 		w.faults.config = append(w.faults.config, configProblem(ops, a.Refused(), err))
@@ -89,8 +91,9 @@ func (r *reconciliation) handleAlteration(ctx context.Context, w *work, a *topic
 	return a.Next() != nil
 }
 
-// configProblem describes Kafka's refusal of the config changes in ops. held are the changes that were withheld as a result.
-func configProblem(ops, held []topicplan.ConfigOp, err error) topicplan.Problem {
+// configProblem describes Kafka's refusal of the config changes in ops. heldBack are other changes that are not sent as a
+// result.
+func configProblem(ops, heldBack []topicplan.ConfigOp, err error) topicplan.Problem {
 	problem := topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf("spec.config[%s]: %v", topicplan.Names(ops), err)}
 	switch {
 	case errors.Is(err, kafka.ErrUnsupportedVersion):
@@ -100,29 +103,32 @@ func configProblem(ops, held []topicplan.ConfigOp, err error) topicplan.Problem 
 	case !errors.Is(err, kafka.ErrAuthorization):
 		problem.Message += ". Correct the option or, if this Kafka does not let it be changed, list it in the annotation " + apiv1.AnnotationUnmanagedConfig
 	}
-	if len(held) > 0 {
-		problem.Message += fmt.Sprintf(". Until then the change of %s is held back, because alone it could delete records", topicplan.Names(held))
+	if len(heldBack) > 0 {
+		problem.Message += fmt.Sprintf(". Until then the change of %s is held back, because alone it could delete records",
+			topicplan.Names(heldBack))
 	}
 	return problem
 }
 
-// keepDefaults explicitly sets the configs that have the desired value only because it is the cluster's default, so that they
-// keep this value if the default changes. The effective values do not change, so a failure neither delays the topic nor appears
-// in its status. Some Kafka services refuse such writes, so configs are set one at a time to learn which config was refused.
-func (r *reconciliation) keepDefaults(ctx context.Context) {
-	if r.unreachable {
+// pinInheritedConfigs handles configs in spec.config that have the desired value only because it is the cluster's default. It
+// sets ("pins") them on the topic, so that they keep this value if the default changes.
+//
+// The effective values stay the same, so a failure neither delays the topic nor appears in its status. Some Kafka services
+// refuse such writes, so only one config per topic is set in a batch, which shows which config was refused.
+func (r *reconciliation) pinInheritedConfigs(ctx context.Context) {
+	if r.kafkaUnreachable {
 		return
 	}
 	var writes []checkedWrite
-	for w := range r.in(topicplan.Reconcile) {
-		if !w.managed || !topicplan.Manages(w.topic, w.observed.ID) {
+	for w := range r.unfinishedWithAction(topicplan.Reconcile) {
+		if !w.managesTopic || !topicplan.Manages(w.topic, w.observed.ID) {
 			continue
 		}
 		for _, op := range w.plan.Defaults {
-			if !r.recent.mayKeepDefault(op.Name, r.now) {
+			if !r.recentWrites.mayPinDefault(op.Name, r.now) {
 				continue
 			}
-			if write, held := r.checkWrite(ctx, w, []topicplan.ConfigOp{op}); len(held) == 0 {
+			if write, heldBack := r.checkWrite(ctx, w, []topicplan.ConfigOp{op}); len(heldBack) == 0 {
 				writes = append(writes, write)
 				break
 			}
@@ -131,26 +137,26 @@ func (r *reconciliation) keepDefaults(ctx context.Context) {
 	if len(writes) == 0 {
 		return
 	}
-	answers, failed := r.alterConfigs(ctx, writes)
-	r.heart.Beat()
-	logged := false
+	answers, callErr := r.alterConfigs(ctx, writes)
+	r.heartbeat.Beat()
+	refusalLogged := false
 	for _, write := range writes {
 		w := write.work
-		op, err := write.ops[0], cmp.Or(failed, answers[w.name])
+		op, err := write.ops[0], cmp.Or(callErr, answers[w.name])
 		switch {
 		case err == nil:
-			r.recent.defaultAccepted(op.Name)
+			r.recentWrites.recordPinAccepted(op.Name)
 			r.log(ctx, w, "Set an option that the topic had as the cluster's default", "option", op.Name, "value", op.Value)
 		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
 			continue
-		case !logged:
-			logged = true
+		case !refusalLogged:
+			refusalLogged = true
 			r.log(ctx, w, "Kafka refuses to set an option that the topic has as the cluster's default", "option", op.Name, "error", err.Error())
 		}
 		// The result needs no later check, because the effective value stays the same.
-		w.memory.Record(op.Name, topicplan.Write{
+		w.recentWrites.Record(op.Name, topicplan.Write{
 			Value: op.Value, At: r.now, Refused: err != nil, Checked: true, Left: w.observed.Options[op.Name].Value,
 		})
-		r.remember(w)
+		r.saveRecentWrites(w)
 	}
 }

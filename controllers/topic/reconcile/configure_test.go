@@ -348,7 +348,7 @@ func (r *refusing) AlterTopicConfigs(ctx context.Context, changes []kafka.TopicC
 	return answers, err
 }
 
-func TestTemporaryErrorWhileSettingADefaultValueIsNotReported(t *testing.T) {
+func TestTemporaryErrorWhileSettingAConfigToItsDefaultIsNotReported(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1})
 	e.kafka.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrTimedOut

@@ -29,7 +29,7 @@ func TestOlderOfTwoResourcesWithTheSameTopicNameManagesTheTopic(t *testing.T) {
 	e.WantReady("younger")
 }
 
-func TestPausedResourceKeepsItsClaimToTheTopic(t *testing.T) {
+func TestPausedKafkaTopicDoesNotLoseItsTopicToAnotherKafkaTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("older", topicName("orders")), aTopic("younger", topicName("orders"), createdAfter(time.Minute)))
 	e.turn()
@@ -147,7 +147,7 @@ func TestRecreatedKafkaTopicIsReconciledDespiteALateAPIResponseAboutItsPredecess
 	e.WantReady("orders")
 }
 
-func TestOldestResourceWinsWhileNoResourceManagesTheTopic(t *testing.T) {
+func TestOldestKafkaTopicGetsAContestedTopicThatHasNoOwnerYet(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 4, Replicas: 1})
 	e.Create(aTopic("younger", topicName("orders"), partitions(2)))

@@ -12,7 +12,7 @@ import (
 
 // createTopics creates the missing topics, and takes their observed state from Kafka's response.
 func (r *reconciliation) createTopics(ctx context.Context) {
-	works, topics := r.planned(func(w *work) bool { return w.plan.Create }), []kafka.NewTopic(nil)
+	works, topics := r.selectDescribed(func(w *work) bool { return w.plan.Create }), []kafka.NewTopic(nil)
 	for _, w := range works {
 		topics = append(topics, kafka.NewTopic{
 			Name: w.name, Partitions: w.desired.Partitions, ReplicationFactor: w.desired.Replicas, Config: w.desired.AtCreation(),
@@ -22,8 +22,9 @@ func (r *reconciliation) createTopics(ctx context.Context) {
 		return
 	}
 	answers, err := r.kafka.CreateTopics(ctx, topics)
-	answers, err = perTopic(works, answers, err, func(err error) kafka.CreatedTopic { return kafka.CreatedTopic{Err: err} })
-	if !r.changed(ctx, works, "creating", err) {
+	answers, err = unsupportedAsTopicErrors(works, answers, err,
+		func(err error) kafka.CreatedTopic { return kafka.CreatedTopic{Err: err} })
+	if !r.checkChangeCall(ctx, works, "creating", err) {
 		return
 	}
 	for _, w := range works {
@@ -41,48 +42,48 @@ func (r *reconciliation) handleCreation(ctx context.Context, w *work, created ka
 		replicas := max(created.ReplicationFactor, w.desired.Replicas, 0)
 		w.observed = &topicplan.Observed{ID: created.ID, Partitions: partitions, Replicas: []int16{replicas}}
 		if created.Entries() != nil {
-			w.observed.Options = w.optionsOf(created.Entries())
+			w.observed.Options = w.relevantConfigs(created.Entries())
 		}
-		w.managed = true
-		w.noteRecreated(true)
-		// Configs that the resource did not ask for were added by the Kafka service, and are left unchanged.
-		w.adoption.listing = w.desired.Keep(w.observed, apiv1.AnnotationKeptConfig)
+		w.managesTopic = true
+		w.detectRecreatedTopic(true)
+		// The Kafka service may have added configs that the resource did not ask for. They are left unchanged.
+		w.adoption.configsToKeep = w.desired.Keep(w.observed, apiv1.AnnotationKeptConfig)
 		w.plan.Warnings = topicplan.CreatedWarnings(w.desired, w.observed)
-		w.memory = topicplan.RecentWrites{At: r.config.Clock.Now(), ID: created.ID, Partitions: partitions}
-		r.remember(w)
+		w.recentWrites = topicplan.RecentWrites{At: r.config.Clock.Now(), ID: created.ID, Partitions: partitions}
+		r.saveRecentWrites(w)
 	case errors.Is(err, kafka.ErrTopicExists):
 		// Another client created the topic first, or an earlier response was lost, so describe the topic again. With ZooKeeper,
 		// the topic may also be awaiting deletion, which only the error message reveals.
-		w.memory = topicplan.RecentWrites{At: r.config.Clock.Now(), Exists: err.Error()}
-		r.remember(w)
+		w.recentWrites = topicplan.RecentWrites{At: r.config.Clock.Now(), Exists: err.Error()}
+		r.saveRecentWrites(w)
 		w.finish("the topic already exists")
-		w.next.unanswered = true
+		w.requeue.unanswered = true
 	case kafka.IsRetriable(err), r.factorMayFitSoon(ctx, w, err):
-		w.postpone(err)
+		w.continueAndRetry(err)
 	default:
-		w.faults.topic = r.refusal(ctx, w, err)
+		w.faults.topic = r.explainRefusal(ctx, w, err)
 	}
 }
 
-// claimCreated handles a race: Sluice created a topic, but the status write failed with a conflict, because a user had changed
-// spec.topicName in the meantime. It reads the resource again, and writes the created topic's name and ID to its status.
-// Otherwise no resource would manage the created topic.
-func (r *reconciliation) claimCreated(ctx context.Context) {
+// recordCreatedTopicsAfterRename handles a race: Sluice created a topic, but the status write failed with a conflict, because a
+// user had changed spec.topicName in the meantime. It reads the resource again, and writes the created topic's name and ID to
+// its status. Otherwise no resource would manage the created topic.
+func (r *reconciliation) recordCreatedTopicsAfterRename(ctx context.Context) {
 	var works []*work
 	for _, w := range r.works {
-		if !w.conflict || !w.plan.Create || w.observed == nil {
+		if !w.writeConflict || !w.plan.Create || w.observed == nil {
 			continue
 		}
-		now, err := r.read(ctx, w.key())
-		r.heart.Beat()
+		current, err := r.readKafkaTopic(ctx, w.key())
+		r.heartbeat.Beat()
 		if err != nil {
 			continue
 		}
 		// A resource that was also relabeled for another Kafka cluster is skipped, because its status must not name a topic of
 		// the cluster that it has left.
-		if now.UID == w.topic.UID && r.cluster.Serves(now.Namespace, now.Labels[apiv1.LabelCluster]) &&
-			now.ClaimedName() != w.name && now.Status.TopicName == "" {
-			w.topic = now
+		if current.UID == w.topic.UID && r.cluster.Serves(current.Namespace, current.Labels[apiv1.LabelCluster]) &&
+			current.ClaimedName() != w.name && current.Status.TopicName == "" {
+			w.topic = current
 			works = append(works, w)
 		}
 	}

@@ -18,36 +18,37 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// disabledWait is how long to wait before retrying a deletion if the brokers have delete.topic.enable=false.
-const disabledWait = 10 * time.Minute
+// deletionDisabledRetryDelay is how long to wait before retrying a deletion if the brokers have delete.topic.enable=false.
+const deletionDisabledRetryDelay = 10 * time.Minute
 
-// deletions returns the work items whose topics still have to be deleted.
-func (r *reconciliation) deletions() []*work {
+// pendingDeletions returns the KafkaTopics of the batch whose topics still have to be deleted.
+func (r *reconciliation) pendingDeletions() []*work {
 	var list []*work
-	for w := range r.in(topicplan.Delete) {
-		if !w.released {
+	for w := range r.unfinishedWithAction(topicplan.Delete) {
+		if !w.canRemoveFinalizer {
 			list = append(list, w)
 		}
 	}
 	return list
 }
 
-// confirmDeletions asks the API server about resources whose deletion was not observed, because the watch was interrupted. The
-// topic of a resource that exists is kept. That includes a new resource with the same name, which then takes over the topic.
+// confirmDeletions handles resources that disappeared while the watch was interrupted, so that no delete event was seen. It
+// asks the API server whether each is really gone. If a resource of that name exists, the topic is kept. That holds for a new
+// resource with the same name too, which then takes over the topic.
 func (r *reconciliation) confirmDeletions(ctx context.Context) {
 	var unconfirmed []*work
-	for _, w := range r.deletions() {
-		if w.unconfirmed {
+	for _, w := range r.pendingDeletions() {
+		if w.deletionUnconfirmed {
 			unconfirmed = append(unconfirmed, w)
 		}
 	}
-	workqueue.ParallelizeUntil(ctx, concurrency, len(unconfirmed), func(i int) {
+	workqueue.ParallelizeUntil(ctx, maxConcurrentRequests, len(unconfirmed), func(i int) {
 		w := unconfirmed[i]
 		_, err := readMetadata(ctx, r.config.Live, apiv1.GroupVersion.WithKind(apiv1.KindKafkaTopic), w.key())
-		r.heart.Beat()
+		r.heartbeat.Beat()
 		switch {
 		case apierrors.IsNotFound(err):
-			w.unconfirmed = false
+			w.deletionUnconfirmed = false
 			r.index.Confirm(w.key(), w.topic.UID)
 		case err != nil:
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether a resource was deleted: trying again", "kafkaTopic", w.key().String())
@@ -58,17 +59,17 @@ func (r *reconciliation) confirmDeletions(ctx context.Context) {
 		}
 	})
 	for _, w := range unconfirmed {
-		if w.unconfirmed && !w.next.done {
+		if w.deletionUnconfirmed && !w.requeue.done {
 			w.retry("stopped before it was read", 0)
 		}
 	}
 }
 
-// deleteTopics deletes the topics that the deleted resources managed, by ID. Another topic may have
-// the name by now, created by somebody else or in another Kafka cluster, and must be kept.
+// deleteTopics deletes the topics that the deleted resources managed. It deletes by topic ID, because the name may by now
+// belong to a topic that must be kept: one that somebody else created, or one in another Kafka cluster.
 func (r *reconciliation) deleteTopics(ctx context.Context) {
-	works := r.deletions()
-	if r.unreachable {
+	works := r.pendingDeletions()
+	if r.kafkaUnreachable {
 		requeueUnanswered(works, "kafka does not answer")
 		return
 	}
@@ -77,19 +78,19 @@ func (r *reconciliation) deleteTopics(ctx context.Context) {
 	}
 	topics := make([]kafka.TopicDeletion, len(works))
 	for i, w := range works {
-		topics[i] = kafka.TopicDeletion{Name: w.name, ID: w.managedID()}
+		topics[i] = kafka.TopicDeletion{Name: w.name, ID: w.managedTopicID()}
 	}
 	answers, err := r.kafka.DeleteTopics(ctx, topics)
-	// Record an Event for each deleted topic, unless Kafka was unreachable. In that case the topics probably still exist, and
-	// may be left in Kafka for good if the outage lasts. If the request did arrive, the next attempt records the Event
-	// TopicGone.
+	// Record an Event for each deleted topic, unless Kafka was unreachable. Then the topics probably still exist, and may stay
+	// in Kafka for good if the outage lasts. If Kafka did delete a topic, the next attempt records the Event TopicGone.
 	if !errors.Is(err, kafka.ErrUnreachable) {
 		for _, w := range works {
 			r.reportLoss(w, reasonTopicDeleted, cmp.Or(err, answers[w.name]), fmt.Sprintf(
-				"The topic %s (ID %s) is deleted from %s with all its records, because its resource was deleted", w.name, cmp.Or(w.managedID(), "unknown"), r.cluster.ID()))
+				"The topic %s (ID %s) is deleted from %s with all its records, because its resource was deleted",
+				w.name, cmp.Or(w.managedTopicID(), "unknown"), r.cluster.ID()))
 		}
 	}
-	answers, ok := r.answers(ctx, works, "deleting", answers, err)
+	answers, ok := r.topicErrors(ctx, works, "deleting", answers, err)
 	if !ok {
 		return
 	}
@@ -102,40 +103,42 @@ func (r *reconciliation) handleDeletion(ctx context.Context, w *work, err error)
 	switch {
 	case err == nil:
 		r.log(ctx, w, "Deleted a topic")
-		w.memory = topicplan.RecentWrites{At: r.config.Clock.Now(), Deleted: true, ID: w.managedID()}
-		r.remember(w)
-		w.released = true
-	case errors.Is(err, kafka.ErrUnknownTopic), errors.Is(err, kafka.ErrUnknownTopicID) && w.memory.Deleted && w.memory.ID == w.managedID():
-		w.released = true // an earlier batch may have deleted it, and then failed to remove the finalizer
+		w.recentWrites = topicplan.RecentWrites{At: r.config.Clock.Now(), Deleted: true, ID: w.managedTopicID()}
+		r.saveRecentWrites(w)
+		w.canRemoveFinalizer = true
+	case errors.Is(err, kafka.ErrUnknownTopic),
+		errors.Is(err, kafka.ErrUnknownTopicID) && w.recentWrites.Deleted && w.recentWrites.ID == w.managedTopicID():
+		w.canRemoveFinalizer = true // an earlier batch may have deleted it, and then failed to remove the finalizer
 	case errors.Is(err, kafka.ErrUnknownTopicID):
-		r.log(ctx, w, "The topic was deleted before its resource", "topicID", w.managedID())
+		r.log(ctx, w, "The topic was deleted before its resource", "topicID", w.managedTopicID())
 		r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeNormal, "TopicGone", "Reconcile",
 			"The topic %s with the ID %s was deleted already. If there is another topic of that name in %s, it is kept",
-			w.name, w.managedID(), r.cluster.ID())
-		w.released = true
+			w.name, w.managedTopicID(), r.cluster.ID())
+		w.canRemoveFinalizer = true
 	case kafka.IsRetriable(err):
 		if w.deleted {
 			logNotDeleted(ctx, w.topic, err.Error())
 		}
-		w.await(err.Error(), kafka.Wait(err))
+		w.retryAwaitingKafka(err.Error(), kafka.Wait(err))
 	default:
-		r.refuseDeletion(ctx, w, err)
+		r.reportRefusedDeletion(ctx, w, err)
 	}
 }
 
-// refuseDeletion reports that Kafka refuses to delete a topic: in the status or, if the resource no longer exists, in an Event.
-// The deletion is retried after the resync interval, or after disabledWait if the brokers disable deletions.
-func (r *reconciliation) refuseDeletion(ctx context.Context, w *work, err error) {
+// reportRefusedDeletion reports that Kafka refuses to delete a topic: in the status or, if the resource no longer exists, in an
+// Event. The deletion is retried after the resync interval, or after deletionDisabledRetryDelay if the brokers disable
+// deletions.
+func (r *reconciliation) reportRefusedDeletion(ctx context.Context, w *work, err error) {
 	w.failed = true
 	problem, wait := kafkaProblem(err), r.config.ResyncInterval
 	if disabled := errors.Is(err, kafka.ErrTopicDeletionDisabled); disabled {
-		wait = disabledWait
+		wait = deletionDisabledRetryDelay
 		problem.Message += ". Set delete.topic.enable=true on the brokers"
 		if !w.deleted {
 			problem.Message += ", or keep the topic: annotate this resource " +
 				apiv1.AnnotationDeletionPolicy + "=" + apiv1.DeletionPolicyRetain
 		}
-		w.next.after = wait
+		w.requeue.delay = wait
 	}
 	w.finish(err.Error())
 	if !w.deleted {
@@ -143,18 +146,18 @@ func (r *reconciliation) refuseDeletion(ctx context.Context, w *work, err error)
 		w.setStatus(s)
 		return
 	}
-	w.next.after = wait
+	w.requeue.delay = wait
 	r.config.ReportNotDeleted(ctx, w.topic, r.cluster.ID(), problem.Message)
 }
 
 // ReportNotDeleted reports that the topic of a deleted resource could not be deleted yet.
-func (c *Config) ReportNotDeleted(ctx context.Context, t *apiv1.KafkaTopic, cluster, why string) {
-	logNotDeleted(ctx, t, why)
+func (c *Config) ReportNotDeleted(ctx context.Context, t *apiv1.KafkaTopic, cluster, reason string) {
+	logNotDeleted(ctx, t, reason)
 	c.Recorder.Eventf(t, nil, corev1.EventTypeWarning, "TopicNotDeleted", "Reconcile",
-		"The topic %s could not be deleted from %s, and Sluice tries again: %s", t.ClaimedName(), cluster, why)
+		"The topic %s could not be deleted from %s, and Sluice tries again: %s", t.ClaimedName(), cluster, reason)
 }
 
-func logNotDeleted(ctx context.Context, t *apiv1.KafkaTopic, why string) {
+func logNotDeleted(ctx context.Context, t *apiv1.KafkaTopic, reason string) {
 	ctrl.LoggerFrom(ctx).Info("Failed to delete a topic whose resource no longer exists: trying again",
-		"kafkaTopic", client.ObjectKeyFromObject(t).String(), "topicName", t.ClaimedName(), "reason", why)
+		"kafkaTopic", client.ObjectKeyFromObject(t).String(), "topicName", t.ClaimedName(), "reason", reason)
 }

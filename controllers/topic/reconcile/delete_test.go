@@ -18,7 +18,7 @@ func withoutFinalizers(e *env) { e.config.UseFinalizers = false }
 
 func uid(u types.UID) func(*apiv1.KafkaTopic) { return func(kt *apiv1.KafkaTopic) { kt.UID = u } }
 
-func TestTopicIsDeletedWithoutFinalizers(t *testing.T) {
+func TestTopicIsDeletedWithItsKafkaTopicWhenFinalizersAreDisabled(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -112,7 +112,7 @@ func TestOldTopicIsDeletedBeforeARecreatedKafkaTopicIsReconciledWhenFinalizersAr
 	}
 }
 
-func TestRecreatedResourceIsReconciled(t *testing.T) {
+func TestRecreatedKafkaTopicTakesOverTheTopicThatItsPredecessorRetained(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -141,7 +141,7 @@ func (e *env) oneBatch() {
 
 // A recreated resource does not win against a resource that already claims the topic, even if both were created in the same
 // second.
-func TestTopicPassesToASecondResourceEvenIfTheDeletedResourceIsRecreated(t *testing.T) {
+func TestOtherKafkaTopicInheritsASharedTopicEvenIfTheDeletedOwnerIsRecreated(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("a", topicName("orders")), aTopic("b", topicName("orders"), createdAfter(time.Minute)))
 	e.turn()
@@ -232,7 +232,7 @@ func TestFailedDeletionIsReportedAndRetriedWithoutFinalizers(t *testing.T) {
 
 // A batch locks the topic name of each resource. If the resource has claimed another name since, which another batch may have
 // locked, it waits for the next batch.
-func TestResourceRenamedAfterItsBatchWasFormedWaitsForTheNextBatch(t *testing.T) {
+func TestKafkaTopicWaitsForTheNextBatchIfItsTopicNameChangesAfterDequeuing(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("orders"))
 	b, err := e.queue.Next(e.ctx, batch.Window{MaxSize: 1})
@@ -251,7 +251,7 @@ func TestResourceRenamedAfterItsBatchWasFormedWaitsForTheNextBatch(t *testing.T)
 	}
 }
 
-func TestTopicOfAResourceDeletedDuringItsBatchIsDeleted(t *testing.T) {
+func TestDeletingAKafkaTopicWhileItIsBeingReconciledStillDeletesItsTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("marked"))
 	e.turn()

@@ -12,19 +12,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// describeTopics reads the current state of the batch's topics from Kafka, and stores it in their work items. It makes two
-// calls for the whole batch: one for the partitions and replicas, and one for the configs of the topics that exist.
+// describeTopics reads the current state of the batch's topics from Kafka, and stores it in each KafkaTopic's work item. It
+// makes two calls for the whole batch: one for the partitions and replicas, and one for the configs of the topics that exist.
 func (r *reconciliation) describeTopics(ctx context.Context) {
-	works := slices.AppendSeq(make([]*work, 0, len(r.works)), r.in(topicplan.Reconcile))
-	if r.unreachable {
+	works := slices.AppendSeq(make([]*work, 0, len(r.works)), r.unfinishedWithAction(topicplan.Reconcile))
+	if r.kafkaUnreachable {
 		requeueUnanswered(works, "kafka does not answer")
 		return
 	}
 	if len(works) == 0 {
 		return
 	}
-	topics, err := r.kafka.DescribeTopics(ctx, names(works))
-	if !r.described(ctx, works, err) {
+	topics, err := r.kafka.DescribeTopics(ctx, topicNames(works))
+	if !r.checkDescribeCall(ctx, works, err) {
 		return
 	}
 	existing := make([]*work, 0, len(works))
@@ -36,9 +36,10 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 	if len(existing) == 0 {
 		return
 	}
-	configs, err := r.kafka.DescribeTopicConfigs(ctx, names(existing), optionsToDescribe(existing)...)
-	configs, err = perTopic(existing, configs, err, func(err error) kafka.TopicConfig { return kafka.TopicConfig{Err: err} })
-	if !r.described(ctx, works, err) {
+	configs, err := r.kafka.DescribeTopicConfigs(ctx, topicNames(existing), configsToDescribe(existing)...)
+	configs, err = unsupportedAsTopicErrors(existing, configs, err,
+		func(err error) kafka.TopicConfig { return kafka.TopicConfig{Err: err} })
+	if !r.checkDescribeCall(ctx, works, err) {
 		return
 	}
 	for _, w := range existing {
@@ -46,19 +47,19 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 	}
 }
 
-// optionsToDescribe returns the names of the configs whose effective values are needed even if a topic only inherits them: the
+// configsToDescribe returns the names of the configs whose effective values are needed even if a topic only inherits them: the
 // configs in the resources' specs, min.insync.replicas, and the configs that decide which records Kafka deletes.
-func optionsToDescribe(works []*work) []string {
-	options := map[string]struct{}{topicplan.MinInSync: {}}
+func configsToDescribe(works []*work) []string {
+	configNames := map[string]struct{}{topicplan.MinInSync: {}}
 	for _, name := range loss.Configs {
-		options[name] = struct{}{}
+		configNames[name] = struct{}{}
 	}
 	for _, w := range works {
 		for name := range w.desired.Config {
-			options[name] = struct{}{}
+			configNames[name] = struct{}{}
 		}
 	}
-	return slices.Sorted(maps.Keys(options))
+	return slices.Sorted(maps.Keys(configNames))
 }
 
 // storeDescription stores Kafka's description of a topic in its work item, and reports whether the topic exists. After a
@@ -66,30 +67,30 @@ func optionsToDescribe(works []*work) []string {
 func (w *work) storeDescription(d kafka.TopicDescription) bool {
 	switch {
 	case d.Err == nil:
-		// w.spare has memory that is reused from batch to batch, which saves an allocation for each topic.
-		w.spare.observed = observedOf(d)
-		w.described, w.observed = true, &w.spare.observed
+		// w.buffers is reused from batch to batch, which saves an allocation for each topic.
+		w.buffers.observed = observedOf(d)
+		w.described, w.observed = true, &w.buffers.observed
 		return true
 	case errors.Is(d.Err, kafka.ErrUnknownTopic):
 		w.described = true
 	case kafka.IsRetriable(d.Err):
-		w.await(d.Err.Error(), kafka.Wait(d.Err))
+		w.retryAwaitingKafka(d.Err.Error(), kafka.Wait(d.Err))
 	default:
 		w.faults.topic = kafkaProblem(d.Err)
 	}
 	return false
 }
 
-// storeConfig stores Kafka's description of a topic's configs in its work item. A topic that was just found can still be
-// unknown in this call, because another broker may answer that has not learned of it yet. It is then retried later.
+// storeConfig stores Kafka's description of a topic's configs in its work item. The broker that answers may not know the topic
+// yet, even though another broker has just described it. The topic is then retried later.
 func (w *work) storeConfig(c kafka.TopicConfig) {
 	switch {
 	case c.Err == nil:
-		w.entries, w.observed.Options = c.Entries, w.optionsOf(c.Entries)
+		w.configEntries, w.observed.Options = c.Entries, w.relevantConfigs(c.Entries)
 	case errors.Is(c.Err, kafka.ErrUnknownTopic):
-		w.await("the topic is described but its options are not known yet", 0)
+		w.retryAwaitingKafka("the topic is described but its options are not known yet", 0)
 	case kafka.IsRetriable(c.Err):
-		w.await(c.Err.Error(), kafka.Wait(c.Err))
+		w.retryAwaitingKafka(c.Err.Error(), kafka.Wait(c.Err))
 	default:
 		// The configs cannot be read. Report that, and plan no config changes. Partitions can still be added.
 		w.faults.config = append(w.faults.config, *kafkaProblem(c.Err))
@@ -105,11 +106,11 @@ func observedOf(d kafka.TopicDescription) topicplan.Observed {
 	return observed
 }
 
-// optionsOf selects from Kafka's description the configs that are needed to plan changes: those that are set on the topic,
+// relevantConfigs selects from Kafka's description the configs that are needed to plan changes: those that are set on the topic,
 // those in the resource's spec.config, and min.insync.replicas. A config in spec.config is omitted if Kafka hides its value as
 // sensitive. The returned map is reused in later batches.
-func (w *work) optionsOf(entries map[string]kafka.ConfigEntry) map[string]topicplan.Option {
-	options, desired := w.spare.options, w.desired.Config
+func (w *work) relevantConfigs(entries map[string]kafka.ConfigEntry) map[string]topicplan.Option {
+	options, desired := w.buffers.observedConfigs, w.desired.Config
 	for name, e := range entries {
 		if _, ok := desired[name]; ok && !e.Sensitive || !ok && (e.Dynamic || name == topicplan.MinInSync) {
 			options[name] = topicplan.Option{Value: e.Value, Type: typeOf(e.Type), Dynamic: e.Dynamic, ReadOnly: e.ReadOnly}

@@ -49,7 +49,7 @@ func TestTopicConfigChangedExternallyRightAfterSluiceSetItIsRestored(t *testing.
 	}
 }
 
-func TestValueThatKafkaAltersCausesAWarningAndIsRarelyRewritten(t *testing.T) {
+func TestConfigValueThatKafkaAltersCausesAWarningAndIsRarelyRewritten(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -77,7 +77,7 @@ func TestValueThatKafkaAltersCausesAWarningAndIsRarelyRewritten(t *testing.T) {
 	e.wantWarnings("orders")
 }
 
-func TestReadyTopicThatCannotBeCorrectedIsNotReady(t *testing.T) {
+func TestKafkaTopicBecomesNotReadyWhileCorrectingDriftKeepsTimingOut(t *testing.T) {
 	for name, test := range map[string]struct {
 		call   string
 		change func(*env)

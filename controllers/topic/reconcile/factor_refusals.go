@@ -19,17 +19,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
+// Kafka answers INVALID_REPLICATION_FACTOR if too few brokers can take the replicas of a new topic or partition. This file
+// decides whether that is temporary, as during a rolling restart, or has to be reported in the KafkaTopic's status.
+
 // factorGracePeriod is how long Sluice retries a refused replication factor before reporting it. A broker that is stopping or
-// starting accepts no replicas, and Kafka refuses with INVALID_REPLICATION_FACTOR until the broker is back
-// (StripedReplicaPlacer in Kafka's sources: it omits brokers in controlled shutdown, and places nothing if all are fenced).
-// While a cluster is restarted one broker at a time, this happens to every new topic that needs all of them.
+// starting accepts no replicas, so a rolling restart makes Kafka refuse every new topic that needs all brokers. See
+// StripedReplicaPlacer in Kafka's sources: it omits brokers in controlled shutdown, and places nothing if all are fenced.
 const factorGracePeriod = time.Minute
 
 // factorRefusals records since when Kafka has refused replication factors although enough brokers
 // are registered.
 type factorRefusals struct {
-	mu    sync.Mutex
-	since map[refusedFactor]time.Time
+	mu             sync.Mutex
+	firstRefusedAt map[refusedFactor]time.Time
 }
 
 // refusedFactor identifies a refusal by topic name and resource generation.
@@ -38,33 +40,33 @@ type refusedFactor struct {
 	generation int64
 }
 
-// lasting records a refusal, and reports whether it was first seen at least factorGracePeriod ago.
-func (r *factorRefusals) lasting(f refusedFactor, now time.Time) bool {
+// recordAndCheckGraceOver records a refusal, and reports whether it was first seen at least factorGracePeriod ago.
+func (r *factorRefusals) recordAndCheckGraceOver(f refusedFactor, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.since, func(_ refusedFactor, since time.Time) bool { return now.Sub(since) >= 2*factorGracePeriod })
-	since, known := r.since[f]
+	maps.DeleteFunc(r.firstRefusedAt, func(_ refusedFactor, since time.Time) bool { return now.Sub(since) >= 2*factorGracePeriod })
+	since, known := r.firstRefusedAt[f]
 	if !known {
-		if r.since == nil {
-			r.since = map[refusedFactor]time.Time{}
+		if r.firstRefusedAt == nil {
+			r.firstRefusedAt = map[refusedFactor]time.Time{}
 		}
 		since = now
-		r.since[f] = now
+		r.firstRefusedAt[f] = now
 	}
 	return now.Sub(since) >= factorGracePeriod
 }
 
-// refusal returns the problem to report if Kafka refused to create a topic or partitions. If Kafka refused the replication
+// explainRefusal returns the problem to report if Kafka refused to create a topic or partitions. If Kafka refused the replication
 // factor while some brokers are cordoned or being drained, the message names these brokers. The request is then also retried
 // with a backoff, because the brokers may accept replicas again later.
-func (r *reconciliation) refusal(ctx context.Context, w *work, err error) *topicplan.Problem {
+func (r *reconciliation) explainRefusal(ctx context.Context, w *work, err error) *topicplan.Problem {
 	problem := kafkaProblem(err)
 	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) {
 		return problem
 	}
-	if why := r.shortageOfBrokers(ctx); why != "" {
-		problem.Message += ". " + why
-		w.next.later = true
+	if shortage := r.describeBrokerShortage(ctx); shortage != "" {
+		problem.Message += ". " + shortage
+		w.requeue.retryAfterReporting = true
 	}
 	return problem
 }
@@ -72,7 +74,7 @@ func (r *reconciliation) refusal(ctx context.Context, w *work, err error) *topic
 // factorMayFitSoon reports whether err is a refused replication factor that should be retried before it is reported. That is
 // the case if enough brokers are registered, or if the number of brokers is unknown.
 func (r *reconciliation) factorMayFitSoon(ctx context.Context, w *work, err error) bool {
-	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) || r.shortageOfBrokers(ctx) != "" || reportedNotReady(w.topic) {
+	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) || r.describeBrokerShortage(ctx) != "" || isReportedNotReady(w.topic) {
 		return false // another error, a known shortage of brokers, or already reported
 	}
 	factor := w.desired.Replicas
@@ -81,15 +83,15 @@ func (r *reconciliation) factorMayFitSoon(ctx context.Context, w *work, err erro
 			factor = max(factor, n)
 		}
 	}
-	if brokers, known := r.registeredBrokers(ctx); known && int(factor) > brokers {
+	if brokers, known := r.countRegisteredBrokers(ctx); known && int(factor) > brokers {
 		return false
 	}
-	return !r.refusals.lasting(refusedFactor{w.name, w.topic.Generation}, r.now)
+	return !r.factorRefusals.recordAndCheckGraceOver(refusedFactor{w.name, w.topic.Generation}, r.now)
 }
 
-// registeredBrokers counts the registered brokers, whether they run or not. It asks Kafka at most once per batch. known is
+// countRegisteredBrokers counts the registered brokers, whether they run or not. It asks Kafka at most once per batch. known is
 // false if the call fails, or if this Kafka lists only the running brokers.
-func (r *reconciliation) registeredBrokers(ctx context.Context) (n int, known bool) {
+func (r *reconciliation) countRegisteredBrokers(ctx context.Context) (n int, known bool) {
 	if r.registration == nil {
 		registration, err := r.kafka.DescribeCluster(ctx)
 		if err != nil {
@@ -103,37 +105,38 @@ func (r *reconciliation) registeredBrokers(ctx context.Context) (n int, known bo
 	return len(r.registration.Brokers), len(r.registration.Brokers) > 0
 }
 
-// shortageOfBrokers returns a message that lists the brokers that accept no new replicas, or "". The result is cached for the
+// describeBrokerShortage returns a message that lists the brokers that accept no new replicas, or "". The result is cached for the
 // batch.
-func (r *reconciliation) shortageOfBrokers(ctx context.Context) string {
-	if r.shortage == nil {
-		why := ""
-		if published, ok := r.facts(ctx); ok {
-			why = shortageIn(published)
+func (r *reconciliation) describeBrokerShortage(ctx context.Context) string {
+	if r.brokerShortage == nil {
+		message := ""
+		if brokerStates, ok := r.readBrokerStates(ctx); ok {
+			message = describeClosedBrokers(brokerStates)
 		}
-		r.shortage = &why
+		r.brokerShortage = &message
 	}
-	return *r.shortage
+	return *r.brokerShortage
 }
 
-// facts returns the observed state of the brokers, which the cluster controller publishes in a ConfigMap. It returns false if
-// there is no such ConfigMap, as for an external cluster, or if it cannot be read.
-func (r *reconciliation) facts(ctx context.Context) (facts.Cluster, bool) {
+// readBrokerStates returns the observed state of the brokers, which the cluster controller publishes in a ConfigMap. It returns
+// false if there is no such ConfigMap, as for an external cluster, or if it cannot be read.
+func (r *reconciliation) readBrokerStates(ctx context.Context) (facts.Cluster, bool) {
 	if r.cluster.Kafka == nil {
 		return facts.Cluster{}, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, connection.RequestTimeout)
 	defer cancel()
-	published, found, err := connection.PublishedFacts(ctx, r.config.Client, *r.cluster.Kafka)
+	brokerStates, found, err := connection.PublishedFacts(ctx, r.config.Client, *r.cluster.Kafka)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to read which brokers accept no new replicas after a replication factor was refused", "kafka", r.cluster.Kafka.String())
 	}
-	return published, found
+	return brokerStates, found
 }
 
-func shortageIn(published facts.Cluster) string {
+// describeClosedBrokers returns a message that names the cordoned or draining brokers, or "" if there are none.
+func describeClosedBrokers(brokerStates facts.Cluster) string {
 	var ids []int32
-	for _, b := range published.Brokers {
+	for _, b := range brokerStates.Brokers {
 		if b.Draining || b.Cordoned != nil && *b.Cordoned {
 			ids = append(ids, b.ID)
 		}
@@ -143,5 +146,5 @@ func shortageIn(published facts.Cluster) string {
 	}
 	slices.Sort(ids)
 	return fmt.Sprintf("These of the %d brokers accept no new replicas, because a scale-down is in progress or somebody cordoned them: %s. "+
-		"Sluice tries again until the other brokers are enough", len(published.Brokers), strings.Trim(fmt.Sprint(ids), "[]"))
+		"Sluice tries again until the other brokers are enough", len(brokerStates.Brokers), strings.Trim(fmt.Sprint(ids), "[]"))
 }

@@ -34,48 +34,49 @@ func (r *reconciliation) addFinalizers(ctx context.Context) {
 	if !r.config.UseFinalizers {
 		return
 	}
-	r.setFinalizers(ctx, r.planned(func(w *work) bool {
-		return (w.plan.Create || w.managed) && !hasFinalizer(w.topic)
+	r.appendFinalizers(ctx, r.selectDescribed(func(w *work) bool {
+		return (w.plan.Create || w.managesTopic) && !hasFinalizer(w.topic)
 	}))
 }
 
-// releaseFinalizers removes Sluice's finalizer from the resources that earlier steps have marked as released, because their
+// releaseFinalizers removes Sluice's finalizer from the resources that no longer need it (canRemoveFinalizer), because their
 // topics were deleted or are to stay in Kafka.
 func (r *reconciliation) releaseFinalizers(ctx context.Context) {
-	var released, finalized []*work
+	var released, withFinalizer []*work
 	for _, w := range r.works {
-		if !w.released || w.next.done {
+		if !w.canRemoveFinalizer || w.requeue.done {
 			continue
 		}
 		released = append(released, w)
 		if !w.deleted && hasFinalizer(w.topic) {
-			finalized = append(finalized, w)
+			withFinalizer = append(withFinalizer, w)
 		}
 	}
-	r.removeFinalizers(ctx, finalized)
+	r.removeFinalizers(ctx, withFinalizer)
 	for _, w := range released {
-		if w.next.done {
+		if w.requeue.done {
 			continue // the finalizer could not be removed
 		}
 		w.finish(w.decision.Reason)
-		if w.orphaned.reason != "" {
-			r.orphans.report(ctx, w.topic, r.cluster.ID(), w.orphaned)
+		if w.orphanCause.reason != "" {
+			r.orphans.reportOrphanedTopic(ctx, w.topic, r.cluster.ID(), w.orphanCause)
 		}
 		if w.decision.Action == topicplan.Release && !w.deleted {
-			// The resource no longer belongs to this cluster, so it is forgotten even if it still exists.
+			// The resource no longer belongs to this Kafka cluster, so drop it from the cluster's index although it still
+			// exists.
 			r.index.RemoveReleased(w.topic)
 		}
 	}
 }
 
-// handOver transfers a deleted resource's topic to another resource that names the same topic, before the deleted resource
-// loses its finalizer. The successor gets the finalizer first. Otherwise, if both resources were deleted together, the
-// successor's deletion could be missed and the topic would be left behind.
-func (r *reconciliation) handOver(ctx context.Context) {
-	var heirs []*work
-	given := map[*work]*work{}
+// handOverTopics passes the topic of a deleted resource to its successor, which is another resource that names the same topic.
+// The successor gets the finalizer before the deleted resource loses it. Otherwise, if both resources were deleted together,
+// the successor's deletion could be missed and the topic would be left behind.
+func (r *reconciliation) handOverTopics(ctx context.Context) {
+	var needFinalizer []*work
+	successorOf := map[*work]*work{}
 	for _, w := range r.works {
-		if !w.released || w.next.done || w.decision.KeptFor == (key{}) {
+		if !w.canRemoveFinalizer || w.requeue.done || w.decision.KeptFor == (key{}) {
 			continue
 		}
 		t, known := r.index.Get(w.decision.KeptFor)
@@ -83,21 +84,21 @@ func (r *reconciliation) handOver(ctx context.Context) {
 			w.retry("the resource that claims its topic was deleted", 0)
 			continue
 		}
-		heir := &work{topic: t, name: w.name}
-		given[w] = heir
+		successor := &work{topic: t, name: w.name}
+		successorOf[w] = successor
 		if r.config.UseFinalizers && t.DeletionTimestamp == nil && !hasFinalizer(t) {
-			heirs = append(heirs, heir)
+			needFinalizer = append(needFinalizer, successor)
 		}
 	}
-	r.setFinalizers(ctx, heirs)
-	for w, heir := range given {
-		if heir.next.done || !r.index.HandOver(w.name, w.managedID(), heir.key()) {
+	r.appendFinalizers(ctx, needFinalizer)
+	for w, successor := range successorOf {
+		if successor.requeue.done || !r.index.HandOver(w.name, w.managedTopicID(), successor.key()) {
 			w.retry("the resource that claims its topic changed", 0)
 		}
 	}
 }
 
-func (r *reconciliation) setFinalizers(ctx context.Context, works []*work) {
+func (r *reconciliation) appendFinalizers(ctx context.Context, works []*work) {
 	r.patchAll(ctx, works, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) {
 		return finalizerPatch(w.topic, append(slices.Clone(w.topic.Finalizers), apiv1.FinalizerTopic)), false
 	})

@@ -92,7 +92,7 @@ func eachPair(t *testing.T, test func(t *testing.T, p *pair, events []string)) {
 	}
 }
 
-func TestTopicOfTwoKafkaTopicsExistsUntilBothAreDeletedInAnyOrder(t *testing.T) {
+func TestTopicSharedByTwoKafkaTopicsExistsUntilBothAreDeletedInAnyOrder(t *testing.T) {
 	eachPair(t, func(_ *testing.T, p *pair, events []string) {
 		id := ""
 		for i, event := range events {
@@ -107,7 +107,7 @@ func TestTopicOfTwoKafkaTopicsExistsUntilBothAreDeletedInAnyOrder(t *testing.T) 
 	})
 }
 
-func TestTopicOfTwoKafkaTopicsExistsUntilBothAreDeletedWhenOneBatchSeesAllChanges(t *testing.T) {
+func TestSharedTopicLastsUntilItsLastKafkaTopicIsDeletedWhenChangesAreBatched(t *testing.T) {
 	eachPair(t, func(_ *testing.T, p *pair, events []string) {
 		for _, event := range events {
 			p.play(event)
@@ -118,7 +118,7 @@ func TestTopicOfTwoKafkaTopicsExistsUntilBothAreDeletedWhenOneBatchSeesAllChange
 }
 
 // The next event happens during a call to Kafka, of each kind and in each batch.
-func TestTopicOfTwoKafkaTopicsExistsUntilBothAreDeletedWhenTheyChangeDuringKafkaCalls(t *testing.T) {
+func TestSharedTopicLastsUntilItsLastKafkaTopicIsDeletedDespiteChangesDuringKafkaCalls(t *testing.T) {
 	for _, call := range []string{fake.DescribeTopics, fake.CreateTopics, fake.DescribeConfigs, fake.DeleteTopics} {
 		t.Run(call, func(t *testing.T) {
 			t.Parallel()
@@ -158,7 +158,7 @@ func (e *env) wantNothingHandedOut() {
 	}
 }
 
-func TestSecondKafkaTopicForATopicGetsTheFinalizerBeforeTheDeletedFirstLosesIt(t *testing.T) {
+func TestKafkaTopicThatInheritsATopicGetsTheFinalizerBeforeItsPredecessorLosesIt(t *testing.T) {
 	for name, meanwhile := range map[string]func(e *env){
 		"nothing happens":      func(*env) {},
 		"the heir is deleted":  func(e *env) { e.Delete("heir") },
@@ -223,7 +223,7 @@ func TestResourceDeletedAfterARefusedRenameDeletesOnlyItsOriginalTopic(t *testin
 	}
 }
 
-func TestTopicOfAResourceThatLeftItsClusterIsKept(t *testing.T) {
+func TestDeletingAKafkaTopicAfterRemovingItsClusterLabelKeepsTheTopic(t *testing.T) {
 	for mode, change := range map[string]func(*env){"finalizers": func(*env) {}, "none": withoutFinalizers} {
 		for name, inFlight := range map[string]bool{"at rest": false, "in flight": true} {
 			t.Run(mode+"/"+name, func(t *testing.T) {

@@ -11,54 +11,53 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// reportWaiting handles resources whose requests keep failing with temporary errors although Kafka is reachable. Once that has
-// lasted for UnreachableAfter, the resource becomes not ready, with the last error as the cause. A resource that is ready at
-// its current generation keeps its status, unless its topic is known to differ from the spec.
-func (r *reconciliation) reportWaiting(context.Context) {
+// reportLastingErrors handles KafkaTopics whose requests keep failing with temporary errors although Kafka is reachable. Once
+// that has lasted for Config.UnreachableAfter, the resource becomes not ready, with the last error as the cause. A resource
+// that is ready at its current generation keeps its status, unless its topic is known to differ from the spec.
+func (r *reconciliation) reportLastingErrors(context.Context) {
 	for _, w := range r.works {
-		if !w.next.awaitsKafka || w.deleted || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) && !w.differs() ||
+		if !w.requeue.awaitsKafka || w.deleted || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) && !w.topicDiffersFromSpec() ||
 			r.queue.Failing(w.key()) < r.config.UnreachableAfter {
 			continue
 		}
-		observed := topicplan.StatusInput{Notices: topicplan.Notices(w.topic, r.now)}
+		input := topicplan.StatusInput{Notices: topicplan.Notices(w.topic, r.now)}
 		if w.described && w.plan.Stale == "" {
-			observed = r.observation(w)
+			input = r.statusInput(w)
 		}
-		observed.Waiting = true
-		s := topicplan.ReadyStatus(w.topic, observed, []topicplan.Problem{{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
+		input.Waiting = true
+		s := topicplan.ReadyStatus(w.topic, input, []topicplan.Problem{{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 			"the Kafka cluster %s has not completed this request for more than %s, and Sluice tries again until it does: %s",
-			r.cluster.ID(), r.config.UnreachableAfter, w.next.why)}}, w.plan.Warnings, r.now)
+			r.cluster.ID(), r.config.UnreachableAfter, w.requeue.reason)}}, w.plan.Warnings, r.now)
 		w.setStatus(s)
 	}
 }
 
-// differs reports whether Kafka has shown that the topic is not as desired.
-func (w *work) differs() bool {
-	return w.described && (w.observed == nil || !w.managed || len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 ||
+// topicDiffersFromSpec reports whether Kafka has shown that the topic is not as desired.
+func (w *work) topicDiffersFromSpec() bool {
+	return w.described && (w.observed == nil || !w.managesTopic || len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 ||
 		topicplan.AsksForReassignments(w.desired, w.observed, nil, false))
 }
 
-// MarkUnready is called during a long outage. It sets Ready=False, with the argument why as the message, on all resources of a
-// cluster that cannot be reconciled without Kafka. Invalid resources, and resources that are ready at their current generation,
-// keep their statuses.
-func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster, heart *batch.Heartbeat, why string) {
-	c := r.newReconciliation(slices.Values(r.index.All()), cluster, heart)
-	for _, w := range c.works {
-		if c.waits(w) && !topicplan.ReadyNow(w.topic) {
-			s := topicplan.WaitingStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: why}, c.now)
+// MarkUnready is called during a long outage of a Kafka cluster. It sets Ready=False with the given message on the resources
+// that need a call to Kafka. Invalid resources, and resources that are ready at their current generation, keep their statuses.
+func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster, heartbeat *batch.Heartbeat, message string) {
+	state := r.newReconciliation(slices.Values(r.index.All()), cluster, heartbeat)
+	for _, w := range state.works {
+		if state.needsKafka(w) && !topicplan.ReadyNow(w.topic) {
+			s := topicplan.WaitingStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: message}, state.now)
 			w.setStatus(s)
 		}
 	}
-	c.writeStatuses(ctx)
+	state.writeStatuses(ctx)
 }
 
-// waits reports whether a resource needs a call to Kafka: its topic has to be deleted, or its spec is valid and has to be
+// needsKafka reports whether a resource needs a call to Kafka: its topic has to be deleted, or its spec is valid and has to be
 // applied.
-func (r *reconciliation) waits(w *work) bool {
+func (r *reconciliation) needsKafka(w *work) bool {
 	if w.decision.Action != topicplan.Reconcile {
 		return w.decision.Action == topicplan.Delete
 	}
-	_, problems := topicplan.DesiredOf(w.topic, r.alterable())
+	_, problems := topicplan.DesiredOf(w.topic, r.alterableConfigs())
 	return len(problems) == 0
 }
 

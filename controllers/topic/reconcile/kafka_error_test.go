@@ -312,7 +312,7 @@ func TestReconciliationRecoversFromACrashAfterAnyWrite(t *testing.T) {
 	}
 }
 
-func TestCallThatIsNeverAnsweredBacksOff(t *testing.T) {
+func TestKafkaCallThatIsNeverAnsweredIsRetriedWithBackoff(t *testing.T) {
 	unreachable := fmt.Errorf("%w: cut", kafka.ErrUnreachable)
 	for call, cut := range map[string]func(*fake.Admin){
 		fake.CreateTopics:    func(a *fake.Admin) { a.NextCreateTopicsErr = unreachable },
@@ -366,7 +366,7 @@ func TestCallThatIsNeverAnsweredBacksOff(t *testing.T) {
 	}
 }
 
-func TestRefusedPartitionIncreaseIsNotReportedOnTheResourceThatInheritsTheTopic(t *testing.T) {
+func TestKafkaTopicThatInheritsATopicDoesNotReportThePreviousOwnersPartitionError(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("older", topicName("orders")))
 	e.turn()
@@ -385,7 +385,7 @@ func TestRefusedPartitionIncreaseIsNotReportedOnTheResourceThatInheritsTheTopic(
 
 // Kafka closes the connection on a request with a string that is longer than its protocol
 // allows, for all topics in it.
-func TestTooLongNameBlocksNoOtherTopic(t *testing.T) {
+func TestOverlongNameInOneKafkaTopicDoesNotBlockOtherTopics(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.BeforeCall = func(_ string, names []string) {
 		for _, name := range names {

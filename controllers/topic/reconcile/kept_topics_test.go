@@ -70,7 +70,7 @@ func TestRecreatedTopicIsDeletedWithItsKafkaTopicEvenIfTheStatusWriteFailed(t *t
 	}
 }
 
-func TestInternalTopicsAreKept(t *testing.T) {
+func TestInternalTopicIsKeptWhenItsKafkaTopicIsDeleted(t *testing.T) {
 	for _, name := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
 		e := newEnv(t)
 		e.kafka.SetTopic(name, fake.Topic{Partitions: 50, Replicas: 1, Config: map[string]string{"cleanup.policy": "compact"}})
@@ -238,7 +238,7 @@ func TestTopicRecreatedBySomebodyElseIsDeletedWithItsResource(t *testing.T) {
 }
 
 // A topic that existed before is deleted only with a resource that adopted it.
-func TestExistingTopicIsKeptUnlessItWasAdopted(t *testing.T) {
+func TestDeletingAKafkaTopicKeepsAnExistingTopicUnlessItWasAdopted(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit  func(*apiv1.KafkaTopic)
 		fault func(*fake.Admin)
@@ -307,7 +307,7 @@ func TestExistingTopicIsKeptUnlessItWasAdopted(t *testing.T) {
 }
 
 // Until the status is written, only the operator knows which resource manages the topic.
-func TestDeletionAfterAnOperatorCrashKeepsTopicsOfUnprovenOwnership(t *testing.T) {
+func TestDeletingAKafkaTopicAfterACrashKeepsATopicThatMayBeSomebodyElses(t *testing.T) {
 	for name, test := range map[string]struct {
 		// dies is the write during which the operator is killed.
 		dies string

@@ -18,36 +18,37 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// orphaning says why a topic is orphaned: it is left in Kafka although it should have been deleted with its KafkaTopic.
-type orphaning struct {
+// orphanCause says why a topic is orphaned: it is left in Kafka although it should have been deleted with its KafkaTopic.
+type orphanCause struct {
 	// reason is one of the Orphan constants of the metrics.
 	reason string
 	// message is the explanation for logs and Events.
 	message string
 }
 
-// orphanWithoutKafka lets the deletion of KafkaTopics finish without deleting their topics if their Kafka resource is deleted
-// or being deleted. Otherwise the resources and their namespaces would wait forever for Kafka. It makes one request per batch.
-func (r *reconciliation) orphanWithoutKafka(ctx context.Context) {
-	works := r.deletions()
+// orphanIfKafkaGone lets the deletion of KafkaTopics finish without deleting their topics if their Kafka resource is deleted or
+// being deleted. Otherwise the KafkaTopics and their namespaces would wait forever for Kafka. It reads the Kafka resource at
+// most once per batch.
+func (r *reconciliation) orphanIfKafkaGone(ctx context.Context) {
+	works := r.pendingDeletions()
 	if len(works) == 0 || r.cluster.Kafka == nil {
 		return
 	}
-	gone, err := r.orphans.KafkaGone(ctx, *r.cluster.Kafka)
-	r.heart.Beat()
+	goneMessage, err := r.orphans.KafkaGone(ctx, *r.cluster.Kafka)
+	r.heartbeat.Beat()
 	if err != nil {
 		// It is not known whether the Kafka exists: delete the topics as usual.
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka exists: deleting topics as if it did")
 		return
 	}
-	if gone == "" {
+	if goneMessage == "" {
 		return
 	}
 	for _, w := range works {
 		// A finalizer that Sluice did not add stays. Strimzi's topic operator uses the same finalizer name, and may still be
 		// running.
 		if w.deleted || topicplan.OwnsFinalizer(w.topic) {
-			w.released, w.orphaned = true, orphaning{metrics.OrphanKafkaGone, gone}
+			w.canRemoveFinalizer, w.orphanCause = true, orphanCause{metrics.OrphanKafkaGone, goneMessage}
 		}
 	}
 }
@@ -57,18 +58,18 @@ func (r *reconciliation) orphanWithoutKafka(ctx context.Context) {
 type Orphans struct {
 	config *Config
 	// namespaces caches the namespaces that have been read.
-	namespaces map[string]namespace
+	namespaces map[string]namespaceResult
 }
 
-// namespace is the metadata of a namespace, or the error from reading it.
-type namespace struct {
+// namespaceResult is the metadata of a namespace, or the error from reading it.
+type namespaceResult struct {
 	*metav1.PartialObjectMetadata
 	err error
 }
 
 // NewOrphans returns the Orphans for one batch.
 func (c *Config) NewOrphans() *Orphans {
-	return &Orphans{config: c, namespaces: map[string]namespace{}}
+	return &Orphans{config: c, namespaces: map[string]namespaceResult{}}
 }
 
 // KafkaGone asks the API server, not the cache, whether a Kafka is deleted or being deleted, and returns a message that says
@@ -86,13 +87,13 @@ func (o *Orphans) KafkaGone(ctx context.Context, k types.NamespacedName) (string
 	return "", nil
 }
 
-// Release removes Sluice's finalizer from a resource whose Kafka is gone. gone is the message from KafkaGone. It returns false
-// if this has to be tried again.
-func (o *Orphans) Release(ctx context.Context, t *apiv1.KafkaTopic, kafka types.NamespacedName, gone string) bool {
+// Release removes Sluice's finalizer from a resource whose Kafka is gone. goneMessage is the result of KafkaGone. Release
+// returns false if it has to be called again.
+func (o *Orphans) Release(ctx context.Context, t *apiv1.KafkaTopic, kafka types.NamespacedName, goneMessage string) bool {
 	_, err := patch(ctx, o.config.Client, client.ObjectKeyFromObject(t), finalizerPatch(t, otherFinalizers(t)), false)
 	switch {
 	case err == nil:
-		o.report(ctx, t, kafka.String(), orphaning{metrics.OrphanKafkaGone, gone})
+		o.reportOrphanedTopic(ctx, t, kafka.String(), orphanCause{metrics.OrphanKafkaGone, goneMessage})
 	case apierrors.IsNotFound(err):
 	default:
 		if !apierrors.IsConflict(err) && ctx.Err() == nil {
@@ -103,80 +104,84 @@ func (o *Orphans) Release(ctx context.Context, t *apiv1.KafkaTopic, kafka types.
 	return true
 }
 
-// ReportMissingKafka says in the status why nobody manages a resource. It returns false if this has to be tried again. The write
-// fails if another operator has written a status meanwhile.
-func (o *Orphans) ReportMissingKafka(ctx context.Context, t *apiv1.KafkaTopic, gone string) bool {
+// ReportMissingKafka writes to a resource's status that its Kafka does not exist, and returns false if it has to be called
+// again. If another operator has written a status in the meantime, the write conflicts and is not repeated.
+func (o *Orphans) ReportMissingKafka(ctx context.Context, t *apiv1.KafkaTopic, goneMessage string) bool {
 	s := topicplan.WaitingStatus(t, topicplan.Problem{Reason: apiv1.ReasonKafkaNotFound, Message: fmt.Sprintf(
 		"metadata.labels[%s]: %s, so nobody has reconciled this topic. Unless the Kafka has been created since, set the label to the name "+
-			"of a Kafka in this namespace, or of an external cluster that serves the namespace", apiv1.LabelCluster, gone)}, o.config.Clock.Now())
+			"of a Kafka in this namespace, or of an external cluster that serves the namespace",
+		apiv1.LabelCluster, goneMessage)}, o.config.Clock.Now())
 	_, err := patch(ctx, o.config.Client, client.ObjectKeyFromObject(t), statusPatch(t, s, topicplan.KeptFields{}), true)
 	return err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err)
 }
 
-func (o *Orphans) report(ctx context.Context, t *apiv1.KafkaTopic, cluster string, why orphaning) {
+func (o *Orphans) reportOrphanedTopic(ctx context.Context, t *apiv1.KafkaTopic, cluster string, why orphanCause) {
 	o.config.Metrics.Orphaned(cluster, why.reason)
 	ctrl.LoggerFrom(ctx).Info("Left a topic in Kafka", "kafkaTopic", client.ObjectKeyFromObject(t).String(), "topicName", t.ClaimedName(), "reason", why.message)
-	if !o.terminating(ctx, t.Namespace) {
+	if !o.isNamespaceTerminating(ctx, t.Namespace) {
 		o.config.Recorder.Eventf(t, nil, corev1.EventTypeWarning, "TopicOrphaned", "Reconcile",
 			"The topic %s was not deleted from Kafka: %s", t.ClaimedName(), why.message)
 	}
 }
 
-// terminating reports whether a namespace is being deleted, because no Event can be created there (NamespaceLifecycle in
-// Kubernetes' admission plugins). If the namespace cannot be read, it returns false, so the Event is attempted.
-func (o *Orphans) terminating(ctx context.Context, name string) bool {
+// isNamespaceTerminating reports whether a namespace is being deleted. No Event can be created in such a namespace
+// (NamespaceLifecycle in Kubernetes' admission plugins). If the namespace cannot be read, it returns false, so the Event is
+// attempted.
+func (o *Orphans) isNamespaceTerminating(ctx context.Context, name string) bool {
 	if o.config.Namespaced {
 		return false
 	}
-	ns := o.namespace(ctx, name)
+	ns := o.readNamespace(ctx, name)
 	return apierrors.IsNotFound(ns.err) || ns.err == nil && ns.DeletionTimestamp != nil
 }
 
-// namespace reads a namespace from the API server, once per batch.
-func (o *Orphans) namespace(ctx context.Context, name string) namespace {
-	read, known := o.namespaces[name]
+// readNamespace reads a namespace from the API server, once per batch.
+func (o *Orphans) readNamespace(ctx context.Context, name string) namespaceResult {
+	result, known := o.namespaces[name]
 	if !known {
-		read.PartialObjectMetadata, read.err = readMetadata(ctx, o.config.Live, corev1.SchemeGroupVersion.WithKind("Namespace"), key{Name: name})
-		o.namespaces[name] = read
+		result.PartialObjectMetadata, result.err = readMetadata(ctx, o.config.Live,
+			corev1.SchemeGroupVersion.WithKind("Namespace"), key{Name: name})
+		o.namespaces[name] = result
 	}
-	return read
+	return result
 }
 
-// orphanUnreachable lets the deletion of KafkaTopics finish without deleting their topics once Kafka has been unreachable for
-// OrphanAfter, if their namespace or the operator's configuration permits it.
-func (r *reconciliation) orphanUnreachable(ctx context.Context) {
-	if !r.unreachable || r.result.UnreachableFor < r.config.OrphanAfter {
+// orphanIfKafkaUnreachable lets the deletion of KafkaTopics finish without deleting their topics once Kafka has been
+// unreachable for OrphanAfter, if their namespace or the operator's configuration permits it.
+func (r *reconciliation) orphanIfKafkaUnreachable(ctx context.Context) {
+	if !r.kafkaUnreachable || r.result.UnreachableFor < r.config.OrphanAfter {
 		return
 	}
-	allowed := map[string]bool{}
+	allowedByNamespace := map[string]bool{}
 	for _, w := range r.works {
-		if w.decision.Action != topicplan.Delete || !w.next.unanswered {
+		if w.decision.Action != topicplan.Delete || !w.requeue.unanswered {
 			continue
 		}
-		orphan, known := allowed[w.topic.Namespace]
+		orphan, known := allowedByNamespace[w.topic.Namespace]
 		if !known {
-			orphan = r.orphans.allowed(ctx, w.topic.Namespace)
-			allowed[w.topic.Namespace] = orphan
-			r.heart.Beat()
+			orphan = r.orphans.mayOrphanWhenUnreachable(ctx, w.topic.Namespace)
+			allowedByNamespace[w.topic.Namespace] = orphan
+			r.heartbeat.Beat()
 		}
 		if orphan {
-			w.next, w.released = next{}, true
-			w.orphaned = orphaning{metrics.OrphanUnreachable, fmt.Sprintf("the Kafka cluster %s has been unreachable for %s",
+			w.requeue, w.canRemoveFinalizer = requeuePlan{}, true
+			w.orphanCause = orphanCause{metrics.OrphanUnreachable, fmt.Sprintf("the Kafka cluster %s has been unreachable for %s",
 				r.cluster.ID(), r.result.UnreachableFor.Round(time.Second))}
 		}
 	}
 }
 
-// allowed reports whether topics of a namespace may stay in Kafka if it is unreachable for long. The namespace's annotation
-// sluice.dev/on-unreachable decides. If it is absent or cannot be read, the operator's flag --on-unreachable decides.
-func (o *Orphans) allowed(ctx context.Context, name string) bool {
+// mayOrphanWhenUnreachable reports whether the topics of a namespace may be left behind when Kafka stays unreachable. The
+// namespace's annotation sluice.dev/on-unreachable decides. If the annotation is absent or cannot be read, the operator's flag
+// --on-unreachable decides.
+func (o *Orphans) mayOrphanWhenUnreachable(ctx context.Context, name string) bool {
 	if o.config.Namespaced {
 		return o.config.OrphanUnreachable
 	}
-	ns := o.namespace(ctx, name)
+	ns := o.readNamespace(ctx, name)
 	log := ctrl.LoggerFrom(ctx).WithValues("namespace", name)
 	if ns.err != nil {
-		// Custom roles, used instead of the chart's, may not have the permission to read namespaces.
+		// Forbidden is not logged: custom RBAC roles, used instead of the Helm chart's, may not allow reading namespaces.
 		if !apierrors.IsForbidden(ns.err) {
 			log.Error(ns.err, "Failed to read the namespace's policy for an unreachable Kafka: using --on-unreachable")
 		}

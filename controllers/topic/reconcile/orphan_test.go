@@ -99,7 +99,7 @@ func TestDeletedKafkaTopicSkipsTopicDeletionIfItsKafkaIsGoneOrTerminating(t *tes
 	}
 }
 
-func TestNoEventInATerminatingNamespace(t *testing.T) {
+func TestOrphaningATopicRecordsNoEventInATerminatingNamespace(t *testing.T) {
 	e := newEnv(t, ofAKafka)
 	e.CreateNamespace("", "kubernetes")
 	e.Create(aTopic("orders"))

@@ -7,18 +7,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
+// addPartitions raises the partition count of the batch's topics that have fewer partitions than their KafkaTopics ask for.
 func (r *reconciliation) addPartitions(ctx context.Context) {
-	works := r.changes(func(w *work) bool { return w.plan.GrowTo > 0 })
-	for _, w := range r.grow(ctx, works, r.kafka.CreatePartitions) {
+	works := r.selectManaged(func(w *work) bool { return w.plan.GrowTo > 0 })
+	for _, w := range r.requestPartitions(ctx, works, r.kafka.CreatePartitions) {
 		r.log(ctx, w, "Added partitions", "from", w.observed.Partitions, "to", w.plan.GrowTo)
-		w.memory.At, w.memory.Deleted, w.memory.ID, w.memory.Partitions = r.config.Clock.Now(), false, w.observed.ID, w.plan.GrowTo
+		// Remember the new count, because brokers may show the old count for a while.
+		w.recentWrites.At, w.recentWrites.Deleted, w.recentWrites.ID, w.recentWrites.Partitions =
+			r.config.Clock.Now(), false, w.observed.ID, w.plan.GrowTo
 		w.observed.Partitions = w.plan.GrowTo
-		r.remember(w)
+		r.saveRecentWrites(w)
 	}
 }
 
-// grow makes a call that adds or validates partitions, and returns the work items that Kafka accepted.
-func (r *reconciliation) grow(ctx context.Context, works []*work, call func(context.Context, []kafka.PartitionGrowth) (map[string]error, error)) []*work {
+// requestPartitions asks Kafka for the planned partition counts, and returns the elements of works whose requests were
+// accepted. call either adds the partitions or only validates the request.
+func (r *reconciliation) requestPartitions(ctx context.Context, works []*work,
+	call func(context.Context, []kafka.PartitionGrowth) (map[string]error, error)) []*work {
 	if len(works) == 0 {
 		return nil
 	}
@@ -27,7 +32,7 @@ func (r *reconciliation) grow(ctx context.Context, works []*work, call func(cont
 		totals[i] = kafka.PartitionGrowth{Name: w.name, Total: w.plan.GrowTo}
 	}
 	answers, err := call(ctx, totals)
-	answers, ok := r.answers(ctx, works, "adding partitions to", answers, err)
+	answers, ok := r.topicErrors(ctx, works, "adding partitions to", answers, err)
 	if !ok {
 		return nil
 	}
@@ -40,18 +45,20 @@ func (r *reconciliation) grow(ctx context.Context, works []*work, call func(cont
 			// Kafka also returns this error if the topic already has the requested partitions, which happens if it was
 			// described by a broker that lags behind. The error is therefore only remembered here. It is reported if the next
 			// description still shows the same partition count.
-			w.memory.GrowthRefused, w.memory.GrowthError = w.observed.Partitions, err.Error()
-			r.remember(w)
-			w.postpone(err)
+			w.recentWrites.GrowthRefused, w.recentWrites.GrowthError = w.observed.Partitions, err.Error()
+			r.saveRecentWrites(w)
+			w.continueAndRetry(err)
 		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic), r.factorMayFitSoon(ctx, w, err):
-			w.postpone(err)
+			w.continueAndRetry(err)
 		default:
-			w.faults.partitions = r.refusal(ctx, w, err)
+			w.faults.partitions = r.explainRefusal(ctx, w, err)
 		}
 	}
 	return accepted
 }
 
-// partitionsUnclear reports whether Kafka refused new partitions in this batch, and it is not known yet whether the refusal is
-// real or was caused by an outdated description.
-func (w *work) partitionsUnclear() bool { return w.plan.GrowTo > 0 && w.memory.GrowthError != "" }
+// hasUnconfirmedPartitionRefusal reports whether Kafka refused new partitions in this batch, and it is not known yet whether
+// the refusal is real or was caused by an outdated description.
+func (w *work) hasUnconfirmedPartitionRefusal() bool {
+	return w.plan.GrowTo > 0 && w.recentWrites.GrowthError != ""
+}

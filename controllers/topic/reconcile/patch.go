@@ -19,33 +19,34 @@ import (
 )
 
 const (
-	// concurrency is how many requests to the API server a batch makes at the same time.
-	concurrency = 16
+	// maxConcurrentRequests is how many requests to the API server a batch makes at the same time.
+	maxConcurrentRequests = 16
 )
 
-// patchAll patches resources concurrently. A resource that was changed or deleted since it was read skips the remaining steps
-// of the batch and is queued again. patchOf returns a resource's merge patch, and whether it is for the status subresource.
-// kind names the write in metrics and logs.
-func (r *reconciliation) patchAll(ctx context.Context, works []*work, kind string, patchOf func(*work) (patch map[string]any, status bool)) {
-	workqueue.ParallelizeUntil(ctx, concurrency, len(works), func(i int) {
+// patchAll patches KafkaTopics concurrently. patchOf returns a resource's merge patch, and whether it is for the status
+// subresource. writeKind names the write in metrics and logs. If a patch fails, for example because the resource has changed
+// since it was read, the rest of the batch skips that resource, and it is queued again.
+func (r *reconciliation) patchAll(ctx context.Context, works []*work, writeKind string,
+	patchOf func(*work) (patch map[string]any, isStatus bool)) {
+	workqueue.ParallelizeUntil(ctx, maxConcurrentRequests, len(works), func(i int) {
 		w := works[i]
-		data, status := patchOf(w)
+		data, isStatus := patchOf(w)
 		start := r.config.Clock.Now()
-		answer, err := patch(ctx, r.config.Client, w.key(), data, status)
-		r.config.Metrics.KubernetesWrite(r.cluster.ID(), kind, r.config.Clock.Since(start), err)
-		r.heart.Beat()
+		patched, err := patch(ctx, r.config.Client, w.key(), data, isStatus)
+		r.config.Metrics.KubernetesWrite(r.cluster.ID(), writeKind, r.config.Clock.Since(start), err)
+		r.heartbeat.Beat()
 		if err == nil {
-			r.index.PutWritten(answer)
-			w.topic = answer
+			r.index.PutWritten(patched)
+			w.topic = patched
 			return
 		}
-		if !status && w.handleRefusedListing(err) {
+		if !isStatus && w.handleRefusedAnnotation(err) {
 			return
 		}
-		w.retry(fmt.Sprintf("writing its %s: %v", kind, err), 0)
-		w.conflict = apierrors.IsConflict(err)
-		log := ctrl.LoggerFrom(ctx).WithValues("kafkaTopic", w.key().String(), "write", kind)
-		if w.conflict || apierrors.IsNotFound(err) || ctx.Err() != nil {
+		w.retry(fmt.Sprintf("writing its %s: %v", writeKind, err), 0)
+		w.writeConflict = apierrors.IsConflict(err)
+		log := ctrl.LoggerFrom(ctx).WithValues("kafkaTopic", w.key().String(), "write", writeKind)
+		if w.writeConflict || apierrors.IsNotFound(err) || ctx.Err() != nil {
 			log.V(1).Info("The resource changed meanwhile: trying again", "error", err.Error())
 		} else {
 			log.Error(err, "Failed to write to the resource: trying again")
@@ -58,27 +59,27 @@ func (r *reconciliation) patchAll(ctx context.Context, works []*work, kind strin
 	}
 }
 
-func patch(ctx context.Context, c client.Client, k key, patch map[string]any, status bool) (*apiv1.KafkaTopic, error) {
+func patch(ctx context.Context, c client.Client, k key, patch map[string]any, isStatus bool) (*apiv1.KafkaTopic, error) {
 	data, err := json.Marshal(patch)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the patch of KafkaTopic %s: %w", k, err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, connection.RequestTimeout)
 	defer cancel()
-	answer := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name}}
+	patched := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name}}
 	merge := client.RawPatch(types.MergePatchType, data)
-	if status {
-		err = c.Status().Patch(ctx, answer, merge, client.FieldOwner(apiv1.FieldManager))
+	if isStatus {
+		err = c.Status().Patch(ctx, patched, merge, client.FieldOwner(apiv1.FieldManager))
 	} else {
-		err = c.Patch(ctx, answer, merge, client.FieldOwner(apiv1.FieldManager))
+		err = c.Patch(ctx, patched, merge, client.FieldOwner(apiv1.FieldManager))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("patching KafkaTopic %s: %w", k, err)
 	}
-	return answer, nil
+	return patched, nil
 }
 
-// otherFinalizers returns all finalizers of a resource except for ours.
+// otherFinalizers returns all finalizers of a resource except Sluice's.
 func otherFinalizers(t *apiv1.KafkaTopic) []string {
 	return slices.DeleteFunc(slices.Clone(t.Finalizers), func(f string) bool { return f == apiv1.FinalizerTopic })
 }
@@ -110,8 +111,8 @@ func readMetadata(ctx context.Context, live client.Reader, kind schema.GroupVers
 	return object, live.Get(ctx, k, object)
 }
 
-// read reads a resource from the API server.
-func (r *reconciliation) read(ctx context.Context, k key) (*apiv1.KafkaTopic, error) {
+// readKafkaTopic reads a resource from the API server.
+func (r *reconciliation) readKafkaTopic(ctx context.Context, k key) (*apiv1.KafkaTopic, error) {
 	ctx, cancel := context.WithTimeout(ctx, connection.RequestTimeout)
 	defer cancel()
 	t := &apiv1.KafkaTopic{}

@@ -18,6 +18,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
+// Some config changes make Kafka delete records, such as a shorter retention.ms. This file holds such changes back if the topic
+// is protected, which a KafkaTopic requests with the annotation sluice.dev/deletion-policy: protect. For any other topic, the
+// changes are applied and reported in an Event.
+
 // Reasons of the Events that are recorded whenever Sluice deletes records.
 const (
 	reasonRecordsDeleted = "ConfigDeletesRecords"
@@ -29,33 +33,34 @@ const (
 type checkedWrite struct {
 	work *work
 	ops  []topicplan.ConfigOp
-	// losses are the changes among ops that can delete records. There are none if the topic is protected, which a KafkaTopic
-	// requests with the annotation sluice.dev/deletion-policy: protect.
+	// losses are the changes among ops that can delete records. There are none if the topic is protected.
 	losses []loss.Change
 }
 
-// checkWrite finds the config changes in ops that can delete records, by comparing them with the topic's current values. If the
-// topic is protected, these changes are left out of write and returned as held. Otherwise they stay in write, and are noted in
-// write.losses.
-func (r *reconciliation) checkWrite(ctx context.Context, w *work, ops []topicplan.ConfigOp) (write checkedWrite, held []loss.Change) {
+// checkWrite finds the config changes in ops that can delete records, by comparing them with the topic's current values.
+// Normally these changes stay in write, and are listed in write.losses. If the topic is protected, they are left out of write
+// and returned in heldBack.
+func (r *reconciliation) checkWrite(ctx context.Context, w *work, ops []topicplan.ConfigOp) (write checkedWrite, heldBack []loss.Change) {
 	write = checkedWrite{work: w, ops: ops}
 	ops = slices.DeleteFunc(slices.Clone(ops), func(op topicplan.ConfigOp) bool { return !slices.Contains(loss.Configs, op.Name) })
 	if len(ops) == 0 {
 		return write, nil
 	}
-	present, brokers := w.cleanupConfigs(), effective.Brokers{effective.UnknownDefaults}
+	currentValues, defaults := w.cleanupConfigs(), effective.Brokers{effective.UnknownDefaults}
 	// The brokers' defaults have to be read in two cases. If a config is removed, the topic's description does not show the
 	// default that will replace it. If a protected topic inherits a config, the description shows only the default of the
 	// broker that answered, and other brokers may differ.
-	if slices.ContainsFunc(ops, func(op topicplan.ConfigOp) bool { return op.Delete || w.protectedBy != nil && !present[op.Name].Own }) {
-		brokers = r.brokerDefaults(ctx)
+	if slices.ContainsFunc(ops, func(op topicplan.ConfigOp) bool {
+		return op.Delete || w.protectedBy != nil && !currentValues[op.Name].Own
+	}) {
+		defaults = r.brokerDefaults(ctx)
 	}
 	if w.protectedBy == nil {
-		write.losses = loss.OfWrite(w.name, present, ops, brokers)
+		write.losses = loss.OfWrite(w.name, currentValues, ops, defaults)
 	} else {
-		write.ops, held = loss.HoldBack(w.name, present, write.ops, brokers)
+		write.ops, heldBack = loss.HoldBack(w.name, currentValues, write.ops, defaults)
 	}
-	return write, held
+	return write, heldBack
 }
 
 // cleanupConfigs returns the topic's current values of the configs that decide which records Kafka deletes, including the
@@ -63,11 +68,11 @@ func (r *reconciliation) checkWrite(ctx context.Context, w *work, ops []topicpla
 func (w *work) cleanupConfigs() observed.TopicConfigs {
 	configs := make(observed.TopicConfigs, len(loss.Configs))
 	for _, name := range loss.Configs {
-		if e, shown := w.entries[name]; shown && !e.Sensitive {
+		if e, shown := w.configEntries[name]; shown && !e.Sensitive {
 			configs[name] = observed.TopicConfig{Value: e.Value, Own: e.Dynamic}
 		}
 	}
-	for _, op := range w.written {
+	for _, op := range w.appliedOps {
 		if configs[op.Name] = (observed.TopicConfig{Value: op.Value, Own: true}); op.Delete {
 			delete(configs, op.Name)
 		}
@@ -75,18 +80,18 @@ func (w *work) cleanupConfigs() observed.TopicConfigs {
 	return configs
 }
 
-// brokerDefaults returns the defaults that topics inherit from the brokers, which it reads at most once per batch. A default
-// that they do not show stays unknown.
+// brokerDefaults returns the config values that topics inherit from the brokers. It reads them at most once per batch. A
+// default that the brokers do not show stays unknown.
 func (r *reconciliation) brokerDefaults(ctx context.Context) effective.Brokers {
-	if r.defaults != nil {
-		return r.defaults
+	if r.inheritedDefaults != nil {
+		return r.inheritedDefaults
 	}
-	r.defaults = effective.Brokers{effective.UnknownDefaults}
+	r.inheritedDefaults = effective.Brokers{effective.UnknownDefaults}
 	if reader, ok := r.kafka.(loss.DefaultsReader); ok {
-		r.defaults, r.defaultsErr = loss.ReadDefaults(ctx, reader, effective.UnknownDefaults)
-		r.heart.Beat()
+		r.inheritedDefaults, r.defaultsErr = loss.ReadDefaults(ctx, reader, effective.UnknownDefaults)
+		r.heartbeat.Beat()
 	}
-	return r.defaults
+	return r.inheritedDefaults
 }
 
 // alterConfigs is the only place that changes the configs of a topic.
@@ -99,7 +104,7 @@ func (r *reconciliation) alterConfigs(ctx context.Context, writes []checkedWrite
 	for _, write := range writes {
 		w, answer := write.work, cmp.Or(err, answers[write.work.name])
 		if answer == nil {
-			w.written = append(w.written, write.ops...)
+			w.appliedOps = append(w.appliedOps, write.ops...)
 		}
 		for _, c := range write.losses {
 			r.reportLoss(w, reasonRecordsDeleted, answer, fmt.Sprintf("%s of the topic %s %s: %s", c.Config, w.name, c.Transition(), c.Consequence()))
@@ -108,8 +113,9 @@ func (r *reconciliation) alterConfigs(ctx context.Context, writes []checkedWrite
 	return answers, err
 }
 
-// reportLoss records an Event about deleted records, unless Kafka has refused the request. A request that failed in another way
-// is reported too, because it may have been applied, and a later batch would then find nothing to report.
+// reportLoss records an Event that a request has deleted records. answer is the request's error, or nil. If Kafka refused the
+// request, nothing is recorded. After any other error, such as a timeout, the Event is recorded: the request may have been
+// applied, and a later batch would then find nothing to report.
 func (r *reconciliation) reportLoss(w *work, reason string, answer error, message string) {
 	_, answered := errors.AsType[*kafka.Error](answer)
 	switch {
@@ -124,26 +130,26 @@ func (r *reconciliation) reportLoss(w *work, reason string, answer error, messag
 }
 
 // reportHeldBack says in the status which changes are not applied, and how the user can proceed.
-func (r *reconciliation) reportHeldBack(w *work, reason string, held []loss.Change) {
+func (r *reconciliation) reportHeldBack(w *work, reason string, heldBack []loss.Change) {
 	protector := ""
-	if by := w.protectedBy; by != nil && by.UID != w.topic.UID {
-		protector = fmt.Sprintf(" from KafkaTopic %s/%s", by.Namespace, by.Name)
+	if protectedBy := w.protectedBy; protectedBy != nil && protectedBy.UID != w.topic.UID {
+		protector = fmt.Sprintf(" from KafkaTopic %s/%s", protectedBy.Namespace, protectedBy.Name)
 	}
 	changes := map[string]loss.Change{}
-	for _, c := range slices.Backward(held) {
+	for _, c := range slices.Backward(heldBack) {
 		changes[c.Config] = c
 	}
 	for _, config := range slices.Sorted(maps.Keys(changes)) {
-		c, keep, why := changes[config], "use the value that the topic has in Kafka", ""
+		c, howToKeep, defaultsError := changes[config], "use the value that the topic has in Kafka", ""
 		if c.From.Known {
-			keep = fmt.Sprintf("set %s: %q", config, c.From.Text)
+			howToKeep = fmt.Sprintf("set %s: %q", config, c.From.Text)
 		}
 		if !c.To.Known && c.To.Source == effective.Inherited && r.defaultsErr != nil {
-			why = fmt.Sprintf(" The default could not be read (%s).", observed.Reason(r.defaultsErr))
+			defaultsError = fmt.Sprintf(" The default could not be read (%s).", observed.Reason(r.defaultsErr))
 		}
 		w.faults.config = append(w.faults.config, topicplan.Problem{Reason: reason, Message: fmt.Sprintf(
 			"spec.config[%s]: the topic is protected, so this change is held back: the value in Kafka %s, and %s.%s To keep the records, %s. "+
 				"To delete them, remove the annotation %s%s, or change the config in Kafka",
-			config, c.Transition(), c.Consequence(), why, keep, apiv1.AnnotationDeletionPolicy, protector)})
+			config, c.Transition(), c.Consequence(), defaultsError, howToKeep, apiv1.AnnotationDeletionPolicy, protector)})
 	}
 }

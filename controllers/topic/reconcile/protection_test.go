@@ -96,7 +96,7 @@ func TestRetentionBelowAnyBrokersDefaultIsNotSetOnAProtectedTopic(t *testing.T) 
 	e.wantOptions("orders", nil)
 }
 
-func TestRetentionIsRaisedWithoutPermissionToReadTheDefaults(t *testing.T) {
+func TestRetentionCanBeRaisedWithoutPermissionToReadBrokerDefaults(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.BrokerOptionsErr = fake.ErrClusterNotAuthorized
 	e.Create(aTopic("orders", protected))
@@ -121,7 +121,7 @@ func TestProtectedTopicGetsNeitherCompactionNorShorterRetentionWhenBothAreReques
 	e.wantOptions("orders", nil)
 }
 
-func TestProtectedUnmanagedKafkaTopicStopsAnotherFromShorteningRetentionOrDeletingTheTopic(t *testing.T) {
+func TestDeletionProtectionOnAnUnmanagedKafkaTopicAlsoBindsOthersNamingItsTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("manager", topicName("orders"), config("retention.ms", "-1")))
 	e.settle()

@@ -14,94 +14,96 @@ import (
 // recentWrites remembers, by topic name, the writes of this process that Kafka may not show yet.
 type recentWrites struct {
 	mu     sync.Mutex
-	byName map[string]remembered
-	// defaults throttles the writes that set a config on a topic to the value which it already inherits, because some Kafka
-	// services refuse them. It has, for each config, the earliest time of the next attempt. The time is zero once Kafka has
-	// accepted such a write.
-	defaults map[string]time.Time
-	// swept is when expired entries were last removed.
-	swept time.Time
+	byName map[string]recentWritesEntry
+	// nextPinAttempt has, for each config name, the earliest time at which a topic may try to pin that config. To pin a config
+	// is to set it on a topic to the value that the topic already inherits, which some Kafka services refuse. The time is zero
+	// once Kafka has accepted such a write.
+	nextPinAttempt map[string]time.Time
+	// lastCleanup is when expired entries were last removed.
+	lastCleanup time.Time
 }
 
-// remembered has the recent writes to a topic, with the UID and generation of the resource for which they were made.
-type remembered struct {
+// recentWritesEntry has the recent writes to a topic, with the UID and generation of the resource for which they were made.
+type recentWritesEntry struct {
 	topicplan.RecentWrites
 	uid        types.UID
 	generation int64
 }
 
 func newRecentWrites() *recentWrites {
-	return &recentWrites{byName: map[string]remembered{}, defaults: map[string]time.Time{}}
+	return &recentWrites{byName: map[string]recentWritesEntry{}, nextPinAttempt: map[string]time.Time{}}
 }
 
-// recall returns the recent writes to a topic that apply to the current generation of its resource. Writes for another
-// generation or resource are included only while Kafka may not show them yet. Refused writes are forgotten after a day, so that
-// they are retried.
-func (r *recentWrites) recall(name string, t *apiv1.KafkaTopic, now time.Time) topicplan.RecentWrites {
+// load returns the recent writes to the named topic, whose KafkaTopic is t. Config writes that were made for an older
+// generation of t, or for another KafkaTopic, are included only while Kafka may not show them yet. Refused writes are forgotten
+// after a day, so that they are retried.
+func (r *recentWrites) load(name string, t *apiv1.KafkaTopic, now time.Time) topicplan.RecentWrites {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	known := r.byName[name]
-	if known.Expired(now) {
-		return topicplan.RecentWrites{} // whether or not it was dropped yet
+	entry := r.byName[name]
+	if entry.Expired(now) {
+		return topicplan.RecentWrites{} // even if removeExpired has not removed the entry yet
 	}
-	known.Writes = maps.Clone(known.Writes)
-	if known.Begun != nil && known.Begun.SessionID == topicplan.Session(t.Status.ReplicasChange) {
-		known.Begun = nil
+	entry.Writes = maps.Clone(entry.Writes)
+	if entry.Begun != nil && entry.Begun.SessionID == topicplan.Session(t.Status.ReplicasChange) {
+		entry.Begun = nil // the status already shows this replication factor change
 	}
-	changed := known.uid != t.UID || known.generation != t.Generation
-	if changed {
-		known.GrowthRefused, known.GrowthError = 0, ""
+	resourceChanged := entry.uid != t.UID || entry.generation != t.Generation
+	if resourceChanged {
+		entry.GrowthRefused, entry.GrowthError = 0, ""
 	}
-	maps.DeleteFunc(known.Writes, func(_ string, w topicplan.Write) bool {
-		return changed && !w.Unsettled(now) || w.Refused && now.Sub(w.At) >= 24*time.Hour
+	maps.DeleteFunc(entry.Writes, func(_ string, w topicplan.Write) bool {
+		return resourceChanged && !w.Unsettled(now) || w.Refused && now.Sub(w.At) >= 24*time.Hour
 	})
-	return known.RecentWrites
+	return entry.RecentWrites
 }
 
-// keep stores the recent writes to a topic, or removes them if they have expired.
-func (r *recentWrites) keep(name string, t *apiv1.KafkaTopic, memory topicplan.RecentWrites, now time.Time) {
+// store stores the recent writes to a topic, or removes them if they have expired.
+func (r *recentWrites) store(name string, t *apiv1.KafkaTopic, writes topicplan.RecentWrites, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if memory.Expired(now) {
+	if writes.Expired(now) {
 		delete(r.byName, name)
 		return
 	}
-	r.byName[name] = remembered{RecentWrites: memory, uid: t.UID, generation: t.Generation}
+	r.byName[name] = recentWritesEntry{RecentWrites: writes, uid: t.UID, generation: t.Generation}
 }
 
-// forgetOld removes expired entries. It scans at most once per topicplan.BeliefTime, which is how long a write is normally
+// removeExpired removes expired entries. It scans at most once per topicplan.BeliefTime, which is how long a write is normally
 // remembered, so that the cost of a batch does not grow with the total number of topics.
-func (r *recentWrites) forgetOld(now time.Time) {
+func (r *recentWrites) removeExpired(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if now.Sub(r.swept) < topicplan.BeliefTime {
+	if now.Sub(r.lastCleanup) < topicplan.BeliefTime {
 		return
 	}
-	r.swept = now
-	maps.DeleteFunc(r.byName, func(_ string, known remembered) bool { return known.Expired(now) })
+	r.lastCleanup = now
+	maps.DeleteFunc(r.byName, func(_ string, entry recentWritesEntry) bool { return entry.Expired(now) })
 }
 
-// mayKeepDefault reports whether a topic may explicitly set a config to the cluster's default value. Until Kafka has accepted
-// such a write once, only one topic per hour may try.
-func (r *recentWrites) mayKeepDefault(option string, now time.Time) bool {
+// mayPinDefault reports whether a topic may try to pin a config to the cluster's default value. Until Kafka has accepted such a
+// write once, only one topic per hour may try.
+func (r *recentWrites) mayPinDefault(config string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	next, tried := r.defaults[option]
-	if now.Before(next) {
+	nextAttempt, tried := r.nextPinAttempt[config]
+	if now.Before(nextAttempt) {
 		return false
 	}
-	if !tried || !next.IsZero() {
-		r.defaults[option] = now.Add(time.Hour)
+	if !tried || !nextAttempt.IsZero() {
+		r.nextPinAttempt[config] = now.Add(time.Hour)
 	}
 	return true
 }
 
-// defaultAccepted records that Kafka accepted setting a config to its default value.
-func (r *recentWrites) defaultAccepted(option string) {
+// recordPinAccepted records that Kafka accepted setting a config to its default value.
+func (r *recentWrites) recordPinAccepted(config string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.defaults[option] = time.Time{}
+	r.nextPinAttempt[config] = time.Time{}
 }
 
-// remember stores a topic's recent writes immediately, so that they survive if the rest of the batch fails.
-func (r *reconciliation) remember(w *work) { r.recent.keep(w.name, w.topic, w.memory, r.now) }
+// saveRecentWrites stores a topic's recent writes immediately, so that they survive if the rest of the batch fails.
+func (r *reconciliation) saveRecentWrites(w *work) {
+	r.recentWrites.store(w.name, w.topic, w.recentWrites, r.now)
+}

@@ -23,9 +23,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
+// key is the namespace and name of a KafkaTopic.
 type key = types.NamespacedName
 
-// Config is the same for the batches of all clusters.
+// Config has the settings and Kubernetes clients that the Reconcilers of all Kafka clusters share.
 type Config struct {
 	Client client.Client
 	// Live reads from the API server, not from a cache.
@@ -37,11 +38,11 @@ type Config struct {
 
 	// Selector limits the KafkaTopics that are reconciled. Nil selects all.
 	Selector labels.Selector
-	// Alterable are the configs of topics that may be altered.
+	// Alterable is the set of topic configs that the operator may change.
 	Alterable topicplan.Alterable
 	// UseFinalizers keeps a resource until its topic is deleted.
 	UseFinalizers bool
-	// TopicOnly is set if the process may read and write only KafkaTopics.
+	// TopicOnly is set for the standalone topic operator, which may read and write only KafkaTopics.
 	TopicOnly bool
 	// Namespaced is set if the process may not read Namespaces.
 	Namespaced bool
@@ -55,84 +56,92 @@ type Config struct {
 	OrphanAfter       time.Duration
 }
 
-// Reconciler reconciles the topics of one Kafka cluster, and remembers between batches the writes that Kafka may not show yet.
+// Reconciler reconciles the topics of one Kafka cluster. Between batches, it remembers the writes that Kafka may not show yet.
 type Reconciler struct {
-	config   *Config
-	index    *index.Index
-	queue    *batch.Queue[key]
-	monitor  Monitor
-	recent   *recentWrites
-	refusals *factorRefusals
+	config         *Config
+	index          *index.Index
+	queue          *batch.Queue[key]
+	monitor        Monitor
+	recentWrites   *recentWrites
+	factorRefusals *factorRefusals
 }
 
-// New returns a reconciler of the resources in an index, whose keys are in queue.
-func New(config *Config, x *index.Index, queue *batch.Queue[types.NamespacedName], monitor Monitor) *Reconciler {
-	return &Reconciler{config: config, index: x, queue: queue, monitor: monitor, recent: newRecentWrites(), refusals: &factorRefusals{}}
+// New returns a Reconciler for the KafkaTopics of one Kafka cluster. topicIndex holds these KafkaTopics, and queue has the keys
+// of those that wait to be reconciled.
+func New(config *Config, topicIndex *index.Index, queue *batch.Queue[types.NamespacedName], monitor Monitor) *Reconciler {
+	return &Reconciler{
+		config: config, index: topicIndex, queue: queue, monitor: monitor,
+		recentWrites: newRecentWrites(), factorRefusals: &factorRefusals{},
+	}
 }
 
-// Result of a batch.
+// Result is the outcome of a batch.
 type Result struct {
 	// UnreachableFor is how long Kafka has not answered; zero if it answered the batch.
 	UnreachableFor time.Duration
 }
 
-// Batch reconciles a batch with the clients of its cluster, and queues what has to be tried again.
-func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedName], cluster connection.Cluster, clients connection.Clients, heart *batch.Heartbeat) Result {
-	c := r.newReconciliation(r.index.Subjects(b), cluster, heart)
-	defer c.end()
-	c.kafka, c.engine, c.orphans = clients.Admin, clients.Engine, r.config.NewOrphans()
+// Batch reconciles a batch of KafkaTopics, and queues those that have to be tried again. Each KafkaTopic gets a work item (type
+// work) that holds its state. The functions listed below run in order, and each handles all work items that concern it.
+func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedName], cluster connection.Cluster,
+	clients connection.Clients, heartbeat *batch.Heartbeat) Result {
+	state := r.newReconciliation(r.index.Subjects(b), cluster, heartbeat)
+	defer state.recycleWorkItems()
+	state.kafka, state.engine, state.orphans = clients.Admin, clients.Engine, r.config.NewOrphans()
 	for _, step := range []func(context.Context){
-		c.removeUnusedFinalizers,
+		state.removeUnusedFinalizers,
 		// Resources that need nothing from Kafka come first: they must not wait for a Kafka that
 		// does not answer.
-		c.decideWithoutKafka,
-		// A topic name may be deleted and created in the same batch: it must be deleted before the
-		// topics are described.
-		c.confirmDeletions,
-		c.orphanWithoutKafka,
-		c.keepUnprovenTopics,
-		c.deleteTopics,
-		c.orphanUnreachable,
-		c.handOver,
-		c.reportUnknownClusters,
-		c.releaseFinalizers,
+		state.decideWithoutKafka,
+		// Deletions come before the topics are described, because one batch may delete a topic and create another with the same
+		// name.
+		state.confirmDeletions,
+		state.orphanIfKafkaGone,
+		state.keepUnprovenTopics,
+		state.deleteTopics,
+		state.orphanIfKafkaUnreachable,
+		state.handOverTopics,
+		state.reportUnknownClusters,
+		state.releaseFinalizers,
 		// The progress of replication factor changes is read before the topics are described. If a change is reported as
 		// finished, the description then already shows its result.
-		c.pollReplicas,
-		c.describeTopics,
-		c.decideOwners,
-		c.listReassignments,
-		c.plan,
+		state.pollReplicas,
+		state.describeTopics,
+		state.decideOwners,
+		state.listReassignments,
+		state.planChanges,
 		// The finalizer is added before the topic is created, because the resource's deletion could otherwise go unnoticed.
-		c.addFinalizers,
-		c.createTopics,
-		// A topic is changed only after the resource's status names it, and is adopted only if the changes would be accepted.
-		c.checkTakeovers,
-		c.adopt,
-		c.recordTakeovers,
+		state.addFinalizers,
+		state.createTopics,
+		// An existing topic is adopted only if Kafka would accept the planned changes. It is changed only after the resource's
+		// status names it.
+		state.validateAdoptions,
+		state.adopt,
+		state.writeAdoptionStatuses,
 		// Irreversible changes come last.
-		c.configureTopics,
-		c.addPartitions,
-		c.changeReplicas,
-		c.decideStatuses,
-		c.reportWaiting,
-		c.writeStatuses,
-		c.claimCreated,
-		c.keepDefaults,
-		c.recordManagers,
+		state.configureTopics,
+		state.addPartitions,
+		state.changeReplicas,
+		state.decideStatuses,
+		state.reportLastingErrors,
+		state.writeStatuses,
+		state.recordCreatedTopicsAfterRename,
+		state.pinInheritedConfigs,
+		state.recordManagers,
 	} {
 		step(ctx)
 	}
-	c.requeue(b)
-	c.measure(ctx, b)
-	return c.result
+	state.requeue(b)
+	state.recordMetrics(ctx, b)
+	return state.result
 }
 
-func (r *reconciliation) measure(ctx context.Context, b batch.Batch[key]) {
+// recordMetrics counts and logs the outcomes of the batch. It also drops the remembered writes that have expired.
+func (r *reconciliation) recordMetrics(ctx context.Context, b batch.Batch[key]) {
 	counts := metrics.Reconciliations{Locked: b.SetAside}
 	for _, w := range r.works {
 		switch {
-		case w.next.retry, w.next.unanswered:
+		case w.requeue.retry, w.requeue.unanswered:
 			counts.Retried++
 		case w.failed:
 			counts.Failed++
@@ -143,7 +152,7 @@ func (r *reconciliation) measure(ctx context.Context, b batch.Batch[key]) {
 	d := r.config.Clock.Since(r.now)
 	r.config.Metrics.Batch(r.cluster.ID(), len(b.Keys), len(b.Keys)+b.Left, d)
 	r.config.Metrics.Reconciled(r.cluster.ID(), counts)
-	r.recent.forgetOld(r.now)
+	r.recentWrites.removeExpired(r.now)
 	ctrl.LoggerFrom(ctx).V(1).Info("Reconciled a batch", "topics", len(b.Keys), "successful", counts.Successful,
 		"failed", counts.Failed, "retried", counts.Retried, "setAside", b.SetAside, "left", b.Left, "duration", d.String())
 }
@@ -151,13 +160,13 @@ func (r *reconciliation) measure(ctx context.Context, b batch.Batch[key]) {
 // decideWithoutKafka completes the resources that need no call to Kafka.
 func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 	for _, w := range r.works {
-		if w.next.done {
+		if w.requeue.done {
 			continue
 		}
 		var s apiv1.KafkaTopicStatus
 		switch w.decision.Action {
 		case topicplan.Release:
-			r.release(ctx, w)
+			r.releaseWithoutDeleting(ctx, w)
 			continue
 		case topicplan.Nothing:
 			w.finish(w.decision.Reason)
@@ -166,7 +175,7 @@ func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 			r.index.RemoveManager(w.name, w.topic.UID)
 			s = topicplan.UnmanagedStatus(w.topic, r.now)
 		case topicplan.Pause:
-			s = topicplan.PausedStatus(w.topic, w.moved, r.now)
+			s = topicplan.PausedStatus(w.topic, w.fromOtherCluster, r.now)
 		case topicplan.Refuse:
 			w.failed = true
 			if w.decision.Problem.Reason == apiv1.ReasonResourceConflict {
@@ -177,7 +186,7 @@ func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 			continue
 		case topicplan.Reconcile:
 			var problems []topicplan.Problem
-			if w.desired, problems = topicplan.DesiredIn(w.spare.desired, w.topic, r.alterable()); len(problems) == 0 {
+			if w.desired, problems = topicplan.DesiredIn(w.buffers.desiredConfigs, w.topic, r.alterableConfigs()); len(problems) == 0 {
 				continue
 			}
 			w.failed = true
@@ -188,23 +197,23 @@ func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 	}
 }
 
-// plan plans the changes of the described topics.
-func (r *reconciliation) plan(ctx context.Context) {
-	for w := range r.in(topicplan.Reconcile) {
+// planChanges plans the changes of the described topics.
+func (r *reconciliation) planChanges(ctx context.Context) {
+	for w := range r.unfinishedWithAction(topicplan.Reconcile) {
 		if !w.described {
 			continue
 		}
-		w.plan = topicplan.Decide(w.desired, w.observed, w.memory, r.now)
+		w.plan = topicplan.Decide(w.desired, w.observed, w.recentWrites, r.now)
 		if w.plan.Stale != "" {
 			ctrl.LoggerFrom(ctx).V(1).Info("Describing a topic again later", "kafkaTopic", w.key(), "reason", w.plan.Stale)
-			w.await(w.plan.Stale, 0)
+			w.retryAwaitingKafka(w.plan.Stale, 0)
 			continue
 		}
-		w.memory.Writes = w.plan.Writes
+		w.recentWrites.Writes = w.plan.Writes
 		if w.protectedBy != nil && r.cluster.Kafka != nil {
-			// Once a protected topic is ready, admission assumes that the retention configs in its spec are set on the topic,
-			// and lets a user lower the cluster's defaults. So the topic must not become ready while it only inherits these
-			// values.
+			// The topic is protected (sluice.dev/deletion-policy: protect). Once it is ready, admission assumes that the
+			// retention configs in its spec are set on the topic itself, and lets a user lower the cluster's defaults. So the
+			// topic must not become ready while it only inherits these values.
 			w.plan.RequireDefaults(loss.Configs)
 		}
 		r.decideReplicas(ctx, w)

@@ -34,7 +34,7 @@ func TestNewTopicIsCreatedWithItsSettingsAndReported(t *testing.T) {
 	}
 }
 
-func TestResyncMakesTwoCallsAndWritesNothing(t *testing.T) {
+func TestResyncOfUnchangedTopicsOnlyDescribesThemAndWritesNothing(t *testing.T) {
 	e := newEnv(t, func(e *env) { e.maxBatchSize = 50 })
 	var topics []*apiv1.KafkaTopic
 	for i := range 100 {

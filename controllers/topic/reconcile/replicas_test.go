@@ -99,7 +99,7 @@ func TestWaitingReplicationFactorChangeIsCanceledWhenTheSpecIsReverted(t *testin
 	}
 }
 
-func TestReplicationFactorIsChanged(t *testing.T) {
+func TestKafkaTopicStaysReadyAndShowsProgressWhileItsReplicationFactorChanges(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()
 	e.WantReady("orders")
@@ -158,7 +158,7 @@ func TestReplicationFactorChangesOfABatchAreStartedAndPolledTogether(t *testing.
 	e.WantReady("b")
 }
 
-func TestFactorChangeThatDoesNotStartIsRetriedWithBackoff(t *testing.T) {
+func TestReplicationFactorChangeThatDoesNotStartIsRetriedWithBackoff(t *testing.T) {
 	e := changing(t, "orders")
 	e.engine.Errs["orders"] = errors.New("busy")
 	e.turn()
@@ -200,7 +200,7 @@ func TestTimeoutDuringAReplicationFactorChangeLeavesNoMessageInTheStatus(t *test
 	e.WantReady("orders")
 }
 
-func TestFactorChangeContinuesAfterARestart(t *testing.T) {
+func TestReplicationFactorChangeContinuesAfterAnOperatorRestart(t *testing.T) {
 	for name, test := range map[string]struct {
 		engineToo bool
 		want      *apiv1.ReplicasChange
@@ -364,7 +364,7 @@ func TestStatusExplainsWhyTheReplicationFactorCannotBeChangedInACluster(t *testi
 	}
 }
 
-func TestFactorChangeIsNotPolledForPausedOrUnmanagedResources(t *testing.T) {
+func TestReplicationFactorChangeIsNotPolledForPausedOrUnmanagedKafkaTopics(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()
 	e.Change("orders", annotation(apiv1.AnnotationPauseReconciliation, "true"))
@@ -382,7 +382,7 @@ func TestFactorChangeIsNotPolledForPausedOrUnmanagedResources(t *testing.T) {
 	e.wantChange("orders", nil)
 }
 
-func TestSingleAlterConfigsTimeoutIsNotReportedDuringALongPendingReplicationFactorChange(t *testing.T) {
+func TestOneConfigWriteTimeoutIsNotReportedWhileAReplicationFactorChangeIsPending(t *testing.T) {
 	e := changing(t, "orders")
 	e.engine.Errs["orders"] = errors.New("a broker is cordoned")
 	for range 50 {

@@ -13,12 +13,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
+// This file decides when a KafkaTopic ("resource") is queued: after a watch event, and again after a batch that could not
+// finish it. The queue holds only keys (namespace and name); the index holds the resources.
+
 // Observe stores a new state of a resource, and queues it if it has to be reconciled. initial is true for the informer's first
 // list. Those resources get the low priority of a resync, unless they have an unreconciled change.
 func (r *Reconciler) Observe(t *apiv1.KafkaTopic, initial bool) {
-	update, fresh := r.index.Put(t, false)
+	update, isNew := r.index.Put(t, false)
 	switch {
-	case !fresh:
+	case !isNew:
 		return
 	case update.Old == nil && initial && !index.Urgent(t):
 		r.queue.Add(batch.Resync, client.ObjectKeyFromObject(t))
@@ -28,16 +31,16 @@ func (r *Reconciler) Observe(t *apiv1.KafkaTopic, initial bool) {
 	r.queue.Add(batch.Change, update.Rivals...)
 }
 
-// Release queues a resource that no longer belongs to this cluster, to remove Sluice's finalizer. It is
-// forgotten after that.
+// Release handles a resource that no longer belongs to this Kafka cluster. It queues the resource, so that a batch removes
+// Sluice's finalizer and then drops the resource from the index.
 func (r *Reconciler) Release(t *apiv1.KafkaTopic) {
-	if update, fresh := r.index.Put(t, true); fresh {
+	if update, isNew := r.index.Put(t, true); isNew {
 		r.queue.Add(batch.Change, client.ObjectKeyFromObject(t))
 		r.queue.Add(batch.Change, update.Rivals...)
 	}
 }
 
-// Forget removes a resource. Its topic stays as it is.
+// Forget drops a resource from the index, and queues the other resources that name the same topic. The topic is not changed.
 func (r *Reconciler) Forget(k types.NamespacedName) {
 	r.queue.Add(batch.Change, r.index.Remove(k)...)
 }
@@ -46,11 +49,11 @@ func (r *Reconciler) Forget(k types.NamespacedName) {
 // finalizer, in which case the topic has already been dealt with. unconfirmed is true if the watch missed the delete event, so
 // that t may be outdated.
 func (r *Reconciler) Delete(t *apiv1.KafkaTopic, unconfirmed bool) {
-	kept, rivals := r.index.Delete(t, unconfirmed)
-	if kept {
+	mustDeleteTopic, sameTopicKeys := r.index.Delete(t, unconfirmed)
+	if mustDeleteTopic {
 		r.queue.Add(batch.Change, client.ObjectKeyFromObject(t))
 	}
-	r.queue.Add(batch.Change, rivals...)
+	r.queue.Add(batch.Change, sameTopicKeys...)
 }
 
 // needsReconcile reports whether a change has to be reconciled. Status updates and the addition of Sluice's finalizer are
@@ -64,64 +67,64 @@ func needsReconcile(old, t *apiv1.KafkaTopic) bool {
 		hasFinalizer(old) && !hasFinalizer(t)
 }
 
-// next says whether and when a key is queued again after its batch.
-type next struct {
-	// done skips the remaining steps for this key.
+// requeuePlan says whether and when a key is queued again after its batch.
+type requeuePlan struct {
+	// done makes the rest of the batch skip this key.
 	done bool
-	// retry queues the key again after its backoff or after wait, whichever is longer.
-	retry bool
-	wait  time.Duration
-	// later queues the key again after its backoff, like retry. The difference is that retry usually leaves the conditions in
-	// the status as they are, whereas with this field the result of the batch is written to the status.
-	later bool
+	// retry queues the key again after its backoff or after minWait, whichever is longer. The conditions in the status usually
+	// stay as they are.
+	retry   bool
+	minWait time.Duration
+	// retryAfterReporting is like retry, but the result of this batch is written to the status.
+	retryAfterReporting bool
 	// unanswered queues the key again without a backoff of its own, because Kafka did not answer at all, and the whole queue
 	// then backs off.
 	unanswered bool
 	// awaitsKafka reports that the key is queued again because Kafka has not completed a request,
 	// or does not show its result yet.
 	awaitsKafka bool
-	// after, if not zero, queues the key again after this delay.
-	after time.Duration
-	// why is the reason why the steps ended or are retried.
-	why string
+	// delay, if not zero, queues the key again after this delay.
+	delay time.Duration
+	// reason says why the key is done or retried.
+	reason string
 }
 
-// finish ends the steps for a key.
-func (w *work) finish(why string) { w.next.done, w.next.why = true, why }
+// finish makes the rest of the batch skip this work item (one resource of the batch).
+func (w *work) finish(why string) { w.requeue.done, w.requeue.reason = true, why }
 
-// retry ends the steps for a key, and tries it again soon.
+// retry is like finish, and also queues the resource again after its backoff, but no sooner than wait.
 func (w *work) retry(why string, wait time.Duration) {
 	w.finish(why)
-	w.next.retry, w.next.wait = true, max(w.next.wait, wait)
+	w.requeue.retry, w.requeue.minWait = true, max(w.requeue.minWait, wait)
 }
 
-// await is like retry, for a request that Kafka has not completed or whose result it does not show yet.
-func (w *work) await(why string, wait time.Duration) {
+// retryAwaitingKafka is like retry, for a request that Kafka has not completed or whose result it does not show yet.
+func (w *work) retryAwaitingKafka(why string, wait time.Duration) {
 	w.retry(why, wait)
-	w.next.awaitsKafka = true
+	w.requeue.awaitsKafka = true
 }
 
-// postpone continues with the other steps, and tries again later.
-func (w *work) postpone(err error) {
-	w.next.retry, w.next.awaitsKafka = true, true
-	w.next.wait, w.next.why = max(w.next.wait, kafka.Wait(err)), err.Error()
+// continueAndRetry is like retryAwaitingKafka, but the rest of this batch still processes the resource.
+func (w *work) continueAndRetry(err error) {
+	w.requeue.retry, w.requeue.awaitsKafka = true, true
+	w.requeue.minWait, w.requeue.reason = max(w.requeue.minWait, kafka.Wait(err)), err.Error()
 }
 
 func requeueUnanswered(works []*work, why string) {
 	for _, w := range works {
 		w.finish(why)
-		w.next.unanswered = true
+		w.requeue.unanswered = true
 	}
 }
 
 // requeue queues the keys that have to be tried again. It runs before the batch is marked done, so that such a key always
 // counts as either in progress or queued.
 func (r *reconciliation) requeue(b batch.Batch[key]) {
-	worked := r.works // in the order of the keys
+	remaining := r.works // ordered like b.Keys, but some keys have no work item
 	for i, k := range b.Keys {
 		switch {
-		case len(worked) > 0 && worked[0].key() == k:
-			worked = worked[1:]
+		case len(remaining) > 0 && remaining[0].key() == k:
+			remaining = remaining[1:]
 		case r.index.NameOf(k) != "":
 			r.queue.Add(b.Priorities[i], k) // the topic name has changed since the batch was formed
 		default:
@@ -135,17 +138,17 @@ func (r *reconciliation) requeue(b batch.Batch[key]) {
 
 func (r *reconciliation) requeueWork(w *work) {
 	switch {
-	case w.next.retry, w.next.later:
-		r.queue.Retry(w.key(), w.priority, w.next.wait)
-		if !w.next.awaitsKafka {
+	case w.requeue.retry, w.requeue.retryAfterReporting:
+		r.queue.Retry(w.key(), w.priority, w.requeue.minWait)
+		if !w.requeue.awaitsKafka {
 			r.queue.ResetFailing(w.key())
 		}
 		return
-	case w.next.unanswered:
+	case w.requeue.unanswered:
 		r.queue.Add(w.priority, w.key())
 		return
-	case w.next.after > 0:
-		r.queue.AddAfter(w.key(), batch.Resync, w.next.after)
+	case w.requeue.delay > 0:
+		r.queue.AddAfter(w.key(), batch.Resync, w.requeue.delay)
 	case w.deleted:
 		r.index.Forget(w.key(), w.topic.UID)
 		if r.index.NameOf(w.key()) != "" {

@@ -323,7 +323,7 @@ func TestTopicLifecycleWorksWithOlderProtocolVersions(t *testing.T) {
 }
 
 // With ZooKeeper, a topic whose deletion waits for a broker is not shown, and cannot be created.
-func TestStatusQuotesKafkaIfAnInvisibleTopicAlreadyExists(t *testing.T) {
+func TestStatusShowsKafkasErrorIfATopicAwaitingDeletionBlocksCreation(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.TopicErrs[fake.CreateTopics+" orders"] = &kafka.Error{Code: 36, Name: "TOPIC_ALREADY_EXISTS", Message: "Topic 'orders' is marked for deletion"}
 	e.Create(aTopic("orders"))

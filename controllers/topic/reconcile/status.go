@@ -12,33 +12,34 @@ import (
 // decideStatuses decides the status of each reconciled resource.
 func (r *reconciliation) decideStatuses(ctx context.Context) {
 	for _, w := range r.works {
-		if w.decision.Action != topicplan.Reconcile || w.next.done {
+		if w.decision.Action != topicplan.Reconcile || w.requeue.done {
 			continue
 		}
-		problems, warnings := w.verdict()
+		problems, warnings := w.problemsAndWarnings()
 		w.failed = len(problems) > 0
 		w.requeueForReplicas()
-		if !w.next.retry {
-			// If Kafka refused to add partitions, that is reported now. Forget the refusal, so that the next resync tries
-			// again.
-			w.memory.GrowthRefused, w.memory.GrowthError = 0, ""
+		if !w.requeue.retry {
+			// Any refusal to add partitions is reported below. Forget the refusal, so that the next resync tries again.
+			w.recentWrites.GrowthRefused, w.recentWrites.GrowthError = 0, ""
 		}
 		if w.described {
-			r.remember(w)
+			r.saveRecentWrites(w)
 		}
-		if w.next.retry && (len(problems) == 0 || w.partitionsUnclear() && reportedNotReady(w.topic)) {
-			// The resource will be retried, and its conditions stay as they are: either no problem was found so far, or the
-			// status already reports a problem and a refusal to add partitions is still unconfirmed. Only status.replicasChange
-			// is updated, because the next batch needs the ID of a replication factor change that has just started.
-			if w.managed {
-				s := topicplan.ChangeStatus(w.topic, w.replicas.Next)
+		if w.requeue.retry && (len(problems) == 0 || w.hasUnconfirmedPartitionRefusal() && isReportedNotReady(w.topic)) {
+			// The resource will be retried, and its conditions stay as they are, in two cases:
+			//   - No problem was found so far.
+			//   - The status already reports a problem, and Kafka's refusal to add partitions may be due to outdated metadata.
+			// Only status.replicasChange is updated, because the next batch needs the ID of a replication factor change that
+			// has just started.
+			if w.managesTopic {
+				s := topicplan.ChangeStatus(w.topic, w.replicasPlan.Next)
 				w.setStatus(s)
 			}
 			continue
 		}
-		observed := r.observation(w)
-		observed.Waiting = w.mayRecover(problems)
-		s := topicplan.ReadyStatus(w.topic, observed, problems, warnings, r.now)
+		input := r.statusInput(w)
+		input.Waiting = w.mayRecover(problems)
+		s := topicplan.ReadyStatus(w.topic, input, problems, warnings, r.now)
 		w.setStatus(s)
 		r.reportRecreated(ctx, w)
 	}
@@ -49,22 +50,23 @@ func (w *work) mayRecover(problems []topicplan.Problem) bool {
 	if len(problems) == 0 || problems[0].Reason != apiv1.ReasonKafkaError {
 		return false
 	}
-	return w.next.retry || w.next.later || w.managed && len(w.problems()) == 0 // or a replication factor change could not start yet
+	// In the last case, the only problem is a replication factor change that could not start yet, which w.problems omits.
+	return w.requeue.retry || w.requeue.retryAfterReporting || w.managesTopic && len(w.problems()) == 0
 }
 
-// verdict returns the problems that keep the resource from being ready, and its warnings.
-func (w *work) verdict() (problems, warnings []topicplan.Problem) {
+// problemsAndWarnings returns the problems that keep the resource from being ready, and its warnings.
+func (w *work) problemsAndWarnings() (problems, warnings []topicplan.Problem) {
 	problems, warnings = w.problems(), w.plan.Warnings
-	if w.observed != nil && !w.managed {
-		if len(problems) == 0 && w.recreated != nil {
-			problems = append(problems, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: w.next.why})
+	if w.observed != nil && !w.managesTopic {
+		if len(problems) == 0 && w.recreatedWarning != nil {
+			problems = append(problems, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: w.requeue.reason})
 		}
 		if len(problems) > 0 {
 			problems = append(problems, topicplan.Problem{Message: "this resource has not taken the existing topic over, and does not change it"})
 		}
 		return problems, warnings
 	}
-	switch problem, warning := w.replicas.Unfinished(); {
+	switch problem, warning := w.replicasPlan.Unfinished(); {
 	case problem != nil:
 		problems = append(problems, *problem)
 	case warning != nil:
@@ -73,41 +75,42 @@ func (w *work) verdict() (problems, warnings []topicplan.Problem) {
 	return problems, warnings
 }
 
-// observation returns what this batch has learned about a topic, as input for its status. The replica count is that of the
+// statusInput returns what this batch has learned about a topic, as input for its status. The replica count is that of the
 // partition with the fewest replicas.
-func (r *reconciliation) observation(w *work) topicplan.StatusInput {
+func (r *reconciliation) statusInput(w *work) topicplan.StatusInput {
 	if w.observed == nil {
 		return topicplan.StatusInput{Known: w.described, Notices: topicplan.Notices(w.topic, r.now)}
 	}
-	o := topicplan.StatusInput{
+	input := topicplan.StatusInput{
 		Known: true, Partitions: int64(w.observed.Partitions),
-		Notices: topicplan.NoticesAfter(w.topic, w.desired, w.observed, topicplan.Finding{Moved: w.moved, Managed: w.managed, Recreated: w.recreated}, r.now),
+		Notices: topicplan.NoticesAfter(w.topic, w.desired, w.observed,
+			topicplan.Finding{Moved: w.fromOtherCluster, Managed: w.managesTopic, Recreated: w.recreatedWarning}, r.now),
 	}
-	if w.managed {
-		o.Name, o.ID, o.Change = w.name, w.observed.ID, w.replicas.Next
+	if w.managesTopic {
+		input.Name, input.ID, input.Change = w.name, w.observed.ID, w.replicasPlan.Next
 	}
 	for i, n := range w.observed.Replicas {
-		if i == 0 || int64(n) < o.Replicas {
-			o.Replicas = int64(n)
+		if i == 0 || int64(n) < input.Replicas {
+			input.Replicas = int64(n)
 		}
 	}
-	return o
+	return input
 }
 
 // writeStatuses writes the statuses that changed.
 func (r *reconciliation) writeStatuses(ctx context.Context) {
 	var works []*work
 	for _, w := range r.works {
-		if w.status != nil && !topicplan.SameStatus(w.topic.Status, *w.status, r.kept) {
+		if w.status != nil && !topicplan.SameStatus(w.topic.Status, *w.status, r.keptFields) {
 			works = append(works, w)
 		}
 	}
 	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
-		return statusPatch(w.topic, *w.status, r.kept), true
+		return statusPatch(w.topic, *w.status, r.keptFields), true
 	})
 	for _, w := range works {
 		// After a successful write, w.topic is the API server's response. If its status differs, the CRD has pruned a field.
-		if !w.next.done && !topicplan.SameStatus(w.topic.Status, *w.status, r.kept) {
+		if !w.requeue.done && !topicplan.SameStatus(w.topic.Status, *w.status, r.keptFields) {
 			r.config.Schema.Recheck()
 			return
 		}
@@ -116,25 +119,26 @@ func (r *reconciliation) writeStatuses(ctx context.Context) {
 
 // statusPatch returns a merge patch with every status field that this controller sets. Empty fields are set to null, so that
 // they are removed even if another field manager owns them.
-func statusPatch(t *apiv1.KafkaTopic, s apiv1.KafkaTopicStatus, kept topicplan.KeptFields) map[string]any {
+func statusPatch(t *apiv1.KafkaTopic, s apiv1.KafkaTopicStatus, keptFields topicplan.KeptFields) map[string]any {
 	fields := map[string]any{
 		"conditions":         s.Conditions,
 		"observedGeneration": s.ObservedGeneration,
 		"topicName":          orNull(s.TopicName),
 		"topicId":            orNull(s.TopicID),
-		"replicasChange":     changeFields(s.ReplicasChange),
+		"replicasChange":     replicasChangeFields(s.ReplicasChange),
 	}
-	if kept.Partitions {
+	if keptFields.Partitions {
 		fields[fieldPartitions] = orNull(s.Partitions)
 	}
-	if kept.Replicas {
+	if keptFields.Replicas {
 		fields[fieldReplicas] = orNull(s.Replicas)
 	}
 	return map[string]any{"metadata": map[string]any{"resourceVersion": t.ResourceVersion}, "status": fields}
 }
 
-// changeFields returns all fields of status.replicasChange, because a merge patch would keep the old values of omitted fields.
-func changeFields(change *apiv1.ReplicasChange) any {
+// replicasChangeFields returns all fields of status.replicasChange, because a merge patch would keep the old values of omitted
+// fields.
+func replicasChangeFields(change *apiv1.ReplicasChange) any {
 	if change == nil {
 		return nil
 	}

@@ -38,7 +38,8 @@ type StatusSchema struct {
 	documents openapi.ClientWithContext
 	clock     clock.Clock
 	recheck   chan struct{}
-	// location is the URL of the last document read, which includes a hash of its content. One goroutine uses it at a time.
+	// location is the URL of the last document read, which includes a hash of its content. It needs no lock, because only one
+	// goroutine at a time calls Read.
 	location string
 	failures int
 
@@ -67,8 +68,8 @@ func (s *StatusSchema) Recheck() {
 	}
 }
 
-// Follow reads the schema again after pause, then from time to time and after Recheck, until ctx
-// is done.
+// Follow keeps the schema up to date until ctx is done. It first reads the schema after pause, and then periodically and after
+// each call of Recheck.
 func (s *StatusSchema) Follow(ctx context.Context, pause time.Duration) {
 	for {
 		timer := s.clock.NewTimer(pause)
@@ -90,7 +91,7 @@ func (s *StatusSchema) Read(ctx context.Context) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, schemaTimeout)
 	defer cancel()
 	log := ctrl.LoggerFrom(ctx).WithValues("controller", "topic")
-	fields, fresh, err := s.read(ctx)
+	fields, changed, err := s.read(ctx)
 	if err != nil {
 		pause := batch.Backoff(s.failures)
 		s.failures++
@@ -99,7 +100,7 @@ func (s *StatusSchema) Read(ctx context.Context) time.Duration {
 		return pause
 	}
 	s.failures = 0
-	if fresh {
+	if changed {
 		log.Info("Read the schema of KafkaTopics", "keepsStatusPartitions", fields.Partitions, "keepsStatusReplicas", fields.Replicas)
 		s.mu.Lock()
 		s.fields = fields
@@ -114,29 +115,32 @@ func (s *StatusSchema) read(ctx context.Context) (topicplan.KeptFields, bool, er
 	if err != nil || document == nil {
 		return topicplan.KeptFields{}, false, err
 	}
-	var topic node
+	var topic schemaNode
 	if err := document.Decode(apiv1.KindKafkaTopic, &topic); err != nil {
 		return topicplan.KeptFields{}, false, err
 	}
 	s.location = document.Location
 	status, ok := topic.Properties["status"]
 	if !ok {
-		status = node{Preserve: topic.Preserve}
+		status = schemaNode{Preserve: topic.Preserve}
 	}
-	return topicplan.KeptFields{Partitions: status.keeps(fieldPartitions), Replicas: status.keeps(fieldReplicas)}, true, nil
+	return topicplan.KeptFields{
+		Partitions: status.keepsIntegerField(fieldPartitions),
+		Replicas:   status.keepsIntegerField(fieldReplicas),
+	}, true, nil
 }
 
-// node is the part of a schema that decides whether a field is kept: see "Field pruning" in
+// schemaNode is the part of a schema that decides whether a field is kept: see "Field pruning" in
 // Kubernetes' documentation of CustomResourceDefinitions.
-type node struct {
-	Type       string          `json:"type"`
-	Properties map[string]node `json:"properties"`
-	Preserve   bool            `json:"x-kubernetes-preserve-unknown-fields"`
+type schemaNode struct {
+	Type       string                `json:"type"`
+	Properties map[string]schemaNode `json:"properties"`
+	Preserve   bool                  `json:"x-kubernetes-preserve-unknown-fields"`
 }
 
-// keeps reports whether the API server keeps an integer in a field. If the field has another type,
-// the API server would refuse the whole write.
-func (n node) keeps(field string) bool {
+// keepsIntegerField reports whether the API server stores an integer that is written to the named field. It returns false if
+// the schema gives the field another type, because the API server would then refuse the whole write.
+func (n schemaNode) keepsIntegerField(field string) bool {
 	if f, ok := n.Properties[field]; ok {
 		return f.Type == "integer" || f.Type == "number" || f.Type == "" && f.Preserve
 	}

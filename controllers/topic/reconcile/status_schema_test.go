@@ -106,7 +106,7 @@ func TestFailedSchemaReadsAreRetriedWithBackoff(t *testing.T) {
 	}
 }
 
-func TestSchemaDeterminesWhichStatusFieldsAreKept(t *testing.T) {
+func TestCRDSchemaDeterminesWhichOptionalStatusFieldsAreWritten(t *testing.T) {
 	const kind = `"x-kubernetes-group-version-kind":[{"group":"kafka.strimzi.io","version":"v1","kind":"KafkaTopic"}]`
 	both := topicplan.KeptFields{Partitions: true, Replicas: true}
 	tests := map[string]struct {

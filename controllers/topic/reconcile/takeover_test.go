@@ -14,7 +14,7 @@ import (
 
 type edit = func(*apiv1.KafkaTopic)
 
-func TestResourceThatCannotTakeATopicOverChangesNothing(t *testing.T) {
+func TestKafkaTopicThatCannotAdoptAnExistingTopicLeavesItUnchanged(t *testing.T) {
 	shortLived := []edit{config("cleanup.policy", `"delete"`), config("retention.ms", "3600000"), config("preallocate", "false")}
 	for name, test := range map[string]struct {
 		edits   []edit
@@ -206,7 +206,7 @@ func TestRemoteLogMetadataTopicIsNeverCreatedGivenMorePartitionsOrDeleted(t *tes
 
 func isWarning(c apiv1.Condition) bool { return c.Type == apiv1.ConditionWarning }
 
-func TestProtectedResourceAdoptsATopicOnlyIfNoRecordsAreLost(t *testing.T) {
+func TestDeletionProtectedKafkaTopicAdoptsATopicOnlyIfNoRecordsAreLost(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit             edit
 		topicOnly, loses bool

@@ -22,7 +22,7 @@ func TestAddAllQueuesFullBatchesBehindWaitingKeys(t *testing.T) {
 	wantKeys(t, take(q))
 }
 
-func TestKeysLeftFromOneAddAllCallAreDequeuedBeforeThoseOfTheNext(t *testing.T) {
+func TestKeysOfAnEarlierAddAllCallAreDequeuedFirst(t *testing.T) {
 	q, _ := newTestQueue()
 	q.AddAll([]string{"a", "b", "c", "d", "e"})
 	q.Done(mustTake(t, q))
@@ -31,7 +31,7 @@ func TestKeysLeftFromOneAddAllCallAreDequeuedBeforeThoseOfTheNext(t *testing.T) 
 	wantKeys(t, take(q), "b", "c")
 }
 
-func TestChangedKeyOvertakesTheResyncBacklogAndDelayedKeyStaysDelayed(t *testing.T) {
+func TestBulkResyncNeitherHoldsUpChangedKeysNorEndsAKeysDelay(t *testing.T) {
 	q, _ := newTestQueue()
 	q.AddAll([]string{"a", "b"})
 	q.Add(Change, "z")
@@ -43,7 +43,7 @@ func TestChangedKeyOvertakesTheResyncBacklogAndDelayedKeyStaysDelayed(t *testing
 	}
 }
 
-func TestNoKeyIsLostWhenAQueueShrinks(t *testing.T) {
+func TestNoKeyIsLostWhenADrainingQueueReallocatesItsMap(t *testing.T) {
 	q, clock := newTestQueue()
 	q.AddAfter("z", Resync, time.Hour)
 	q.Add(Resync, "a", "b", "c", "d", "e", "f", "g", "h", "i", "j")

@@ -8,15 +8,15 @@ const (
 	MaxBackoff = time.Minute
 )
 
-// failing counts consecutive failures of a key.
-type failing struct {
+// failureStreak counts the consecutive failures of a key, and says when they began.
+type failureStreak struct {
 	since time.Time
 	count int
 }
 
-// pause is the backoff of the whole queue: until is the time when batches are handed out again, and count is the number of
+// queuePause is the backoff of the whole queue: until is the time when batches are handed out again, and count is the number of
 // consecutive pauses.
-type pause struct {
+type queuePause struct {
 	until time.Time
 	count int
 }
@@ -26,15 +26,15 @@ type pause struct {
 func (q *Queue[K]) Retry(k K, p Priority, atLeast time.Duration) time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	failures := q.failing[k]
+	failures := q.failures[k]
 	if failures.since.IsZero() {
 		failures.since = q.clock.Now()
 	}
 	d := max(Backoff(failures.count), atLeast)
 	failures.count++
-	q.failing[k] = failures
+	q.failures[k] = failures
 	q.addAfter(k, p, d)
-	q.signal()
+	q.wakeWaiters()
 	return d
 }
 
@@ -42,7 +42,7 @@ func (q *Queue[K]) Retry(k K, p Priority, atLeast time.Duration) time.Duration {
 func (q *Queue[K]) Forget(k K) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	delete(q.failing, k)
+	delete(q.failures, k)
 }
 
 // ResetFailing makes Failing return 0 for a key until its next Retry, but keeps the key's backoff. Call it after a Retry that
@@ -50,9 +50,9 @@ func (q *Queue[K]) Forget(k K) {
 func (q *Queue[K]) ResetFailing(k K) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if failures, ok := q.failing[k]; ok {
+	if failures, ok := q.failures[k]; ok {
 		failures.since = time.Time{}
-		q.failing[k] = failures
+		q.failures[k] = failures
 	}
 }
 
@@ -60,7 +60,7 @@ func (q *Queue[K]) ResetFailing(k K) {
 func (q *Queue[K]) Failing(k K) time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	failures, ok := q.failing[k]
+	failures, ok := q.failures[k]
 	if !ok || failures.since.IsZero() {
 		return 0
 	}
@@ -75,7 +75,7 @@ func (q *Queue[K]) Pause() time.Duration {
 	d := Backoff(q.pause.count)
 	q.pause.count++
 	q.pause.until = q.clock.Now().Add(d)
-	q.signal()
+	q.wakeWaiters()
 	return d
 }
 
@@ -86,8 +86,8 @@ func (q *Queue[K]) Resume() {
 	if q.pause.count == 0 {
 		return
 	}
-	q.pause = pause{}
-	q.signal()
+	q.pause = queuePause{}
+	q.wakeWaiters()
 }
 
 // Backoff is the delay after a number of failures in a row.

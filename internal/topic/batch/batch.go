@@ -15,14 +15,14 @@ import (
 	"k8s.io/utils/clock"
 )
 
-// Priority orders keys that wait.
+// Priority decides which of the waiting keys are handed out first.
 type Priority int
 
 // Priorities, the most urgent first.
 const (
-	// Change is the priority of a changed resource. Its batch lingers to collect more keys.
+	// Change is the priority of a changed resource. Its batch waits briefly (Window.Linger) to collect more keys.
 	Change Priority = iota
-	// Resync is the periodic check of every key; it never makes a batch linger.
+	// Resync is the priority of the periodic check of every key. Its batch never waits for more keys.
 	Resync
 )
 
@@ -48,34 +48,36 @@ type Queue[K comparable] struct {
 	clock  clock.Clock
 	lockOf func(K) string
 
-	mu      sync.Mutex
-	seq     uint64
-	waiting map[K]*item[K]
-	grown   bool // waiting has grown large, and should be reallocated when it drains
-	ready   lines[K]
-	backlog backlog[K]
-	delayed dueHeap[K]
-	// aside has the items that were skipped because their key or lock was in flight. Done makes them ready again.
-	aside         []*item[K]
-	setAside      int // since the last batch
-	inFlightLocks map[K]string
-	locks         map[string]struct{}
-	failing       map[K]failing
-	pause         pause
-	changed       chan struct{}
+	mu                 sync.Mutex
+	seq                uint64
+	waiting            map[K]*item[K]
+	waitingIsOversized bool // the map waiting has grown large, and should be reallocated when it drains
+	ready              readyLists[K]
+	backlog            backlog[K]
+	delayed            dueHeap[K]
+	// blocked has the items that were skipped because their key, or a key with the same lock name, was in flight. Done makes
+	// them ready again.
+	blocked           []*item[K]
+	skippedCount      int // since the last batch
+	lockByInFlightKey map[K]string
+	heldLocks         map[string]struct{}
+	failures          map[K]failureStreak
+	pause             queuePause
+	// changed is closed and replaced whenever the queue changes, which wakes Next.
+	changed chan struct{}
 }
 
 // NewQueue returns an empty queue. Keys for which lockOf returns the same non-empty name are never in flight together. lockOf
 // is called under the queue's mutex when a batch is formed, and must not call the queue.
 func NewQueue[K comparable](c clock.Clock, lockOf func(K) string) *Queue[K] {
 	return &Queue[K]{
-		clock:         c,
-		lockOf:        lockOf,
-		waiting:       map[K]*item[K]{},
-		inFlightLocks: map[K]string{},
-		locks:         map[string]struct{}{},
-		failing:       map[K]failing{},
-		changed:       make(chan struct{}),
+		clock:             c,
+		lockOf:            lockOf,
+		waiting:           map[K]*item[K]{},
+		lockByInFlightKey: map[K]string{},
+		heldLocks:         map[string]struct{}{},
+		failures:          map[K]failureStreak{},
+		changed:           make(chan struct{}),
 	}
 }
 
@@ -91,35 +93,35 @@ func (q *Queue[K]) Add(p Priority, keys ...K) {
 	for _, k := range keys {
 		q.add(k, p, now)
 	}
-	q.signal()
+	q.wakeWaiters()
 }
 
 func (q *Queue[K]) add(k K, p Priority, now time.Time) {
 	it, ok := q.waiting[k]
 	if !ok {
-		it = &item[K]{key: k, priority: p, since: now}
+		it = &item[K]{key: k, priority: p, readyAt: now}
 		q.waiting[k] = it
-		q.pushReady(it)
+		q.appendReady(it)
 		return
 	}
-	if p >= it.priority && it.place != inDelayed {
+	if p >= it.priority && it.state != stateDelayed {
 		return
 	}
-	switch it.place {
-	case inDelayed:
+	switch it.state {
+	case stateDelayed:
 		// A delayed key is usually backing off after a failure, and the periodic resync must not cut that short.
 		if p == Resync {
 			return
 		}
-		heap.Remove(&q.delayed, it.index)
-		it.priority, it.since = p, now
-		q.pushReady(it)
-	case inReady:
+		heap.Remove(&q.delayed, it.heapIndex)
+		it.priority, it.readyAt = p, now
+		q.appendReady(it)
+	case stateReady:
 		q.ready[it.priority].remove(it)
-		it.priority, it.since = p, now
-		q.pushReady(it)
-	case inAside:
-		it.priority, it.since = p, now
+		it.priority, it.readyAt = p, now
+		q.appendReady(it)
+	case stateBlocked:
+		it.priority, it.readyAt = p, now
 	}
 }
 
@@ -128,23 +130,23 @@ func (q *Queue[K]) AddAfter(k K, p Priority, d time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.addAfter(k, p, d)
-	q.signal()
+	q.wakeWaiters()
 }
 
 func (q *Queue[K]) addAfter(k K, p Priority, d time.Duration) {
 	due := q.clock.Now().Add(d)
 	it, ok := q.waiting[k]
 	if !ok {
-		it = &item[K]{key: k, priority: p, since: due}
+		it = &item[K]{key: k, priority: p, readyAt: due}
 		q.waiting[k] = it
-		it.place = inDelayed
-		it.seq = q.next()
+		it.state = stateDelayed
+		it.seq = q.nextSeq()
 		heap.Push(&q.delayed, it)
 		return
 	}
-	if it.place == inDelayed && due.Before(it.since) {
-		it.since = due
-		heap.Fix(&q.delayed, it.index)
+	if it.state == stateDelayed && due.Before(it.readyAt) {
+		it.readyAt = due
+		heap.Fix(&q.delayed, it.heapIndex)
 	}
 }
 
@@ -153,14 +155,14 @@ func (q *Queue[K]) Done(b Batch[K]) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, k := range b.Keys {
-		delete(q.locks, q.inFlightLocks[k])
-		delete(q.inFlightLocks, k)
+		delete(q.heldLocks, q.lockByInFlightKey[k])
+		delete(q.lockByInFlightKey, k)
 	}
-	for _, it := range slices.Backward(q.aside) { // newest first, so that each insertion is at the front of the list, which is fast
-		q.putReady(it)
+	for _, it := range slices.Backward(q.blocked) { // newest first, so that each insertion is at the front of the list, which is fast
+		q.insertReady(it)
 	}
-	q.aside = nil
-	q.signal()
+	q.blocked = nil
+	q.wakeWaiters()
 }
 
 // Len is the number of waiting keys, including those with a delay.
@@ -185,7 +187,7 @@ type Counts struct {
 func (q *Queue[K]) Counts() Counts {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return Counts{Waiting: q.len() - q.delayed.Len(), Delayed: q.delayed.Len(), InFlight: len(q.inFlightLocks)}
+	return Counts{Waiting: q.len() - q.delayed.Len(), Delayed: q.delayed.Len(), InFlight: len(q.lockByInFlightKey)}
 }
 
 // OldestAge is the longest time that any key has been waiting, or 0 if no key is waiting. The delay of a key does not count as
@@ -196,35 +198,35 @@ func (q *Queue[K]) OldestAge() time.Duration {
 	now := q.clock.Now()
 	oldest := now
 	if len(q.backlog.keys) > 0 {
-		oldest = q.backlog.since
+		oldest = q.backlog.queuedAt
 	}
 	for _, it := range q.waiting {
-		if it.since.Before(oldest) {
-			oldest = it.since
+		if it.readyAt.Before(oldest) {
+			oldest = it.readyAt
 		}
 	}
 	return now.Sub(oldest)
 }
 
-func (q *Queue[K]) pushReady(it *item[K]) {
-	it.seq = q.next()
-	q.putReady(it)
+func (q *Queue[K]) appendReady(it *item[K]) {
+	it.seq = q.nextSeq()
+	q.insertReady(it)
 }
 
-// putReady adds an item to the ready items. Unlike pushReady, it keeps the item's sequence number, so that a key that was
+// insertReady adds an item to the ready items. Unlike appendReady, it keeps the item's sequence number, so that a key that was
 // skipped returns to its old position in the queue.
-func (q *Queue[K]) putReady(it *item[K]) {
-	it.place = inReady
+func (q *Queue[K]) insertReady(it *item[K]) {
+	it.state = stateReady
 	q.ready[it.priority].insert(it)
 }
 
-func (q *Queue[K]) next() uint64 {
+func (q *Queue[K]) nextSeq() uint64 {
 	q.seq++
 	return q.seq
 }
 
-// signal wakes all goroutines that are blocked in Next.
-func (q *Queue[K]) signal() {
+// wakeWaiters wakes all goroutines that are blocked in Next.
+func (q *Queue[K]) wakeWaiters() {
 	close(q.changed)
 	q.changed = make(chan struct{})
 }

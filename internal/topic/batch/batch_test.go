@@ -198,7 +198,7 @@ func TestQueuedKeyWaitsWhileARunningBatchHoldsAKeyWithTheSameLock(t *testing.T) 
 	}
 }
 
-func TestKeyWaitingForALockGetsTheHigherPriorityItIsQueuedWithAgain(t *testing.T) {
+func TestQueuingABlockedKeyAgainCanRaiseItsPriority(t *testing.T) {
 	q, _ := newTestQueue()
 	q.Add(Resync, "a1")
 	first, _, _ := q.tryTake(window)
@@ -331,7 +331,7 @@ func stepWhenWaiting(c *testingclock.FakeClock, d time.Duration) {
 	c.Step(d)
 }
 
-func TestNextEndsWithItsContext(t *testing.T) {
+func TestQueueNextReturnsWhenItsContextIsCanceled(t *testing.T) {
 	q, _ := newTestQueue()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -377,7 +377,7 @@ func TestConcurrentWorkersNeitherLoseNorDuplicateKeys(t *testing.T) {
 	}
 }
 
-func TestHeartbeatFailsOnlyIfAWorkingLoopMakesNoProgress(t *testing.T) {
+func TestHeartbeatFailsOnlyIfABusyWorkerMakesNoProgress(t *testing.T) {
 	c := testingclock.NewFakeClock(start)
 	h := NewHeartbeat(c)
 	c.Step(time.Hour)

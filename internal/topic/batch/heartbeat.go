@@ -8,36 +8,36 @@ import (
 	"k8s.io/utils/clock"
 )
 
-// Heartbeat reports whether a loop is alive. Waiting for work counts as alive,
-// however long it takes.
+// Heartbeat tells a liveness check whether a worker goroutine is stuck. The worker calls Beat whenever it makes progress, and
+// Wait before it waits for work. Waiting counts as alive, however long it takes.
 type Heartbeat struct {
 	clock clock.PassiveClock
 
-	mu      sync.Mutex
-	working bool
-	since   time.Time
+	mu       sync.Mutex
+	working  bool
+	lastBeat time.Time
 }
 
-// NewHeartbeat returns a Heartbeat whose loop starts out waiting for work.
+// NewHeartbeat returns a Heartbeat whose worker starts out waiting for work.
 func NewHeartbeat(c clock.PassiveClock) *Heartbeat {
 	return &Heartbeat{clock: c}
 }
 
-// Wait records that the loop waits for work.
+// Wait records that the worker waits for work.
 func (h *Heartbeat) Wait() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.working = false
 }
 
-// Beat records that the loop made progress.
+// Beat records that the worker made progress.
 func (h *Heartbeat) Beat() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.working, h.since = true, h.clock.Now()
+	h.working, h.lastBeat = true, h.clock.Now()
 }
 
-// Check returns an error if the loop is working and has made no progress for longer
+// Check returns an error if the worker is working and has made no progress for longer
 // than limit.
 func (h *Heartbeat) Check(limit time.Duration) error {
 	h.mu.Lock()
@@ -45,7 +45,7 @@ func (h *Heartbeat) Check(limit time.Duration) error {
 	if !h.working {
 		return nil
 	}
-	if age := h.clock.Since(h.since); age > limit {
+	if age := h.clock.Since(h.lastBeat); age > limit {
 		return fmt.Errorf("no progress for %s, more than %s: restart the operator if this persists", age.Round(time.Second), limit)
 	}
 	return nil

@@ -2,39 +2,40 @@ package batch
 
 import "time"
 
-// place says where in the queue an item is: ready for the next batch, delayed until a later time, or set aside until a batch
-// that holds its key or lock is done.
-type place int
+// itemState says whether an item is ready for the next batch, delayed until a later time, or blocked. An item is blocked while
+// a batch is processing the same key or a related key (one with the same lock name: see NewQueue).
+type itemState int
 
 const (
-	inReady place = iota
-	inDelayed
-	inAside
+	stateReady itemState = iota
+	stateDelayed
+	stateBlocked
 )
 
 // item is a key that waits in the queue.
 type item[K comparable] struct {
 	key      K
 	priority Priority
-	seq      uint64
-	// since is when the item became ready or, for a delayed item, when it will become ready.
-	since time.Time
-	place place
-	// index is the position of a delayed item in the dueHeap.
-	index int
-	// before and behind are the previous and next items in the list of ready items.
-	before, behind *item[K]
+	// seq is a sequence number that orders the items by arrival.
+	seq uint64
+	// readyAt is when the item became ready or, for a delayed item, when it will become ready.
+	readyAt time.Time
+	state   itemState
+	// heapIndex is the position of a delayed item in the dueHeap.
+	heapIndex int
+	// prev and next are the neighbors in the linked list of ready items.
+	prev, next *item[K]
 }
 
-// dueHeap is a container/heap of the delayed items.
+// dueHeap is a container/heap of the delayed items, with the item that becomes ready first on top.
 type dueHeap[K comparable] []*item[K]
 
 func (h *dueHeap[K]) Len() int { return len(*h) }
 
 func (h *dueHeap[K]) Less(i, j int) bool {
 	a, b := (*h)[i], (*h)[j]
-	if !a.since.Equal(b.since) {
-		return a.since.Before(b.since)
+	if !a.readyAt.Equal(b.readyAt) {
+		return a.readyAt.Before(b.readyAt)
 	}
 	return a.seq < b.seq
 }
@@ -42,12 +43,12 @@ func (h *dueHeap[K]) Less(i, j int) bool {
 func (h *dueHeap[K]) Swap(i, j int) {
 	items := *h
 	items[i], items[j] = items[j], items[i]
-	items[i].index, items[j].index = i, j
+	items[i].heapIndex, items[j].heapIndex = i, j
 }
 
 func (h *dueHeap[K]) Push(x any) {
 	it := x.(*item[K])
-	it.index = len(*h)
+	it.heapIndex = len(*h)
 	*h = append(*h, it)
 }
 

@@ -1,54 +1,54 @@
 package batch
 
-// line is a linked list of the ready items of one priority, ordered by sequence number. Unlike a heap, it yields its first item
-// in constant time.
-type line[K comparable] struct {
+// readyList is a linked list of the queue's items that have the same priority and are ready for a batch. They are ordered by
+// arrival (item.seq). Unlike a heap, the list yields its first item in constant time.
+type readyList[K comparable] struct {
 	first, last *item[K]
 	len         int
 }
 
 // insert adds an item in sequence order. It is fast in the two common cases: a new item, which goes to the end, and an item
 // that an earlier batch had to skip, which goes to the front.
-func (l *line[K]) insert(it *item[K]) {
-	it.before, it.behind = l.last, nil
+func (l *readyList[K]) insert(it *item[K]) {
+	it.prev, it.next = l.last, nil
 	if l.last != nil && l.last.seq > it.seq {
-		for it.behind = l.first; it.behind.seq < it.seq; {
-			it.behind = it.behind.behind
+		for it.next = l.first; it.next.seq < it.seq; {
+			it.next = it.next.next
 		}
-		it.before = it.behind.before
+		it.prev = it.next.prev
 	}
-	l.link(it.before, it)
-	l.link(it, it.behind)
+	l.link(it.prev, it)
+	l.link(it, it.next)
 	l.len++
 }
 
-func (l *line[K]) remove(it *item[K]) {
-	l.link(it.before, it.behind)
-	it.before, it.behind = nil, nil
+func (l *readyList[K]) remove(it *item[K]) {
+	l.link(it.prev, it.next)
+	it.prev, it.next = nil, nil
 	l.len--
 }
 
 // link makes two items neighbors. A nil item stands for the start or end of the list.
-func (l *line[K]) link(before, behind *item[K]) {
-	if before == nil {
-		l.first = behind
+func (l *readyList[K]) link(prev, next *item[K]) {
+	if prev == nil {
+		l.first = next
 	} else {
-		before.behind = behind
+		prev.next = next
 	}
-	if behind == nil {
-		l.last = before
+	if next == nil {
+		l.last = prev
 	} else {
-		behind.before = before
+		next.prev = prev
 	}
 }
 
-// lines holds all ready items, by priority.
-type lines[K comparable] [Resync + 1]line[K]
+// readyLists holds all ready items, by priority.
+type readyLists[K comparable] [Resync + 1]readyList[K]
 
-func (l *lines[K]) len() int { return l[Change].len + l[Resync].len }
+func (l *readyLists[K]) len() int { return l[Change].len + l[Resync].len }
 
-// first returns the oldest of the most urgent items; nil if there is none.
-func (l *lines[K]) first() *item[K] {
+// first returns the oldest item of the most urgent priority, or nil if there is none.
+func (l *readyLists[K]) first() *item[K] {
 	if l[Change].len > 0 {
 		return l[Change].first
 	}

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// Window says when a batch closes.
+// Window says how long the queue collects keys for a batch.
 type Window struct {
-	// MaxSize is the number of keys at which a batch closes immediately.
+	// MaxSize is the number of keys at which a batch is handed out immediately.
 	MaxSize int
-	// Linger is how long after its first key a smaller batch closes.
+	// Linger is how long a smaller batch waits for more keys, counted from its first key.
 	Linger time.Duration
 }
 
@@ -60,11 +60,11 @@ func (q *Queue[K]) tryTake(w Window) (Batch[K], time.Duration, <-chan struct{}) 
 	if wait := q.pause.until.Sub(now); wait > 0 {
 		return Batch[K]{}, wait, q.changed
 	}
-	q.promote(now)
+	q.moveDueToReady(now)
 	for q.ready.len()+len(q.backlog.keys) > 0 {
-		q.admit(w.MaxSize - q.ready[Resync].len)
+		q.moveBacklogToReady(w.MaxSize - q.ready[Resync].len)
 		if q.ready.len() == 0 {
-			break // the remaining backlog keys were already queued, and are delayed or set aside
+			break // the remaining backlog keys were already queued, and are delayed or blocked
 		}
 		if wait := q.remainingLinger(w, now); wait > 0 {
 			return Batch[K]{}, wait, q.changed
@@ -74,16 +74,16 @@ func (q *Queue[K]) tryTake(w Window) (Batch[K], time.Duration, <-chan struct{}) 
 		}
 	}
 	if q.delayed.Len() > 0 {
-		return Batch[K]{}, q.delayed[0].since.Sub(now), q.changed
+		return Batch[K]{}, q.delayed[0].readyAt.Sub(now), q.changed
 	}
 	return Batch[K]{}, forever, q.changed
 }
 
-// promote makes keys ready whose delay is over.
-func (q *Queue[K]) promote(now time.Time) {
-	for q.delayed.Len() > 0 && !q.delayed[0].since.After(now) {
+// moveDueToReady makes the delayed keys ready once their delay is over.
+func (q *Queue[K]) moveDueToReady(now time.Time) {
+	for q.delayed.Len() > 0 && !q.delayed[0].readyAt.After(now) {
 		it := heap.Pop(&q.delayed).(*item[K])
-		q.pushReady(it)
+		q.appendReady(it)
 	}
 }
 
@@ -92,72 +92,73 @@ func (q *Queue[K]) remainingLinger(w Window, now time.Time) time.Duration {
 	if q.ready.len() >= w.MaxSize || q.ready[Resync].len > 0 {
 		return 0
 	}
-	return q.ready.first().since.Add(w.Linger).Sub(now)
+	return q.ready.first().readyAt.Add(w.Linger).Sub(now)
 }
 
-// take hands out up to size ready keys. It skips a key if that key, or another key with the same lock name, is in flight.
-// Skipped keys are set aside until Done is called.
-func (q *Queue[K]) take(size int) Batch[K] {
-	n := min(size, q.ready.len())
+// take hands out up to maxSize ready keys. It skips a key while another batch, or this one, holds that key or a key with the
+// same lock name (see NewQueue). Skipped keys stay blocked until Done is called.
+func (q *Queue[K]) take(maxSize int) Batch[K] {
+	n := min(maxSize, q.ready.len())
 	b := Batch[K]{Keys: make([]K, 0, n), Priorities: make([]Priority, 0, n), Locks: make([]string, 0, n)}
-	changes := 0
-	for q.ready.len() > 0 && len(b.Keys) < q.room(changes, size) {
+	changeKeys := 0
+	for q.ready.len() > 0 && len(b.Keys) < q.sizeLimit(changeKeys, maxSize) {
 		it := q.ready.first()
 		q.ready[it.priority].remove(it)
 		lock := q.lockOf(it.key)
-		if q.inFlight(it.key, lock) {
-			it.place = inAside
-			q.aside = append(q.aside, it)
-			q.setAside++
+		if q.isBlocked(it.key, lock) {
+			it.state = stateBlocked
+			q.blocked = append(q.blocked, it)
+			q.skippedCount++
 			continue
 		}
 		delete(q.waiting, it.key)
-		q.inFlightLocks[it.key] = lock
+		q.lockByInFlightKey[it.key] = lock
 		if lock != "" {
-			q.locks[lock] = struct{}{}
+			q.heldLocks[lock] = struct{}{}
 		}
 		if it.priority == Change {
-			changes++
+			changeKeys++
 		}
 		b.Keys = append(b.Keys, it.key)
 		b.Priorities = append(b.Priorities, it.priority)
 		b.Locks = append(b.Locks, lock)
 	}
 	if len(b.Keys) > 0 {
-		b.SetAside, q.setAside = q.setAside, 0
+		b.SetAside, q.skippedCount = q.skippedCount, 0
 		b.Left = q.len()
 	}
-	q.shrink(size)
+	q.shrinkWaitingMap(maxSize)
 	return b
 }
 
-// shrink reallocates the map of waiting keys after a large backlog has drained, as after startup, because Go maps never shrink.
-func (q *Queue[K]) shrink(size int) {
-	if len(q.waiting) > 2*size {
-		q.grown = true
-	} else if q.grown {
-		q.waiting, q.grown = maps.Collect(maps.All(q.waiting)), false
+// shrinkWaitingMap reallocates the map of waiting keys after a large backlog has drained, as after startup, because Go maps
+// never shrink.
+func (q *Queue[K]) shrinkWaitingMap(maxSize int) {
+	if len(q.waiting) > 2*maxSize {
+		q.waitingIsOversized = true
+	} else if q.waitingIsOversized {
+		q.waiting, q.waitingIsOversized = maps.Collect(maps.All(q.waiting)), false
 	}
 }
 
-// resyncShareDivisor limits resync keys to a tenth of the batch size in a batch that also has keys of the priority Change. The
-// resync thus gets a share of each such batch that has room left, but a change does not have to wait for a whole batch of
-// resync keys to be processed.
+// resyncShareDivisor limits the keys of the priority Resync in a batch that also has keys of the priority Change. For example,
+// with a MaxSize of 100, a batch with 3 changed keys takes at most 10 resync keys. The resync thus makes progress, but a change
+// does not have to wait for a whole batch of resync keys to be processed.
 const resyncShareDivisor = 10
 
-// room returns how many keys the batch being formed may have. changes is the number of its keys with the priority Change. The
-// limit is size, unless the batch has changes and the next ready key is a resync key: see resyncShareDivisor.
-func (q *Queue[K]) room(changes, size int) int {
-	if changes == 0 || q.ready.first().priority == Change {
-		return size
+// sizeLimit returns how many keys the batch being formed may have. changeKeys is the number of its keys with the priority
+// Change. The limit is maxSize, unless the batch has such keys and the next ready key is a resync key: see resyncShareDivisor.
+func (q *Queue[K]) sizeLimit(changeKeys, maxSize int) int {
+	if changeKeys == 0 || q.ready.first().priority == Change {
+		return maxSize
 	}
-	return min(size, changes+max(1, size/resyncShareDivisor))
+	return min(maxSize, changeKeys+max(1, maxSize/resyncShareDivisor))
 }
 
-func (q *Queue[K]) inFlight(k K, lock string) bool {
-	if _, ok := q.inFlightLocks[k]; ok {
+func (q *Queue[K]) isBlocked(k K, lock string) bool {
+	if _, ok := q.lockByInFlightKey[k]; ok {
 		return true
 	}
-	_, ok := q.locks[lock]
+	_, ok := q.heldLocks[lock]
 	return ok && lock != ""
 }

@@ -8,18 +8,18 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// DecideAction decides what a KafkaTopic needs. The order of the checks matters: the deletion of a resource is handled even if
-// the resource is paused, and no conflict is reported for a paused resource.
-func DecideAction(s ActionInput) ActionPlan {
+// DecideAction decides what to do with a KafkaTopic ("resource"). The first check that applies decides, so their order matters:
+// a deletion is handled even if the resource is paused, and no conflict is reported for a paused resource.
+func DecideAction(in ActionInput) ActionPlan {
 	for _, check := range []func(ActionInput) (ActionPlan, bool){
 		checkSelection,
 		checkDeletion,
 		checkUnmanaged,
 		checkPause,
-		checkName,
+		checkRename,
 		checkConflict,
 	} {
-		if v, ok := check(s); ok {
+		if v, ok := check(in); ok {
 			return v
 		}
 	}
@@ -37,9 +37,9 @@ const (
 	Delete
 	// Nothing means that no work is left, because the resource is being deleted and no longer has Sluice's finalizer.
 	Nothing
-	// Unmanaged leaves the topic alone and reports that in the status.
+	// Unmanaged leaves the topic alone, because the resource is annotated as not managed, and reports that in the status.
 	Unmanaged
-	// Pause leaves the topic alone and reports that in the status.
+	// Pause leaves the topic alone, because the resource's reconciliation is paused, and reports that in the status.
 	Pause
 	// Refuse reports what is wrong with the resource.
 	Refuse
@@ -47,7 +47,7 @@ const (
 	Reconcile
 )
 
-// Problem is a reason why a topic is not ready.
+// Problem is the reason and message of a status condition: why a topic is not ready, or a warning.
 type Problem struct {
 	// Reason is the condition's reason.
 	Reason string
@@ -66,11 +66,10 @@ type ActionInput struct {
 	// Moved reports whether the resource came from another Kafka cluster and has managed no topic in this cluster yet. Its
 	// status and finalizer then refer to the other cluster.
 	Moved bool
-	// Claims describes all managed resources that name the same topic as Topic, including Topic itself.
+	// Claims has an entry for each managed resource that names the same Kafka topic, including Topic itself.
 	Claims []Claim
-	// ProtectedBy is a resource with the same topic name that protects the topic with the annotation
-	// sluice.dev/deletion-policy: protect, even if that resource is unmanaged. It is Topic itself if Topic is protected, and
-	// nil if the topic is unprotected.
+	// ProtectedBy is the resource whose annotation sluice.dev/deletion-policy: protect guards the topic, or nil. It is Topic
+	// itself if Topic has the annotation. Otherwise it can be any resource that names the same topic, even an unmanaged one.
 	ProtectedBy *apiv1.KafkaTopic
 }
 
@@ -79,8 +78,8 @@ type ActionPlan struct {
 	Action Action
 	// Reason is for the log.
 	Reason string
-	// Keeps reports whether a Release keeps a topic that the user may expect to be deleted, because it is protected or internal
-	// to Kafka.
+	// Keeps is set if Action is Release and the topic is kept because it is protected or internal to Kafka. The user may expect
+	// such a topic to be deleted, and has to be told.
 	Keeps bool
 	// KeptFor is the resource that takes over the topic after a Release, if there is one.
 	KeptFor types.NamespacedName
@@ -88,29 +87,29 @@ type ActionPlan struct {
 	Problem Problem
 }
 
-func checkSelection(s ActionInput) (ActionPlan, bool) {
-	if s.Selected {
+func checkSelection(in ActionInput) (ActionPlan, bool) {
+	if in.Selected {
 		return ActionPlan{}, false
 	}
 	return ActionPlan{Action: Release, Reason: "it is no longer selected"}, true
 }
 
-func checkUnmanaged(s ActionInput) (ActionPlan, bool) {
-	if s.Topic.Managed() {
+func checkUnmanaged(in ActionInput) (ActionPlan, bool) {
+	if in.Topic.Managed() {
 		return ActionPlan{}, false
 	}
 	return ActionPlan{Action: Unmanaged, Reason: "it is annotated " + apiv1.AnnotationManaged + "=false"}, true
 }
 
-func checkPause(s ActionInput) (ActionPlan, bool) {
-	if !apiv1.Paused(s.Topic) {
+func checkPause(in ActionInput) (ActionPlan, bool) {
+	if !apiv1.Paused(in.Topic) {
 		return ActionPlan{}, false
 	}
 	return ActionPlan{Action: Pause, Reason: "it is annotated " + apiv1.AnnotationPauseReconciliation + "=true"}, true
 }
 
-func checkName(s ActionInput) (ActionPlan, bool) {
-	desired, current := s.Topic.EffectiveName(), s.Topic.Status.TopicName
+func checkRename(in ActionInput) (ActionPlan, bool) {
+	desired, current := in.Topic.EffectiveName(), in.Topic.Status.TopicName
 	if current == "" || current == desired {
 		return ActionPlan{}, false
 	}

@@ -19,7 +19,7 @@ func claim(name string, edits ...func(*Claim)) Claim {
 	return c
 }
 
-func TestTopicNamedBySeveralKafkaTopicsStaysWithItsManagerOrGoesToTheOldest(t *testing.T) {
+func TestConflictBetweenKafkaTopicsIsWonByTheCurrentOwnerOrElseTheOldest(t *testing.T) {
 	older := func(c *Claim) { c.Created = now.Add(-time.Hour) }
 	recorded := func(c *Claim) { c.Recorded = true }
 	proven := func(c *Claim) { c.Proven = true }

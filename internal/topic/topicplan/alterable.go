@@ -11,24 +11,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Alterable is the set of topic configs that the operator may set and delete. Some
-// managed services let their users alter only a few. The zero value lets it alter
-// all.
+// Alterable is the set of topic configs that the operator may set and delete. Some managed Kafka services let their users alter
+// only a few. The zero value allows all configs.
 type Alterable struct {
 	limited bool
 	names   map[string]bool
-	// entry is the name of the external cluster that this list belongs to. It is empty for the operator-wide list.
-	entry string
+	// externalCluster is the name of the external cluster that this list belongs to. It is empty for the operator-wide list.
+	externalCluster string
 }
 
-// ParseAlterable reads AlterableAll, AlterableNone or the names of configs with
-// commas between them; an empty list means AlterableAll. Case and spaces do
-// not matter: all topic configs are in lower case.
+// ParseAlterable parses "ALL", "NONE" or a comma-separated list of config names. An empty string means "ALL". White space is
+// ignored, and so is case, because all topic configs are in lower case.
 func ParseAlterable(list string) (Alterable, error) {
 	if strings.TrimSpace(list) == "" {
 		return Alterable{}, nil
 	}
-	a := Alterable{limited: true, names: optionNames(list)}
+	a := Alterable{limited: true, names: parseConfigNames(list)}
 	all, none := a.names[strings.ToLower(AlterableAll)], a.names[strings.ToLower(AlterableNone)]
 	switch {
 	case len(a.names) == 0:
@@ -49,23 +47,23 @@ const (
 	AlterableNone = "NONE"
 )
 
-// OfEntry returns a copy that is attributed to the named entry of externalClusters in messages.
+// OfEntry returns a copy whose messages say that the list comes from the named entry of the Helm chart's externalClusters.
 func (a Alterable) OfEntry(name string) Alterable {
-	a.entry = name
+	a.externalCluster = name
 	return a
 }
 
 // Setting names the setting that the list comes from, for a message.
 func (a Alterable) Setting() string {
-	if a.entry == "" {
+	if a.externalCluster == "" {
 		return "the operator's --alterable-topic-config"
 	}
-	return fmt.Sprintf("alterableConfig of the entry %s in the chart's externalClusters", a.entry)
+	return fmt.Sprintf("alterableConfig of the entry %s in the chart's externalClusters", a.externalCluster)
 }
 
 // Allows reports whether a config may be altered.
-func (a Alterable) Allows(option string) bool {
-	return !a.limited || a.names[strings.ToLower(option)]
+func (a Alterable) Allows(config string) bool {
+	return !a.limited || a.names[strings.ToLower(config)]
 }
 
 // String describes the configs for a message.
@@ -76,17 +74,17 @@ func (a Alterable) String() string {
 	case len(a.names) == 0:
 		return "no topic options"
 	default:
-		return "only the topic options " + words.List(slices.Sorted(maps.Keys(a.names)), maxListed)
+		return "only the topic options " + words.List(slices.Sorted(maps.Keys(a.names)), maxNamesInMessage)
 	}
 }
 
-// warning warns that configs in spec.config are applied only when the topic is created.
-func (a Alterable) warning(forbidden []string) []Problem {
-	if len(forbidden) == 0 {
+// unalterableWarning warns that the given configs of spec.config are applied only when the topic is created.
+func (a Alterable) unalterableWarning(unalterable []string) []Problem {
+	if len(unalterable) == 0 {
 		return nil
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: this operator may change %s, so changes of %s are ignored once the topic exists. "+
 			"To apply them, add the option to %s",
-		a, words.List(forbidden, maxListed), a.Setting())}}
+		a, words.List(unalterable, maxNamesInMessage), a.Setting())}}
 }

@@ -22,7 +22,7 @@ func TestWarningNamesTheSettingThatLimitsAlterableConfigs(t *testing.T) {
 		"the operator's --alterable-topic-config":                              none,
 		"alterableConfig of the entry central in the chart's externalClusters": none.OfEntry("central"),
 	} {
-		if got := a.warning([]string{"retention.ms"}); !strings.HasSuffix(got[0].Message, "add the option to "+setting) {
+		if got := a.unalterableWarning([]string{"retention.ms"}); !strings.HasSuffix(got[0].Message, "add the option to "+setting) {
 			t.Errorf("got %q, want %s", got[0].Message, setting)
 		}
 	}
@@ -37,8 +37,8 @@ func TestParseAlterableAcceptsAllNoneOrConfigNames(t *testing.T) {
 		"nothing is all":               {list: "", allows: []string{"retention.ms", "x"}},
 		"blanks are nothing":           {list: " \t", allows: []string{"retention.ms"}},
 		"all in any case":              {list: " All ", allows: []string{"retention.ms"}},
-		"none in any case":             {list: "none", forbids: []string{"retention.ms", optionLeaderThrottled}},
-		"a list":                       {list: "retention.ms,cleanup.policy", allows: []string{"retention.ms", "cleanup.policy"}, forbids: []string{"segment.bytes", optionLeaderThrottled}},
+		"none in any case":             {list: "none", forbids: []string{"retention.ms", leaderThrottleConfig}},
+		"a list":                       {list: "retention.ms,cleanup.policy", allows: []string{"retention.ms", "cleanup.policy"}, forbids: []string{"segment.bytes", leaderThrottleConfig}},
 		"case and blanks in a list":    {list: " Retention.MS ,\n cleanup. policy ,", allows: []string{"retention.ms", "cleanup.policy"}, forbids: []string{"segment.bytes"}},
 		"all beside an option":         {list: "ALL,retention.ms", wantErr: "cannot be combined"},
 		"none beside an option":        {list: "retention.ms, none", wantErr: "cannot be combined"},
@@ -126,8 +126,8 @@ func TestUnmanagedAndUnalterableConfigsAreNotChanged(t *testing.T) {
 			wantWarnings: []string{"lists a, so the value", "so changes of b are ignored"},
 		},
 		"the throttles of a mover, which may not be altered": {
-			topic: resource(map[string]string{optionLeaderThrottled: `"*"`}), alterable: "a", seen: map[string]Option{optionFollowerThrottled: dynamic("*")},
-			wantWarnings: []string{optionLeaderThrottled},
+			topic: resource(map[string]string{leaderThrottleConfig: `"*"`}), alterable: "a", seen: map[string]Option{followerThrottleConfig: dynamic("*")},
+			wantWarnings: []string{leaderThrottleConfig},
 		},
 		"many options are not all listed": {
 			topic: resource(map[string]string{
@@ -178,7 +178,7 @@ func TestInvalidConfigValuesAreReportedAsProblems(t *testing.T) {
 	}
 }
 
-func TestValuesAreRenderedForKafka(t *testing.T) {
+func TestJSONConfigValuesAreConvertedToKafkasStringFormat(t *testing.T) {
 	w, problems := DesiredOf(resource(map[string]string{
 		"large": "1e6", "fraction": "5e-1", "negative": "-1", "truth": "true", "text": `"7"`, "list": `["compact","delete",3,false]`, "empty": `""`, "none": "[]",
 	}), Alterable{})

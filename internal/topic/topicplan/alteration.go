@@ -8,97 +8,101 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxSplitOps is the most config changes of one topic that are split into separate requests. It exceeds the number of topic
-// configs in Kafka.
-const maxSplitOps = 40
+// maxOpsToSplit limits splitting: a refused request with more config changes than this is not split. Kafka has fewer topic
+// configs than this.
+const maxOpsToSplit = 40
 
-// Alteration groups the config changes of one topic (Plan.Ops) into requests to Kafka. They are first sent together, because
-// Kafka validates some configs against each other. Kafka applies a request entirely or not at all, so after a refusal the Ops
-// are sent separately, and one bad config does not block the rest. Configs that control retention stay together: a short
-// retention.ms without its intended cleanup.policy deletes records. So does a typo in the name of retention.ms: Kafka refuses
-// the misspelled config, and removing the real one alone would reset the retention.
+// Alteration groups the config changes of one topic (Plan.Ops) into requests to Kafka. The changes are first sent together,
+// because Kafka validates some configs against each other. Kafka applies a request entirely or not at all, so after a refusal
+// the changes are sent separately, and one bad config does not block the rest.
+//
+// Changes to retention need care, because applying only some of them can delete records:
+//   - A short retention.ms may be safe only with the cleanup.policy that comes with it, so the two are sent together.
+//   - If a user misspells retention.ms, the plan sets the misspelled config and removes the real one. Kafka refuses the first
+//     change, and the second alone would reset the retention, so it is held back.
 type Alteration struct {
 	plan     *Plan
 	observed *Observed
-	parts    [][]ConfigOp
+	requests [][]ConfigOp
 }
 
 // NewAlteration returns an Alteration whose first request has all Ops of the plan.
 func NewAlteration(p *Plan, observed *Observed) *Alteration {
-	return &Alteration{plan: p, observed: observed, parts: [][]ConfigOp{p.Ops}}
+	return &Alteration{plan: p, observed: observed, requests: [][]ConfigOp{p.Ops}}
 }
 
 // Next returns the changes to send now, or nil if none are left.
 func (a *Alteration) Next() []ConfigOp {
-	if len(a.parts) == 0 {
+	if len(a.requests) == 0 {
 		return nil
 	}
-	return a.parts[0]
+	return a.requests[0]
 }
 
 // Accepted records that Kafka accepted the request that Next returned.
-func (a *Alteration) Accepted() { a.parts = a.parts[1:] }
+func (a *Alteration) Accepted() { a.requests = a.requests[1:] }
 
 // Narrow reduces the next request to ops. If ops is empty, the request is skipped.
 func (a *Alteration) Narrow(ops []ConfigOp) {
-	if a.parts[0] = ops; len(ops) == 0 {
-		a.parts = a.parts[1:]
+	if a.requests[0] = ops; len(ops) == 0 {
+		a.requests = a.requests[1:]
 	}
 }
 
 // Split divides the request that Kafka refused into smaller requests. It returns false if the request cannot be divided.
 func (a *Alteration) Split() bool {
-	parts := a.plan.splitOps(a.Next())
-	if len(parts) < 2 {
+	requests := a.plan.splitOps(a.Next())
+	if len(requests) < 2 {
 		return false
 	}
-	a.parts = append(parts, a.parts[1:]...)
+	a.requests = append(requests, a.requests[1:]...)
 	return true
 }
 
-// Tolerate drops the request that Kafka refused if all its changes are optional, which means that the topic can be ready
-// without them, and reports whether it did. It adds a warning to the plan, and records the refusal in recent, so that the
-// request is not repeated in every reconciliation.
+// Tolerate handles a refused request whose changes are all optional, which means that the topic can be ready without them. It
+// drops the request, adds a warning to the plan, and records the refusal in recent, so that the request is not repeated in
+// every reconciliation. If any change is required, it does nothing and returns false.
 func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 	if len(a.plan.Required(a.Next())) > 0 {
 		return false
 	}
 	for _, op := range a.Next() {
-		d := a.plan.optional[op.Name]
+		d := a.plan.optionalOps[op.Name]
 		if warning := d.warning(); !slices.Contains(a.plan.Warnings, warning) {
 			a.plan.Warnings = append(a.plan.Warnings, warning)
 		}
 		a.plan.Problems = slices.DeleteFunc(a.plan.Problems, func(p Problem) bool { return p == d.unresolvedProblem() })
-		write := d.settled(now)
+		write := d.asIneffectiveWrite(now)
 		write.Misses = max(write.Misses, recent.Writes[op.Name].Misses+1)
 		recent.Record(op.Name, write)
 	}
-	a.parts = a.parts[1:]
+	a.requests = a.requests[1:]
 	return true
 }
 
-// Refused drops the request that Kafka refused. It also drops, and returns, the retention changes that are unsafe without that
-// request. They are unsafe if the refused request had a retention config, or a config that Kafka's description of the topic
-// lacks, which may be a misspelled retention config.
-func (a *Alteration) Refused() (held []ConfigOp) {
-	holds := slices.ContainsFunc(a.Next(), func(op ConfigOp) bool {
+// Refused drops the request that Kafka refused. The remaining retention changes may be unsafe without that request, and are
+// then dropped too and returned. That is the case if the refused request had:
+//   - a retention config, or
+//   - a config that Kafka does not show for the topic, which may be a misspelled retention config.
+func (a *Alteration) Refused() (heldBack []ConfigOp) {
+	mustHoldBack := slices.ContainsFunc(a.Next(), func(op ConfigOp) bool {
 		_, shown := a.observed.Options[op.Name]
 		return !shown || DecidesRetention(op.Name)
 	})
-	a.parts = slices.DeleteFunc(a.parts[1:], func(part []ConfigOp) bool {
-		if !holds || !DecidesRetention(part[0].Name) {
+	a.requests = slices.DeleteFunc(a.requests[1:], func(request []ConfigOp) bool {
+		if !mustHoldBack || !DecidesRetention(request[0].Name) {
 			return false
 		}
-		held = append(held, part...)
+		heldBack = append(heldBack, request...)
 		return true
 	})
-	return held
+	return heldBack
 }
 
 // Required returns the changes in ops that must succeed for the topic to be ready.
 func (p *Plan) Required(ops []ConfigOp) []ConfigOp {
 	return slices.DeleteFunc(slices.Clone(ops), func(op ConfigOp) bool {
-		_, optional := p.optional[op.Name]
+		_, optional := p.optionalOps[op.Name]
 		return optional
 	})
 }
@@ -107,39 +111,39 @@ func (p *Plan) Required(ops []ConfigOp) []ConfigOp {
 // share the last request, so that an earlier refusal can still hold them back. If ops has only retention configs, the required
 // changes stay together, and each optional change follows separately.
 func (p *Plan) splitOps(ops []ConfigOp) [][]ConfigOp {
-	if len(ops) > maxSplitOps {
+	if len(ops) > maxOpsToSplit {
 		return nil
 	}
-	var parts [][]ConfigOp
+	var requests [][]ConfigOp
 	var retention []ConfigOp
 	for _, op := range ops {
 		if DecidesRetention(op.Name) {
 			retention = append(retention, op)
 		} else {
-			parts = append(parts, []ConfigOp{op})
+			requests = append(requests, []ConfigOp{op})
 		}
 	}
 	switch {
 	case len(retention) == 0:
-		return parts
-	case len(parts) > 0:
-		return append(parts, retention)
+		return requests
+	case len(requests) > 0:
+		return append(requests, retention)
 	}
 	if required := p.Required(retention); len(required) > 0 {
-		parts = append(parts, required)
+		requests = append(requests, required)
 	}
 	for _, op := range retention {
-		if _, optional := p.optional[op.Name]; optional {
-			parts = append(parts, []ConfigOp{op})
+		if _, optional := p.optionalOps[op.Name]; optional {
+			requests = append(requests, []ConfigOp{op})
 		}
 	}
-	return parts
+	return requests
 }
 
 // DecidesRetention reports whether a config affects how long or where records are stored.
-func DecidesRetention(option string) bool {
+func DecidesRetention(config string) bool {
 	return slices.ContainsFunc([]string{"cleanup.policy", "retention", "compaction.lag", "remote."}, func(part string) bool {
-		return strings.Contains(option, part)
+		return strings.Contains(config, part)
 	})
 }
 
@@ -149,5 +153,5 @@ func Names(ops []ConfigOp) string {
 	for i, op := range ops {
 		names[i] = op.Name
 	}
-	return words.List(names, maxListed)
+	return words.List(names, maxNamesInMessage)
 }

@@ -16,47 +16,48 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Compactor reduces the memory of cached resources, of which there may be tens of thousands. What they have in common is stored
-// once, so a compacted resource must not be modified. A Compactor can be used concurrently.
+// Compactor reduces the memory of cached KafkaTopics, of which there may be tens of thousands. Equal values, such as labels and
+// configs, are stored once and shared, so a compacted KafkaTopic must not be modified. A Compactor can be used concurrently.
 type Compactor struct {
-	labels, annotations shared[map[string]string]
-	config              shared[apiv1.Config]
-	owners              shared[[]metav1.ManagedFieldsEntry]
-	finalizers          shared[[]string]
-	numbers             shared[*int64]
+	labels, annotations valueCache[map[string]string]
+	config              valueCache[apiv1.Config]
+	owners              valueCache[[]metav1.ManagedFieldsEntry]
+	finalizers          valueCache[[]string]
+	numbers             valueCache[*int64]
 }
 
-// Compact reduces the size of a resource. Of managedFields, which are nearly half of it, only the owner of Sluice's finalizer
-// is kept, because Sluice reads nothing else from them. The annotation in which kubectl keeps a copy of the whole resource is
+// Compact reduces the size of a KafkaTopic. managedFields make up nearly half of that size, and Sluice only needs them to find
+// out who added its finalizer, so the rest is dropped. The annotation in which kubectl keeps a copy of the whole resource is
 // removed too.
 func (c *Compactor) Compact(t *apiv1.KafkaTopic) {
-	owners := compactOwners(t.ManagedFields)
-	t.ManagedFields = c.owners.one(owners, textOfOwners(owners))
+	owners := finalizerOwners(t.ManagedFields)
+	t.ManagedFields = c.owners.deduplicate(owners, ownersCacheKey(owners))
 	for _, s := range []*string{&t.Kind, &t.APIVersion, &t.Namespace} {
-		share(s)
+		intern(s)
 	}
-	t.Finalizers = c.finalizers.one(slices.Clip(t.Finalizers), fmt.Sprintf("%#v", t.Finalizers))
+	t.Finalizers = c.finalizers.deduplicate(slices.Clip(t.Finalizers), fmt.Sprintf("%#v", t.Finalizers))
 	for _, n := range []**int64{&t.Spec.Partitions, &t.Spec.Replicas} {
 		if *n != nil {
-			*n = c.numbers.one(*n, strconv.FormatInt(**n, 10))
+			*n = c.numbers.deduplicate(*n, strconv.FormatInt(**n, 10))
 		}
 	}
 	for i := range t.Status.Conditions {
 		c := &t.Status.Conditions[i]
 		for _, s := range []*string{&c.Type, &c.Status, &c.Reason, &c.LastTransitionTime} {
-			share(s)
+			intern(s)
 		}
 	}
-	joinNames(t)
-	t.Labels = c.labels.one(t.Labels, textOf(t.Labels, itself))
+	packUniqueStrings(t)
+	t.Labels = c.labels.deduplicate(t.Labels, mapCacheKey(t.Labels, identity))
 	annotations := withoutLastApplied(t.Annotations)
-	t.Annotations = c.annotations.one(annotations, textOf(annotations, itself))
-	t.Spec.Config = c.config.one(t.Spec.Config, textOf(t.Spec.Config, func(v apiextensionsv1.JSON) string { return string(v.Raw) }))
+	t.Annotations = c.annotations.deduplicate(annotations, mapCacheKey(annotations, identity))
+	t.Spec.Config = c.config.deduplicate(t.Spec.Config,
+		mapCacheKey(t.Spec.Config, func(v apiextensionsv1.JSON) string { return string(v.Raw) }))
 }
 
-// joinNames packs the strings that are unique to a resource into one allocation, because each garbage collection visits every
-// allocation. metadata.name, spec.topicName and status.topicName are usually equal, and are then stored once.
-func joinNames(t *apiv1.KafkaTopic) {
+// packUniqueStrings packs the strings that are unique to a resource into one allocation, because each garbage collection visits
+// every allocation. metadata.name, spec.topicName and status.topicName are usually equal, and are then stored once.
+func packUniqueStrings(t *apiv1.KafkaTopic) {
 	names := []*string{&t.Name, (*string)(&t.UID), &t.ResourceVersion, &t.Status.TopicID, &t.Status.TopicName}
 	if t.Spec.TopicName != nil {
 		names = append(names, t.Spec.TopicName)
@@ -73,77 +74,79 @@ func joinNames(t *apiv1.KafkaTopic) {
 	}
 }
 
-func itself(s string) string { return s }
+func identity(s string) string { return s }
 
-// withoutLastApplied returns a copy of the annotations without lastApplied. The argument may be shared, so it is not modified.
+// withoutLastApplied returns a copy of the annotations without lastAppliedAnnotation. The argument may be shared, so it is not
+// modified.
 func withoutLastApplied(annotations map[string]string) map[string]string {
 	var rest map[string]string // even an empty map would take a third of a KiB
 	for name, value := range annotations {
-		if name == lastApplied {
+		if name == lastAppliedAnnotation {
 			continue
 		}
 		if rest == nil {
 			rest = map[string]string{}
 		}
-		share(&name)
+		intern(&name)
 		rest[name] = value
 	}
 	return rest
 }
 
-// lastApplied is LastAppliedConfigAnnotation in k8s.io/api/core/v1.
-const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
+// lastAppliedAnnotation is LastAppliedConfigAnnotation in k8s.io/api/core/v1.
+const lastAppliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration"
 
-// maxShared limits the size of each cache of shared values, because the cached values may no longer be in use.
-const maxShared = 1000
+// maxCachedValues limits the size of each valueCache, which would otherwise keep values that no KafkaTopic uses anymore.
+const maxCachedValues = 1000
 
-// shared deduplicates recently seen values. Most topics follow a few patterns, so their labels, annotations and configs repeat.
-type shared[M any] struct {
-	mu     sync.Mutex
-	byText map[string]M
+// valueCache deduplicates recently seen values. Most topics follow a few patterns, so their labels, annotations and configs repeat.
+type valueCache[M any] struct {
+	mu    sync.Mutex
+	byKey map[string]M
 }
 
-// one returns the cached value with the key text. If there is none, it caches m and returns it.
-func (s *shared[M]) one(m M, text string) M {
+// deduplicate returns the value that is cached under key. If there is none, it caches the given value and returns it.
+func (s *valueCache[M]) deduplicate(value M, key string) M {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if same, ok := s.byText[text]; ok {
-		return same
+	if cached, ok := s.byKey[key]; ok {
+		return cached
 	}
-	if s.byText == nil || len(s.byText) >= maxShared {
-		s.byText = map[string]M{} // clear the cache; values in use stay valid
+	if s.byKey == nil || len(s.byKey) >= maxCachedValues {
+		s.byKey = map[string]M{} // clear the cache; values in use stay valid
 	}
-	s.byText[text] = m
-	return m
+	s.byKey[key] = value
+	return value
 }
 
-// textOf returns a cache key for a map. Two maps have the same key only if they are equal.
-func textOf[V any](m map[string]V, text func(V) string) string {
+// mapCacheKey returns a cache key for a map. Two maps have the same key only if they are equal.
+func mapCacheKey[V any](m map[string]V, formatValue func(V) string) string {
 	if m == nil {
 		return "" // differs from the key of an empty map
 	}
 	var b strings.Builder
 	for _, k := range slices.Sorted(maps.Keys(m)) {
-		fmt.Fprintf(&b, "%q %q\n", k, text(m[k]))
+		fmt.Fprintf(&b, "%q %q\n", k, formatValue(m[k]))
 	}
 	return "{" + b.String()
 }
 
-func compactOwners(all []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsEntry {
+// finalizerOwners returns the managedFields entries that own Sluice's finalizer, each reduced to that one field.
+func finalizerOwners(all []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsEntry {
 	var owners []metav1.ManagedFieldsEntry
 	for _, e := range all {
 		if !mentionsFinalizers(e) || !coversFinalizer(e) {
 			continue
 		}
 		owners = append(owners, metav1.ManagedFieldsEntry{
-			Manager: e.Manager, Operation: e.Operation, FieldsType: fieldsType, FieldsV1: finalizerOwned,
+			Manager: e.Manager, Operation: e.Operation, FieldsType: fieldsType, FieldsV1: finalizerOnlyFields,
 		})
 	}
 	return slices.Clip(owners)
 }
 
-// textOfOwners returns a cache key for a result of compactOwners. Two results have the same key only if they are equal.
-func textOfOwners(owners []metav1.ManagedFieldsEntry) string {
+// ownersCacheKey returns a cache key for a result of finalizerOwners. Two results have the same key only if they are equal.
+func ownersCacheKey(owners []metav1.ManagedFieldsEntry) string {
 	var b strings.Builder
 	for _, e := range owners {
 		fmt.Fprintf(&b, "%q %q\n", e.Manager, e.Operation)
@@ -154,16 +157,16 @@ func textOfOwners(owners []metav1.ManagedFieldsEntry) string {
 // fieldsType is the only format of managedFields that Kubernetes supports.
 const fieldsType = "FieldsV1"
 
-// finalizerOwned replaces the field set of a manager that owns Sluice's finalizer. It is shared and must not be modified.
-var finalizerOwned = metav1.NewFieldsV1(`{"f:metadata":{"f:finalizers":{` + strconv.Quote(ownedFinalizer) + `:{}}}}`)
+// finalizerOnlyFields replaces the field set of a manager that owns Sluice's finalizer. It is shared and must not be modified.
+var finalizerOnlyFields = metav1.NewFieldsV1(`{"f:metadata":{"f:finalizers":{` + strconv.Quote(finalizerFieldKey) + `:{}}}}`)
 
 // mentionsFinalizers is a quick check that avoids decoding the many managedFields entries without finalizers.
 func mentionsFinalizers(e metav1.ManagedFieldsEntry) bool {
 	return e.FieldsV1 != nil && bytes.Contains(e.FieldsV1.GetRawBytes(), []byte("f:finalizers"))
 }
 
-// share interns a string, so that equal strings use the same memory.
-func share(s *string) {
+// intern interns a string, so that equal strings use the same memory.
+func intern(s *string) {
 	if *s != "" {
 		*s = unique.Make(*s).Value()
 	}

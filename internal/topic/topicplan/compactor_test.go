@@ -107,7 +107,7 @@ func TestShrinkingACachedKafkaTopicDropsKubectlsLastAppliedAnnotation(t *testing
 	}
 }
 
-func TestShrinkingTwoCachedKafkaTopicsDoesNotMixUpTheirFinalizersFieldManagers(t *testing.T) {
+func TestShrinkingCachedKafkaTopicsDoesNotMixUpTheirFieldManagers(t *testing.T) {
 	c := new(Compactor)
 	ours, foreign := decoded(t), decoded(t)
 	foreign.ManagedFields[1].Manager = "somebody"
@@ -120,22 +120,22 @@ func TestShrinkingTwoCachedKafkaTopicsDoesNotMixUpTheirFinalizersFieldManagers(t
 
 func TestNumberOfLabelMapsSharedBetweenCachedKafkaTopicsIsBounded(t *testing.T) {
 	c := new(Compactor)
-	for i := range 3 * maxShared {
+	for i := range 3 * maxCachedValues {
 		kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"n": strconv.Itoa(i)}}}
 		c.Compact(kt)
 		if kt.Labels["n"] != strconv.Itoa(i) {
 			t.Fatalf("labels of number %d: %v", i, kt.Labels)
 		}
 	}
-	if n := len(c.labels.byText); n > maxShared {
+	if n := len(c.labels.byKey); n > maxCachedValues {
 		t.Errorf("%d maps are held", n)
 	}
 }
 
-func TestDifferentMapsHaveDifferentCacheKeys(t *testing.T) {
+func TestDifferentStringMapsNeverShareAKeyInTheDeduplicationCache(t *testing.T) {
 	texts := map[string]map[string]string{}
 	for _, m := range []map[string]string{nil, {}, {"a": "b"}, {"a": "b", "c": "d"}, {"a": "b\"\n\"c\" \"d"}, {"a b": ""}, {"a": "b "}} {
-		text := textOf(m, itself)
+		text := mapCacheKey(m, identity)
 		if other, ok := texts[text]; ok {
 			t.Errorf("%v and %v have one text", m, other)
 		}

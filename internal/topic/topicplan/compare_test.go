@@ -7,7 +7,7 @@ import (
 )
 
 // Kafka shows the parsed form of a value, not the text that was written.
-func TestValuesAreComparedAsKafkaParsesThem(t *testing.T) {
+func TestConfigValuesAreComparedAsKafkaParsesThem(t *testing.T) {
 	for name, test := range map[string]struct {
 		kind           configdef.Type
 		desired, shown string

@@ -12,34 +12,38 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-func checkDeletion(s ActionInput) (ActionPlan, bool) {
-	if s.Topic.DeletionTimestamp == nil && !s.Gone {
+// This file decides whether a topic is deleted together with its KafkaTopic ("resource"). Deleting a topic destroys its
+// records, so the topic is kept unless the resource may have managed it.
+
+// checkDeletion returns the action for a resource that is deleted or being deleted. It returns false for any other resource.
+func checkDeletion(in ActionInput) (ActionPlan, bool) {
+	if in.Topic.DeletionTimestamp == nil && !in.Gone {
 		return ActionPlan{}, false
 	}
-	if !s.Gone && !slices.Contains(s.Topic.Finalizers, apiv1.FinalizerTopic) {
+	if !in.Gone && !slices.Contains(in.Topic.Finalizers, apiv1.FinalizerTopic) {
 		return ActionPlan{Action: Nothing, Reason: "it is deleted and no longer has Sluice's finalizer"}, true
 	}
-	return deletedAction(s), true
+	return actionForDeletedResource(in), true
 }
 
-// deletedAction decides what happens to the topic of a resource that is deleted.
-func deletedAction(s ActionInput) ActionPlan {
-	manager, claimed := Manager(s.Claims)
+// actionForDeletedResource decides what happens to the topic of a resource that is deleted.
+func actionForDeletedResource(in ActionInput) ActionPlan {
+	manager, hasManager := Manager(in.Claims)
 	switch {
-	case !s.Topic.Managed():
+	case !in.Topic.Managed():
 		return ActionPlan{Action: Release, Reason: "it is deleted and unmanaged"}
-	case retained(s.Topic):
+	case policyKeepsTopic(in.Topic):
 		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is retained"}
-	case !everManaged(s):
+	case !mayHaveManagedTopic(in):
 		return ActionPlan{Action: Release, Reason: "it is deleted and never managed its topic"}
-	case IsInternal(s.Topic.ClaimedName()):
+	case IsInternal(in.Topic.ClaimedName()):
 		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is internal to Kafka", Keeps: true}
-	case len(s.Topic.ClaimedName()) > configdef.MaxStringBytes:
+	case len(in.Topic.ClaimedName()) > configdef.MaxStringBytes:
 		return ActionPlan{Action: Release, Reason: "it is deleted and no topic can have its name"}
-	case claimed && !manager.Deleting && manager.Resource != keyOf(s.Topic):
+	case hasManager && !manager.Deleting && manager.Resource != keyOf(in.Topic):
 		return ActionPlan{Action: Release, KeptFor: manager.Resource, Reason: fmt.Sprintf("it is deleted and its topic is managed by %s", manager.Resource)}
-	case s.ProtectedBy != nil:
-		return ActionPlan{Action: Release, Reason: fmt.Sprintf("it is deleted and its topic is protected by %s", keyOf(s.ProtectedBy)), Keeps: true}
+	case in.ProtectedBy != nil:
+		return ActionPlan{Action: Release, Reason: fmt.Sprintf("it is deleted and its topic is protected by %s", keyOf(in.ProtectedBy)), Keeps: true}
 	default:
 		return ActionPlan{Action: Delete, Reason: "it is deleted"}
 	}
@@ -47,39 +51,40 @@ func deletedAction(s ActionInput) ActionPlan {
 
 // OutlivesResource reports whether Sluice always keeps the topic when its resource is deleted.
 func OutlivesResource(t *apiv1.KafkaTopic) bool {
-	return !t.Managed() || retained(t) || IsInternal(t.ClaimedName())
+	return !t.Managed() || policyKeepsTopic(t) || IsInternal(t.ClaimedName())
 }
 
-// retained reports whether the deletion policy keeps the topic. The policy is the annotation sluice.dev/deletion-policy, and
-// every value except "delete" keeps the topic. That includes "protect", because a protected resource can still be deleted
-// together with its namespace. It also includes an unknown value, because whoever wrote it did not want the default.
-func retained(t *apiv1.KafkaTopic) bool {
+// policyKeepsTopic reports whether the deletion policy keeps the topic. The policy is the annotation
+// sluice.dev/deletion-policy, and every value except "delete" keeps the topic. That includes "protect", because a protected
+// resource can still be deleted together with its namespace. It also includes an unknown value, because whoever wrote it did
+// not want the default.
+func policyKeepsTopic(t *apiv1.KafkaTopic) bool {
 	policy := strings.TrimSpace(t.Annotations[apiv1.AnnotationDeletionPolicy])
 	return policy != "" && !strings.EqualFold(policy, apiv1.DeletionPolicyDelete)
 }
 
-// everManaged reports whether this resource may have managed the topic. If it returns false, the topic is kept. If it returns
-// true, the topic may still be kept: unless there is proof of ownership (see ProvesOwnership), the controller first checks in
-// Kafka that the topic never had records.
-func everManaged(s ActionInput) bool {
-	recorded := slices.ContainsFunc(s.Claims, func(c Claim) bool { return c.Recorded && c.Resource == keyOf(s.Topic) })
+// mayHaveManagedTopic reports whether this resource may have managed the topic. If it returns false, the topic is kept. If it
+// returns true, the topic may still be kept: unless there is proof of ownership (see ProvesOwnership), the controller first
+// checks in Kafka that the topic never had records.
+func mayHaveManagedTopic(in ActionInput) bool {
+	seenManaging := slices.ContainsFunc(in.Claims, func(c Claim) bool { return c.Recorded && c.Resource == keyOf(in.Topic) })
 	switch {
-	case recorded:
+	case seenManaging:
 		// This process has seen the resource manage the topic, even if the status does not say so yet.
 		return true
-	case s.Moved:
+	case in.Moved:
 		// The resource's status and finalizer come from another Kafka cluster.
 		return false
-	case managesNoTopic(s.Topic):
-		// The resource manages no topic, and the name that it now claims may belong to another resource's topic.
+	case managesNoTopic(in.Topic):
+		// The resource manages no topic, and the topic name in its spec may belong to another resource's topic.
 		return false
-	case s.Topic.Status.TopicName != "":
+	case in.Topic.Status.TopicName != "":
 		return true
 	default:
 		// Sluice adds its finalizer right before it creates a topic, or once it has taken one over, and writes the status after
 		// that. A finalizer that someone else added proves nothing: manifests that are exported from a cluster include it, and
 		// the topic may be older than the resource.
-		return OwnsFinalizer(s.Topic)
+		return OwnsFinalizer(in.Topic)
 	}
 }
 
@@ -100,16 +105,16 @@ func ProvesOwnership(t *apiv1.KafkaTopic) bool {
 	return t.Status.TopicName != "" && (t.Status.TopicID != "" || wasReady(t))
 }
 
-// Manages reports whether the status says that the resource manages the topic with this ID. id is empty if Kafka has no topic
-// IDs. Strimzi's topic operator does not always write an ID, and also names topics that it never reached, so a status without
-// an ID counts only if it is Ready.
+// Manages reports whether the status says that the resource manages the topic with this ID. Normally the IDs are compared. If
+// Kafka has no topic IDs, id is empty, and a topic name in the status suffices. If only the status lacks an ID, it must also be
+// Ready: Strimzi's topic operator does not always write an ID, and writes the name even of a topic that it never reached.
 func Manages(t *apiv1.KafkaTopic, id string) bool {
-	s := t.Status
+	in := t.Status
 	switch {
-	case s.TopicName == "":
+	case in.TopicName == "":
 		return false
-	case s.TopicID != "" && id != "":
-		return s.TopicID == id
+	case in.TopicID != "" && id != "":
+		return in.TopicID == id
 	default:
 		return id == "" || wasReady(t)
 	}
@@ -129,8 +134,8 @@ func OwnsFinalizer(t *apiv1.KafkaTopic) bool {
 	})
 }
 
-// ownedFinalizer is the key of Sluice's finalizer in managedFields.
-const ownedFinalizer = `v:"` + apiv1.FinalizerTopic + `"`
+// finalizerFieldKey is the key of Sluice's finalizer in managedFields.
+const finalizerFieldKey = `v:"` + apiv1.FinalizerTopic + `"`
 
 // coversFinalizer reports whether a managedFields entry includes Sluice's finalizer.
 func coversFinalizer(e metav1.ManagedFieldsEntry) bool {
@@ -148,6 +153,6 @@ func coversFinalizer(e metav1.ManagedFieldsEntry) bool {
 		return false
 	}
 	finalizers := fields.Metadata.Finalizers
-	_, owned := finalizers[ownedFinalizer]
+	_, owned := finalizers[finalizerFieldKey]
 	return owned || finalizers != nil && len(finalizers) == 0
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// BrokerDefault is the partition count or replication factor with which Kafka uses its num.partitions or default.replication.factor
+// BrokerDefault, as a partition count or replication factor, makes Kafka use its num.partitions or default.replication.factor
 // (KIP-464).
 const BrokerDefault = -1
 
@@ -33,18 +33,19 @@ type Desired struct {
 	// Warnings name the entries of spec.config that are ignored, or applied only at creation.
 	Warnings []Problem
 
-	scope scope
-	// refused has the problems with configs that would be in Initial, but are invalid. They matter only when the topic is
+	// scope says which configs Sluice may change.
+	scope configScope
+	// creationProblems has the problems with configs that would be in Initial, but are invalid. They matter only when the topic is
 	// created.
-	refused []Problem
-	// conditions are the resource's status conditions. applied is set if they show that Kafka has accepted every config of this
-	// generation.
-	conditions []apiv1.Condition
-	applied    bool
+	creationProblems []Problem
+	// conditions are the resource's status conditions. configsAccepted is set if they show that Kafka has accepted every config
+	// of this generation.
+	conditions      []apiv1.Condition
+	configsAccepted bool
 }
 
-// warned reports whether the status has this warning.
-func (d Desired) warned(p Problem) bool { return hasWarning(d.conditions, p) }
+// hasWarning reports whether the status has this warning.
+func (d Desired) hasWarning(p Problem) bool { return hasWarning(d.conditions, p) }
 
 // AtCreation returns all configs with which the topic is created.
 func (d Desired) AtCreation() map[string]string {
@@ -56,20 +57,20 @@ func (d Desired) AtCreation() map[string]string {
 	return all
 }
 
-// DesiredOf reads the desired topic from a resource. A resource with problems must not be acted on: admission refuses such a
-// resource, but it may have been created before the admission rules were installed. No problems are returned for configs that
-// are unmanaged, or that Sluice may not alter.
+// DesiredOf reads the desired topic from a KafkaTopic, and returns the problems in its spec. A resource with problems must not
+// be acted on. Admission refuses such a resource, but it may be older than the admission rules. Invalid values are ignored in
+// configs that are unmanaged, or that Sluice may not alter.
 func DesiredOf(t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	return DesiredIn(map[string]string{}, t, alterable)
 }
 
-// DesiredIn is like DesiredOf, but reuses the empty map config for Desired.Config.
-func DesiredIn(config map[string]string, t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
+// DesiredIn is like DesiredOf, but saves an allocation by using emptyMap for Desired.Config.
+func DesiredIn(emptyMap map[string]string, t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	spec := t.Spec
-	w := Desired{
+	desired := Desired{
 		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: IsInternal(t.ClaimedName()),
-		Config: config, scope: scopeOf(t, alterable),
-		conditions: t.Status.Conditions, applied: Applied(t),
+		Config: emptyMap, scope: configScopeOf(t, alterable),
+		conditions: t.Status.Conditions, configsAccepted: Applied(t),
 	}
 	var problems []Problem
 	if p := spec.Partitions; p != nil {
@@ -77,7 +78,7 @@ func DesiredIn(config map[string]string, t *apiv1.KafkaTopic, alterable Alterabl
 			problems = append(problems, Problem{apiv1.ReasonKafkaError, fmt.Sprintf(
 				"spec.partitions: %d is invalid: it must be 1 or more. Leave the field out to use the cluster's default", *p)})
 		} else {
-			w.Partitions = int32(*p)
+			desired.Partitions = int32(*p)
 		}
 	}
 	if r := spec.Replicas; r != nil {
@@ -85,38 +86,39 @@ func DesiredIn(config map[string]string, t *apiv1.KafkaTopic, alterable Alterabl
 			problems = append(problems, Problem{apiv1.ReasonKafkaError, fmt.Sprintf(
 				"spec.replicas: %d is invalid: it must be between 1 and %d. Leave the field out to use the cluster's default", *r, math.MaxInt16)})
 		} else {
-			w.Replicas = int16(*r)
+			desired.Replicas = int16(*r)
 		}
 	}
 	if name := t.ClaimedName(); len(name) > configdef.MaxStringBytes {
-		problems = append(problems, tooLong("spec.topicName", len(name)))
+		problems = append(problems, tooLongProblem("spec.topicName", len(name)))
 	}
-	problems = append(problems, w.take(spec.Config)...)
-	return w, problems
+	problems = append(problems, desired.addConfigs(spec.Config)...)
+	return desired, problems
 }
 
 // usualConfigCount is a slice capacity that fits the config names of most topics without a heap allocation.
 const usualConfigCount = 16
 
-// take renders spec.config into Config and Initial, and skips unmanaged configs.
-func (d *Desired) take(config apiv1.Config) []Problem {
+// addConfigs converts the values of spec.config to Kafka's format, and adds them to Config or Initial. It skips the configs
+// that the annotation sluice.dev/unmanaged-config lists.
+func (d *Desired) addConfigs(config apiv1.Config) []Problem {
 	var problems []Problem
-	set := make([]string, 0, usualConfigCount)
+	names := make([]string, 0, usualConfigCount)
 	for name := range config {
-		set = append(set, name)
+		names = append(names, name)
 	}
-	slices.Sort(set)
-	d.Warnings = d.scope.warnings(set)
-	for _, name := range set {
-		if d.scope.unmanages(name) {
+	slices.Sort(names)
+	d.Warnings = d.scope.specConfigWarnings(names)
+	for _, name := range names {
+		if d.scope.isUnmanaged(name) {
 			continue
 		}
-		value, problem := render(name, config[name].Raw)
+		value, problem := renderConfigValue(name, config[name].Raw)
 		switch alterable := d.scope.alterable.Allows(name); {
 		case problem != nil && alterable:
 			problems = append(problems, *problem)
 		case problem != nil:
-			d.refused = append(d.refused, *problem)
+			d.creationProblems = append(d.creationProblems, *problem)
 		case alterable:
 			d.Config[name] = value
 		default:
@@ -129,26 +131,26 @@ func (d *Desired) take(config apiv1.Config) []Problem {
 	return problems
 }
 
-func render(name string, raw []byte) (string, *Problem) {
+func renderConfigValue(name string, raw []byte) (string, *Problem) {
 	if len(name) > configdef.MaxStringBytes { // the message omits such a long name
-		return "", ptr.To(tooLong("spec.config: the name of an option", len(name)))
+		return "", ptr.To(tooLongProblem("spec.config: the name of an option", len(name)))
 	}
 	value, err := configdef.RenderValue(raw)
 	if err != nil {
-		return "", &Problem{valueReason(err), fmt.Sprintf("spec.config[%s]: %v", name, err)}
+		return "", &Problem{reasonForInvalidValue(err), fmt.Sprintf("spec.config[%s]: %v", name, err)}
 	}
 	if len(value) > configdef.MaxStringBytes {
-		return "", ptr.To(tooLong(fmt.Sprintf("spec.config[%s]", name), len(value)))
+		return "", ptr.To(tooLongProblem(fmt.Sprintf("spec.config[%s]", name), len(value)))
 	}
 	return value, nil
 }
 
-func tooLong(path string, bytes int) Problem {
+func tooLongProblem(path string, bytes int) Problem {
 	return Problem{apiv1.ReasonKafkaError, fmt.Sprintf(
 		"%s: %d bytes are too long: Kafka accepts at most %d", path, bytes, configdef.MaxStringBytes)}
 }
 
-func valueReason(err error) string {
+func reasonForInvalidValue(err error) string {
 	if errors.Is(err, configdef.ErrNullValue) || errors.Is(err, configdef.ErrNumberRange) {
 		return apiv1.ReasonKafkaError
 	}

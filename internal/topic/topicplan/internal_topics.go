@@ -24,14 +24,14 @@ var internalTopics = map[string]bool{
 // in Kafka's GroupCoordinatorService and TransactionStateManager).
 func IsInternal(name string) bool { return internalTopics[name] }
 
-func internalAbsent() Problem {
+func missingInternalTopicProblem() Problem {
 	return Problem{apiv1.ReasonNotSupported,
 		"this topic is internal to Kafka, which creates it on first use: " +
 			"spec.config is applied after that. Delete this resource if it sets no options"}
 }
 
-func internalGrowth(have, want int32) Problem {
+func internalTopicResizeProblem(current, desired int32) Problem {
 	return Problem{apiv1.ReasonNotSupported, fmt.Sprintf(
 		"spec.partitions: an internal topic cannot be resized: with %d partitions instead of %d Kafka would not find its data. "+
-			"Remove the field, or set it to %d", want, have, have)}
+			"Remove the field, or set it to %d", desired, current, current)}
 }

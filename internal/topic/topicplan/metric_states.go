@@ -2,10 +2,10 @@ package topicplan
 
 import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 
-// State of a resource, for metrics.
+// State is the state of a KafkaTopic as the metrics report it.
 type State string
 
-// States; each resource is in one of them.
+// Each KafkaTopic is in exactly one of these states.
 const (
 	// StateDeleting is a resource that is being deleted.
 	StateDeleting State = "deleting"

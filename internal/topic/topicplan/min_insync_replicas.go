@@ -9,25 +9,25 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// MinInSync is the config for how many replicas must have a record before it is
-// acknowledged to a producer with acks=all.
+// MinInSync is the name of the config that says how many replicas must have a record before it is acknowledged to a producer
+// with acks=all.
 const MinInSync = "min.insync.replicas"
 
-// inSyncWarning warns if the replication factor is below the effective min.insync.replicas. Kafka accepts this, and then
+// minISRWarning warns if the replication factor is below the effective min.insync.replicas. Kafka accepts this, and then
 // requires all replicas to be in the ISR (effectiveMinIsr in kafka.cluster.Partition), so writes with acks=all fail while any
 // replica is down.
-func inSyncWarning(w Desired, observed *Observed) []Problem {
-	factor, least, whose := int64(w.Replicas), int64(0), ""
-	if w.Replicas == BrokerDefault {
+func minISRWarning(desired Desired, observed *Observed) []Problem {
+	factor, minISR, source := int64(desired.Replicas), int64(0), ""
+	if desired.Replicas == BrokerDefault {
 		factor = fewestReplicas(observed)
 	}
-	if least, whose = minInSync(w, observed); least <= factor || factor < 1 {
+	if minISR, source = effectiveMinISR(desired, observed); minISR <= factor || factor < 1 {
 		return nil
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.replicas: the replication factor %d is lower than %s, which is %d (%s): "+
 			"writes with acks=all fail while any replica is down. Increase the replication factor or decrease the option",
-		factor, MinInSync, least, whose)}}
+		factor, MinInSync, minISR, source)}}
 }
 
 // fewestReplicas is the smallest number of replicas of any partition; 0 if not known.
@@ -38,18 +38,19 @@ func fewestReplicas(observed *Observed) int64 {
 	return int64(slices.Min(observed.Replicas))
 }
 
-// minInSync returns the min.insync.replicas that will be in effect, or 0 if it is unknown, and where the value comes from.
-// Kafka describes the cluster's default if the topic has no override.
-func minInSync(w Desired, observed *Observed) (int64, string) {
-	if value, set := w.Config[MinInSync]; set {
+// effectiveMinISR returns the min.insync.replicas that will be in effect, or 0 if it is unknown. The second result says where
+// the value comes from, for a message. If the config is not set on the topic, Kafka shows the cluster's default.
+func effectiveMinISR(desired Desired, observed *Observed) (int64, string) {
+	if value, set := desired.Config[MinInSync]; set {
 		return parseCount(value), "in spec.config"
 	}
 	if observed == nil {
 		return 0, ""
 	}
 	switch o, shown := observed.Options[MinInSync]; {
-	case !shown, o.Dynamic && w.removes(MinInSync):
-		return 0, "" // not shown, or about to be removed; the default is checked once it applies
+	case !shown, o.Dynamic && desired.removesIfNotInSpec(MinInSync):
+		// The value is hidden, or is about to be removed from the topic. After the removal, the default is checked.
+		return 0, ""
 	case o.Dynamic:
 		return parseCount(o.Value), "set on the topic"
 	default:

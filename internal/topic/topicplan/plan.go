@@ -9,24 +9,25 @@ import (
 )
 
 // Decide compares the desired and the observed state of a topic, and plans the changes. It leaves the replication factor to
-// DecideReplicas. observed is nil if Kafka reported that the topic does not exist.
-func Decide(w Desired, observed *Observed, recent RecentWrites, now time.Time) Plan {
-	if why := staleness(observed, recent, now); why != "" {
+// DecideReplicas. observed is nil if Kafka reported that the topic does not exist. recent has Sluice's own latest writes to the
+// topic, which the brokers may not show yet.
+func Decide(desired Desired, observed *Observed, recent RecentWrites, now time.Time) Plan {
+	if why := describeStaleness(observed, recent, now); why != "" {
 		return Plan{Stale: why, Writes: recent.Writes}
 	}
-	if observed == nil && w.Internal {
-		return Plan{Problems: []Problem{internalAbsent()}}
+	if observed == nil && desired.Internal {
+		return Plan{Problems: []Problem{missingInternalTopicProblem()}}
 	}
 	if observed == nil {
-		return Plan{Create: len(w.refused) == 0, Problems: w.refused, Warnings: Warnings(w, nil)}
+		return Plan{Create: len(desired.creationProblems) == 0, Problems: desired.creationProblems, Warnings: Warnings(desired, nil)}
 	}
-	if why := recent.Writes.firstUnobserved(observed, now); why != "" {
+	if why := recent.Writes.describeFirstUnobserved(observed, now); why != "" {
 		return Plan{Stale: why, Writes: recent.Writes}
 	}
 	var p Plan
-	decideConfig(&p, w, observed, recent, now)
-	p.Warnings = append(p.Warnings, Warnings(w, observed)...)
-	decidePartitions(&p, w, observed, recent)
+	decideConfig(&p, desired, observed, recent, now)
+	p.Warnings = append(p.Warnings, Warnings(desired, observed)...)
+	decidePartitions(&p, desired, observed, recent)
 	return p
 }
 
@@ -39,8 +40,8 @@ type Plan struct {
 	GrowTo int32
 	// Ops are the changes to the topic's configs, sorted by name.
 	Ops []ConfigOp
-	// Defaults are configs that have the desired value, but only as the cluster's default. They
-	// are set on the topic, too, so that they stay when the default changes.
+	// Defaults are configs that have the desired value only because it is the cluster's default. They are to be set on the
+	// topic itself, so that they keep this value when the default changes.
 	Defaults []ConfigOp
 	// Problems keep the topic from being ready, even if all planned changes succeed.
 	Problems []Problem
@@ -49,12 +50,12 @@ type Plan struct {
 	// Writes are Sluice's earlier config writes that the next call of Decide still needs, because brokers may not show them
 	// yet, or because they had no effect.
 	Writes Writes
-	// Stale is set if the observed state does not show one of Sluice's recent writes yet, and says which. Nothing else is
-	// planned then.
+	// Stale is a message if the observed state does not show one of Sluice's recent writes yet. Nothing else is planned then.
 	Stale string
 
-	// optional are the Ops whose refusal is only a warning, by config.
-	optional map[string]difference
+	// optionalOps has, by config name, the Ops that the topic can be ready without. If Kafka refuses one, that is only a
+	// warning.
+	optionalOps map[string]difference
 }
 
 // Empty reports whether nothing has to be changed in Kafka.
@@ -63,9 +64,9 @@ func (p Plan) Empty() bool {
 }
 
 // RequireDefaults moves the named configs from Defaults to Ops, so that the topic is ready only when they are set.
-func (p *Plan) RequireDefaults(options []string) {
+func (p *Plan) RequireDefaults(configNames []string) {
 	p.Defaults = slices.DeleteFunc(p.Defaults, func(op ConfigOp) bool {
-		required := slices.Contains(options, op.Name)
+		required := slices.Contains(configNames, op.Name)
 		if required {
 			p.Ops = append(p.Ops, op)
 		}
@@ -85,8 +86,8 @@ type Observed struct {
 	// only if MovingKnown is set.
 	Moving      map[int32]int
 	MovingKnown bool
-	// Options has at least the topic's overrides, the configs that the resource sets, and MinInSync. It is nil if the configs
-	// are unknown.
+	// Options has the topic's configs by name: at least those that are set on the topic, those in spec.config, and
+	// min.insync.replicas. It is nil if the configs are unknown.
 	Options map[string]Option
 }
 
@@ -94,7 +95,7 @@ type Observed struct {
 type Option struct {
 	Value string
 	Type  configdef.Type
-	// Dynamic reports whether it is set on the topic itself.
+	// Dynamic reports whether the config is set on the topic itself, rather than inherited.
 	Dynamic bool
 	// ReadOnly configs cannot be altered.
 	ReadOnly bool

@@ -23,7 +23,7 @@ func observedWith(options map[string]Option) *Observed {
 	return &Observed{ID: "id", Partitions: 3, Replicas: []int16{2, 2, 2}, Options: options}
 }
 
-func TestDecidePlansTheChangesToATopic(t *testing.T) {
+func TestPlanListsTheChangesThatMakeATopicMatchItsSpec(t *testing.T) {
 	long := func(value string, dynamic bool) Option {
 		return Option{Value: value, Type: configdef.Long, Dynamic: dynamic}
 	}
@@ -80,13 +80,13 @@ func TestDecidePlansTheChangesToATopic(t *testing.T) {
 		},
 		"what a mover sets is not deleted": {
 			desired:  desiredConfig(nil),
-			observed: observedWith(map[string]Option{optionLeaderThrottled: {Value: "*", Dynamic: true}, optionFollowerThrottled: {Value: "*", Dynamic: true}}),
+			observed: observedWith(map[string]Option{leaderThrottleConfig: {Value: "*", Dynamic: true}, followerThrottleConfig: {Value: "*", Dynamic: true}}),
 		},
 		"what a mover sets is written if the user insists, with a warning": {
-			desired:      desiredConfig(map[string]string{optionLeaderThrottled: "*"}),
+			desired:      desiredConfig(map[string]string{leaderThrottleConfig: "*"}),
 			observed:     observedWith(nil),
-			want:         Plan{Ops: []ConfigOp{{Name: optionLeaderThrottled, Value: "*"}}},
-			wantWarnings: []string{optionLeaderThrottled},
+			want:         Plan{Ops: []ConfigOp{{Name: leaderThrottleConfig, Value: "*"}}},
+			wantWarnings: []string{leaderThrottleConfig},
 		},
 		"partitions grow": {
 			desired: Desired{Partitions: 5, Replicas: BrokerDefault}, observed: observedWith(nil), want: Plan{GrowTo: 5},

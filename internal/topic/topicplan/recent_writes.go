@@ -14,10 +14,9 @@ import (
 // that the check comes before anybody else changes the config.
 const SettleTime = time.Second
 
-// BeliefTime is how long Sluice trusts its own write more than an observation that contradicts it. An idle broker shows a write
-// in well under half a second; on an overloaded machine it took up to twenty seconds. After this time, Sluice trusts the
-// observation, because another client may have deleted or created the topic, or changed the config, or Kafka may have altered
-// the value.
+// BeliefTime is how long Sluice assumes that a broker is merely lagging if it does not show one of Sluice's writes. An idle
+// broker shows a write in well under half a second; on an overloaded machine it took up to twenty seconds. After this time,
+// Sluice trusts the broker: another client may have changed the topic, or Kafka may have altered the value.
 const BeliefTime = 30 * time.Second
 
 // RecentWrites are Sluice's writes to one topic that may not be observable yet: a broker answers from its own copy of the
@@ -31,8 +30,8 @@ type RecentWrites struct {
 	ID string
 	// Partitions is the topic's partition count after that write.
 	Partitions int32
-	// GrowthRefused is the number of partitions that was observed when Kafka refused to grow the topic, and GrowthError is
-	// Kafka's error message.
+	// GrowthRefused is the partition count that the topic had when Kafka refused to add partitions, and GrowthError is Kafka's
+	// error message.
 	GrowthRefused int32
 	GrowthError   string
 	// Exists is Kafka's error message if it refused to create the topic because the topic already exists.
@@ -48,10 +47,10 @@ type RecentWrites struct {
 // wait for its result.
 func (r *RecentWrites) Wrote(op ConfigOp, at time.Time) {
 	w := Write{Value: op.Value, Delete: op.Delete, At: at}
-	if last := r.Writes[op.Name]; last.same(op) && !last.Shown {
+	if last := r.Writes[op.Name]; last.matches(op) && !last.Shown {
 		w.Left, w.Misses = last.Left, last.Misses
 	}
-	if w.certain() {
+	if w.isKnownIneffective() {
 		w.Checked = true
 		w.Misses++
 	}
@@ -59,15 +58,15 @@ func (r *RecentWrites) Wrote(op ConfigOp, at time.Time) {
 }
 
 // Record stores a write of a config.
-func (r *RecentWrites) Record(option string, w Write) {
+func (r *RecentWrites) Record(config string, w Write) {
 	if r.Writes == nil {
 		r.Writes = Writes{}
 	}
-	r.Writes[option] = w
+	r.Writes[config] = w
 }
 
-// begunTime is how long a started replication factor change is remembered if it cannot be written to the status.
-const begunTime = time.Hour
+// begunChangeLifetime is how long a started replication factor change is remembered if it cannot be written to the status.
+const begunChangeLifetime = time.Hour
 
 // Change returns the current replication factor change: Begun if the status does not show it yet, and otherwise
 // status.replicasChange.
@@ -78,17 +77,17 @@ func (r RecentWrites) Change(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
 	return t.Status.ReplicasChange
 }
 
-// Expired reports whether the record can be discarded, because none of its writes matters any more.
+// Expired reports whether r can be discarded, because none of its writes matters anymore.
 func (r RecentWrites) Expired(now time.Time) bool {
-	return now.Sub(r.At) >= BeliefTime && r.Writes.over(now) && r.GrowthError == "" &&
-		(r.Begun == nil || now.Sub(r.BegunAt) >= begunTime)
+	return now.Sub(r.At) >= BeliefTime && r.Writes.allSettled(now) && r.GrowthError == "" &&
+		(r.Begun == nil || now.Sub(r.BegunAt) >= begunChangeLifetime)
 }
 
 // Writes holds the last write of each config.
 type Writes map[string]Write
 
-// over reports whether all writes have been observed, and every broker has had time to apply them.
-func (writes Writes) over(now time.Time) bool {
+// allSettled reports whether all writes have been observed, and every broker has had time to apply them.
+func (writes Writes) allSettled(now time.Time) bool {
 	for _, w := range writes {
 		if !w.Shown || w.Unsettled(now) {
 			return false
@@ -107,10 +106,11 @@ type Write struct {
 	Refused bool
 	// Shown is set once Kafka has shown the written value. A different value after that was written by another client.
 	Shown bool
-	// Checked is set once the result of the write is known. Left is the value that Kafka showed afterward.
+	// Checked is set once the result of the write is known. Left is the value that the config was left with, as Kafka showed it
+	// after the write.
 	Checked bool
 	Left    string
-	// Misses counts the consecutive writes after which Kafka showed Left instead of the written value.
+	// Misses counts the consecutive writes that had no effect: Kafka accepted them, but then showed Left instead of Value.
 	Misses int
 }
 
@@ -123,11 +123,11 @@ const (
 	longestRetry  = time.Hour
 )
 
-// certain reports whether so many writes have had no effect that Kafka itself must be altering or ignoring the value.
-func (w Write) certain() bool { return w.Misses >= maxMisses }
+// isKnownIneffective reports whether so many writes have had no effect that Kafka itself must be altering or ignoring the value.
+func (w Write) isKnownIneffective() bool { return w.Misses >= maxMisses }
 
-// due reports whether it is time to repeat a write that Kafka keeps altering or ignoring.
-func (w Write) due(now time.Time) bool {
+// isRetryDue reports whether it is time to repeat a write that Kafka keeps altering or ignoring.
+func (w Write) isRetryDue(now time.Time) bool {
 	doublings := min(w.Misses-maxMisses, 4)
 	return now.Sub(w.At) >= min(shortestRetry<<doublings, longestRetry)
 }
@@ -137,55 +137,56 @@ func (w Write) Unsettled(now time.Time) bool {
 	return !w.Checked && now.Sub(w.At) < BeliefTime
 }
 
-// missed returns the Write, updated with the observation that Kafka still shows another value than was written. Each write
+// withMiss returns the Write, updated with the observation that Kafka still shows another value than was written. Each write
 // counts as at most one miss. The count starts again if the shown value has changed, which suggests that another client is
 // writing.
-func (w Write) missed(d difference) Write {
-	if w.Left != d.have.Value {
+func (w Write) withMiss(d difference) Write {
+	if w.Left != d.current.Value {
 		w.Misses = 0
 	}
 	switch {
 	case w.Checked:
-	case d.shown:
+	case d.shownByKafka:
 		w.Misses++
 	default:
 		w.Misses = maxMisses // the config is not shown at all, which no other client could have caused
 	}
-	w.Checked, w.Left = true, d.have.Value
+	w.Checked, w.Left = true, d.current.Value
 	return w
 }
 
-// shownBy reports whether a description reflects the write. A deletion is reflected once the config is no longer set on the
+// isReflectedIn reports whether a description reflects the write. A deletion is reflected once the config is no longer set on the
 // topic.
-func (w Write) shownBy(o Option, shown bool) bool {
+func (w Write) isReflectedIn(o Option, shown bool) bool {
 	if w.Delete {
 		return !shown || !o.Dynamic
 	}
 	return shown && o.Type.Same(w.Value, o.Value)
 }
 
-// firstUnobserved returns a message about the first recent config write that Kafka does not show yet, or "". It includes writes
-// whose values are no longer desired: if a user reverts a change, a stale observation would match the spec, and the revert
-// would wrongly be skipped.
-func (writes Writes) firstUnobserved(observed *Observed, now time.Time) string {
+// describeFirstUnobserved returns a message about the first recent config write that Kafka does not show yet, or "". It
+// includes writes whose values are no longer desired: if a user reverts a change, a stale observation would match the spec, and
+// the revert would wrongly be skipped.
+func (writes Writes) describeFirstUnobserved(observed *Observed, now time.Time) string {
 	if len(writes) == 0 {
 		return "" // the common case, which needs no allocation
 	}
 	for _, name := range slices.Sorted(maps.Keys(writes)) {
 		o, shown := observed.Options[name]
-		if w := writes[name]; w.Unsettled(now) && !w.shownBy(o, shown) {
+		if w := writes[name]; w.Unsettled(now) && !w.isReflectedIn(o, shown) {
 			return fmt.Sprintf("option %s was written a moment ago", name)
 		}
 	}
 	return ""
 }
 
-func (w Write) same(op ConfigOp) bool {
+// matches reports whether w is an earlier write of the same change as op. The zero Write matches nothing.
+func (w Write) matches(op ConfigOp) bool {
 	return !w.At.IsZero() && w.Delete == op.Delete && w.Value == op.Value
 }
 
-// staleness returns a message if the observation contradicts a recent creation, growth or deletion, and otherwise "".
-func staleness(observed *Observed, recent RecentWrites, now time.Time) string {
+// describeStaleness returns a message if the observation contradicts a recent creation, growth or deletion, and otherwise "".
+func describeStaleness(observed *Observed, recent RecentWrites, now time.Time) string {
 	if recent.At.IsZero() || now.Sub(recent.At) >= BeliefTime {
 		return ""
 	}

@@ -7,46 +7,50 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
+// Sluice normally removes a config that is set on a topic but missing from the spec.config of its KafkaTopic ("resource"). This
+// file has the exceptions: replication throttles, tiered storage, internal topics, and configs that Sluice is told to leave
+// alone.
+
 // configsToRemove returns the configs to remove: those that are set on the topic, missing from the resource, and managed by Sluice.
 func (d Desired) configsToRemove(observed *Observed) []string {
 	var names []string
 	for name, o := range observed.Options {
-		if _, set := d.Config[name]; !set && o.Dynamic && d.removes(name) {
+		if _, set := d.Config[name]; !set && o.Dynamic && d.removesIfNotInSpec(name) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// removes reports whether Sluice removes a config that is set on the topic but missing from the resource.
-func (d Desired) removes(option string) bool {
-	return !IsThrottle(option) && !d.Internal && !d.scope.leaves(option)
+// removesIfNotInSpec reports whether Sluice removes a config that is set on the topic but missing from the resource.
+func (d Desired) removesIfNotInSpec(config string) bool {
+	return !IsThrottle(config) && !d.Internal && !d.scope.forbidsRemoval(config)
 }
 
-// scope says which configs of a topic Sluice may set, change or delete.
-type scope struct {
+// configScope says which configs of a topic Sluice may set, change or delete.
+type configScope struct {
 	alterable Alterable
 	// unmanaged has the configs in the annotation sluice.dev/unmanaged-config, which are never changed. kept has those in
 	// sluice.dev/kept-config, which may be set but are never deleted.
 	unmanaged, kept map[string]bool
 }
 
-func scopeOf(t *apiv1.KafkaTopic, alterable Alterable) scope {
-	return scope{
+func configScopeOf(t *apiv1.KafkaTopic, alterable Alterable) configScope {
+	return configScope{
 		alterable: alterable,
-		unmanaged: optionNames(t.Annotations[apiv1.AnnotationUnmanagedConfig]),
-		kept:      optionNames(t.Annotations[apiv1.AnnotationKeptConfig]),
+		unmanaged: parseConfigNames(t.Annotations[apiv1.AnnotationUnmanagedConfig]),
+		kept:      parseConfigNames(t.Annotations[apiv1.AnnotationKeptConfig]),
 	}
 }
 
-func (s scope) leaves(option string) bool {
-	return s.unmanages(option) || s.keeps(option) || !s.alterable.Allows(option)
+func (s configScope) forbidsRemoval(config string) bool {
+	return s.isUnmanaged(config) || s.isKept(config) || !s.alterable.Allows(config)
 }
 
 // controlsTieredStorage reports whether the removal of a config could stop tiered storage for the topic, and
 // with it cut off or delete the records that only the remote store has.
-func controlsTieredStorage(option, value string) bool {
-	switch option {
+func controlsTieredStorage(config, value string) bool {
+	switch config {
 	case "remote.storage.enable", "confluent.tier.enable", "diskless.enable":
 		return !configdef.Boolean.Same(value, "false")
 	case "redpanda.remote.write", "redpanda.remote.read", "redpanda.storage.mode":
@@ -59,28 +63,28 @@ func controlsTieredStorage(option, value string) bool {
 	}
 }
 
-func tieredWarning(option, value string) Problem {
+func tieredStorageWarning(config, value string) Problem {
 	return Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: %s is missing, but it is not removed from the topic, because it controls tiered storage. "+
-			"Add %s: %q to keep it, or another value to change it", option, option, value)}
+			"Add %s: %q to keep it, or another value to change it", config, config, value)}
 }
 
 // IsThrottle reports whether a config is a replication throttle, which the tools that move replicas manage.
 func IsThrottle(name string) bool {
-	return name == optionLeaderThrottled || name == optionFollowerThrottled
+	return name == leaderThrottleConfig || name == followerThrottleConfig
 }
 
 // These are the topic configs of a replication throttle (KIP-73). Tools set them before they submit a reassignment, so their
 // presence does not prove that a reassignment is in progress.
 const (
-	optionLeaderThrottled   = "leader.replication.throttled.replicas"
-	optionFollowerThrottled = "follower.replication.throttled.replicas"
+	leaderThrottleConfig   = "leader.replication.throttled.replicas"
+	followerThrottleConfig = "follower.replication.throttled.replicas"
 )
 
-func throttleWarnings(w Desired) []Problem {
+func throttleWarnings(desired Desired) []Problem {
 	var warnings []Problem
-	for _, name := range []string{optionFollowerThrottled, optionLeaderThrottled} {
-		if _, ok := w.Config[name]; ok {
+	for _, name := range []string{followerThrottleConfig, leaderThrottleConfig} {
+		if _, ok := desired.Config[name]; ok {
 			warnings = append(warnings, Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 				"spec.config[%s]: tools that move replicas set this option themselves, and the two overwrite each other. Remove it", name)})
 		}

@@ -14,21 +14,21 @@ import (
 // in the topic controller), which identifies each change that it accepts by a session ID. All state of a change is in
 // status.replicasChange, so that another operator process can take over at any time.
 func DecideReplicas(in ReplicasInput) ReplicasPlan {
-	off := differing(in.Desired, in.Observed)
+	mismatched := mismatchedPartitions(in.Desired, in.Observed)
 	switch {
-	case in.needsReassignments(off):
+	case in.needsReassignments(mismatched):
 		// A reassignment may already be fixing the difference, so wait until the reassignments are known.
-		return in.keep("the reassignments in flight are not known", AfterBackoff)
-	case !in.Engine && len(off) == 0:
+		return in.planUnchanged("the reassignments in flight are not known", AfterBackoff)
+	case !in.Engine && len(mismatched) == 0:
 		return ReplicasPlan{}
 	case !in.Engine:
-		return ReplicasPlan{Problem: in.unsupported(off), Reason: "there is no engine"}
+		return ReplicasPlan{Problem: in.noEngineProblem(mismatched), Reason: "there is no engine"}
 	case Session(in.Current) != "":
-		return in.ongoing(off)
-	case len(off) > 0:
-		return in.begin("partitions "+ranges(off)+" differ", in.message())
+		return in.planOngoingChange(mismatched)
+	case len(mismatched) > 0:
+		return in.planStart("partitions "+formatRanges(mismatched)+" differ", in.currentMessage())
 	case in.Current != nil && in.Desired != BrokerDefault && len(in.Observed.Moving) > 0:
-		return in.pending("", "a reassignment in flight fixes the difference", Soon)
+		return in.planPending("", "a reassignment in flight fixes the difference", Soon)
 	default:
 		return ReplicasPlan{Reason: "nothing differs"}
 	}
@@ -52,10 +52,11 @@ func Session(change *apiv1.ReplicasChange) string {
 	return change.SessionID
 }
 
-// AsksForReassignments reports whether DecideReplicas needs the reassignments in progress. It does if the replication factor
-// differs, and also during a change, because Kafka lists new replicas before they have been copied.
-func AsksForReassignments(w Desired, observed *Observed, was *apiv1.ReplicasChange, engine bool) bool {
-	return observed != nil && (engine && was != nil || len(differing(w.Replicas, observed)) > 0)
+// AsksForReassignments reports whether the caller has to list the topic's reassignments before it calls DecideReplicas. That is
+// needed if the replication factor differs. It is also needed during a change, when the factor can look right too early,
+// because Kafka lists new replicas before they have been copied.
+func AsksForReassignments(desired Desired, observed *Observed, currentChange *apiv1.ReplicasChange, hasEngine bool) bool {
+	return observed != nil && (hasEngine && currentChange != nil || len(mismatchedPartitions(desired.Replicas, observed)) > 0)
 }
 
 // ReplicasInput is what is known when a change of the replication factor is decided.
@@ -68,8 +69,8 @@ type ReplicasInput struct {
 	// Engine reports whether the cluster has an engine. If it has none, NoEngine explains that to the user.
 	Engine   bool
 	NoEngine string
-	// Progress is the progress of the session in Current, read before Observed. If it is unknown, it is nil and Fault has the
-	// reason.
+	// Progress is the engine's progress on the change in Current, and must be read before Observed. It is nil if it is unknown,
+	// and Fault may then have the error message.
 	Progress *replicationfactor.Progress
 	Fault    string
 }
@@ -102,76 +103,79 @@ type ReplicasPlan struct {
 	Reason string
 }
 
-// needsReassignments reports whether a decision would depend on reassignments that are not known. off has the partitions whose
-// replica count differs from the desired count.
-func (in ReplicasInput) needsReassignments(off []int) bool {
+// needsReassignments reports whether a decision would depend on reassignments that are not known. mismatched has the partitions
+// whose replica count differs from the desired count.
+func (in ReplicasInput) needsReassignments(mismatched []int) bool {
 	pending := in.Engine && in.Current != nil && Session(in.Current) == "" && in.Desired != BrokerDefault
-	return !in.Observed.MovingKnown && (len(off) > 0 || pending)
+	return !in.Observed.MovingKnown && (len(mismatched) > 0 || pending)
 }
 
-// ongoing handles a change that the engine has accepted. A running change may finish even if the desired replication factor has
-// changed. A change that is still waiting is replaced by a change to the new factor. Only the engine decides when a change is
-// done.
-func (in ReplicasInput) ongoing(off []int) ReplicasPlan {
+// planOngoingChange handles a change that the engine has accepted. Only the engine decides when the change is done. If
+// spec.replicas is edited in the meantime, a running change may still finish, whereas a change that is waiting in the engine is
+// replaced by a change to the new factor.
+func (in ReplicasInput) planOngoingChange(mismatched []int) ReplicasPlan {
 	switch {
 	case in.Progress == nil:
-		plan := in.keep("the progress of the session is not known", AfterBackoff)
+		plan := in.planUnchanged("the progress of the session is not known", AfterBackoff)
 		if in.Fault != "" {
 			plan.Next.Message = in.Fault
 		}
 		return plan
 	case in.Progress.State == replicationfactor.Running, in.Progress.State == replicationfactor.Waiting && in.Current.TargetReplicas == int64(in.Desired):
-		plan := in.keep("the session runs", Soon)
+		plan := in.planUnchanged("the session runs", Soon)
 		plan.Next.Message = in.Progress.Message
 		return plan
 	default:
-		return in.over(off)
+		return in.planEndedChange(mismatched)
 	}
 }
 
-// over handles a session that has ended, or that the engine no longer knows.
-func (in ReplicasInput) over(off []int) ReplicasPlan {
+// planEndedChange handles a session that has ended, or that the engine no longer knows.
+func (in ReplicasInput) planEndedChange(mismatched []int) ReplicasPlan {
 	switch {
-	case len(off) == 0 && !in.Observed.MovingKnown && in.Desired != BrokerDefault:
+	case len(mismatched) == 0 && !in.Observed.MovingKnown && in.Desired != BrokerDefault:
 		// Kafka lists new replicas before they have been copied, so wait until the reassignments are known.
-		return in.keep("the reassignments in flight are not known", AfterBackoff)
-	case len(off) == 0 && len(in.Observed.Moving) == 0:
+		return in.planUnchanged("the reassignments in flight are not known", AfterBackoff)
+	case len(mismatched) == 0 && len(in.Observed.Moving) == 0:
 		return ReplicasPlan{Reason: "the session is over and nothing differs"}
-	case len(off) == 0 && in.Desired == BrokerDefault:
+	case len(mismatched) == 0 && in.Desired == BrokerDefault:
 		return ReplicasPlan{Reason: "the session is over and no number is desired"}
-	case len(off) == 0:
-		return in.pending("", "a reassignment in flight fixes the difference", Soon)
+	case len(mismatched) == 0:
+		return in.planPending("", "a reassignment in flight fixes the difference", Soon)
 	case in.Progress.State == replicationfactor.Failed:
-		return in.pending(in.Progress.Message, "the session failed", AfterBackoff)
+		return in.planPending(in.Progress.Message, "the session failed", AfterBackoff)
 	case in.Progress.State == replicationfactor.Done:
 		// A broker may show the end of a move late, so the change is restarted only if the next observation still differs.
-		return in.pending("", "the session is over and partitions "+ranges(off)+" differ", AfterBackoff)
+		return in.planPending("", "the session is over and partitions "+formatRanges(mismatched)+" differ", AfterBackoff)
 	default:
-		return in.begin("the engine does not know the session", "")
+		return in.planStart("the engine does not know the session", "")
 	}
 }
 
-func (in ReplicasInput) begin(reason, message string) ReplicasPlan {
-	plan := in.pending(message, reason, AfterBackoff)
+// planStart returns a plan that asks the engine to start a change. reason is for the log, and message is for the status.
+func (in ReplicasInput) planStart(reason, message string) ReplicasPlan {
+	plan := in.planPending(message, reason, AfterBackoff)
 	plan.Start = true
 	return plan
 }
 
-func (in ReplicasInput) pending(message, reason string, again Recheck) ReplicasPlan {
+// planPending returns a plan that shows the change as pending in the status, without starting it.
+func (in ReplicasInput) planPending(message, reason string, recheck Recheck) ReplicasPlan {
 	return ReplicasPlan{
 		Next:    &apiv1.ReplicasChange{TargetReplicas: int64(in.Desired), State: ChangePending, Message: message},
-		Recheck: again,
+		Recheck: recheck,
 		Reason:  reason,
 	}
 }
 
-func (in ReplicasInput) keep(reason string, again Recheck) ReplicasPlan {
-	return ReplicasPlan{Next: in.Current.DeepCopy(), Recheck: again, Reason: reason}
+// planUnchanged returns a plan that leaves status.replicasChange as it is.
+func (in ReplicasInput) planUnchanged(reason string, recheck Recheck) ReplicasPlan {
+	return ReplicasPlan{Next: in.Current.DeepCopy(), Recheck: recheck, Reason: reason}
 }
 
-// message returns the status message of the current change if its target is unchanged. The message stays until the engine
-// answers.
-func (in ReplicasInput) message() string {
+// currentMessage returns the message in status.replicasChange, or "" if that change is to another replication factor than the
+// desired one. A retried change keeps this message until the engine answers.
+func (in ReplicasInput) currentMessage() string {
 	if in.Current == nil || in.Current.TargetReplicas != int64(in.Desired) {
 		return ""
 	}
@@ -197,28 +201,28 @@ func (p ReplicasPlan) NotStarted(message string) ReplicasPlan {
 	return p
 }
 
-// differing returns the partitions that will not have the desired replica count after the known reassignments finish.
-func differing(desired int16, observed *Observed) []int {
+// mismatchedPartitions returns the partitions that will not have the desired replica count after the known reassignments finish.
+func mismatchedPartitions(desired int16, observed *Observed) []int {
 	if desired == BrokerDefault {
 		return nil
 	}
-	var off []int
+	var mismatched []int
 	for partition := range observed.Replicas {
-		if n := observed.target(partition); n > 0 && n != int(desired) {
-			off = append(off, partition)
+		if n := observed.targetReplicaCount(partition); n > 0 && n != int(desired) {
+			mismatched = append(mismatched, partition)
 		}
 	}
-	return off
+	return mismatched
 }
 
-func (o *Observed) target(partition int) int {
+func (o *Observed) targetReplicaCount(partition int) int {
 	if n, moving := o.Moving[int32(partition)]; moving {
 		return n
 	}
 	return int(o.Replicas[partition])
 }
 
-func (in ReplicasInput) unsupported(off []int) *Problem {
+func (in ReplicasInput) noEngineProblem(mismatched []int) *Problem {
 	why := in.NoEngine
 	if why == "" {
 		why = "nothing changes replication factors in this cluster"
@@ -226,13 +230,13 @@ func (in ReplicasInput) unsupported(off []int) *Problem {
 	return &Problem{apiv1.ReasonNotSupported, fmt.Sprintf(
 		"spec.replicas: the replication factor cannot be changed: it is %d instead of %d on partitions %s, and %s. "+
 			"Set spec.replicas back, or reassign the partitions with Kafka's own tools",
-		in.Observed.target(off[0]), in.Desired, ranges(off), why)}
+		in.Observed.targetReplicaCount(mismatched[0]), in.Desired, formatRanges(mismatched), why)}
 }
 
 // hiddenReplicasWarning warns that spec.replicas cannot be checked, because this Kafka service does not list the replicas of
 // partitions.
-func hiddenReplicasWarning(w Desired, observed *Observed) []Problem {
-	if w.Replicas == BrokerDefault || observed == nil || !slices.Contains(observed.Replicas, 0) {
+func hiddenReplicasWarning(desired Desired, observed *Observed) []Problem {
+	if desired.Replicas == BrokerDefault || observed == nil || !slices.Contains(observed.Replicas, 0) {
 		return nil
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig,
@@ -254,8 +258,8 @@ func (p ReplicasPlan) Unfinished() (problem, warning *Problem) {
 	}
 }
 
-// ranges writes sorted numbers as "0-3, 7".
-func ranges(numbers []int) string {
+// formatRanges writes sorted numbers as "0-3, 7".
+func formatRanges(numbers []int) string {
 	var parts []string
 	for i := 0; i < len(numbers); {
 		j := i

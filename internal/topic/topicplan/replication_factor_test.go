@@ -29,7 +29,7 @@ func observedReplicas(moving map[int32]int, replicas ...int16) *Observed {
 	return &Observed{ID: "id", Partitions: int32(len(replicas)), Replicas: replicas, Moving: moving, MovingKnown: true}
 }
 
-func TestDecideReplicasPlansTheNextStepOfAFactorChange(t *testing.T) {
+func TestDecideReplicasPlansTheNextStepOfAReplicationFactorChange(t *testing.T) {
 	two, three := observedReplicas(nil, 2, 2), observedReplicas(nil, 3, 3)
 	notAsked := &Observed{ID: "id", Partitions: 2, Replicas: []int16{2, 2}}
 	for name, test := range map[string]struct {
@@ -160,9 +160,9 @@ func TestReplicationFactorChangeIsOngoingOnceStartedAndOtherwiseStaysPending(t *
 	}
 }
 
-// TestFactorChangeAlwaysFinishesAfterRandomFaults drives the decisions with an engine and a Kafka that do
+// TestReplicationFactorChangeAlwaysFinishesAfterRandomFaults drives the decisions with an engine and a Kafka that do
 // as they like for a while, with operators that die, and then behave.
-func TestFactorChangeAlwaysFinishesAfterRandomFaults(t *testing.T) {
+func TestReplicationFactorChangeAlwaysFinishesAfterRandomFaults(t *testing.T) {
 	for seed := range uint64(2000) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		m := model{r: r, replicas: []int16{2, 2, 2}, desired: 3}

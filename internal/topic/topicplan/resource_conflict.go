@@ -12,14 +12,17 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func checkConflict(s ActionInput) (ActionPlan, bool) {
-	manager, claimed := Manager(s.Claims)
-	if !claimed || manager.Resource == keyOf(s.Topic) {
+// Several KafkaTopics ("resources") can name the same Kafka topic, but only one of them may manage it. This file chooses that
+// resource, and refuses the others.
+
+func checkConflict(in ActionInput) (ActionPlan, bool) {
+	manager, hasManager := Manager(in.Claims)
+	if !hasManager || manager.Resource == keyOf(in.Topic) {
 		return ActionPlan{}, false
 	}
 	return refuse(apiv1.ReasonResourceConflict, fmt.Sprintf(
 		"the topic %q is already managed by KafkaTopic %s. Change spec.topicName of this resource, or annotate one of the two %s=false and then delete it",
-		s.Topic.ClaimedName(), manager.Resource, apiv1.AnnotationManaged)), true
+		in.Topic.ClaimedName(), manager.Resource, apiv1.AnnotationManaged)), true
 }
 
 // Claim describes a KafkaTopic that names a topic. If several KafkaTopics name the same topic, Manager compares their claims.
@@ -38,26 +41,32 @@ type Claim struct {
 	Deleting bool
 }
 
-// ClaimOf returns the claim of a resource, or false if the resource is unmanaged. recorded is the UID of the resource that this
-// process has seen manage the topic, or empty if there is none.
-func ClaimOf(t *apiv1.KafkaTopic, recorded types.UID) (Claim, bool) {
+// ClaimOf returns the Claim of a resource, or false if the resource is unmanaged. managerUID is the UID of the resource that
+// this process has seen manage the topic, or empty if there is none.
+func ClaimOf(t *apiv1.KafkaTopic, managerUID types.UID) (Claim, bool) {
 	if !t.Managed() {
 		return Claim{}, false
 	}
 	return Claim{
 		Resource: types.NamespacedName{Namespace: t.Namespace, Name: t.Name},
 		Created:  t.CreationTimestamp.Time,
-		Recorded: recorded != "" && t.UID == recorded,
+		Recorded: managerUID != "" && t.UID == managerUID,
 		Proven:   ProvesOwnership(t),
 		Ready:    ReadyNow(t),
 		Deleting: t.DeletionTimestamp != nil,
 	}, true
 }
 
-// Manager chooses which of the resources that claim a topic name manages the topic, and returns false if there are no claims.
-// In this order, it prefers a resource that is not being deleted, already manages the topic, is older, was seen to manage the
-// topic by this process, is Ready, or sorts first by namespace and name. Age alone does not suffice, because an old resource
-// could be given the name of another tenant's topic and then change its configs.
+// Manager chooses which of the resources that name a topic manages it, and returns false if claims is empty. In this order, it
+// prefers the resource that:
+//   - is not being deleted,
+//   - already manages the topic, according to its status or to this process,
+//   - is older,
+//   - was seen by this process to manage the topic,
+//   - is Ready,
+//   - sorts first by namespace and name.
+//
+// Age alone does not suffice: an old resource could be given the name of another tenant's topic, and then change its configs.
 func Manager(claims []Claim) (Claim, bool) {
 	if len(claims) == 0 {
 		return Claim{}, false
@@ -67,18 +76,18 @@ func Manager(claims []Claim) (Claim, bool) {
 
 func compareClaims(a, b Claim) int {
 	return cmp.Or(
-		compareBool(!a.Deleting, !b.Deleting),
-		compareBool(a.Recorded || a.Proven, b.Recorded || b.Proven),
+		trueFirst(!a.Deleting, !b.Deleting),
+		trueFirst(a.Recorded || a.Proven, b.Recorded || b.Proven),
 		a.Created.Compare(b.Created),
-		compareBool(a.Recorded, b.Recorded),
-		compareBool(a.Ready, b.Ready),
+		trueFirst(a.Recorded, b.Recorded),
+		trueFirst(a.Ready, b.Ready),
 		strings.Compare(a.Resource.Namespace, b.Resource.Namespace),
 		strings.Compare(a.Resource.Name, b.Resource.Name),
 	)
 }
 
-// compareBool puts true first.
-func compareBool(a, b bool) int {
+// trueFirst is a comparison function that sorts true before false.
+func trueFirst(a, b bool) int {
 	switch {
 	case a == b:
 		return 0

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/conditions"
 )
 
-// StatusInput is what is known of the topic when the status is written. Fields that
-// were not observed this time are kept from the old status.
+// StatusInput is what is known about a topic when the status of its KafkaTopic ("resource") is written. Fields that were not
+// observed this time are kept from the old status.
 type StatusInput struct {
 	// Name and ID identify the topic that the resource manages. They are empty if it is not known to manage a topic.
 	Name, ID string
@@ -27,16 +27,16 @@ type StatusInput struct {
 	Waiting bool
 }
 
-// ReadyStatus is the status of a topic that was reconciled: Ready unless there are problems, of which the first supplies the
-// condition's reason.
-func ReadyStatus(t *apiv1.KafkaTopic, o StatusInput, problems, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
-	return statusOf(t, o, readyCondition(problems), warnings, now)
+// ReadyStatus returns the status of a resource that was reconciled, whether or not it is ready. Ready is True if there are no
+// problems. Otherwise it is False, with the reason of the first problem.
+func ReadyStatus(t *apiv1.KafkaTopic, in StatusInput, problems, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
+	return statusOf(t, in, readyCondition(problems), warnings, now)
 }
 
-// TakeoverStatus records that a resource manages a topic which does not match it yet. observedGeneration is not updated until
-// the changes have been attempted.
-func TakeoverStatus(t *apiv1.KafkaTopic, o StatusInput, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
-	next := statusOf(t, o, apiv1.Condition{
+// TakeoverStatus returns the status of a resource that has just adopted an existing topic, and has yet to change it.
+// observedGeneration is not updated until the changes have been attempted.
+func TakeoverStatus(t *apiv1.KafkaTopic, in StatusInput, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
+	next := statusOf(t, in, apiv1.Condition{
 		Type: apiv1.ConditionReady, Status: "Unknown", Reason: apiv1.ReasonTakingOver,
 		Message: "this resource has taken over the existing topic, and its changes are being applied",
 	}, warnings, now)
@@ -44,23 +44,23 @@ func TakeoverStatus(t *apiv1.KafkaTopic, o StatusInput, warnings []Problem, now 
 	return next
 }
 
-func statusOf(t *apiv1.KafkaTopic, o StatusInput, main apiv1.Condition, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
-	next := base(t)
-	if o.Name != "" {
-		next.TopicName, next.TopicID = o.Name, o.ID
+func statusOf(t *apiv1.KafkaTopic, in StatusInput, mainCondition apiv1.Condition, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
+	next := statusWithoutConditions(t)
+	if in.Name != "" {
+		next.TopicName, next.TopicID = in.Name, in.ID
 	}
-	if o.Known {
-		next.Partitions, next.Replicas, next.ReplicasChange = o.Partitions, o.Replicas, o.Change
+	if in.Known {
+		next.Partitions, next.Replicas, next.ReplicasChange = in.Partitions, in.Replicas, in.Change
 	}
 	// Sort the warnings, so that a different order does not cause a status write.
 	warnings = slices.Clone(warnings)
 	slices.SortFunc(warnings, func(a, b Problem) int { return strings.Compare(a.Message, b.Message) })
-	next.Conditions = conditionsOf(t, main, o.Waiting, append(warnings, o.Notices...), now)
+	next.Conditions = conditionsOf(t, mainCondition, in.Waiting, append(warnings, in.Notices...), now)
 	return next
 }
 
-// ChangeStatus returns the current status with only status.replicasChange replaced. It is used while the rest of a
-// reconciliation's result is still open.
+// ChangeStatus returns the current status with only status.replicasChange replaced. It is used when a reconciliation will be
+// retried, and the conditions are to stay as they are.
 func ChangeStatus(t *apiv1.KafkaTopic, change *apiv1.ReplicasChange) apiv1.KafkaTopicStatus {
 	next := *t.Status.DeepCopy()
 	next.ReplicasChange = change
@@ -70,10 +70,10 @@ func ChangeStatus(t *apiv1.KafkaTopic, change *apiv1.ReplicasChange) apiv1.Kafka
 // RefusedStatus is the status of a resource that was refused before its topic was checked. If another resource manages the
 // topic, status.topicName is cleared, so that spec.topicName can be changed.
 func RefusedStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTopicStatus {
-	next := base(t)
+	next := statusWithoutConditions(t)
 	notices := Notices(t, now)
 	if p.Reason == apiv1.ReasonResourceConflict {
-		forget(&next)
+		clearTopicFields(&next)
 		notices = nil
 	}
 	next.Conditions = conditionsOf(t, readyCondition([]Problem{p}), false, notices, now)
@@ -89,8 +89,8 @@ func WaitingStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTop
 // UnmanagedStatus returns the status of an unmanaged resource. It keeps the topic's name and ID, so that the topic can be
 // deleted if the resource is managed again. Both are cleared if the resource now names another topic.
 func UnmanagedStatus(t *apiv1.KafkaTopic, now time.Time) apiv1.KafkaTopicStatus {
-	next := base(t)
-	forget(&next)
+	next := statusWithoutConditions(t)
+	clearTopicFields(&next)
 	if t.Status.TopicName == t.EffectiveName() {
 		next.TopicName, next.TopicID = t.Status.TopicName, t.Status.TopicID
 	}
@@ -98,12 +98,12 @@ func UnmanagedStatus(t *apiv1.KafkaTopic, now time.Time) apiv1.KafkaTopicStatus 
 	return next
 }
 
-// PausedStatus returns the status of a paused resource. It keeps the topic name, which preserves the resource's claim, and the
-// topic ID, which is needed for deletion. Both are cleared if the resource has moved here from another Kafka cluster.
-func PausedStatus(t *apiv1.KafkaTopic, moved bool, now time.Time) apiv1.KafkaTopicStatus {
-	next := base(t)
-	if moved {
-		forget(&next)
+// PausedStatus returns the status of a paused resource. It keeps the topic name, so that no other resource takes over the
+// topic, and the topic ID, which is needed for deletion. Both are cleared if the resource came from another Kafka cluster.
+func PausedStatus(t *apiv1.KafkaTopic, fromOtherCluster bool, now time.Time) apiv1.KafkaTopicStatus {
+	next := statusWithoutConditions(t)
+	if fromOtherCluster {
+		clearTopicFields(&next)
 	}
 	next.Conditions = conditionsOf(t, leftAloneCondition(apiv1.ConditionReconciliationPaused, apiv1.AnnotationPauseReconciliation, "true"), false, Notices(t, now), now)
 	return next
@@ -147,15 +147,15 @@ func sameChange(a, b *apiv1.ReplicasChange) bool {
 	return *a == *b
 }
 
-// base returns a copy of the status for the current generation, without conditions. It keeps the other fields, because another
-// part of the operator may own them.
-func base(t *apiv1.KafkaTopic) apiv1.KafkaTopicStatus {
+// statusWithoutConditions returns a copy of the status for the current generation, without conditions. It keeps the other
+// fields, because another part of the operator may own them.
+func statusWithoutConditions(t *apiv1.KafkaTopic) apiv1.KafkaTopicStatus {
 	next := t.Status
 	next.ObservedGeneration, next.Conditions, next.ReplicasChange = t.Generation, nil, t.Status.ReplicasChange.DeepCopy()
 	return next
 }
 
-func forget(s *apiv1.KafkaTopicStatus) {
+func clearTopicFields(s *apiv1.KafkaTopicStatus) {
 	s.TopicName, s.TopicID, s.Partitions, s.Replicas, s.ReplicasChange = "", "", 0, 0, nil
 }
 
@@ -170,24 +170,24 @@ func readyCondition(problems []Problem) apiv1.Condition {
 	return conditions.Unready(problems[0].Reason, strings.Join(messages, "; "))
 }
 
-// isFault reports whether the main condition is a fault, which is a problem that will not resolve itself. waiting says that the
-// problem may be temporary. Even then, a problem that the old status reported as a fault with the same message stays a fault,
-// so that the status does not flap during retries.
-func isFault(t *apiv1.KafkaTopic, main apiv1.Condition, waiting bool) bool {
+// isFault reports whether mainCondition (Ready, Unmanaged or ReconciliationPaused) shows a fault, which is a problem that will
+// not resolve itself. A problem that may be temporary (waiting) is normally no fault. But if the old status reported the same
+// message as a fault, it stays one, so that the status does not flap during retries.
+func isFault(t *apiv1.KafkaTopic, mainCondition apiv1.Condition, waiting bool) bool {
 	old := t.Status.Conditions
-	return main.Status == "False" && (!waiting || conditions.HasFault(old) && old[0].Message == main.Message)
+	return mainCondition.Status == "False" && (!waiting || conditions.HasFault(old) && old[0].Message == mainCondition.Message)
 }
 
 // conditionsOf returns the main condition of a resource, its warnings and, for a fault, the conditions NotReady and Stalled, by
 // which Argo CD and Flux recognize a failure.
-func conditionsOf(t *apiv1.KafkaTopic, main apiv1.Condition, waiting bool, warnings []Problem, now time.Time) []apiv1.Condition {
-	fault := isFault(t, main, waiting)
+func conditionsOf(t *apiv1.KafkaTopic, mainCondition apiv1.Condition, waiting bool, warnings []Problem, now time.Time) []apiv1.Condition {
+	fault := isFault(t, mainCondition, waiting)
 	if old := t.Status.Conditions; !fault && len(old) == 1 && len(warnings) == 0 && old[0].LastTransitionTime != "" {
-		if main.LastTransitionTime = old[0].LastTransitionTime; main == old[0] {
+		if mainCondition.LastTransitionTime = old[0].LastTransitionTime; mainCondition == old[0] {
 			return slices.Clip(old) // the common case, which needs no allocation
 		}
 	}
-	list := []apiv1.Condition{main}
+	list := []apiv1.Condition{mainCondition}
 	for _, w := range warnings {
 		list = append(list, conditions.True(apiv1.ConditionWarning, w.Reason, w.Message))
 	}
@@ -202,21 +202,21 @@ func ReadyNow(t *apiv1.KafkaTopic) bool {
 	return t.Status.ObservedGeneration == t.Generation && conditions.Ready(t.Status.Conditions)
 }
 
-// HasReport reports whether an operator has written a status that describes the resource's topic. A status that only reports
-// KafkaNotFound for a new resource does not count. It says nothing about the topic, and it remains if the Kafka is created
-// later but no operator manages its topics.
+// HasReport reports whether an operator has written a status that describes the resource's topic. The status KafkaNotFound on a
+// new resource does not count, because it says nothing about the topic. That status even remains after the Kafka is created, if
+// no operator manages the Kafka's topics.
 func HasReport(t *apiv1.KafkaTopic) bool {
 	return len(t.Status.Conditions) > 0 && (t.Status.TopicName != "" || t.Status.Conditions[0].Reason != apiv1.ReasonKafkaNotFound)
 }
 
 // Applied reports whether the status says that Kafka has every config of the present generation.
 func Applied(t *apiv1.KafkaTopic) bool {
-	return ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, apiv1.ReasonInvalidConfig)
+	return ReadyNow(t) && !isRestoredStatus(t) && !hasWarningWithReason(t, apiv1.ReasonInvalidConfig)
 }
 
-// restoredStatus reports whether the main condition is older than the resource. A resource that is
-// restored from a backup begins at generation 1 again, so its status may be about another spec.
-func restoredStatus(t *apiv1.KafkaTopic) bool {
+// isRestoredStatus reports whether the status was restored from a backup, which shows in a first condition that is older than
+// the resource. A restored resource begins at generation 1 again, so its status may be about another spec.
+func isRestoredStatus(t *apiv1.KafkaTopic) bool {
 	if len(t.Status.Conditions) == 0 {
 		return false
 	}

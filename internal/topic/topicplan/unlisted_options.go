@@ -7,42 +7,45 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Unlisted returns the sorted names of the configs that Sluice will reset because an update from old to t removes them from an
-// annotation. annotation is sluice.dev/unmanaged-config or sluice.dev/kept-config, which both list configs that Sluice must not
-// reset. Removing the whole annotation resets nothing, because Sluice takes that for an accident and restores it: see
-// LostListing.
-func Unlisted(old, t *apiv1.KafkaTopic, annotation string, alterable Alterable) []string {
-	if _, stays := t.Annotations[annotation]; !stays {
+// Sluice resets a topic config that is missing from spec.config, unless the annotation sluice.dev/unmanaged-config or
+// sluice.dev/kept-config of the KafkaTopic lists it. The functions in this file predict which configs an update of a KafkaTopic
+// will reset.
+
+// Unlisted returns the sorted names of the configs that Sluice will reset because an update removes them from the given
+// annotation. Removing the whole annotation resets nothing, because Sluice takes that for an accident and restores the
+// annotation: see LostListing.
+func Unlisted(old, updated *apiv1.KafkaTopic, annotation string, alterable Alterable) []string {
+	if _, stillAnnotated := updated.Annotations[annotation]; !stillAnnotated {
 		return nil
 	}
-	w := Desired{scope: scopeOf(t, alterable), Internal: IsInternal(t.ClaimedName())}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(optionNames(old.Annotations[annotation]))), func(name string) bool {
-		_, set := t.Spec.Config[name]
-		return set || !w.removes(name) || NeverReset(name)
+	desired := Desired{scope: configScopeOf(updated, alterable), Internal: IsInternal(updated.ClaimedName())}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(parseConfigNames(old.Annotations[annotation]))), func(name string) bool {
+		_, set := updated.Spec.Config[name]
+		return set || !desired.removesIfNotInSpec(name) || NeverReset(name)
 	})
 }
 
 // LeavesAlone reports whether Sluice neither sets nor resets a config of an existing topic.
 func LeavesAlone(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
-	s := scopeOf(t, alterable)
+	s := configScopeOf(t, alterable)
 	if _, set := t.Spec.Config[config]; set {
-		return s.unmanages(config) || !alterable.Allows(config)
+		return s.isUnmanaged(config) || !alterable.Allows(config)
 	}
-	return s.leaves(config) || IsInternal(t.ClaimedName())
+	return s.forbidsRemoval(config) || IsInternal(t.ClaimedName())
 }
 
 // NeverReset reports whether Sluice keeps a config that is removed from spec.config, because it controls tiered storage.
 func NeverReset(config string) bool { return controlsTieredStorage(config, "true") }
 
-// ListedAgain reports whether a config was listed in sluice.dev/unmanaged-config or sluice.dev/kept-config, and an update
-// removes that annotation as a whole. Sluice then restores the annotation instead of resetting the config. old may be nil.
-func ListedAgain(old, t *apiv1.KafkaTopic, config string) bool {
+// ListedAgain reports whether Sluice will put a config back into an annotation instead of resetting it. That happens if the
+// update removes the whole annotation that listed the config. old may be nil.
+func ListedAgain(old, updated *apiv1.KafkaTopic, config string) bool {
 	if old == nil {
 		return false
 	}
 	_, wasSet := old.Spec.Config[config]
 	return !wasSet && slices.ContainsFunc([]string{apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig}, func(annotation string) bool {
-		_, stays := t.Annotations[annotation]
-		return !stays && optionNames(old.Annotations[annotation])[config]
+		_, stillAnnotated := updated.Annotations[annotation]
+		return !stillAnnotated && parseConfigNames(old.Annotations[annotation])[config]
 	})
 }

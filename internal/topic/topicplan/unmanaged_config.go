@@ -11,14 +11,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// Sluice resets a topic config that is missing from spec.config, unless one of two annotations of the KafkaTopic lists its
+// name. A config in sluice.dev/unmanaged-config is never changed. A config in sluice.dev/kept-config is never reset, but
+// spec.config can still set it. This file reads and extends these annotations, and builds the status warnings about them.
+
 // UnmanagedOptions returns the names of the configs that Sluice does not change because the annotation
 // sluice.dev/unmanaged-config lists them. The names are sorted and in lower case.
 func UnmanagedOptions(t *apiv1.KafkaTopic) []string {
-	return slices.Sorted(maps.Keys(optionNames(t.Annotations[apiv1.AnnotationUnmanagedConfig])))
+	return slices.Sorted(maps.Keys(parseConfigNames(t.Annotations[apiv1.AnnotationUnmanagedConfig])))
 }
 
-// optionNames parses a comma-separated list of config names, ignoring case and white space.
-func optionNames(list string) map[string]bool {
+// parseConfigNames parses a comma-separated list of config names, ignoring case and white space.
+func parseConfigNames(list string) map[string]bool {
 	var names map[string]bool
 	for name := range strings.SplitSeq(list, ",") {
 		name = strings.ToLower(strings.Map(func(r rune) rune {
@@ -38,59 +42,59 @@ func optionNames(list string) map[string]bool {
 	return names
 }
 
-func (s scope) unmanages(option string) bool { return s.unmanaged[strings.ToLower(option)] }
+func (s configScope) isUnmanaged(config string) bool { return s.unmanaged[strings.ToLower(config)] }
 
-func (s scope) keeps(option string) bool { return s.kept[strings.ToLower(option)] }
+func (s configScope) isKept(config string) bool { return s.kept[strings.ToLower(config)] }
 
-// listedWarnings returns warnings about the configs that stay on the topic only because the annotation
+// preservedConfigWarnings returns warnings about the configs that stay on the topic only because the annotation
 // sluice.dev/unmanaged-config or sluice.dev/kept-config lists them. If such an annotation disappears later, the warning in the
 // status lets LostListing notice that.
-func listedWarnings(t *apiv1.KafkaTopic, w Desired, observed *Observed) []Problem {
+func preservedConfigWarnings(t *apiv1.KafkaTopic, desired Desired, observed *Observed) []Problem {
 	var unmanaged, kept []string
 	for name, o := range observed.Options {
 		if _, set := t.Spec.Config[name]; set || !o.Dynamic || IsThrottle(name) {
 			continue
 		}
-		if w.scope.unmanages(name) {
+		if desired.scope.isUnmanaged(name) {
 			unmanaged = append(unmanaged, name)
 		}
-		if w.scope.keeps(name) {
+		if desired.scope.isKept(name) {
 			kept = append(kept, name)
 		}
 	}
 	return slices.Concat(
-		listedWarning(apiv1.ReasonUnmanagedConfig, apiv1.AnnotationUnmanagedConfig, unmanaged, " and remove it from the annotation"),
-		listedWarning(apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig, kept, ""))
+		preservedConfigWarning(apiv1.ReasonUnmanagedConfig, apiv1.AnnotationUnmanagedConfig, unmanaged, " and remove it from the annotation"),
+		preservedConfigWarning(apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig, kept, ""))
 }
 
-func listedWarning(reason, annotation string, names []string, more string) []Problem {
+func preservedConfigWarning(reason, annotation string, names []string, extraAdvice string) []Problem {
 	if len(names) == 0 {
 		return nil
 	}
 	slices.Sort(names)
 	return []Problem{{reason, fmt.Sprintf(
-		listedPrefix+"%s. They are not changed, because the annotation %s lists them. "+
+		preservedWarningPrefix+"%s. They are not changed, because the annotation %s lists them. "+
 			"To manage an option here, add it to spec.config%s; to reset it, only remove its name from the annotation. "+
 			"Keep the annotation even if it is empty: if it is removed, it is added again",
-		words.List(names, maxListed), annotation, more)}}
+		words.List(names, maxNamesInMessage), annotation, extraAdvice)}}
 }
 
 // The warnings that name the configs which Sluice leaves alone begin with these texts.
 const (
-	listedPrefix  = "the topic has options that are missing from spec.config: "
-	ignoredPrefix = "spec.config: the annotation " + apiv1.AnnotationUnmanagedConfig + " lists "
+	preservedWarningPrefix = "the topic has options that are missing from spec.config: "
+	ignoredWarningPrefix   = "spec.config: the annotation " + apiv1.AnnotationUnmanagedConfig + " lists "
 )
 
-// ReportsKept reports whether the status names a config that Sluice has left as it is in Kafka. The status keeps naming the
-// config until Sluice has changed it in Kafka, even if a user has already removed it from the annotation. Strimzi's schema of
-// the status has no field for these names, so they are read from the warnings.
+// ReportsKept reports whether a warning in the status says that Sluice has left this config unchanged in Kafka. The warning
+// stays until Sluice has changed the config, even if a user has already removed it from the annotation. The names are parsed
+// from the warnings because Strimzi's status schema has no field for them.
 func ReportsKept(t *apiv1.KafkaTopic, config string) bool {
-	if NeverReset(config) && Warned(t, tieredWarning(config, "true")) {
+	if NeverReset(config) && Warned(t, tieredStorageWarning(config, "true")) {
 		return true
 	}
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
 		names, _, _ := strings.Cut(c.Message, ". ")
-		return (strings.HasPrefix(names, listedPrefix) || strings.HasPrefix(names, ignoredPrefix)) &&
+		return (strings.HasPrefix(names, preservedWarningPrefix) || strings.HasPrefix(names, ignoredWarningPrefix)) &&
 			slices.Contains(strings.Fields(strings.ReplaceAll(names, ",", " ")), config)
 	})
 }
@@ -101,7 +105,7 @@ func ignoredWarning(unmanaged []string) []Problem {
 		return nil
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
-		ignoredPrefix+"%s, so the value here is ignored. Remove it from one of the two", words.List(unmanaged, maxListed))}}
+		ignoredWarningPrefix+"%s, so the value here is ignored. Remove it from one of the two", words.List(unmanaged, maxNamesInMessage))}}
 }
 
 // Listing has the config names that must be added to an annotation, so that Sluice leaves those configs unchanged.
@@ -112,18 +116,20 @@ type Listing struct {
 }
 
 // ListFor returns the annotation in which to list the configs that are found on an existing topic. That is normally
-// sluice.dev/unmanaged-config. If the resource already has that annotation, it may come from a manifest, and the next apply
-// would undo Sluice's additions, so sluice.dev/kept-config is used instead. sluice.dev/kept-config is also used if it was
-// removed and has to be restored.
+// sluice.dev/unmanaged-config. It is sluice.dev/kept-config in two cases:
+//   - The resource already has sluice.dev/unmanaged-config. That annotation may come from a manifest, and the next apply would
+//     undo Sluice's additions.
+//   - sluice.dev/kept-config was removed and has to be restored.
 func ListFor(t *apiv1.KafkaTopic) string {
-	if _, there := t.Annotations[apiv1.AnnotationUnmanagedConfig]; there || lost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig) {
+	if _, hasAnnotation := t.Annotations[apiv1.AnnotationUnmanagedConfig]; hasAnnotation ||
+		isAnnotationLost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig) {
 		return apiv1.AnnotationKeptConfig
 	}
 	return apiv1.AnnotationUnmanagedConfig
 }
 
-// Keep preserves the configs that are set on the topic but missing from the resource, because the user has not agreed to reset
-// them. It treats them as already listed in the annotation, and returns the names to add to it.
+// Keep preserves the configs that are set on the topic but missing from spec.config, because the user has not agreed to reset
+// them. It updates d as if the annotation already listed these configs, and returns their names, which the caller adds to it.
 func (d *Desired) Keep(observed *Observed, annotation string) Listing {
 	names := d.configsToRemove(observed)
 	slices.Sort(names)
@@ -143,31 +149,31 @@ func (d *Desired) Keep(observed *Observed, annotation string) Listing {
 // Value returns the annotation's current value with the config names appended, or a problem if the result is too long.
 func (l Listing) Value(t *apiv1.KafkaTopic) (string, *Problem) {
 	value := strings.Join(l.Options, ",")
-	if have := strings.TrimRight(t.Annotations[l.Annotation], ", \t\r\n"); have != "" {
-		value = have + "," + value
+	if existing := strings.TrimRight(t.Annotations[l.Annotation], ", \t\r\n"); existing != "" {
+		value = existing + "," + value
 	}
-	if len(value) > maxListing {
+	if len(value) > maxAnnotationBytes {
 		return "", &Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 			"the topic exists with options that are missing from spec.config (%s), and they do not fit into the annotation %s: "+
 				"it would have %d bytes, and %d are allowed. Shorten the annotation, or add the options to spec.config",
-			words.List(l.Options, maxListed), l.Annotation, len(value), maxListing)}
+			words.List(l.Options, maxNamesInMessage), l.Annotation, len(value), maxAnnotationBytes)}
 	}
 	return value, nil
 }
 
-// maxListing limits the bytes that Sluice writes into an annotation. The names of all Kafka topic configs take a fifth of the
-// limit.
-const maxListing = 4096
+// maxAnnotationBytes limits the bytes that Sluice writes into an annotation. The names of all Kafka topic configs take a fifth
+// of the limit.
+const maxAnnotationBytes = 4096
 
-// LostListing reports whether one of the two annotations that list configs is missing although the status says that it
-// preserves configs. `kubectl replace`, or `kubectl apply` after a restore, can remove the annotation by accident. To reset the
+// LostListing reports whether one of the two annotations is missing although the status still has the warning about the configs
+// that it listed. `kubectl replace`, or `kubectl apply` after a restore, can remove the annotation by accident. To reset the
 // configs on purpose, a user keeps the annotation and removes their names.
 func LostListing(t *apiv1.KafkaTopic) bool {
-	return lost(t, apiv1.ReasonUnmanagedConfig, apiv1.AnnotationUnmanagedConfig) ||
-		lost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig)
+	return isAnnotationLost(t, apiv1.ReasonUnmanagedConfig, apiv1.AnnotationUnmanagedConfig) ||
+		isAnnotationLost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig)
 }
 
-func lost(t *apiv1.KafkaTopic, reason, annotation string) bool {
-	_, there := t.Annotations[annotation]
-	return !there && warnsOf(t, reason)
+func isAnnotationLost(t *apiv1.KafkaTopic, reason, annotation string) bool {
+	_, hasAnnotation := t.Annotations[annotation]
+	return !hasAnnotation && hasWarningWithReason(t, reason)
 }

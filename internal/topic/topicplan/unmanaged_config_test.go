@@ -34,7 +34,7 @@ func TestKafkaTopicManagesATopicIfItsStatusHasTheTopicIDOrIsReadyWithoutOne(t *t
 func TestAdoptionKeepsConfigsThatAreMissingFromTheSpec(t *testing.T) {
 	seen := map[string]Option{
 		"a": {Value: "1", Dynamic: true}, "b": {Value: "1", Dynamic: true}, "c": {Value: "1"},
-		optionLeaderThrottled: {Value: "*", Dynamic: true},
+		leaderThrottleConfig: {Value: "*", Dynamic: true},
 	}
 	for name, test := range map[string]struct {
 		alterable string

@@ -10,32 +10,33 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxListed is the most names that a condition's message lists.
-const maxListed = 20
+// maxNamesInMessage is the most names that a condition's message lists.
+const maxNamesInMessage = 20
 
 // Warnings returns the warnings that do not depend on the planned changes. observed is nil if nothing is known about the topic.
-func Warnings(w Desired, observed *Observed) []Problem {
-	return slices.Concat(w.Warnings, throttleWarnings(w), inSyncWarning(w, observed), hiddenReplicasWarning(w, observed))
+func Warnings(desired Desired, observed *Observed) []Problem {
+	return slices.Concat(desired.Warnings, throttleWarnings(desired),
+		minISRWarning(desired, observed), hiddenReplicasWarning(desired, observed))
 }
 
-// warnings name the configs in spec.config that are ignored, or applied only when the topic
-// is created.
-func (s scope) warnings(set []string) []Problem {
-	var unmanaged, forbidden []string
-	for _, name := range set {
+// specConfigWarnings warns about the configs in spec.config that are ignored, or applied only when the topic is created.
+func (s configScope) specConfigWarnings(specConfigs []string) []Problem {
+	var unmanaged, unalterable []string
+	for _, name := range specConfigs {
 		switch {
-		case s.unmanages(name):
+		case s.isUnmanaged(name):
 			unmanaged = append(unmanaged, name)
 		case !s.alterable.Allows(name):
-			forbidden = append(forbidden, name)
+			unalterable = append(unalterable, name)
 		}
 	}
-	return append(ignoredWarning(unmanaged), s.alterable.warning(forbidden)...)
+	return append(ignoredWarning(unmanaged), s.alterable.unalterableWarning(unalterable)...)
 }
 
-// Notices returns the warnings that are carried over from a resource's old status to its new status, even if the topic was not
-// observed. These are the warnings about configs that the annotations sluice.dev/unmanaged-config and sluice.dev/kept-config
-// preserve, and, for recreatedDays, the warning that the topic was recreated.
+// Notices returns the warnings that are carried over from a KafkaTopic's old status to its new status, even if the topic was
+// not observed:
+//   - the warnings about configs that the annotations sluice.dev/unmanaged-config and sluice.dev/kept-config preserve,
+//   - the warning that the topic was recreated, until it is recreatedWarningDays old.
 func Notices(t *apiv1.KafkaTopic, now time.Time) []Problem {
 	var notices []Problem
 	for _, c := range t.Status.Conditions {
@@ -45,7 +46,7 @@ func Notices(t *apiv1.KafkaTopic, now time.Time) []Problem {
 		switch c.Reason {
 		case apiv1.ReasonUnmanagedConfig, apiv1.ReasonKeptConfig:
 		case apiv1.ReasonTopicRecreated:
-			if !recreatedLately(c, now) {
+			if !isRecreatedWarningRecent(c, now) {
 				continue
 			}
 		default:
@@ -68,28 +69,28 @@ type Finding struct {
 }
 
 // NoticesAfter returns the Notices of a resource, updated with a new observation of its topic.
-func NoticesAfter(t *apiv1.KafkaTopic, w Desired, observed *Observed, f Finding, now time.Time) []Problem {
-	var listings, recreated []Problem
+func NoticesAfter(t *apiv1.KafkaTopic, desired Desired, observed *Observed, f Finding, now time.Time) []Problem {
+	var keptConfigWarnings, recreated []Problem
 	for _, n := range Notices(t, now) {
 		switch {
 		case f.Moved:
 		case n.Reason == apiv1.ReasonTopicRecreated:
 			recreated = append(recreated, n)
 		default:
-			listings = append(listings, n)
+			keptConfigWarnings = append(keptConfigWarnings, n)
 		}
 	}
 	if f.Managed && observed.Options != nil {
-		listings = listedWarnings(t, w, observed)
+		keptConfigWarnings = preservedConfigWarnings(t, desired, observed)
 	}
 	if f.Recreated != nil {
 		recreated = []Problem{*f.Recreated}
 	}
-	return append(listings, recreated...)
+	return append(keptConfigWarnings, recreated...)
 }
 
-// warnsOf reports whether the status has a warning with this reason.
-func warnsOf(t *apiv1.KafkaTopic, reason string) bool {
+// hasWarningWithReason reports whether the status has a warning with this reason.
+func hasWarningWithReason(t *apiv1.KafkaTopic, reason string) bool {
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
 		return c.Type == apiv1.ConditionWarning && c.Reason == reason
 	})
@@ -104,38 +105,39 @@ func hasWarning(conditions []apiv1.Condition, p Problem) bool {
 	})
 }
 
-// recreatedDays is how long the status warns that the topic of a resource was recreated.
-const recreatedDays = 7
+// recreatedWarningDays is how long the status warns that the topic of a resource was recreated.
+const recreatedWarningDays = 7
 
-// recreatedLately reports whether the warning that a topic was recreated is less than recreatedDays old.
-func recreatedLately(c apiv1.Condition, now time.Time) bool {
+// isRecreatedWarningRecent reports whether the warning that a topic was recreated is less than recreatedWarningDays old.
+func isRecreatedWarningRecent(c apiv1.Condition, now time.Time) bool {
 	since, err := time.Parse(time.RFC3339, c.LastTransitionTime)
-	return err == nil && now.Sub(since) < recreatedDays*24*time.Hour
+	return err == nil && now.Sub(since) < recreatedWarningDays*24*time.Hour
 }
 
 // Recreated returns a warning if the topic that the resource managed was deleted and replaced by a new topic of the same name.
-// That is the case if the topic ID has changed, or if Sluice has just had to create the topic again, as created says. It
-// returns nil otherwise, and if the status does not prove that the resource managed a topic.
-func Recreated(t *apiv1.KafkaTopic, observed *Observed, created bool) *Problem {
-	was := t.Status.TopicID
-	replaced := was != "" && observed.ID != "" && was != observed.ID
-	if !ProvesOwnership(t) || !created && !replaced {
+// That is the case if the topic ID has changed, or if Sluice has just had to create the topic again (justCreated). It returns
+// nil otherwise, and also if the status does not prove that the resource managed a topic.
+func Recreated(t *apiv1.KafkaTopic, observed *Observed, justCreated bool) *Problem {
+	oldID := t.Status.TopicID
+	replaced := oldID != "" && observed.ID != "" && oldID != observed.ID
+	if !ProvesOwnership(t) || !justCreated && !replaced {
 		return nil
 	}
-	options := ""
-	if names := lostOptions(t, observed); len(names) > 0 {
-		options = fmt.Sprintf(" The options %s were not managed here, and are lost, too: set them again.", words.List(names, maxListed))
+	lostConfigsNote := ""
+	if names := lostConfigs(t, observed); len(names) > 0 {
+		lostConfigsNote = fmt.Sprintf(" The options %s were not managed here, and are lost, too: set them again.",
+			words.List(names, maxNamesInMessage))
 	}
 	return &Problem{apiv1.ReasonTopicRecreated, fmt.Sprintf(
 		"the topic of this resource%s was deleted from the Kafka cluster and replaced by a new one%s, "+
 			"without the old records.%s Find out who deleted it. This warning disappears after %d days",
-		bracketed(was), bracketed(observed.ID), options, recreatedDays)}
+		formatIDSuffix(oldID), formatIDSuffix(observed.ID), lostConfigsNote, recreatedWarningDays)}
 }
 
-// lostOptions returns the configs that the annotations sluice.dev/unmanaged-config and sluice.dev/kept-config list but the
+// lostConfigs returns the configs that the annotations sluice.dev/unmanaged-config and sluice.dev/kept-config list but the
 // recreated topic does not have.
-func lostOptions(t *apiv1.KafkaTopic, observed *Observed) []string {
-	names := optionNames(t.Annotations[apiv1.AnnotationUnmanagedConfig] + "," + t.Annotations[apiv1.AnnotationKeptConfig])
+func lostConfigs(t *apiv1.KafkaTopic, observed *Observed) []string {
+	names := parseConfigNames(t.Annotations[apiv1.AnnotationUnmanagedConfig] + "," + t.Annotations[apiv1.AnnotationKeptConfig])
 	unmanaged := UnmanagedOptions(t)
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool {
 		_, set := t.Spec.Config[name]
@@ -143,7 +145,7 @@ func lostOptions(t *apiv1.KafkaTopic, observed *Observed) []string {
 	})
 }
 
-func bracketed(id string) string {
+func formatIDSuffix(id string) string {
 	if id == "" {
 		return ""
 	}
