@@ -64,10 +64,10 @@ spec:
 
 var onePool = strings.NewReplacer("name: brokers", "name: one", "replicas: 3", "replicas: 1").Replace(pool)
 
-// TestConflictsBetweenKafkaNodePoolAndTopicManifestsAreFoundAcrossFiles checks which objects in a set of files are validated
+// TestConflictsBetweenRelatedManifestsAreFoundAcrossFiles checks which objects in a set of files are validated
 // together. The constant dangling is part of the message for a mount without a volume, and claimed is part of the message for a
 // topic that another resource manages.
-func TestConflictsBetweenKafkaNodePoolAndTopicManifestsAreFoundAcrossFiles(t *testing.T) {
+func TestConflictsBetweenRelatedManifestsAreFoundAcrossFiles(t *testing.T) {
 	t.Parallel()
 	const dangling, claimed, ambiguous = "creds", "manages this topic already", "unclear which"
 	tests := map[string]struct {

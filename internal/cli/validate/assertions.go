@@ -7,12 +7,12 @@ import (
 )
 
 var (
-	// assertFile matches the names of assertion files of the Kubernetes test tools kuttl and Chainsaw, such as 01-assert.yaml,
-	// topic-assert.yaml and asserts/topic.yaml.
-	assertFile = regexp.MustCompile(`(^|[/_.-])asserts?([_.-][^/]*|/[^/]*)$`)
-	// stepFile matches the names of the other files in such a test: errors files, which list objects that must not exist, and
-	// patches and numbered steps such as 01-update.yaml, which kuttl applies as patches.
-	stepFile = regexp.MustCompile(`^\d+-|(^|[_.-])(errors?|patch)[_.-]`)
+	// assertFilePattern matches the names of assertion files of the Kubernetes test tools kuttl and Chainsaw, such as
+	// 01-assert.yaml, topic-assert.yaml and asserts/topic.yaml.
+	assertFilePattern = regexp.MustCompile(`(^|[/_.-])asserts?([_.-][^/]*|/[^/]*)$`)
+	// stepFilePattern matches the names of the other files in such a test: errors files, which list objects that must not exist,
+	// and patches and numbered steps such as 01-update.yaml, which kuttl applies as patches.
+	stepFilePattern = regexp.MustCompile(`^\d+-|(^|[_.-])(errors?|patch)[_.-]`)
 )
 
 // isTestStep reports whether a document belongs to a test of kuttl or Chainsaw.
@@ -22,18 +22,18 @@ func (h *header) isTestStep() bool {
 
 // markAssertions marks the manifests that kuttl and Chainsaw tests use as assertions or patches. These are not complete objects,
 // so validation must not report their missing fields. contents[i] is the parsed content of files[i].
-func markAssertions(files []File, contents []content) {
-	tests := map[string]bool{}
+func markAssertions(files []File, contents []fileContent) {
+	testFolders := map[string]bool{}
 	for i, c := range contents {
-		if name := slashed(files[i].Name); c.testStep || assertFile.MatchString(name) {
-			tests[path.Dir(name)] = true
+		if name := cleanSlashPath(files[i].Name); c.isTestStep || assertFilePattern.MatchString(name) {
+			testFolders[path.Dir(name)] = true
 		}
 	}
 	for i, c := range contents {
-		name := slashed(files[i].Name)
-		if tests[path.Dir(name)] && (assertFile.MatchString(name) || stepFile.MatchString(path.Base(name))) {
+		name := cleanSlashPath(files[i].Name)
+		if testFolders[path.Dir(name)] && (assertFilePattern.MatchString(name) || stepFilePattern.MatchString(path.Base(name))) {
 			for _, m := range c.manifests {
-				m.gaps.assertion = true
+				m.gaps.isAssertion = true
 			}
 		}
 	}

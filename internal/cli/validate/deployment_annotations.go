@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	ruleRecreated = "manifest-recreated"
-	ruleRequest   = "annotation-not-for-git"
+	ruleRecreated         = "manifest-recreated"
+	ruleOneTimeAnnotation = "annotation-not-for-git"
 )
 
 // Annotations of Helm, Argo CD and Flux. Flux also accepts its settings as labels.
@@ -25,6 +25,7 @@ const (
 	fluxForce          = "kustomize.toolkit.fluxcd.io/force"
 )
 
+// hasSyncOption reports whether Argo CD's sync-options annotation contains an option, such as "Prune=false".
 func hasSyncOption(o metav1.Object, option string) bool {
 	return slices.ContainsFunc(strings.Split(o.GetAnnotations()[apiv1.AnnotationArgoSyncOptions], ","), func(s string) bool { return strings.TrimSpace(s) == option })
 }
@@ -33,8 +34,8 @@ func fluxSetting(o metav1.Object, name string) string {
 	return strings.ToLower(cmp.Or(o.GetAnnotations()[name], o.GetLabels()[name]))
 }
 
-// exemptFromPruning reports whether Argo CD or Flux is told to keep a resource whose manifest is removed.
-func exemptFromPruning(o metav1.Object) bool {
+// isExemptFromPruning reports whether Argo CD or Flux is told to keep a resource whose manifest is removed.
+func isExemptFromPruning(o metav1.Object) bool {
 	return hasSyncOption(o, "Prune=false") || fluxSetting(o, fluxPrune) == "disabled"
 }
 
@@ -56,27 +57,27 @@ func checkDeploymentAnnotations(m *manifest, o metav1.Object, related rule.Relat
 				consequence = "every proposal starts without anyone reading it"
 			}
 			found = append(found, rule.Finding{
-				Rule: ruleRequest, Path: rule.AnnotationPath(name), Value: value,
+				Rule: ruleOneTimeAnnotation, Path: rule.AnnotationPath(name), Value: value,
 				Message: "the operator removes this annotation, and Argo CD or Flux restores it, so " + consequence + ": keep it out of Git, and set it with kubectl annotate",
 			})
 		}
 	}
 	t, isTopic := o.(*apiv1.KafkaTopic)
-	if !m.holdsRecords() || isTopic && !t.Protected() && !deletedWithResource(t, related.TopicOperator()) {
+	if !m.holdsRecords() || isTopic && !t.Protected() && !isDeletedWithResource(t, related.TopicOperator()) {
 		return found
 	}
-	if annotation, what := recreation(o); annotation != "" {
+	if annotation, description := findRecreationAnnotation(o); annotation != "" {
 		found = append(found, rule.Finding{
 			Rule: ruleRecreated, Path: rule.AnnotationPath(annotation), Value: cmp.Or(o.GetAnnotations()[annotation], o.GetLabels()[annotation]),
-			Message: what + ", which can delete all its records: remove this setting",
+			Message: description + ", which can delete all its records: remove this setting",
 		})
 	}
 	return found
 }
 
-// recreation returns the annotation that makes a deployment tool delete and recreate a resource, and a description of when that
-// happens. Both are empty if there is no such annotation.
-func recreation(o metav1.Object) (annotation, what string) {
+// findRecreationAnnotation returns the annotation that makes a deployment tool delete and recreate a resource, and a description
+// of when that happens. Both are empty if there is no such annotation.
+func findRecreationAnnotation(o metav1.Object) (annotation, description string) {
 	const recreates = " deletes the resource and creates it again "
 	switch helm, argo := o.GetAnnotations()[helmHook], o.GetAnnotations()[argoHook]; {
 	case helm != "" && !strings.HasPrefix(helm, "test"):

@@ -26,76 +26,77 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
-// content is the result of reading one file.
-type content struct {
+// fileContent is the result of reading one file.
+type fileContent struct {
 	manifests []*manifest
 	// messages report syntax errors and other problems that concern the file as a whole.
 	messages []Message
 	// skipped counts the documents that are not validated, by API version and kind, or by the reason for skipping them.
 	skipped map[string]int
-	// facts holds the observed state of Kafka clusters, by the key of their Kafka. The operator publishes these "facts" in a
-	// ConfigMap, and this file may contain an export of it.
-	facts map[key]facts.Cluster
-	// unread has one entry for each document that is a template, such as a Helm template, of which nothing could be checked. Each
-	// entry is the name of the file.
-	unread []string
+	// facts holds the observed state of Kafka clusters, such as their brokers, by the key of their Kafka. The operator publishes
+	// these "facts" in a ConfigMap, and the file may contain an export of that ConfigMap.
+	facts map[objectKey]facts.Cluster
+	// uncheckedTemplates repeats the file's name once for each template document, such as a Helm template, of which nothing could
+	// be checked.
+	uncheckedTemplates []string
 	// kustomization is nil unless the file is a kustomization.yaml.
 	kustomization *kustomization
-	// source is what is needed to detect changes to this file that --old cannot evaluate, such as changed Helm values.
-	source source
-	// failed reports that the file could not be opened or read.
-	failed bool
-	// testStep reports that the file belongs to a test of kuttl or Chainsaw.
-	testStep bool
+	// renderInput is used to notice changes to the file that --old cannot evaluate, such as changed Helm values.
+	renderInput renderInput
+	// readFailed reports that the file could not be opened or read.
+	readFailed bool
+	// isTestStep reports that the file belongs to a test of kuttl or Chainsaw.
+	isTestStep bool
 	// objectCount counts the objects in the file, to enforce maxDocuments. The goroutines that parse the file's batches share it.
 	// A list that is still one document counts as one object at first, and its items are added when it is parsed.
 	objectCount *atomic.Int64
 }
 
-func newContent() content {
-	return content{skipped: map[string]int{}, facts: map[key]facts.Cluster{}, objectCount: new(atomic.Int64)}
+func newContent() fileContent {
+	return fileContent{skipped: map[string]int{}, facts: map[objectKey]facts.Cluster{}, objectCount: new(atomic.Int64)}
 }
 
-// add appends the content of a later batch of the same file.
-func (c *content) add(part content) {
+// add appends the content that was parsed from a later batch of documents of the same file.
+func (c *fileContent) add(part fileContent) {
 	c.manifests, c.messages = append(c.manifests, part.manifests...), append(c.messages, part.messages...)
-	c.unread, c.testStep = append(c.unread, part.unread...), c.testStep || part.testStep
+	c.uncheckedTemplates, c.isTestStep = append(c.uncheckedTemplates, part.uncheckedTemplates...), c.isTestStep || part.isTestStep
 	c.kustomization = cmp.Or(c.kustomization, part.kustomization)
-	c.source.deployers, c.source.variables = mergeMaps(c.source.deployers, part.source.deployers), mergeMaps(c.source.variables, part.source.variables)
+	c.renderInput.deployers, c.renderInput.variables = mergeMaps(c.renderInput.deployers,
+		part.renderInput.deployers), mergeMaps(c.renderInput.variables, part.renderInput.variables)
 	maps.Copy(c.facts, part.facts)
-	for what, n := range part.skipped {
-		c.skipped[what] += n
+	for category, n := range part.skipped {
+		c.skipped[category] += n
 	}
 }
 
 var digestSeed = maphash.MakeSeed()
 
-// batch is the number of documents or manifests of a file that one goroutine processes at a time.
-const batch = 1000
+// batchSize is the number of documents or manifests of a file that one goroutine processes at a time.
+const batchSize = 1000
 
-// read parses a file into manifests. An invalid document does not keep the other documents from being read. If stubTopics is
+// readFile parses a file into manifests. An invalid document does not keep the other documents from being read. If stubTopics is
 // true, each KafkaTopic is reduced to a stub with only a few fields to save memory, and is decoded again when it is validated.
-func read(ctx context.Context, file File, namespace string, stubTopics bool) (content, error) {
+func readFile(ctx context.Context, file File, namespace string, stubTopics bool) (fileContent, error) {
 	c := newContent()
 	if file.Skipped != nil {
-		c.messages, c.failed = []Message{*file.Skipped}, true
+		c.messages, c.readFailed = []Message{*file.Skipped}, true
 		return c, nil
 	}
-	data, whole, err := file.load(maxFile)
+	data, isWholeFile, err := file.load(maxFileSize)
 	if err != nil {
-		c.failed = true
+		c.readFailed = true
 		return c, err
 	}
 	text := textfile.Plain(data)
-	c.source.digest = maphash.Bytes(digestSeed, text)
+	c.renderInput.digest = maphash.Bytes(digestSeed, text)
 	if file.Template {
-		c.source.aboutKafka = mentionsKafka.Match(text[:min(len(text), maxForeign)])
+		c.renderInput.mentionsKafka = kafkaOrStrimzi.Match(text[:min(len(text), maxNonStrimziSize)])
 		return c, nil
 	}
-	docs := c.documents(file, text, whole)
+	docs := c.splitIntoDocuments(file, text, isWholeFile)
 	c.objectCount.Store(int64(len(docs)))
-	batches := slices.Collect(slices.Chunk(docs, batch))
-	parts := make([]content, len(batches))
+	batches := slices.Collect(slices.Chunk(docs, batchSize))
+	parts := make([]fileContent, len(batches))
 	forEachParallel(ctx, len(batches), func(i int) {
 		part, labels := newContent(), sharedLabels{}
 		part.objectCount = c.objectCount
@@ -104,162 +105,164 @@ func read(ctx context.Context, file File, namespace string, stubTopics bool) (co
 				return
 			}
 			before := len(part.manifests)
-			part.document(file, doc, namespace)
+			part.addDocument(file, doc, namespace)
 			doc.tree = nil
 			for _, m := range part.manifests[before:] {
-				m.keepStub(stubTopics, labels)
+				m.reduceToStub(stubTopics, labels)
 			}
 		}
 		parts[i] = part
 	})
 	if c.objectCount.Load() > maxDocuments {
-		c.messages = []Message{tooManyObjects(file, text)}
+		c.messages = []Message{tooManyObjectsMessage(file, text)}
 		return c, nil
 	}
 	for _, part := range parts {
 		c.add(part)
 	}
-	if c.skipped[noObject]+c.skipped[notYAML] > 0 {
-		c.source.aboutKafka = mentionsKafka.Match(text[:min(len(text), maxForeign)])
+	if c.skipped[skippedNoObject]+c.skipped[skippedNotYAML] > 0 {
+		c.renderInput.mentionsKafka = kafkaOrStrimzi.Match(text[:min(len(text), maxNonStrimziSize)])
 	}
 	return c, nil
 }
 
-// documents splits the text of a file into YAML or JSON documents. whole is false if text is only the beginning of a file that
-// exceeds the size limit. documents returns nil if the file exceeds a limit, or if it is large and has no Strimzi resources.
-func (c *content) documents(file File, text []byte, whole bool) []*document {
+// splitIntoDocuments splits the text of a file into YAML or JSON documents. isWholeFile is false if text is only the beginning of
+// a file that exceeds the size limit. The result is nil if the file exceeds a limit, or if it is large and has no Strimzi
+// resources.
+func (c *fileContent) splitIntoDocuments(file File, text []byte, isWholeFile bool) []*document {
 	endsWithCR := replaceCR(text)
-	if !whole {
-		c.messages = append(c.messages, tooLarge(file, 0, text, fmt.Sprintf("the file is larger than the limit of %d MiB", maxFile>>20)))
+	if !isWholeFile {
+		c.messages = append(c.messages,
+			tooLargeMessage(file, 0, text, fmt.Sprintf("the file is larger than the limit of %d MiB", maxFileSize>>20)))
 		return nil
 	}
 	// Search for "strimzi" too, because looksLikeStrimzi alone would judge all documents by the kind of the first document.
-	if len(text) > maxForeign && !bytes.Contains(text, []byte("strimzi")) && !looksLikeStrimzi(text) {
-		c.skipped[largeText]++
+	if len(text) > maxNonStrimziSize && !bytes.Contains(text, []byte("strimzi")) && !looksLikeStrimzi(text) {
+		c.skipped[skippedLargeText]++
 		return nil
 	}
 	var docs []*document
-	cut := split(text)
-	for _, doc := range cut {
-		if docs = append(docs, cutList(doc)...); len(docs) > maxDocuments {
-			c.messages = append(c.messages, tooManyObjects(file, text))
+	topLevelDocs := splitDocuments(text)
+	for _, doc := range topLevelDocs {
+		if docs = append(docs, splitLongList(doc)...); len(docs) > maxDocuments {
+			c.messages = append(c.messages, tooManyObjectsMessage(file, text))
 			return nil
 		}
 	}
-	if endsWithCR && len(cut) > 1 && looksLikeStrimzi(text) {
+	if endsWithCR && len(topLevelDocs) > 1 && looksLikeStrimzi(text) {
 		c.messages = append(c.messages, fileMessage(file, 1, Note, "",
 			"lines end with CR, after which kubectl does not find ---, so it may apply only the first object: save the file with LF or CRLF"))
 	}
 	return docs
 }
 
-// document parses one document, and adds its objects, or the messages about its mistakes, to c.
-func (c *content) document(file File, doc *document, namespace string) {
-	if len(doc.text) > maxForeign && !looksLikeStrimzi(doc.text) {
-		c.skipped[largeText]++
+// addDocument parses one document, and adds its objects, or the messages about its mistakes, to c.
+func (c *fileContent) addDocument(file File, doc *document, namespace string) {
+	if len(doc.text) > maxNonStrimziSize && !looksLikeStrimzi(doc.text) {
+		c.skipped[skippedLargeText]++
 		return
 	}
-	if problem := aboveDocumentLimit(doc.text); problem != "" {
-		c.messages = append(c.messages, tooLarge(file, doc.line, doc.text, problem))
+	if problem := describeExceededLimit(doc.text); problem != "" {
+		c.messages = append(c.messages, tooLargeMessage(file, doc.line, doc.text, problem))
 		return
 	}
-	raw, doubled, err := doc.toJSON()
-	if (err != nil || templateInComments(doc.text)) && (looksLikeStrimzi(doc.text) || isKustomization(file)) {
-		if rest := doc.withoutTemplate(); rest != nil {
-			doc = rest
+	raw, hasDuplicateKey, err := doc.toJSON()
+	if (err != nil || mayHaveActionsInComments(doc.text)) && (looksLikeStrimzi(doc.text) || isKustomization(file)) {
+		if strippedDoc := doc.withoutTemplate(); strippedDoc != nil {
+			doc = strippedDoc
 			raw, _, err = doc.toJSON()
 		}
 	}
 	if err != nil {
-		c.unreadable(file, doc, err)
+		c.addUnparsableDocument(file, doc, err)
 		return
 	}
-	c.parsed(file, doc, raw, doubled, namespace)
+	c.addParsedDocument(file, doc, raw, hasDuplicateKey, namespace)
 }
 
-// unreadable handles a document that is not valid YAML. It reports an error only if the document is meant as a Strimzi manifest.
-func (c *content) unreadable(file File, doc *document, err error) {
+// addUnparsableDocument handles a document that is not valid YAML. It reports an error only if the document is meant as a Strimzi
+// manifest.
+func (c *fileContent) addUnparsableDocument(file File, doc *document, err error) {
 	switch {
-	case isKustomization(file) || !doc.template && !looksLikeStrimzi(doc.text):
-		c.skipped[notYAML]++
-	case doc.partial:
-		c.unread = append(c.unread, file.Name)
+	case isKustomization(file) || !doc.isTemplate && !looksLikeStrimzi(doc.text):
+		c.skipped[skippedNotYAML]++
+	case doc.isPartial:
+		c.uncheckedTemplates = append(c.uncheckedTemplates, file.Name)
 	default:
 		line, why := doc.syntaxError(err)
 		c.messages = append(c.messages, fileMessage(file, line, Error, ruleSyntax, why))
 	}
 }
 
-// parsed adds the objects of a document that is valid YAML. raw is the document in JSON, and doubled is true if it has a
-// duplicate key. parsed also reports mistakes that silently change the meaning of the YAML, such as invisible characters, a
-// missing --- and duplicate keys.
-func (c *content) parsed(file File, doc *document, raw []byte, doubled bool, namespace string) {
-	if spaceBeforeKey(raw) && looksLikeStrimzi(doc.text) {
-		if line, name := doc.invisibleCharacter(false); line > 0 {
+// addParsedDocument adds the objects of a document that is valid YAML. raw is that document in JSON. The method also reports
+// mistakes that silently change the meaning of the YAML, such as invisible characters, a missing --- and duplicate keys.
+func (c *fileContent) addParsedDocument(file File, doc *document, raw []byte, hasDuplicateKey bool, namespace string) {
+	if hasInvisibleKeyPrefix(raw) && looksLikeStrimzi(doc.text) {
+		if line, name := doc.findInvisibleCharacter(false); line > 0 {
 			c.messages = append(c.messages, fileMessage(file, line, Error, ruleSyntax, "this line has "+name))
 			return
 		}
 	}
-	if line, severity, why := doc.separatorMistake(); line > 0 && !doc.template && looksLikeStrimzi(doc.text) {
+	if line, severity, why := doc.findSeparatorMistake(); line > 0 && !doc.isTemplate && looksLikeStrimzi(doc.text) {
 		id := map[Severity]string{Error: ruleSyntax, Warning: ruleDuplicateKey}[severity]
-		c.messages, doubled = append(c.messages, fileMessage(file, line, severity, id, why)), false
+		c.messages, hasDuplicateKey = append(c.messages, fileMessage(file, line, severity, id, why)), false
 	}
 	before := len(c.manifests)
-	c.objects(file, doc, raw, "", namespace)
-	if doubled {
+	c.addObjects(file, doc, raw, "", namespace)
+	if hasDuplicateKey {
 		for _, m := range c.manifests[before:] {
-			m.faults = append(m.faults, duplicateKeys(m)...)
+			m.writingMistakes = append(m.writingMistakes, warnAboutDuplicateKeys(m)...)
 		}
 	}
 }
 
 var invisibleKey = regexp.MustCompile(`[{,]"[^\PZ ]|[{,]"\p{Cf}`)
 
-// spaceBeforeKey reports whether a key in the JSON begins with a special space or an invisible character, which the author
+// hasInvisibleKeyPrefix reports whether a key in the JSON begins with a special space or an invisible character, which the author
 // probably meant as indentation.
-func spaceBeforeKey(raw []byte) bool {
+func hasInvisibleKeyPrefix(raw []byte) bool {
 	return slices.ContainsFunc(raw, func(b byte) bool { return b >= utf8.RuneSelf }) && invisibleKey.Match(raw)
 }
 
-// maxLists limits the nesting of lists, because a nested list is parsed again for each list that encloses it.
-const maxLists = 5
+// maxListNesting limits the nesting of lists, because a nested list is parsed again for each list that encloses it.
+const maxListNesting = 5
 
-// objects adds the object in raw or, if raw is a list, all of its items. prefix is the path of raw within its document, such as
+// addObjects adds the object in raw or, if raw is a list, all of its items. prefix is the path of raw within its document, such as
 // "items[3]", and is empty at the top level.
-func (c *content) objects(file File, doc *document, raw []byte, prefix, namespace string) {
+func (c *fileContent) addObjects(file File, doc *document, raw []byte, prefix, namespace string) {
 	var value any
 	_ = utiljson.Unmarshal(raw, &value) // raw is known to be valid JSON
 	object, _ := value.(map[string]any)
 	var h header
 	h.fill(object)
-	if value == nil || c.list(file, doc, h, raw, prefix, namespace) {
+	if value == nil || c.addListItems(file, doc, h, raw, prefix, namespace) {
 		return
 	}
-	if k, f, ok := publishedFacts(h, raw, namespace); ok {
+	if k, f, ok := decodeFactsConfigMap(h, raw, namespace); ok {
 		c.facts[k] = f
 		return
 	}
-	wrong := h.wrongKind(object)
+	kindMistakes := h.checkKindAndVersion(object)
 	switch {
-	case h.templated() && looksLikeStrimzi(doc.text):
-		c.unread = append(c.unread, file.Name)
-	case !h.validated() && len(wrong) == 0:
+	case h.hasTemplatedType() && looksLikeStrimzi(doc.text):
+		c.uncheckedTemplates = append(c.uncheckedTemplates, file.Name)
+	case !h.hasRules() && len(kindMistakes) == 0:
 		c.addOtherKind(file, h, raw)
 	default:
 		m := newManifest(h, namespace)
-		m.file, m.relative, m.doc, m.prefix = file.Name, file.Relative, doc, prefix
+		m.file, m.relativePath, m.doc, m.pathInDocument = file.Name, file.Relative, doc, prefix
 		if m.firstLine = doc.firstLine(); prefix != "" {
 			m.firstLine = doc.lineOf(prefix, "")
 		}
-		if m.faults = wrong; len(wrong) == 0 {
-			m.read(raw, object)
+		if m.writingMistakes = kindMistakes; len(kindMistakes) == 0 {
+			m.decodeObject(raw, object)
 		}
 		c.manifests = append(c.manifests, m)
 	}
 }
 
-// list adds the objects of a list, and reports whether raw is one.
-func (c *content) list(file File, doc *document, h header, raw []byte, prefix, namespace string) bool {
+// addListItems adds the items of raw if raw is a list, such as a v1 List. It returns false if raw is not a list.
+func (c *fileContent) addListItems(file File, doc *document, h header, raw []byte, prefix, namespace string) bool {
 	name, list := h.itemsField(), json.RawMessage(raw)
 	var fields map[string]json.RawMessage
 	if name != "" && json.Unmarshal(raw, &fields) == nil {
@@ -268,7 +271,7 @@ func (c *content) list(file File, doc *document, h header, raw []byte, prefix, n
 	var items []json.RawMessage
 	// A top-level array counts as a list only if it contains Strimzi manifests.
 	if !bytes.HasPrefix(bytes.TrimSpace(list), []byte("[")) || name == "" && !looksLikeStrimzi(list) ||
-		strings.Count(prefix, "[") >= maxLists || json.Unmarshal(list, &items) != nil {
+		strings.Count(prefix, "[") >= maxListNesting || json.Unmarshal(list, &items) != nil {
 		return false
 	}
 	// The list itself was already counted as one object. An empty list subtracts nothing, so that the count never decreases.
@@ -277,44 +280,44 @@ func (c *content) list(file File, doc *document, h header, raw []byte, prefix, n
 	}
 	before := len(c.manifests)
 	for i, item := range items {
-		c.objects(file, doc, item, join(prefix, fmt.Sprintf("%s[%d]", name, i)), namespace)
+		c.addObjects(file, doc, item, joinFieldPath(prefix, fmt.Sprintf("%s[%d]", name, i)), namespace)
 	}
 	if bytes.Contains(fields["labels"], []byte(apiv1.LabelCluster)) { // an OpenShift Template adds its labels to all its objects
 		for _, m := range c.manifests[before:] {
-			m.supply([]addition{{paths: []string{clusterLabel}}})
+			m.recordSuppliedFields([]fieldAddition{{paths: []string{clusterLabelPath}}})
 		}
 	}
 	return true
 }
 
 // addOtherKind counts a document of a kind that has no rules. It keeps the parts that affect other files, such as a kustomization.
-func (c *content) addOtherKind(file File, h header, raw []byte) {
+func (c *fileContent) addOtherKind(file File, h header, raw []byte) {
 	c.skipped[h.skipCategory()]++
-	c.testStep = c.testStep || h.isTestStep()
+	c.isTestStep = c.isTestStep || h.isTestStep()
 	if isKustomization(file) {
 		c.kustomization = &kustomization{}
 		_, _ = json.Unmarshal(raw, c.kustomization), json.Unmarshal(raw, &c.kustomization.fields) // fields of a wrong type stay empty
 	}
-	c.source.keep(file, h, raw)
+	c.renderInput.addIfRelevant(file, h, raw)
 }
 
-// publishedFacts decodes a ConfigMap in which the operator has published the observed state of a Kafka cluster, such as its
+// decodeFactsConfigMap decodes a ConfigMap in which the operator has published the observed state of a Kafka cluster, such as its
 // brokers. Users may save such a ConfigMap next to their manifests, so that the rules can use that state. The last result is
 // false for any other document.
-func publishedFacts(h header, raw []byte, namespace string) (key, facts.Cluster, bool) {
+func decodeFactsConfigMap(h header, raw []byte, namespace string) (objectKey, facts.Cluster, bool) {
 	if h.APIVersion != "v1" || h.Kind != "ConfigMap" {
-		return key{}, facts.Cluster{}, false
+		return objectKey{}, facts.Cluster{}, false
 	}
 	var cm corev1.ConfigMap
-	cluster, named := strings.CutSuffix(h.Metadata.Name, facts.Name(""))
-	if !named || utiljson.Unmarshal(raw, &cm) != nil {
-		return key{}, facts.Cluster{}, false
+	cluster, hasFactsName := strings.CutSuffix(h.Metadata.Name, facts.Name(""))
+	if !hasFactsName || utiljson.Unmarshal(raw, &cm) != nil {
+		return objectKey{}, facts.Cluster{}, false
 	}
 	if cm.Namespace != "" {
 		namespace = cm.Namespace
 	}
 	f, err := facts.Decode(&cm)
-	return key{apiv1.KindKafka, namespace, cluster}, f, err == nil
+	return objectKey{apiv1.KindKafka, namespace, cluster}, f, err == nil
 }
 
 // header holds the fields that are read from every document, whatever its kind.
@@ -340,37 +343,37 @@ func (h *header) fill(content map[string]any) {
 		text(meta, "name"), text(meta, "generateName"), text(meta, "namespace")
 }
 
-// key identifies the object that a manifest defines.
-type key struct {
+// objectKey identifies the object that a manifest defines.
+type objectKey struct {
 	kind, namespace, name string
 }
 
-func (k key) String() string { return k.kind + "/" + k.name }
+func (k objectKey) String() string { return k.kind + "/" + k.name }
 
 // manifest is one object of a kind that is validated.
 type manifest struct {
-	key
+	objectKey
 	version string // API version; empty for an object from the live cluster
-	// file is the path as shown in messages, and relative is the path within the folder that the user named. For an object from
-	// the live cluster, both are empty, and there is no document.
-	file, relative string
-	doc            *document
-	prefix         string // path of the object in its document
-	firstLine      int
+	// file is the path as shown in messages, and relativePath is the path within the folder that the user named. For an object
+	// from the live cluster, both are empty, and there is no document.
+	file, relativePath string
+	doc                *document
+	pathInDocument     string // path of the object in its document
+	firstLine          int
 
 	// object is nil if the manifest has values of the wrong type. The object is then known to exist, but its content is unknown.
 	object metav1.Object
-	// stub is what is needed to decode a KafkaTopic again, if object was reduced to save memory.
+	// stub is used to restore a KafkaTopic whose object was reduced to a few fields to save memory.
 	stub stub
 	// gaps describes what the manifest lacks compared with the applied object, for example because it has placeholders or is a
 	// patch.
 	gaps gaps
-	// faults are the findings about how the manifest is written, such as mistakes that the API server itself would refuse.
-	faults []rule.Finding
+	// writingMistakes are the findings about how the manifest is written, such as values of the wrong type and duplicate keys.
+	writingMistakes []rule.Finding
 
-	// unknown holds the data for reporting unknown fields and other violations of the CRD's schema. It is empty if the manifest
-	// conforms to the schema.
-	unknown unknownFields
+	// schemaCheck holds the data for reporting unknown fields and other violations of the CRD's schema. It is empty if the
+	// manifest conforms to the schema.
+	schemaCheck schemaCheck
 
 	// old is the object that this manifest updates, or nil if the object is new.
 	old metav1.Object
@@ -380,7 +383,8 @@ type manifest struct {
 }
 
 func newManifest(h header, namespace string) *manifest {
-	m := &manifest{key: key{kind: h.Kind, namespace: h.Metadata.Namespace, name: h.Metadata.Name}, version: h.groupVersion().Version}
+	m := &manifest{objectKey: objectKey{kind: h.Kind, namespace: h.Metadata.Namespace, name: h.Metadata.Name},
+		version: h.groupVersion().Version}
 	if m.namespace == "" {
 		m.namespace = namespace
 	}
@@ -390,28 +394,29 @@ func newManifest(h header, namespace string) *manifest {
 	return m
 }
 
-// read decodes raw into m.object, and fills in m.gaps and m.faults. content is the parsed form of raw.
-func (m *manifest) read(raw []byte, content map[string]any) {
+// decodeObject decodes raw into m.object, and fills in m.gaps and m.writingMistakes. content is the parsed form of raw.
+func (m *manifest) decodeObject(raw []byte, content map[string]any) {
 	object := validation.NewObject(m.kind)
-	s := scan{text: m.doc.text}
+	s := gapScanner{text: m.doc.text}
 	if m.file != "" { // stored objects have no placeholders
-		s.fields(content)
+		s.scanFields(content)
 	}
-	m.faults = slices.DeleteFunc(wrongTypes(content, object), func(f rule.Finding) bool { return s.removeAt(f.Path.String()) })
+	m.writingMistakes = slices.DeleteFunc(findWrongTypes(content, object),
+		func(f rule.Finding) bool { return s.removeIfPlaceholder(f.Path.String()) })
 	if m.gaps = s.gaps; s.changed {
 		raw, _ = json.Marshal(content) // cannot fail, because the value was decoded from JSON
 	}
-	m.keepIfFaulty(raw, content)
-	if len(m.faults) > 0 {
+	m.keepForSchemaCheck(raw, content)
+	if len(m.writingMistakes) > 0 {
 		return
 	}
 	if err := decode.Object(raw, object); err != nil {
-		m.faults = []rule.Finding{unreadable(err)}
+		m.writingMistakes = []rule.Finding{decodeErrorFinding(err)}
 		return
 	}
 	object.SetNamespace(m.namespace)
-	m.faults, m.object = badMetadata(object), object
-	if m.kind == apiv1.KindKafkaTopic && m.file != "" && (s.changed || !m.doc.simple) {
+	m.writingMistakes, m.object = checkMetadata(object), object
+	if m.kind == apiv1.KindKafkaTopic && m.file != "" && (s.changed || !m.doc.isSimple) {
 		m.stub.raw = raw
 	}
 }

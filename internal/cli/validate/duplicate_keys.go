@@ -10,18 +10,18 @@ import (
 
 const ruleDuplicateKey = "manifest-key-twice"
 
-// duplicateKeys returns a warning for each duplicate key in a manifest.
-func duplicateKeys(m *manifest) []rule.Finding {
-	root := m.doc.node()
+// warnAboutDuplicateKeys returns a warning for each duplicate key in a manifest.
+func warnAboutDuplicateKeys(m *manifest) []rule.Finding {
+	root := m.doc.yamlTree()
 	if root == nil {
 		return nil
 	}
-	_, object := find(root, m.prefix, 0, maxDepth)
+	_, object := findField(root, m.pathInDocument, 0, maxDepth)
 	if object == nil {
 		return nil
 	}
 	var found []rule.Finding
-	walk(nil, object, maxDepth, func(at *field.Path) {
+	forEachDuplicateKey(nil, object, maxDepth, func(at *field.Path) {
 		found = append(found, rule.Finding{
 			Rule: ruleDuplicateKey, Path: at, Value: "twice",
 			Message: "duplicate key, and only the last one counts: remove one of them",
@@ -30,26 +30,26 @@ func duplicateKeys(m *manifest) []rule.Finding {
 	return found
 }
 
-// walk searches the YAML tree below n, whose path is at, and calls doubled with the path of every key that a mapping repeats. It
-// descends at most depth levels.
-func walk(at *field.Path, n *yaml.Node, depth int, doubled func(at *field.Path)) {
+// forEachDuplicateKey searches the YAML tree below n, and calls onDuplicate with the path of every key that a mapping repeats.
+// The parameter at is the path of n. The search descends at most depth levels.
+func forEachDuplicateKey(at *field.Path, n *yaml.Node, depth int, onDuplicate func(at *field.Path)) {
 	if depth == 0 {
 		return
 	}
 	switch n.Kind {
 	case yaml.SequenceNode:
 		for i, item := range n.Content {
-			walk(at.Index(i), item, depth-1, doubled)
+			forEachDuplicateKey(at.Index(i), item, depth-1, onDuplicate)
 		}
 	case yaml.MappingNode:
 		seen := map[string]bool{}
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			k := n.Content[i].Value
 			if seen[k] && k != "<<" {
-				doubled(fields.Child(at, k))
+				onDuplicate(fields.Child(at, k))
 			}
 			seen[k] = true
-			walk(fields.Child(at, k), n.Content[i+1], depth-1, doubled)
+			forEachDuplicateKey(fields.Child(at, k), n.Content[i+1], depth-1, onDuplicate)
 		}
 	default: // scalars have no keys, and the target of a YAML alias is checked where its anchor defines it
 	}

@@ -14,9 +14,9 @@ import (
 
 const ruleObjectTwice = "manifest-object-twice"
 
-// definedTwice returns a warning if m and earlier, which have the same kind, namespace and name, are in the same file. It does
-// not warn about incomplete manifests such as patches, which may repeat a name, or about objects that use generateName.
-func definedTwice(earlier, m *manifest) []rule.Finding {
+// warnIfDefinedTwice returns a warning if m and earlier, which have the same kind, namespace and name, are in the same file. It
+// does not warn about incomplete manifests such as patches, which may repeat a name, or about objects that use generateName.
+func warnIfDefinedTwice(earlier, m *manifest) []rule.Finding {
 	if earlier.file != m.file || earlier.object == nil || m.object == nil || m.object.GetName() == "" {
 		return nil
 	}
@@ -27,23 +27,24 @@ func definedTwice(earlier, m *manifest) []rule.Finding {
 }
 
 // ambiguities records the objects that are defined in several files, where it was unclear which definition applies. It maps each
-// such object, for example a Kafka, to the manifests whose checks needed it, for example that Kafka's KafkaTopics.
-type ambiguities map[key][]*manifest
+// such object, for example a Kafka, to the manifests whose checks needed the object, for example that Kafka's KafkaTopics.
+type ambiguities map[objectKey][]*manifest
 
-func (u ambiguities) add(l *lookup) {
-	for _, k := range l.ambiguous {
-		u[k] = append(u[k], l.from)
+// add records the ambiguous objects that l came across while it looked up the related objects of one manifest.
+func (u ambiguities) add(l *relatedLookup) {
+	for _, k := range l.ambiguousKeys {
+		u[k] = append(u[k], l.subject)
 	}
 }
 
 // notes returns one note for each ambiguous object rather than for each manifest that needed it, because a folder may hold ten
 // thousand KafkaTopics next to two Kafkas of the same name.
-func (u ambiguities) notes(s *set) []Message {
-	keys := make([]key, 0, len(u))
+func (u ambiguities) notes(s *objectSet) []Message {
+	keys := make([]objectKey, 0, len(u))
 	for k := range u {
 		keys = append(keys, k)
 	}
-	slices.SortFunc(keys, func(a, b key) int {
+	slices.SortFunc(keys, func(a, b objectKey) int {
 		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name))
 	})
 	var messages []Message
@@ -67,10 +68,10 @@ func (u ambiguities) notes(s *set) []Message {
 }
 
 // listFirstFew lists the first three names and counts the rest, as in "a, b, c and 2 more files".
-func listFirstFew(names []string, what string) string {
-	const shown = 3
-	if len(names) <= shown {
+func listFirstFew(names []string, noun string) string {
+	const maxListed = 3
+	if len(names) <= maxListed {
 		return strings.Join(names, ", ")
 	}
-	return fmt.Sprintf("%s and %s", strings.Join(names[:shown], ", "), words.Count(len(names)-shown, "more "+what))
+	return fmt.Sprintf("%s and %s", strings.Join(names[:maxListed], ", "), words.Count(len(names)-maxListed, "more "+noun))
 }

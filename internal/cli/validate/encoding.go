@@ -24,14 +24,15 @@ func replaceCR(text []byte) (found bool) {
 	return found
 }
 
-// invisible reports whether a character is invisible or looks like a space, apart from the ordinary space and line endings.
-func invisible(r rune) bool {
+// isInvisible reports whether a character is invisible or looks like a space, apart from the ordinary space and line endings.
+func isInvisible(r rune) bool {
 	return r != ' ' && r != '\n' && r != '\r' && unicode.In(r, unicode.Z, unicode.Cc, unicode.Cf)
 }
 
-// nameInvisible describes the first invisible character in text and how to fix it. It returns an empty string if there is none.
-func nameInvisible(text []byte) string {
-	i := bytes.IndexFunc(text, invisible)
+// describeInvisibleCharacter describes the first invisible character in text and how to fix it. It returns an empty string if
+// there is none.
+func describeInvisibleCharacter(text []byte) string {
+	i := bytes.IndexFunc(text, isInvisible)
 	if i < 0 {
 		return ""
 	}

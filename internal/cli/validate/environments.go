@@ -7,8 +7,11 @@ import (
 	"unicode"
 )
 
-// stages maps the common names of environments to a canonical name, such as "prd" and "production" to "prod".
-var stages = map[string]string{
+// A repository often holds several environments, such as dev and prod, which define objects of the same names. This file guesses
+// from the directory tree which files belong to the same environment, and so are applied together.
+
+// canonicalStages maps the common names of stages (dev, test, prod and so on) to one spelling, such as "prd" to "prod".
+var canonicalStages = map[string]string{
 	"dev": "dev", "develop": "dev", "development": "dev", "local": "local", "sandbox": "sandbox",
 	"test": "test", "testing": "test", "qa": "qa", "uat": "uat", "acceptance": "uat",
 	"stg": "staging", "stage": "staging", "staging": "staging", "preprod": "preprod", "nonprod": "nonprod",
@@ -22,71 +25,72 @@ var (
 	sharedFolders = []string{"base", "common", "shared"}
 )
 
-// place is a file or a folder in the directory tree of the manifests. The tree is used to guess which files belong to the same
-// environment, such as dev or prod, and so are applied together.
-type place struct {
-	name   string
-	parent *place
-	depth  int
-	folder bool
-	// stages are the canonical environment names that occur in the name of this file or folder.
+// pathNode is a file or a folder in the directory tree of the manifests.
+type pathNode struct {
+	name     string
+	parent   *pathNode
+	depth    int
+	isFolder bool
+	// stages are the canonical names of the stages that occur in the name of this file or folder, such as "prod" for
+	// topics-prd.yaml.
 	stages []string
-	// repeated holds the objects that are defined in this file, or below this folder, and also in at least one other file.
-	repeated map[key]bool
+	// repeatedObjects holds the objects that are defined in this file, or below this folder, and also in at least one other file.
+	repeatedObjects map[objectKey]bool
 }
 
-// places indexes the tree of all files and folders by path.
-type places map[string]*place
+// pathTree indexes the tree of all files and folders by path.
+type pathTree map[string]*pathNode
 
-// newPlaces builds the tree for the manifests. pathOf returns the path of each manifest.
-func newPlaces(manifests []*manifest, pathOf func(*manifest) string) places {
-	ps := places{"": {folder: true}}
-	first := map[key]*place{}
+// newPathTree builds the tree for the manifests. pathOf returns the path of each manifest.
+func newPathTree(manifests []*manifest, pathOf func(*manifest) string) pathTree {
+	nodes := pathTree{"": {isFolder: true}}
+	firstDefinition := map[objectKey]*pathNode{}
 	for _, m := range manifests {
-		here := ps.file(pathOf(m))
-		if m.gaps.patch || m.name == "" {
+		here := nodes.nodeAt(pathOf(m))
+		if m.gaps.isPatch || m.name == "" {
 			continue // a patch is not a second definition of its object
 		}
-		if other, ok := first[m.key]; !ok {
-			first[m.key] = here
+		if other, ok := firstDefinition[m.objectKey]; !ok {
+			firstDefinition[m.objectKey] = here
 		} else if other != here {
-			here.repeats(m.key)
-			other.repeats(m.key)
+			here.recordRepeatedObject(m.objectKey)
+			other.recordRepeatedObject(m.objectKey)
 		}
 	}
-	return ps
+	return nodes
 }
 
-// file returns the place of a file, which it adds if necessary. The empty path is the top of the tree.
-func (ps places) file(path string) *place {
-	if p := ps[path]; p != nil {
+// nodeAt returns the node of a file or folder, and adds it to the tree if necessary. The empty path is the root.
+func (nodes pathTree) nodeAt(path string) *pathNode {
+	if p := nodes[path]; p != nil {
 		return p
 	}
 	folder, name := filepath.Split(path)
-	p := &place{name: name, parent: ps.file(strings.TrimSuffix(folder[len(filepath.VolumeName(folder)):], string(filepath.Separator)))}
-	p.parent.folder, p.depth = true, p.parent.depth+1
+	p := &pathNode{name: name,
+		parent: nodes.nodeAt(strings.TrimSuffix(folder[len(filepath.VolumeName(folder)):], string(filepath.Separator)))}
+	p.parent.isFolder, p.depth = true, p.parent.depth+1
 	for _, word := range strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return !unicode.IsLetter(r) }) {
-		if stage, ok := stages[word]; ok {
+		if stage, ok := canonicalStages[word]; ok {
 			p.stages = append(p.stages, stage)
 		}
 	}
-	ps[path] = p
+	nodes[path] = p
 	return p
 }
 
-// repeats records in p, and in the folders above it, that the object k is defined in more than one file.
-func (p *place) repeats(k key) {
-	for ; p.parent != nil && !p.repeated[k]; p = p.parent {
-		if p.repeated == nil {
-			p.repeated = map[key]bool{}
+// recordRepeatedObject records in p, and in the folders above it, that the object k is defined in more than one file.
+func (p *pathNode) recordRepeatedObject(k objectKey) {
+	for ; p.parent != nil && !p.repeatedObjects[k]; p = p.parent {
+		if p.repeatedObjects == nil {
+			p.repeatedObjects = map[objectKey]bool{}
 		}
-		p.repeated[k] = true
+		p.repeatedObjects[k] = true
 	}
 }
 
-// divergence returns the ancestors of a and b at which their paths diverge. If one path contains the other, both results are the
-// same place.
-func divergence(a, b *place) (*place, *place) {
+// divergence returns the ancestors of a and b at which their paths diverge. For envs/dev/a.yaml and envs/prod/b.yaml, these are
+// envs/dev and envs/prod. If one path contains the other, both results are the same node.
+func divergence(a, b *pathNode) (*pathNode, *pathNode) {
 	for a.depth > b.depth {
 		a = a.parent
 	}
@@ -99,21 +103,22 @@ func divergence(a, b *place) (*place, *place) {
 	return a, b
 }
 
-// nearness scores how close another file is to p, and is highest for p itself. A longer common path scores higher. With the same
-// common path, a file directly in the common folder scores higher than a file in one of its subfolders.
-func (p *place) nearness(other *place) int {
-	mine, theirs := divergence(p, other)
+// nearness scores how close another file is to p. A longer common path scores higher. With the same common path, a file directly
+// in the common folder scores higher than a file in a subfolder. Seen from a/x.yaml, the file itself scores 6, a/y.yaml 5,
+// a/b/y.yaml 4, and c/y.yaml 2.
+func (p *pathNode) nearness(other *pathNode) int {
+	ownBranch, otherBranch := divergence(p, other)
 	switch {
-	case mine == theirs:
-		return 2*mine.depth + 2
-	case theirs == other:
-		return 2*mine.depth + 1
+	case ownBranch == otherBranch:
+		return 2*ownBranch.depth + 2
+	case otherBranch == other:
+		return 2*ownBranch.depth + 1
 	}
-	return 2 * mine.depth
+	return 2 * ownBranch.depth
 }
 
 // nearnessOfFolder returns the lowest nearness that a file can have if it is in the same folder as p, or in a subfolder.
-func (p *place) nearnessOfFolder() int { return 2 * p.depth }
+func (p *pathNode) nearnessOfFolder() int { return 2 * p.depth }
 
 // inOtherEnvironment reports whether two files belong to different environments. It looks at the point where their paths diverge,
 // and returns true in three cases:
@@ -123,22 +128,22 @@ func (p *place) nearnessOfFolder() int { return 2 * p.depth }
 //   - Both branches define the same object.
 //
 // All other files, such as those in the folders of two teams, are assumed to be applied together.
-func (p *place) inOtherEnvironment(other *place) bool {
-	mine, theirs := divergence(p, other)
-	if mine == theirs {
+func (p *pathNode) inOtherEnvironment(other *pathNode) bool {
+	ownBranch, otherBranch := divergence(p, other)
+	if ownBranch == otherBranch {
 		return false
 	}
-	return mine.isEnvironment() && theirs.isEnvironment() ||
-		disjoint(p.stagesUpTo(mine), other.stagesUpTo(theirs)) ||
-		mine.sharesObjectWith(theirs)
+	return ownBranch.isEnvironment() && otherBranch.isEnvironment() ||
+		areDifferentStages(p.stagesUpTo(ownBranch), other.stagesUpTo(otherBranch)) ||
+		ownBranch.sharesObjectWith(otherBranch)
 }
 
-func (p *place) isEnvironment() bool {
-	return p.folder && slices.Contains(environmentFolders, p.parent.name) && !slices.Contains(sharedFolders, p.name)
+func (p *pathNode) isEnvironment() bool {
+	return p.isFolder && slices.Contains(environmentFolders, p.parent.name) && !slices.Contains(sharedFolders, p.name)
 }
 
 // stagesUpTo returns the stages, such as dev or prod, that occur in the names of p and of its ancestors up to and including top.
-func (p *place) stagesUpTo(top *place) []string {
+func (p *pathNode) stagesUpTo(top *pathNode) []string {
 	var all []string
 	for ; p != top.parent; p = p.parent {
 		all = append(all, p.stages...)
@@ -146,16 +151,16 @@ func (p *place) stagesUpTo(top *place) []string {
 	return all
 }
 
-// disjoint reports whether two lists of stages have no stage in common. It is false if either list is empty, because a path that
-// mentions no stage can belong to any stage.
-func disjoint(a, b []string) bool {
+// areDifferentStages reports whether two lists of stages have no stage in common. It is false if either list is empty, because a
+// path that mentions no stage can belong to any stage.
+func areDifferentStages(a, b []string) bool {
 	return len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(s string) bool { return slices.Contains(b, s) })
 }
 
-// sharesObjectWith reports whether two places define the same object. Such places are taken for alternatives, because one would
-// overwrite the other if they were applied together.
-func (p *place) sharesObjectWith(other *place) bool {
-	fewer, more := p.repeated, other.repeated
+// sharesObjectWith reports whether two files or folders define the same object. They are then assumed to be alternatives, because
+// one definition would overwrite the other if they were applied together.
+func (p *pathNode) sharesObjectWith(other *pathNode) bool {
+	fewer, more := p.repeatedObjects, other.repeatedObjects
 	if len(fewer) > len(more) {
 		fewer, more = more, fewer
 	}

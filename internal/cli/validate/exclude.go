@@ -40,9 +40,9 @@ func ParseExclude(patterns []string) (Exclude, error) {
 	return all, nil
 }
 
-// has reports whether a file or folder is excluded. paths are different spellings of its path, such as relative to the listed
+// matches reports whether a file or folder is excluded. paths are different spellings of its path, such as relative to the listed
 // folder and as the user wrote it. As in .gitignore, the last pattern that matches any of them decides.
-func (x Exclude) has(folder bool, paths ...string) bool {
+func (x Exclude) matches(folder bool, paths ...string) bool {
 	excluded := false
 	for _, e := range x {
 		for _, p := range paths {

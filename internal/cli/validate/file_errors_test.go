@@ -50,7 +50,7 @@ func TestBrokenSymlinkIsSkippedWithANoteThatGivesTheCause(t *testing.T) {
 	}
 }
 
-func TestCanceledRunReturnsErrInterrupted(t *testing.T) {
+func TestCanceledValidationReturnsErrInterrupted(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -60,7 +60,7 @@ func TestCanceledRunReturnsErrInterrupted(t *testing.T) {
 	}
 }
 
-func TestValuesAreShownAsWrittenAndNotAsGoPrintsThem(t *testing.T) {
+func TestMessagesQuoteInvalidValuesAsJSONRatherThanInGoSyntax(t *testing.T) {
 	t.Parallel()
 	const owner = "  ownerReferences: [{apiVersion: v1, kind: Event, name: a, uid: b, controller: true}]\n"
 	for text, want := range map[string]string{

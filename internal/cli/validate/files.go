@@ -31,8 +31,8 @@ type File struct {
 	// It is not validated. The command only notes whether it differs from its version in --old.
 	Template bool
 
-	// Successor is set only for an old file, which is a previous version from --old. It is the path that this file has, or would
-	// have, among the new files, and is empty if that is unknown.
+	// Successor is set only for an old file, which is a previous version from --old. It is the path of the file's new version, or
+	// the path that the new version would have if the file is removed. It is empty if that path is unknown.
 	Successor string
 	// OutOfScope is true for an old file whose new version, if one exists, is not among the files to check.
 	OutOfScope bool
@@ -43,45 +43,45 @@ func OneFile(name string, open func() (io.ReadCloser, error)) File {
 	return File{Name: name, Relative: path.Base(name), Open: open}
 }
 
-// Folder lists the manifest files in a folder, sorted by name, and includes subfolders if recursive is true. shown converts a
-// path within the folder to the path to show in messages. The exclude patterns are matched against both paths.
-func Folder(folder fs.FS, recursive bool, shown func(string) string, exclude Exclude) ([]File, error) {
-	l := listing{folder: folder, recursive: recursive, shown: shown, exclude: exclude}
+// Folder lists the manifest files in a folder, sorted by name, and includes subfolders if recursive is true. displayPath converts
+// a path within the folder to the path to show in messages. The exclude patterns are matched against both paths.
+func Folder(folder fs.FS, recursive bool, displayPath func(string) string, exclude Exclude) ([]File, error) {
+	l := folderListing{folder: folder, recursive: recursive, displayPath: displayPath, exclude: exclude}
 	err := fs.WalkDir(folder, ".", l.visit)
 	switch {
 	case err != nil || len(l.files) > 0:
-	case l.excluded:
-		err = fmt.Errorf("%s: %w, apart from what --exclude matches", plainText(shown(".")), ErrNoFiles)
+	case l.hasExcludedAny:
+		err = fmt.Errorf("%s: %w, apart from what --exclude matches", plainText(displayPath(".")), ErrNoFiles)
 	default:
-		err = fmt.Errorf("%s: %w", plainText(shown(".")), ErrNoFiles)
+		err = fmt.Errorf("%s: %w", plainText(displayPath(".")), ErrNoFiles)
 	}
 	return l.files, err
 }
 
 // Templates lists the files in a folder that are not manifests, but from which a tool may render manifests.
-func Templates(folder fs.FS, recursive bool, shown func(string) string, exclude Exclude) []File {
-	l := listing{folder: folder, recursive: recursive, shown: shown, exclude: exclude, templates: true}
+func Templates(folder fs.FS, recursive bool, displayPath func(string) string, exclude Exclude) []File {
+	l := folderListing{folder: folder, recursive: recursive, displayPath: displayPath, exclude: exclude, collectsTemplates: true}
 	_ = fs.WalkDir(folder, ".", l.visit) // Folder reports the same error
 	return slices.DeleteFunc(l.files, func(f File) bool { return f.Skipped != nil })
 }
 
-// listing collects the files of a folder.
-type listing struct {
-	folder    fs.FS
-	recursive bool
-	shown     func(string) string
-	exclude   Exclude
-	// templates makes the listing collect templates instead of manifests.
-	templates bool
+// folderListing collects the files of a folder.
+type folderListing struct {
+	folder      fs.FS
+	recursive   bool
+	displayPath func(string) string
+	exclude     Exclude
+	// collectsTemplates makes the listing collect templates instead of manifests.
+	collectsTemplates bool
 
-	files    []File
-	excluded bool
+	files          []File
+	hasExcludedAny bool
 }
 
-func (l *listing) visit(name string, entry fs.DirEntry, err error) error {
+func (l *folderListing) visit(name string, entry fs.DirEntry, err error) error {
 	switch {
 	case name == "." && err != nil:
-		return Unreadable(l.shown(name), err)
+		return Unreadable(l.displayPath(name), err)
 	case name == ".":
 	case err != nil:
 		// An unreadable subfolder is only a warning. Git does not create such folders, so it is unlikely to contain manifests.
@@ -95,30 +95,31 @@ func (l *listing) visit(name string, entry fs.DirEntry, err error) error {
 	return nil
 }
 
-func (l *listing) excludes(name string, folder bool) bool {
-	excluded := len(l.exclude) > 0 && l.exclude.has(folder, name, filepath.ToSlash(l.shown(name)))
-	l.excluded = l.excluded || excluded
+func (l *folderListing) excludes(name string, folder bool) bool {
+	excluded := len(l.exclude) > 0 && l.exclude.matches(folder, name, filepath.ToSlash(l.displayPath(name)))
+	l.hasExcludedAny = l.hasExcludedAny || excluded
 	return excluded
 }
 
 // add adds a manifest file, or a link to one. It skips pipes and devices, because opening or reading them may block forever.
-func (l *listing) add(name string, entry fs.DirEntry) {
+func (l *folderListing) add(name string, entry fs.DirEntry) {
 	mode, err := l.typeOf(name, entry)
 	switch {
 	case mode.IsDir():
 		l.addLinkedFolder(name)
-	case l.templates && !isTemplate(name), !l.templates && !isManifest(name), l.excludes(name, false):
+	case l.collectsTemplates && !isTemplate(name), !l.collectsTemplates && !isManifest(name), l.excludes(name, false):
 	case err != nil:
 		l.skip(name, Note, fmt.Errorf("the link leads to no file (%w)", causeOf(err)), "repair it, or skip it with --exclude")
 	case !mode.IsRegular():
 		l.skip(name, Note, errors.New("it is not a regular file"), "name it with --filename, or skip it with --exclude")
 	default:
-		l.files = append(l.files, File{Name: l.shown(name), Relative: name, Template: l.templates, Open: func() (io.ReadCloser, error) { return l.folder.Open(name) }})
+		l.files = append(l.files, File{Name: l.displayPath(name), Relative: name, Template: l.collectsTemplates,
+			Open: func() (io.ReadCloser, error) { return l.folder.Open(name) }})
 	}
 }
 
 // typeOf returns the file type of an entry. For a symbolic link, it returns the type of the target.
-func (l *listing) typeOf(name string, entry fs.DirEntry) (fs.FileMode, error) {
+func (l *folderListing) typeOf(name string, entry fs.DirEntry) (fs.FileMode, error) {
 	if entry.Type()&fs.ModeSymlink == 0 {
 		return entry.Type(), nil
 	}
@@ -131,18 +132,18 @@ func (l *listing) typeOf(name string, entry fs.DirEntry) (fs.FileMode, error) {
 
 // addLinkedFolder handles a symbolic link to a folder. Such links are never followed, because they might form a cycle. A target
 // inside the listed folder needs no note, because it is read under its own name.
-func (l *listing) addLinkedFolder(name string) {
+func (l *folderListing) addLinkedFolder(name string) {
 	target, err := fs.ReadLink(l.folder, name)
-	within := err == nil && !filepath.IsAbs(target) && filepath.IsLocal(filepath.Join(path.Dir(name), target))
-	if l.recursive && !within && !l.excludes(name, true) {
+	targetIsInside := err == nil && !filepath.IsAbs(target) && filepath.IsLocal(filepath.Join(path.Dir(name), target))
+	if l.recursive && !targetIsInside && !l.excludes(name, true) {
 		l.skip(name, Note, errors.New("links to folders are not followed"), "name it with --filename, or skip it with --exclude")
 	}
 }
 
-func (l *listing) skip(name string, severity Severity, why error, fix string) {
+func (l *folderListing) skip(name string, severity Severity, why error, fix string) {
 	l.files = append(l.files, File{
-		Name: l.shown(name), Relative: name, Open: func() (io.ReadCloser, error) { return nil, why },
-		Skipped: &Message{File: l.shown(name), Severity: severity, Text: fmt.Sprintf("not checked, because %v: %s", why, fix)},
+		Name: l.displayPath(name), Relative: name, Open: func() (io.ReadCloser, error) { return nil, why },
+		Skipped: &Message{File: l.displayPath(name), Severity: severity, Text: fmt.Sprintf("not checked, because %v: %s", why, fix)},
 	})
 }
 

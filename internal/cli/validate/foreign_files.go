@@ -5,11 +5,14 @@ import (
 	"regexp"
 )
 
+// A repository also holds files that have nothing to do with Strimzi, and mistakes in those must not fail the validation. This
+// file tells the two sorts apart by searching the raw text, so that it also works for text that is not valid YAML.
+
 // The summary counts skipped documents by their kind. These are the categories for documents whose kind is unknown.
 const (
-	noObject  = "no Kubernetes object"
-	notYAML   = "not valid YAML"
-	largeText = "large and not for Strimzi"
+	skippedNoObject  = "no Kubernetes object"
+	skippedNotYAML   = "not valid YAML"
+	skippedLargeText = "large and not for Strimzi"
 )
 
 var (
@@ -18,53 +21,55 @@ var (
 	apiVersionKey = regexp.MustCompile(`(?i)(^|[{,])[\s\pZ\p{Cf}-]*(apiVersion|"apiVersion"|'apiVersion')[\s\pZ]*[:=：]?[\s\pZ]*["'“‘]?[\w.]*$`)
 	kindKey       = regexp.MustCompile(`(^kind|"kind")[\s\pZ]*:[\s\pZ]*["']?$`)
 
-	topKind = regexp.MustCompile(`(?m)^kind:[ \t]*["']?(\w+)`)
-	// holdsObjects matches the top-level kinds in which an indented Strimzi apiVersion indicates a Strimzi manifest, as in a
-	// List. In other kinds, such as a Deployment, it is just part of a reference to another object.
-	holdsObjects = regexp.MustCompile(`^(Kafka.*|List|Template)$`)
+	topLevelKind = regexp.MustCompile(`(?m)^kind:[ \t]*["']?(\w+)`)
+	// strimziOrListKind matches the top-level kinds in which an indented Strimzi apiVersion indicates a Strimzi manifest, as in a
+	// List. In other kinds, such as a Deployment, that apiVersion is just part of a reference to another object.
+	strimziOrListKind = regexp.MustCompile(`^(Kafka.*|List|Template)$`)
 )
 
 // looksLikeStrimzi guesses, without parsing the text, whether it is meant as a Strimzi manifest.
 func looksLikeStrimzi(text []byte) bool {
-	top, nested := apiVersionsOfStrimzi(text)
-	if top {
+	atLineStart, anywhere := findStrimziAPIVersion(text)
+	if atLineStart {
 		return true
 	}
-	if nested {
-		kind := topKind.FindSubmatch(text[:min(len(text), sample)])
-		return kind == nil || holdsObjects.Match(kind[1])
+	if anywhere {
+		kind := topLevelKind.FindSubmatch(text[:min(len(text), sampleSize)])
+		return kind == nil || strimziOrListKind.Match(kind[1])
 	}
 	// No apiVersion of Strimzi was found, so look for a kind that begins with "Kafka". Other operators have kinds of the same
 	// names, so that counts only if the text mentions Strimzi, or has no apiVersion at all.
-	ours := bytes.Contains(text, []byte("strimzi")) || !bytes.Contains(text, []byte("apiVersion"))
-	return ours && eachBefore(text, "Kafka", func(before []byte) bool { return bytes.Contains(before, []byte("kind")) && kindKey.Match(before) })
+	mayBeStrimzi := bytes.Contains(text, []byte("strimzi")) || !bytes.Contains(text, []byte("apiVersion"))
+	return mayBeStrimzi && anyTextBefore(text, "Kafka",
+		func(before []byte) bool { return bytes.Contains(before, []byte("kind")) && kindKey.Match(before) })
 }
 
-// apiVersionsOfStrimzi searches text for an apiVersion of Strimzi. top is true if one is at the beginning of a line, and nested
-// is true if one is anywhere.
-func apiVersionsOfStrimzi(text []byte) (top, nested bool) {
-	eachBefore(text, "strimzi", func(before []byte) bool {
+// findStrimziAPIVersion searches text for an apiVersion of Strimzi. It reports whether there is one at the beginning of a line,
+// and whether there is one anywhere.
+func findStrimziAPIVersion(text []byte) (atLineStart, anywhere bool) {
+	anyTextBefore(text, "strimzi", func(before []byte) bool {
 		// Try cheap checks first, because a large file contains the word millions of times, and the regular expression is slow.
-		mayBeTop := len(before) > 0 && before[0] == 'a'
-		if (mayBeTop || !nested) && bytes.Contains(bytes.ToLower(before), []byte("apiversion")) && apiVersionKey.Match(before) {
-			top, nested = mayBeTop, true
+		mayBeAtLineStart := len(before) > 0 && before[0] == 'a'
+		if (mayBeAtLineStart || !anywhere) && bytes.Contains(bytes.ToLower(before), []byte("apiversion")) &&
+			apiVersionKey.Match(before) {
+			atLineStart, anywhere = mayBeAtLineStart, true
 		}
-		return top
+		return atLineStart
 	})
-	return top, nested
+	return atLineStart, anywhere
 }
 
-// eachBefore calls match for each occurrence of word, with the text that precedes the word on its line. It stops and returns true
-// as soon as match returns true.
-func eachBefore(text []byte, word string, match func(before []byte) bool) bool {
-	const longest = 120
+// anyTextBefore calls match for each occurrence of word, with the text that precedes the word on its line. It stops and returns
+// true as soon as match returns true.
+func anyTextBefore(text []byte, word string, match func(before []byte) bool) bool {
+	const maxLookBehind = 120
 	for from := 0; ; from += len(word) {
 		i := bytes.Index(text[from:], []byte(word))
 		if i < 0 {
 			return false
 		}
 		from += i
-		before := text[max(0, from-longest):from]
+		before := text[max(0, from-maxLookBehind):from]
 		if match(before[bytes.LastIndexByte(before, '\n')+1:]) {
 			return true
 		}

@@ -89,7 +89,7 @@ func wantNoErrorIn(t *testing.T, report *validate.Report, file string) {
 	}
 }
 
-func TestKafkaAndPoolAreStillCrossCheckedIfKuttlAssertFilesRepeatTheirNames(t *testing.T) {
+func TestKuttlAssertFilesDoNotPreventCheckingAKafkaAgainstItsNodePools(t *testing.T) {
 	t.Parallel()
 	report := repository{
 		"kafka.yaml": wholeKafka, "pool.yaml": strings.Replace(wholePool, "replicas: 3", "replicas: 1", 1),

@@ -10,8 +10,8 @@ import (
 var gitHubLevels = map[Severity]string{Error: "error", Warning: "warning", Note: "notice"}
 
 var (
-	gitHubText     = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
-	gitHubProperty = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
+	gitHubTextEscaper     = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
+	gitHubPropertyEscaper = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
 )
 
 // writeGitHub prints each message as a workflow command, such as "::error file=a.yaml,line=3::text", which GitHub Actions shows
@@ -23,19 +23,19 @@ func (r *Report) writeGitHub(w io.Writer) error {
 			m.File, m.Line = m.removedFrom, 0
 		}
 		if m.File != "" && m.File != Stdin {
-			properties = append(properties, "file="+gitHubProperty.Replace(plainPath(m.File)))
+			properties = append(properties, "file="+gitHubPropertyEscaper.Replace(plainPath(m.File)))
 			if m.Line > 0 {
 				properties = append(properties, fmt.Sprintf("line=%d", m.Line))
 			}
 		}
 		if m.Rule != "" {
-			properties = append(properties, "title="+gitHubProperty.Replace("sluice: "+m.Rule))
+			properties = append(properties, "title="+gitHubPropertyEscaper.Replace("sluice: "+m.Rule))
 		}
 		command := gitHubLevels[m.Severity]
 		if len(properties) > 0 {
 			command += " " + strings.Join(properties, ",")
 		}
-		if _, err := fmt.Fprintf(w, "::%s::%s\n", command, gitHubText.Replace(m.body())); err != nil {
+		if _, err := fmt.Fprintf(w, "::%s::%s\n", command, gitHubTextEscaper.Replace(m.body())); err != nil {
 			return err
 		}
 	}

@@ -84,7 +84,7 @@ func countedChange(t *testing.T, live *validate.Kafka, old, now string) validate
 	return counted[0]
 }
 
-func TestRecordLossEstimateForLowerBrokerRetentionIsMarkedIncompleteIfACLsMayHideTopics(t *testing.T) {
+func TestEstimateOfDeletedRecordsIsMarkedIncompleteIfACLsMayHideTopics(t *testing.T) {
 	t.Parallel()
 	cluster, live := fakeKafka(t, 10*time.Minute, "a", "b", "empty")
 	writeOldRecords(t, cluster.ListenAddrs(), "a", "b")
@@ -124,7 +124,7 @@ func TestRecordLossEstimateForLowerBrokerRetentionIsMarkedIncompleteIfACLsMayHid
 	}
 }
 
-func TestGroupsAffectedByShorterRetentionAreUnknownIfABrokerIsDownAndACLsHideConsumerOffsets(t *testing.T) {
+func TestAffectedConsumerGroupsAreUnknownIfABrokerIsDownAndTheOffsetsTopicIsHidden(t *testing.T) {
 	t.Parallel()
 	_, live := fakeKafka(t, 10*time.Minute, "a")
 	live.Admin = partialView{Admin: live.Admin, unlisted: []string{"__consumer_offsets"}, fenced: true}
@@ -134,7 +134,7 @@ func TestGroupsAffectedByShorterRetentionAreUnknownIfABrokerIsDownAndACLsHideCon
 	}
 }
 
-func TestShareGroupWithUnreadableOffsetsIsNotAssumedToHaveReadTheRecords(t *testing.T) {
+func TestRecordLossWarningDoesNotAssumeAShareGroupWithUnreadableOffsetsIsCaughtUp(t *testing.T) {
 	t.Parallel()
 	type answer = kmsg.DescribeShareGroupOffsetsResponseGroup
 	for want, group := range map[string]answer{

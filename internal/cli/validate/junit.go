@@ -38,14 +38,14 @@ type (
 	}
 )
 
-// object identifies the object that a test case represents.
-type object struct {
+// junitCaseKey identifies the object that a test case represents.
+type junitCaseKey struct {
 	file, kind, namespace, name string
 	line                        int
 }
 
 func (r *Report) writeJUnit(w io.Writer) error {
-	root := r.junit()
+	root := r.buildJUnit()
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
 	}
@@ -58,14 +58,15 @@ func (r *Report) writeJUnit(w io.Writer) error {
 	return err
 }
 
-func (r *Report) junit() *junitSuites {
-	b := junitBuilder{root: &junitSuites{Name: "sluice validate"}, suites: map[string]*junitSuite{}, cases: map[object]*junitCase{}}
-	b.suiteName, b.caseName = "all files", "the file"
-	if r.stored {
-		b.suiteName, b.caseName = "stored resources", "the cluster"
+func (r *Report) buildJUnit() *junitSuites {
+	b := junitBuilder{root: &junitSuites{Name: "sluice validate"}, suites: map[string]*junitSuite{},
+		cases: map[junitCaseKey]*junitCase{}}
+	b.fallbackSuiteName, b.fallbackCaseName = "all files", "the file"
+	if r.checksStoredObjects {
+		b.fallbackSuiteName, b.fallbackCaseName = "stored resources", "the cluster"
 	}
 	for _, o := range r.Objects {
-		b.caseOf(object{o.File, o.Kind, o.Namespace, o.Name, o.Line})
+		b.caseOf(junitCaseKey{o.File, o.Kind, o.Namespace, o.Name, o.Line})
 	}
 	for _, m := range r.Messages {
 		b.add(m)
@@ -80,26 +81,26 @@ func (r *Report) junit() *junitSuites {
 type junitBuilder struct {
 	root   *junitSuites
 	suites map[string]*junitSuite
-	cases  map[object]*junitCase
-	// suiteName is the name of the test suite that collects the messages without a file. caseName is the name of the test case
-	// that collects the messages that are not about an object.
-	suiteName, caseName string
+	cases  map[junitCaseKey]*junitCase
+	// fallbackSuiteName is the name of the test suite that collects the messages without a file. fallbackCaseName is the name of
+	// the test case that collects the messages that are not about an object.
+	fallbackSuiteName, fallbackCaseName string
 }
 
-func (b *junitBuilder) caseOf(o object) *junitCase {
+func (b *junitBuilder) caseOf(o junitCaseKey) *junitCase {
 	if c := b.cases[o]; c != nil {
 		return c
 	}
 	s := b.suites[o.file]
 	if s == nil {
-		s = &junitSuite{Name: cmp.Or(plainPath(o.file), b.suiteName)}
+		s = &junitSuite{Name: cmp.Or(plainPath(o.file), b.fallbackSuiteName)}
 		b.suites[o.file] = s
 		b.root.Suites = append(b.root.Suites, s)
 	}
 	name := fmt.Sprintf("%s %s/%s", o.kind, o.namespace, o.name)
 	switch {
 	case o.kind == "":
-		name = b.caseName
+		name = b.fallbackCaseName
 	case o.namespace == "":
 		name = fmt.Sprintf("%s %s", o.kind, o.name)
 	}
@@ -111,7 +112,7 @@ func (b *junitBuilder) caseOf(o object) *junitCase {
 }
 
 func (b *junitBuilder) add(m Message) {
-	c := b.caseOf(object{m.File, m.Kind, m.Namespace, m.Name, m.objectLine})
+	c := b.caseOf(junitCaseKey{m.File, m.Kind, m.Namespace, m.Name, m.objectLine})
 	line := m.String() + "\n"
 	switch {
 	case m.Severity != Error:

@@ -35,23 +35,23 @@ func (h *header) groupVersion() schema.GroupVersion {
 	return gv
 }
 
-// validated reports whether Sluice has validation rules for the document's kind and API version.
-func (h *header) validated() bool {
+// hasRules reports whether Sluice has validation rules for the document's kind and API version.
+func (h *header) hasRules() bool {
 	gv := h.groupVersion()
 	return gv.Group == apiv1.Group && validation.NewObject(h.Kind) != nil &&
 		(gv == apiv1.GroupVersion || gv.Version == oldVersions[0] || (h.Kind == apiv1.KindKafkaTopic || h.Kind == apiv1.KindKafkaUser) && slices.Contains(oldVersions, gv.Version))
 }
 
-// templated reports whether the document's apiVersion or kind contains a placeholder, such as {{ .Values.kind }}, so that its
-// type is unknown.
-func (h *header) templated() bool {
+// hasTemplatedType reports whether the document's apiVersion or kind contains a placeholder, such as {{ .Values.kind }}, so that
+// its type is unknown.
+func (h *header) hasTemplatedType() bool {
 	return placeholderIn(h.APIVersion, false) != "" || placeholderIn(h.Kind, false) != ""
 }
 
-// wrongKind returns a finding if a document seems to be meant for Strimzi, but Strimzi does not serve its kind or API version.
-// content is the parsed document.
-func (h *header) wrongKind(content map[string]any) []rule.Finding {
-	if h.validated() || !h.meansStrimzi(content) {
+// checkKindAndVersion returns a finding if a document seems to be meant for Strimzi, but Strimzi does not serve its kind or API
+// version. content is the parsed document.
+func (h *header) checkKindAndVersion(content map[string]any) []rule.Finding {
+	if h.hasRules() || !h.isMeantForStrimzi(content) {
 		return nil
 	}
 	gv := h.groupVersion()
@@ -60,7 +60,7 @@ func (h *header) wrongKind(content map[string]any) []rule.Finding {
 	case gv.Group != apiv1.Group:
 		f.Message = "write " + apiv1.GroupVersion.String()
 	case !slices.Contains(strimziKinds, h.Kind):
-		return []rule.Finding{h.unknownKind()}
+		return []rule.Finding{h.unknownKindFinding()}
 	case validation.NewObject(h.Kind) == nil:
 		return nil
 	case newerVersion.MatchString(gv.Version):
@@ -75,31 +75,31 @@ func (h *header) wrongKind(content map[string]any) []rule.Finding {
 
 var newerVersion = regexp.MustCompile(`^v[2-9]`)
 
-// meansStrimzi reports whether a document seems to be one of Strimzi's resources. Other operators have kinds of the
-// same names, in groups of their own.
-func (h *header) meansStrimzi(content map[string]any) bool {
-	written := strings.ToLower(visible(h.APIVersion))
-	group, _, hasGroup := strings.Cut(written, "/")
+// isMeantForStrimzi reports whether a document seems to be one of Strimzi's resources, even if its apiVersion is misspelled. The
+// kind alone is not enough, because other operators have kinds of the same names in their own API groups.
+func (h *header) isMeantForStrimzi(content map[string]any) bool {
+	apiVersion := strings.ToLower(normalizeName(h.APIVersion))
+	group, _, hasGroup := strings.Cut(apiVersion, "/")
 	switch {
 	case group == apiv1.Group:
 		return true
-	case written == "":
+	case apiVersion == "":
 		return content["metadata"] != nil && slices.Contains(strimziKinds, h.Kind)
 	case strings.Contains(group, "strimzi") || len(words.Similar(group, []string{apiv1.Group})) > 0:
-		return len(kindsLike(h.Kind)) > 0
+		return len(similarKinds(h.Kind)) > 0
 	default:
 		return !hasGroup && slices.Contains(strimziKinds, h.Kind)
 	}
 }
 
-func (h *header) unknownKind() rule.Finding {
+func (h *header) unknownKindFinding() rule.Finding {
 	f := rule.Finding{Rule: ruleKind, Severity: rule.Refuse, Path: field.NewPath("kind"), Value: h.Kind}
-	switch similar := kindsLike(h.Kind); {
+	switch similar := similarKinds(h.Kind); {
 	case h.Kind == "":
 		f.Message = "write the kind of the object, such as " + apiv1.KindKafkaTopic
 	case len(similar) == 0:
 		f.Severity, f.Message = rule.Warn, fmt.Sprintf("not checked, because this version of Sluice does not know the kind %s", words.Quote(h.Kind))
-	case visible(h.Kind) != h.Kind:
+	case normalizeName(h.Kind) != h.Kind:
 		f.Message = fmt.Sprintf("has spaces, invisible characters or full-width letters: write %s", similar[0])
 	default:
 		f.Message = fmt.Sprintf("did you mean %s?", words.OneOf(similar))
@@ -107,22 +107,22 @@ func (h *header) unknownKind() rule.Finding {
 	return f
 }
 
-// kindsLike returns the Strimzi kinds that a misspelled kind may stand for, in quotes.
-func kindsLike(written string) []string {
-	if written = visible(written); written == "" {
+// similarKinds returns the Strimzi kinds that a misspelled kind may stand for, in quotes.
+func similarKinds(kind string) []string {
+	if kind = normalizeName(kind); kind == "" {
 		return nil
 	}
-	if similar := words.Similar(written, strimziKinds); len(similar) > 0 {
+	if similar := words.Similar(kind, strimziKinds); len(similar) > 0 {
 		return similar
 	}
-	return words.Similar("Kafka"+written, strimziKinds[1:])
+	return words.Similar("Kafka"+kind, strimziKinds[1:])
 }
 
-// visible removes spaces and invisible characters from a name, and replaces full-width letters with their ASCII forms.
-func visible(name string) string {
+// normalizeName removes spaces and invisible characters from a name, and replaces full-width letters with their ASCII forms.
+func normalizeName(name string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
-		case unicode.IsSpace(r) || invisible(r):
+		case unicode.IsSpace(r) || isInvisible(r):
 			return -1
 		case r >= '！' && r <= '～':
 			return r - '！' + '!'
@@ -131,10 +131,10 @@ func visible(name string) string {
 	}, name)
 }
 
-// skipCategory returns the category under which a skipped document is counted: its API version and kind, or noObject.
+// skipCategory returns the category under which a skipped document is counted: its API version and kind, or skippedNoObject.
 func (h *header) skipCategory() string {
 	if h.APIVersion == "" || h.Kind == "" {
-		return noObject
+		return skippedNoObject
 	}
 	return h.APIVersion + " " + h.Kind
 }
@@ -143,10 +143,10 @@ func (h *header) skipCategory() string {
 // miss among the skipped kinds of other projects.
 func noteRemovedKinds(skipped map[string]int) []Message {
 	var messages []Message
-	for _, what := range slices.Sorted(maps.Keys(skipped)) {
-		if strings.HasPrefix(what, apiv1.Group+"/") {
+	for _, category := range slices.Sorted(maps.Keys(skipped)) {
+		if strings.HasPrefix(category, apiv1.Group+"/") {
 			messages = append(messages, Message{Severity: Note, Text: fmt.Sprintf(
-				"%s of %s not checked: Strimzi has removed this kind", words.Count(skipped[what], "object"), what)})
+				"%s of %s not checked: Strimzi has removed this kind", words.Count(skipped[category], "object"), category)})
 		}
 	}
 	return messages

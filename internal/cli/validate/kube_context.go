@@ -37,8 +37,8 @@ type Cluster interface {
 	HasCertManager() (bool, error)
 }
 
-// readKinds are the kinds that are always read from the cluster, because rules look at them or manifests may update them.
-var readKinds = []string{
+// requiredKinds are the kinds that are always read from the cluster, because rules look at them or manifests may update them.
+var requiredKinds = []string{
 	apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaTopic,
 	apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2,
 }
@@ -47,62 +47,63 @@ var readKinds = []string{
 // lack them, and a user may not be allowed to list them.
 var optionalKinds = []string{apiv1.KindKafkaUser, apiv1.KindKafkaConnector, apiv1.KindKafkaBridge}
 
-// liveContent is what was read from the cluster.
+// liveContent holds the objects and the facts that were read from the live Kubernetes cluster.
 type liveContent struct {
-	manifests []*manifest
-	facts     map[key]facts.Cluster
-	messages  []Message
-	complete  bool // all required kinds and facts could be read
+	manifests  []*manifest
+	facts      map[objectKey]facts.Cluster
+	messages   []Message
+	isComplete bool // all required kinds and facts could be read
 }
 
 // readCluster reads the live objects and facts in the namespaces that the manifests use.
 func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (liveContent, error) {
-	live := liveContent{facts: map[key]facts.Cluster{}}
+	live := liveContent{facts: map[objectKey]facts.Cluster{}}
 	if cluster == nil {
 		return live, nil
 	}
-	live.complete = true
-	kinds := slices.Clone(readKinds)
+	live.isComplete = true
+	kinds := slices.Clone(requiredKinds)
 	for _, kind := range optionalKinds {
 		if slices.ContainsFunc(manifests, func(m *manifest) bool { return m.kind == kind }) {
 			kinds = append(kinds, kind)
 		}
 	}
-	for _, namespace := range namespaces(manifests) {
+	for _, namespace := range namespacesOf(manifests) {
 		for _, kind := range kinds {
 			objects, err := cluster.Objects(ctx, kind, namespace)
 			if err := live.noteIfUnavailable(err, kind, "the objects of kind "+kind, namespace); err != nil {
 				return live, err
 			}
 			for _, o := range objects {
-				live.manifests = append(live.manifests, &manifest{key: key{kind, namespace, o.GetName()}, object: o})
+				live.manifests = append(live.manifests, &manifest{objectKey: objectKey{kind, namespace, o.GetName()}, object: o})
 			}
 		}
-		published, err := cluster.Facts(ctx, namespace)
+		factsByCluster, err := cluster.Facts(ctx, namespace)
 		if err := live.noteIfUnavailable(err, KindFacts, "the facts of Kafka clusters", namespace); err != nil {
 			return live, err
 		}
-		for name, f := range published {
-			live.facts[key{apiv1.KindKafka, namespace, name}] = f
+		for name, f := range factsByCluster {
+			live.facts[objectKey{apiv1.KindKafka, namespace, name}] = f
 		}
 	}
 	return live, nil
 }
 
 // noteIfUnavailable turns ErrNotKnown into a note and returns nil. It returns any other error unchanged.
-func (l *liveContent) noteIfUnavailable(err error, kind, what, namespace string) error {
+func (l *liveContent) noteIfUnavailable(err error, kind, description, namespace string) error {
 	if errors.Is(err, ErrNotKnown) {
-		l.complete = l.complete && slices.Contains(optionalKinds, kind)
+		l.isComplete = l.isComplete && slices.Contains(optionalKinds, kind)
 		l.messages = append(l.messages, Message{
 			Severity: Note, Namespace: namespace,
-			Text: fmt.Sprintf("%s in namespace %s could not be read, and rules that need them were skipped: %v", what, namespace, err),
+			Text: fmt.Sprintf("%s in namespace %s could not be read, and rules that need them were skipped: %v", description,
+				namespace, err),
 		})
 		return nil
 	}
 	return err
 }
 
-func namespaces(manifests []*manifest) []string {
+func namespacesOf(manifests []*manifest) []string {
 	var names []string
 	for _, m := range manifests {
 		if !slices.Contains(names, m.namespace) {
@@ -113,14 +114,14 @@ func namespaces(manifests []*manifest) []string {
 	return names
 }
 
-// addCertManager records in opts that cert-manager is not installed, if that is the case. It asks the cluster only if a manifest
-// needs certificates.
-func addCertManager(opts *rule.Options, cluster Cluster, manifests []*manifest) error {
-	needsIt := func(m *manifest) bool {
+// detectMissingCertManager sets opts.NoCertificates if cert-manager is not installed. It asks the cluster only if a Kafka
+// manifest needs certificates.
+func detectMissingCertManager(opts *rule.Options, cluster Cluster, manifests []*manifest) error {
+	needsCertificates := func(m *manifest) bool {
 		k, ok := m.object.(*apiv1.Kafka)
 		return ok && kafka.NeedsCertificates(k)
 	}
-	if cluster == nil || !slices.ContainsFunc(manifests, needsIt) {
+	if cluster == nil || !slices.ContainsFunc(manifests, needsCertificates) {
 		return nil
 	}
 	installed, err := cluster.HasCertManager()

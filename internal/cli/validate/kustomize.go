@@ -26,8 +26,8 @@ type kustomization struct {
 	} `json:"labels"`
 	// fields has all fields, including those that are not evaluated.
 	fields map[string]any
-	// name is the base name of the kustomization's file.
-	name string
+	// fileName is the base name of the kustomization's file.
+	fileName string
 }
 
 func (k *kustomization) includes() []string { return slices.Concat(k.Resources, k.Bases, k.Components) }
@@ -64,47 +64,47 @@ func isKustomization(file File) bool {
 	return slices.Contains([]string{"kustomization.yaml", "kustomization.yml", "Kustomization"}, filepath.Base(file.Name))
 }
 
-// addition lists the paths of the fields that a kustomization sets, through a patch or a label, in the objects that match kind
-// and name. An empty kind or a nil name matches all objects.
-type addition struct {
+// fieldAddition lists the paths of the fields that a kustomization sets, through a patch or a label. It applies to the objects
+// that match kind and name. An empty kind or a nil name matches all objects.
+type fieldAddition struct {
 	kind  string
 	name  *regexp.Regexp
 	paths []string
 }
 
-// tree indexes the input files by their cleaned, slash-separated paths, so that the paths in a kustomization can be resolved.
-type tree struct {
+// fileIndex indexes the input files by their cleaned, slash-separated paths, so that the paths in a kustomization can be resolved.
+type fileIndex struct {
 	files     map[string]File
 	manifests map[string][]*manifest
 	// kustomizations and additions are keyed by the folder of the kustomization.
 	kustomizations map[string]*kustomization
-	additions      map[string][]addition
+	additions      map[string][]fieldAddition
 }
 
-func slashed(name string) string { return path.Clean(filepath.ToSlash(name)) }
+func cleanSlashPath(name string) string { return path.Clean(filepath.ToSlash(name)) }
 
-// newTree builds a tree in which files[i] and contents[i] are at paths[i].
-func newTree(paths []string, files []File, contents []content) tree {
-	t := tree{map[string]File{}, map[string][]*manifest{}, map[string]*kustomization{}, map[string][]addition{}}
+// newFileIndex builds an index in which files[i] and contents[i] are at paths[i].
+func newFileIndex(paths []string, files []File, contents []fileContent) fileIndex {
+	t := fileIndex{map[string]File{}, map[string][]*manifest{}, map[string]*kustomization{}, map[string][]fieldAddition{}}
 	for i, c := range contents {
-		name := slashed(paths[i])
+		name := cleanSlashPath(paths[i])
 		t.files[name], t.manifests[name] = files[i], c.manifests
 		if c.kustomization != nil {
-			c.kustomization.name = path.Base(name)
+			c.kustomization.fileName = path.Base(name)
 			t.kustomizations[path.Dir(name)] = c.kustomization
 		}
 	}
 	return t
 }
 
-// applyKustomizations marks the manifests that are patches, and records in the other manifests which fields kustomize will set.
-// It does not apply the patches. Its purpose is that validation does not report fields as missing that will be there in the end.
-func applyKustomizations(files []File, contents []content) {
+// markKustomizeGaps marks the manifests that are patches, and records in the other manifests which fields kustomize will set, so
+// that validation does not report these fields as missing. It does not apply the patches.
+func markKustomizeGaps(files []File, contents []fileContent) {
 	paths := make([]string, len(files))
 	for i, f := range files {
 		paths[i] = f.Name
 	}
-	t := newTree(paths, files, contents)
+	t := newFileIndex(paths, files, contents)
 	for folder, k := range t.kustomizations {
 		t.additions[folder] = t.readAdditions(folder, k)
 	}
@@ -114,43 +114,45 @@ func applyKustomizations(files []File, contents []content) {
 			additions = append(additions, t.additions[path.Join(folder, component)]...)
 		}
 		if len(additions) > 0 {
-			t.eachResource(folder, map[string]bool{}, func(m *manifest) { m.supply(additions) })
+			t.eachResource(folder, map[string]bool{}, func(m *manifest) { m.recordSuppliedFields(additions) })
 		}
 	}
 }
 
-func (t tree) readAdditions(folder string, k *kustomization) []addition {
-	var additions []addition
-	labelled := k.CommonLabels[apiv1.LabelCluster] != ""
+// readAdditions returns the fields that the kustomization in a folder sets. It also marks the manifests in its patch files as
+// patches.
+func (t fileIndex) readAdditions(folder string, k *kustomization) []fieldAddition {
+	var additions []fieldAddition
+	setsClusterLabel := k.CommonLabels[apiv1.LabelCluster] != ""
 	for _, l := range k.Labels {
-		labelled = labelled || l.Pairs[apiv1.LabelCluster] != ""
+		setsClusterLabel = setsClusterLabel || l.Pairs[apiv1.LabelCluster] != ""
 	}
-	if labelled {
-		additions = append(additions, addition{paths: []string{clusterLabel}})
+	if setsClusterLabel {
+		additions = append(additions, fieldAddition{paths: []string{clusterLabelPath}})
 	}
 	for _, p := range k.patches() {
 		text := []byte(p.Patch)
 		if name := path.Join(folder, p.Path); p.Path != "" && t.files[name].Open != nil {
 			for _, m := range t.manifests[name] {
-				m.gaps.patch = true
+				m.gaps.isPatch = true
 			}
-			text, _, _ = t.files[name].load(maxForeign) // readAll has already reported any error
+			text, _, _ = t.files[name].load(maxNonStrimziSize) // readAll has already reported any error
 		}
-		for _, doc := range split(textfile.Plain(text)) {
-			additions = append(additions, p.addition(doc))
+		for _, doc := range splitDocuments(textfile.Plain(text)) {
+			additions = append(additions, p.addedFields(doc))
 		}
 	}
 	return additions
 }
 
-// addition returns the fields that a strategic merge patch or a JSON patch sets. A patch that cannot be parsed sets no fields.
-func (p *patchEntry) addition(doc *document) addition {
+// addedFields returns the fields that a strategic merge patch or a JSON patch sets. A patch that cannot be parsed sets no fields.
+func (p *patchEntry) addedFields(doc *document) fieldAddition {
 	raw, _, _ := doc.toJSON()
 	var (
 		operations []struct{ Op, Path string }
 		object     map[string]any
 		h          header
-		a          addition
+		a          fieldAddition
 	)
 	_, _ = json.Unmarshal(raw, &operations), json.Unmarshal(raw, &object)
 	for _, o := range operations {
@@ -159,7 +161,7 @@ func (p *patchEntry) addition(doc *document) addition {
 		}
 	}
 	h.fill(object)
-	a.paths = append(a.paths, leaves("", object)...)
+	a.paths = append(a.paths, leafPaths("", object)...)
 	kind, name := h.Kind, regexp.QuoteMeta(h.Metadata.Name)
 	if p.Target != nil {
 		kind, name = p.Target.Kind, p.Target.Name
@@ -171,14 +173,15 @@ func (p *patchEntry) addition(doc *document) addition {
 	return a
 }
 
+// pointerToDotted converts a JSON Pointer (RFC 6901) such as spec/replicas to spec.replicas.
 var pointerToDotted = strings.NewReplacer("/", ".", "~1", "/", "~0", "~")
 
-// leaves returns the paths of all scalars and lists in an object, except apiVersion, kind and metadata.name.
-func leaves(prefix string, object map[string]any) []string {
+// leafPaths returns the paths of all scalars and lists in an object, except apiVersion, kind and metadata.name.
+func leafPaths(prefix string, object map[string]any) []string {
 	var paths []string
 	for key, value := range object {
 		if inner, ok := value.(map[string]any); ok {
-			paths = append(paths, leaves(prefix+key+".", inner)...)
+			paths = append(paths, leafPaths(prefix+key+".", inner)...)
 		} else if at := prefix + key; value != nil && !slices.Contains([]string{"apiVersion", "kind", "metadata.name"}, at) {
 			paths = append(paths, at)
 		}
@@ -188,7 +191,7 @@ func leaves(prefix string, object map[string]any) []string {
 
 // eachResource calls do for each manifest in the named file. If name is a folder, it does so for each manifest that the folder's
 // kustomization includes, directly or indirectly.
-func (t tree) eachResource(name string, visited map[string]bool, do func(*manifest)) {
+func (t fileIndex) eachResource(name string, visited map[string]bool, do func(*manifest)) {
 	if visited[name] {
 		return
 	}
@@ -203,19 +206,19 @@ func (t tree) eachResource(name string, visited map[string]bool, do func(*manife
 	}
 }
 
-// supply records which fields of the manifest the matching additions set.
-func (m *manifest) supply(additions []addition) {
+// recordSuppliedFields records in m.gaps the fields that are set later by those additions that match the manifest.
+func (m *manifest) recordSuppliedFields(additions []fieldAddition) {
 	for _, a := range additions {
 		if a.kind != "" && a.kind != m.kind || a.name != nil && !a.name.MatchString(m.name) {
 			continue
 		}
-		m.gaps.supplied = append(m.gaps.supplied, a.paths...)
+		m.gaps.suppliedPaths = append(m.gaps.suppliedPaths, a.paths...)
 	}
 	// If kustomize supplies a node pool's replicas, roles or cluster label, their values are unknown here. Mark the pool
 	// accordingly, so that checks of the whole cluster, such as counting its brokers, do not rely on it.
-	later := func(at string) bool { return slices.Contains(m.gaps.supplied, at) && !m.written(at) }
+	isSetLater := func(at string) bool { return slices.Contains(m.gaps.suppliedPaths, at) && !m.hasFieldInText(at) }
 	if m.kind == apiv1.KindKafkaNodePool {
-		m.gaps.vague = m.gaps.vague || later("spec.replicas") || later("spec.roles")
-		m.gaps.clusterUnknown = m.gaps.clusterUnknown || later(clusterLabel)
+		m.gaps.decisiveValueUnknown = m.gaps.decisiveValueUnknown || isSetLater("spec.replicas") || isSetLater("spec.roles")
+		m.gaps.clusterUnknown = m.gaps.clusterUnknown || isSetLater(clusterLabelPath)
 	}
 }

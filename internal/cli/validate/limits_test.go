@@ -8,18 +8,18 @@ import (
 	"testing"
 )
 
-func TestOversizedFileGetsOneMessageWithoutBeingReadInFull(t *testing.T) {
+func TestOversizedFileIsReportedOnceWithoutBeingReadInFull(t *testing.T) {
 	t.Parallel()
 	for beginning, want := range map[string]Severity{"apiVersion: kafka.strimzi.io/v1\n": Error, "a: b\n": Warning} {
 		name := filepath.Join(t.TempDir(), "f.yaml")
 		if err := os.WriteFile(name, []byte(beginning), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Truncate(name, maxFile+1); err != nil {
+		if err := os.Truncate(name, maxFileSize+1); err != nil {
 			t.Fatal(err)
 		}
 		file := OneFile(name, func() (io.ReadCloser, error) { return os.Open(name) })
-		if data, _, err := file.load(maxFile); err != nil || len(data) != sample {
+		if data, _, err := file.load(maxFileSize); err != nil || len(data) != sampleSize {
 			t.Errorf("read %d bytes, %v", len(data), err)
 		}
 		report, err := Run(t.Context(), Request{Files: []File{file}})
@@ -34,8 +34,8 @@ func TestOversizedFileGetsOneMessageWithoutBeingReadInFull(t *testing.T) {
 
 func TestInputStreamIsReadInFullOnlyIfItFitsTheSizeLimit(t *testing.T) {
 	t.Parallel()
-	const limit = 2 * sample
-	for size, want := range map[int]bool{0: true, sample: true, limit: true, limit + 1: false} {
+	const limit = 2 * sampleSize
+	for size, want := range map[int]bool{0: true, sampleSize: true, limit: true, limit + 1: false} {
 		data, whole, err := readStream(strings.NewReader(strings.Repeat("x", size)), limit)
 		if err != nil || whole != want || whole && len(data) != size {
 			t.Errorf("%d bytes: read %d, whole %t, %v", size, len(data), whole, err)
@@ -46,21 +46,21 @@ func TestInputStreamIsReadInFullOnlyIfItFitsTheSizeLimit(t *testing.T) {
 func TestFileWithTooManyObjectsGetsOneError(t *testing.T) {
 	t.Parallel()
 	c := newContent()
-	docs := c.documents(File{Name: "f"}, []byte(strings.Repeat("kind: Kafka\n---\n", maxDocuments+1)), true)
+	docs := c.splitIntoDocuments(File{Name: "f"}, []byte(strings.Repeat("kind: Kafka\n---\n", maxDocuments+1)), true)
 	if docs != nil || len(c.messages) != 1 || c.messages[0].Severity != Error || !strings.Contains(c.messages[0].Text, "500000 objects") {
 		t.Errorf("%d documents, %v", len(docs), c.messages)
 	}
 }
 
-func TestReadKeepsOnlyAStubOfEachKafkaTopicInMemory(t *testing.T) {
+func TestParsedKafkaTopicsKeepOnlyAFewFieldsInMemory(t *testing.T) {
 	t.Parallel()
 	const text = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: a, annotations: {a: b}}\nspec: {partitions: 1}\n"
-	c, err := read(t.Context(), OneFile("f", func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }), "", true)
+	c, err := readFile(t.Context(), OneFile("f", func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }), "", true)
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := c.manifests[0]
-	if m.object.GetAnnotations() != nil || m.unknown.object != nil || m.doc.tree != nil || m.whole().GetAnnotations()["a"] != "b" {
+	if m.object.GetAnnotations() != nil || m.schemaCheck.object != nil || m.doc.tree != nil || m.restoreObject().GetAnnotations()["a"] != "b" {
 		t.Errorf("kept %+v", m)
 	}
 }

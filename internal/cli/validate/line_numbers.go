@@ -13,23 +13,23 @@ const maxDepth = 100
 // lineOf returns the line number, within the file, of the field at path, which has the format of field.Path. If that field is
 // missing, it returns the line of the nearest existing parent. prefix is the path of the object within the document.
 func (d *document) lineOf(prefix, path string) int {
-	root := d.node()
+	root := d.yamlTree()
 	if root == nil {
 		return d.line
 	}
-	line, _ := find(root, join(prefix, path), first(root), maxDepth)
+	line, _ := findField(root, joinFieldPath(prefix, path), firstFieldLine(root), maxDepth)
 	return d.line + line - 1
 }
 
-// first returns the line of a document's first field.
-func first(root *yaml.Node) int {
+// firstFieldLine returns the line of a document's first field.
+func firstFieldLine(root *yaml.Node) int {
 	if len(root.Content) > 0 {
 		return max(root.Content[0].Line, 1)
 	}
 	return max(root.Line, 1)
 }
 
-func join(prefix, path string) string {
+func joinFieldPath(prefix, path string) string {
 	switch {
 	case prefix == "":
 		return path
@@ -40,29 +40,29 @@ func join(prefix, path string) string {
 	}
 }
 
-// find follows path down from node n, whose line is given. It returns the line of the deepest field on the path that exists, and
-// the node at the end of the path, or nil if the path does not exist in full.
-func find(n *yaml.Node, path string, line, depth int) (int, *yaml.Node) {
+// findField follows path down from node n, which is on the given line. It returns the line of the deepest field on the path that
+// exists. It also returns the node at the end of the path, or nil if the path does not exist in full.
+func findField(n *yaml.Node, path string, line, depth int) (int, *yaml.Node) {
 	switch {
 	case depth == 0:
 		return line, nil
 	case n.Kind == yaml.DocumentNode && len(n.Content) > 0:
-		return find(n.Content[0], path, line, depth-1)
+		return findField(n.Content[0], path, line, depth-1)
 	case path == "":
 		return line, n
 	case n.Kind == yaml.AliasNode:
 		// The fields of an alias are written at its anchor.
-		return find(n.Alias, path, line, depth-1)
+		return findField(n.Alias, path, line, depth-1)
 	case n.Kind == yaml.MappingNode:
 		if key, value, rest := findEntry(n, path, depth); key != nil {
-			return find(value, rest, key.Line, depth-1)
+			return findField(value, rest, key.Line, depth-1)
 		}
 	case n.Kind == yaml.SequenceNode:
 		if i, rest, ok := cutIndex(path); ok && i < len(n.Content) {
-			return find(n.Content[i], rest, n.Content[i].Line, depth-1)
+			return findField(n.Content[i], rest, n.Content[i].Line, depth-1)
 		}
 	case n.Kind == yaml.ScalarNode:
-		return insideText(n, path, line, depth), nil
+		return lineInEmbeddedYAML(n, path, line, depth), nil
 	}
 	return line, nil
 }
@@ -121,6 +121,7 @@ func cutKey(path, key string) (rest string, ok bool) {
 	return rest, true
 }
 
+// cutIndex removes a list index such as "[3]" from the beginning of a path.
 func cutIndex(path string) (i int, rest string, ok bool) {
 	inner, found := strings.CutPrefix(path, "[")
 	number, rest, closed := strings.Cut(inner, "]")
@@ -128,10 +129,10 @@ func cutIndex(path string) (i int, rest string, ok bool) {
 	return i, rest, found && closed && err == nil && i >= 0
 }
 
-// insideText follows a path into a string that itself contains YAML, as some annotations do, and returns the line of the field
-// there. That works only for a literal block (|), whose lines match the lines of the file. For other strings it returns line
-// unchanged.
-func insideText(n *yaml.Node, path string, line, depth int) int {
+// lineInEmbeddedYAML follows a path into a string that itself contains YAML, as some annotations do, and returns the line of the
+// field there. That works only for a literal block (|), whose lines match the lines of the file. For other strings it returns
+// line unchanged.
+func lineInEmbeddedYAML(n *yaml.Node, path string, line, depth int) int {
 	if n.Style&yaml.LiteralStyle == 0 {
 		return line
 	}
@@ -143,6 +144,6 @@ func insideText(n *yaml.Node, path string, line, depth int) int {
 		n.Content = []*yaml.Node{&inner} // cache the parsed text for the next lookup
 	}
 	inner := n.Content[0]
-	within, _ := find(inner, path, first(inner), depth-1)
-	return n.Line + within
+	lineInString, _ := findField(inner, path, firstFieldLine(inner), depth-1)
+	return n.Line + lineInString
 }

@@ -22,26 +22,26 @@ func (h *header) itemsField() string {
 	return ""
 }
 
-// longList is the size in bytes from which a list, such as the output of kubectl get -o yaml, is split so that its items are
+// longListSize is the size in bytes from which a list, such as the output of kubectl get -o yaml, is split so that its items are
 // parsed one by one. The parse tree of the whole list would need many times the memory of its text.
-const longList = 64 << 10
+const longListSize = 64 << 10
 
-// cutList splits a long list into one document per item. Any other document is returned unchanged.
-func cutList(doc *document) []*document {
-	if len(doc.text) < longList {
+// splitLongList splits a long list into one document per item. Any other document is returned unchanged.
+func splitLongList(doc *document) []*document {
+	if len(doc.text) < longListSize {
 		return []*document{doc}
 	}
-	cut := cutYAMLList
+	splitItems := splitYAMLList
 	if bytes.HasPrefix(bytes.TrimSpace(doc.text), []byte("{")) {
-		cut = cutJSONList
+		splitItems = splitJSONList
 	}
-	if items := cut(doc); len(items) > 0 {
+	if items := splitItems(doc); len(items) > 0 {
 		return items
 	}
 	return []*document{doc}
 }
 
-func cutJSONList(doc *document) []*document {
+func splitJSONList(doc *document) []*document {
 	var h header
 	if json.Unmarshal(doc.text, &h) != nil || h.itemsField() != "items" {
 		return nil
@@ -60,42 +60,42 @@ func cutJSONList(doc *document) []*document {
 	return nil
 }
 
-// anchor matches the text before the & of a YAML anchor. A list with anchors is not split, because its items may refer to each
-// other.
-var anchor = regexp.MustCompile(`[:-] +$`)
+// beforeAnchor matches the text before the & of a YAML anchor. A list with anchors is not split, because its items may refer to
+// each other.
+var beforeAnchor = regexp.MustCompile(`[:-] +$`)
 
-// cutYAMLList splits a list at the dashes below "items:". It replaces each dash with a space, so that each item is a valid
+// splitYAMLList splits a list at the dashes below "items:". It replaces each dash with a space, so that each item is a valid
 // document.
-func cutYAMLList(doc *document) []*document {
+func splitYAMLList(doc *document) []*document {
 	begin := bytes.Index(doc.text, []byte("items:"))
 	if after := bytes.Index(doc.text, []byte("\nitems:")); begin != 0 {
 		begin = after + 1
 	}
-	if !bytes.HasPrefix(doc.text[begin:], []byte("items:")) || eachBefore(doc.text, "&", anchor.Match) {
+	if !bytes.HasPrefix(doc.text[begin:], []byte("items:")) || anyTextBefore(doc.text, "&", beforeAnchor.Match) {
 		return nil
 	}
 	starts, indent, end := itemStarts(doc.text, begin)
-	if !isListAround(doc.text[:begin], doc.text[end:]) {
+	if !isListWrapper(doc.text[:begin], doc.text[end:]) {
 		return nil
 	}
 	starts = starts[:min(len(starts), maxDocuments+1)] // one item above the limit is enough for the caller to refuse the file
 	items := make([]*document, len(starts))
-	line, counted := doc.line, 0
+	line, countedUpTo := doc.line, 0
 	for i, start := range starts {
 		next := end
 		if i+1 < len(starts) {
 			next = starts[i+1]
 		}
-		line, counted = line+bytes.Count(doc.text[counted:start], []byte("\n")), start
+		line, countedUpTo = line+bytes.Count(doc.text[countedUpTo:start], []byte("\n")), start
 		doc.text[start+indent] = ' '
 		items[i] = &document{line: line, text: doc.text[start:next]}
 	}
 	return items
 }
 
-// isListAround reports whether the text before and after the items, taken together, is a valid list object.
-func isListAround(before, after []byte) bool {
-	if aboveDocumentLimit(before) != "" || aboveDocumentLimit(after) != "" {
+// isListWrapper reports whether the text before and after the items, taken together, is a valid list object.
+func isListWrapper(before, after []byte) bool {
+	if describeExceededLimit(before) != "" || describeExceededLimit(after) != "" {
 		return false
 	}
 	raw, _, err := (&document{text: slices.Concat(before, after)}).toJSON()
@@ -110,10 +110,10 @@ func itemStarts(text []byte, begin int) (starts []int, indent, end int) {
 	for line := range bytes.Lines(text[begin:]) {
 		content := bytes.TrimLeft(line, " ")
 		depth := len(line) - len(content)
-		dash := len(content) > 1 && content[0] == '-' && content[1] <= ' '
+		startsWithDash := len(content) > 1 && content[0] == '-' && content[1] <= ' '
 		switch {
 		case end == begin, len(bytes.TrimSpace(content)) == 0, content[0] == '#':
-		case dash && (starts == nil || depth == indent):
+		case startsWithDash && (starts == nil || depth == indent):
 			starts, indent = append(starts, end), depth
 		case starts == nil, depth == 0:
 			return starts, indent, end

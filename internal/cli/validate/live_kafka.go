@@ -45,7 +45,7 @@ func (m *manifest) clusterName() string {
 	case m.object == nil || m.gaps.clusterUnknown:
 	case m.kind == apiv1.KindKafkaTopic:
 		return m.object.GetLabels()[apiv1.LabelCluster]
-	case m.kind == apiv1.KindKafka && !m.gaps.hasPlaceholderAt("metadata.name") && !m.gaps.patch:
+	case m.kind == apiv1.KindKafka && !m.gaps.hasPlaceholderAt("metadata.name") && !m.gaps.isPatch:
 		return m.name
 	}
 	return ""
@@ -69,7 +69,7 @@ func readKafka(ctx context.Context, req Request, manifests []*manifest) (*liveKa
 		return nil, nil, nil
 	}
 	k := &liveKafka{Kafka: *req.Kafka}
-	if err := k.checkName(manifests); err != nil {
+	if err := k.checkClusterName(manifests); err != nil {
 		return nil, nil, err
 	}
 	var topics []string
@@ -82,7 +82,7 @@ func readKafka(ctx context.Context, req Request, manifests []*manifest) (*liveKa
 	}
 	var err error
 	if k.cluster, err = loss.Read(ctx, k.Admin, topics, hasKafka); err != nil {
-		return k, []Message{notCompared("the manifests were not compared with Kafka, and all figures are unknown", err)}, nil
+		return k, []Message{kafkaUnreadWarning("the manifests were not compared with Kafka, and all figures are unknown", err)}, nil
 	}
 	k.state = &rule.Live{
 		Defaults: k.cluster.Defaults, KnowsOld: req.Old != nil || req.Cluster != nil,
@@ -94,31 +94,32 @@ func readKafka(ctx context.Context, req Request, manifests []*manifest) (*liveKa
 // fillState copies the topics' configs and partition counts into k.state. It returns warnings about the data that could not be
 // read.
 func (k *liveKafka) fillState() (warnings []Message) {
-	var unread []string
-	for name, described := range k.cluster.Configs {
+	var unreadTopics []string
+	for name, configResult := range k.cluster.Configs {
 		k.state.Partitions[name] = int64(len(k.cluster.Partitions[name]))
-		if configs, ok := described.Get(); ok {
+		if configs, ok := configResult.Get(); ok {
 			k.state.Configs[name] = configs
 		} else {
-			unread = append(unread, name)
+			unreadTopics = append(unreadTopics, name)
 		}
 	}
-	if slices.Sort(unread); len(unread) > 0 {
-		warnings = append(warnings, notCompared("the configs of "+words.Named("topic", unread, words.Few)+" were not compared with Kafka", k.cluster.Configs[unread[0]].Err()))
+	if slices.Sort(unreadTopics); len(unreadTopics) > 0 {
+		warnings = append(warnings, kafkaUnreadWarning("the configs of "+words.Named("topic", unreadTopics,
+			words.Few)+" were not compared with Kafka", k.cluster.Configs[unreadTopics[0]].Err()))
 	}
 	if err := k.cluster.DefaultsErr; err != nil {
-		warnings = append(warnings, notCompared("some of the cluster's defaults could not be read", err))
+		warnings = append(warnings, kafkaUnreadWarning("some of the cluster's defaults could not be read", err))
 	}
 	return warnings
 }
 
-func notCompared(what string, err error) Message {
-	return fileMessage(File{}, 0, Warning, ruleKafkaUnread, what+": "+observed.Reason(err))
+func kafkaUnreadWarning(problem string, err error) Message {
+	return fileMessage(File{}, 0, Warning, ruleKafkaUnread, problem+": "+observed.Reason(err))
 }
 
-// checkName returns an error unless it is clear which manifests belong to the running cluster. Otherwise topics could be compared
-// with topics of the same name in another cluster.
-func (k *liveKafka) checkName(manifests []*manifest) error {
+// checkClusterName returns an error unless it is clear which manifests belong to the running cluster. Otherwise topics could be
+// compared with topics of the same name in another cluster.
+func (k *liveKafka) checkClusterName(manifests []*manifest) error {
 	seen := map[string]bool{}
 	for _, m := range manifests {
 		seen[m.clusterName()] = true
@@ -142,33 +143,33 @@ func (m *Message) isAboutClusterDefault() bool {
 	return m.Kind == apiv1.KindKafka && (len(m.losses) > 0 || m.Rule == "kafka-default-deletes-records")
 }
 
-// addFigures counts the records that each reported change would delete, and appends the result to the change's message. For a
+// addLossFigures counts the records that each reported change would delete, and appends the result to the change's message. For a
 // changed cluster-wide default, the count is marked as incomplete if some topics could not be checked.
-func (k *liveKafka) addFigures(ctx context.Context, messages []Message) {
-	unchecked := sync.OnceValue(func() string {
+func (k *liveKafka) addLossFigures(ctx context.Context, messages []Message) {
+	describeUncheckedTopics := sync.OnceValue(func() string {
 		if k.cluster == nil {
 			return ""
 		}
 		return k.cluster.Unchecked(ctx)
 	})
-	isIncomplete := func(m *Message) bool { return m.isAboutClusterDefault() && unchecked() != "" }
-	var counted []*Message
+	isIncomplete := func(m *Message) bool { return m.isAboutClusterDefault() && describeUncheckedTopics() != "" }
+	var lossMessages []*Message
 	var changes [][]loss.Change
 	for i := range messages {
 		if m := &messages[i]; k.covers(m.cluster) && (len(m.losses) > 0 || isIncomplete(m)) {
-			counted, changes = append(counted, m), append(changes, m.losses)
+			lossMessages, changes = append(lossMessages, m), append(changes, m.losses)
 		}
 	}
-	if len(counted) == 0 {
+	if len(lossMessages) == 0 {
 		return
 	}
-	figures := slices.Repeat([]*loss.Figures{loss.NotCounted("Kafka could not be read")}, len(counted))
+	figures := slices.Repeat([]*loss.Figures{loss.NotCounted("Kafka could not be read")}, len(lossMessages))
 	if k.cluster != nil {
 		figures = k.cluster.Count(ctx, k.Clock, changes)
 	}
-	for i, m := range counted {
+	for i, m := range lossMessages {
 		if m.Loss = figures[i]; isIncomplete(m) {
-			m.Loss = m.Loss.Incomplete(unchecked())
+			m.Loss = m.Loss.Incomplete(describeUncheckedTopics())
 		}
 		m.addClause(m.Loss.Describe(k.Clock.Now()))
 	}

@@ -40,7 +40,7 @@ func fakeKafka(t *testing.T, timeout time.Duration, topics ...string) (*kfake.Cl
 	return cluster, &validate.Kafka{Admin: admin, Clock: clocktesting.NewFakeClock(time.Now())}
 }
 
-func TestEstimatingRecordsLostToShorterRetentionOfManyTopicsTakesFewReadOnlyRequests(t *testing.T) {
+func TestEstimatingRecordLossForManyTopicsNeedsOnlyAFewReadOnlyRequests(t *testing.T) {
 	t.Parallel()
 	const topics, brokers = 10_000, 3
 	var names, manifests []string
@@ -94,7 +94,7 @@ func TestShorterRetentionStillWarnsWithoutARecordCountIfKafkaIsUnreachable(t *te
 	}
 }
 
-func TestOnlyKafkaTopicsOfTheNamedClusterAreComparedWithLiveKafka(t *testing.T) {
+func TestClusterFlagSelectsWhichKafkaTopicsAreComparedWithLiveKafka(t *testing.T) {
 	t.Parallel()
 	_, live := fakeKafka(t, 10*time.Minute, "a", "b")
 	short := cases.Short("retention.ms: 1")
@@ -114,7 +114,7 @@ func TestOnlyKafkaTopicsOfTheNamedClusterAreComparedWithLiveKafka(t *testing.T) 
 	}
 }
 
-func TestProtectedTopicWithoutAnOldManifestIsRefusedIfItLowersTheRetentionInKafka(t *testing.T) {
+func TestNewManifestThatLowersTheLiveRetentionOfAProtectedTopicIsRefused(t *testing.T) {
 	t.Parallel()
 	_, live := fakeKafka(t, 10*time.Minute, "exists")
 	for _, test := range []struct {

@@ -26,8 +26,8 @@ const (
 
 // Message is one error, warning or note in a report.
 type Message struct {
-	// File is the path as it was given, or "-" for the standard input. It is empty for a message about the whole run or about a
-	// stored object.
+	// File is the path as it was given, or "-" for the standard input. It is empty if the message is about no particular file, or
+	// about an object that is stored in Kubernetes.
 	File string `json:"file,omitempty"`
 	// Line is the line of the field, counted from 1, or 0 if it is unknown.
 	Line     int      `json:"line,omitempty"`
@@ -51,7 +51,8 @@ type Message struct {
 
 	// objectLine is the line on which the object begins. It distinguishes two definitions of the same object in one file.
 	objectLine int
-	// losses are the changes whose deleted records can be counted, and cluster is the name of the cluster that they affect.
+	// losses are the record-deleting changes that the message warns about, such as a shorter retention. They are the input for
+	// computing Loss. cluster is the name of the Kafka cluster that they affect.
 	losses  []loss.Change
 	cluster string
 	// removedFrom is set if the message is about a manifest that the change removes. File then names the previous version in the
@@ -65,8 +66,8 @@ func (m *Message) addClause(clause string) {
 	m.Text = strings.TrimSuffix(m.Text, name) + "; " + clause + name
 }
 
-// longestPath is the maximum length of a field's path in a message. A manifest can contain arbitrarily long keys.
-const longestPath = 300
+// maxPathLength is the maximum length of a field's path in a message. A manifest can contain arbitrarily long keys.
+const maxPathLength = 300
 
 // body formats a message without its file, line and severity. The result is escaped, so that text from a manifest can neither
 // control the terminal nor pose as another message.
@@ -80,7 +81,7 @@ func (m Message) body() string {
 		fmt.Fprintf(&b, "%s/%s: ", m.Kind, m.Name)
 	}
 	if m.Path != "" {
-		fmt.Fprintf(&b, "%s: ", words.CutMiddle(m.Path, longestPath))
+		fmt.Fprintf(&b, "%s: ", words.CutMiddle(m.Path, maxPathLength))
 	}
 	b.WriteString(m.Text)
 	return plainText(b.String())
@@ -91,11 +92,11 @@ func (m Message) String() string {
 	if m.File == "" {
 		return fmt.Sprintf("%s: %s", m.Severity, m.body())
 	}
-	return fmt.Sprintf("%s: %s: %s", m.place(), m.Severity, m.body())
+	return fmt.Sprintf("%s: %s: %s", m.location(), m.Severity, m.body())
 }
 
-// place returns the file and, if it is known, the line.
-func (m Message) place() string {
+// location returns the file and, if it is known, the line.
+func (m Message) location() string {
 	if m.Line > 0 {
 		return fmt.Sprintf("%s:%d", pathAtLineStart(m.File), m.Line)
 	}
@@ -127,7 +128,7 @@ func (m *manifest) message(f rule.Finding) Message {
 	}
 	at := f.Path.String()
 	return Message{
-		File: m.file, Line: m.doc.lineOf(m.prefix, at), Severity: severity,
+		File: m.file, Line: m.doc.lineOf(m.pathInDocument, at), Severity: severity,
 		Kind: m.kind, Namespace: m.namespace, Name: m.name,
 		Rule: f.Rule, Path: at, Text: f.Text(), Policy: f.Policy, Suggestion: f.Suggestion,
 		objectLine: m.line(), losses: f.Losses, cluster: m.clusterName(),
@@ -135,8 +136,9 @@ func (m *manifest) message(f rule.Finding) Message {
 }
 
 // fileMessage returns a message about a file or one of its lines, rather than about an object.
-func fileMessage(file File, line int, severity Severity, name, text string) Message {
-	return Message{File: file.Name, Line: line, Severity: severity, Rule: name, Text: rule.Finding{Rule: name, Message: text}.Text()}
+func fileMessage(file File, line int, severity Severity, ruleName, text string) Message {
+	return Message{File: file.Name, Line: line, Severity: severity, Rule: ruleName,
+		Text: rule.Finding{Rule: ruleName, Message: text}.Text()}
 }
 
 func (m *manifest) note(text string) Message {

@@ -14,35 +14,35 @@ import (
 
 const ruleMoved = "manifest-moved"
 
-// moveMessages warns about manifests that a change moves to another folder. If a different Argo CD Application or Flux
-// Kustomization deploys the new folder, the old one prunes, that is, deletes the resources. Resources that move between the same
-// two folders share one warning.
-func (r *removals) moveMessages(s *set, req Request) (messages []Message) {
+// warnAboutMoves warns about manifests that a change moves to another folder. The two folders may be deployed by different Argo
+// CD Applications or Flux Kustomizations. The deployer of the old folder then prunes (deletes) the resources. Resources that move
+// between the same two folders share one warning.
+func (r *removalChecker) warnAboutMoves(s *objectSet, req Request) (messages []Message) {
 	type route struct{ from, to string }
 	var routes []route
 	groups := map[route][]removal{}
-	for _, moved := range r.moved {
+	for _, moved := range r.movedManifests {
 		if !r.survivesPruning(moved, s, req) {
-			way := route{filepath.Dir(moved.successor), moved.movedTo}
+			folders := route{filepath.Dir(moved.newPath), moved.movedTo}
 			if moved.droppedBy != "" {
-				way.from = filepath.Dir(moved.droppedBy)
+				folders.from = filepath.Dir(moved.droppedBy)
 			}
-			if groups[way] == nil {
-				routes = append(routes, way)
+			if groups[folders] == nil {
+				routes = append(routes, folders)
 			}
-			groups[way] = append(groups[way], moved)
+			groups[folders] = append(groups[folders], moved)
 		}
 	}
-	for _, way := range routes {
+	for _, folders := range routes {
 		var names []string
-		for _, moved := range groups[way] {
+		for _, moved := range groups[folders] {
 			names = append(names, moved.String())
 		}
-		messages = append(messages, groups[way][0].messages([]rule.Finding{{
+		messages = append(messages, groups[folders][0].messages([]rule.Finding{{
 			Rule: ruleMoved, Path: field.NewPath("metadata", "name"),
 			Message: fmt.Sprintf("this change moves %s from %s to %s: if the folders belong to different Argo CD Applications or Flux Kustomizations, "+
 				"the old one prunes what it had, which deletes records; first disable pruning for these resources in a separate change "+
-				"(see docs/guides/gitops.md)", words.List(names, words.Few), way.from, way.to),
+				"(see docs/guides/gitops.md)", words.List(names, words.Few), folders.from, folders.to),
 		}})...)
 	}
 	return messages
@@ -54,13 +54,13 @@ func (r *removals) moveMessages(s *set, req Request) (messages []Message) {
 //   - It is a protected KafkaTopic or Kafka, whose deletion the admission webhook refuses.
 //   - It is a KafkaTopic whose deletion leaves the topic in Kafka.
 //   - It is a KafkaNodePool, whose deletion the webhook refuses for as long as its Kafka exists.
-func (r *removals) survivesPruning(moved removal, s *set, req Request) bool {
-	if exemptFromPruning(moved.object) {
+func (r *removalChecker) survivesPruning(moved removal, s *objectSet, req Request) bool {
+	if isExemptFromPruning(moved.object) {
 		return true
 	}
 	if t, ok := moved.object.(*apiv1.KafkaTopic); ok {
-		related := moved.related(t, s, req)
-		return t.Protected() || !deletedWithResource(t, related.TopicOperator())
+		related := moved.findRelated(t, s, req)
+		return t.Protected() || !isDeletedWithResource(t, related.TopicOperator())
 	}
 	kafka, isKafka := moved.object.(*apiv1.Kafka)
 	return !isKafka || protection.Protected(kafka)

@@ -10,37 +10,37 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// pair sets m.old of each manifest to the previous version of its object, so that the manifest is checked as an update. If
-// haveOld is true, the user has passed --old, and the previous versions come from olds. Otherwise they come from the live
-// Kubernetes cluster.
-func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
-	byKey, topics := map[key][]*manifest{}, map[string][]*manifest{}
+// assignOldObjects sets m.old of each manifest to the previous version of its object, so that the manifest is checked as an
+// update. If haveOld is true, the user has passed --old, and the previous versions come from olds. Otherwise they come from the
+// live Kubernetes cluster.
+func assignOldObjects(manifests []*manifest, olds []fileContent, live liveContent, haveOld bool) {
+	byKey, topics := map[objectKey][]*manifest{}, map[string][]*manifest{}
 	for _, c := range olds {
 		for _, m := range c.manifests {
-			if byKey[m.key] = append(byKey[m.key], m); m.kind == apiv1.KindKafkaTopic {
+			if byKey[m.objectKey] = append(byKey[m.objectKey], m); m.kind == apiv1.KindKafkaTopic {
 				topics[m.name] = append(topics[m.name], m)
 			}
 		}
 	}
 	if !haveOld {
 		for _, m := range live.manifests {
-			byKey[m.key] = append(byKey[m.key], m)
+			byKey[m.objectKey] = append(byKey[m.objectKey], m)
 		}
 	}
-	var ps places
+	var paths pathTree
 	if len(byKey) > 0 {
-		ps = newPlaces(manifests, func(m *manifest) string { return m.relative })
+		paths = newPathTree(manifests, func(m *manifest) string { return m.relativePath })
 	}
 	for _, m := range manifests {
-		candidates := predecessors(m, byKey[m.key], ps)
+		candidates := predecessors(m, byKey[m.objectKey], paths)
 		if len(candidates) == 0 && m.kind == apiv1.KindKafkaTopic { // try again, in case the change adds or removes the namespace
 			candidates = predecessors(m, slices.DeleteFunc(slices.Clone(topics[m.name]), func(old *manifest) bool {
-				return old.relative != m.relative || !sameNamespace(old, m)
-			}), ps)
+				return old.relativePath != m.relativePath || !mayShareNamespace(old, m)
+			}), paths)
 		}
 		if len(candidates) == 1 {
 			m.oldUnreadable = candidates[0].object == nil && m.kind == apiv1.KindKafkaTopic
-			m.unknown.old = candidates[0].unknown.object
+			m.schemaCheck.old = candidates[0].schemaCheck.object
 		}
 		switch {
 		case m.object == nil:
@@ -54,32 +54,34 @@ func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool)
 	}
 }
 
-// predecessors returns the old manifests that m may be an update of. It ignores those in other environments, such as dev for a
-// manifest in prod. Among the rest, it prefers manifests with the same relative path as m, and among these, the ones whose full
-// path shares the longest suffix with that of m.
-func predecessors(m *manifest, olds []*manifest, ps places) []*manifest {
+// predecessors returns the old manifests that m may be an update of. It narrows the candidates down in three steps:
+//
+//   - It ignores manifests in other environments, such as dev for a manifest in prod.
+//   - It prefers manifests with the same relative path as m.
+//   - Among those, it prefers the manifests whose full path shares the longest suffix with the path of m.
+func predecessors(m *manifest, olds []*manifest, paths pathTree) []*manifest {
 	var found []*manifest
 	best := 0
 	for _, old := range olds {
-		if ps.file(m.relative).inOtherEnvironment(ps.file(old.relative)) {
+		if paths.nodeAt(m.relativePath).inOtherEnvironment(paths.nodeAt(old.relativePath)) {
 			continue
 		}
-		alike := 0
-		if old.relative == m.relative {
-			alike = 1 + commonEnd(old.file, m.file)
+		similarity := 0
+		if old.relativePath == m.relativePath {
+			similarity = 1 + commonSuffixLength(old.file, m.file)
 		}
-		if alike > best {
-			found, best = nil, alike
+		if similarity > best {
+			found, best = nil, similarity
 		}
-		if alike == best {
+		if similarity == best {
 			found = append(found, old)
 		}
 	}
 	return found
 }
 
-// commonEnd returns the number of trailing path elements that two paths have in common.
-func commonEnd(a, b string) int {
+// commonSuffixLength returns the number of trailing path elements that two paths have in common.
+func commonSuffixLength(a, b string) int {
 	as, bs := strings.Split(filepath.ToSlash(a), "/"), strings.Split(filepath.ToSlash(b), "/")
 	n := 0
 	for n < len(as) && n < len(bs) && as[len(as)-1-n] == bs[len(bs)-1-n] {
@@ -109,8 +111,9 @@ func copyStatus(object, old metav1.Object) {
 }
 
 // clearKafkaStatus clears the status of a Kafka that would be created, as the API server does. The manifest may have a status if
-// it was exported from a running cluster. The rules would then take the Kafka for running, and its node pools for additions to
-// it. The status of a KafkaTopic is kept, because it still tells what the manifest's author knew about the topic in Kafka.
+// it was exported from a running cluster. The rules would then assume that the Kafka is running, and that its node pools are
+// being added to a running cluster. The status of a KafkaTopic is kept, because it shows the state of the topic in Kafka when the
+// manifest was written.
 func clearKafkaStatus(object metav1.Object) {
 	if k, ok := object.(*apiv1.Kafka); ok {
 		k.Status = apiv1.KafkaStatus{}

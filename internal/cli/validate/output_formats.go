@@ -36,7 +36,7 @@ func (r *Report) Write(w io.Writer, format string) error {
 }
 
 func (r *Report) writeText(w io.Writer) error {
-	for _, m := range withoutRepetitions(r.Messages) {
+	for _, m := range mergeEphemeralWarnings(r.Messages) {
 		if _, err := fmt.Fprintln(w, m); err != nil {
 			return err
 		}

@@ -25,7 +25,7 @@ func OwnRules() []rule.Description {
 			"Split the file, or skip it with `--exclude` if it contains no Strimzi resources."},
 		{Name: ruleType, Reads: rule.ReadsValue, Summary: "A value has the wrong type. For example, `partitions` must be a number without quotes, " +
 			"whereas an annotation value such as `false` needs quotes to be a string."},
-		{Name: ruleRemoved, Summary: "The manifest of a topic is removed, renamed or dropped from a kustomization. When a tool such as Argo CD or Flux prunes the resource, the " +
+		{Name: ruleTopicRemoved, Summary: "The manifest of a topic is removed, renamed or dropped from a kustomization. When a tool such as Argo CD or Flux prunes the resource, the " +
 			"topic is deleted. To keep the topic, first apply the annotation `strimzi.io/managed: \"false\"`. This is a warning, and the check needs `--old`."},
 		{Name: ruleKafkaRemoved, Summary: "The manifest of a Kafka is removed or renamed, so pruning stops the cluster. The message says whether its disks are " +
 			"deleted too. This is a warning, and the check needs `--old`."},
@@ -37,7 +37,7 @@ func OwnRules() []rule.Description {
 			"one prunes the resources, which deletes their records. This is a warning, and the check needs `--old`."},
 		{Name: ruleRecreated, Reads: rule.ReadsValue, Summary: "An annotation makes Helm, Argo CD or Flux delete a Kafka, a node pool or a topic and create it again, " +
 			"because the resource is a hook or its replacement is forced. This is a warning."},
-		{Name: ruleRequest, Reads: rule.ReadsValue, Summary: "A manifest has an annotation that asks for something once, such as `strimzi.io/rebalance`. The operator removes " +
+		{Name: ruleOneTimeAnnotation, Reads: rule.ReadsValue, Summary: "A manifest has an annotation that asks for something once, such as `strimzi.io/rebalance`. The operator removes " +
 			"it, and a GitOps tool restores it, so the request is repeated. This is a warning."},
 		{Name: ruleNotCompared, Summary: "A changed file, such as a patch or Helm values, can affect Kafka resources in a way that the command does not evaluate. " +
 			"Render both revisions, and compare the results. This is a note, and the check needs `--old`."},
@@ -45,16 +45,17 @@ func OwnRules() []rule.Description {
 			"were still checked, but warnings and figures that depend on the cluster may be missing. This is a warning."},
 		{Name: rulePolicySkipped, Summary: "A policy depends on the namespace or the cluster of a topic, and the manifest does not name it. " +
 			"Pass the namespace with `-n`, or check the rendered manifests. This is a warning."},
-		{Name: ruleMissing, Summary: "A templated volume refers to a Secret, ConfigMap or PVC that does not exist. The pod cannot start " +
+		{Name: ruleVolumeObjectMissing, Summary: "A templated volume refers to a Secret, ConfigMap or PVC that does not exist. The pod cannot start " +
 			"until you create the object or correct the name. This is a warning, and the check needs `--kube-context`."},
 	}
 }
 
-// ownRules caches the result of OwnRules, because ruleOf runs for every finding.
+// ownRules caches the result of OwnRules, because descriptionOfRule runs for every finding.
 var ownRules = OwnRules()
 
-// ruleOf returns the description of the rule that produced a finding. It searches OwnRules first, and then the admission rules.
-func ruleOf(f rule.Finding) rule.Description {
+// descriptionOfRule returns the description of the rule that produced a finding. It searches OwnRules first, and then the
+// admission rules.
+func descriptionOfRule(f rule.Finding) rule.Description {
 	if i := slices.IndexFunc(ownRules, func(d rule.Description) bool { return d.Name == f.Rule }); i >= 0 {
 		return ownRules[i]
 	}

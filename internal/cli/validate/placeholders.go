@@ -31,32 +31,33 @@ func isPlaceholder(match string) bool {
 	return !configProvider.MatchString(match) && !strings.Contains(match, "{nodeId}") && !strings.Contains(match, "{nodePodName}")
 }
 
-func replacePlaceholders(text string, with func(string) string) string {
+func replacePlaceholders(text string, replace func(string) string) string {
 	return placeholderForms.ReplaceAllStringFunc(text, func(match string) string {
 		if isPlaceholder(match) {
-			return with(match)
+			return replace(match)
 		}
 		return match
 	})
 }
 
-// placeholderIn returns the first placeholder in a value, or an empty string. If ownBraces is true, the value is in a field where
-// the operator itself replaces {name} variables, so that form does not count as a placeholder.
-func placeholderIn(value string, ownBraces bool) string {
+// placeholderIn returns the first placeholder in a value, or an empty string. If operatorExpandsBraces is true, the value is in a
+// field where the operator itself replaces {name} variables, so that form does not count as a placeholder.
+func placeholderIn(value string, operatorExpandsBraces bool) string {
 	if !strings.ContainsAny(value, "${<%@([") && !strings.Contains(value, "__") {
 		return ""
 	}
 	for _, match := range placeholderForms.FindAllString(value, -1) {
-		if braces := match[0] == '{' && !strings.ContainsAny(match[1:2], "{%#"); isPlaceholder(match) && (!braces || !ownBraces) {
+		if braces := match[0] == '{' && !strings.ContainsAny(match[1:2], "{%#"); isPlaceholder(match) &&
+			(!braces || !operatorExpandsBraces) {
 			return match
 		}
 	}
 	return ""
 }
 
-// hasOwnBraces reports whether Sluice or Strimzi itself replaces {name} variables in the values below a key. An unknown variable
-// there is a mistake, not the placeholder of another tool.
-func hasOwnBraces(key string) bool {
+// operatorExpandsBracesBelow reports whether Sluice or Strimzi itself replaces {name} variables in the values below a key. An
+// unknown variable there is a mistake, not the placeholder of another tool.
+func operatorExpandsBracesBelow(key string) bool {
 	return key == "templatedVolumes" || strings.HasSuffix(key, "templated-volumes") || strings.HasSuffix(key, "Template")
 }
 
@@ -67,50 +68,51 @@ var patchDirective = regexp.MustCompile(`^\$(patch$|retainKeys$|setElementOrder/
 // and is checked only with the rules that look at single values.
 const maxPlaceholders = 500
 
-// scan walks the parsed content of an object. It records the object's gaps, which are its placeholders and the signs that it is
-// only a patch or a test assertion. It also normalizes the content to what kubectl would send.
-type scan struct {
+// gapScanner walks the parsed content of an object. It records the object's gaps, which are its placeholders and the signs that
+// it is only a patch or a test assertion. It also normalizes the content to what kubectl would send.
+type gapScanner struct {
 	gaps
 	text []byte // the text of the document
 	path []string
 	// changed is true if the scan has modified the content, so that it no longer matches the original JSON.
 	changed bool
-	// remove maps the path of each placeholder to a function that deletes the enclosing field and returns that field's path.
-	remove map[string]func() string
+	// fieldRemovers maps the path of each placeholder to a function that deletes the enclosing field and returns that field's
+	// path.
+	fieldRemovers map[string]func() string
 }
 
-func (s *scan) fields(object map[string]any) {
+func (s *gapScanner) scanFields(object map[string]any) {
 	for key, value := range object {
-		if s.dropsKey(key) {
+		if s.recordNonFieldKey(key) {
 			delete(object, key)
 			s.changed = true
 			continue
 		}
 		s.path = append(s.path, key)
-		object[key] = s.value(value, object, len(s.path))
+		object[key] = s.scanValue(value, object, len(s.path))
 		s.path = s.path[:len(s.path)-1]
 	}
 }
 
-// dropsKey reports whether a key must be removed because it is not a field name, but a patch directive, a Chainsaw expression or
-// a placeholder. It records in s.gaps which of these it found.
-func (s *scan) dropsKey(key string) bool {
+// recordNonFieldKey records in s.gaps a key that is not a field name, but a patch directive, a Chainsaw expression or a
+// placeholder. It returns true for such a key, which the caller must then remove.
+func (s *gapScanner) recordNonFieldKey(key string) bool {
 	switch {
 	case strings.HasPrefix(key, "$") && patchDirective.MatchString(key):
-		s.patch = true
+		s.isPatch = true
 	case strings.HasPrefix(key, "(") || strings.HasPrefix(key, "~."): // expressions of Chainsaw
-		s.assertion = true
+		s.isAssertion = true
 	case placeholderIn(key, false) != "":
-		s.keys = true
+		s.hasPlaceholderKeys = true
 	default:
 		return false
 	}
 	return true
 }
 
-// value scans a value and returns its normalized form. parent is the nearest enclosing mapping, and s.path[:depth] is the path of
-// its field that holds the value. If the value is an element of a list, s.path continues with the list indexes.
-func (s *scan) value(value any, parent map[string]any, depth int) any {
+// scanValue scans a value and returns its normalized form. parent is the nearest enclosing mapping, and s.path[:depth] is the
+// path of the field of parent that holds the value. For the list item spec.roles.0, parent is the spec, and depth is 2.
+func (s *gapScanner) scanValue(value any, parent map[string]any, depth int) any {
 	switch v := value.(type) {
 	case float64:
 		if v == math.Trunc(v) && math.Abs(v) < 1<<53 { // kubectl sends 12.0 as 12
@@ -118,27 +120,27 @@ func (s *scan) value(value any, parent map[string]any, depth int) any {
 			return int64(v)
 		}
 	case string:
-		s.note(v, parent, depth)
+		s.recordPlaceholder(v, parent, depth)
 	case []any:
 		for i := range v {
 			s.path = append(s.path, strconv.Itoa(i))
-			v[i] = s.value(v[i], parent, depth)
+			v[i] = s.scanValue(v[i], parent, depth)
 			s.path = s.path[:len(s.path)-1]
 		}
 	case map[string]any:
-		if text := s.inBraces(v); text != "" && s.note(text, parent, depth) {
+		if text := s.unquotedPlaceholder(v); text != "" && s.recordPlaceholder(text, parent, depth) {
 			s.changed = true
 			return text
 		}
-		s.fields(v)
+		s.scanFields(v)
 	}
 	return value
 }
 
-// inBraces recognizes an unquoted placeholder such as {name}, which YAML parses as a mapping, and returns its original text. It
-// returns an empty string for any other mapping.
-func (s *scan) inBraces(object map[string]any) string {
-	if len(object) != 1 || len(s.text) > longList {
+// unquotedPlaceholder recognizes an unquoted placeholder such as {name}, which YAML parses as a mapping, and returns its original
+// text. It returns an empty string for any other mapping.
+func (s *gapScanner) unquotedPlaceholder(object map[string]any) string {
+	if len(object) != 1 || len(s.text) > longListSize {
 		return ""
 	}
 	for key, value := range object {
@@ -149,42 +151,44 @@ func (s *scan) inBraces(object map[string]any) string {
 	return ""
 }
 
-// note records the placeholder in a value, and reports whether there is one.
-func (s *scan) note(value string, parent map[string]any, depth int) bool {
-	text := placeholderIn(value, slices.ContainsFunc(s.path, hasOwnBraces))
+// recordPlaceholder records the placeholder in a value, and reports whether there is one.
+func (s *gapScanner) recordPlaceholder(value string, parent map[string]any, depth int) bool {
+	text := placeholderIn(value, slices.ContainsFunc(s.path, operatorExpandsBracesBelow))
 	if text == "" {
 		return false
 	}
 	if len(s.placeholders) == maxPlaceholders {
-		s.keys = true
+		s.hasPlaceholderKeys = true
 		return true
 	}
 	at, field, key := strings.Join(s.path, "."), strings.Join(s.path[:depth], "."), s.path[depth-1]
-	s.placeholders = append(s.placeholders, placeholder{at: at, text: text, affects: affected(s.path[:depth])})
-	s.vague, s.clusterUnknown = s.vague || affectsOtherFields(s.path[:depth]), s.clusterUnknown || at == clusterLabel
-	if s.remove == nil {
-		s.remove = map[string]func() string{}
+	s.placeholders = append(s.placeholders, placeholder{path: at, text: text, affectedSection: sectionAffectedBy(s.path[:depth])})
+	s.decisiveValueUnknown, s.clusterUnknown =
+		s.decisiveValueUnknown || affectsOtherFields(s.path[:depth]), s.clusterUnknown || at == clusterLabelPath
+	if s.fieldRemovers == nil {
+		s.fieldRemovers = map[string]func() string{}
 	}
-	s.remove[at] = func() string {
+	s.fieldRemovers[at] = func() string {
 		delete(parent, key)
 		return field
 	}
 	return true
 }
 
-// firstItem matches a path up to its first list index, such as spec.kafka.listeners.0.
-var firstItem = regexp.MustCompile(`^.*?\.\d+\b`)
+// upToFirstListIndex matches a path up to its first list index, such as spec.kafka.listeners.0.
+var upToFirstListIndex = regexp.MustCompile(`^.*?\.\d+\b`)
 
-// removeAt is called with the path of a value that has the wrong type, such as a string in spec.partitions. If that value is a
-// placeholder, it is no mistake: removeAt then deletes its field, so that the rest of the object can be decoded, and returns
-// true.
-func (s *scan) removeAt(path string) bool {
-	remove := s.remove[dotted(path)]
+// removeIfPlaceholder is called with the path of a value that has the wrong type, such as a string in spec.partitions. If that
+// value is a placeholder, the type is not a mistake. The method then deletes the field, so that the rest of the object can be
+// decoded, and returns true.
+func (s *gapScanner) removeIfPlaceholder(path string) bool {
+	remove := s.fieldRemovers[dottedPath(path)]
 	if remove == nil {
 		return false
 	}
 	field := remove()
-	s.placeholders = append(s.placeholders, placeholder{at: field, affects: cmp.Or(firstItem.FindString(field), field)})
-	s.changed, s.vague = true, s.vague || field != "spec.partitions" // no other field depends on spec.partitions
+	s.placeholders = append(s.placeholders,
+		placeholder{path: field, affectedSection: cmp.Or(upToFirstListIndex.FindString(field), field)})
+	s.changed, s.decisiveValueUnknown = true, s.decisiveValueUnknown || field != "spec.partitions" // no other field depends on spec.partitions
 	return true
 }

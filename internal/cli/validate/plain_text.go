@@ -10,8 +10,8 @@ import (
 // plainText escapes control characters in a string that is printed in the middle of a line. Files and their names may come from
 // anyone's pull request, and reports go to terminals and CI logs.
 //
-// words.Line also escapes a leading "::", with which a line would be a GitHub Actions command. That is not needed in the middle
-// of a line, so plainText prevents it by prepending a dot, and removes the dot afterward.
+// words.Line does the escaping. It also escapes a leading "::", because GitHub Actions reads a line that begins that way as a
+// command. The middle of a line does not need that, so plainText hides the beginning behind a dot, and removes the dot afterward.
 func plainText(s string) string {
 	return words.Line("." + s)[1:]
 }

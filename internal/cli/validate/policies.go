@@ -17,9 +17,9 @@ import (
 
 const rulePolicySkipped = "policy-not-checked"
 
-// policies holds the organization's rules for topics, from --policies. A policy can have a partition budget, which limits the
-// total partitions of all its topics, so policies also keeps the totals that are needed to check these budgets.
-type policies struct {
+// policyChecker holds the policies from --policies, which are the organization's own rules for topics. A policy can have a
+// partition budget, which limits the total partitions of all its topics. policyChecker also keeps the totals for these budgets.
+type policyChecker struct {
 	all policy.Set
 
 	mu sync.Mutex
@@ -27,35 +27,36 @@ type policies struct {
 	charges map[*manifest]map[*policy.Policy]policy.Charge
 	// totals caches, for each group of topics that are applied together, how much of each policy's budget they use.
 	totals map[budgetScope]map[*policy.Policy]*policy.Ledger
-	// refusedIfExternal are the topics that checkAsExternal has recorded.
+	// refusedIfExternal are the topics that pass the policies here, but would be refused if their cluster is external.
 	refusedIfExternal []*manifest
 }
 
-// budgetScope is the key under which the budget totals are cached: a namespace, and a file or folder. All topics with the same
-// key are applied together with the same other topics, so the totals are computed only once for them.
+// budgetScope is the key under which the budget totals are cached: a namespace, and a file or folder. All topics in one scope
+// count against the same totals, so these are computed only once.
 type budgetScope struct {
-	namespace string
-	place     *place
+	namespace    string
+	fileOrFolder *pathNode
 }
 
 // forTopic returns the policies that can be checked for a topic. It omits those that depend on a namespace or a cluster that the
 // manifest does not specify.
-func (p *policies) forTopic(m *manifest) policy.Set {
+func (p *policyChecker) forTopic(m *manifest) policy.Set {
 	noNamespace, noCluster := m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace"), m.clusterName() == "" && m.file != ""
 	if !noNamespace && !noCluster {
 		return p.all
 	}
-	return slices.DeleteFunc(slices.Clone(p.all), func(one *policy.Policy) bool {
-		namespace, cluster := one.DependsOn()
-		return namespace && noNamespace || cluster && noCluster
+	return slices.DeleteFunc(slices.Clone(p.all), func(topicPolicy *policy.Policy) bool {
+		needsNamespace, needsCluster := topicPolicy.DependsOn()
+		return needsNamespace && noNamespace || needsCluster && noCluster
 	})
 }
 
-// warnSkipped warns about the topics for which policies were skipped, so that a skipped check is not mistaken for a passed one.
-func (p *policies) warnSkipped(manifests []*manifest) []Message {
+// warnAboutSkippedPolicies warns about the topics for which policies were skipped, so that a skipped check is not mistaken for a
+// passed one.
+func (p *policyChecker) warnAboutSkippedPolicies(manifests []*manifest) []Message {
 	var names []string
 	for _, m := range manifests {
-		if m.kind == apiv1.KindKafkaTopic && m.object != nil && !m.partial() && len(p.forTopic(m)) < len(p.all) {
+		if m.kind == apiv1.KindKafkaTopic && m.object != nil && !m.isPartial() && len(p.forTopic(m)) < len(p.all) {
 			names = append(names, m.name)
 		}
 	}
@@ -67,11 +68,13 @@ func (p *policies) warnSkipped(manifests []*manifest) []Message {
 		words.Named("KafkaTopic", names, words.Few)))}
 }
 
-// checkAsExternal records a topic that passes the policies here, but that the admission webhook might refuse. With
-// --bootstrap-server, the policies are checked with the broker defaults of the running cluster. If the files have no Kafka
-// resource for that cluster, it may be an external cluster, whose defaults the webhook does not know. So checkAsExternal
-// validates the topic again as external, and records it if a policy then refuses it.
-func (p *policies) checkAsExternal(m *manifest, object metav1.Object, related rule.Related, opts rule.Options, result rule.Result) {
+// recordIfRefusedAsExternal records a topic that passes the policies here, but that the admission webhook might refuse.
+//
+// With --bootstrap-server, the policies are checked with the broker defaults of the running cluster. If the files have no Kafka
+// resource for that cluster, it may be an external cluster (one that runs without a Kafka resource), whose defaults the webhook
+// does not know. So the topic is validated again as external, and recorded if a policy then refuses it.
+func (p *policyChecker) recordIfRefusedAsExternal(m *manifest, object metav1.Object, related rule.Related, opts rule.Options,
+	result rule.Result) {
 	if len(related.Policies) == 0 || related.Live == nil || related.Kafka != nil || related.External {
 		return
 	}
@@ -85,8 +88,8 @@ func (p *policies) checkAsExternal(m *manifest, object metav1.Object, related ru
 	}
 }
 
-// noteRefusedIfExternal returns a note about the topics that checkAsExternal has recorded.
-func (p *policies) noteRefusedIfExternal() []Message {
+// noteRefusedIfExternal returns a note about the topics that recordIfRefusedAsExternal has recorded.
+func (p *policyChecker) noteRefusedIfExternal() []Message {
 	if len(p.refusedIfExternal) == 0 {
 		return nil
 	}
@@ -101,47 +104,48 @@ func (p *policies) noteRefusedIfExternal() []Message {
 			"and refuses the %s: in that case, add --external-cluster=%s", words.Named("KafkaTopic", slices.Compact(names), words.Few), words.Command(cmp.Or(cluster, "NAME"))))}
 }
 
-// budgetUsed implements rule.Related.BudgetUsed. It returns how much of a policy's partition budget all other KafkaTopics use, as
-// they will be once the manifests are applied.
-func (l *lookup) budgetUsed(of *policy.Policy, _, topic string) policy.Usage {
+// budgetUsed implements rule.Related.BudgetUsed. It returns how much of a policy's partition budget the KafkaTopics will use once
+// the manifests are applied, not counting the KafkaTopic that is being checked.
+func (l *relatedLookup) budgetUsed(budgetPolicy *policy.Policy, _, topic string) policy.Usage {
 	p := &l.set.policies
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	scope := budgetScope{l.from.namespace, l.set.places[l.from.file]}
-	if file := scope.place; file.parent != nil && len(file.stages)+len(file.repeated) == 0 {
-		scope.place = file.parent // nothing ties the file to an environment of its own, so use its folder's totals
+	scope := budgetScope{l.subject.namespace, l.set.pathTree[l.subject.file]}
+	if file := scope.fileOrFolder; file.parent != nil && len(file.stages)+len(file.repeatedObjects) == 0 {
+		scope.fileOrFolder = file.parent // nothing ties the file to an environment of its own, so use its folder's totals
 	}
 	if p.totals == nil {
 		p.totals, p.charges = map[budgetScope]map[*policy.Policy]*policy.Ledger{}, map[*manifest]map[*policy.Policy]policy.Charge{}
 	}
 	if p.totals[scope] == nil {
-		neighbor, ledgers := &lookup{set: l.set, from: &manifest{file: l.from.file}}, map[*policy.Policy]*policy.Ledger{}
+		fileLookup, ledgers := &relatedLookup{set: l.set, subject: &manifest{file: l.subject.file}}, map[*policy.Policy]*policy.Ledger{}
 		for k := range l.set.byKey {
 			if k.kind == apiv1.KindKafkaTopic && k.namespace == scope.namespace {
-				for one, charge := range p.chargesOf(neighbor.find(k)) {
-					if ledgers[one] == nil {
-						ledgers[one] = &policy.Ledger{}
+				for topicPolicy, charge := range p.chargesOf(fileLookup.find(k)) {
+					if ledgers[topicPolicy] == nil {
+						ledgers[topicPolicy] = &policy.Ledger{}
 					}
-					ledgers[one].Set(k.name, charge)
+					ledgers[topicPolicy].Set(k.name, charge)
 				}
 			}
 		}
 		p.totals[scope] = ledgers
 	}
-	return p.totals[scope][of].Without(l.from.name, topic)
+	return p.totals[scope][budgetPolicy].Without(l.subject.name, topic)
 }
 
-func (p *policies) chargesOf(m *manifest) map[*policy.Policy]policy.Charge {
+// chargesOf returns how much a KafkaTopic counts against the partition budget of each policy. The caller holds p.mu.
+func (p *policyChecker) chargesOf(m *manifest) map[*policy.Policy]policy.Charge {
 	if m == nil || m.object == nil || p.charges[m] != nil {
 		return p.charges[m]
 	}
-	t, charges := m.wholeTopic(), map[*policy.Policy]policy.Charge{}
-	for _, one := range p.all {
-		if charge := one.ChargeFor(t); charge.Partitions > 0 {
+	t, charges := m.completeTopic(), map[*policy.Policy]policy.Charge{}
+	for _, topicPolicy := range p.all {
+		if charge := topicPolicy.ChargeFor(t); charge.Partitions > 0 {
 			if m.gaps.hasPlaceholderAt("spec.topicName") { // the placeholder may stand for any topic
 				charge.Topic = ""
 			}
-			charges[one] = charge
+			charges[topicPolicy] = charge
 		}
 	}
 	p.charges[m] = charges

@@ -14,18 +14,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// version holds either the old files, from --old, or the new files, together with their parsed contents. paths[i] is the path
+// With --old, the command compares two revisions of the files. This file finds the Kafkas, node pools and topics whose manifests
+// the change removes or moves, because Argo CD or Flux may then prune (delete) the resources along with their records.
+
+// revision holds either the old files, from --old, or the new files, together with their parsed contents. paths[i] is the path
 // under which files[i] is compared. For an old file, that is the path that it has, or would have, among the new files.
-type version struct {
+type revision struct {
 	files    []File
-	contents []content
+	contents []fileContent
 	paths    []string
-	tree     tree
+	index    fileIndex
 }
 
-// versions pairs the old files with the new ones.
-func versions(oldFiles []File, olds []content, files []File, contents []content) (old, current version) {
-	old, current = version{files: oldFiles, contents: olds}, version{files: files, contents: contents}
+// newRevisions builds the old and the new revision. An old file and its new version get the same entry in paths.
+func newRevisions(oldFiles []File, olds []fileContent, files []File, contents []fileContent) (old, current revision) {
+	old, current = revision{files: oldFiles, contents: olds}, revision{files: files, contents: contents}
 	byRelative := map[string]string{}
 	for _, f := range files {
 		current.paths, byRelative[f.Relative] = append(current.paths, f.Name), f.Name
@@ -33,15 +36,15 @@ func versions(oldFiles []File, olds []content, files []File, contents []content)
 	for _, f := range oldFiles {
 		old.paths = append(old.paths, cmp.Or(f.Successor, byRelative[f.Relative], f.Relative))
 	}
-	old.tree, current.tree = newTree(old.paths, oldFiles, olds), newTree(current.paths, files, contents)
+	old.index, current.index = newFileIndex(old.paths, oldFiles, olds), newFileIndex(current.paths, files, contents)
 	return old, current
 }
 
-// removal is an old manifest that the change removes or moves, so that Argo CD or Flux may prune, that is, delete its resource.
+// removal is an old manifest, together with the way in which the change removes or moves it.
 type removal struct {
 	*manifest
-	// successor is the path that the manifest's file has, or would have, among the new files.
-	successor string
+	// newPath is the path that the manifest's file has, or would have, among the new files.
+	newPath string
 	// droppedBy is set if the manifest still exists, but a kustomization no longer includes it. It is the path of that
 	// kustomization.
 	droppedBy string
@@ -57,27 +60,28 @@ func (r removal) describe() string {
 	return "is removed"
 }
 
-// removals compares the Kafkas, pools and topics in the old files with those in the new ones.
-type removals struct {
-	// places is the directory tree of the files. It tells which files belong to the same environment, such as dev or prod.
-	places places
+// removalChecker compares the Kafkas, pools and topics in the old files with those in the new ones.
+type removalChecker struct {
+	// pathTree is the directory tree of the files. It tells which files belong to the same environment, such as dev or prod.
+	pathTree pathTree
 	// byName indexes the new manifests by kind and name, and byTopic indexes the new KafkaTopics by the topic's name in Kafka.
-	byName  map[key][]*manifest
+	byName  map[objectKey][]*manifest
 	byTopic map[string][]*manifest
 	// oldPaths has the paths of the old manifests, by kind and name.
-	oldPaths map[key][]string
-	// olds are all old manifests that define a resource. added are the Kafkas and node pools that are new in their file.
-	olds  []removal
-	added []*manifest
-	// pools caches the result of newPools.
-	pools []*manifest
-	// unclear has an entry for each new file that could not be read completely, and so may contain unknown objects. The value is
-	// true if that problem is new, and false if the file's old version had it too.
-	unclear map[string]bool
-	// found are the manifests that were removed, and moved are those that are now in another folder. unsure has, by kind, the
-	// names of the resources that are missing but may still be defined in a file that was not read.
-	found, moved []removal
-	unsure       map[string][]string
+	oldPaths map[objectKey][]string
+	// oldManifests are all old manifests that define a resource. addedKafkasAndPools are new in their file.
+	oldManifests        []removal
+	addedKafkasAndPools []*manifest
+	// cachedNewPools caches the result of newPools.
+	cachedNewPools []*manifest
+	// partlyReadFiles has an entry for each new file that could not be read completely, and so may contain unknown objects. The
+	// value is true if that problem is new, and false if the file's old version had it too.
+	partlyReadFiles map[string]bool
+	// removedManifests are gone or have been dropped from a kustomization, and movedManifests are in another folder.
+	// possiblyRemoved has, by kind, the names of the resources that are missing but may still be defined in a file that was not
+	// read.
+	removedManifests, movedManifests []removal
+	possiblyRemoved                  map[string][]string
 }
 
 // holdsRecords reports whether deleting the resource can delete records.
@@ -85,92 +89,98 @@ func (m *manifest) holdsRecords() bool {
 	return m.kind == apiv1.KindKafkaTopic || m.kind == apiv1.KindKafka || m.kind == apiv1.KindKafkaNodePool
 }
 
-func (m *manifest) kindAndName() key { return key{kind: m.kind, name: m.name} }
+func (m *manifest) kindAndName() objectKey { return objectKey{kind: m.kind, name: m.name} }
 
-func findRemovals(old, current version) *removals {
-	r := &removals{
-		byName: map[key][]*manifest{}, byTopic: map[string][]*manifest{}, oldPaths: map[key][]string{}, unclear: map[string]bool{}, unsure: map[string][]string{},
+func findRemovals(old, current revision) *removalChecker {
+	r := &removalChecker{
+		byName: map[objectKey][]*manifest{}, byTopic: map[string][]*manifest{}, oldPaths: map[objectKey][]string{},
+		partlyReadFiles: map[string]bool{}, possiblyRemoved: map[string][]string{},
 	}
 	if len(old.files) == 0 {
 		return r
 	}
-	r.addCurrent(current)
+	r.indexNewFiles(current)
 	for i, c := range old.contents {
-		if r.unclear[old.paths[i]] && c.hidesObjects() {
-			r.unclear[old.paths[i]] = false
+		if r.partlyReadFiles[old.paths[i]] && c.mayDefineUnknownObjects() {
+			r.partlyReadFiles[old.paths[i]] = false
 		}
 		for _, m := range c.manifests {
 			r.oldPaths[m.kindAndName()] = append(r.oldPaths[m.kindAndName()], old.paths[i])
 		}
 	}
-	before, after := old.tree.inclusions(), current.tree.inclusions()
+	before, after := old.index.inclusions(), current.index.inclusions()
 	for i, c := range old.contents {
 		for _, m := range c.manifests {
 			// In a folder with a kustomization, a manifest that no kustomization includes was never deployed.
-			unused := old.tree.kustomizations[filepath.ToSlash(filepath.Dir(old.paths[i]))] != nil && len(before.of[m]) == 0
-			if m.holdsRecords() && m.definesObject() && !unused {
-				r.classify(removal{manifest: m, successor: old.paths[i]}, old.files[i], before, after)
+			neverDeployed := old.index.kustomizations[filepath.ToSlash(filepath.Dir(old.paths[i]))] != nil &&
+				len(before.kustomizationsOf[m]) == 0
+			if m.holdsRecords() && m.definesObject() && !neverDeployed {
+				r.classify(removal{manifest: m, newPath: old.paths[i]}, old.files[i], before, after)
 			}
 		}
 	}
 	for _, c := range current.contents {
 		for _, m := range c.manifests {
-			if m.kind != apiv1.KindKafkaTopic && m.holdsRecords() && m.object != nil && !m.gaps.patch && !r.existedBefore(m) {
-				r.added = append(r.added, m)
+			if m.kind != apiv1.KindKafkaTopic && m.holdsRecords() && m.object != nil && !m.gaps.isPatch && !r.existedBefore(m) {
+				r.addedKafkasAndPools = append(r.addedKafkasAndPools, m)
 			}
 		}
 	}
 	return r
 }
 
-// classify finds out what has become of an old manifest, and adds it to r.found, r.moved or r.unsure unless it is still deployed
-// as before. before and after say which kustomizations include which manifests in the old and the new files.
-func (r *removals) classify(old removal, file File, before, after inclusions) {
+// classify finds out what has become of an old manifest. Unless it is still deployed as before, it is recorded as removed, moved
+// or possibly removed. before and after say which kustomizations include which manifests in the old and the new files.
+func (r *removalChecker) classify(old removal, file File, before, after inclusions) {
 	if old.object != nil {
-		r.olds = append(r.olds, old)
+		r.oldManifests = append(r.oldManifests, old)
 	}
-	now := r.successorOf(old.manifest, old.successor)
+	successor := r.successorOf(old.manifest, old.newPath)
 	switch {
-	case now == nil && (old.object == nil || file.OutOfScope || r.mayHide(old.successor) || r.hasCopy(old.manifest, old.successor)):
-		r.unsure[old.kind] = append(r.unsure[old.kind], old.name)
-	case now == nil:
-		r.found = append(r.found, old)
+	case successor == nil &&
+		(old.object == nil || file.OutOfScope || r.mayBeInPartlyReadFile(old.newPath) || r.hasCopy(old.manifest, old.newPath)):
+		r.possiblyRemoved[old.kind] = append(r.possiblyRemoved[old.kind], old.name)
+	case successor == nil:
+		r.removedManifests = append(r.removedManifests, old)
 	case old.object == nil:
 	default:
-		r.classifyRemaining(old, now, before, after)
+		r.classifyRemaining(old, successor, before, after)
 	}
 }
 
 // classifyRemaining finds out whether a manifest that still exists has left the folder or the kustomization that deploys it.
-func (r *removals) classifyRemaining(old removal, now *manifest, before, after inclusions) {
-	from, to := filepath.Dir(old.successor), filepath.Dir(now.file)
-	dropped := before.droppedFrom(old.manifest, after)
-	joined := slices.DeleteFunc(after.roots(now), func(root string) bool { return slices.Contains(before.of[old.manifest], root) })
+func (r *removalChecker) classifyRemaining(old removal, successor *manifest, before, after inclusions) {
+	from, to := filepath.Dir(old.newPath), filepath.Dir(successor.file)
+	droppingFolder := before.droppedFrom(old.manifest, after)
+	newRoots := slices.DeleteFunc(after.rootsOf(successor),
+		func(root string) bool { return slices.Contains(before.kustomizationsOf[old.manifest], root) })
 	switch {
-	case dropped != "" && len(joined) > 0 && r.together(filepath.FromSlash(dropped), filepath.FromSlash(joined[0])):
-		old.droppedBy, old.movedTo = before.file(dropped), filepath.FromSlash(joined[0])
-		r.moved = append(r.moved, old)
-	case dropped != "":
-		old.droppedBy = before.file(dropped)
-		r.found = append(r.found, old)
-	case from == to || now.file == Stdin:
-	case !slices.ContainsFunc(before.roots(old.manifest), func(root string) bool { return slices.Contains(after.of[now], root) }):
+	case droppingFolder != "" && len(newRoots) > 0 &&
+		r.inSameEnvironment(filepath.FromSlash(droppingFolder), filepath.FromSlash(newRoots[0])):
+		old.droppedBy, old.movedTo = before.kustomizationFile(droppingFolder), filepath.FromSlash(newRoots[0])
+		r.movedManifests = append(r.movedManifests, old)
+	case droppingFolder != "":
+		old.droppedBy = before.kustomizationFile(droppingFolder)
+		r.removedManifests = append(r.removedManifests, old)
+	case from == to || successor.file == Stdin:
+	case !slices.ContainsFunc(before.rootsOf(old.manifest),
+		func(root string) bool { return slices.Contains(after.kustomizationsOf[successor], root) }):
 		old.movedTo = to
-		r.moved = append(r.moved, old)
+		r.movedManifests = append(r.movedManifests, old)
 	}
 }
 
-// addCurrent indexes the new files.
-func (r *removals) addCurrent(current version) {
+// indexNewFiles indexes the new files.
+func (r *removalChecker) indexNewFiles(current revision) {
 	var all []*manifest
 	for i, c := range current.contents {
-		if c.hidesObjects() {
-			r.unclear[current.paths[i]] = true
+		if c.mayDefineUnknownObjects() {
+			r.partlyReadFiles[current.paths[i]] = true
 		}
 		all = append(all, c.manifests...)
 	}
 	for _, m := range all {
-		if !m.holdsRecords() || m.gaps.patch || m.gaps.assertion {
+		if !m.holdsRecords() || m.gaps.isPatch || m.gaps.isAssertion {
 			continue
 		}
 		r.byName[m.kindAndName()] = append(r.byName[m.kindAndName()], m)
@@ -178,13 +188,13 @@ func (r *removals) addCurrent(current version) {
 			r.byTopic[t.EffectiveName()] = append(r.byTopic[t.EffectiveName()], m)
 		}
 	}
-	r.places = newPlaces(all, func(m *manifest) string { return m.file })
+	r.pathTree = newPathTree(all, func(m *manifest) string { return m.file })
 }
 
-// hidesObjects reports whether a file may define objects whose names are unknown, for example because it has a syntax error or a
-// placeholder in a name.
-func (c content) hidesObjects() bool {
-	return c.failed || len(c.unread) > 0 ||
+// mayDefineUnknownObjects reports whether a file may define objects whose names are unknown, for example because it has a syntax
+// error or a placeholder in a name.
+func (c fileContent) mayDefineUnknownObjects() bool {
+	return c.readFailed || len(c.uncheckedTemplates) > 0 ||
 		slices.ContainsFunc(c.messages, func(m Message) bool { return m.Severity == Error }) ||
 		slices.ContainsFunc(c.manifests, func(m *manifest) bool {
 			return validation.NewObject(m.kind) == nil || m.holdsRecords() && (m.name == "" || m.gaps.hasPlaceholderAt("metadata.name"))
@@ -194,68 +204,75 @@ func (c content) hidesObjects() bool {
 // definesObject reports whether applying a manifest is certain to create a resource with the name and the annotations as written.
 // That is not so for patches, templates, invalid names, and placeholders in these fields.
 func (m *manifest) definesObject() bool {
-	rejected := slices.ContainsFunc(m.faults, func(f rule.Finding) bool { return f.Rule == ruleMetadata && f.Path.String() == "metadata.name" })
-	return !rejected && !m.partial() && !m.doc.template && !slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool {
-		return p.at == "metadata.name" || p.at == "spec.topicName" || m.gaps.vague && within(p.at, "metadata.annotations")
-	})
+	hasInvalidName := slices.ContainsFunc(m.writingMistakes,
+		func(f rule.Finding) bool { return f.Rule == ruleMetadata && f.Path.String() == "metadata.name" })
+	return !hasInvalidName && !m.isPartial() && !m.doc.isTemplate &&
+		!slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool {
+			return p.path == "metadata.name" || p.path == "spec.topicName" ||
+				m.gaps.decisiveValueUnknown && isFieldWithin(p.path, "metadata.annotations")
+		})
 }
 
 // successorOf returns the new manifest that defines the same resource as an old manifest, either in the file at path or in a file
 // that it has moved to. It returns nil if there is none.
-func (r *removals) successorOf(old *manifest, path string) (found *manifest) {
+func (r *removalChecker) successorOf(old *manifest, path string) (found *manifest) {
 	for _, m := range r.byName[old.kindAndName()] {
-		if sameNamespace(old, m) && (m.file == path || found == nil && !r.existedBefore(m) && r.movedFrom(path, m)) {
+		if mayShareNamespace(old, m) && (m.file == path || found == nil && !r.existedBefore(m) && r.mayHaveMovedFrom(path, m)) {
 			found = m
 		}
 	}
 	return found
 }
 
-// movedFrom reports whether manifest m may have been moved from the file at path. A manifest in another environment counts as
-// moved only if the environment may have been renamed.
-func (r *removals) movedFrom(path string, m *manifest) bool {
-	from, to := r.places.file(path), r.places.file(m.file)
-	mine, theirs := divergence(from, to)
-	hasOwnPredecessor := slices.ContainsFunc(r.oldPaths[m.kindAndName()], func(other string) bool { return r.together(other, m.file) })
-	return !from.inOtherEnvironment(to) || !hasOwnPredecessor && !disjoint(from.stagesUpTo(mine), to.stagesUpTo(theirs))
+// mayHaveMovedFrom reports whether manifest m may have been moved from the file at path. Within one environment, that is always
+// possible. Across environments, it is possible only if the environment may have been renamed: the environment of m did not
+// define the resource before, and the two paths do not name different stages, such as dev and prod.
+func (r *removalChecker) mayHaveMovedFrom(path string, m *manifest) bool {
+	from, to := r.pathTree.nodeAt(path), r.pathTree.nodeAt(m.file)
+	fromBranch, toBranch := divergence(from, to)
+	hasOwnPredecessor := slices.ContainsFunc(r.oldPaths[m.kindAndName()],
+		func(other string) bool { return r.inSameEnvironment(other, m.file) })
+	return !from.inOtherEnvironment(to) ||
+		!hasOwnPredecessor && !areDifferentStages(from.stagesUpTo(fromBranch), to.stagesUpTo(toBranch))
 }
 
 // hasCopy reports whether another file also defines the resource, and does not clearly belong to another environment.
-func (r *removals) hasCopy(old *manifest, path string) bool {
+func (r *removalChecker) hasCopy(old *manifest, path string) bool {
 	return slices.ContainsFunc(r.byName[old.kindAndName()], func(m *manifest) bool {
-		return sameNamespace(old, m) && m.clusterName() == old.clusterName() && r.together(path, m.file)
+		return mayShareNamespace(old, m) && m.clusterName() == old.clusterName() && r.inSameEnvironment(path, m.file)
 	})
 }
 
-func (r *removals) existedBefore(m *manifest) bool {
+// existedBefore reports whether the old version of m's file already defined the same resource.
+func (r *removalChecker) existedBefore(m *manifest) bool {
 	return slices.Contains(r.oldPaths[m.kindAndName()], m.file)
 }
 
-// together reports whether the files at two paths belong to the same environment, and so are applied together.
-func (r *removals) together(a, b string) bool {
-	return !r.places.file(a).inOtherEnvironment(r.places.file(b))
+// inSameEnvironment reports whether the files at two paths belong to the same environment, and so are applied together.
+func (r *removalChecker) inSameEnvironment(a, b string) bool {
+	return !r.pathTree.nodeAt(a).inOtherEnvironment(r.pathTree.nodeAt(b))
 }
 
-// sameNamespace reports whether two manifests may be in the same namespace. A missing namespace or a placeholder matches any
+// mayShareNamespace reports whether two manifests may be in the same namespace. A missing namespace or a placeholder matches any
 // namespace.
-func sameNamespace(a, b *manifest) bool {
-	open := func(m *manifest) bool { return m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace") }
-	return a.namespace == b.namespace || open(a) || open(b)
+func mayShareNamespace(a, b *manifest) bool {
+	isUnspecified := func(m *manifest) bool { return m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace") }
+	return a.namespace == b.namespace || isUnspecified(a) || isUnspecified(b)
 }
 
-// mayHide reports whether a manifest that was at path may now be in a file that could not be read.
-func (r *removals) mayHide(path string) bool {
-	for file, isNew := range r.unclear {
-		if file == path || isNew && r.together(path, file) {
+// mayBeInPartlyReadFile reports whether a manifest that was at path may now be in a file that could not be read.
+func (r *removalChecker) mayBeInPartlyReadFile(path string) bool {
+	for file, isNew := range r.partlyReadFiles {
+		if file == path || isNew && r.inSameEnvironment(path, file) {
 			return true
 		}
 	}
 	return false
 }
 
-// topics returns the manifests of the removed topics.
-func (r *removals) topics() (all []*manifest) {
-	for _, removed := range r.found {
+// removedTopics returns the manifests of the removed topics.
+func (r *removalChecker) removedTopics() (all []*manifest) {
+	for _, removed := range r.removedManifests {
 		if removed.kind == apiv1.KindKafkaTopic {
 			all = append(all, removed.manifest)
 		}
@@ -263,29 +280,30 @@ func (r *removals) topics() (all []*manifest) {
 	return all
 }
 
-func (r *removals) messages(s *set, req Request) []Message {
+// messages returns all messages about removed and moved manifests, and about changed controllers.
+func (r *removalChecker) messages(s *objectSet, req Request) []Message {
 	var messages []Message
-	for _, removed := range r.found {
-		messages = append(messages, removed.messages(r.check(removed, s, req))...)
+	for _, removed := range r.removedManifests {
+		messages = append(messages, removed.messages(r.checkRemoval(removed, s, req))...)
 	}
-	for _, kind := range slices.Sorted(maps.Keys(r.unsure)) {
+	for _, kind := range slices.Sorted(maps.Keys(r.possiblyRemoved)) {
 		messages = append(messages, Message{Severity: Note, Text: fmt.Sprintf(
 			"cannot tell whether this change removes the %s: a definition may remain in a template, in a file that was not read, or in a second copy",
-			words.Named(kind, r.unsure[kind], words.Few))})
+			words.Named(kind, r.possiblyRemoved[kind], words.Few))})
 	}
-	return slices.Concat(messages, r.moveMessages(s, req), r.controllerMessages())
+	return slices.Concat(messages, r.warnAboutMoves(s, req), r.warnAboutChangedControllers())
 }
 
 func (r removal) messages(found []rule.Finding) []Message {
 	messages := r.manifest.messages(found)
 	for i := range messages {
-		messages[i].removedFrom = cmp.Or(r.droppedBy, r.successor)
+		messages[i].removedFrom = cmp.Or(r.droppedBy, r.newPath)
 	}
 	return messages
 }
 
-func (r *removals) check(removed removal, s *set, req Request) (found []rule.Finding) {
-	if exemptFromPruning(removed.object) {
+func (r *removalChecker) checkRemoval(removed removal, s *objectSet, req Request) (found []rule.Finding) {
+	if isExemptFromPruning(removed.object) {
 		return nil
 	}
 	switch o := removed.object.(type) {
@@ -305,8 +323,8 @@ func (r *removals) check(removed removal, s *set, req Request) (found []rule.Fin
 	return found
 }
 
-// refusedDeletion returns the findings with which admission would refuse the deletion of the resource, if any.
-func (r removal) refusedDeletion(related rule.Related) []rule.Finding {
+// deletionRefusals returns the findings with which admission would refuse the deletion of the resource, if any.
+func (r removal) deletionRefusals(related rule.Related) []rule.Finding {
 	refusals := validation.ValidateDeletion(r.object, related).Refusals
 	for i := range refusals {
 		refusals[i].Message = "the manifest " + r.describe() + ", but " + refusals[i].Message

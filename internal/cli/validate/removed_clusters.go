@@ -16,6 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file warns about changes between the --old files and the new files that endanger a whole Kafka cluster: a removed Kafka or
+// node pool, which Argo CD or Flux would prune (delete), and a changed set of controllers.
+
 const (
 	ruleKafkaRemoved       = "kafka-removed"
 	rulePoolRemoved        = "pool-removed"
@@ -32,9 +35,9 @@ func (m *manifest) kafkaName() string {
 
 // oldCluster returns the previous versions, from --old, of the Kafka, the node pools and the topics of the cluster that m belongs
 // to. It considers only files in the same environment as the file at path.
-func (r *removals) oldCluster(m *manifest, path string) (related rule.Related) {
-	for _, old := range r.olds {
-		if old.kafkaName() != m.kafkaName() || !sameNamespace(old.manifest, m) || !r.together(old.successor, path) {
+func (r *removalChecker) oldCluster(m *manifest, path string) (related rule.Related) {
+	for _, old := range r.oldManifests {
+		if old.kafkaName() != m.kafkaName() || !mayShareNamespace(old.manifest, m) || !r.inSameEnvironment(old.newPath, path) {
 			continue
 		}
 		switch o := old.object.(type) {
@@ -53,43 +56,44 @@ func (r *removals) oldCluster(m *manifest, path string) (related rule.Related) {
 
 // describeRemovalOrRename returns the words that follow "the manifest" in a message, such as "is removed". If a new manifest of
 // the same kind has taken the removed manifest's place in its file, the words name that replacement.
-func (r *removals) describeRemovalOrRename(removed removal) string {
-	for _, m := range r.added {
-		if m.kind == removed.kind && m.name != removed.name && m.file == removed.successor && removed.droppedBy == "" {
+func (r *removalChecker) describeRemovalOrRename(removed removal) string {
+	for _, m := range r.addedKafkasAndPools {
+		if m.kind == removed.kind && m.name != removed.name && m.file == removed.newPath && removed.droppedBy == "" {
 			return "is replaced by " + m.name + ", which starts with empty disks"
 		}
 	}
 	return removed.describe()
 }
 
-func (r *removals) checkKafka(removed removal, kafka *apiv1.Kafka) []rule.Finding {
-	related := r.oldCluster(removed.manifest, removed.successor)
-	if refusals := removed.refusedDeletion(related); len(refusals) > 0 {
+func (r *removalChecker) checkKafka(removed removal, kafka *apiv1.Kafka) []rule.Finding {
+	related := r.oldCluster(removed.manifest, removed.newPath)
+	if refusals := removed.deletionRefusals(related); len(refusals) > 0 {
 		return refusals
 	}
-	disks := "it has no node pools among the files, so check whether its storage has deleteClaim: true"
+	diskOutcome := "it has no node pools among the files, so check whether its storage has deleteClaim: true"
 	if len(related.Pools) > 0 {
-		disks = describeDiskDeletion(related.Pools)
+		diskOutcome = describeDiskDeletion(related.Pools)
 	}
 	return []rule.Finding{{
 		Rule: ruleKafkaRemoved, Path: field.NewPath("metadata", "name"), Value: kafka.Name,
-		Message: fmt.Sprintf("the manifest %s: pruning the resource stops the whole cluster, and %s", r.describeRemovalOrRename(removed), disks),
+		Message: fmt.Sprintf("the manifest %s: pruning the resource stops the whole cluster, and %s",
+			r.describeRemovalOrRename(removed), diskOutcome),
 	}}
 }
 
-func (r *removals) checkPool(removed removal, pool *apiv1.KafkaNodePool) []rule.Finding {
+func (r *removalChecker) checkPool(removed removal, pool *apiv1.KafkaNodePool) []rule.Finding {
 	if replicas, known := nodepool.DesiredReplicas(pool); known && replicas == 0 {
 		return nil
 	}
-	kafka := r.oldCluster(removed.manifest, removed.successor).Kafka
+	kafka := r.oldCluster(removed.manifest, removed.newPath).Kafka
 	if protection.Protected(kafka) {
-		if refusals := removed.refusedDeletion(rule.Related{Kafka: kafka}); len(refusals) > 0 {
+		if refusals := removed.deletionRefusals(rule.Related{Kafka: kafka}); len(refusals) > 0 {
 			return refusals
 		}
 	}
 	advice := "; while the Kafka exists, admission refuses this, so first scale the pool to 0 in a separate change"
 	switch {
-	case slices.ContainsFunc(r.found, func(other removal) bool { return kafka != nil && other.object == kafka }):
+	case slices.ContainsFunc(r.removedManifests, func(other removal) bool { return kafka != nil && other.object == kafka }):
 		advice = ""
 	case nodepool.IsController(pool):
 		advice = "; the pool has controllers, so admission refuses this while the Kafka exists"
@@ -102,30 +106,31 @@ func (r *removals) checkPool(removed removal, pool *apiv1.KafkaNodePool) []rule.
 
 // describeDiskDeletion describes whether deleting the node pools also deletes their disks.
 func describeDiskDeletion(pools []apiv1.KafkaNodePool) string {
-	var deleted []string
+	var poolsLosingDisks []string
 	cause := "ephemeral storage"
 	for i := range pools {
 		for _, v := range brokerconfig.Volumes(&pools[i], nodepool.Node{}) {
 			if v.DeleteClaim {
 				cause = "deleteClaim: true"
 			}
-			if (v.DeleteClaim || v.ClaimName == "") && !slices.Contains(deleted, pools[i].Name) {
-				deleted = append(deleted, pools[i].Name)
+			if (v.DeleteClaim || v.ClaimName == "") && !slices.Contains(poolsLosingDisks, pools[i].Name) {
+				poolsLosingDisks = append(poolsLosingDisks, pools[i].Name)
 			}
 		}
 	}
-	if len(deleted) == 0 {
+	if len(poolsLosingDisks) == 0 {
 		return "the PVCs stay (deleteClaim is false)"
 	}
-	return fmt.Sprintf("the disks of %s are deleted with all their records (%s)", words.Named("KafkaNodePool", deleted, words.Few), cause)
+	return fmt.Sprintf("the disks of %s are deleted with all their records (%s)",
+		words.Named("KafkaNodePool", poolsLosingDisks, words.Few), cause)
 }
 
-// controllerMessages returns one warning for each cluster whose node pools have other controllers than in the old files, because
-// the voters of a running quorum cannot change. The admission rule for this applies only if the Kafka's status shows that the
-// cluster is running. Manifests in Git have no status, so the presence of the cluster in the old files is taken as evidence
-// instead. The removal of a whole cluster has its own warning.
-func (r *removals) controllerMessages() (messages []Message) {
-	said := map[string]bool{}
+// warnAboutChangedControllers warns about each cluster whose controllers differ from those in the old files, because the voters
+// of a running quorum cannot change. The admission rule for this applies only if the Kafka's status shows that the cluster is
+// running. Manifests in Git have no status, so a cluster that is in the old files is assumed to be running. The removal of a
+// whole cluster has its own warning.
+func (r *removalChecker) warnAboutChangedControllers() (messages []Message) {
+	reportedTexts := map[string]bool{}
 	for _, m := range r.newPools() {
 		pool := m.object.(*apiv1.KafkaNodePool)
 		old := r.oldCluster(m, m.file)
@@ -137,14 +142,14 @@ func (r *removals) controllerMessages() (messages []Message) {
 			countControllers(before, &old.Pools[i])
 		}
 		for _, other := range r.newPools() {
-			if other.kafkaName() == m.kafkaName() && sameNamespace(other, m) && r.together(other.file, m.file) {
+			if other.kafkaName() == m.kafkaName() && mayShareNamespace(other, m) && r.inSameEnvironment(other.file, m.file) {
 				countControllers(after, other.object.(*apiv1.KafkaNodePool))
 			}
 		}
 		text := fmt.Sprintf("the controllers of Kafka %s change from %s to %s: the voters of a running quorum cannot change, so the cluster can lose "+
 			"its quorum and its metadata; keep the controllers, unless the cluster was never deployed", m.kafkaName(), describeControllers(before), describeControllers(after))
-		if len(before) > 0 && before[pool.Name] != after[pool.Name] && !said[text] {
-			said[text] = true
+		if len(before) > 0 && before[pool.Name] != after[pool.Name] && !reportedTexts[text] {
+			reportedTexts[text] = true
 			messages = append(messages, m.message(rule.Finding{Rule: ruleControllersChanged, Path: field.NewPath("spec", "replicas"), Message: text}))
 		}
 	}
@@ -153,17 +158,19 @@ func (r *removals) controllerMessages() (messages []Message) {
 
 // newPools returns the node pools in the new files whose roles and replicas are certain, and so depend on no placeholder or
 // patch.
-func (r *removals) newPools() []*manifest {
-	if r.pools == nil {
-		r.pools = []*manifest{}
+func (r *removalChecker) newPools() []*manifest {
+	if r.cachedNewPools == nil {
+		r.cachedNewPools = []*manifest{}
 		for _, m := range slices.Concat(slices.Collect(maps.Values(r.byName))...) {
-			if m.kind == apiv1.KindKafkaNodePool && m.object != nil && m.definesObject() && !m.gaps.vague && !m.gaps.hasPlaceholderAt("spec.replicas") && m.kafkaName() != "" {
-				r.pools = append(r.pools, m)
+			if m.kind == apiv1.KindKafkaNodePool && m.object != nil && m.definesObject() && !m.gaps.decisiveValueUnknown &&
+				!m.gaps.hasPlaceholderAt("spec.replicas") && m.kafkaName() != "" {
+				r.cachedNewPools = append(r.cachedNewPools, m)
 			}
 		}
-		slices.SortFunc(r.pools, func(a, b *manifest) int { return cmp.Or(cmp.Compare(a.file, b.file), cmp.Compare(a.line(), b.line())) })
+		slices.SortFunc(r.cachedNewPools,
+			func(a, b *manifest) int { return cmp.Or(cmp.Compare(a.file, b.file), cmp.Compare(a.line(), b.line())) })
 	}
-	return r.pools
+	return r.cachedNewPools
 }
 
 func countControllers(counts map[string]int64, pool *apiv1.KafkaNodePool) {

@@ -14,23 +14,24 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-const ruleRemoved = "topic-removed"
+const ruleTopicRemoved = "topic-removed"
 
 // checkTopic returns the findings for a KafkaTopic whose manifest the change removes. Argo CD or Flux will then delete the
 // resource. The result is a refusal if the admission webhook would refuse that deletion, a warning if it would delete the topic
 // in Kafka, and empty if the topic is safe.
-func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req Request) []rule.Finding {
+func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *objectSet, req Request) []rule.Finding {
 	if !effective.MayBeManaged(t) {
 		return nil
 	}
-	related := removed.related(t, s, req)
-	if refusals := removed.refusedDeletion(related); len(refusals) > 0 {
+	related := removed.findRelated(t, s, req)
+	if refusals := removed.deletionRefusals(related); len(refusals) > 0 {
 		return refusals
 	}
-	what, advice := removed.describe(), ""
+	whatHappened, advice := removed.describe(), ""
 	for _, other := range r.byTopic[t.EffectiveName()] {
 		switch {
-		case other.name == t.Name, other.clusterName() != removed.clusterName() || !sameNamespace(removed.manifest, other) || !r.together(removed.successor, other.file):
+		case other.name == t.Name, other.clusterName() != removed.clusterName() || !mayShareNamespace(removed.manifest, other) ||
+			!r.inSameEnvironment(removed.newPath, other.file):
 		case r.existedBefore(other) && related.TopicOperator() == effective.Sluice:
 			return nil // another KafkaTopic already names this topic, so Sluice does not delete the topic
 		case r.existedBefore(other):
@@ -38,35 +39,41 @@ func (r *removals) checkTopic(removed removal, t *apiv1.KafkaTopic, s *set, req 
 		default:
 			// A new KafkaTopic names the same topic, so the resource was renamed. The admission webhook refuses the new resource
 			// for as long as the old one manages the topic.
-			what, advice = "is renamed to "+other.name, fmt.Sprintf(` (to hand the topic over, first apply %s: "false")`, apiv1.AnnotationManaged)
+			whatHappened, advice = "is renamed to "+other.name, fmt.Sprintf(` (to hand the topic over, first apply %s: "false")`,
+				apiv1.AnnotationManaged)
 		}
 	}
-	protected := slices.ContainsFunc(related.Topics, func(o apiv1.KafkaTopic) bool { return o.Protected() && o.ClaimedName() == t.ClaimedName() })
+	hasProtectedDuplicate := slices.ContainsFunc(related.Topics,
+		func(o apiv1.KafkaTopic) bool { return o.Protected() && o.ClaimedName() == t.ClaimedName() })
+	// Decide whether the topic survives the deletion of its resource, which depends on the operator that manages it. The empty
+	// case is the normal one: nothing keeps the topic, so the warning needs no further explanation.
 	switch operator := related.TopicOperator(); {
 	case !t.Managed() && operator != effective.Sluice:
 		advice += fmt.Sprintf(`, because Strimzi's Topic Operator accepts %s: "false" only in lowercase`, apiv1.AnnotationManaged)
-	case !topicplan.OutlivesResource(t) && (!protected || what != removed.describe()):
+	case !topicplan.OutlivesResource(t) && (!hasProtectedDuplicate || whatHappened != removed.describe()):
 	case operator != effective.Strimzi:
 		return nil
 	default:
 		advice += ", because only Sluice would keep it, and Strimzi's topic operator manages it"
 	}
 	return []rule.Finding{{
-		Rule: ruleRemoved, Path: field.NewPath("metadata", "name"), Value: t.Name, Losses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.EffectiveName()}},
-		Message: fmt.Sprintf("the manifest %s: pruning the resource deletes the topic %s with all its records%s", what, t.EffectiveName(), advice),
+		Rule: ruleTopicRemoved, Path: field.NewPath("metadata", "name"), Value: t.Name,
+		Losses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.EffectiveName()}},
+		Message: fmt.Sprintf("the manifest %s: pruning the resource deletes the topic %s with all its records%s", whatHappened,
+			t.EffectiveName(), advice),
 	}}
 }
 
-// related finds, among the new files, the Kafka of a removed topic and the other KafkaTopics for the same topic.
-func (r removal) related(t *apiv1.KafkaTopic, s *set, req Request) rule.Related {
-	s.places.file(r.successor)
-	l := &lookup{set: s, from: &manifest{key: r.key, file: r.successor}, external: req.ExternalClusters}
+// findRelated finds, among the new files, the Kafka of a removed topic and the other KafkaTopics for the same topic.
+func (r removal) findRelated(t *apiv1.KafkaTopic, s *objectSet, req Request) rule.Related {
+	s.pathTree.nodeAt(r.newPath)
+	l := &relatedLookup{set: s, subject: &manifest{objectKey: r.objectKey, file: r.newPath}, externalClusters: req.ExternalClusters}
 	related := rule.Related{External: slices.Contains(req.ExternalClusters, r.clusterName()), Topics: l.similarTopics(t)}
 	related.Kafka, _ = l.Kafka(context.Background(), r.namespace, r.clusterName())
 	return related
 }
 
-// deletedWithResource reports whether deleting a KafkaTopic may also delete the topic in Kafka.
-func deletedWithResource(t *apiv1.KafkaTopic, operator effective.Operator) bool {
+// isDeletedWithResource reports whether deleting a KafkaTopic may also delete the topic in Kafka.
+func isDeletedWithResource(t *apiv1.KafkaTopic, operator effective.Operator) bool {
 	return effective.MayBeManaged(t) && (operator == effective.Strimzi || !topicplan.OutlivesResource(t))
 }

@@ -11,32 +11,32 @@ import (
 // so this rule can cause most of a repository's warnings.
 const ruleEphemeral = "pool-storage-ephemeral"
 
-// withoutRepetitions merges all warnings of ruleEphemeral into the first one, to keep the text output short.
-func withoutRepetitions(messages []Message) []Message {
-	repeats := func(m Message) bool { return m.Rule == ruleEphemeral && m.Severity == Warning }
-	first := slices.IndexFunc(messages, repeats)
+// mergeEphemeralWarnings merges all warnings of ruleEphemeral into the first one, to keep the text output short.
+func mergeEphemeralWarnings(messages []Message) []Message {
+	isEphemeralWarning := func(m Message) bool { return m.Rule == ruleEphemeral && m.Severity == Warning }
+	first := slices.IndexFunc(messages, isEphemeralWarning)
 	if first < 0 {
 		return messages
 	}
 	kept := slices.Clone(messages[:first+1])
-	var others []string
+	var otherLocations []string
 	for _, m := range messages[first+1:] {
 		switch {
-		case !repeats(m):
+		case !isEphemeralWarning(m):
 			kept = append(kept, m)
 		case m.File == "": // a stored object
-			others = append(others, m.Namespace+"/"+m.Name)
+			otherLocations = append(otherLocations, m.Namespace+"/"+m.Name)
 		default:
-			others = append(others, m.place())
+			otherLocations = append(otherLocations, m.location())
 		}
 	}
-	if len(others) == 0 {
+	if len(otherLocations) == 0 {
 		return messages
 	}
-	where := words.List(others, words.Few)
-	if len(others) > words.Few {
+	where := words.List(otherLocations, words.Few)
+	if len(otherLocations) > words.Few {
 		where += "; -o json lists all"
 	}
-	kept[first].addClause(fmt.Sprintf("this also applies to %s (%s)", words.Count(len(others), "other pool"), where))
+	kept[first].addClause(fmt.Sprintf("this also applies to %s (%s)", words.Count(len(otherLocations), "other pool"), where))
 	return kept
 }

@@ -32,8 +32,8 @@ type Report struct {
 	// Messages are sorted by file and line.
 	Messages []Message
 
-	// stored is true if the objects were read from a Kubernetes cluster, and not from files.
-	stored bool
+	// checksStoredObjects is true if the objects were read from a Kubernetes cluster, and not from files.
+	checksStoredObjects bool
 }
 
 // Count returns how many messages of a severity there are.
@@ -71,31 +71,32 @@ func (r *Report) Summary() string {
 	kinds := slices.SortedFunc(maps.Keys(r.Skipped), func(a, b string) int {
 		return cmp.Or(cmp.Compare(r.Skipped[b], r.Skipped[a]), cmp.Compare(a, b))
 	})
-	var what []string
+	var kindCounts []string
 	for i, k := range kinds {
 		skipped += r.Skipped[k]
-		if i < fewKinds {
-			what = append(what, fmt.Sprintf("%d %s", r.Skipped[k], k))
+		if i < maxListedKinds {
+			kindCounts = append(kindCounts, fmt.Sprintf("%d %s", r.Skipped[k], k))
 		}
 	}
-	if len(kinds) > fewKinds {
-		what = append(what, fmt.Sprintf("and of %d more kinds", len(kinds)-fewKinds))
+	if len(kinds) > maxListedKinds {
+		kindCounts = append(kindCounts, fmt.Sprintf("and of %d more kinds", len(kinds)-maxListedKinds))
 	}
 	s := fmt.Sprintf("%s checked in %s: %s, %s",
-		words.Count(len(r.Objects), "object"), r.sources(),
+		words.Count(len(r.Objects), "object"), r.describeSources(),
 		words.Count(r.Count(Error), "error"), words.Count(r.Count(Warning), "warning"))
 	if n := r.Count(Note); n > 0 {
 		s += ", " + words.Count(n, "note")
 	}
 	if skipped > 0 {
-		s += fmt.Sprintf("; %s of other kinds skipped (%s)", words.Count(skipped, "document"), plainText(strings.Join(what, ", ")))
+		s += fmt.Sprintf("; %s of other kinds skipped (%s)", words.Count(skipped, "document"),
+			plainText(strings.Join(kindCounts, ", ")))
 	}
 	return s
 }
 
-// sources describes where the objects came from, such as "3 files" or "2 namespaces".
-func (r *Report) sources() string {
-	if !r.stored {
+// describeSources describes where the objects came from, such as "3 files" or "2 namespaces".
+func (r *Report) describeSources() string {
+	if !r.checksStoredObjects {
 		return words.Count(r.Files, "file")
 	}
 	namespaces := map[string]bool{}
@@ -105,5 +106,5 @@ func (r *Report) sources() string {
 	return words.Count(len(namespaces), "namespace")
 }
 
-// fewKinds is how many of the skipped kinds the summary names.
-const fewKinds = 5
+// maxListedKinds is how many of the skipped kinds the summary names.
+const maxListedKinds = 5

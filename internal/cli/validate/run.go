@@ -42,7 +42,7 @@ type Request struct {
 	Progress Progress
 }
 
-// Progress receives the progress of a run.
+// Progress receives progress updates from Run.
 type Progress interface {
 	Start(steps int)
 	Step()
@@ -52,72 +52,75 @@ type Progress interface {
 // that a file or the cluster could not be read. The report then covers the remaining files, and is nil only if nothing could be
 // validated.
 func Run(ctx context.Context, req Request) (*Report, error) {
-	files, oldFiles := distinct(req.Files), distinct(req.Old)
+	files, oldFiles := distinctFiles(req.Files), distinctFiles(req.Old)
 	if req.Progress != nil {
 		req.Progress.Start(2 * len(files))
 	}
 	// To save memory, KafkaTopics are reduced to stubs with few fields until they are validated. That is not done if a Kubernetes
 	// cluster is used, because the comparison with the schema of its CRDs needs the complete objects.
-	contents, unread := readAll(ctx, files, req, req.Cluster == nil)
-	olds, oldUnread := readAll(ctx, oldFiles, Request{Namespace: req.Namespace}, false)
-	if err := cmp.Or(interrupted(ctx), oldUnread); err != nil {
+	contents, readErr := readAll(ctx, files, req, req.Cluster == nil)
+	olds, oldReadErr := readAll(ctx, oldFiles, Request{Namespace: req.Namespace}, false)
+	if err := cmp.Or(interruptionError(ctx), oldReadErr); err != nil {
 		return nil, err
 	}
 	var manifests []*manifest
 	report := &Report{Skipped: map[string]int{}}
-	published := map[key]facts.Cluster{}
+	factsInFiles := map[objectKey]facts.Cluster{}
 	for i, c := range contents {
 		if files[i].Skipped == nil && !files[i].Template {
 			report.Files++
 		}
 		manifests = append(manifests, c.manifests...)
-		maps.Copy(published, c.facts)
+		maps.Copy(factsInFiles, c.facts)
 		report.Messages = append(report.Messages, c.messages...)
-		for what, n := range c.skipped {
-			report.Skipped[what] += n
+		for category, n := range c.skipped {
+			report.Skipped[category] += n
 		}
 	}
 	incomplete, note := noteIncomplete(contents)
-	report.Incomplete, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests), noteRemovedKinds(report.Skipped), noteOldTooLarge(olds))
+	report.Incomplete, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests),
+		noteRemovedKinds(report.Skipped), noteOversizedOldFiles(olds))
 	live, err := readCluster(ctx, req.Cluster, manifests)
 	if err != nil {
 		return nil, err
 	}
 	report.Messages = append(report.Messages, live.messages...)
-	maps.Copy(live.facts, published)
+	maps.Copy(live.facts, factsInFiles)
 	pairWithOldVersions(manifests, olds, live, req.Old != nil)
 	notes, err := readSchemasAndOldObjects(ctx, req.Cluster, manifests, req.Old != nil)
 	if err != nil {
 		return nil, err
 	}
 	report.Messages = append(report.Messages, notes...)
-	if err := addCertManager(&req.Rules, req.Cluster, manifests); err != nil {
+	if err := detectMissingCertManager(&req.Rules, req.Cluster, manifests); err != nil {
 		return nil, err
 	}
-	s := newSet(manifests, asRelatedObjects(manifests), live)
+	s := newObjectSet(manifests, asRelatedObjects(manifests), live)
 	s.policies.all = req.Policies
-	old, current := versions(oldFiles, olds, files, contents)
-	removed := findRemovals(old, current)
-	if s.kafka, notes, err = readKafka(ctx, req, slices.Concat(manifests, removed.topics())); err != nil {
+	old, current := newRevisions(oldFiles, olds, files, contents)
+	removals := findRemovals(old, current)
+	if s.kafka, notes, err = readKafka(ctx, req, slices.Concat(manifests, removals.removedTopics())); err != nil {
 		return nil, err
 	}
-	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnSkipped(manifests), validateAll(ctx, contents, s, req), removed.messages(s, req))
-	report.Messages = append(report.Messages, slices.Concat(s.policies.noteRefusedIfExternal(), noteNotCompared(old, current, removed))...)
-	s.kafka.addFigures(ctx, report.Messages)
-	if err := interrupted(ctx); err != nil {
+	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnAboutSkippedPolicies(manifests),
+		validateAll(ctx, contents, s, req), removals.messages(s, req))
+	report.Messages = append(report.Messages,
+		slices.Concat(s.policies.noteRefusedIfExternal(), noteNotCompared(old, current, removals))...)
+	s.kafka.addLossFigures(ctx, report.Messages)
+	if err := interruptionError(ctx); err != nil {
 		return nil, err
 	}
-	missing, err := missingReferences(ctx, req.Cluster, manifests, s)
+	missing, err := warnAboutMissingReferences(ctx, req.Cluster, manifests, s)
 	report.Messages = append(report.Messages, missing...)
 	report.Objects = slices.Grow(report.Objects, len(manifests))
 	for _, m := range manifests {
 		report.Objects = append(report.Objects, m.asObject())
 	}
 	report.sort(slices.Concat(oldFiles, files))
-	return report, errors.Join(unread, err)
+	return report, errors.Join(readErr, err)
 }
 
-// ErrInterrupted means that the run was canceled, for example by Ctrl-C.
+// ErrInterrupted means that the validation was canceled, for example by Ctrl-C.
 var ErrInterrupted error = interruption{}
 
 type interruption struct{}
@@ -125,79 +128,79 @@ type interruption struct{}
 func (interruption) Error() string { return "interrupted before all manifests were checked" }
 func (interruption) Unwrap() error { return context.Canceled }
 
-func interrupted(ctx context.Context) error {
+func interruptionError(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ErrInterrupted
 	}
 	return ctx.Err()
 }
 
-// distinct removes the files whose name has occurred earlier in the list.
-func distinct(files []File) []File {
+// distinctFiles removes the files whose name has occurred earlier in the list.
+func distinctFiles(files []File) []File {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(slices.Clone(files), func(f File) bool {
-		again := seen[f.Name]
+		isDuplicate := seen[f.Name]
 		seen[f.Name] = true
-		return again
+		return isDuplicate
 	})
 }
 
 // readAll reads files concurrently. A file that cannot be read does not keep the other files from being read.
-func readAll(ctx context.Context, files []File, req Request, stubTopics bool) ([]content, error) {
-	contents, errs := make([]content, len(files)), make([]error, len(files))
+func readAll(ctx context.Context, files []File, req Request, stubTopics bool) ([]fileContent, error) {
+	contents, errs := make([]fileContent, len(files)), make([]error, len(files))
 	forEachParallel(ctx, len(files), func(i int) {
-		contents[i], errs[i] = read(ctx, files[i], req.Namespace, stubTopics)
-		advance(req.Progress)
+		contents[i], errs[i] = readFile(ctx, files[i], req.Namespace, stubTopics)
+		advanceProgress(req.Progress)
 	})
-	applyKustomizations(files, contents)
+	markKustomizeGaps(files, contents)
 	markAssertions(files, contents)
 	return contents, errors.Join(errs...)
 }
 
-func advance(p Progress) {
+func advanceProgress(p Progress) {
 	if p != nil {
 		p.Step()
 	}
 }
 
 // validateAll validates all files concurrently, and returns the messages in the order of the manifests.
-func validateAll(ctx context.Context, contents []content, s *set, req Request) []Message {
-	said, left := make([][]Message, len(contents)), make([][]*lookup, len(contents))
+func validateAll(ctx context.Context, contents []fileContent, s *objectSet, req Request) []Message {
+	messagesByFile, ambiguousLookups := make([][]Message, len(contents)), make([][]*relatedLookup, len(contents))
 	forEachParallel(ctx, len(contents), func(i int) {
-		said[i], left[i] = validateFile(ctx, contents[i].manifests, s, req)
-		advance(req.Progress)
+		messagesByFile[i], ambiguousLookups[i] = validateFile(ctx, contents[i].manifests, s, req)
+		advanceProgress(req.Progress)
 	})
-	u := ambiguities{}
-	for _, l := range slices.Concat(left...) {
-		u.add(l)
+	ambiguous := ambiguities{}
+	for _, l := range slices.Concat(ambiguousLookups...) {
+		ambiguous.add(l)
 	}
-	return append(slices.Concat(said...), u.notes(s)...)
+	return append(slices.Concat(messagesByFile...), ambiguous.notes(s)...)
 }
 
 // validateFile validates the manifests of one file. It returns their messages, and the lookups that found several definitions of
 // a related object, such as a topic's Kafka, and could not choose between them.
-func validateFile(ctx context.Context, manifests []*manifest, s *set, req Request) ([]Message, []*lookup) {
+func validateFile(ctx context.Context, manifests []*manifest, s *objectSet, req Request) ([]Message, []*relatedLookup) {
 	batches := inBatches(manifests)
-	said, left := make([][]Message, len(batches)), make([][]*lookup, len(batches))
+	messagesByBatch, ambiguousLookups := make([][]Message, len(batches)), make([][]*relatedLookup, len(batches))
 	forEachParallel(ctx, len(batches), func(i int) {
 		for j, m := range batches[i] {
 			messages, l := validateOne(m, s, req)
-			if said[i] = append(said[i], messages...); len(l.ambiguous) > 0 && !m.partial() {
-				left[i] = append(left[i], l)
+			if messagesByBatch[i] = append(messagesByBatch[i], messages...); len(l.ambiguousKeys) > 0 && !m.isPartial() {
+				ambiguousLookups[i] = append(ambiguousLookups[i], l)
 			}
 			if j+1 == len(batches[i]) || batches[i][j+1].doc != m.doc {
 				m.doc.tree = nil
 			}
 		}
 	})
-	return slices.Concat(said...), slices.Concat(left...)
+	return slices.Concat(messagesByBatch...), slices.Concat(ambiguousLookups...)
 }
 
 // inBatches splits manifests into batches that are validated in parallel. The manifests of one YAML document, such as the items
 // of a list, stay in the same batch, because a document is not safe for concurrent use.
 func inBatches(manifests []*manifest) (batches [][]*manifest) {
 	for len(manifests) > 0 {
-		n := min(batch, len(manifests))
+		n := min(batchSize, len(manifests))
 		for n < len(manifests) && manifests[n].doc == manifests[n-1].doc {
 			n++
 		}
@@ -226,15 +229,16 @@ func forEachParallel(ctx context.Context, n int, do func(i int)) {
 	_ = g.Wait() // do returns no error
 }
 
-// validateOne returns all messages for one manifest, and its lookup, which records the related objects that were ambiguous.
-func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lookup) {
-	l := &lookup{set: s, from: m, external: req.ExternalClusters}
-	object := m.whole()
-	defer m.release()
-	unknown := m.schemaFindings(l)
+// validateOne returns all messages for one manifest. It also returns the lookup that found the manifest's related objects, which
+// knows which of them had ambiguous definitions.
+func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, usedLookup *relatedLookup) {
+	l := &relatedLookup{set: s, subject: m, externalClusters: req.ExternalClusters}
+	object := m.restoreObject()
+	defer m.releaseRestoredObject()
+	schemaFindings := m.schemaFindings(l)
 	if m.object == nil {
-		unknown = slices.DeleteFunc(unknown, m.insideWrongType)
-		return m.messages(m.certainFindings(slices.Concat(m.faults, unknown))), l
+		schemaFindings = slices.DeleteFunc(schemaFindings, m.repeatsWrongTypeFinding)
+		return m.messages(m.certainFindings(slices.Concat(m.writingMistakes, schemaFindings))), l
 	}
 	if m.oldIsAmbiguous {
 		messages = append(messages, m.note("several objects have this name, so it is unclear which one this updates, and it was checked as a new one: "+
@@ -243,16 +247,17 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 	if m.oldUnreadable {
 		messages = append(messages, m.note("the old manifest is invalid, so it is unknown whether this change deletes records: compare it with Kafka by --bootstrap-server"))
 	}
-	// The error can be ignored, because lookup works in memory and never fails. Unreadable files have been reported already.
+	// The error can be ignored, because relatedLookup works in memory and never fails. Unreadable files have been reported
+	// already.
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
-	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(unknown)
+	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(schemaFindings)
 	if m.file != "" {
 		result = allowEmptyConfigs(result).With(checkDeploymentAnnotations(m, object, related))
 	}
 	if req.WarnOnly {
 		result, _ = validation.WarnOnly(result)
 	} else {
-		s.policies.checkAsExternal(m, object, related, req.Rules, result)
+		s.policies.recordIfRefusedAsExternal(m, object, related, req.Rules, result)
 	}
-	return append(messages, m.messages(m.certainFindings(slices.Concat(m.faults, result.Refusals, result.Warnings)))...), l
+	return append(messages, m.messages(m.certainFindings(slices.Concat(m.writingMistakes, result.Refusals, result.Warnings)))...), l
 }

@@ -5,121 +5,123 @@ import (
 	"slices"
 )
 
-// Limits for the YAML that simpleJSON accepts. They keep the search for duplicate keys fast.
+// Limits for the YAML that simpleYAMLToJSON accepts. They keep the search for duplicate keys fast.
 const (
-	maxSimpleKeys = 100
-	maxSimpleKey  = 200
+	maxSimpleKeys      = 100
+	maxSimpleKeyLength = 200
 )
 
-// simpleJSON is a fast path for converting YAML to JSON. It handles nested mappings of plain words, integers and quoted strings,
-// which is enough for most KafkaTopics, in a fraction of the time of the real parser. It returns nil for all other documents.
-func simpleJSON(text []byte) []byte {
-	s := simpleYAML{json: make([]byte, 0, len(text)+len(text)/4), expectsValue: true}
+// simpleYAMLToJSON is a fast path for converting YAML to JSON. It handles nested mappings of plain words, integers and quoted
+// strings, which is enough for most KafkaTopics, in a fraction of the time of the real parser. It returns nil for all other
+// documents.
+func simpleYAMLToJSON(text []byte) []byte {
+	s := simpleYAMLConverter{json: make([]byte, 0, len(text)+len(text)/4), expectsValue: true}
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r"))
 		content := bytes.TrimLeft(line, " ")
-		if !printableASCII(content) || len(content) > 0 && content[0] != '#' && !s.field(len(line)-len(content), content) {
+		if !isPrintableASCII(content) || len(content) > 0 && content[0] != '#' && !s.convertField(len(line)-len(content), content) {
 			return nil
 		}
 	}
-	if len(s.open) == 0 {
+	if len(s.openMappings) == 0 {
 		return nil
 	}
-	s.closeAbove(-1)
+	s.closeDeeperThan(-1)
 	return s.json
 }
 
-// simpleYAML is the state of simpleJSON's line-by-line conversion. json is the output so far.
-type simpleYAML struct {
+// simpleYAMLConverter is the state of simpleYAMLToJSON's line-by-line conversion. json is the output so far.
+type simpleYAMLConverter struct {
 	json []byte
-	// open is the stack of mappings that enclose the next line, and keys are the keys seen so far in those mappings.
-	open []simpleMapping
-	keys [][]byte
+	// openMappings is the stack of mappings that enclose the next line, and keys are the keys seen so far in those mappings.
+	openMappings []simpleMapping
+	keys         [][]byte
 	// expectsValue is true if the last key had no value on its line, so that either a nested mapping follows, or the value is
 	// null.
 	expectsValue bool
 }
 
 // simpleMapping is a mapping that is still open. indent is the indentation of its keys, and firstKey is the index of its first
-// key in simpleYAML.keys.
+// key in simpleYAMLConverter.keys.
 type simpleMapping struct{ indent, firstKey int }
 
-// field converts one "key: value" line, and reports whether the line is simple enough.
-func (s *simpleYAML) field(indent int, content []byte) bool {
+// convertField converts one "key: value" line, and reports whether the line is simple enough.
+func (s *simpleYAMLConverter) convertField(indent int, content []byte) bool {
 	key, value, ok := bytes.Cut(content, []byte(":"))
-	if !ok || len(key) > maxSimpleKey || !isWord(key) || len(value) > 0 && value[0] != ' ' || !s.beginKey(indent, key) {
+	if !ok || len(key) > maxSimpleKeyLength || !isWord(key) || len(value) > 0 && value[0] != ' ' || !s.beginKey(indent, key) {
 		return false
 	}
 	s.json = append(append(append(s.json, '"'), key...), '"', ':')
 	if comment := bytes.Index(value, []byte(" #")); comment >= 0 {
-		value = value[:comment] // if the # is inside quotes, this leaves an unclosed quote, which s.value refuses
+		value = value[:comment] // if the # is inside quotes, this leaves an unclosed quote, which convertValue refuses
 	}
-	return s.value(indent, bytes.Trim(value, " "))
+	return s.convertValue(indent, bytes.Trim(value, " "))
 }
 
-func (s *simpleYAML) value(indent int, value []byte) bool {
+// convertValue converts the value of a field, and reports whether the value is simple enough.
+func (s *simpleYAMLConverter) convertValue(indent int, value []byte) bool {
 	switch {
 	case len(value) == 0:
 		s.expectsValue = true
 	case isWord(value):
 		s.json = append(append(append(s.json, '"'), value...), '"')
 	case value[0] == '{':
-		return s.inBraces(indent, value[1:])
+		return s.convertFlowMapping(indent, value[1:])
 	case value[0] == '\'' && !bytes.ContainsRune(value, '"'):
-		return s.value(indent, bytes.ReplaceAll(value, []byte("'"), []byte(`"`)))
+		return s.convertValue(indent, bytes.ReplaceAll(value, []byte("'"), []byte(`"`)))
 	default:
 		s.json = append(s.json, value...)
-		return sameInJSON(value)
+		return isSameInJSON(value)
 	}
 	return true
 }
 
-// inBraces converts a flow mapping such as {a: b, c: d} as if each field were on its own line. rest is the text after the opening
-// brace.
-func (s *simpleYAML) inBraces(indent int, rest []byte) bool {
+// convertFlowMapping converts a flow mapping such as {a: b, c: d} as if each field were on its own line. rest is the text after
+// the opening brace.
+func (s *simpleYAMLConverter) convertFlowMapping(indent int, rest []byte) bool {
 	fields, closed := bytes.CutSuffix(rest, []byte("}"))
 	if !closed || bytes.ContainsAny(fields, "{#") {
 		return false
 	}
 	s.expectsValue = true
 	for field := range bytes.SplitSeq(fields, []byte(",")) {
-		if !s.field(indent+1, bytes.TrimLeft(field, " ")) || s.expectsValue {
+		if !s.convertField(indent+1, bytes.TrimLeft(field, " ")) || s.expectsValue {
 			return false
 		}
 	}
-	s.closeAbove(indent)
+	s.closeDeeperThan(indent)
 	return true
 }
 
 // beginKey opens or closes mappings according to the indentation of a key. It returns false if the indentation is inconsistent,
 // the key is a duplicate, or there are too many keys.
-func (s *simpleYAML) beginKey(indent int, key []byte) bool {
-	if s.expectsValue && (len(s.open) == 0 || indent > s.open[len(s.open)-1].indent) {
-		s.json, s.open, s.expectsValue = append(s.json, '{'), append(s.open, simpleMapping{indent, len(s.keys)}), false
+func (s *simpleYAMLConverter) beginKey(indent int, key []byte) bool {
+	if s.expectsValue && (len(s.openMappings) == 0 || indent > s.openMappings[len(s.openMappings)-1].indent) {
+		s.json, s.openMappings, s.expectsValue = append(s.json, '{'), append(s.openMappings, simpleMapping{indent, len(s.keys)}), false
 	} else {
-		s.closeAbove(indent)
+		s.closeDeeperThan(indent)
 		s.json = append(s.json, ',')
 	}
-	if len(s.open) == 0 || len(s.keys) == maxSimpleKeys {
+	if len(s.openMappings) == 0 || len(s.keys) == maxSimpleKeys {
 		return false
 	}
-	in := s.open[len(s.open)-1]
-	twice := slices.ContainsFunc(s.keys[in.firstKey:], func(k []byte) bool { return bytes.Equal(k, key) })
+	mapping := s.openMappings[len(s.openMappings)-1]
+	isDuplicate := slices.ContainsFunc(s.keys[mapping.firstKey:], func(k []byte) bool { return bytes.Equal(k, key) })
 	s.keys = append(s.keys, key)
-	return in.indent == indent && !twice
+	return mapping.indent == indent && !isDuplicate
 }
 
-// closeAbove closes all open mappings that are indented deeper than indent.
-func (s *simpleYAML) closeAbove(indent int) {
+// closeDeeperThan closes all open mappings that are indented deeper than indent.
+func (s *simpleYAMLConverter) closeDeeperThan(indent int) {
 	if s.expectsValue {
 		s.json, s.expectsValue = append(s.json, "null"...), false
 	}
-	for n := len(s.open) - 1; n >= 0 && s.open[n].indent > indent; n-- {
-		s.json, s.keys, s.open = append(s.json, '}'), s.keys[:s.open[n].firstKey], s.open[:n]
+	for n := len(s.openMappings) - 1; n >= 0 && s.openMappings[n].indent > indent; n-- {
+		s.json, s.keys, s.openMappings = append(s.json, '}'), s.keys[:s.openMappings[n].firstKey], s.openMappings[:n]
 	}
 }
 
-func printableASCII(text []byte) bool {
+func isPrintableASCII(text []byte) bool {
 	return !slices.ContainsFunc(text, func(c byte) bool { return c < ' ' || c > '~' })
 }
 
@@ -140,8 +142,8 @@ func isWord(text []byte) bool {
 		!slices.ContainsFunc(nonStringWords, func(w []byte) bool { return len(w) == len(text) && bytes.EqualFold(w, text) })
 }
 
-// sameInJSON reports whether a value is a boolean, a quoted string or an integer that means the same in YAML and in JSON.
-func sameInJSON(value []byte) bool {
+// isSameInJSON reports whether a value is a boolean, a quoted string or an integer that means the same in YAML and in JSON.
+func isSameInJSON(value []byte) bool {
 	const maxDigits = 18 // within int64
 	if value[0] == '"' {
 		return bytes.IndexAny(value[1:], `"\`) == len(value)-2 && len(value) > 1 && value[len(value)-1] == '"'

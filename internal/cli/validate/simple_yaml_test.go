@@ -11,7 +11,7 @@ import (
 // agreesWithTheParser reports whether a string is simple, and fails if the parser then reads it differently.
 func agreesWithTheParser(t *testing.T, text string) bool {
 	t.Helper()
-	simple := simpleJSON([]byte(text))
+	simple := simpleYAMLToJSON([]byte(text))
 	if simple == nil {
 		return false
 	}

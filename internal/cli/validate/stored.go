@@ -30,7 +30,7 @@ type Store interface {
 // empty, as if they were being created. It sends one list request per kind, and gets no objects by name. If the user may not list
 // some kinds, it returns both a report for the remaining kinds and an error.
 func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
-	c, denied, err := readStored(ctx, store, req.Namespace)
+	c, deniedKinds, err := readStored(ctx, store, req.Namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -38,78 +38,79 @@ func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := addCertManager(&req.Rules, req.Cluster, c.manifests); err != nil {
+	if err := detectMissingCertManager(&req.Rules, req.Cluster, c.manifests); err != nil {
 		return nil, err
 	}
-	s := newSet(c.manifests, c.manifests, liveContent{facts: c.facts, complete: len(denied) == 0})
-	s.stored, s.policies.all = true, req.Policies
-	report := &Report{Skipped: map[string]int{}, Messages: slices.Concat(c.messages, notes), stored: true}
+	s := newObjectSet(c.manifests, c.manifests, liveContent{facts: c.facts, isComplete: len(deniedKinds) == 0})
+	s.checksStoredObjects, s.policies.all = true, req.Policies
+	report := &Report{Skipped: map[string]int{}, Messages: slices.Concat(c.messages, notes), checksStoredObjects: true}
 	for _, m := range c.manifests {
-		if err := interrupted(ctx); err != nil {
+		if err := interruptionError(ctx); err != nil {
 			return nil, err
 		}
 		messages, _ := validateOne(m, s, req)
 		report.Objects, report.Messages = append(report.Objects, m.asObject()), append(report.Messages, messages...)
 	}
-	if len(denied) > 0 {
+	if len(deniedKinds) > 0 {
 		return report, fmt.Errorf("the report is incomplete: no permission to list %s; ask for it, or check a namespace in which you have it with -n",
-			strings.Join(denied, ", "))
+			strings.Join(deniedKinds, ", "))
 	}
 	return report, nil
 }
 
 // readStored returns the stored objects, sorted by namespace, and the kinds that the user may not list.
-func readStored(ctx context.Context, store Store, namespace string) (c content, denied []string, err error) {
+func readStored(ctx context.Context, store Store, namespace string) (c fileContent, deniedKinds []string, err error) {
 	c = newContent()
 	// Stored objects have no file and no lines.
-	add := func(raw []byte) { c.objects(File{}, &document{}, raw, "", namespace) }
-	say := func(severity Severity, format string, args ...any) {
+	add := func(raw []byte) { c.addObjects(File{}, &document{}, raw, "", namespace) }
+	addMessage := func(severity Severity, format string, args ...any) {
 		c.messages = append(c.messages, Message{Severity: severity, Text: fmt.Sprintf(format, args...)})
 	}
-	installed := len(readKinds)
-	for _, kind := range readKinds {
+	installedKinds := len(requiredKinds)
+	for _, kind := range requiredKinds {
 		switch err := store.Each(ctx, kind, namespace, add); {
 		case errors.Is(err, ErrNotInstalled):
-			installed--
-			say(Note, "%s resources were not checked: the cluster does not have this kind in %s", kind, apiv1.GroupVersion)
+			installedKinds--
+			addMessage(Note, "%s resources were not checked: the cluster does not have this kind in %s", kind, apiv1.GroupVersion)
 		case errors.Is(err, ErrNotKnown):
-			denied = append(denied, kind)
-			say(Error, "%s resources were not checked: %v", kind, err)
+			deniedKinds = append(deniedKinds, kind)
+			addMessage(Error, "%s resources were not checked: %v", kind, err)
 		case err != nil:
 			return c, nil, err
 		}
 	}
-	if installed == 0 {
+	if installedKinds == 0 {
 		return c, nil, fmt.Errorf("the cluster does not serve %s: check the context; with an older Strimzi, "+
 			"pass the output of kubectl get -o yaml to sluice validate -f -", apiv1.GroupVersion)
 	}
 	for _, kind := range optionalKinds {
 		switch err := store.Each(ctx, kind, namespace, add); {
 		case errors.Is(err, ErrNotKnown):
-			say(Note, "%s resources were not checked: %v", kind, err)
+			addMessage(Note, "%s resources were not checked: %v", kind, err)
 		case err != nil && !errors.Is(err, ErrNotInstalled):
 			return c, nil, err
 		}
 	}
 	slices.SortStableFunc(c.manifests, func(a, b *manifest) int { return strings.Compare(a.namespace, b.namespace) })
 	if err = store.Each(ctx, KindFacts, namespace, add); errors.Is(err, ErrNotKnown) {
-		say(Note, "rules that need to know the brokers and their replicas were skipped: %v", err)
+		addMessage(Note, "rules that need to know the brokers and their replicas were skipped: %v", err)
 		err = nil
 	}
-	return c, denied, err
+	return c, deniedKinds, err
 }
 
-// withoutDuplicates filters the KafkaTopics that t is checked against. Of those that name the same topic in Kafka as t, it keeps
-// only the one that manages the topic. As a result, the duplicates are reported as conflicting with the managing KafkaTopic, but
-// not the other way around. Otherwise the report would advise deleting the managing KafkaTopic too.
-func withoutDuplicates(t *apiv1.KafkaTopic, others []apiv1.KafkaTopic) []apiv1.KafkaTopic {
-	var claims []topicplan.Claim
+// withoutNonManagingDuplicates filters the KafkaTopics that t is checked against. Several KafkaTopics may name the same topic in
+// Kafka as t, but only one KafkaTopic manages that topic. The function drops all of them except the manager. As a result, each
+// duplicate is reported as conflicting with the manager, but not the other way around. Otherwise the report would advise deleting
+// the managing KafkaTopic too.
+func withoutNonManagingDuplicates(t *apiv1.KafkaTopic, others []apiv1.KafkaTopic) []apiv1.KafkaTopic {
+	var contenders []topicplan.Claim
 	for _, o := range append(slices.Clone(others), *t) {
-		if claim, ok := topicplan.ClaimOf(&o, ""); ok && o.ClaimedName() == t.ClaimedName() {
-			claims = append(claims, claim)
+		if contender, ok := topicplan.ClaimOf(&o, ""); ok && o.ClaimedName() == t.ClaimedName() {
+			contenders = append(contenders, contender)
 		}
 	}
-	manager, _ := topicplan.Manager(claims)
+	manager, _ := topicplan.Manager(contenders)
 	return slices.DeleteFunc(others, func(o apiv1.KafkaTopic) bool {
 		return o.ClaimedName() == t.ClaimedName() && o.Name != manager.Resource.Name
 	})

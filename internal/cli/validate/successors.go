@@ -29,15 +29,15 @@ var templateEndings = []string{"", ".j2", ".jinja", ".tpl", ".tmpl", ".gotmpl", 
 // file, it sets Successor to the path that the file has, or would have, in the new version. It sets OutOfScope if the command
 // does not read that path, so that the file must not be reported as removed.
 func (s Scope) FindSuccessors(oldPath string, olds []File) {
-	single := !isFolder(oldPath)
-	if single {
+	isSingleFile := !isFolder(oldPath)
+	if isSingleFile {
 		oldPath = filepath.Dir(oldPath)
 	}
-	read := map[string]bool{}
+	isRead := map[string]bool{}
 	for _, f := range s.Files {
-		read[absolute(f.Name)] = true
+		isRead[absolutePath(f.Name)] = true
 	}
-	folder := s.counterpart(oldPath, olds)
+	folder := s.findNewFolder(oldPath, olds)
 	for i := range olds {
 		f := &olds[i]
 		if folder != "" {
@@ -47,11 +47,11 @@ func (s Scope) FindSuccessors(oldPath string, olds []File) {
 		case folder == "":
 			// All new manifests come from the standard input. They are assumed to replace a single old file, but not necessarily
 			// a whole folder.
-			f.OutOfScope = !single
-		case read[absolute(f.Successor)]:
-		case slices.ContainsFunc(templateEndings, func(ending string) bool { return s.isNew(f.Successor + ending) }):
+			f.OutOfScope = !isSingleFile
+		case isRead[absolutePath(f.Successor)]:
+		case slices.ContainsFunc(templateEndings, func(ending string) bool { return s.existsOutsideOldPaths(f.Successor + ending) }):
 			f.OutOfScope = true
-		case !single:
+		case !isSingleFile:
 			f.OutOfScope = !s.wouldRead(f.Successor)
 		case len(s.Files) == 1 && len(s.OldPaths) == 1:
 			f.Successor = s.Files[0].Name
@@ -59,34 +59,35 @@ func (s Scope) FindSuccessors(oldPath string, olds []File) {
 	}
 }
 
-// counterpart returns the folder that is the new version of an old folder. It may be above, below or next to the folders in
-// Paths, as with -f topics/shop --old .old/topics. A folder with the same name is preferred, and then the folder with the most
-// files in common.
-func (s Scope) counterpart(oldFolder string, olds []File) (best string) {
+// findNewFolder returns the folder that is the new version of an old folder. It may be above, below or next to the folders in
+// Paths, as with -f topics/shop --old .old/topics. The best candidate is the one whose path ends with the most elements of the
+// old folder's path. In a tie, such a namesake within Paths wins, and then the folder with the most files in common.
+func (s Scope) findNewFolder(oldFolder string, olds []File) (best string) {
 	var bestRank []int
-	for _, candidate := range s.candidates(oldFolder) {
-		same := 0
+	for _, candidate := range s.candidateFolders(oldFolder) {
+		commonFiles := 0
 		for _, f := range olds {
-			if s.isNew(filepath.Join(candidate, filepath.FromSlash(f.Relative))) {
-				same++
+			if s.existsOutsideOldPaths(filepath.Join(candidate, filepath.FromSlash(f.Relative))) {
+				commonFiles++
 			}
 		}
-		named, inside := commonEnd(absolute(candidate), absolute(oldFolder)), 0
-		if named > 0 && slices.ContainsFunc(s.Paths, func(path string) bool { return Within(candidate, path) }) {
-			inside = 1
+		suffixLength, namesakeInPaths := commonSuffixLength(absolutePath(candidate), absolutePath(oldFolder)), 0
+		if suffixLength > 0 && slices.ContainsFunc(s.Paths, func(path string) bool { return Within(candidate, path) }) {
+			namesakeInPaths = 1
 		}
-		if rank := []int{named, inside, same}; slices.Compare(rank, bestRank) > 0 {
+		if rank := []int{suffixLength, namesakeInPaths, commonFiles}; slices.Compare(rank, bestRank) > 0 {
 			best, bestRank = candidate, rank
 		}
 	}
 	return best
 }
 
-// candidates returns the folders that may be the new version of oldFolder. These are the folders in Paths, their ancestors, and
-// any folder below one of those that repeats the end of oldFolder's path. For the old folder .old/topics, for example, ./topics
-// is a candidate.
-func (s Scope) candidates(oldFolder string) []string {
-	names := strings.Split(absolute(oldFolder), string(filepath.Separator))
+// candidateFolders returns the folders that may be the new version of oldFolder:
+//
+//   - The folders in Paths, and their ancestors.
+//   - Their subfolders that repeat the end of oldFolder's path, such as ./topics for the old folder .old/topics.
+func (s Scope) candidateFolders(oldFolder string) []string {
+	names := strings.Split(absolutePath(oldFolder), string(filepath.Separator))
 	var found []string
 	visited := map[string]bool{}
 	for _, folder := range s.Paths {
@@ -96,11 +97,12 @@ func (s Scope) candidates(oldFolder string) []string {
 		if !isFolder(folder) {
 			folder = filepath.Dir(folder)
 		}
-		for ; !visited[absolute(folder)]; folder = filepath.Join(folder, "..") {
-			visited[absolute(folder)] = true
+		for ; !visited[absolutePath(folder)]; folder = filepath.Join(folder, "..") {
+			visited[absolutePath(folder)] = true
 			found = append(found, folder)
 			for i := range names {
-				if below := filepath.Join(folder, filepath.Join(names[i:]...)); isFolder(below) && !Within(below, oldFolder) && s.isNew(below) {
+				if below := filepath.Join(folder, filepath.Join(names[i:]...)); isFolder(below) && !Within(below, oldFolder) &&
+					s.existsOutsideOldPaths(below) {
 					found = append(found, below)
 				}
 			}
@@ -109,8 +111,8 @@ func (s Scope) candidates(oldFolder string) []string {
 	return found
 }
 
-// isNew reports whether a path exists and is outside of OldPaths.
-func (s Scope) isNew(path string) bool {
+// existsOutsideOldPaths reports whether a path exists and is outside of OldPaths.
+func (s Scope) existsOutsideOldPaths(path string) bool {
 	_, err := os.Lstat(path)
 	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) &&
 		!slices.ContainsFunc(s.OldPaths, func(old string) bool { return Within(path, old) })
@@ -119,12 +121,12 @@ func (s Scope) isNew(path string) bool {
 // wouldRead reports whether a file would be read if it existed.
 func (s Scope) wouldRead(file string) bool {
 	return slices.ContainsFunc(s.Paths, func(folder string) bool {
-		name, err := filepath.Rel(absolute(folder), absolute(file))
+		name, err := filepath.Rel(absolutePath(folder), absolutePath(file))
 		if err != nil || !filepath.IsLocal(name) || !s.Recursive && filepath.Dir(name) != "." {
 			return false
 		}
 		for at := name; at != "."; at = filepath.Dir(at) {
-			if s.Exclude.has(at != name, filepath.ToSlash(at), filepath.ToSlash(filepath.Join(folder, at))) {
+			if s.Exclude.matches(at != name, filepath.ToSlash(at), filepath.ToSlash(filepath.Join(folder, at))) {
 				return false
 			}
 		}
@@ -134,11 +136,11 @@ func (s Scope) wouldRead(file string) bool {
 
 // Within reports whether a path is the folder, or below it.
 func Within(path, folder string) bool {
-	below, err := filepath.Rel(absolute(folder), absolute(path))
+	below, err := filepath.Rel(absolutePath(folder), absolutePath(path))
 	return err == nil && filepath.IsLocal(below)
 }
 
-func absolute(path string) string {
+func absolutePath(path string) string {
 	if abs, err := filepath.Abs(path); err == nil {
 		return abs
 	}

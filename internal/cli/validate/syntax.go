@@ -21,24 +21,24 @@ type document struct {
 	line int // the line of the file on which text begins, counted from 1
 	text []byte
 
-	// template is true if the document was a template, such as a Helm template, and text is what remains after withoutTemplate
-	// has removed the template syntax. partial is true if that has dropped fields, such as conditional ones.
-	template, partial bool
-	// simple is true if the text is plain enough for simpleJSON, the fast path for converting YAML to JSON.
-	simple bool
+	// isTemplate is true if the document was a template, such as a Helm template. text is then what remains after withoutTemplate
+	// has removed the template syntax. isPartial is true if fields were dropped in the process, such as conditional ones.
+	isTemplate, isPartial bool
+	// isSimple is true if the text is plain enough for simpleYAMLToJSON, the fast path for converting YAML to JSON.
+	isSimple bool
 
 	// tree is the YAML tree, which is parsed on demand, and only to find line numbers.
-	tree *parsed
+	tree *parseResult
 }
 
-type parsed struct {
+type parseResult struct {
 	root *yaml.Node // nil if the text cannot be parsed
 	err  error
 }
 
-// split splits a file into its documents, and stops once there are more than maxDocuments. As in kubectl, a file that begins with
-// a brace is read as a stream of JSON documents. If that fails, it is read as YAML.
-func split(data []byte) []*document {
+// splitDocuments splits a file into its documents, and stops once there are more than maxDocuments. As in kubectl, a file that
+// begins with a brace is read as a stream of JSON documents. If that fails, it is read as YAML.
+func splitDocuments(data []byte) []*document {
 	if trimmed := bytes.TrimLeftFunc(data, unicode.IsSpace); len(trimmed) > 0 && trimmed[0] == '{' {
 		if json.Valid(data) {
 			return []*document{{line: 1, text: data}}
@@ -54,17 +54,17 @@ func split(data []byte) []*document {
 // input, and line is the line of the file on which data begins.
 func jsonValues(decoder *json.Decoder, data []byte, line int) []*document {
 	var (
-		docs    []*document
-		raw     json.RawMessage
-		counted int
+		docs        []*document
+		raw         json.RawMessage
+		countedUpTo int
 	)
 	for decoder.More() && len(docs) <= maxDocuments {
 		if decoder.Decode(&raw) != nil {
 			return nil
 		}
 		start := int(decoder.InputOffset()) - len(raw)
-		line += bytes.Count(data[counted:start], []byte("\n"))
-		counted = start
+		line += bytes.Count(data[countedUpTo:start], []byte("\n"))
+		countedUpTo = start
 		docs = append(docs, &document{line: line, text: data[start : start+len(raw)]})
 	}
 	return docs
@@ -74,19 +74,19 @@ func jsonValues(decoder *json.Decoder, data []byte, line int) []*document {
 // and records the line on which each document begins.
 func splitYAML(data []byte) []*document {
 	var docs []*document
-	first, number, begin, end := 1, 0, 0, 0
+	startLine, lineNumber, begin, end := 1, 0, 0, 0
 	flush := func() {
 		if text := data[begin:end]; len(bytes.TrimSpace(text)) > 0 {
-			docs = append(docs, &document{line: first, text: text})
+			docs = append(docs, &document{line: startLine, text: text})
 		}
 	}
 	for line := range bytes.Lines(data) {
-		number++
-		if separates(line) {
+		lineNumber++
+		if isDocumentSeparator(line) {
 			if flush(); len(docs) > maxDocuments {
 				return docs
 			}
-			first, begin = number+1, end+len(line)
+			startLine, begin = lineNumber+1, end+len(line)
 		}
 		end += len(line)
 	}
@@ -94,22 +94,22 @@ func splitYAML(data []byte) []*document {
 	return docs
 }
 
-// separates reports whether a line ends one document and begins another; nothing
+// isDocumentSeparator reports whether a line ends one document and begins another; nothing
 // but a comment may follow the dashes.
-func separates(line []byte) bool {
+func isDocumentSeparator(line []byte) bool {
 	rest, ok := bytes.CutPrefix(line, []byte("---"))
 	rest = bytes.TrimSpace(rest)
 	return ok && (len(rest) == 0 || rest[0] == '#')
 }
 
-// toJSON converts the document with the parser that kubectl uses, so that values are interpreted in the same way. doubled is true
-// if the document has a duplicate key, in which case the last value is used.
-func (d *document) toJSON() (asJSON []byte, doubled bool, err error) {
+// toJSON converts the document with the parser that kubectl uses, so that values are interpreted in the same way. hasDuplicateKey
+// is true if the document has a duplicate key, in which case the last value is used.
+func (d *document) toJSON() (asJSON []byte, hasDuplicateKey bool, err error) {
 	if json.Valid(d.text) {
 		return d.text, false, nil
 	}
-	if asJSON = simpleJSON(d.text); asJSON != nil {
-		d.simple = true
+	if asJSON = simpleYAMLToJSON(d.text); asJSON != nil {
+		d.isSimple = true
 		return asJSON, false, nil
 	}
 	if err = checkAliases(d.text); err != nil {
@@ -125,52 +125,53 @@ func (d *document) toJSON() (asJSON []byte, doubled bool, err error) {
 	return nil, false, err
 }
 
-// node returns the document's YAML tree, for looking up lines, or nil if the document cannot be parsed. It is not safe for
+// yamlTree returns the document's YAML tree, for looking up lines, or nil if the document cannot be parsed. It is not safe for
 // concurrent use.
-func (d *document) node() *yaml.Node {
+func (d *document) yamlTree() *yaml.Node {
 	if d.tree == nil {
 		var root yaml.Node
-		if d.tree = (&parsed{err: yaml.Load(d.text, &root, yaml.WithV3Defaults())}); d.tree.err == nil {
+		if d.tree = (&parseResult{err: yaml.Load(d.text, &root, yaml.WithV3Defaults())}); d.tree.err == nil {
 			d.tree.root = &root
 		}
 	}
 	return d.tree.root
 }
 
-// syntaxError returns the line of a syntax error and its explanation. err is the error from toJSON. That uses kubectl's parser,
-// which reports positions imprecisely, so syntaxError parses the text again with d.node, and prefers that parser's error.
+// syntaxError returns the line of a syntax error and its explanation. err is the error from toJSON, which uses kubectl's parser.
+// That parser reports positions imprecisely, so syntaxError parses the text again with the parser of yamlTree, and prefers the
+// second error.
 func (d *document) syntaxError(err error) (line int, why string) {
 	if errors.Is(err, errAliases) {
 		return d.firstLine(), err.Error()
 	}
-	root := d.node()
-	line, why = d.line, conversionProblem(err)
+	root := d.yamlTree()
+	line, why = d.line, describeConversionError(err)
 	var load *yaml.LoadError
 	if errors.As(d.tree.err, &load) && load.Mark.Line > 0 {
 		line, why = d.line+load.Mark.Line-1, load.Message
-	} else if k := mapAsKey(root, maxDepth); k != nil {
-		line, why = d.line+k.Line-1, keysAreStrings
+	} else if k := findCollectionKey(root, maxDepth); k != nil {
+		line, why = d.line+k.Line-1, nonStringKeyProblem
 	}
 	// If something is missing at the end of the document, the parser reports a position after the last line.
 	line = min(line, d.line+bytes.Count(bytes.TrimSpace(d.text), []byte("\n")))
-	if at := d.markdownFence(line); at > 0 {
+	if at := d.findMarkdownFence(line); at > 0 {
 		return at, "not valid YAML: this line is a code fence of Markdown: remove the fences before and after the manifest"
 	}
-	if at, name := d.invisibleCharacter(true); at > 0 {
-		return at, "not valid YAML: this line has " + name
+	if at, description := d.findInvisibleCharacter(true); at > 0 {
+		return at, "not valid YAML: this line has " + description
 	}
 	return line, fmt.Sprintf("not valid YAML: %s; correct it, or skip the file with --exclude", why)
 }
 
-const keysAreStrings = "keys must be strings"
+const nonStringKeyProblem = "keys must be strings"
 
-// conversionProblem says why YAML could not be converted to JSON, without the Go values that the libraries print.
-func conversionProblem(err error) string {
+// describeConversionError says why YAML could not be converted to JSON, without the Go values that the libraries print.
+func describeConversionError(err error) string {
 	switch text := err.Error(); {
 	case errors.As(err, new(*json.UnsupportedValueError)):
 		return ".inf and .nan are numbers that Kubernetes does not accept"
 	case strings.Contains(text, "map key"): // neither library has a type for this error
-		return keysAreStrings
+		return nonStringKeyProblem
 	default:
 		return strings.TrimPrefix(strings.TrimSpace(text), "yaml: ")
 	}
@@ -178,9 +179,9 @@ func conversionProblem(err error) string {
 
 var fence = regexp.MustCompile("^ *(```|~~~)")
 
-// markdownFence returns the first line with a Markdown code fence, or 0 if there is none. An indented fence may be part
+// findMarkdownFence returns the first line with a Markdown code fence, or 0 if there is none. An indented fence may be part
 // of a string, so it counts only on the first line, or on the line where the parser has failed.
-func (d *document) markdownFence(failedAt int) int {
+func (d *document) findMarkdownFence(failedAt int) int {
 	line, first := d.line, d.firstLine()
 	for text := range bytes.Lines(d.text) {
 		if (text[0] != ' ' || line == first || line == failedAt) && fence.Match(text) {
@@ -191,24 +192,24 @@ func (d *document) markdownFence(failedAt int) int {
 	return 0
 }
 
-// layout matches the indentation of a line, and the control characters that YAML does not allow anywhere.
-var layout = regexp.MustCompile(`^[\s\pZ\p{Cf}-]+|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]`)
+// indentOrControlCharacter matches the indentation of a line, and the control characters that YAML does not allow anywhere.
+var indentOrControlCharacter = regexp.MustCompile(`^[\s\pZ\p{Cf}-]+|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]`)
 
-// afterKey matches a key whose colon is followed by a space or an invisible character.
-var afterKey = regexp.MustCompile(`^[^:#"']*:[\pZ\p{Cf}]`)
+// spaceAfterKey matches a key whose colon is followed by a space or an invisible character.
+var spaceAfterKey = regexp.MustCompile(`^[^:#"']*:[\pZ\p{Cf}]`)
 
-// invisibleCharacter returns the first line that has an invisible character in its indentation or after a key, or a
+// findInvisibleCharacter returns the first line that has an invisible character in its indentation or after a key, or a
 // control character anywhere, and a description of that character. It returns 0 if there is no such line.
-func (d *document) invisibleCharacter(withTabs bool) (line int, name string) {
+func (d *document) findInvisibleCharacter(withTabs bool) (line int, description string) {
 	line = d.line
 	for text := range bytes.Lines(d.text) {
-		if bytes.ContainsFunc(text, invisible) && len(bytes.Trim(text, " \t\r\n")) > 0 {
-			found := bytes.Join(append(layout.FindAll(text, -1), afterKey.Find(text)), nil)
+		if bytes.ContainsFunc(text, isInvisible) && len(bytes.Trim(text, " \t\r\n")) > 0 {
+			found := bytes.Join(append(indentOrControlCharacter.FindAll(text, -1), spaceAfterKey.Find(text)), nil)
 			if !withTabs {
 				found = bytes.ReplaceAll(found, []byte("\t"), nil)
 			}
-			if name = nameInvisible(found); name != "" {
-				return line, name
+			if description = describeInvisibleCharacter(found); description != "" {
+				return line, description
 			}
 		}
 		line++
@@ -216,13 +217,13 @@ func (d *document) invisibleCharacter(withTabs bool) (line int, name string) {
 	return 0, ""
 }
 
-// separatorMistake detects a malformed or missing --- separator, which makes kubectl stop reading or lose an object. It returns
-// the line and an explanation, or 0 if the document has no such mistake.
-func (d *document) separatorMistake() (line int, severity Severity, why string) {
+// findSeparatorMistake detects a malformed or missing --- separator, which makes kubectl stop reading or lose an object. It
+// returns the line and an explanation, or 0 if the document has no such mistake.
+func (d *document) findSeparatorMistake() (line int, severity Severity, why string) {
 	var (
-		seen  [3]bool
-		again int // the line of the first repeated key
-		twice int
+		seen            [3]bool
+		firstRepeatLine int // the line of the first repeated key
+		repeatedKeys    int
 	)
 	line = d.line
 	for text := range bytes.Lines(d.text) {
@@ -232,22 +233,22 @@ func (d *document) separatorMistake() (line int, severity Severity, why string) 
 		for i, key := range [...]string{"apiVersion:", "kind:", "metadata:"} {
 			if bytes.HasPrefix(text, []byte(key)) {
 				if seen[i] {
-					again, twice = cmp.Or(again, line), twice+1
+					firstRepeatLine, repeatedKeys = cmp.Or(firstRepeatLine, line), repeatedKeys+1
 				}
 				seen[i] = true
 			}
 		}
 		line++
 	}
-	if twice < 2 {
+	if repeatedKeys < 2 {
 		return 0, "", ""
 	}
-	return again, Warning, "another object begins here without --- before it, so only one of them is checked and applied: add a line with ---"
+	return firstRepeatLine, Warning, "another object begins here without --- before it, so only one of them is checked and applied: add a line with ---"
 }
 
-// mapAsKey finds a mapping or a list that is used as a key, which YAML allows but JSON does not. The double braces of a
+// findCollectionKey finds a mapping or a list that is used as a key, which YAML allows but JSON does not. The double braces of a
 // template are parsed as such a key.
-func mapAsKey(n *yaml.Node, depth int) *yaml.Node {
+func findCollectionKey(n *yaml.Node, depth int) *yaml.Node {
 	if n == nil || depth == 0 {
 		return nil
 	}
@@ -255,7 +256,7 @@ func mapAsKey(n *yaml.Node, depth int) *yaml.Node {
 		if n.Kind == yaml.MappingNode && i%2 == 0 && (inner.Kind == yaml.MappingNode || inner.Kind == yaml.SequenceNode) {
 			return inner
 		}
-		if k := mapAsKey(inner, depth-1); k != nil {
+		if k := findCollectionKey(inner, depth-1); k != nil {
 			return k
 		}
 	}

@@ -18,7 +18,7 @@ var (
 
 // markSections replaces each section tag in a template with a mark. A mark is a control character, such as markOpen or markEnd,
 // by which withoutTemplate later finds the conditional lines. markSections keeps the line breaks within a tag, so that line
-// numbers do not change.
+// numbers do not change. If the text has section tags, its Qute expressions are also turned into placeholders.
 func markSections(text string) string {
 	marked := sectionTag.ReplaceAllStringFunc(text, func(tag string) string {
 		// These are not section tags: ${#list} is the length of a shell variable, and {#note#} is a Jinja comment.
@@ -41,7 +41,7 @@ func markSections(text string) string {
 // markOfSection returns the mark for a tag, which is passed without its braces. Users can define their own sections, so any
 // unknown name is assumed to open a section.
 func markOfSection(tag string) string {
-	name, hasNoEnd := word.FindString(tag), strings.HasSuffix(tag, "/")
+	name, hasNoEnd := wordPattern.FindString(tag), strings.HasSuffix(tag, "/")
 	switch {
 	case tag[0] == '/':
 		return markEnd

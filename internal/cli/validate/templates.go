@@ -7,9 +7,12 @@ import (
 	"strings"
 )
 
+// A template, such as a Helm or Jinja template, is usually not valid YAML. This file strips the template syntax, so that the
+// fields that do not depend on the template's values can still be validated.
+
 // A template action is a piece of template syntax, such as {{ if .Values.a }}. Actions that do not produce a single value are
-// replaced by these control characters, called marks. They stand for the start, the else branch and the end of a block, and for
-// an action that inserts several fields.
+// replaced by these control characters, called marks. The first three stand for the start, the else branch and the end of a
+// block. markFields stands for an action that inserts several fields, such as {{ toYaml .Values.config }}.
 const (
 	markOpen   = "\x01"
 	markElse   = "\x02"
@@ -17,28 +20,29 @@ const (
 	markFields = "\x04"
 )
 
-// closers maps the opening delimiter of a template action to its closing delimiter, for Helm and Go, OpenShift, Jinja, ERB,
-// Terraform and ytt.
-var closers = map[string]string{"{{": "}}", "${{": "}}", "{%": "%}", "{#": "#}", "<%": "%>", "%{": "}", "#@": "\n"}
+// closingDelimiters maps the opening delimiter of a template action to its closing delimiter, for Helm and Go, OpenShift, Jinja,
+// ERB, Terraform and ytt.
+var closingDelimiters = map[string]string{"{{": "}}", "${{": "}}", "{%": "%}", "{#": "#}", "<%": "%>", "%{": "}", "#@": "\n"}
 
 var (
-	opener = regexp.MustCompile(`\$?\{\{|\{%|\{#|<%|%\{|#@`)
-	word   = regexp.MustCompile(`[\w.][\w.-]*`)
-	// noOutput matches comments and assignments.
-	noOutput   = regexp.MustCompile(`^(/\*|#|\$\w+\s*:?=|set\s)`)
-	manyFields = regexp.MustCompile(`indent\b|(?i:to_?(nice_)?yaml)|^(include|template|import)\s+["'][^"']*\.(ya?ml|j2)`)
-	onlyValues = regexp.MustCompile(`^\s*(\$\([\w.-]*\)\s*)+$`)
-	headerLine = regexp.MustCompile(`^(apiVersion|kind):`)
+	openingDelimiter = regexp.MustCompile(`\$?\{\{|\{%|\{#|<%|%\{|#@`)
+	wordPattern      = regexp.MustCompile(`[\w.][\w.-]*`)
+	// noOutputAction matches comments and assignments. multiFieldAction matches actions that insert several fields.
+	// placeholderOnlyLine matches a line with nothing but placeholders, and headerLine matches a top-level apiVersion or kind.
+	noOutputAction      = regexp.MustCompile(`^(/\*|#|\$\w+\s*:?=|set\s)`)
+	multiFieldAction    = regexp.MustCompile(`indent\b|(?i:to_?(nice_)?yaml)|^(include|template|import)\s+["'][^"']*\.(ya?ml|j2)`)
+	placeholderOnlyLine = regexp.MustCompile(`^\s*(\$\([\w.-]*\)\s*)+$`)
+	headerLine          = regexp.MustCompile(`^(apiVersion|kind):`)
 )
 
-var keywords = map[string]string{
+var marksByKeyword = map[string]string{
 	"if": markOpen, "range": markOpen, "with": markOpen, "define": markOpen, "block": markOpen, "for": markOpen, "macro": markOpen, "unless": markOpen,
 	"else": markElse, "elif": markElse, "elsif": markElse,
 	"end": markEnd, "endif": markEnd, "endfor": markEnd, "endmacro": markEnd, "endblock": markEnd, "endwith": markEnd,
 }
 
-// templateInComments reports whether a document may have template actions that YAML reads as comments, such as those of ytt.
-func templateInComments(text []byte) bool {
+// mayHaveActionsInComments reports whether a document may have template actions that YAML reads as comments, such as those of ytt.
+func mayHaveActionsInComments(text []byte) bool {
 	return bytes.Contains(text, []byte("#@")) || bytes.Contains(text, []byte("#{"))
 }
 
@@ -54,8 +58,8 @@ func (d *document) withoutTemplate() *document {
 	// The result is also partial if the text has the end of a Helm comment, which may have begun in an earlier document, or if
 	// the template uses ytt, whose conditions need no end marker. In both cases it is unclear which lines will be rendered.
 	partial := strings.Contains(text, "*/") || bytes.Contains(d.text, []byte("#@"))
-	branches, ofObject := branchesOf(lines)
-	dropped := math.MaxInt // the indentation of the block that is being dropped
+	branches, enclosesObject := extractBranches(lines)
+	droppedIndent := math.MaxInt // the indentation of the block that is being dropped
 	for i, line := range lines {
 		content := strings.TrimLeft(strings.ReplaceAll(line, markFields, ""), " ")
 		indent := len(line) - len(strings.TrimLeft(line, " "))
@@ -63,45 +67,46 @@ func (d *document) withoutTemplate() *document {
 		switch {
 		case strings.TrimSpace(content) == "" || content[0] == '#':
 			lines[i] = ""
-		case onlyValues.MatchString(content):
+		case placeholderOnlyLine.MatchString(content):
 			lines[i], partial = "", true
-		case !ofObject[branches[i]] || indent > dropped:
-			lines[i], partial, dropped = "", true, min(dropped, indent)
+		case !enclosesObject[branches[i]] || indent > droppedIndent:
+			lines[i], partial, droppedIndent = "", true, min(droppedIndent, indent)
 		default:
-			dropped = math.MaxInt
+			droppedIndent = math.MaxInt
 		}
 	}
-	return &document{line: d.line, text: []byte(strings.Join(lines, "\n")), template: true, partial: partial}
+	return &document{line: d.line, text: []byte(strings.Join(lines, "\n")), isTemplate: true, isPartial: partial}
 }
 
 // markActions replaces each template action with a mark or a placeholder. It keeps the line breaks within an action.
 func markActions(text string) string {
 	var b strings.Builder
 	for {
-		at := opener.FindStringIndex(text)
+		at := openingDelimiter.FindStringIndex(text)
 		if at == nil {
 			break
 		}
-		open, rest := text[at[0]:at[1]], text[at[1]:]
-		action, after, closed := strings.Cut(rest, closers[open])
-		if !closed && open != "#@" {
+		delimiter, rest := text[at[0]:at[1]], text[at[1]:]
+		action, after, closed := strings.Cut(rest, closingDelimiters[delimiter])
+		if !closed && delimiter != "#@" {
 			break
 		}
 		b.WriteString(text[:at[0]])
-		b.WriteString(markOf(open, strings.Trim(action, "-~=+ \t\r\n")))
+		b.WriteString(replacementForAction(delimiter, strings.Trim(action, "-~=+ \t\r\n")))
 		b.WriteString(strings.Repeat("\n", strings.Count(rest[:len(rest)-len(after)], "\n")))
 		text = after
 	}
 	return b.String() + text
 }
 
-func markOf(open, action string) string {
-	switch mark := keywords[word.FindString(action)]; {
-	case open == "{#" || noOutput.MatchString(action):
+// replacementForAction returns the mark or the placeholder that replaces an action, or an empty string if it has no output.
+func replacementForAction(delimiter, action string) string {
+	switch mark := marksByKeyword[wordPattern.FindString(action)]; {
+	case delimiter == "{#" || noOutputAction.MatchString(action):
 		return ""
-	case mark != "" && open != "#@":
+	case mark != "" && delimiter != "#@":
 		return mark
-	case manyFields.MatchString(action):
+	case multiFieldAction.MatchString(action):
 		return markFields
 	}
 	return asPlaceholder(action)
@@ -110,7 +115,7 @@ func markOf(open, action string) string {
 // asPlaceholder returns a placeholder of the form $(name), which is valid anywhere in YAML. The name is the longest word in text.
 func asPlaceholder(text string) string {
 	longest := "_"
-	for _, w := range word.FindAllString(text, -1) {
+	for _, w := range wordPattern.FindAllString(text, -1) {
 		if len(w) >= len(longest) {
 			longest = w
 		}
@@ -118,42 +123,43 @@ func asPlaceholder(text string) string {
 	return "$(" + longest + ")"
 }
 
-// branchesOf removes the marks of conditions and loops from lines, in place. A branch is the body of one if, else or loop, and
-// branches are numbered in order. branches[i] is the branch that line i is in, or -1 if that is unclear. ofObject is the set of
-// branches that enclose the whole object, like an if around the entire manifest. Lines in those branches are not optional parts
-// of the object.
-func branchesOf(lines []string) (branches []int, ofObject map[int]bool) {
-	const control, unclear = markOpen + markElse + markEnd, -1
-	var open branchStack
+// extractBranches removes the marks of conditions and loops from lines, in place. A branch is the body of one if, else or loop,
+// and branches are numbered in order. branches[i] is the branch that line i is in, or -1 if that is unclear.
+//
+// enclosesObject is true for the branches that enclose the whole object, like an if around the entire manifest. Lines in those
+// branches are not optional parts of the object.
+func extractBranches(lines []string) (branches []int, enclosesObject map[int]bool) {
+	const branchMarks, unclear = markOpen + markElse + markEnd, -1
+	var stack branchStack
 	branches = make([]int, len(lines))
 	for i, line := range lines {
-		branches[i] = open.innermost()
-		if ofObject == nil && headerLine.MatchString(line) {
-			ofObject = open.all()
+		branches[i] = stack.innermost()
+		if enclosesObject == nil && headerLine.MatchString(line) {
+			enclosesObject = stack.all()
 		}
-		first, last := strings.IndexAny(line, control), strings.LastIndexAny(line, control)
+		first, last := strings.IndexAny(line, branchMarks), strings.LastIndexAny(line, branchMarks)
 		if first < 0 {
 			continue
 		}
-		open.follow(line)
+		stack.applyMarks(line)
 		lines[i] = strings.Map(func(r rune) rune {
-			if strings.ContainsRune(control, r) {
+			if strings.ContainsRune(branchMarks, r) {
 				return -1
 			}
 			return r
 		}, line)
 		switch {
 		case strings.TrimSpace(lines[i]) == "":
-		case first < last && open.innermost() == branches[i]:
+		case first < last && stack.innermost() == branches[i]:
 			lines[i] = line[:first] + asPlaceholder("if") + line[last+1:]
 		default:
 			branches[i] = unclear
 		}
 	}
-	if ofObject == nil {
-		ofObject = map[int]bool{0: true}
+	if enclosesObject == nil {
+		enclosesObject = map[int]bool{0: true}
 	}
-	return branches, ofObject
+	return branches, enclosesObject
 }
 
 // branchStack holds the numbers of the open branches of a template. Text outside of all branches has the number 0.
@@ -162,9 +168,9 @@ type branchStack struct {
 	count int
 }
 
-// follow opens and closes branches according to the marks in a line. An end without a start is ignored, because the branch may
+// applyMarks opens and closes branches according to the marks in a line. An end without a start is ignored, because the branch may
 // have begun in an earlier document.
-func (s *branchStack) follow(line string) {
+func (s *branchStack) applyMarks(line string) {
 	for _, r := range line {
 		mark := string(r)
 		if (mark == markElse || mark == markEnd) && len(s.open) > 0 {

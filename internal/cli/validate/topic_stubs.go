@@ -12,22 +12,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-// stub holds what is needed to restore a complete KafkaTopic after keepStub has reduced it to a few fields to save memory.
+// stub holds what is needed to restore a complete KafkaTopic after reduceToStub has cut it down to a few fields to save memory.
 type stub struct {
-	// raw is the complete object in JSON. It is nil if the document's YAML is so plain that simpleJSON can quickly convert it
-	// again.
+	// raw is the complete object in JSON. It is nil if the document's YAML is so plain that simpleYAMLToJSON can quickly convert
+	// it again.
 	raw []byte
-	// kept is true if the manifest's object is only a stub. faulty is true if the complete object may violate the CRD's schema.
-	kept, faulty bool
+	// isReduced is true if the manifest's object is only a stub. mayViolateSchema is true if the complete object may violate the
+	// CRD's schema.
+	isReduced, mayViolateSchema bool
 }
 
 // sharedLabels holds one label map per cluster, which all stubs of that cluster share.
 type sharedLabels map[string]map[string]string
 
-// keepStub replaces a manifest's KafkaTopic with a stub, if stubTopics is true. The stub has only the fields that the checks of
-// other objects read. The complete topic is decoded again from its text when it is needed, which saves memory, because the text
-// is much smaller than the decoded maps. Other kinds are kept whole, since only KafkaTopics come in thousands.
-func (m *manifest) keepStub(stubTopics bool, labels sharedLabels) {
+// reduceToStub replaces a manifest's KafkaTopic with a stub, if stubTopics is true. The stub has only the fields that the checks
+// of other objects read. The complete topic is decoded again from its text when it is needed, which saves memory, because the
+// text is much smaller than the decoded maps. Other kinds are kept whole, since only KafkaTopics come in thousands.
+func (m *manifest) reduceToStub(stubTopics bool, labels sharedLabels) {
 	t, ok := m.object.(*apiv1.KafkaTopic)
 	if !ok || !stubTopics {
 		m.stub.raw = nil
@@ -41,7 +42,7 @@ func (m *manifest) keepStub(stubTopics bool, labels sharedLabels) {
 	if t.Name == m.name {
 		m.name = t.Name // share the string instead of keeping two copies
 	}
-	small := &apiv1.KafkaTopic{
+	reducedTopic := &apiv1.KafkaTopic{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: t.Name, Namespace: m.namespace, Labels: labels[cluster], Generation: t.Generation,
 			CreationTimestamp: t.CreationTimestamp, DeletionTimestamp: t.DeletionTimestamp,
@@ -50,28 +51,28 @@ func (m *manifest) keepStub(stubTopics bool, labels sharedLabels) {
 		Status: apiv1.KafkaTopicStatus{TopicName: t.Status.TopicName},
 	}
 	if !effective.MayBeManaged(t) {
-		small.Annotations = map[string]string{apiv1.AnnotationManaged: "false"}
+		reducedTopic.Annotations = map[string]string{apiv1.AnnotationManaged: "false"}
 	}
-	m.object, m.kind = small, apiv1.KindKafkaTopic
-	m.stub.kept, m.stub.faulty, m.unknown.object = true, m.unknown.object != nil, nil
+	m.object, m.kind = reducedTopic, apiv1.KindKafkaTopic
+	m.stub.isReduced, m.stub.mayViolateSchema, m.schemaCheck.object = true, m.schemaCheck.object != nil, nil
 }
 
-// whole returns the complete object, and decodes it again if only a stub was kept. If the object may violate the schema, whole
-// also restores m.unknown.object, which the schema checks need. That stays in memory until release is called.
-func (m *manifest) whole() metav1.Object {
-	if !m.stub.kept {
+// restoreObject returns the complete object, and decodes it again if only a stub was kept. If the object may violate the schema,
+// restoreObject also sets m.schemaCheck.object, which stays in memory until releaseRestoredObject is called.
+func (m *manifest) restoreObject() metav1.Object {
+	if !m.stub.isReduced {
 		return m.object
 	}
-	if m.stub.faulty {
-		m.unknown.object = &unstructured.Unstructured{}
-		_ = utiljson.Unmarshal(m.stubJSON(), &m.unknown.object.Object)
+	if m.stub.mayViolateSchema {
+		m.schemaCheck.object = &unstructured.Unstructured{}
+		_ = utiljson.Unmarshal(m.stubJSON(), &m.schemaCheck.object.Object)
 	}
-	return m.wholeTopic()
+	return m.completeTopic()
 }
 
-// wholeTopic returns the complete KafkaTopic. It does not modify the manifest, so the checks of other objects can call it.
-func (m *manifest) wholeTopic() *apiv1.KafkaTopic {
-	if !m.stub.kept {
+// completeTopic returns the complete KafkaTopic. It does not modify the manifest, so the checks of other objects can call it.
+func (m *manifest) completeTopic() *apiv1.KafkaTopic {
+	if !m.stub.isReduced {
 		return m.object.(*apiv1.KafkaTopic)
 	}
 	t := &apiv1.KafkaTopic{}
@@ -87,12 +88,12 @@ func (m *manifest) stubJSON() []byte {
 	if m.stub.raw != nil {
 		return m.stub.raw
 	}
-	return simpleJSON(m.doc.text)
+	return simpleYAMLToJSON(m.doc.text)
 }
 
-// release frees the content that the method whole has restored.
-func (m *manifest) release() {
-	if m.stub.kept {
-		m.unknown.object = nil
+// releaseRestoredObject frees the memory that restoreObject has allocated for the schema check.
+func (m *manifest) releaseRestoredObject() {
+	if m.stub.isReduced {
+		m.schemaCheck.object = nil
 	}
 }

@@ -16,34 +16,35 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unknownFields holds the data for checking a manifest against the schema of its CRD.
-type unknownFields struct {
+// schemaCheck holds the data for checking a manifest against the schema of its CRD.
+type schemaCheck struct {
 	// object is the parsed manifest with all its fields, and old is its previous version, if any. object is nil if the manifest
 	// is known to conform to the schema.
 	object, old *unstructured.Unstructured
-	// served is the schema of the CRD that is installed in the live cluster. It is nil if no cluster was asked.
-	served *fields.Schema
-	// onlyWarn is true if the served schema could not be read.
+	// installedSchema is the schema of the CRD in the live cluster. It is nil if no cluster was asked.
+	installedSchema *fields.Schema
+	// onlyWarn is true if the installed schema could not be read.
 	onlyWarn bool
 }
 
-// keepIfFaulty keeps the parsed content of a manifest for schemaFindings, unless the manifest certainly conforms to the schema.
-func (m *manifest) keepIfFaulty(raw []byte, content map[string]any) {
+// keepForSchemaCheck keeps the parsed content of a manifest for schemaFindings, unless the manifest certainly conforms to the
+// schema.
+func (m *manifest) keepForSchemaCheck(raw []byte, content map[string]any) {
 	if !fields.Conforms(m.kind, m.version, raw) {
-		m.unknown.object = &unstructured.Unstructured{Object: content}
+		m.schemaCheck.object = &unstructured.Unstructured{Object: content}
 	}
 }
 
 // schemaFindings returns a finding for each field of a manifest that violates the schema.
-func (m *manifest) schemaFindings(l *lookup) []rule.Finding {
-	if m.unknown.object == nil {
+func (m *manifest) schemaFindings(l *relatedLookup) []rule.Finding {
+	if m.schemaCheck.object == nil {
 		return nil
 	}
-	return m.unknown.findings(m.usesSluiceCRDs(l))
+	return m.schemaCheck.findings(m.usesSluiceCRDs(l))
 }
 
-func (u unknownFields) findings(usesSluiceCRDs bool) []rule.Finding {
-	served := ptr.Deref(u.served, fields.Schema{})
+func (u schemaCheck) findings(usesSluiceCRDs bool) []rule.Finding {
+	served := ptr.Deref(u.installedSchema, fields.Schema{})
 	found := append(fields.Check(u.object, u.old, served), fields.Violations(u.object, u.old, served, usesSluiceCRDs)...)
 	if u.onlyWarn {
 		rule.OnlyWarn(found)
@@ -52,35 +53,37 @@ func (u unknownFields) findings(usesSluiceCRDs bool) []rule.Finding {
 }
 
 // usesSluiceCRDs reports whether a manifest is checked against Sluice's CRDs rather than Strimzi's. That depends on which
-// operator manages the resource.
-func (m *manifest) usesSluiceCRDs(l *lookup) bool {
-	cluster := m.unknown.object.GetLabels()[apiv1.LabelCluster]
+// operator manages the resource. Sluice manages a Kafka once an annotation has handed it over from Strimzi.
+func (m *manifest) usesSluiceCRDs(l *relatedLookup) bool {
+	cluster := m.schemaCheck.object.GetLabels()[apiv1.LabelCluster]
 	switch m.kind {
 	case apiv1.KindKafka:
 		var kafka apiv1.Kafka
-		kafka.Annotations = m.unknown.object.GetAnnotations()
+		kafka.Annotations = m.schemaCheck.object.GetAnnotations()
 		return kafka.HandedOver()
 	case apiv1.KindKafkaTopic, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance:
 		// Use a separate lookup, because l records each Kafka with several possible definitions, and that would cause a note in
 		// the report. The lookup never fails.
-		kafka, _ := (&lookup{set: l.set, from: m}).Kafka(context.Background(), m.namespace, cluster)
+		kafka, _ := (&relatedLookup{set: l.set, subject: m}).Kafka(context.Background(), m.namespace, cluster)
 		if m.kind == apiv1.KindKafkaTopic {
 			// A KafkaTopic whose Kafka is not found is also checked against Sluice's CRD, because topics are often stored apart
 			// from their Kafka, and an external cluster has no Kafka resource. This requires that the topic could be decoded: the
 			// rules for topics then run, and refuse anything that would not work with Sluice.
-			return kafka == nil && m.object != nil || effective.AssumedOperator(kafka) == effective.Sluice || slices.Contains(l.external, cluster)
+			return kafka == nil && m.object != nil || effective.AssumedOperator(kafka) == effective.Sluice ||
+				slices.Contains(l.externalClusters, cluster)
 		}
 		return kafka.HandedOver()
 	}
 	return false
 }
 
-// insideWrongType reports whether a schema finding is about a value that was already reported as having the wrong type, or about
-// a part of such a value. The finding would only repeat that report.
-func (m *manifest) insideWrongType(f rule.Finding) bool {
-	return slices.ContainsFunc(m.faults, func(whole rule.Finding) bool {
-		rest, inside := strings.CutPrefix(f.Path.String(), whole.Path.String())
-		return inside && whole.Rule == ruleType && (rest == "" && !f.Forbidden || strings.HasPrefix(rest, ".") || strings.HasPrefix(rest, "["))
+// repeatsWrongTypeFinding reports whether a schema finding is about a value that was already reported as having the wrong type,
+// or about a part of such a value. The finding would only repeat that report.
+func (m *manifest) repeatsWrongTypeFinding(f rule.Finding) bool {
+	return slices.ContainsFunc(m.writingMistakes, func(mistake rule.Finding) bool {
+		rest, inside := strings.CutPrefix(f.Path.String(), mistake.Path.String())
+		return inside && mistake.Rule == ruleType &&
+			(rest == "" && !f.Forbidden || strings.HasPrefix(rest, ".") || strings.HasPrefix(rest, "["))
 	})
 }
 
@@ -97,21 +100,21 @@ func readSchemasAndOldObjects(ctx context.Context, cluster Cluster, manifests []
 		return nil, nil
 	}
 	for _, m := range manifests {
-		if m.unknown.object == nil || len(m.unknown.findings(false)) == 0 {
+		if m.schemaCheck.object == nil || len(m.schemaCheck.findings(false)) == 0 {
 			continue
 		}
 		served, err := cluster.Schema(ctx, m.kind)
-		if m.unknown.served = &served; err != nil {
+		if m.schemaCheck.installedSchema = &served; err != nil {
 			if !errors.Is(err, ErrNotKnown) {
 				return nil, err
 			}
-			m.unknown.onlyWarn = true
+			m.schemaCheck.onlyWarn = true
 			notes = []Message{{Severity: Note, Text: fmt.Sprintf("the fields of the cluster's CRDs could not be read, so unknown fields only give warnings, as do missing fields and invalid values: %v", err)}}
 		}
 		if haveOld {
 			continue
 		}
-		if m.unknown.old, err = cluster.Object(ctx, m.kind, m.namespace, m.name); err != nil && !errors.Is(err, ErrNotKnown) {
+		if m.schemaCheck.old, err = cluster.Object(ctx, m.kind, m.namespace, m.name); err != nil && !errors.Is(err, ErrNotKnown) {
 			return nil, err
 		}
 	}

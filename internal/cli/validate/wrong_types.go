@@ -31,59 +31,60 @@ const (
 // unmarshaler is the interface of the types that decode their own JSON, and so may accept several forms.
 var unmarshaler = reflect.TypeFor[json.Unmarshaler]()
 
-// ownTypes is the import path of the package with Sluice's API types.
-var ownTypes = reflect.TypeFor[apiv1.Kafka]().PkgPath()
+// apiPackagePath is the import path of the package with Sluice's API types.
+var apiPackagePath = reflect.TypeFor[apiv1.Kafka]().PkgPath()
 
-// wrongTypes returns a finding for each value in content that does not match the type of its field in object. It ignores unknown
-// fields, and also null, which the API server treats as unset.
-func wrongTypes(content map[string]any, object metav1.Object) []rule.Finding {
-	var c typeCheck
-	c.fields(nil, content, reflect.TypeOf(object).Elem())
+// findWrongTypes returns a finding for each value in content that does not match the type of its field in object. It ignores
+// unknown fields, and also null, which the API server treats as unset.
+func findWrongTypes(content map[string]any, object metav1.Object) []rule.Finding {
+	var c typeChecker
+	c.checkFields(nil, content, reflect.TypeOf(object).Elem())
 	return c.found
 }
 
-type typeCheck struct {
+// typeChecker compares parsed JSON with the Go types of the API, and collects a finding for each mismatch.
+type typeChecker struct {
 	found []rule.Finding
 }
 
-func (c *typeCheck) refuse(at *field.Path, v any, why string) {
+func (c *typeChecker) refuse(at *field.Path, v any, why string) {
 	c.found = append(c.found, rule.Finding{
 		Rule: ruleType, Severity: rule.Refuse, Path: at, Value: fields.Written(v), Message: why,
 	})
 }
 
-// value checks one value against the desired type.
-func (c *typeCheck) value(at *field.Path, v any, want reflect.Type) {
+// checkValue checks one value against the desired type.
+func (c *typeChecker) checkValue(at *field.Path, v any, want reflect.Type) {
 	for want.Kind() == reflect.Pointer {
 		want = want.Elem()
 	}
 	// Sluice's own API types are checked by their Go structure, even if their UnmarshalJSON accepts more.
-	if reflect.PointerTo(want).Implements(unmarshaler) && want.PkgPath() != ownTypes {
-		c.special(at, v, want)
+	if reflect.PointerTo(want).Implements(unmarshaler) && want.PkgPath() != apiPackagePath {
+		c.checkCustomUnmarshaler(at, v, want)
 		return
 	}
 	switch want.Kind() {
 	case reflect.Struct:
-		if m, ok := c.object(at, v); ok {
-			c.fields(at, m, want)
+		if m, ok := c.expectObject(at, v); ok {
+			c.checkFields(at, m, want)
 		}
 	case reflect.Map:
-		m, _ := c.object(at, v)
+		m, _ := c.expectObject(at, v)
 		for _, k := range slices.Sorted(maps.Keys(m)) {
 			if m[k] != nil {
-				c.value(at.Key(k), m[k], want.Elem())
+				c.checkValue(at.Key(k), m[k], want.Elem())
 			}
 		}
 	case reflect.Slice:
-		c.list(at, v, want)
+		c.checkList(at, v, want)
 	default:
-		c.scalar(at, v, want)
+		c.checkScalar(at, v, want)
 	}
 }
 
-// special checks a value whose Go type has its own UnmarshalJSON method. Of the types that occur in the API, only metav1.Time can
-// refuse a value, so all others are accepted.
-func (c *typeCheck) special(at *field.Path, v any, want reflect.Type) {
+// checkCustomUnmarshaler checks a value whose Go type has its own UnmarshalJSON method. Of the types that occur in the API, only
+// metav1.Time can refuse a value, so all others are accepted.
+func (c *typeChecker) checkCustomUnmarshaler(at *field.Path, v any, want reflect.Type) {
 	if want != reflect.TypeFor[metav1.Time]() {
 		return
 	}
@@ -93,7 +94,7 @@ func (c *typeCheck) special(at *field.Path, v any, want reflect.Type) {
 	}
 }
 
-func (c *typeCheck) object(at *field.Path, v any) (map[string]any, bool) {
+func (c *typeChecker) expectObject(at *field.Path, v any) (map[string]any, bool) {
 	m, ok := v.(map[string]any)
 	if !ok {
 		c.refuse(at, v, fields.WrongType("object", v))
@@ -101,31 +102,31 @@ func (c *typeCheck) object(at *field.Path, v any) (map[string]any, bool) {
 	return m, ok
 }
 
-// fields checks the values in m for which the struct type has a field. at is nil for the top-level object.
-func (c *typeCheck) fields(at *field.Path, m map[string]any, of reflect.Type) {
-	for _, f := range fieldsOf(of) {
+// checkFields checks the values in m for which the struct type has a field. at is nil for the top-level object.
+func (c *typeChecker) checkFields(at *field.Path, m map[string]any, structType reflect.Type) {
+	for _, f := range fieldsOf(structType) {
 		if v := m[f.name]; v != nil {
-			c.value(at.Child(f.name), v, f.of)
+			c.checkValue(at.Child(f.name), v, f.goType)
 		}
 	}
 }
 
 // jsonField is the JSON name and the type of a struct field.
 type jsonField struct {
-	name string
-	of   reflect.Type
+	name   string
+	goType reflect.Type
 }
 
-// knownFields caches the results of fieldsOf, because the reflection takes longer than the check itself.
-var knownFields sync.Map
+// fieldsCache caches the results of fieldsOf, because the reflection takes longer than the check itself.
+var fieldsCache sync.Map
 
 // fieldsOf returns the fields of a struct, including those of embedded structs.
-func fieldsOf(of reflect.Type) []jsonField {
-	if known, ok := knownFields.Load(of); ok {
+func fieldsOf(structType reflect.Type) []jsonField {
+	if known, ok := fieldsCache.Load(structType); ok {
 		return known.([]jsonField)
 	}
 	var all []jsonField
-	for f := range of.Fields() {
+	for f := range structType.Fields() {
 		switch name, options, _ := strings.Cut(f.Tag.Get("json"), ","); {
 		case name == "" && (f.Anonymous || strings.Contains(options, "inline")):
 			all = append(all, fieldsOf(f.Type)...)
@@ -133,22 +134,22 @@ func fieldsOf(of reflect.Type) []jsonField {
 			all = append(all, jsonField{name, f.Type})
 		}
 	}
-	knownFields.Store(of, all)
+	fieldsCache.Store(structType, all)
 	return all
 }
 
-func (c *typeCheck) list(at *field.Path, v any, want reflect.Type) {
+func (c *typeChecker) checkList(at *field.Path, v any, want reflect.Type) {
 	items, ok := v.([]any)
 	if !ok {
 		c.refuse(at, v, fields.WrongType("array", v))
 		return
 	}
 	for i, item := range items {
-		c.value(at.Index(i), item, want.Elem())
+		c.checkValue(at.Index(i), item, want.Elem())
 	}
 }
 
-func (c *typeCheck) scalar(at *field.Path, v any, want reflect.Type) {
+func (c *typeChecker) checkScalar(at *field.Path, v any, want reflect.Type) {
 	switch want.Kind() {
 	case reflect.String:
 		if _, ok := v.(string); !ok {
@@ -159,12 +160,12 @@ func (c *typeCheck) scalar(at *field.Path, v any, want reflect.Type) {
 			c.refuse(at, v, fields.WrongType("boolean", v))
 		}
 	case reflect.Int, reflect.Int32, reflect.Int64:
-		c.integer(at, v, want)
+		c.checkInteger(at, v, want)
 	default:
 	}
 }
 
-func (c *typeCheck) integer(at *field.Path, v any, want reflect.Type) {
+func (c *typeChecker) checkInteger(at *field.Path, v any, want reflect.Type) {
 	low, high := int64(math.MinInt64), int64(math.MaxInt64)
 	if want.Kind() == reflect.Int32 {
 		low, high = math.MinInt32, math.MaxInt32
@@ -178,24 +179,24 @@ func (c *typeCheck) integer(at *field.Path, v any, want reflect.Type) {
 	}
 }
 
-// unreadable returns the finding for an object that cannot be decoded although wrongTypes found no mistake in it.
-func unreadable(err error) rule.Finding {
+// decodeErrorFinding returns the finding for an object that cannot be decoded although findWrongTypes found no mistake in it.
+func decodeErrorFinding(err error) rule.Finding {
 	f := rule.Finding{
 		Rule: ruleType, Severity: rule.Refuse, Path: field.NewPath("spec"), Value: "unreadable",
 		Message: "a value does not fit its field: compare the object with kubectl explain",
 	}
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		if number, ok := strings.CutPrefix(wrong.Value, "number "); ok {
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		if number, ok := strings.CutPrefix(typeErr.Value, "number "); ok {
 			f.Value, f.Message = number, "the object has this number in a field for which it is too large: correct it"
 		}
 	}
 	return f
 }
 
-// badMetadata returns a finding for each part of an object's metadata that the API server would refuse, such as an invalid name,
+// checkMetadata returns a finding for each part of an object's metadata that the API server would refuse, such as an invalid name,
 // label or annotation.
-func badMetadata(object metav1.Object) []rule.Finding {
-	_, topic := object.(*apiv1.KafkaTopic)
+func checkMetadata(object metav1.Object) []rule.Finding {
+	_, isTopic := object.(*apiv1.KafkaTopic)
 	namespace := object.GetNamespace()
 	if namespace == "" {
 		object.SetNamespace(metav1.NamespaceDefault)
@@ -218,7 +219,7 @@ func badMetadata(object metav1.Object) []rule.Finding {
 		if owner, ok := e.BadValue.(metav1.OwnerReference); ok {
 			f.Message = fmt.Sprintf("an object of kind %s cannot be an owner: remove this reference", owner.Kind)
 		}
-		if topic && e.Field == "metadata.name" && f.Value != "" {
+		if isTopic && e.Field == "metadata.name" && f.Value != "" {
 			f.Message = "must be at most 253 lowercase letters, digits, '-' and '.', and begin and end with a letter or digit: " +
 				"change it and, to keep the name in Kafka, set spec.topicName: " + words.Quote(f.Value)
 		}

@@ -7,9 +7,9 @@ import (
 	"go.yaml.in/yaml/v2"
 )
 
-// maxAliased is how many bytes the expansion of YAML aliases (*name) may add to a document. It is the maximum size of a request
-// to the API server (maxRequestBodyBytes in k8s.io/apiserver pkg/server/config.go).
-const maxAliased = 3 << 20
+// maxAliasExpansion is how many bytes the expansion of YAML aliases (*name) may add to a document. It is the maximum size of a
+// request to the API server (maxRequestBodyBytes in k8s.io/apiserver pkg/server/config.go).
+const maxAliasExpansion = 3 << 20
 
 var errAliases = errors.New("its aliases (*name) expand to more than 3 MiB, which no API server accepts: use fewer of them")
 
@@ -19,30 +19,31 @@ var errAliases = errors.New("its aliases (*name) expand to more than 3 MiB, whic
 // different aliases.
 func checkAliases(text []byte) error {
 	var value any
-	if bytes.IndexByte(text, '*') >= 0 && yaml.Unmarshal(text, &value) == nil && bytesLeftAfter(value, len(text)+maxAliased) < 0 {
+	if bytes.IndexByte(text, '*') >= 0 && yaml.Unmarshal(text, &value) == nil &&
+		bytesLeftAfter(value, len(text)+maxAliasExpansion) < 0 {
 		return errAliases
 	}
 	return nil // invalid YAML is reported later, by the conversion to JSON
 }
 
-// bytesLeftAfter subtracts the approximate size of a value, with all aliases expanded, from the allowance in bytes, and returns
-// the rest. It stops early once the result is negative.
-func bytesLeftAfter(value any, bytes int) int {
-	bytes--
+// bytesLeftAfter subtracts the approximate size of a value, with all aliases expanded, from bytesLeft, and returns the rest. It
+// stops early once the result is negative.
+func bytesLeftAfter(value any, bytesLeft int) int {
+	bytesLeft--
 	switch v := value.(type) {
 	case string:
-		bytes -= len(v)
+		bytesLeft -= len(v)
 	case []any:
-		for i := 0; i < len(v) && bytes >= 0; i++ {
-			bytes = bytesLeftAfter(v[i], bytes)
+		for i := 0; i < len(v) && bytesLeft >= 0; i++ {
+			bytesLeft = bytesLeftAfter(v[i], bytesLeft)
 		}
 	case map[any]any:
 		for key, field := range v {
-			if bytes < 0 {
+			if bytesLeft < 0 {
 				break
 			}
-			bytes = bytesLeftAfter(field, bytesLeftAfter(key, bytes))
+			bytesLeft = bytesLeftAfter(field, bytesLeftAfter(key, bytesLeft))
 		}
 	}
-	return bytes
+	return bytesLeft
 }
