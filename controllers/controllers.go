@@ -39,39 +39,44 @@ import (
 
 // registrations maps each name that --controllers accepts to the function that adds the controller.
 var registrations = map[string]func(ctrl.Manager, options.Operator, *moves.Locks) error{
-	options.ControllerTopic:     addTopic,
-	options.ControllerCluster:   addCluster,
-	options.ControllerRebalance: addRebalance,
-	options.ControllerVolumes:   addVolumes,
+	options.ControllerTopic:     addTopicController,
+	options.ControllerCluster:   addClusterController,
+	options.ControllerRebalance: addRebalanceController,
+	options.ControllerVolumes:   addVolumesController,
 }
 
 // Add registers the controllers that opts name.
 func Add(mgr ctrl.Manager, opts options.Operator) error {
-	// Only one controller moves the replicas of a Kafka cluster at a time.
+	// The controllers share one lock per Kafka cluster, so that only one of them moves that cluster's replicas at a time.
 	locks := &moves.Locks{}
 	names := opts.Controllers
 	if slices.Contains(names, options.ControllerCluster) && !slices.Contains(names, options.ControllerRebalance) {
-		names = append(slices.Clone(names), options.ControllerRebalance) // it then moves no replicas, and only reports the clusters' health
+		// The rebalance controller also reports the health of clusters, so it runs even if it is disabled. In that case it
+		// moves no replicas.
+		names = append(slices.Clone(names), options.ControllerRebalance)
 	}
 	for _, name := range names {
 		register, ok := registrations[name]
 		if !ok {
 			return fmt.Errorf("registering the controllers: %q is unknown", name)
 		}
-		if err := register(limitedReads{mgr}, opts, locks); err != nil {
+		if err := register(listLimitingManager{mgr}, opts, locks); err != nil {
 			return fmt.Errorf("registering controller %q: %w", name, err)
 		}
 	}
 	return nil
 }
 
-// limitedReads is a manager whose API reader limits the size of lists that select by labels.
-type limitedReads struct{ ctrl.Manager }
+// listLimitingManager is a manager whose API reader limits the size of lists that select by labels.
+type listLimitingManager struct{ ctrl.Manager }
 
 // GetAPIReader implements ctrl.Manager.
-func (m limitedReads) GetAPIReader() client.Reader { return labelled.Limit(m.Manager.GetAPIReader()) }
+func (m listLimitingManager) GetAPIReader() client.Reader {
+	return labelled.Limit(m.Manager.GetAPIReader())
+}
 
-// Watched returns the namespaces for a cache; nil for all.
+// Watched returns the namespaces that the operator watches, in the form that a controller-runtime cache takes. It returns nil
+// if the operator watches all namespaces.
 func Watched(opts options.Operator) map[string]cache.Config {
 	if !opts.Namespaced() {
 		return nil
@@ -83,37 +88,37 @@ func Watched(opts options.Operator) map[string]cache.Config {
 	return watched
 }
 
-func addTopic(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error {
-	topics, err := topicOptions(opts.Topics)
+func addTopicController(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error {
+	topicOpts, err := topicOptions(opts.Topics)
 	if err != nil {
 		return err
 	}
-	if topics.Clusters, err = externalClusters(opts); err != nil {
+	if topicOpts.Clusters, err = externalClusters(opts); err != nil {
 		return err
 	}
-	topics.Kafkas = true
-	topics.RunsClusters = slices.Contains(opts.Controllers, options.ControllerCluster) && opts.Clusters.Certificates
-	topics.Namespaced = opts.Namespaced()
-	topics.Debug = opts.Serving.EnableDebug
-	engine := func(c connection.Cluster) replicationfactor.Options {
+	topicOpts.Kafkas = true
+	topicOpts.RunsClusters = slices.Contains(opts.Controllers, options.ControllerCluster) && opts.Clusters.Certificates
+	topicOpts.Namespaced = opts.Namespaced()
+	topicOpts.Debug = opts.Serving.EnableDebug
+	engineOptions := func(c connection.Cluster) replicationfactor.Options {
 		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: locks, Store: connection.MoveRecord(mgr.GetAPIReader(), mgr.GetClient(), opts.Namespace, c)}
 		if c.Kafka != nil {
-			options.LeftBehind = warnOfLeftovers(mgr, *c.Kafka)
+			options.LeftBehind = incompleteCleanupReporter(mgr, *c.Kafka)
 			options.Limits = connection.MoveLimits(mgr.GetAPIReader(), *c.Kafka)
-			options.CruiseControl = func(at cruisecontrol.Location) ccexecutor.CruiseControl {
-				client := brokerhosts.CruiseControl(mgr.GetAPIReader(), *c.Kafka, at)
-				client.Observe = topics.Metrics.CruiseControlObserver(c.ID())
+			options.CruiseControl = func(location cruisecontrol.Location) ccexecutor.CruiseControl {
+				client := brokerhosts.CruiseControl(mgr.GetAPIReader(), *c.Kafka, location)
+				client.Observe = topicOpts.Metrics.CruiseControlObserver(c.ID())
 				return client
 			}
 		}
 		return options
 	}
-	return topic.Add(mgr, topics, dialTopics(mgr, topics.Metrics, "", engine))
+	return topic.Add(mgr, topicOpts, topicClientFactory(mgr, topicOpts.Metrics, "", engineOptions))
 }
 
-// warnOfLeftovers returns a function that records an Event on the Kafka when a replication factor change could not clean up
-// after itself.
-func warnOfLeftovers(mgr ctrl.Manager, name types.NamespacedName) func(context.Context, string) {
+// incompleteCleanupReporter returns a function that records a warning Event on the Kafka. The function is called when a
+// replication factor change could not clean up after itself, for example by removing its replication throttles.
+func incompleteCleanupReporter(mgr ctrl.Manager, name types.NamespacedName) func(context.Context, string) {
 	return func(ctx context.Context, message string) {
 		resource := &apiv1.Kafka{}
 		if mgr.GetAPIReader().Get(ctx, name, resource) == nil { // if the read fails, the message is still in the log
@@ -122,7 +127,7 @@ func warnOfLeftovers(mgr ctrl.Manager, name types.NamespacedName) func(context.C
 	}
 }
 
-// topicOptions returns the options that do not depend on the clusters.
+// topicOptions returns the topic controller's options that are the same for all Kafka clusters.
 func topicOptions(opts options.Topics) (topic.Options, error) {
 	selector, err := labels.Parse(opts.Selector)
 	if err != nil {
@@ -151,15 +156,19 @@ func topicOptions(opts options.Topics) (topic.Options, error) {
 	}, nil
 }
 
-// dialTopics returns a function that creates the Kafka clients of the topic controller. An empty clientID selects the default.
-// engine returns the options of the component that changes a cluster's replication factors. It is not called for a cluster
-// whose NoEngine field says why that is not possible.
-func dialTopics(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string, engine func(connection.Cluster) replicationfactor.Options) func(connection.Cluster) (connection.Clients, error) {
+// topicClientFactory returns a function that creates the topic controller's clients for one Kafka cluster: an admin client, and
+// an "engine", which is the component that changes replication factors. engineOptions configures the engine. If a cluster's
+// NoEngine field is set, its replication factors cannot be changed, and it gets no engine.
+//
+// An empty clientID selects the default client ID.
+func topicClientFactory(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string,
+	engineOptions func(connection.Cluster) replicationfactor.Options,
+) func(connection.Cluster) (connection.Clients, error) {
 	return func(c connection.Cluster) (connection.Clients, error) {
 		config := kafka.Config{
 			BootstrapServers: c.BootstrapServers, Security: c.Security, ClientID: clientID, Observe: topicMetrics.AdminObserver(c.ID()),
-			// Only a cluster without a Kafka resource can run Kafka 3. Sluice does not run it, and neither do the Strimzi
-			// versions that serve the v1 API.
+			// Kafka 3 is accepted only for a cluster without a Kafka resource. A cluster with that resource is run by Sluice,
+			// or by a Strimzi version that serves the v1 API, and neither of them runs Kafka 3.
 			AllowKafka3: c.Kafka == nil,
 		}
 		if c.Kafka != nil {
@@ -171,7 +180,7 @@ func dialTopics(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string, 
 		}
 		clients := connection.Clients{Admin: client}
 		if c.NoEngine == "" {
-			options := engine(c)
+			options := engineOptions(c)
 			options.Stalled = topicMetrics.StalledObserver(c.ID())
 			clients.Engine = replicationfactor.New(client, options)
 		}
@@ -183,7 +192,7 @@ func dialTopics(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string, 
 // broker that hangs.
 const brokerTimeout = 10 * time.Second
 
-func addCluster(mgr ctrl.Manager, opts options.Operator, _ *moves.Locks) error {
+func addClusterController(mgr ctrl.Manager, opts options.Operator, _ *moves.Locks) error {
 	clusterMetrics := metrics.NewCluster(ctrlmetrics.Registry)
 	dial := func(e clusterconnection.Endpoints) (clusterconnection.Admin, error) {
 		return kafka.New(kafka.Config{
@@ -212,31 +221,31 @@ func addCluster(mgr ctrl.Manager, opts options.Operator, _ *moves.Locks) error {
 	}, dial)
 }
 
-func addRebalance(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error {
+func addRebalanceController(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error {
 	rebalanceMetrics := metrics.NewRebalance(ctrlmetrics.Registry)
-	dial := func(_ context.Context, of types.NamespacedName, brokers, controllers []string) (rebalancer.Kafka, error) {
+	dial := func(_ context.Context, kafkaName types.NamespacedName, brokers, controllers []string) (rebalancer.Kafka, error) {
 		return kafka.New(kafka.Config{
-			BootstrapServers: brokers, Controllers: controllers, Hosts: brokerhosts.Of(mgr.GetAPIReader(), of), Timeout: brokerTimeout,
-			Observe: rebalanceMetrics.AdminObserver(of.Namespace, of.Name),
+			BootstrapServers: brokers, Controllers: controllers, Hosts: brokerhosts.Of(mgr.GetAPIReader(), kafkaName),
+			Timeout: brokerTimeout, Observe: rebalanceMetrics.AdminObserver(kafkaName.Namespace, kafkaName.Name),
 		})
 	}
-	dialStrimzi := func(ctx context.Context, of types.NamespacedName, _, _ []string) (rebalancer.Kafka, error) {
+	dialStrimzi := func(ctx context.Context, kafkaName types.NamespacedName, _, _ []string) (rebalancer.Kafka, error) {
 		resource := &apiv1.Kafka{}
-		if err := mgr.GetAPIReader().Get(ctx, of, resource); err != nil {
-			return nil, fmt.Errorf("reading Kafka %s: %w", of, err)
+		if err := mgr.GetAPIReader().Get(ctx, kafkaName, resource); err != nil {
+			return nil, fmt.Errorf("reading Kafka %s: %w", kafkaName, err)
 		}
 		config, err := connection.ConfigOf(ctx, mgr.GetAPIReader(), resource)
-		if blocked, is := errors.AsType[*connection.BlockedError](err); is && !blocked.Temporary {
+		if blocked, isBlocked := errors.AsType[*connection.BlockedError](err); isBlocked && !blocked.Temporary {
 			return nil, rebalancer.SettingsError{Err: err}
 		}
 		if err != nil {
 			return nil, err
 		}
-		config.Timeout, config.Observe = brokerTimeout, rebalanceMetrics.AdminObserver(of.Namespace, of.Name)
+		config.Timeout, config.Observe = brokerTimeout, rebalanceMetrics.AdminObserver(kafkaName.Namespace, kafkaName.Name)
 		return kafka.New(config)
 	}
-	cruiseControl := func(of types.NamespacedName, at cruisecontrol.Location) ccexecutor.CruiseControl {
-		return brokerhosts.CruiseControl(mgr.GetAPIReader(), of, at)
+	cruiseControl := func(kafkaName types.NamespacedName, location cruisecontrol.Location) ccexecutor.CruiseControl {
+		return brokerhosts.CruiseControl(mgr.GetAPIReader(), kafkaName, location)
 	}
 	return rebalancer.Add(mgr, rebalancer.Options{
 		CruiseControl: cruiseControl, Locks: locks, Metrics: rebalanceMetrics, ImbalanceFor: opts.Clusters.ImbalanceFor,
@@ -244,46 +253,47 @@ func addRebalance(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) e
 	}, dial, dialStrimzi)
 }
 
-func addVolumes(mgr ctrl.Manager, _ options.Operator, _ *moves.Locks) error {
+func addVolumesController(mgr ctrl.Manager, _ options.Operator, _ *moves.Locks) error {
 	return volumes.Add(mgr)
 }
 
 // AddTopicOnly registers the topic controller for topic-only mode, in which Sluice replaces Strimzi's standalone topic operator
 // and manages the topics of a single Kafka cluster.
 func AddTopicOnly(mgr ctrl.Manager, opts options.TopicOnly) error {
-	login, err := standalone.Login(opts.Login, mgr.GetAPIReader())
+	readCredentials, err := standalone.Login(opts.Login, mgr.GetAPIReader())
 	if err != nil {
 		return err
 	}
-	topics, err := topicOptions(opts.Topics)
+	topicOpts, err := topicOptions(opts.Topics)
 	if err != nil {
 		return err
 	}
-	topics.TopicOnly = true
-	topics.Clusters = []connection.Cluster{{
+	topicOpts.TopicOnly = true
+	topicOpts.Clusters = []connection.Cluster{{
 		Name:             opts.ClusterName,
 		Namespaces:       []string{opts.Namespace},
 		BootstrapServers: opts.BootstrapServers,
 		Unlabelled:       true,
-		Login:            login,
+		Login:            readCredentials,
 	}}
 	if opts.CruiseControl.URL == "" {
-		topics.Clusters[0].NoEngine = connection.NoEngineTopicOnly
+		topicOpts.Clusters[0].NoEngine = connection.NoEngineTopicOnly
 	}
 	client, err := standalone.CruiseControl(opts.CruiseControl)
 	if err != nil {
 		return err
 	}
-	client.Observe = topics.Metrics.CruiseControlObserver(opts.ClusterName)
+	client.Observe = topicOpts.Metrics.CruiseControlObserver(opts.ClusterName)
 	limits := replicationfactor.Limits{CruiseControl: cruisecontrol.Location{URL: client.URL}, RackAware: opts.CruiseControl.RackAware}
-	// These options have no Store, in which ongoing replica moves would be recorded for a cleanup after a crash. This mode runs
-	// with the RBAC Role of Strimzi's topic operator, which does not permit writing that record.
-	engine := func(c connection.Cluster) replicationfactor.Options {
+	// The engine, which changes replication factors, normally records its ongoing reassignments in a ConfigMap (Options.Store),
+	// to clean up after a crash. Here it has no Store: this mode runs with the RBAC Role of Strimzi's topic operator, which
+	// does not permit writing that ConfigMap.
+	engineOptions := func(c connection.Cluster) replicationfactor.Options {
 		return replicationfactor.Options{
 			Name:          "Kafka cluster " + c.ID(),
 			Limits:        func(context.Context) (replicationfactor.Limits, error) { return limits, nil },
 			CruiseControl: func(cruisecontrol.Location) ccexecutor.CruiseControl { return client },
 		}
 	}
-	return topic.Add(mgr, topics, dialTopics(mgr, topics.Metrics, opts.ClientID, engine))
+	return topic.Add(mgr, topicOpts, topicClientFactory(mgr, topicOpts.Metrics, opts.ClientID, engineOptions))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-func TestUseFinalizersAndSkipClusterConfigReviewOptionsReachTheTopicController(t *testing.T) {
+func TestOperatorFlagsForFinalizersAndConfigReviewArePassedToTheTopicController(t *testing.T) {
 	// The global registry accepts each metric only once.
 	shared := metrics.Registry
 	t.Cleanup(func() { metrics.Registry = shared })

@@ -22,6 +22,8 @@ func externalClusters(opts options.Operator) ([]connection.Cluster, error) {
 			Alterable: alterable, SkipReview: c.SkipClusterConfigReview, Distinct: c.DistinctCluster,
 		}
 		if c.ReplicasEngine == "" {
+			// No engine for moving replicas is configured. NoEngine is the message that tells users why replication factors
+			// cannot be changed.
 			cluster.NoEngine = connection.NoEngineExternal
 		}
 		if c.TLS.Enabled {

@@ -2,9 +2,10 @@ package cluster
 
 import "context"
 
-// adoptPods makes the Kafka the owner of its pods that have no owner. It first reads the Kafka again, because pods also lose
-// their owner while the Kafka is being deleted with --cascade=orphan. If they were adopted then, they would be deleted with
-// the Kafka after all.
+// adoptPods adds the Kafka as the owner of the cluster's pods that have no owner, for example after a restore from a backup.
+//
+// Pods also lose their owner while the Kafka is being deleted with --cascade=orphan. Adopting those pods would get them deleted
+// together with the Kafka. adoptPods therefore first checks with the API server that the Kafka is not being deleted.
 func (r *reconciliation) adoptPods(ctx context.Context) error {
 	changes := r.state.Adoptions()
 	if len(changes) == 0 {
@@ -14,8 +15,8 @@ func (r *reconciliation) adoptPods(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !isOurs(kafka) || kafka.UID != r.state.Kafka.UID {
-		return errChangedMeanwhile
+	if !isManagedBySluice(kafka) || kafka.UID != r.state.Kafka.UID {
+		return errStaleKafka
 	}
 	return r.objects.ChangeAll(ctx, changes)
 }

@@ -147,7 +147,7 @@ func TestBrokerIsRestartedOnceItsNewExternalAddressIsStableForTwoMinutes(t *test
 		e.noRestartWithin(time.Minute)
 		e.wantWarning(plan.ReasonAddressOutdated, "broker 0 advertises 192.0.2.1:", "instead of 192.0.2.2:", "Sluice restarts a broker when")
 		e.wantHost("c-brokers-0", "192.0.2.1") // also if its container restarts
-		if e.isReady() || e.last.RequeueAfter != watchInterval {
+		if e.isReady() || e.last.RequeueAfter != pollInterval {
 			t.Errorf("it is checked again after %s:\n%s", e.last.RequeueAfter, e.describe())
 		}
 		e.restartOperator()
@@ -160,7 +160,7 @@ func TestBrokerIsRestartedOnceItsNewExternalAddressIsStableForTwoMinutes(t *test
 	})
 }
 
-func TestBrokersWithNewAddressesAreRestartedOnlyWhileThatIsSafe(t *testing.T) {
+func TestRestartForANewAdvertisedAddressWaitsWhileAnotherBrokerIsDown(t *testing.T) {
 	t.Parallel()
 	e := expose(t, apiv1.ListenerNodePort, 2)
 	e.spread(2)
@@ -179,7 +179,7 @@ func TestBrokersWithNewAddressesAreRestartedOnlyWhileThatIsSafe(t *testing.T) {
 	e.wantHost("c-brokers-1", "192.0.2.2")
 }
 
-func TestAMissingFlappingOrReorderedAddressCausesNoRestart(t *testing.T) {
+func TestMissingFlappingOrReorderedExternalAddressesRestartNoBroker(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		for _, ips := range [][]string{{"192.0.2.2"}, {"192.0.2.1"}, {"192.0.2.2"}, {"192.0.2.3"}, nil, {"192.0.2.3"}} {
@@ -195,7 +195,7 @@ func TestAMissingFlappingOrReorderedAddressCausesNoRestart(t *testing.T) {
 	})
 }
 
-func TestAPodOnAMachineThatIsDownIsNotRestartedForItsAddress(t *testing.T) {
+func TestBrokerThatIsDownIsNotRestartedWhenItsExternalAddressChanges(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		e.kill(0, "c-brokers-0")
@@ -206,7 +206,7 @@ func TestAPodOnAMachineThatIsDownIsNotRestartedForItsAddress(t *testing.T) {
 	})
 }
 
-func TestBrokerPodLostWhileItsExternalAddressChangesAdvertisesTheNewAddress(t *testing.T) {
+func TestPodRecreatedDuringAnExternalAddressChangeAdvertisesTheNewAddress(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		e.setAddress("192.0.2.2")
@@ -228,7 +228,7 @@ func TestKubernetesNodeLosingItsExternalIPCausesAWarningButNoBrokerRestart(t *te
 	e.wantOnlyAdviceToRestart("192.0.2.1")
 }
 
-func TestExternalAddressChangedBeforeAnOperatorUpgradeCausesAWarningButNoRestart(t *testing.T) {
+func TestExternalAddressThatChangedBeforeAnOperatorUpgradeCausesOnlyAWarning(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		e.asLeftByRelease030("192.0.2.1")
@@ -237,7 +237,7 @@ func TestExternalAddressChangedBeforeAnOperatorUpgradeCausesAWarningButNoRestart
 	})
 }
 
-func TestOutdatedAdvertisedAddressIsReportedAlthoughAnOlderOperatorUpdatedTheConfigMap(t *testing.T) {
+func TestBrokerAdvertisingAnOldAddressIsReportedEvenIfItsConfigMapIsCurrent(t *testing.T) {
 	t.Parallel()
 	e := expose(t, apiv1.ListenerNodePort, 1)
 	e.asLeftByRelease030("192.0.2.9")
@@ -254,7 +254,7 @@ func TestAPodOfAnEarlierReleaseIsRestartedForAnAddressThatChangesAfterTheUpgrade
 	})
 }
 
-func TestRestartForAnotherChangeAppliesTheNewAddressWithoutWaiting(t *testing.T) {
+func TestBrokerRestartedForASpecChangeAdvertisesItsNewAddressAtOnce(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(t *testing.T, e exposed) {
 		e.setAddress("192.0.2.2")
@@ -330,7 +330,7 @@ func TestBrokersThatShareAnAddressAreReportedUntilEachHasItsOwn(t *testing.T) {
 	}
 }
 
-func TestAdvertisedHostTemplateEndsTheWaitForALoadBalancerThatNeedsEndpoints(t *testing.T) {
+func TestBrokersStartWithoutLoadBalancerAddressesIfAdvertisedHostTemplateIsSet(t *testing.T) {
 	t.Parallel()
 	e := startedCluster(t, newKafka(), 1, 1)
 	configure := func(text string) {

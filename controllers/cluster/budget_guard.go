@@ -17,58 +17,61 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 )
 
-// A PodDisruptionBudget (PDB) is "open" while it allows evictions, and "closed" while it allows none. budgetGuard checks each
-// open PDB every guardInterval, and closes the PDB unless Kafka confirms within guardTimeout that evictions are still safe. The
-// sum of both is less than the 15 s within which the documentation promises that the PDB closes.
+// A PodDisruptionBudget (PDB) is "open" while it allows evictions, and "closed" while it allows none. pdbGuard checks each open
+// PDB every guardInterval, and closes the PDB unless Kafka confirms within guardTimeout that evictions are still safe. Together
+// that is 8 + 6 = 14 seconds, within the 15 seconds that the documentation promises for closing the PDB.
 const (
 	guardInterval = 8 * time.Second
 	guardTimeout  = 6 * time.Second
 )
 
-// budgetGuard closes a cluster's PodDisruptionBudget (PDB), so that it allows no eviction, when a broker is fenced or falls
-// behind. Neither causes an event in Kubernetes. The guard runs separately from reconciliations, because a reconciliation
-// queries every broker, waits for brokers that hang, and shares its workers with other clusters. The guard never opens a PDB:
-// closing the PDB triggers a reconciliation, which opens it again when that is safe. The zero value is ready to use.
-type budgetGuard struct {
-	mu   sync.Mutex
-	open map[key]*openBudget
+// pdbGuard closes a cluster's PDB when a broker is fenced or drops out of the ISR. Kubernetes sends no event for either
+// failure, so the guard polls Kafka.
+//
+// The guard runs separately from reconciliations, which can be slow: a reconciliation queries every broker, waits for brokers
+// that hang, and shares its workers with other clusters. The guard never opens a PDB. Closing a PDB triggers a reconciliation,
+// which opens the PDB again when that is safe. The zero value is ready to use.
+type pdbGuard struct {
+	mu       sync.Mutex
+	openPDBs map[clusterKey]*openPDB
 }
 
-// openBudget is a PDB that a reconciliation left open, together with the Kubernetes state that the reconciliation saw.
-type openBudget struct {
-	exempt string // the only healthy pod that may be evicted; empty if any pod may be evicted
-	budget *policyv1.PodDisruptionBudget
-	// pods is the number of the cluster's pods, all of which a closed PDB requires to be available.
-	pods      int
+// openPDB is a PDB that a reconciliation left open, for all pods or for one exempt pod. It also holds the Kubernetes state that
+// the reconciliation saw.
+type openPDB struct {
+	exemptPod string // the only healthy pod that may be evicted; empty if any pod may be evicted
+	pdb       *policyv1.PodDisruptionBudget
+	// podCount is the number of the cluster's pods. A PDB is closed by requiring this many pods to be available.
+	podCount  int
 	nodes     []rolling.Node
 	clusterID string
 	admin     connection.Admin
 	writer    *objects.Writers
 }
 
-func (g *budgetGuard) watch(k key, b *openBudget) {
+func (g *pdbGuard) watch(k clusterKey, watchedPDB *openPDB) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.open == nil {
-		g.open = map[key]*openBudget{}
+	if g.openPDBs == nil {
+		g.openPDBs = map[clusterKey]*openPDB{}
 	}
-	g.open[k] = b
+	g.openPDBs[k] = watchedPDB
 }
 
-func (g *budgetGuard) forget(k key) {
+func (g *pdbGuard) forget(k clusterKey) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	delete(g.open, k)
+	delete(g.openPDBs, k)
 }
 
-func (g *budgetGuard) watched() map[key]*openBudget {
+func (g *pdbGuard) snapshot() map[clusterKey]*openPDB {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return maps.Clone(g.open)
+	return maps.Clone(g.openPDBs)
 }
 
 // start runs the guard in the background. The returned function stops the guard and waits until it has stopped.
-func (g *budgetGuard) start(ctx context.Context) (stop func()) {
+func (g *pdbGuard) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { wait.NonSlidingUntilWithContext(ctx, g.checkAll, guardInterval) })
@@ -79,12 +82,12 @@ func (g *budgetGuard) start(ctx context.Context) (stop func()) {
 }
 
 // checkAll checks all clusters concurrently, so that a slow cluster does not delay the others.
-func (g *budgetGuard) checkAll(ctx context.Context) {
+func (g *pdbGuard) checkAll(ctx context.Context) {
 	var checks sync.WaitGroup
-	for k, b := range g.watched() {
+	for k, watchedPDB := range g.snapshot() {
 		checks.Go(func() {
 			ctx := ctrl.LoggerInto(ctx, ctrl.LoggerFrom(ctx).WithValues("kafka", k.String()))
-			if err := g.check(ctx, k, b); err != nil && ctx.Err() == nil {
+			if err := g.check(ctx, k, watchedPDB); err != nil && ctx.Err() == nil {
 				ctrl.LoggerFrom(ctx).Error(err, "Could not close the disruption budget")
 			}
 		})
@@ -93,21 +96,23 @@ func (g *budgetGuard) checkAll(ctx context.Context) {
 }
 
 // check reads the cluster's metadata from Kafka, and closes the PDB unless the evictions that it allows are still safe.
-func (g *budgetGuard) check(ctx context.Context, k key, b *openBudget) error {
-	asking, cancel := context.WithTimeout(ctx, guardTimeout)
+func (g *pdbGuard) check(ctx context.Context, k clusterKey, watchedPDB *openPDB) error {
+	readCtx, cancel := context.WithTimeout(ctx, guardTimeout)
 	defer cancel()
-	in := rollingInput(b.nodes, connection.Metadata(asking, b.admin, b.clusterID, metadata.Read))
-	e := evictable(asking, b.admin, in)
-	if e.Open || e.ExemptIsHealthy && e.Exempt == b.exempt || ctx.Err() != nil {
+	in := rollingInput(watchedPDB.nodes, connection.Metadata(readCtx, watchedPDB.admin, watchedPDB.clusterID, metadata.Read))
+	evictions := decideEvictions(readCtx, watchedPDB.admin, in)
+	// Leave the PDB alone if any pod may still be evicted, or if the one pod that the PDB exempts may still be evicted.
+	if evictions.Open || evictions.ExemptIsHealthy && evictions.Exempt == watchedPDB.exemptPod || ctx.Err() != nil {
 		return nil
 	}
 	g.mu.Lock()
-	b = g.open[k] // a reconciliation may have changed the PDB in the meantime
+	watchedPDB = g.openPDBs[k] // a reconciliation may have changed the PDB in the meantime
 	g.mu.Unlock()
-	if b == nil {
+	if watchedPDB == nil {
 		return nil
 	}
-	writing, cancel := context.WithTimeout(ctx, guardTimeout)
+	writeCtx, cancel := context.WithTimeout(ctx, guardTimeout)
 	defer cancel()
-	return b.writer.For(nil).Change(writing, plan.CloseBudget(k.Name, b.budget, b.pods, e.Message))
+	return watchedPDB.writer.For(nil).Change(writeCtx,
+		plan.CloseBudget(k.Name, watchedPDB.pdb, watchedPDB.podCount, evictions.Message))
 }

@@ -12,22 +12,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
-// requestCertificates creates the objects from which cert-manager issues the cluster's certificates, and the objects that
-// hold the CAs that nodes and clients trust.
+// requestCertificates writes the Issuers and Certificates from which cert-manager issues the cluster's certificates. It also
+// writes the objects that publish the trusted CAs to Kafka nodes and clients.
 func (r *reconciliation) requestCertificates(ctx context.Context) error {
-	var failed []error
+	var errs []error
 	for _, change := range r.changes.Certificates {
 		// A failure for one certificate must not keep the other certificates from being renewed.
-		failed = append(failed, objects.IgnoreNameTaken(r.objects.Change(ctx, change)))
+		errs = append(errs, objects.IgnoreNameTaken(r.objects.Change(ctx, change)))
 	}
 	for _, c := range r.plan.Certificates.Reissue {
-		failed = append(failed, r.reissue(ctx, c))
+		errs = append(errs, r.reissueCertificate(ctx, c))
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
-// reissue asks cert-manager to issue a certificate again before its regular renewal.
-func (r *reconciliation) reissue(ctx context.Context, c *certmanagerv1.Certificate) error {
+// reissueCertificate asks cert-manager to issue a certificate again before its regular renewal.
+func (r *reconciliation) reissueCertificate(ctx context.Context, c *certmanagerv1.Certificate) error {
 	ctrl.LoggerFrom(ctx).Info("Requesting a new certificate because its CA expires or is being replaced", "certificate", c.Name)
 	changed := clustercerts.WithReissueRequest(c, r.opts.Clock.Now())
 	if err := r.objects.PatchStatus(ctx, changed, c); err != nil {

@@ -15,132 +15,137 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// configure changes the dynamic broker configs (called options in this file). It leaves out cordoned.log.dirs, which the cordon
-// step sets in requests of its own.
-func (r *reconciliation) configure(ctx context.Context) error {
+// applyDynamicConfigs changes the dynamic broker configs, which package plan calls "options". It leaves out cordoned.log.dirs,
+// which applyCordons sets in separate requests.
+func (r *reconciliation) applyDynamicConfigs(ctx context.Context) error {
 	if ignored := r.plan.IgnoredOptions(); ignored != "" {
 		r.warn(plan.ReasonIgnoredConfig, "spec.kafka.config: these options are ignored: %s", ignored)
 	}
 	if r.admin == nil {
 		return nil
 	}
-	var calls []optionCall
-	// The cluster-wide defaults are listed before the configs of individual brokers.
+	var requests []configRequest
+	// One request changes the cluster-wide defaults, and one request per broker changes that broker's own configs.
 	if ops := r.plan.DefaultChange(r.observed); len(ops) > 0 {
-		calls = append(calls, optionCall{of: "all brokers", resource: connection.AllBrokers, ops: kafkaOps(ops), alter: r.admin.AlterDefaultConfig})
+		requests = append(requests, configRequest{
+			target: "all brokers", brokerID: connection.AllBrokers, ops: toKafkaOps(ops), alter: r.admin.AlterDefaultConfig,
+		})
 	}
 	for _, c := range r.brokerChanges {
 		if len(c.Options) > 0 {
-			calls = append(calls, optionCall{of: fmt.Sprintf("broker %d", c.ID), resource: c.ID, related: r.podOrReference(c.Pod), ops: kafkaOps(c.Options),
+			requests = append(requests, configRequest{target: fmt.Sprintf("broker %d", c.ID), brokerID: c.ID,
+				relatedPod: r.podOrReference(c.Pod), ops: toKafkaOps(c.Options),
 				alter: func(ctx context.Context, ops []kafka.ConfigOp) error {
 					return r.admin.AlterBrokerConfig(ctx, c.ID, ops)
 				}})
 		}
 	}
-	outcomes := make([]outcome, len(calls))
-	err := inParallel(ctx, len(calls), func(i int) error {
-		outcomes[i] = r.alterOptions(ctx, calls[i])
-		return outcomes[i].failed
+	results := make([]configResult, len(requests))
+	err := inParallel(ctx, len(requests), func(i int) error {
+		results[i] = r.alterConfigs(ctx, requests[i])
+		return results[i].retriableErr
 	})
-	var refused []string
-	taken := false
-	for _, o := range outcomes {
-		refused = append(refused, o.refused...)
-		taken = taken || o.accepted
-		for _, name := range o.options {
+	var refusalMessages []string
+	anyAccepted := false
+	for _, result := range results {
+		refusalMessages = append(refusalMessages, result.refusalMessages...)
+		anyAccepted = anyAccepted || result.accepted
+		for _, name := range result.refusedNames {
 			r.history.evidence.RefusedOptions[name] = r.plan.DesiredOption(name)
 		}
-		r.requeueSoon = r.requeueSoon || o.requeueSoon
+		r.requeueSoon = r.requeueSoon || result.requeueSoon
 	}
-	r.history.recordOptionChange(taken, r.opts.Clock.Now())
-	if len(refused) > 0 {
-		r.warn(plan.ReasonInvalidConfig, "%s", strings.Join(refused, "; "))
+	r.history.recordConfigChange(anyAccepted, r.opts.Clock.Now())
+	if len(refusalMessages) > 0 {
+		r.warn(plan.ReasonInvalidConfig, "%s", strings.Join(refusalMessages, "; "))
 	}
-	r.eventOnce(reasonOptionRefused, strings.Join(refused, "; "))
+	r.recordEventOnce(reasonOptionRefused, strings.Join(refusalMessages, "; "))
 	return err
 }
 
-// optionCall is a request that changes the configs of one broker, or the cluster-wide defaults.
-type optionCall struct {
-	// of names the target of the request in messages: "broker 3" or "all brokers".
-	of       string
-	resource int32 // the broker, or connection.AllBrokers
-	// related is the broker's pod, which Events refer to; nil for the cluster-wide defaults.
-	related runtime.Object
-	ops     []kafka.ConfigOp
-	alter   func(context.Context, []kafka.ConfigOp) error
+// configRequest is a request that changes the configs of one broker, or the cluster-wide defaults.
+type configRequest struct {
+	// target says in messages whose configs change: "broker 3" or "all brokers".
+	target   string
+	brokerID int32 // the broker, or connection.AllBrokers
+	// relatedPod is the broker's pod, which Events refer to; nil for the cluster-wide defaults.
+	relatedPod runtime.Object
+	ops        []kafka.ConfigOp
+	alter      func(context.Context, []kafka.ConfigOp) error
 }
 
-// outcome is the result of an optionCall.
-type outcome struct {
-	// refused has a message for each config that Kafka refused.
-	refused []string
-	// options are the names of the refused configs.
-	options []string
+// configResult is the result of a configRequest.
+type configResult struct {
+	// refusalMessages has a message for each config that Kafka refused.
+	refusalMessages []string
+	// refusedNames are the names of the refused configs.
+	refusedNames []string
 	// accepted reports that Kafka made a change.
 	accepted bool
-	// failed is a retriable error of the request. Configs that Kafka refused are in refused instead.
-	failed error
-	// requeueSoon asks for another reconciliation soon, because the broker is down, or because Kafka accepted a change. An
-	// accepted change takes a moment to show, and may be only one of several steps, as when a thread count changes by a large
-	// factor.
+	// retriableErr is a temporary failure of the request, as opposed to a refused config.
+	retriableErr error
+	// requeueSoon asks for another reconciliation soon, because the broker is down, or because Kafka accepted a change. Brokers
+	// take a moment to report an accepted change, and further changes may have to follow. For example, Kafka lets a thread
+	// count at most double at a time, so going from 4 to 16 threads takes two changes.
 	requeueSoon bool
 }
 
-// alterOptions sends all config changes in one request. Kafka accepts either all changes of a resource or none. If Kafka
+// alterConfigs sends all config changes in one request. Kafka accepts either all changes of a resource or none. If Kafka
 // refuses the request, the changes are sent one by one, so that an invalid config does not block the valid ones.
-func (r *reconciliation) alterOptions(ctx context.Context, c optionCall) outcome {
-	names := make([]string, 0, len(c.ops))
-	for _, op := range c.ops {
+func (r *reconciliation) alterConfigs(ctx context.Context, request configRequest) configResult {
+	names := make([]string, 0, len(request.ops))
+	for _, op := range request.ops {
 		names = append(names, op.Name)
 	}
-	ctrl.LoggerFrom(ctx).Info("Changing options", "of", c.of, "options", names)
-	err := c.alter(ctx, c.ops)
+	ctrl.LoggerFrom(ctx).Info("Changing options", "of", request.target, "options", names)
+	err := request.alter(ctx, request.ops)
 	switch {
 	case err == nil:
-		r.history.sent.Add(c.resource, r.opts.Clock.Now(), c.ops)
-		r.event(c.related, reasonOptionsChanged, "Changed options of %s: %s", c.of, strings.Join(names, ", "))
-		return outcome{requeueSoon: true, accepted: true}
+		r.history.recentChanges.Add(request.brokerID, r.opts.Clock.Now(), request.ops)
+		r.recordEvent(request.relatedPod, reasonOptionsChanged, "Changed options of %s: %s", request.target, strings.Join(names, ", "))
+		return configResult{requeueSoon: true, accepted: true}
 	case errors.Is(err, kafka.ErrUnreachable):
-		return outcome{requeueSoon: true} // a broker that is down is no error
+		return configResult{requeueSoon: true} // it is not an error that a broker is down
 	case kafka.IsRetriable(err):
-		return outcome{failed: fmt.Errorf("changing options of %s: %w", c.of, err)}
-	case len(c.ops) == 1:
-		return outcome{refused: []string{refusal(c.of, c.ops[0], err)}, options: names}
+		return configResult{retriableErr: fmt.Errorf("changing options of %s: %w", request.target, err)}
+	case len(request.ops) == 1:
+		return configResult{refusalMessages: []string{describeRefusal(request.target, request.ops[0], err)}, refusedNames: names}
 	}
-	var o outcome
-	for _, op := range c.ops {
-		err := c.alter(ctx, []kafka.ConfigOp{op})
+	var result configResult
+	for _, op := range request.ops {
+		err := request.alter(ctx, []kafka.ConfigOp{op})
 		switch {
 		case err == nil:
-			r.history.sent.Add(c.resource, r.opts.Clock.Now(), []kafka.ConfigOp{op})
-			r.event(c.related, reasonOptionsChanged, "Changed options of %s: %s", c.of, op.Name)
-			o.requeueSoon, o.accepted = true, true
+			r.history.recentChanges.Add(request.brokerID, r.opts.Clock.Now(), []kafka.ConfigOp{op})
+			r.recordEvent(request.relatedPod, reasonOptionsChanged, "Changed options of %s: %s", request.target, op.Name)
+			result.requeueSoon, result.accepted = true, true
 		case kafka.IsRetriable(err):
-			o.failed = errors.Join(o.failed, fmt.Errorf("changing option %s of %s: %w", op.Name, c.of, err))
+			result.retriableErr = errors.Join(result.retriableErr,
+				fmt.Errorf("changing option %s of %s: %w", op.Name, request.target, err))
 		default:
-			o.refused, o.options = append(o.refused, refusal(c.of, op, err)), append(o.options, op.Name)
+			result.refusalMessages, result.refusedNames =
+				append(result.refusalMessages, describeRefusal(request.target, op, err)), append(result.refusedNames, op.Name)
 		}
 	}
-	return o
+	return result
 }
 
-// refusal returns the message for a config change that Kafka refused.
-func refusal(of string, op kafka.ConfigOp, err error) string {
+// describeRefusal returns the message for a config change that Kafka refused.
+func describeRefusal(target string, op kafka.ConfigOp, err error) string {
 	if op.Delete {
-		return fmt.Sprintf("Kafka refuses to unset %s of %s: %v", op.Name, of, err)
+		return fmt.Sprintf("Kafka refuses to unset %s of %s: %v", op.Name, target, err)
 	}
-	text := fmt.Sprintf("Kafka refuses to set %s of %s to %q: %v", op.Name, of, op.Value, err)
-	if op.Name == metricReporters {
+	text := fmt.Sprintf("Kafka refuses to set %s of %s to %q: %v", op.Name, target, op.Value, err)
+	if op.Name == metricReportersConfig {
 		text = fmt.Sprintf("class %s is not in the image, or has no constructor without arguments: add it to the image, or remove it from spec.kafka.config. %s",
 			strings.Join(nonKafkaClasses(op.Value), " or "), text)
 	}
 	return text
 }
 
-// metricReporters is a config that lists classes. If Kafka cannot use one of the classes, it answers only that the
-// validation failed (processReconfigurable in DynamicBrokerConfig.scala).
-const metricReporters = "metric.reporters"
+// metricReportersConfig is a broker config that lists Java classes. If Kafka cannot use one of the classes, its error says only
+// that the validation failed (processReconfigurable in DynamicBrokerConfig.scala), so describeRefusal adds the likely cause.
+const metricReportersConfig = "metric.reporters"
 
 // nonKafkaClasses returns the classes in a comma-separated list that are not part of Kafka itself.
 func nonKafkaClasses(list string) []string {
@@ -153,7 +158,7 @@ func nonKafkaClasses(list string) []string {
 	return classes
 }
 
-func kafkaOps(ops []brokerconfig.Op) []kafka.ConfigOp {
+func toKafkaOps(ops []brokerconfig.Op) []kafka.ConfigOp {
 	out := make([]kafka.ConfigOp, 0, len(ops))
 	for _, op := range ops {
 		out = append(out, kafka.ConfigOp{Name: op.Name, Value: op.Value, Delete: op.Delete})
@@ -176,6 +181,6 @@ func (r *reconciliation) raiseMetadataVersion(ctx context.Context) error {
 	if err := r.admin.UpdateMetadataVersion(ctx, version); err != nil {
 		return fmt.Errorf("raising the metadata version from %s to %s: %w", features.MetadataVersion, version, err)
 	}
-	r.event(nil, reasonMetadataVersionRaised, "Raised the metadata version from %s to %s", features.MetadataVersion, version)
+	r.recordEvent(nil, reasonMetadataVersionRaised, "Raised the metadata version from %s to %s", features.MetadataVersion, version)
 	return nil
 }

@@ -32,9 +32,9 @@ const (
 	// reconciliationTimeout bounds one reconciliation of one cluster: each call to Kafka has its own timeout, but a
 	// reconciliation may make many calls in a row.
 	reconciliationTimeout = 5 * time.Minute
-	// firstRetry and lastRetry are the shortest and the longest pause after failures.
-	firstRetry = time.Second
-	lastRetry  = 10 * time.Second
+	// minRetryDelay and maxRetryDelay bound the exponential backoff after a failed reconciliation.
+	minRetryDelay = time.Second
+	maxRetryDelay = 10 * time.Second
 )
 
 // Controller runs Kafka clusters while this replica of the operator is the leader.
@@ -46,7 +46,7 @@ type Controller struct {
 
 // Add adds the cluster controller to a manager. dial creates the client of a cluster.
 func Add(mgr ctrl.Manager, opts Options, dial connection.Dial) error {
-	return mgr.Add(&Controller{manager: mgr, opts: opts.complete(), dial: dial})
+	return mgr.Add(&Controller{manager: mgr, opts: opts.withDefaults(), dial: dial})
 }
 
 // NeedLeaderElection implements manager.LeaderElectionRunnable. Only the leader may run this controller, because two replicas
@@ -56,10 +56,10 @@ func (c *Controller) NeedLeaderElection() bool { return true }
 // Start implements manager.Runnable. Nothing is watched or held in memory until this replica is the leader. It returns after
 // all of its work has ended.
 func (c *Controller) Start(ctx context.Context) error {
-	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.opts.Clock, c.served) {
+	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.opts.Clock, c.discoverAPIs) {
 		return nil // ctx ended while the CRDs were still missing
 	}
-	owned, err := objects.NewCache(c.manager, c.opts.namespacesOfObjects(), c.opts.Certificates)
+	ownedCache, err := objects.NewCache(c.manager, c.opts.cachedNamespaces(), c.opts.Certificates)
 	if err != nil {
 		return fmt.Errorf("setting up the cache of the clusters' objects: %w", err)
 	}
@@ -69,44 +69,45 @@ func (c *Controller) Start(ctx context.Context) error {
 	}
 	admins := connection.NewClients(c.dial)
 	defer admins.CloseAll()
-	resources, live, mapper := c.manager.GetCache(), c.manager.GetAPIReader(), c.manager.GetRESTMapper()
+	resourceCache, live, mapper := c.manager.GetCache(), c.manager.GetAPIReader(), c.manager.GetRESTMapper()
 	namespaced := c.opts.Watched != nil
-	clusters := &reconciler{
-		opts:    c.opts,
-		cached:  objects.Reader{Resources: resources, Objects: labelled.NewReader(owned, live), Live: live, Mapper: mapper, Certificates: c.opts.Certificates, Namespaced: namespaced},
+	clusterReconciler := &reconciler{
+		opts: c.opts,
+		cached: objects.Reader{Resources: resourceCache, Objects: labelled.NewReader(ownedCache, live), Live: live, Mapper: mapper,
+			Certificates: c.opts.Certificates, Namespaced: namespaced},
 		live:    objects.Reader{Resources: live, Objects: live, Live: live, Mapper: mapper, Certificates: c.opts.Certificates, Namespaced: namespaced},
 		writers: writers, recorder: events.For(c.manager, "sluice-cluster"), admins: admins,
 	}
-	defer clusters.guard.start(ctx)()
-	work, err := controller.NewTypedUnmanaged("cluster", controller.TypedOptions[key]{
-		Reconciler:              clusters,
+	defer clusterReconciler.pdbGuard.start(ctx)()
+	clusterController, err := controller.NewTypedUnmanaged("cluster", controller.TypedOptions[clusterKey]{
+		Reconciler:              clusterReconciler,
 		MaxConcurrentReconciles: c.opts.Workers,
-		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, lastRetry),
+		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[clusterKey](minRetryDelay, maxRetryDelay),
 		ReconciliationTimeout:   reconciliationTimeout,
 		Logger:                  ctrl.LoggerFrom(ctx),
 	})
 	if err != nil {
 		return fmt.Errorf("setting up the cluster controller: %w", err)
 	}
-	for _, source := range c.sources(resources, owned) {
-		if err := work.Watch(source); err != nil {
+	for _, source := range c.eventSources(resourceCache, ownedCache) {
+		if err := clusterController.Watch(source); err != nil {
 			return fmt.Errorf("setting up the cluster controller: %w", err)
 		}
 	}
-	stopped := make(chan error, 1)
+	cacheStopped := make(chan error, 1)
 	ctx, cancel := context.WithCancel(ctx)
-	go func() { stopped <- owned.Start(ctx) }()
-	err = work.Start(ctx)
+	go func() { cacheStopped <- ownedCache.Start(ctx) }()
+	err = clusterController.Start(ctx)
 	cancel()
-	if cacheErr := <-stopped; err == nil {
+	if cacheErr := <-cacheStopped; err == nil {
 		err = cacheErr
 	}
 	return err
 }
 
-// served returns an error unless the API server serves all kinds that clusters need. It also detects OpenShift, and sets
-// opts.assignsUsers accordingly.
-func (c *Controller) served() error {
+// discoverAPIs returns an error unless the API server serves all CRDs that this controller needs. It also detects OpenShift,
+// and sets opts.platformAssignsUserIDs accordingly.
+func (c *Controller) discoverAPIs() error {
 	if err := served.Find(c.manager.GetRESTMapper(), apiv1.Group,
 		apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance, apiv1.KindKafkaTopic); err != nil {
 		return err
@@ -117,13 +118,14 @@ func (c *Controller) served() error {
 	if err != nil && !meta.IsNoMatchError(err) {
 		return fmt.Errorf("checking whether %s is served: %w", constraints.Kind, err)
 	}
-	c.opts.assignsUsers = err == nil
+	c.opts.platformAssignsUserIDs = err == nil
 	return nil
 }
 
-// Options of the cluster controller. Zero values stand for the defaults of the flags.
+// Options configure the cluster controller. Zero values stand for the defaults of the command-line flags. A "node" is a Kafka
+// broker or KRaft controller.
 type Options struct {
-	// Namespace of the operator's own pods, which may connect to all nodes.
+	// Namespace is the operator's own namespace. The clusters' NetworkPolicies let the operator's pods connect to all nodes.
 	Namespace string
 	// Watched are the only namespaces in which the operator has permissions; nil means all namespaces.
 	Watched map[string]cache.Config
@@ -134,7 +136,7 @@ type Options struct {
 	AllowPrivilegedPods bool
 	// Domain is the DNS domain of the Kubernetes cluster; empty for cluster.local.
 	Domain string
-	// NoNetworkPolicy leaves it to the user to restrict who connects to the nodes.
+	// NoNetworkPolicy turns off the creation of NetworkPolicies. The user then has to restrict who connects to the nodes.
 	NoNetworkPolicy bool
 	// ExporterImage is the image that contains the metrics exporter; empty if there is none.
 	ExporterImage string
@@ -143,7 +145,8 @@ type Options struct {
 	Certificates bool
 	// ResyncInterval is how often a cluster is reconciled without any event.
 	ResyncInterval time.Duration
-	// EmptyFor is how long a cordoned broker must be observed empty before it is removed.
+	// EmptyFor is how long a cordoned broker, which accepts no new replicas, must have had no replicas before a scale-down
+	// removes it.
 	EmptyFor time.Duration
 	// EmptyForUncordoned replaces EmptyFor for a broker that cannot be cordoned.
 	EmptyForUncordoned time.Duration
@@ -152,19 +155,19 @@ type Options struct {
 	SettleTime time.Duration
 	// Workers is how many clusters are reconciled at a time.
 	Workers int
-	// NobodyMoves reports that no controller executes KafkaRebalances.
+	// NobodyMoves is true if the rebalance controller is disabled, so that nothing executes KafkaRebalances and moves replicas.
 	NobodyMoves bool
 	// Metrics receives the controller's metrics. If it is nil, no metrics are recorded.
 	Metrics *metrics.Cluster
 	// Clock is the source of the time. It defaults to the real clock.
 	Clock clock.Clock
 
-	// assignsUsers is set if the platform assigns the user IDs of pods.
-	assignsUsers bool
+	// platformAssignsUserIDs is set if the platform assigns the user IDs of pods.
+	platformAssignsUserIDs bool
 }
 
-// complete returns the options with defaults in place of zero values.
-func (o Options) complete() Options {
+// withDefaults returns the options with defaults in place of zero values.
+func (o Options) withDefaults() Options {
 	defaults := options.Default().Clusters
 	setDefault(&o.ResyncInterval, defaults.ResyncInterval)
 	setDefault(&o.EmptyFor, defaults.EmptyFor)
@@ -189,7 +192,7 @@ func setDefault[T int | time.Duration](value *T, def T) {
 func (o Options) planOptions() plan.Options {
 	return plan.Options{
 		OperatorNamespace: o.Namespace, EmptyFor: o.EmptyFor, EmptyForUncordoned: o.EmptyForUncordoned, NobodyMoves: o.NobodyMoves,
-		AssignsUsers: o.assignsUsers, AllowPrivileged: o.AllowPrivilegedPods, Domain: o.Domain, NoNetworkPolicy: o.NoNetworkPolicy,
-		ExporterImage: o.ExporterImage,
+		AssignsUsers: o.platformAssignsUserIDs, AllowPrivileged: o.AllowPrivilegedPods, Domain: o.Domain,
+		NoNetworkPolicy: o.NoNetworkPolicy, ExporterImage: o.ExporterImage,
 	}
 }

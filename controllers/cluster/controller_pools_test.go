@@ -203,7 +203,7 @@ func TestClusterWaitsForAForceDeletedControllerPoolToBeAppliedAgain(t *testing.T
 	e.settled()
 }
 
-func TestPoolsOfANewClusterMayArriveOneAfterAnother(t *testing.T) {
+func TestControllerPoolsAppliedSecondsApartAllJoinANewClustersQuorum(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, newKafka())
 	for _, p := range []*apiv1.KafkaNodePool{
@@ -223,7 +223,7 @@ func TestPoolsOfANewClusterMayArriveOneAfterAnother(t *testing.T) {
 }
 
 // Strimzi has recorded the node IDs in the statuses, and no object belongs to Sluice yet.
-func TestTakeoverFromStrimziKeepsTheExistingControllersAlthoughThePoolAsksForMore(t *testing.T) {
+func TestTakeoverFromStrimziAddsNoControllersEvenIfTheirPoolWasScaledUp(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Status.ClusterID = "AAAAAAAAAAAAAAAAAAAAAA"
@@ -258,7 +258,7 @@ func TestControllerPoolThatIsAppliedAgainWithMoreReplicasKeepsItsVoters(t *testi
 	}
 }
 
-func TestNewClusterGetsAllItsControllersWhereverTheOperatorDies(t *testing.T) {
+func TestNewClusterGetsAllItsControllersEvenIfTheOperatorCrashes(t *testing.T) {
 	t.Parallel()
 	for n := 1; n < 12; n++ {
 		var pools []client.Object
@@ -283,7 +283,7 @@ func TestNewClusterGetsAllItsControllersWhereverTheOperatorDies(t *testing.T) {
 }
 
 // The pool's label was changed from one cluster to another.
-func TestPoolOfAnotherClusterIsLeftAlone(t *testing.T) {
+func TestNodePoolWithAnotherClusterIDIsIgnoredWithAWarning(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	pods := e.podUIDs()

@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-func TestConvergedClusterIsLeftAlone(t *testing.T) {
+func TestReconcilingAnUpToDateClusterWritesNothing(t *testing.T) {
 	t.Parallel()
 	for name, brokers := range map[string]int64{"three brokers": 3, "thirty brokers": 30} {
 		t.Run(name, func(t *testing.T) {

@@ -15,25 +15,29 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// cordon cordons and uncordons brokers. A cordoned broker accepts no new replicas. If Kafka refuses a cordon, a condition
-// reports the refusal, and the broker is drained anyway.
-func (r *reconciliation) cordon(ctx context.Context) error {
-	r.warnOfUncordoned()
-	r.reportLateCordons()
+// A cordoned broker accepts no new replicas. Sluice cordons a broker, or some of its log directories, through the dynamic
+// config cordoned.log.dirs (KIP-1066). It does so, for example, while a broker is "drained": its replicas are moved away before
+// a scale-down.
+
+// applyCordons cordons and uncordons brokers. If Kafka refuses a cordon, a condition reports the refusal, and the broker is
+// drained anyway.
+func (r *reconciliation) applyCordons(ctx context.Context) error {
+	r.warnOfBlockedCordons()
+	r.reportConfirmedCordons()
 	changes := slices.DeleteFunc(slices.Clone(r.brokerChanges), func(c plan.BrokerChange) bool { return len(c.Cordon) == 0 })
 	if len(changes) == 0 || r.admin == nil {
-		r.eventOnce(reasonCordonRefused, "")
+		r.recordEventOnce(reasonCordonRefused, "")
 		return nil
 	}
 	r.requeueSoon = true // a change takes effect only some time after the request
 	errs := make([]error, len(changes))
 	err := inParallel(ctx, len(changes), func(i int) error {
-		errs[i] = r.cordonBroker(ctx, changes[i])
+		errs[i] = r.sendCordonRequest(ctx, changes[i])
 		return nil
 	})
 	var failures, refusals []string
 	for i, c := range changes {
-		_, again := r.history.unconfirmedCordons[c.ID]
+		_, unansweredBefore := r.history.unconfirmedCordons[c.ID]
 		delete(r.history.unconfirmedCordons, c.ID)
 		if errs[i] == nil {
 			continue
@@ -42,9 +46,9 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 		if kafka.IsRetriable(errs[i]) {
 			// Kafka may have made the change although its answer was lost.
 			r.history.unconfirmedCordons[c.ID] = c.DesiredCordon
-			// Replica moves wait for the first unanswered request. They do not wait for a broker that fails to answer twice in
-			// a row.
-			r.cordonUnanswered = r.cordonUnanswered || !again
+			// Delay automatic rebalances, but only for the broker's first unanswered request. Otherwise, a dead broker would
+			// block them forever.
+			r.cordonUnanswered = r.cordonUnanswered || !unansweredBefore
 		} else {
 			refusals = append(refusals, errs[i].Error())
 		}
@@ -52,69 +56,71 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 	if len(failures) > 0 {
 		r.warn(plan.ReasonCordonRefused, "%s", strings.Join(failures, "; "))
 	}
-	r.eventOnce(reasonCordonRefused, strings.Join(refusals, "; "))
+	r.recordEventOnce(reasonCordonRefused, strings.Join(refusals, "; "))
 	return err
 }
 
-// reportLateCordons reports cordon changes that took effect although the response to their request was lost.
-func (r *reconciliation) reportLateCordons() {
+// reportConfirmedCordons reports cordon changes that took effect although the response to their request was lost.
+func (r *reconciliation) reportConfirmedCordons() {
 	for _, c := range r.brokerChanges {
-		cordon, unsure := r.history.unconfirmedCordons[c.ID]
-		if unsure && c.CordonState == brokerconfig.CordonConverged {
+		requestedCordon, unconfirmed := r.history.unconfirmedCordons[c.ID]
+		if unconfirmed && c.CordonState == brokerconfig.CordonConverged {
 			delete(r.history.unconfirmedCordons, c.ID)
-			if cordon == c.DesiredCordon {
+			if requestedCordon == c.DesiredCordon {
 				r.reportCordon(c, "its configuration says so; the answer to the request was lost")
 			}
 		}
 	}
 }
 
-// warnOfUncordoned warns about brokers that should be cordoned but cannot be. It covers only whole brokers. If a single log
+// warnOfBlockedCordons warns about brokers that should be cordoned but cannot be. It covers only whole brokers. If a single log
 // directory cannot be cordoned, the KafkaRebalance that empties the directory reports that.
-func (r *reconciliation) warnOfUncordoned() {
-	in := map[brokerconfig.CordonState][]int32{}
+func (r *reconciliation) warnOfBlockedCordons() {
+	brokersByState := map[brokerconfig.CordonState][]int32{}
 	for _, c := range r.brokerChanges {
 		if c.IsCordoned {
-			in[c.CordonState] = append(in[c.CordonState], c.ID)
+			brokersByState[c.CordonState] = append(brokersByState[c.CordonState], c.ID)
 		}
 	}
-	if ids := in[brokerconfig.CordonAwaitsMetadataVersion]; len(ids) > 0 {
+	if ids := brokersByState[brokerconfig.CordonAwaitsMetadataVersion]; len(ids) > 0 {
 		r.requeueSoon = true
 		r.warn(plan.ReasonCordonAwaitsMetadataVersion, "%s cannot be cordoned below metadata version 4.3-IV0: "+
 			"until the version rises, new topics may be placed there. The drain runs anyway", words.Brokers(ids, words.All))
 	}
+	// A broker is "demoted" by moving it to the end of its partitions' replica lists, so that it is not their preferred leader.
+	// The demotion goes first, because Kafka 4.3.2 and later refuses to reorder an assignment that includes a cordoned broker.
 	if ids := r.plan.AwaitDemotion; len(ids) > 0 {
 		r.requeueSoon = true
 		r.warn(plan.ReasonCordonAwaitsDemotion, "the cordon of %s waits up to two minutes for the demotion, which Kafka would refuse afterwards", words.Brokers(ids, words.Few))
 	}
-	if ids := in[brokerconfig.CordonUnsupported]; len(ids) > 0 {
+	if ids := brokersByState[brokerconfig.CordonUnsupported]; len(ids) > 0 {
 		r.warn(plan.ReasonCordonUnsupported, "%s cannot be cordoned below Kafka 4.3: "+
 			"new topics may be placed there. The drain runs anyway", words.Brokers(ids, words.All))
 	}
-	if len(in[brokerconfig.CordonUnobserved]) > 0 && r.admin != nil {
+	if len(brokersByState[brokerconfig.CordonUnobserved]) > 0 && r.admin != nil {
 		r.requeueSoon = true
 	}
 }
 
-// cordonBroker sends the request that cordons or uncordons one broker.
-func (r *reconciliation) cordonBroker(ctx context.Context, c plan.BrokerChange) error {
+// sendCordonRequest sends the request that cordons or uncordons one broker.
+func (r *reconciliation) sendCordonRequest(ctx context.Context, c plan.BrokerChange) error {
 	op := c.Cordon[0]
 	ctrl.LoggerFrom(ctx).Info("Changing the cordon of a broker", "broker", c.ID, "cordon", c.DesiredCordon, "reason", op.Reason)
-	switch err := r.admin.AlterBrokerConfig(ctx, c.ID, kafkaOps(c.Cordon)); {
+	switch err := r.admin.AlterBrokerConfig(ctx, c.ID, toKafkaOps(c.Cordon)); {
 	case kafka.IsRetriable(err):
 		r.opts.Metrics.Cordon(r.key.Namespace, r.key.Name, metrics.CordonFailed)
-		return fmt.Errorf("it is not known yet whether %s was %s: %w", subject(c), cordonVerb(c), err)
+		return fmt.Errorf("it is not known yet whether %s was %s: %w", describeCordonTarget(c), cordonVerb(c), err)
 	case err != nil:
 		r.opts.Metrics.Cordon(r.key.Namespace, r.key.Name, metrics.CordonRefused)
-		return fmt.Errorf("%s could not be %s: %w", subject(c), cordonVerb(c), err)
+		return fmt.Errorf("%s could not be %s: %w", describeCordonTarget(c), cordonVerb(c), err)
 	}
-	r.history.sent.Add(c.ID, r.opts.Clock.Now(), kafkaOps(c.Cordon))
+	r.history.recentChanges.Add(c.ID, r.opts.Clock.Now(), toKafkaOps(c.Cordon))
 	r.reportCordon(c, op.Reason)
 	return nil
 }
 
-// subject names what a change cordons or uncordons: a whole broker, or some of its log directories.
-func subject(c plan.BrokerChange) string {
+// describeCordonTarget names what a change cordons or uncordons: a whole broker, or some of its log directories.
+func describeCordonTarget(c plan.BrokerChange) string {
 	if strings.HasPrefix(c.DesiredCordon, "/") {
 		return fmt.Sprintf("%s of broker %d", strings.ReplaceAll(c.DesiredCordon, ",", ", "), c.ID)
 	}
@@ -130,11 +136,12 @@ func cordonVerb(c plan.BrokerChange) string {
 
 // reportCordon records an Event and a metric for a cordon that was set or lifted.
 func (r *reconciliation) reportCordon(c plan.BrokerChange, reason string) {
-	why, measure := reasonUncordoned, metrics.CordonRemoved
+	cordonReason, metricLabel := reasonUncordoned, metrics.CordonRemoved
 	if c.DesiredCordon != "" {
-		why, measure = reasonCordoned, metrics.CordonSet
+		cordonReason, metricLabel = reasonCordoned, metrics.CordonSet
 	}
-	r.opts.Metrics.Cordon(r.key.Namespace, r.key.Name, measure)
-	what := subject(c)
-	r.event(r.podOrReference(c.Pod), why, "%s%s was %s: %s", strings.ToUpper(what[:1]), what[1:], cordonVerb(c), reason)
+	r.opts.Metrics.Cordon(r.key.Namespace, r.key.Name, metricLabel)
+	target := describeCordonTarget(c)
+	r.recordEvent(r.podOrReference(c.Pod), cordonReason,
+		"%s%s was %s: %s", strings.ToUpper(target[:1]), target[1:], cordonVerb(c), reason)
 }

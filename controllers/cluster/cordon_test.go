@@ -56,7 +56,7 @@ func TestOldMetadataVersionDelaysTheCordonButNotTheDrain(t *testing.T) {
 	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonAwaitsMetadataVersion); !ok {
 		t.Errorf("no condition says that the cordon waits:\n%s", e.describe())
 	}
-	if e.last.RequeueAfter != watchInterval {
+	if e.last.RequeueAfter != pollInterval {
 		t.Errorf("is requeued after %v", e.last.RequeueAfter)
 	}
 	for id := range int32(5) {
@@ -205,7 +205,7 @@ func TestCordonRequestIsNotRepeatedWhileTheBrokerHasYetToApplyIt(t *testing.T) {
 	if diff := cmp.Diff([]string{"AlterBrokerConfig 4 (SET cordoned.log.dirs=*)"}, e.kafka.TakeWrites()); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
-	if e.last.RequeueAfter != watchInterval {
+	if e.last.RequeueAfter != pollInterval {
 		t.Errorf("is requeued after %v for an answer that is late", e.last.RequeueAfter)
 	}
 	e.scale("brokers", 5) // a cordon is lifted even if no broker reports it yet

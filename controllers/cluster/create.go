@@ -19,34 +19,37 @@ import (
 	"github.com/sluice-kafka/sluice/internal/conditions"
 )
 
-// poolArrivalTime is how long a new cluster waits after the creation of its latest controller pool, because users may apply
-// several pools one after another.
-const poolArrivalTime = 5 * time.Second
+// This file creates a new cluster's ID, and the missing Services, PVCs, ConfigMaps and pods of any cluster. A "node" is a Kafka
+// broker or KRaft controller.
 
-// poolDelay returns how much longer a new cluster waits for more node pools. Controllers whose pool is applied after the
-// cluster was created cannot join the quorum.
-func poolDelay(p *plan.Plan, s *plan.State, now time.Time) time.Duration {
+// controllerPoolWait is how long the creation of a cluster is delayed after its newest pool of KRaft controllers was created,
+// because users may apply several pools one after another.
+const controllerPoolWait = 5 * time.Second
+
+// remainingPoolWait returns how much longer a new cluster waits for more node pools; the wait is over if the result is not
+// positive. The cluster waits because KRaft controllers that are added after its creation cannot join the quorum.
+func remainingPoolWait(p *plan.Plan, s *plan.State, now time.Time) time.Duration {
 	if s.Kafka.Status.ClusterID != "" || len(s.Pods) > 0 || len(p.Problems) > 0 {
 		return 0
 	}
-	var last time.Time
+	var newestPoolCreated time.Time
 	for _, pool := range s.Pools {
-		if created := pool.CreationTimestamp.Time; nodepool.IsController(pool) && created.After(last) {
-			last = created
+		if created := pool.CreationTimestamp.Time; nodepool.IsController(pool) && created.After(newestPoolCreated) {
+			newestPoolCreated = created
 		}
 	}
-	age := now.Sub(last)
+	age := now.Sub(newestPoolCreated)
 	if age < 0 {
 		return 0 // the API server's clock is ahead by an unknown amount
 	}
-	return poolArrivalTime - age
+	return controllerPoolWait - age
 }
 
-// reportPoolDelay writes a condition that says why a new cluster waits. Without any condition, Flux would consider the Kafka
+// reportPoolWait writes a condition that says why a new cluster waits. Without any condition, Flux would consider the Kafka
 // healthy.
-func (r *reconciliation) reportPoolDelay(ctx context.Context) error {
-	return r.writeCondition(ctx, conditions.Unready(plan.ReasonClusterNotStarted,
-		"the cluster is created "+poolArrivalTime.String()+" after its last pool of controllers, in case more follow"))
+func (r *reconciliation) reportPoolWait(ctx context.Context) error {
+	return r.replaceConditions(ctx, conditions.Unready(plan.ReasonClusterNotStarted,
+		"the cluster is created "+controllerPoolWait.String()+" after its last pool of controllers, in case more follow"))
 }
 
 // createServices creates the Services that give pods their DNS names, the NetworkPolicy, and then the external Services.
@@ -54,11 +57,11 @@ func (r *reconciliation) createServices(ctx context.Context) error {
 	if err := objects.IgnoreNameTaken(r.objects.ChangeAll(ctx, r.changes.Cluster)); err != nil {
 		return err
 	}
-	var failed []error
+	var errs []error
 	for _, change := range r.changes.External {
-		failed = append(failed, objects.IgnoreNameTaken(r.changeExternalService(ctx, change)))
+		errs = append(errs, objects.IgnoreNameTaken(r.changeExternalService(ctx, change)))
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
 // changeExternalService applies a change to an external Service. If the API server refuses the change, a second change with
@@ -81,49 +84,52 @@ func (r *reconciliation) changeExternalService(ctx context.Context, change plan.
 // createNodes creates the missing objects of all nodes, several nodes at a time. If one node fails, the other nodes are
 // still created.
 func (r *reconciliation) createNodes(ctx context.Context) error {
-	for _, m := range r.plan.Nodes {
-		if m.Err != nil && len(r.plan.Problems) == 0 {
-			r.warn(plan.ReasonPodInvalid, "node %d: %v", m.ID, m.Err)
+	for _, node := range r.plan.Nodes {
+		if node.Err != nil && len(r.plan.Problems) == 0 {
+			r.warn(plan.ReasonPodInvalid, "node %d: %v", node.ID, node.Err)
 		}
 	}
 	indexes := slices.Sorted(maps.Keys(r.changes.Nodes))
-	refused, complete := make([][]string, len(indexes)), make([]bool, len(indexes))
+	resizeRefusals, createdAsPlanned := make([][]string, len(indexes)), make([]bool, len(indexes))
 	err := inParallel(ctx, len(indexes), func(i int) error {
-		changes, m := r.changes.Nodes[indexes[i]], &r.plan.Nodes[indexes[i]]
+		changes, node := r.changes.Nodes[indexes[i]], &r.plan.Nodes[indexes[i]]
 		var resizeErr, createErr error
-		refused[i], resizeErr = r.resizeClaims(ctx, changes)
-		complete[i], createErr = r.createNode(ctx, m, changes)
+		resizeRefusals[i], resizeErr = r.resizePVCs(ctx, changes)
+		createdAsPlanned[i], createErr = r.createNode(ctx, node, changes)
 		return errors.Join(resizeErr, createErr)
 	})
 	for i, index := range indexes {
 		r.reportEmptyDisks(&r.plan.Nodes[index], r.changes.Nodes[index])
-		if !complete[i] {
+		if !createdAsPlanned[i] {
 			r.outcome.Incomplete = append(r.outcome.Incomplete, r.plan.Nodes[index].ID)
 		}
 	}
-	for _, text := range slices.Concat(refused...) {
+	for _, text := range slices.Concat(resizeRefusals...) {
 		r.warn(plan.ReasonClaimNotChanged, "%s", text)
 	}
 	return err
 }
 
 // createNode creates the missing objects of a node. It does not wait for existing PVCs to be resized: the pod runs with its
-// disks as they are. If the pod is missing, and the API server refuses the pod or an object that it needs, createNode falls
-// back to the node's earlier configurations, and then to its desired configuration, so that the node does not stay down.
-// complete reports that all planned changes were made, without a fallback.
-func (r *reconciliation) createNode(ctx context.Context, m *plan.Node, changes []plan.Change) (complete bool, err error) {
-	refusal := r.objects.ChangeAll(ctx, withoutResizes(changes))
-	if !objects.IsRefused(refusal) || r.state.Pods[m.Pod] != nil {
-		return refusal == nil, objects.IgnoreNameTaken(refusal)
+// disks as they are.
+//
+// If the pod is missing, and the API server refuses the pod or an object that the pod needs, the node must not stay down.
+// createNode then tries the alternatives in turn: the node's earlier configurations, and last the configuration that the spec
+// asks for. createdAsPlanned is true if all planned changes were made, without any alternative.
+func (r *reconciliation) createNode(ctx context.Context, node *plan.Node, changes []plan.Change) (createdAsPlanned bool, err error) {
+	createErr := r.objects.ChangeAll(ctx, withoutResizes(changes))
+	if !objects.IsRefused(createErr) || r.state.Pods[node.Pod] != nil {
+		return createErr == nil, objects.IgnoreNameTaken(createErr)
 	}
-	for _, changes := range m.Alternatives(r.state) {
+	for _, changes := range node.Alternatives(r.state) {
 		if r.objects.ChangeAll(ctx, withoutResizes(changes)) == nil {
-			ctrl.LoggerFrom(ctx).Info("Created an alternative pod of a node because the first was refused", "pod", m.Pod, "refusal", refusal.Error())
-			r.history.refused.add(m.DesiredPod)
+			ctrl.LoggerFrom(ctx).Info("Created an alternative pod of a node because the first was refused",
+				"pod", node.Pod, "refusal", createErr.Error())
+			r.history.refusedPods.add(node.DesiredPod)
 			return false, nil
 		}
 	}
-	return false, refusal
+	return false, createErr
 }
 
 // refusedPods remembers the pods that the API server refused to create. It maps each pod's name to its revision, which
@@ -160,10 +166,10 @@ func (r *reconciliation) recordClusterID(ctx context.Context) error {
 	}
 	if isNew {
 		ctrl.LoggerFrom(ctx).Info("Creating a Kafka cluster", "clusterId", id)
-		r.event(nil, reasonClusterCreated, "Creating the Kafka cluster %s", id)
+		r.recordEvent(nil, reasonClusterCreated, "Creating the Kafka cluster %s", id)
 	} else if len(r.state.Pods) == 0 && len(r.state.Claims) > 0 {
 		ctrl.LoggerFrom(ctx).Info("Starting a Kafka cluster from its existing disks", "clusterId", id)
-		r.event(nil, reasonClusterRestored, "Starting the Kafka cluster %s from its existing disks", id)
+		r.recordEvent(nil, reasonClusterRestored, "Starting the Kafka cluster %s from its existing disks", id)
 	}
 	changed := r.state.Kafka.DeepCopy()
 	changed.Status.ClusterID = id

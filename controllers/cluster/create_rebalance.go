@@ -18,9 +18,9 @@ import (
 // recordNewBrokers lists newly added brokers in status.autoRebalance of the Kafka, where they stay until an automatic rebalance
 // has moved replicas to them.
 func (r *reconciliation) recordNewBrokers(ctx context.Context) error {
-	queue := r.plan.Rebalance.Status.BrokersOf(apiv1.ModeAddBrokers)
-	known := r.state.Kafka.Status.AutoRebalance.BrokersOf(apiv1.ModeAddBrokers)
-	if !slices.ContainsFunc(queue, func(id int64) bool { return !slices.Contains(known, id) }) {
+	brokersToFill := r.plan.Rebalance.Status.BrokersOf(apiv1.ModeAddBrokers)
+	recordedBrokers := r.state.Kafka.Status.AutoRebalance.BrokersOf(apiv1.ModeAddBrokers)
+	if !slices.ContainsFunc(brokersToFill, func(id int64) bool { return !slices.Contains(recordedBrokers, id) }) {
 		return nil
 	}
 	changed := r.state.Kafka.DeepCopy()
@@ -32,13 +32,14 @@ func (r *reconciliation) recordNewBrokers(ctx context.Context) error {
 	return nil
 }
 
-// rebalance creates, changes or deletes the KafkaRebalance that moves replicas when the cluster is scaled.
-func (r *reconciliation) rebalance(ctx context.Context) error {
+// applyAutoRebalance creates, changes or deletes the KafkaRebalance that moves replicas when the cluster is scaled.
+func (r *reconciliation) applyAutoRebalance(ctx context.Context) error {
 	action := r.plan.Rebalance.Action
 	if action.Verb == "" {
 		return nil
 	}
-	// A request to cordon a broker got no answer. Wait, or replicas might be moved to a broker that is about to be cordoned.
+	// If a request to cordon a broker (to make it refuse new replicas) got no answer, wait. Otherwise, replicas might be moved
+	// to a broker that is about to be cordoned.
 	if r.cordonUnanswered && action.Verb != autorebalance.Delete {
 		r.outcome.RebalanceUnchanged = true
 		return nil
@@ -66,7 +67,7 @@ func (r *reconciliation) rebalance(ctx context.Context) error {
 		return fmt.Errorf("%s of KafkaRebalance %s/%s: %w", action.Verb, rebalance.Namespace, rebalance.Name, err)
 	}
 	if action.Event != "" {
-		r.event(rebalance, reason(action.Event), "%s", action.Note)
+		r.recordEvent(rebalance, eventReason(action.Event), "%s", action.Note)
 	}
 	return nil
 }
@@ -80,8 +81,8 @@ func (r *reconciliation) rebalanceNamed(name string) *apiv1.KafkaRebalance {
 	return nil
 }
 
-// deleteRebalance deletes a KafkaRebalance and removes this controller's finalizer from it. The finalizer of the rebalance
-// controller keeps the resource until all moves have stopped.
+// deleteRebalance deletes a KafkaRebalance and removes this controller's finalizer from it. The rebalance controller has a
+// finalizer of its own, which keeps the resource until its reassignments have stopped.
 func deleteRebalance(ctx context.Context, w *objects.Writer, rebalance *apiv1.KafkaRebalance) error {
 	if changed := rebalance.DeepCopy(); controllerutil.RemoveFinalizer(changed, apiv1.FinalizerAutoRebalance) {
 		if err := w.Patch(ctx, changed, rebalance); err != nil {

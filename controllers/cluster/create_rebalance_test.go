@@ -185,7 +185,7 @@ func (k unevenDisks) LogDirs(ctx context.Context, id int32) ([]observed.LogDir, 
 }
 
 // Strimzi's CRD has no autoRebalance state for this kind of rebalance.
-func TestDisksThatStayUnevenAreBalancedOnceAnHourWhileIdle(t *testing.T) {
+func TestPersistentDiskImbalanceTriggersAtMostOneRebalancePerHour(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.admins = connection.NewClients(func(connection.Endpoints) (connection.Admin, error) { return unevenDisks{e.kafka}, nil })
@@ -279,7 +279,7 @@ func TestEmptyBrokersAreNotRemovedWhileARebalanceMayMoveReplicasToThem(t *testin
 	e.noRebalances()
 }
 
-func TestRefusedRebalanceIsReportedAndBlocksNothing(t *testing.T) {
+func TestKafkaStaysReadyWithAWarningIfCreatingAKafkaRebalanceIsForbidden(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(5)

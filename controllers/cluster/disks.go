@@ -27,46 +27,46 @@ import (
 // that has waited for less time is not yet assumed to have an empty disk.
 const metadataCheckTime = 10 * time.Second
 
-// permitFormatting lets controllers with empty disks start if no data can be lost. Otherwise, a warning tells the user what
-// to do.
+// permitFormatting lets KRaft controllers format their empty disks and start, if no data can be lost that way. Otherwise, a
+// warning tells the user what to do. It also revokes the permission from pods that are done with it.
 func (r *reconciliation) permitFormatting(ctx context.Context) error {
-	waiting, done := r.plan.ControllerPods(r.state)
-	var failed []error
-	for _, pod := range done {
+	waitingPods, startedPods := r.plan.ControllerPods(r.state)
+	var errs []error
+	for _, pod := range startedPods {
 		changed := pod.DeepCopy()
 		delete(changed.Annotations, apiv1.AnnotationStart)
-		failed = append(failed, r.annotatePod(ctx, changed, pod))
+		errs = append(errs, r.patchFormatPermission(ctx, changed, pod))
 	}
-	r.requeueSoon = r.requeueSoon || len(waiting) > 0
-	waiting = slices.DeleteFunc(waiting, func(pod *corev1.Pod) bool {
+	r.requeueSoon = r.requeueSoon || len(waitingPods) > 0
+	waitingPods = slices.DeleteFunc(waitingPods, func(pod *corev1.Pod) bool {
 		since, _ := brokerpod.AwaitsMetadataSince(pod)
 		return r.opts.Clock.Since(since) < metadataCheckTime
 	})
-	if len(waiting) == 0 {
-		return errors.Join(failed...)
+	if len(waitingPods) == 0 {
+		return errors.Join(errs...)
 	}
 	in := r.plan.FormattingInput(r.state, r.observed)
 	if !in.New && r.admin != nil && r.observed.Registration.Known() {
 		in.Quorum = observed.From(r.admin.Quorum(ctx))
 	}
-	yes, why := emptydisks.Decide(in)
-	if !yes {
-		r.warn(plan.ReasonMetadataMissing, "%s", plan.MetadataMissing(waiting, why))
-		return errors.Join(failed...)
+	mayFormat, explanation := emptydisks.Decide(in)
+	if !mayFormat {
+		r.warn(plan.ReasonMetadataMissing, "%s", plan.MetadataMissing(waitingPods, explanation))
+		return errors.Join(errs...)
 	}
-	for _, pod := range waiting {
-		err := r.annotatePod(ctx, plan.PermitFormatting(pod), pod)
+	for _, pod := range waitingPods {
+		err := r.patchFormatPermission(ctx, plan.PermitFormatting(pod), pod)
 		if err == nil && !in.New {
-			r.event(pod, reasonEmptyDiskFormatted, "Controller %s starts with an empty disk: %s", pod.Name, why)
+			r.recordEvent(pod, reasonEmptyDiskFormatted, "Controller %s starts with an empty disk: %s", pod.Name, explanation)
 		}
-		failed = append(failed, err)
+		errs = append(errs, err)
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
-// annotatePod grants or revokes the permission to format a disk. The patch fails if the pod has been replaced by another pod
-// of the same name.
-func (r *reconciliation) annotatePod(ctx context.Context, changed, pod *corev1.Pod) error {
+// patchFormatPermission grants or revokes the permission to format a disk. The patch fails if the pod has been replaced by
+// another pod of the same name.
+func (r *reconciliation) patchFormatPermission(ctx context.Context, changed, pod *corev1.Pod) error {
 	ctrl.LoggerFrom(ctx).Info("Changing whether a controller may format an empty disk", "pod", pod.Name, "permitted", changed.Annotations[apiv1.AnnotationStart])
 	err := r.objects.Patch(ctx, changed, pod)
 	if err != nil {
@@ -75,25 +75,25 @@ func (r *reconciliation) annotatePod(ctx context.Context, changed, pod *corev1.P
 	return nil
 }
 
-// resizeClaims patches a node's existing PVCs. Refusals are returned as messages rather than as errors, because a retry
+// resizePVCs patches a node's existing PVCs. Refusals are returned as messages rather than as errors, because a retry
 // would not help.
-func (r *reconciliation) resizeClaims(ctx context.Context, changes []plan.Change) (refused []string, failed error) {
+func (r *reconciliation) resizePVCs(ctx context.Context, changes []plan.Change) (refusals []string, otherErrs error) {
 	for _, c := range changes {
 		if c.Verb != plan.Patch {
 			continue
 		}
 		err := r.objects.Change(ctx, c)
 		if objects.IsRefused(err) {
-			refused = append(refused, fmt.Sprintf("PersistentVolumeClaim %s: %s was refused, and the node keeps its disk as it is. "+
+			refusals = append(refusals, fmt.Sprintf("PersistentVolumeClaim %s: %s was refused, and the node keeps its disk as it is. "+
 				"Disks can only grow if their StorageClass has allowVolumeExpansion: true. %v", c.Object.GetName(), c.Reason, err))
 			continue
 		}
-		failed = errors.Join(failed, err)
+		otherErrs = errors.Join(otherErrs, err)
 	}
-	return refused, failed
+	return refusals, otherErrs
 }
 
-// withoutResizes drops the patches from a node's changes. These are the patches of existing PVCs, which resizeClaims makes.
+// withoutResizes drops the patches from a node's changes. These are the patches of existing PVCs, which resizePVCs makes.
 func withoutResizes(changes []plan.Change) []plan.Change {
 	return slices.DeleteFunc(slices.Clone(changes), func(c plan.Change) bool { return c.Verb == plan.Patch })
 }

@@ -103,7 +103,7 @@ func TestLeftoverRemoveNodeIDsAnnotationIsReported(t *testing.T) {
 }
 
 // Kafka does not start if an old disk has a copy of a partition that the broker has since recreated on another disk.
-func TestVolumeThatIsAddedAgainDoesNotMountItsOldPVC(t *testing.T) {
+func TestVolumeThatIsRemovedAndAddedAgainDoesNotReuseItsOldPVC(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0, 1)
 	const old = "data-1-c-brokers-1"

@@ -13,36 +13,40 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 )
 
-// closeDisruptionBudget makes the PodDisruptionBudget (PDB) refuse all evictions before a missing pod is recreated, because the
-// new pod becomes ready before its replicas are in sync. Such a PDB is called closed.
+// Each cluster has a PodDisruptionBudget (PDB) that follows the state of Kafka. The PDB is "open" while Kafka can do without
+// any one pod, and then allows one eviction at a time. Otherwise it is "closed", and refuses evictions.
+
+// closeDisruptionBudget closes the PDB before a missing pod is recreated, because the new pod becomes ready before its replicas
+// are in sync.
 func (r *reconciliation) closeDisruptionBudget(ctx context.Context) error {
 	for _, c := range r.plan.BudgetBeforePods(r.state) {
 		if err := r.objects.Change(ctx, c); err != nil {
 			return err
 		}
-		if closed, ok := c.Object.(*policyv1.PodDisruptionBudget); ok {
-			r.state.Budgets[closed.Name] = closed
+		if closedPDB, ok := c.Object.(*policyv1.PodDisruptionBudget); ok {
+			r.state.Budgets[closedPDB.Name] = closedPDB
 		}
 	}
 	return nil
 }
 
-// applyDisruptionBudget updates the PDB so that it allows only evictions that pass the same safety check as a restart. Before
-// it writes a PDB that allows any eviction, it reads Kubernetes and Kafka again, because the state from the start of the
-// reconciliation may be outdated. For example, budgetGuard, which checks open PDBs in the background, may have closed the PDB
-// since then for a failed broker.
+// applyDisruptionBudget updates the PDB so that it allows only evictions that pass the same safety check as a restart.
+//
+// Before it writes a PDB that allows any eviction, it reads Kubernetes and Kafka again, because a broker may have failed since
+// the reconciliation began. pdbGuard, which checks open PDBs in the background, may already have closed the PDB for that
+// failure.
 func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
-	s, in := r.state, r.observedInput()
-	var pods int
-	decide := func() ([]plan.Change, error) {
-		in.Nodes, pods = r.achieved().NodesToEvict(s, in.Nodes)
-		r.evictions = evictable(ctx, r.admin, in)
-		return r.achieved().BudgetFor(s, r.evictions)
+	s, in := r.state, r.observedRollingInput()
+	var podCount int
+	planPDBChanges := func() ([]plan.Change, error) {
+		in.Nodes, podCount = r.adjustedPlan().NodesToEvict(s, in.Nodes)
+		r.evictions = decideEvictions(ctx, r.admin, in)
+		return r.adjustedPlan().BudgetFor(s, r.evictions)
 	}
-	changes, err := decide()
+	changes, err := planPDBChanges()
 	if len(changes) > 0 && r.evictions.AllowsAny() {
-		if s, err = r.refresh(ctx, &in); err == nil {
-			changes, err = decide()
+		if s, err = r.refreshRollingInput(ctx, &in); err == nil {
+			changes, err = planPDBChanges()
 		}
 	}
 	if err != nil {
@@ -53,28 +57,30 @@ func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 	if err := r.objects.ChangeAll(ctx, changes); err != nil {
 		return objects.IgnoreNameTaken(err)
 	}
-	r.budgetClosed = !r.evictions.Open && s.Budget() != nil
+	r.pdbBlocksEvictions = !r.evictions.Open && s.Budget() != nil
+	// The guard watches a PDB that lets a healthy pod be evicted. That is an open PDB, or a closed PDB that exempts one healthy
+	// pod so that the drain of the pod's Kubernetes node can finish.
 	if (r.evictions.Open || r.evictions.ExemptIsHealthy) && s.Budget() != nil {
-		r.guard.watch(r.key, &openBudget{
-			exempt: r.evictions.Exempt, budget: s.Budget(), pods: pods, nodes: in.Nodes,
+		r.pdbGuard.watch(r.key, &openPDB{
+			exemptPod: r.evictions.Exempt, pdb: s.Budget(), podCount: podCount, nodes: in.Nodes,
 			clusterID: s.Kafka.Status.ClusterID, admin: r.admin, writer: r.objects.Writers,
 		})
 	} else {
-		r.guard.forget(r.key)
+		r.pdbGuard.forget(r.key)
 	}
 	return nil
 }
 
-// evictable decides which pods may be evicted.
-func evictable(ctx context.Context, admin connection.Admin, in rolling.Input) rolling.Evictions {
-	in.MinInSync = minInSync(ctx, admin, rolling.EvictionTopics(in))
+// decideEvictions decides which pods may be evicted.
+func decideEvictions(ctx context.Context, admin connection.Admin, in rolling.Input) rolling.Evictions {
+	in.MinInSync = readMinISR(ctx, admin, rolling.EvictionTopics(in))
 	return rolling.Evictable(in)
 }
 
-// applyPausedBudget keeps the PDB of a paused cluster up to date. Evicted pods are recreated during a pause too, so
+// applyPDBWhilePaused keeps the PDB of a paused cluster up to date. Evicted pods are recreated during a pause too, so
 // Kubernetes nodes can still be drained.
-func (r *reconciler) applyPausedBudget(ctx context.Context, c *reconciliation) (err error) {
-	c.admin, err = r.admins.ForCluster(c.key, c.state.Pods)
-	c.observed = connection.Metadata(ctx, c.admin, c.state.Kafka.Status.ClusterID, metadata.Read)
-	return errors.Join(err, c.applyDisruptionBudget(ctx))
+func (r *reconciler) applyPDBWhilePaused(ctx context.Context, rec *reconciliation) (err error) {
+	rec.admin, err = r.admins.ForCluster(rec.key, rec.state.Pods)
+	rec.observed = connection.Metadata(ctx, rec.admin, rec.state.Kafka.Status.ClusterID, metadata.Read)
+	return errors.Join(err, rec.applyDisruptionBudget(ctx))
 }

@@ -62,7 +62,7 @@ func TestPDBRefusesEvictionsWhileReplicasAreOutOfSync(t *testing.T) {
 			e.kafka.SetInSync("data", 0, 1, 2)
 			e.turns(1)
 			e.evictable("c-brokers-0")
-			if message, _ := e.condition(tc.condition, ""); !strings.Contains(message, "for node 0: it is not in sync") || e.last.RequeueAfter != watchInterval {
+			if message, _ := e.condition(tc.condition, ""); !strings.Contains(message, "for node 0: it is not in sync") || e.last.RequeueAfter != pollInterval {
 				t.Errorf("requeued after %v\n%s", e.last.RequeueAfter, e.describe())
 			}
 			e.takeWrites()
@@ -111,11 +111,11 @@ func TestKubernetesNodeDrainContinuesWhileAnEvictedPodWithALocalVolumeIsUnschedu
 	}}
 	e.must(e.store.Status().Update(e.byKubelet(), pod))
 	e.turns(1)
-	e.guard.checkAll(t.Context())
+	e.pdbGuard.checkAll(t.Context())
 	e.evictable("c-brokers-1")
 
 	e.kafka.SetInSync("data", 0, 0, 1)
-	e.guard.checkAll(t.Context())
+	e.pdbGuard.checkAll(t.Context())
 	e.evictable()
 }
 
@@ -134,12 +134,12 @@ func TestPDBBlocksEvictionsWhenABrokerFailsBetweenReconciliations(t *testing.T) 
 			t.Parallel()
 			e := withData(t)
 			e.kafka.TakeCalls()
-			e.guard.checkAll(t.Context())
+			e.pdbGuard.checkAll(t.Context())
 			if w, calls := e.takeWrites(), e.kafka.TakeCalls(); len(w) > 0 || len(calls) != 3 {
 				t.Errorf("for a healthy cluster it wrote %v and called %v", w, calls)
 			}
 			tc.fault(e)
-			e.guard.checkAll(t.Context())
+			e.pdbGuard.checkAll(t.Context())
 			e.evictable()
 			e.turns(1)
 			e.evictable(tc.sick...)
@@ -154,7 +154,7 @@ func TestPDBOfAnUnmanagedClusterIsNotUpdatedWhenABrokerFails(t *testing.T) {
 	e.turns(1)
 	e.takeWrites()
 	e.kafka.Stop(1)
-	e.guard.checkAll(t.Context())
+	e.pdbGuard.checkAll(t.Context())
 	if w := e.takeWrites(); len(w) > 0 {
 		t.Errorf("wrote %v", w)
 	}

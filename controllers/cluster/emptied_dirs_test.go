@@ -48,7 +48,7 @@ func volumesOf(broker int64, ids ...int64) apiv1.BrokerVolumes {
 
 const emptied = "AlterBrokerConfig 1 (SET cordoned.log.dirs=/var/lib/kafka/data-1/kafka-log1)"
 
-func TestDirectoriesAreCordonedWhileTheyAreEmptied(t *testing.T) {
+func TestLogDirectoriesAreCordonedWhileARebalanceEmptiesThem(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*env){
 		"done":    func(e *env) { e.setState(get[apiv1.KafkaRebalance](e, "empty"), apiv1.RebalanceReady) },
@@ -108,7 +108,7 @@ func TestRebalanceThatIsNotRunningCordonsNoLogDirectory(t *testing.T) {
 	}
 }
 
-func TestCordonAnnotationTemporarilyCordonsAllLogDirsOfABrokerWhoseDiskIsBeingEmptied(t *testing.T) {
+func TestAnnotationCordonsTheWholeBrokerEvenWhileOneDiskIsBeingEmptied(t *testing.T) {
 	t.Parallel()
 	e := emptying(t, "4.3.1", "", volumesOf(1, 1))
 	e.turns(2)
@@ -122,7 +122,7 @@ func TestCordonAnnotationTemporarilyCordonsAllLogDirsOfABrokerWhoseDiskIsBeingEm
 	}
 }
 
-func TestLogDirectoriesAreNotCordonedBelowKafkaOrMetadataVersion43(t *testing.T) {
+func TestLogDirectoriesAreNotCordonedIfTheKafkaOrMetadataVersionIsTooOld(t *testing.T) {
 	t.Parallel()
 	for version, metadata := range map[string]string{"4.2.1": "", "4.3.1": "4.2-IV1"} {
 		e := emptying(t, version, metadata, volumesOf(1, 1))

@@ -40,7 +40,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/fakeapi"
 )
 
-var theKey = key{Namespace: "kafka", Name: "c"}
+var theKey = clusterKey{Namespace: "kafka", Name: "c"}
 
 // grace is a finalizer with which the fake kubelet keeps a pod while its process stops.
 const grace = "test/kubelet"
@@ -123,7 +123,7 @@ func (e *env) restartOperator() {
 		from.Mapper = e.served
 	}
 	e.reconciler = &reconciler{
-		opts: Options{Clock: e.clock, Namespace: "sluice", ExporterImage: "sluice:1"}.complete(), cached: from, live: from, writers: objects.NewWriters(e.store, e.store), recorder: events.Wrap(e, e.store.Scheme()),
+		opts: Options{Clock: e.clock, Namespace: "sluice", ExporterImage: "sluice:1"}.withDefaults(), cached: from, live: from, writers: objects.NewWriters(e.store, e.store), recorder: events.Wrap(e, e.store.Scheme()),
 		admins: connection.NewClients(func(connection.Endpoints) (connection.Admin, error) { return e.kafka, nil }),
 	}
 }
@@ -445,7 +445,7 @@ func get[T any, P interface {
 }](e *env, name string) P {
 	e.t.Helper()
 	o := P(new(T))
-	err := e.store.Get(e.t.Context(), key{Namespace: theKey.Namespace, Name: name}, o)
+	err := e.store.Get(e.t.Context(), clusterKey{Namespace: theKey.Namespace, Name: name}, o)
 	if client.IgnoreNotFound(err) != nil {
 		e.t.Fatal(err)
 	}

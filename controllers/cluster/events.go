@@ -10,42 +10,42 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// reason is the reason field of an Event.
-type reason string
+// eventReason is the reason field of an Event.
+type eventReason string
 
 const (
-	reasonClusterCreated        reason = "ClusterCreated"
-	reasonClusterRestored       reason = "ClusterRestored"
-	reasonClusterNotStarted     reason = "ClusterNotStarted"
-	reasonStrimziPodSetExists   reason = plan.ReasonStrimziPodSetExists
-	reasonStrimziPodsRemain     reason = plan.ReasonStrimziPodsRemain
-	reasonEntityOperatorRuns    reason = plan.ReasonStrimziEntityOperatorRuns
-	reasonNoOperator            reason = "NoOperator"
-	reasonInvalidResource       reason = "InvalidResource"
-	reasonCordoned              reason = "Cordoned"
-	reasonUncordoned            reason = "Uncordoned"
-	reasonCordonRefused         reason = "CordonRefused"
-	reasonOptionsChanged        reason = "OptionsChanged"
-	reasonOptionRefused         reason = "OptionRefused"
-	reasonScaleDownHeld         reason = "ScaleDownHeld"
-	reasonDrained               reason = "Drained"
-	reasonBrokerRestored        reason = "BrokerRestored"
-	reasonRebalancing           reason = "Rebalancing"
-	reasonRebalanced            reason = "Rebalanced"
-	reasonRebalanceStopped      reason = "RebalanceStopped"
-	reasonRebalanceFailed       reason = "RebalanceFailed"
-	reasonNobodyMovesReplicas   reason = autorebalance.ReasonNobodyMoves
-	reasonBrokerRemoved         reason = "BrokerRemoved"
-	reasonBrokerUnregistered    reason = "BrokerUnregistered"
-	reasonRestarting            reason = "Restarting"
-	reasonMetadataVersionRaised reason = "MetadataVersionRaised"
-	reasonVersionRefused        reason = "VersionRefused"
-	reasonEmptyDiskFormatted    reason = "EmptyDiskFormatted"
-	reasonBrokerDiskEmpty       reason = "BrokerDiskEmpty"
+	reasonClusterCreated        eventReason = "ClusterCreated"
+	reasonClusterRestored       eventReason = "ClusterRestored"
+	reasonClusterNotStarted     eventReason = "ClusterNotStarted"
+	reasonStrimziPodSetExists   eventReason = plan.ReasonStrimziPodSetExists
+	reasonStrimziPodsRemain     eventReason = plan.ReasonStrimziPodsRemain
+	reasonEntityOperatorRuns    eventReason = plan.ReasonStrimziEntityOperatorRuns
+	reasonNoOperator            eventReason = "NoOperator"
+	reasonInvalidResource       eventReason = "InvalidResource"
+	reasonCordoned              eventReason = "Cordoned"
+	reasonUncordoned            eventReason = "Uncordoned"
+	reasonCordonRefused         eventReason = "CordonRefused"
+	reasonOptionsChanged        eventReason = "OptionsChanged"
+	reasonOptionRefused         eventReason = "OptionRefused"
+	reasonScaleDownHeld         eventReason = "ScaleDownHeld"
+	reasonDrained               eventReason = "Drained"
+	reasonBrokerRestored        eventReason = "BrokerRestored"
+	reasonRebalancing           eventReason = "Rebalancing"
+	reasonRebalanced            eventReason = "Rebalanced"
+	reasonRebalanceStopped      eventReason = "RebalanceStopped"
+	reasonRebalanceFailed       eventReason = "RebalanceFailed"
+	reasonNobodyMovesReplicas   eventReason = autorebalance.ReasonNobodyMoves
+	reasonBrokerRemoved         eventReason = "BrokerRemoved"
+	reasonBrokerUnregistered    eventReason = "BrokerUnregistered"
+	reasonRestarting            eventReason = "Restarting"
+	reasonMetadataVersionRaised eventReason = "MetadataVersionRaised"
+	reasonVersionRefused        eventReason = "VersionRefused"
+	reasonEmptyDiskFormatted    eventReason = "EmptyDiskFormatted"
+	reasonBrokerDiskEmpty       eventReason = "BrokerDiskEmpty"
 )
 
 // action returns the Event's action field, which the Events API requires. It says what the controller was doing.
-func (r reason) action() string {
+func (r eventReason) action() string {
 	switch r {
 	case reasonCordoned, reasonUncordoned, reasonCordonRefused, reasonOptionsChanged, reasonOptionRefused:
 		return "Configure"
@@ -62,7 +62,7 @@ func (r reason) action() string {
 }
 
 // isWarning reports whether the Event has type Warning.
-func (r reason) isWarning() bool {
+func (r eventReason) isWarning() bool {
 	switch r {
 	case reasonEmptyDiskFormatted, reasonClusterNotStarted, reasonStrimziPodSetExists, reasonNoOperator, reasonInvalidResource, reasonCordonRefused, reasonOptionRefused,
 		reasonVersionRefused, reasonRebalanceFailed, reasonNobodyMovesReplicas, reasonStrimziPodsRemain, reasonEntityOperatorRuns, reasonBrokerDiskEmpty:
@@ -71,18 +71,18 @@ func (r reason) isWarning() bool {
 	return false
 }
 
-// record records an Event about something that just happened.
-func (r reason) record(to events.Recorder, about, related runtime.Object, note string, args ...any) {
+// record records an Event with this reason.
+func (r eventReason) record(recorder events.Recorder, regarding, related runtime.Object, note string, args ...any) {
 	eventType := corev1.EventTypeNormal
 	if r.isWarning() {
 		eventType = corev1.EventTypeWarning
 	}
-	to.Eventf(about, related, eventType, string(r), r.action(), note, args...)
+	recorder.Eventf(regarding, related, eventType, string(r), r.action(), note, args...)
 }
 
-// event records an Event about the Kafka.
-func (r *reconciliation) event(related runtime.Object, why reason, note string, args ...any) {
-	why.record(r.recorder, r.state.Kafka, related, note, args...)
+// recordEvent records an Event about the Kafka. related is a second object that the Event concerns, such as a pod, or nil.
+func (r *reconciliation) recordEvent(related runtime.Object, reason eventReason, note string, args ...any) {
+	reason.record(r.recorder, r.state.Kafka, related, note, args...)
 }
 
 // podOrReference returns the pod that an Event is related to, or a stub with the pod's name if the pod does not exist.
@@ -93,10 +93,10 @@ func (r *reconciliation) podOrReference(name string) runtime.Object {
 	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: name}}
 }
 
-// eventOnce records an Event about a state that lasts for many reconciliations, such as an invalid resource, and does not
+// recordEventOnce records an Event about a state that lasts for many reconciliations, such as an invalid resource, and does not
 // repeat the Event until its note changes. An empty note means that the state has ended.
-func (r *reconciliation) eventOnce(why reason, note string) {
-	if r.history.reported.IsNew(why, note) {
-		r.event(nil, why, "%s", note)
+func (r *reconciliation) recordEventOnce(reason eventReason, note string) {
+	if r.history.reportedStates.IsNew(reason, note) {
+		r.recordEvent(nil, reason, "%s", note)
 	}
 }

@@ -31,7 +31,7 @@ import (
 // sources), assuming that the status of each PDB is always up to date.
 func (e *env) judgeEviction(ctx context.Context, c client.Client, name string, eviction *policyv1.Eviction) error {
 	var pod corev1.Pod
-	if err := c.Get(ctx, key{Namespace: eviction.Namespace, Name: name}, &pod); err != nil {
+	if err := c.Get(ctx, clusterKey{Namespace: eviction.Namespace, Name: name}, &pod); err != nil {
 		return err
 	}
 	if uid := eviction.DeleteOptions.Preconditions.UID; *uid != pod.UID {

@@ -56,7 +56,7 @@ func (e *env) advertisedBy(pod string) string {
 	return brokerconfig.ParseContent(e.mustConfigMap(pod)[brokerpod.KeyServerConfig])[brokerconfig.AdvertisedListeners]
 }
 
-func TestABrokerWaitsForItsLoadBalancer(t *testing.T) {
+func TestNewBrokerPodIsNotCreatedUntilItsLoadBalancerHasAnAddress(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	before := e.podOf("c-brokers-0").UID
@@ -139,7 +139,7 @@ func TestANodePortDoesNotInheritTheHostOfTheLoadBalancerThatItReplaces(t *testin
 	}
 }
 
-func TestAllocatedNodePortIsNotReportedAsWaitingForItsService(t *testing.T) {
+func TestPendingAddressWarningDoesNotBlameAServiceThatHasItsNodePort(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	e.addListener(apiv1.ListenerNodePort, `{"bootstrap": {"nodePort": 32100}, "brokers": [{"broker": 0, "nodePort": 32000}]}`)
@@ -165,7 +165,7 @@ func TestUnscheduledBrokerIsNotReportedAsWaitingForAnAddress(t *testing.T) {
 	}
 }
 
-func TestExternalBootstrapServiceSelectsOnlyBrokersAlreadyRestartedWithAuthentication(t *testing.T) {
+func TestExternalBootstrapServiceExcludesBrokersThatDoNotRequireAuthenticationYet(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
 	edit(e, "c", func(k *apiv1.Kafka) {

@@ -25,21 +25,21 @@ func (r *reconciliation) addFinalizers(ctx context.Context) error {
 			}
 			continue
 		}
-		r.replacePool(changed)
+		r.replacePoolInState(changed)
 	}
 	return nil
 }
 
 // removeFinalizers removes the finalizer from deleted node pools whose nodes are gone.
 func (r *reconciliation) removeFinalizers(ctx context.Context) error {
-	var failed []error
+	var errs []error
 	for _, p := range r.plan.PoolsToRelease(r.state) {
 		ctrl.LoggerFrom(ctx).Info("Removing the finalizer from a pool whose nodes are gone", "pool", p.Name)
 		changed := p.DeepCopy()
 		controllerutil.RemoveFinalizer(changed, apiv1.FinalizerNodePool)
-		failed = append(failed, client.IgnoreNotFound(patchFinalizers(ctx, r.objects, changed, p)))
+		errs = append(errs, client.IgnoreNotFound(patchFinalizers(ctx, r.objects, changed, p)))
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
 func patchFinalizers(ctx context.Context, w *objects.Writer, changed, base *apiv1.KafkaNodePool) error {
@@ -50,11 +50,11 @@ func patchFinalizers(ctx context.Context, w *objects.Writer, changed, base *apiv
 	return nil
 }
 
-// release cleans up after a cluster that this operator does not run, because the Kafka is gone, is being deleted or is not
-// managed. It removes the finalizers from the pools and deletes the KafkaRebalances that Sluice created when the cluster was
-// scaled.
-func (r *reconciler) release(ctx context.Context, k key) error {
-	r.guard.forget(k)
+// releaseCluster cleans up after a cluster that this operator does not run, because the Kafka is gone, is being deleted or is
+// not managed. It forgets what it holds in memory about the cluster, and removes the finalizers from the pools. It also deletes
+// the KafkaRebalances that Sluice created when the cluster was scaled.
+func (r *reconciler) releaseCluster(ctx context.Context, k clusterKey) error {
+	r.pdbGuard.forget(k)
 	r.admins.Close(k)
 	r.histories.Forget(k)
 	r.opts.Metrics.Forget(k.Namespace, k.Name)
@@ -75,24 +75,25 @@ func (r *reconciler) release(ctx context.Context, k key) error {
 	if err != nil {
 		return err
 	}
-	if isOurs(kafka) {
+	if isManagedBySluice(kafka) {
 		return nil // another reconciliation follows when the cache has the Kafka
 	}
-	var failed []error
+	var errs []error
 	writer := r.writers.For(nil)
 	for _, p := range pools {
 		ctrl.LoggerFrom(ctx).Info("Removing the finalizer from a pool whose Kafka is gone or not managed", "pool", p.Name)
 		changed := p.DeepCopy()
 		controllerutil.RemoveFinalizer(changed, apiv1.FinalizerNodePool)
-		failed = append(failed, client.IgnoreNotFound(patchFinalizers(ctx, writer, changed, p)))
+		errs = append(errs, client.IgnoreNotFound(patchFinalizers(ctx, writer, changed, p)))
 	}
 	for _, rebalance := range rebalances {
-		failed = append(failed, deleteRebalance(ctx, writer, rebalance))
+		errs = append(errs, deleteRebalance(ctx, writer, rebalance))
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
-// isOurs reports whether a Kafka exists and is managed by this operator.
-func isOurs(kafka *apiv1.Kafka) bool {
+// isManagedBySluice reports whether a Kafka exists, is not being deleted, and has the annotation that lets Sluice run its
+// cluster.
+func isManagedBySluice(kafka *apiv1.Kafka) bool {
 	return kafka != nil && kafka.DeletionTimestamp == nil && kafka.HandedOver()
 }

@@ -77,7 +77,7 @@ func TestControllersThatLostTheirDisksAreNotFormattedUntilAMajorityHasTheMetadat
 	e.settled()
 }
 
-func TestControllerThatLostItsDiskGetsAnEmptyOne(t *testing.T) {
+func TestControllerThatLostItsDiskIsFormattedWhileTheQuorumIsHealthy(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.loseDisks("c-controllers-101")
@@ -107,7 +107,7 @@ func TestControllerThatIsStillCheckingItsMetadataLogIsNotTreatedAsEmpty(t *testi
 	if got := e.permittedPods(); len(got) > 0 || slices.Contains(e.eventReasons(), "EmptyDiskFormatted") {
 		t.Errorf("%v may format their disks\n%s", got, e.describe())
 	}
-	if e.last.RequeueAfter != watchInterval {
+	if e.last.RequeueAfter != pollInterval {
 		t.Errorf("requeued after %v", e.last.RequeueAfter)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-func TestPartitionsThatRefuseWritesAreNamedWithTheirPods(t *testing.T) {
+func TestWarningsNameOfflineAndUnderMinISRPartitionsAndTheirPods(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.setOptions(map[string]string{"min.insync.replicas": "2"})
@@ -64,7 +64,7 @@ func TestNewPodsBrokersAndVolumesAreNotReportedAsLostDisks(t *testing.T) {
 	}
 }
 
-func TestWithoutAnActiveControllerTheClusterIsNotReadyAndNoBrokerIsBlamed(t *testing.T) {
+func TestKafkaIsNotReadyWhileItHasNoActiveController(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
 	timeout := errors.New("timed out")

@@ -12,23 +12,24 @@ import (
 // history remembers what earlier reconciliations of a cluster observed, sent and reported. It is kept only in memory. After a
 // restart of the operator, waiting periods start over, and Events about ongoing problems are recorded once more.
 type history struct {
-	// evidence is what each plan passes on to the next plan, such as since when a leaving broker has been empty.
+	// evidence has the observations that package plan needs from earlier reconciliations, such as since when a broker that is
+	// being removed has had no replicas.
 	evidence plan.Evidence
-	// reported remembers the ongoing states, such as an invalid resource, for which an Event was recorded, so that the Event is
-	// not repeated.
-	reported events.Once[reason]
-	// unconfirmedCordons has an entry for each broker whose last request to set or lift its cordon got no response. The value
-	// is the requested value of cordoned.log.dirs, which is empty for lifting the cordon.
+	// reportedStates remembers the ongoing states, such as an invalid resource, for which an Event was recorded, so that the
+	// Event is not repeated.
+	reportedStates events.Once[eventReason]
+	// unconfirmedCordons has, by broker ID, the value of cordoned.log.dirs from the last request to change that config, if the
+	// request got no response. An empty value means that the request was to uncordon the broker.
 	unconfirmedCordons map[int32]string
-	// sent has the config changes and unregistrations that Kafka accepted, but that brokers may not report yet.
-	sent connection.RecentChanges
-	// optionsChangingSince is the start of the current series of reconciliations that all changed dynamic configs. It is
-	// zero if the last reconciliation changed none.
-	optionsChangingSince time.Time
-	// refused are pods that the API server refused.
-	refused refusedPods
-	// awaitsStrimziSince is when a new cluster began to wait in case Strimzi creates it; zero if it does not wait.
-	awaitsStrimziSince time.Time
+	// recentChanges has the config changes and unregistrations that Kafka accepted, but that brokers may not report yet.
+	recentChanges connection.RecentChanges
+	// configsChangingSince is when dynamic broker configs began to change, if every reconciliation since then has changed some.
+	// It is zero if the last reconciliation changed none.
+	configsChangingSince time.Time
+	// refusedPods are the pods that the API server refused to create.
+	refusedPods refusedPods
+	// waitingForStrimziSince is when a new cluster began to wait in case Strimzi creates it; zero if it does not wait.
+	waitingForStrimziSince time.Time
 	// faultSince is when the current, possibly transient fault began; zero if the cluster has none.
 	faultSince time.Time
 }
@@ -41,11 +42,11 @@ func (r *reconciler) historyOf(kafka *apiv1.Kafka) *history {
 	return h
 }
 
-// recordOptionChange remembers whether a reconciliation changed dynamic configs.
-func (h *history) recordOptionChange(changed bool, now time.Time) {
+// recordConfigChange remembers whether a reconciliation changed dynamic configs.
+func (h *history) recordConfigChange(changed bool, now time.Time) {
 	if !changed {
-		h.optionsChangingSince = time.Time{}
-	} else if h.optionsChangingSince.IsZero() {
-		h.optionsChangingSince = now
+		h.configsChangingSince = time.Time{}
+	} else if h.configsChangingSince.IsZero() {
+		h.configsChangingSince = now
 	}
 }

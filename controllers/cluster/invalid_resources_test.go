@@ -84,7 +84,7 @@ func TestMissingPodIsRecreatedWhileTheKafkaOrANodePoolIsInvalid(t *testing.T) {
 	}
 }
 
-func TestNotReadyConditionOfAnInvalidKafkaNamesTheErrorAndNoBrokerRestarts(t *testing.T) {
+func TestInvalidKafkaSpecIsReportedAsNotReadyWithoutRestartingBrokers(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)

@@ -217,7 +217,7 @@ func TestLargeThreadCountChangeIsAppliedInQuickSteps(t *testing.T) {
 		if diff := cmp.Diff(want, e.kafka.TakeWrites()); diff != "" {
 			t.Errorf("-want +got:\n%s", diff)
 		}
-		if e.last.RequeueAfter != watchInterval {
+		if e.last.RequeueAfter != pollInterval {
 			t.Errorf("at %s the cluster is reconciled again after %v", threads, e.last.RequeueAfter)
 		}
 	}

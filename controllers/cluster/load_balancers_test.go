@@ -128,7 +128,7 @@ func TestNewPoolGetsNoLoadBalancerIfItsServiceTemplateDropsTheInternalAnnotation
 	}
 }
 
-func TestBrokerDeniedALoadBalancerDoesNotBlockUpgradesListenerChangesOrScaleDowns(t *testing.T) {
+func TestUpgradesAndScaleDownsProceedWhileOneBrokerLacksItsLoadBalancer(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Version = "4.2.1"
@@ -154,7 +154,7 @@ func TestBrokerDeniedALoadBalancerDoesNotBlockUpgradesListenerChangesOrScaleDown
 	}
 }
 
-func TestRunningBrokerDeniedALoadBalancerIsRestartedOnlyForUnrelatedSpecChanges(t *testing.T) {
+func TestRunningBrokerIsNotRestartedBecauseItsLoadBalancerIsMissing(t *testing.T) {
 	t.Parallel()
 	const onlyFirst = `{"brokers": [{"broker": 0, ` + privately + `}]}`
 	for name, prepare := range map[string]func(*testing.T) *env{
@@ -212,7 +212,7 @@ func TestNodePortServiceDoesNotBecomeALoadBalancerIfItLacksOtherBrokersAnnotatio
 	}
 }
 
-func TestLoadBalancerOfALeavingBrokerKeepsItsAnnotationsWhenItsListenerEntryIsRemoved(t *testing.T) {
+func TestLoadBalancerKeepsItsAnnotationsWhileItsBrokerIsBeingScaledDown(t *testing.T) {
 	t.Parallel()
 	e := withPrivateEntries(t, newKafka())
 	e.kafka.Place("orders", 0, 1)
@@ -223,7 +223,7 @@ func TestLoadBalancerOfALeavingBrokerKeepsItsAnnotationsWhenItsListenerEntryIsRe
 	e.movingUntil("the Service is gone", func() bool { return e.lacksService("c-brokers-out-1") })
 }
 
-func TestListenerEntryForAnUnknownBrokerIsReported(t *testing.T) {
+func TestListenerConfigurationForAnUnknownBrokerIDCausesAWarning(t *testing.T) {
 	t.Parallel()
 	e := withLoadBalancers(t, newKafka(), privateEntries(`, {"broker": 100, `+privately+`}, {"broker": 1, "nodePort": 32000}`))
 	e.wantWarning("ListenerEntryUnused", "lists ID 100, which no broker has", "several entries for broker 1")
@@ -250,7 +250,7 @@ func releasedLoadBalancers(t *testing.T) *env {
 	return e
 }
 
-func TestNewAndRecreatedServicesResolveListenerAndTemplateAnnotationConflictsLikeExistingOnes(t *testing.T) {
+func TestNewServicesResolveConflictingAnnotationsTheSameWayAsExistingServices(t *testing.T) {
 	t.Parallel()
 	for winner, tc := range map[string]struct {
 		cluster func(*testing.T) *env
@@ -310,7 +310,7 @@ func TestServiceTemplateOverridesAnnotationsOnlyOfListenersAddedAfterAnOperatorU
 }
 
 // With an advertised host, the brokers open the listener while Strimzi's Services still have the names.
-func TestServiceTemplateOverridesTheListenerAfterATakeoverFromStrimzi(t *testing.T) {
+func TestServiceTemplateOverridesListenerAnnotationsAfterATakeoverFromStrimzi(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Template = &apiv1.KafkaTemplate{PerPodService: rawJSON(`{"metadata": {"annotations": {"` + schemeKey + `": "internal"}}}`)}

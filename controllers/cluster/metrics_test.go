@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 )
 
-func TestStaleClusterMetricsAreDeleted(t *testing.T) {
+func TestMetricSeriesAreRemovedWhenAKafkaIsPausedOrDeleted(t *testing.T) {
 	t.Parallel()
 	e, reg := running(t, 3), prometheus.NewRegistry()
 	e.opts.Metrics = metrics.NewCluster(reg)

@@ -30,7 +30,7 @@ func TestClustersWhosePodsShareNamesLeaveEachOtherAlone(t *testing.T) {
 	e.must(e.store.Create(e.byKubelet(), other))
 	e.must(e.store.Create(e.byKubelet(), pool))
 	for range 3 {
-		if _, err := e.Reconcile(t.Context(), key{Namespace: "kafka", Name: "c-x"}); err != nil {
+		if _, err := e.Reconcile(t.Context(), clusterKey{Namespace: "kafka", Name: "c-x"}); err != nil {
 			t.Fatal(err)
 		}
 		e.turns(1)
@@ -71,7 +71,7 @@ func TestClustersThatAreCreatedAtOnceDoNotTakeEachOthersNames(t *testing.T) {
 		Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 			if o.GetName() == "data-c-x-brokers-0" && !interrupted {
 				interrupted = true
-				if _, err := e.Reconcile(t.Context(), key{Namespace: "kafka", Name: "c-x"}); err != nil {
+				if _, err := e.Reconcile(t.Context(), clusterKey{Namespace: "kafka", Name: "c-x"}); err != nil {
 					t.Error(err)
 				}
 			}
@@ -178,7 +178,7 @@ func TestPodWithAnotherOwnerIsNeitherCountedNorDeleted(t *testing.T) {
 }
 
 // Strimzi leaves behind the disks and the statuses of the Kafka and its pools.
-func TestDisksAreTakenOverFromStrimzi(t *testing.T) {
+func TestStrimziPVCsAreAdoptedOnlyIfTheyBelongToTheCluster(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		change func(*apiv1.Kafka, *corev1.PersistentVolumeClaim)

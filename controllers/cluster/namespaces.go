@@ -11,13 +11,16 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// runsIn reports whether the operator may run clusters in a namespace that it watches.
-func (o Options) runsIn(namespace string) bool {
+// An administrator can limit the namespaces in which the operator runs clusters (Options.Namespaces) to some of the namespaces
+// that it watches. This file applies that limit.
+
+// mayRunClustersIn reports whether the operator may run clusters in a namespace that it watches.
+func (o Options) mayRunClustersIn(namespace string) bool {
 	return len(o.Namespaces) == 0 || slices.Contains(o.Namespaces, namespace)
 }
 
-// namespacesOfObjects returns the namespaces in which the clusters' objects are cached; nil means all namespaces.
-func (o Options) namespacesOfObjects() map[string]cache.Config {
+// cachedNamespaces returns the namespaces in which the clusters' objects are cached; nil means all namespaces.
+func (o Options) cachedNamespaces() map[string]cache.Config {
 	if len(o.Namespaces) == 0 {
 		return o.Watched
 	}
@@ -28,18 +31,20 @@ func (o Options) namespacesOfObjects() map[string]cache.Config {
 	return namespaces
 }
 
-// sources returns the controller's event sources. If clusters are limited to some namespaces, the sources do not wait for their
-// caches to sync. One of the namespaces may have been deleted together with the operator's Role in it. That namespace's cache
-// would never sync, and the failed wait would end the process, which also serves the admission webhooks. A read from the cache
-// still waits until its own namespace is synced.
-func (c *Controller) sources(resources, owned cache.Cache) []source.TypedSource[key] {
+// eventSources returns the controller's event sources. Normally, the controller waits at startup until the sources' caches have
+// synced.
+//
+// It does not wait if clusters are limited to some namespaces, because one of these may have been deleted, together with the
+// operator's Role in it. That namespace's cache would never sync, and the failed wait would end the process, which also serves
+// the admission webhooks. A read from the cache still waits until the namespace that it reads from has synced.
+func (c *Controller) eventSources(resourceCache, ownedCache cache.Cache) []source.TypedSource[clusterKey] {
 	if len(c.opts.Namespaces) == 0 {
-		return sources(resources, owned, c.opts.Certificates)
+		return newEventSources(resourceCache, ownedCache, c.opts.Certificates)
 	}
-	all := sources(resources, nonBlockingCache{owned}, c.opts.Certificates)
+	all := newEventSources(resourceCache, nonBlockingCache{ownedCache}, c.opts.Certificates)
 	for i, s := range all {
 		// Keep only the Start method, so that the controller finds no WaitForSync method to call.
-		all[i] = source.TypedFunc[key](s.Start)
+		all[i] = source.TypedFunc[clusterKey](s.Start)
 	}
 	return all
 }
@@ -48,17 +53,17 @@ func (c *Controller) sources(resources, owned cache.Cache) []source.TypedSource[
 type nonBlockingCache struct{ cache.Cache }
 
 // GetInformer implements cache.Cache.
-func (c nonBlockingCache) GetInformer(ctx context.Context, of client.Object, _ ...cache.InformerGetOption) (cache.Informer, error) {
-	return c.Cache.GetInformer(ctx, of, cache.BlockUntilSynced(false))
+func (c nonBlockingCache) GetInformer(ctx context.Context, obj client.Object, _ ...cache.InformerGetOption) (cache.Informer, error) {
+	return c.Cache.GetInformer(ctx, obj, cache.BlockUntilSynced(false))
 }
 
 // reportForbiddenNamespace records one Event if a Kafka is annotated to be managed by Sluice, but is in a namespace in which
 // Sluice may not run clusters. Sluice writes nothing else in that namespace.
-func (r *reconciler) reportForbiddenNamespace(k key, kafka *apiv1.Kafka) {
+func (r *reconciler) reportForbiddenNamespace(k clusterKey, kafka *apiv1.Kafka) {
 	switch {
-	case !isOurs(kafka):
-		r.unmanaged.End(k)
-	case r.unmanaged.IsNew(k, string(kafka.UID)):
+	case !isManagedBySluice(kafka):
+		r.noOperatorEvents.End(k)
+	case r.noOperatorEvents.IsNew(k, string(kafka.UID)):
 		reasonNoOperator.record(r.recorder, kafka, nil, "Sluice may not run clusters in namespace %s. "+
 			"Ask its administrator to add the namespace to the chart's value clusters.namespaces", k.Namespace)
 	}

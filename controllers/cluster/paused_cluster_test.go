@@ -68,7 +68,7 @@ func TestPausedConditionNamesThePodsThatStayDown(t *testing.T) {
 	}
 }
 
-func TestPausedConditionNamesTheRebalanceThatThePauseStops(t *testing.T) {
+func TestPausingAKafkaNamesItsInterruptedRebalanceInACondition(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)
 	e.move()

@@ -37,7 +37,7 @@ func TestDeletedPoolStaysUntilItsBrokersAreEmpty(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestLastBrokersAreRemovedAlthoughNoBrokerCanUnregisterThem(t *testing.T) {
+func TestOnlyBrokerPoolCanBeDeletedAlthoughItsBrokersCannotBeUnregistered(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
 	e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaNodePool](e, "brokers")))

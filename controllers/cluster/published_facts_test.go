@@ -41,7 +41,7 @@ func TestObservedBrokersArePublishedInAConfigMap(t *testing.T) {
 	}
 }
 
-func TestConfigMapWithTheObservedKafkaStateIsNotRewrittenWithoutARelevantChange(t *testing.T) {
+func TestBrokerStateConfigMapIsRewrittenOnlyForRelevantChanges(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.spread(3)

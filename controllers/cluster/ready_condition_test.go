@@ -106,9 +106,9 @@ func TestPodThatIsNotReadyIsNamedWithTheReason(t *testing.T) {
 func TestRefusedMetricReporterClassIsNamedInTheWarning(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
-	e.kafka.Refused[metricReporters] = true
+	e.kafka.Refused[metricReportersConfig] = true
 	edit(e, "c", func(k *apiv1.Kafka) {
-		k.Spec.Kafka.Config = apiv1.Config{metricReporters: apiextensionsv1.JSON{Raw: []byte(`"org.apache.kafka.common.metrics.JmxReporter,com.example.Reporter"`)}}
+		k.Spec.Kafka.Config = apiv1.Config{metricReportersConfig: apiextensionsv1.JSON{Raw: []byte(`"org.apache.kafka.common.metrics.JmxReporter,com.example.Reporter"`)}}
 	})
 	e.turns(1)
 	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonInvalidConfig); !strings.HasPrefix(message, "class com.example.Reporter is not in the image") {

@@ -17,129 +17,133 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/perobject"
 )
 
-// conflictRetry is the pause after a write whose object had changed.
-const conflictRetry = time.Second
+// conflictRetryDelay is the delay before the next reconciliation after a write failed because its object had changed.
+const conflictRetryDelay = time.Second
 
-// reconciler reconciles clusters, several of them concurrently.
+// reconciler reconciles Kafka clusters, several of them concurrently. It holds what outlasts a single reconciliation.
 type reconciler struct {
-	opts         Options
+	opts Options
+	// cached reads from the informer caches, and live reads from the API server.
 	cached, live objects.Reader
 	writers      *objects.Writers
 	recorder     events.Recorder
 	admins       *connection.Clients
-	histories    perobject.Store[history]
-	guard        budgetGuard
-	// unmanaged remembers the Kafkas for which an Event has already said that no operator runs them.
-	unmanaged events.Once[key]
+	// histories has what the earlier reconciliations of each cluster observed and sent.
+	histories perobject.Store[history]
+	// pdbGuard blocks evictions when a broker fails between two reconciliations.
+	pdbGuard pdbGuard
+	// noOperatorEvents remembers the Kafkas for which an Event has already said that no operator runs them.
+	noOperatorEvents events.Once[clusterKey]
 }
 
 // Reconcile observes a cluster and makes the changes that it needs.
-func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
+func (r *reconciler) Reconcile(ctx context.Context, k clusterKey) (ctrl.Result, error) {
 	start := r.opts.Clock.Now()
 	kafka, err := r.cached.Kafka(ctx, k)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	if !r.opts.runsIn(k.Namespace) {
+	if !r.opts.mayRunClustersIn(k.Namespace) {
 		r.reportForbiddenNamespace(k, kafka)
 		return ctrl.Result{}, nil
 	}
 	result, err := r.reconcile(ctx, k, kafka)
-	if err != nil && isOutdated(err) {
+	if err != nil && isStaleReadError(err) {
 		ctrl.LoggerFrom(ctx).V(1).Info("Retrying because an object changed since it was read", "kafka", k.String(), "error", err.Error())
-		result, err = ctrl.Result{RequeueAfter: conflictRetry}, nil
+		result, err = ctrl.Result{RequeueAfter: conflictRetryDelay}, nil
 	}
 	// Record metrics only for a Kafka that Sluice manages. A pool's cluster label may name a Kafka that does not exist, and
 	// nothing would ever delete the metrics with that name.
-	if isOurs(kafka) {
+	if isManagedBySluice(kafka) {
 		r.opts.Metrics.Reconciled(k.Namespace, k.Name, r.opts.Clock.Since(start), err)
 	}
 	return result, err
 }
 
-func (r *reconciler) reconcile(ctx context.Context, k key, kafka *apiv1.Kafka) (ctrl.Result, error) {
+func (r *reconciler) reconcile(ctx context.Context, k clusterKey, kafka *apiv1.Kafka) (ctrl.Result, error) {
 	ctx = ctrl.LoggerInto(ctx, ctrl.LoggerFrom(ctx).WithValues("kafka", k.String()))
-	if !isOurs(kafka) {
-		if err := r.release(ctx, k); err != nil {
+	if !isManagedBySluice(kafka) {
+		if err := r.releaseCluster(ctx, k); err != nil {
 			return ctrl.Result{}, err
 		}
-		return r.adviseUnmanaged(ctx, k, kafka)
+		return r.reportIfNoOperator(ctx, k, kafka)
 	}
-	s, err := r.cached.Cluster(ctx, kafka)
+	state, err := r.cached.Cluster(ctx, kafka)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	if s.IsStrimzis() {
-		return r.leaveToStrimzi(ctx, s)
+	if state.IsStrimzis() {
+		return r.leaveToStrimzi(ctx, state)
 	}
 	if apiv1.Paused(kafka) {
-		return r.reconcilePaused(ctx, k, s)
+		return r.reconcilePaused(ctx, k, state)
 	}
-	return r.reconcileCluster(ctx, k, s)
+	return r.reconcileCluster(ctx, k, state)
 }
 
-// begin returns a new reconciliation of a cluster.
-func (r *reconciler) begin(k key, s *plan.State) *reconciliation {
+// newReconciliation returns the working state for one reconciliation of a cluster.
+func (r *reconciler) newReconciliation(k clusterKey, state *plan.State) *reconciliation {
 	return &reconciliation{
-		opts: r.opts, recorder: r.recorder, live: r.live, objects: r.writers.For(s.Kafka), key: k, state: s, history: r.historyOf(s.Kafka),
-		guard: &r.guard,
+		opts: r.opts, recorder: r.recorder, live: r.live, objects: r.writers.For(state.Kafka), key: k, state: state,
+		history: r.historyOf(state.Kafka), pdbGuard: &r.pdbGuard,
 	}
 }
 
-// reconcileCluster decides from the caches whether the cluster needs a change. Before it makes a change, it decides again
-// from live reads: if the cache did not yet show that a pod had stopped, the operator could stop a second pod.
-func (r *reconciler) reconcileCluster(ctx context.Context, k key, s *plan.State) (ctrl.Result, error) {
-	c := r.begin(k, s)
+// reconcileCluster reconciles a cluster that Sluice manages and that is not paused. It first computes the plan, which is the
+// desired state and the actions that lead there, from cached objects. If the plan needs any write, it is computed again from
+// objects read from the API server: if the cache did not yet show that a pod had stopped, the operator could stop a second pod.
+func (r *reconciler) reconcileCluster(ctx context.Context, k clusterKey, state *plan.State) (ctrl.Result, error) {
+	rec := r.newReconciliation(k, state)
 	var err error
-	if c.admin, err = r.admins.ForCluster(k, s.Pods); err != nil {
+	if rec.admin, err = r.admins.ForCluster(k, state.Pods); err != nil {
 		return ctrl.Result{}, err
 	}
-	c.observed = connection.Observe(ctx, c.admin, s.Kafka.Status.ClusterID, r.opts.Clock.Now(), concurrentCalls)
-	c.requeueSoon = c.history.sent.ApplyTo(&c.observed)
-	c.plan = plan.Decide(s, c.observed, c.history.evidence, r.opts.planOptions())
-	if wait, err := c.awaitStrimzi(); wait > 0 || err != nil {
-		return ctrl.Result{RequeueAfter: wait}, errors.Join(err, c.reportStrimzi(ctx, wait))
+	rec.observed = connection.Observe(ctx, rec.admin, state.Kafka.Status.ClusterID, r.opts.Clock.Now(), concurrentCalls)
+	rec.requeueSoon = rec.history.recentChanges.ApplyTo(&rec.observed)
+	rec.plan = plan.Decide(state, rec.observed, rec.history.evidence, r.opts.planOptions())
+	if wait, err := rec.remainingStrimziWait(); wait > 0 || err != nil {
+		return ctrl.Result{RequeueAfter: wait}, errors.Join(err, rec.reportStrimziWait(ctx, wait))
 	}
-	if wait := poolDelay(c.plan, s, r.opts.Clock.Now()); wait > 0 {
-		return ctrl.Result{RequeueAfter: wait}, c.reportPoolDelay(ctx)
+	if wait := remainingPoolWait(rec.plan, state, r.opts.Clock.Now()); wait > 0 {
+		return ctrl.Result{RequeueAfter: wait}, rec.reportPoolWait(ctx)
 	}
-	if c.plan.NeedsWrites(s) {
-		if err := c.planFromLive(ctx); err != nil {
+	if rec.plan.NeedsWrites(state) {
+		if err := rec.replanFromLiveState(ctx); err != nil {
 			return ctrl.Result{}, err
 		}
-		if c.state.IsStrimzis() {
-			return r.leaveToStrimzi(ctx, c.state)
+		if rec.state.IsStrimzis() {
+			return r.leaveToStrimzi(ctx, rec.state)
 		}
 	}
-	// Both Sluice and Strimzi try to run this cluster. Only keep its nodes running.
-	if c.state.IsContested() {
-		return c.keepNodes(ctx)
+	// If both Sluice and Strimzi try to run this cluster, only keep its Kafka nodes running.
+	if rec.state.IsContested() {
+		return rec.reconcileContested(ctx)
 	}
-	c.plan.UpdateEvidence(&c.history.evidence)
-	err = c.runSteps(ctx)
-	return ctrl.Result{RequeueAfter: c.requeueAfter()}, err
+	rec.plan.UpdateEvidence(&rec.history.evidence)
+	err = rec.runSteps(ctx)
+	return ctrl.Result{RequeueAfter: rec.requeueAfter()}, err
 }
 
-// readLive reads a cluster from the API server.
-func (r *reconciliation) readLive(ctx context.Context) (*plan.State, error) {
+// readLiveState reads a cluster from the API server.
+func (r *reconciliation) readLiveState(ctx context.Context) (*plan.State, error) {
 	kafka, err := r.live.Kafka(ctx, r.key)
 	if err != nil {
 		return nil, err
 	}
-	if !isOurs(kafka) || kafka.UID != r.state.Kafka.UID || apiv1.Paused(kafka) != apiv1.Paused(r.state.Kafka) {
-		return nil, errChangedMeanwhile
+	if !isManagedBySluice(kafka) || kafka.UID != r.state.Kafka.UID || apiv1.Paused(kafka) != apiv1.Paused(r.state.Kafka) {
+		return nil, errStaleKafka
 	}
 	return r.live.Cluster(ctx, kafka)
 }
 
-// planFromLive replaces the cached state with a fresh read from the API server, and computes the plan and its changes again. If
-// the Kafka's status has no cluster ID yet, it records one first, because nodes format their disks with that ID.
-func (r *reconciliation) planFromLive(ctx context.Context) error {
-	s, err := r.readLive(ctx)
+// replanFromLiveState replaces the cached state with a fresh read from the API server, and computes the plan and its changes
+// again. If the Kafka's status has no cluster ID yet, it records one first, because nodes format their disks with that ID.
+func (r *reconciliation) replanFromLiveState(ctx context.Context) error {
+	state, err := r.readLiveState(ctx)
 	if err != nil {
 		return err
 	}
-	if r.state = s; s.IsStrimzis() {
+	if r.state = state; state.IsStrimzis() {
 		return nil
 	}
 	r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.planOptions())
@@ -147,7 +151,7 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 		switch err := r.recordClusterID(ctx); {
 		case errors.Is(err, plan.ErrClusterIDLost), errors.Is(err, plan.ErrLeftovers), errors.Is(err, plan.ErrKeptDisks):
 			r.outcome.NotStarted = err
-			r.requeueSoon = !errors.Is(err, plan.ErrKeptDisks) // a user has to act first
+			r.requeueSoon = !errors.Is(err, plan.ErrKeptDisks) // polling cannot help if a user has to act
 			return nil
 		case err != nil:
 			return err
@@ -158,46 +162,46 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 	return err
 }
 
-// errChangedMeanwhile reports that the cached Kafka is out of date.
-var errChangedMeanwhile = errors.New("the Kafka was deleted, paused, resumed or is no longer managed, and the cache does not show it yet")
+// errStaleKafka reports that the cached Kafka is out of date.
+var errStaleKafka = errors.New("the Kafka was deleted, paused, resumed or is no longer managed, and the cache does not show it yet")
 
-// isOutdated reports whether a write was refused because its object changed since it was read,
-// or no longer exists.
-func isOutdated(err error) bool {
-	return apierrors.IsConflict(err) || apierrors.IsNotFound(err) || errors.Is(err, errChangedMeanwhile)
+// isStaleReadError reports whether an error only means that an object was changed or deleted since it was read.
+func isStaleReadError(err error) bool {
+	return apierrors.IsConflict(err) || apierrors.IsNotFound(err) || errors.Is(err, errStaleKafka)
 }
 
-// key names a Kafka.
-type key = types.NamespacedName
+// clusterKey is the namespace and name of a Kafka resource.
+type clusterKey = types.NamespacedName
 
-// reconcilePaused recreates missing pods as they were and keeps the PDB up to date, but does nothing else. A pause keeps a
-// cluster as it is, and that includes keeping its nodes running.
-func (r *reconciler) reconcilePaused(ctx context.Context, k key, s *plan.State) (ctrl.Result, error) {
-	c := r.begin(k, s)
-	c.plan = plan.PausedPlan(s)
-	c.history.awaitsStrimziSince = time.Time{}
-	changes, err := c.plan.Changes(s)
+// reconcilePaused reconciles a paused cluster. A pause keeps a cluster as it is, and that includes keeping its pods running.
+// Missing pods are therefore recreated with their previous spec, and the PodDisruptionBudget is kept up to date. Nothing else
+// changes.
+func (r *reconciler) reconcilePaused(ctx context.Context, k clusterKey, state *plan.State) (ctrl.Result, error) {
+	rec := r.newReconciliation(k, state)
+	rec.plan = plan.PausedPlan(state)
+	rec.history.waitingForStrimziSince = time.Time{}
+	changes, err := rec.plan.Changes(state)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
 	if changes.Any() {
-		if c.state, err = c.readLive(ctx); err != nil {
+		if rec.state, err = rec.readLiveState(ctx); err != nil {
 			return ctrl.Result{}, err
 		}
-		if c.state.IsStrimzis() {
-			return r.leaveToStrimzi(ctx, c.state)
+		if rec.state.IsStrimzis() {
+			return r.leaveToStrimzi(ctx, rec.state)
 		}
-		c.plan = plan.PausedPlan(c.state)
-		if c.changes, err = c.plan.Changes(c.state); err != nil {
+		rec.plan = plan.PausedPlan(rec.state)
+		if rec.changes, err = rec.plan.Changes(rec.state); err != nil {
 			return ctrl.Result{}, err
 		}
-		err = errors.Join(c.closeDisruptionBudget(ctx), c.createNodes(ctx))
+		err = errors.Join(rec.closeDisruptionBudget(ctx), rec.createNodes(ctx))
 	}
-	budgetErr := r.applyPausedBudget(ctx, c)
-	message := c.plan.PausedMessage(c.state, err)
-	if waits := c.evictions.Message; waits != "" {
-		message += "; " + waits
+	pdbErr := r.applyPDBWhilePaused(ctx, rec)
+	message := rec.plan.PausedMessage(rec.state, err)
+	if evictionMessage := rec.evictions.Message; evictionMessage != "" {
+		message += "; " + evictionMessage
 	}
-	writeErr := c.writeCondition(ctx, plan.Condition(apiv1.ConditionReconciliationPaused, "", message))
-	return ctrl.Result{RequeueAfter: c.requeueAfter()}, errors.Join(err, budgetErr, writeErr)
+	writeErr := rec.replaceConditions(ctx, plan.Condition(apiv1.ConditionReconciliationPaused, "", message))
+	return ctrl.Result{RequeueAfter: rec.requeueAfter()}, errors.Join(err, pdbErr, writeErr)
 }

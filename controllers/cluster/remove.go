@@ -13,9 +13,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// keepClaims patches the PVCs that must outlive their removed nodes or volumes, for example by removing the Kafka as their
-// owner. If a patch fails, the PVC is still not deleted, but its node ID cannot be reused until a later patch succeeds.
-func (r *reconciliation) keepClaims(ctx context.Context) error {
+// This file carries out a scale-down of Kafka nodes (brokers and KRaft controllers). A node is first taken out of
+// status.nodeIds of its KafkaNodePool, normally after its replicas were moved away. Its pod is then deleted here, and
+// unregister.go completes the removal.
+
+// retainPVCs patches the PVCs that must outlive their removed nodes or volumes, for example by removing the Kafka as their
+// owner. A failed patch does not get the PVC deleted. It only keeps the PVC's node ID from being reused until a later patch
+// succeeds.
+func (r *reconciliation) retainPVCs(ctx context.Context) error {
 	return inParallel(ctx, len(r.changes.Kept), func(i int) error { return r.objects.Change(ctx, r.changes.Kept[i]) })
 }
 
@@ -33,7 +38,7 @@ func (r *reconciliation) removeNodes(ctx context.Context) error {
 		}
 		return 1
 	})
-	var failed []error
+	var errs []error
 	for _, n := range nodes {
 		pod := r.state.Pods[n.Pod]
 		if !plan.IsLive(pod) {
@@ -41,18 +46,19 @@ func (r *reconciliation) removeNodes(ctx context.Context) error {
 		}
 		ctrl.LoggerFrom(ctx).Info("Removing a node", "pod", pod.Name, "node", n.ID)
 		if err := r.objects.Delete(ctx, pod); err != nil {
-			failed = append(failed, fmt.Errorf("removing node %d: deleting pod %s/%s: %w", n.ID, pod.Namespace, pod.Name, err))
+			errs = append(errs, fmt.Errorf("removing node %d: deleting pod %s/%s: %w", n.ID, pod.Namespace, pod.Name, err))
 			continue
 		}
 		r.podsDeleted = true
 		if n.Broker {
-			r.event(pod, reasonBrokerRemoved, "Broker %d is removed: its pod %s is deleted", n.ID, pod.Name)
+			r.recordEvent(pod, reasonBrokerRemoved, "Broker %d is removed: its pod %s is deleted", n.ID, pod.Name)
 		}
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
-// reportDrained records an Event when brokers are removed whose removal had to wait until their replicas were moved away.
+// reportDrained records an Event that the brokers that are being removed have no replicas left. It does so only if the
+// scale-down had to wait for their replicas to be moved.
 func (r *reconciliation) reportDrained() {
 	var ids []int32
 	for _, n := range r.plan.Removed {
@@ -60,18 +66,19 @@ func (r *reconciliation) reportDrained() {
 			ids = append(ids, n.ID)
 		}
 	}
-	// If the scale-down check is skipped, nothing is cordoned, and the brokers are not known to be empty.
-	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.history.reported.Lasts(reasonScaleDownHeld) {
-		r.event(nil, reasonDrained, "No replicas are left on %s", words.Brokers(ids, words.All))
+	// ScaleDown.Cordon is empty if the user skips the check that brokers are empty. The brokers may then still have replicas.
+	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.history.reportedStates.Lasts(reasonScaleDownHeld) {
+		r.recordEvent(nil, reasonDrained, "No replicas are left on %s", words.Brokers(ids, words.All))
 	}
 }
 
-// reportRestored records an Event for each broker whose removal is undone, because it got replicas after it had been taken out
-// of its pool's status.
-func (r *reconciliation) reportRestored() {
-	for _, v := range r.plan.Departure.Restore {
-		if pool := r.plan.Restored[v.ID]; pool != "" {
-			r.event(r.podOrReference(nodepool.PodName(r.key.Name, pool, v.ID)), reasonBrokerRestored, "Broker %d is restored: %s", v.ID, v.Reason)
+// reportUndoneRemovals records an Event for each broker that is put back into its pool's status. That happens if the broker got
+// new replicas after its removal had begun.
+func (r *reconciliation) reportUndoneRemovals() {
+	for _, broker := range r.plan.Departure.Restore {
+		if pool := r.plan.Restored[broker.ID]; pool != "" {
+			r.recordEvent(r.podOrReference(nodepool.PodName(r.key.Name, pool, broker.ID)), reasonBrokerRestored,
+				"Broker %d is restored: %s", broker.ID, broker.Reason)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestNetworkPolicyAdmitsOnlyTheCurrentPeersOfAListener(t *testing.T) {
 	want(false, "somebody widened the policy")
 }
 
-func TestMetadataRemovedFromATemplateIsRemovedFromObjectsButForeignMetadataStays(t *testing.T) {
+func TestRemovingMetadataFromATemplateRemovesOnlyThatMetadataFromObjects(t *testing.T) {
 	t.Parallel()
 	const metadata = `{"metadata": {"labels": {"ours": "1"}, "annotations": {"ours": "1"}}}`
 	k := newKafka()

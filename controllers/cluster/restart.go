@@ -20,68 +20,73 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// restart deletes at most one pod that differs from its node's desired pod. The next reconciliation recreates the pod.
-func (r *reconciliation) restart(ctx context.Context) error {
+// This file carries out rolling restarts of Kafka nodes (brokers and KRaft controllers), one node per reconciliation. Package
+// rolling decides which node can safely be stopped. A node's "next" pod and ConfigMap are those that it gets with its restart.
+
+// restartNextNode evicts or deletes at most one pod that differs from its node's desired pod. The next reconciliation recreates
+// the pod.
+func (r *reconciliation) restartNextNode(ctx context.Context) error {
 	if len(r.state.Unannotated) > 0 {
 		r.warn(plan.ReasonRevisionRemoved, "pods %s: the annotation %s was removed, which identifies their configuration. "+
 			"Exempt them from the policy or webhook that removes it, or changes may restart them once more than needed",
 			strings.Join(r.state.Unannotated, ", "), apiv1.AnnotationRevision)
 	}
-	if !r.achieved().NeedsRestart(r.state) {
+	if !r.adjustedPlan().NeedsRestart(r.state) {
 		return nil
 	}
 	r.requeueSoon = true
 	if r.podsDeleted {
 		return nil // an earlier step deleted pods, which r.state still shows as running
 	}
-	// Dynamic configs are being changed. They are written to the nodes' configuration files only after the brokers have
-	// accepted them, so wait for that.
-	if since := r.history.optionsChangingSince; !since.IsZero() && r.opts.Clock.Since(since) < connection.PropagationTime {
-		return nil // a KRaft controller that restarted now would need a second restart for its new file
+	// Wait while dynamic configs are being changed. They are written to the nodes' configuration files only after the brokers
+	// have accepted them. A KRaft controller that restarted before then would need a second restart for its new file.
+	if since := r.history.configsChangingSince; !since.IsZero() && r.opts.Clock.Since(since) < connection.PropagationTime {
+		return nil
 	}
-	in := r.observedInput()
-	in.MinInSync = minInSync(ctx, r.admin, rolling.Topics(in))
-	m := r.nodeToRestart(rolling.Next(in))
-	for m != nil && r.isNextPodRefused(ctx, m) {
-		in.Nodes = r.nodesToRoll(r.state)
-		m = r.nodeToRestart(rolling.Next(in))
+	in := r.observedRollingInput()
+	in.MinInSync = readMinISR(ctx, r.admin, rolling.Topics(in))
+	node := r.nodeToRestart(rolling.Next(in))
+	for node != nil && r.isNextPodRefused(ctx, node) {
+		in.Nodes = r.rollingNodes(r.state)
+		node = r.nodeToRestart(rolling.Next(in))
 	}
-	if m == nil {
+	if node == nil {
 		return nil
 	}
 	// Confirm the choice with fresh state just before the pod is stopped.
-	s, err := r.refresh(ctx, &in)
+	s, err := r.refreshRollingInput(ctx, &in)
 	if err != nil || s.Differs(r.state) {
 		return err
 	}
 	decision := rolling.Next(in)
-	if next := r.nodeToRestart(decision); next != m {
+	if next := r.nodeToRestart(decision); next != node {
 		return nil
 	}
-	return r.restartNode(ctx, m, s.Pods[m.Pod], *decision.Restart)
+	return r.restartNode(ctx, node, s.Pods[node.Pod], *decision.Restart)
 }
 
-// observedInput returns the observed state on which restarts and evictions depend.
-func (r *reconciliation) observedInput() rolling.Input {
-	return rollingInput(r.nodesToRoll(r.state), r.observed)
+// observedRollingInput returns the state of the pods and of Kafka, from which package rolling decides on restarts and
+// evictions.
+func (r *reconciliation) observedRollingInput() rolling.Input {
+	return rollingInput(r.rollingNodes(r.state), r.observed)
 }
 
 func rollingInput(nodes []rolling.Node, o observed.Cluster) rolling.Input {
 	return rolling.Input{Nodes: nodes, Registration: o.Registration, Partitions: o.Partitions, Quorum: o.Quorum}
 }
 
-// minInSync reads min.insync.replicas of topics.
-func minInSync(ctx context.Context, admin connection.Admin, topics []string) observed.Value[map[string]int] {
+// readMinISR reads min.insync.replicas of topics.
+func readMinISR(ctx context.Context, admin connection.Admin, topics []string) observed.Value[map[string]int] {
 	if len(topics) == 0 {
 		return observed.Known(map[string]int{})
 	}
 	return observed.From(admin.MinInSyncReplicas(ctx, topics))
 }
 
-// nodesToRoll combines the plan's nodes with the pods in s, in the form that package rolling needs.
-func (r *reconciliation) nodesToRoll(s *plan.State) []rolling.Node {
+// rollingNodes combines the plan's nodes with the pods in s, in the form that package rolling needs.
+func (r *reconciliation) rollingNodes(s *plan.State) []rolling.Node {
 	now := r.opts.Clock.Now()
-	return s.WithSettling(r.achieved().NodesToRoll(s, now), now, r.opts.SettleTime)
+	return s.WithSettling(r.adjustedPlan().NodesToRoll(s, now), now, r.opts.SettleTime)
 }
 
 // nodeToRestart returns the node that a decision restarts, or nil. If restarts have to wait, it adds a warning that says
@@ -91,8 +96,8 @@ func (r *reconciliation) nodeToRestart(d rolling.Decision) *plan.Node {
 		r.warn(plan.ReasonRestartWaits, "%s", text)
 	}
 	for i := range r.plan.Nodes {
-		if m := &r.plan.Nodes[i]; d.Restart != nil && m.ID == d.Restart.Node {
-			return m
+		if node := &r.plan.Nodes[i]; d.Restart != nil && node.ID == d.Restart.Node {
+			return node
 		}
 	}
 	return nil
@@ -101,81 +106,86 @@ func (r *reconciliation) nodeToRestart(d rolling.Decision) *plan.Node {
 // isNextPodRefused reports whether the API server would refuse the pod that is to replace a node's current pod, and adds a
 // warning if so. The other nodes of the pool have the same pod template, so they are not restarted in this reconciliation
 // either.
-func (r *reconciliation) isNextPodRefused(ctx context.Context, m *plan.Node) bool {
-	err := r.dryRun(ctx, m.Next)
+func (r *reconciliation) isNextPodRefused(ctx context.Context, node *plan.Node) bool {
+	err := r.dryRunNextPod(ctx, node.Next)
 	if err == nil {
 		return false
 	}
-	r.warn(plan.ReasonPodInvalid, "node %d keeps running as it is: %v", m.ID, err)
+	r.warn(plan.ReasonPodInvalid, "node %d keeps running as it is: %v", node.ID, err)
 	for _, other := range r.plan.Nodes {
-		if other.Pool == m.Pool {
+		if other.Pool == node.Pool {
 			r.outcome.Incomplete = append(r.outcome.Incomplete, other.ID)
 		}
 	}
 	return true
 }
 
-// refresh reads the state that a restart depends on again: minutes may have passed since it was observed, if brokers or
-// webhooks were slow to answer. The topics' min.insync.replicas is not read again, so it is unknown for a topic that was
-// created in the meantime, which can delay the restart until the next reconciliation.
-func (r *reconciliation) refresh(ctx context.Context, in *rolling.Input) (*plan.State, error) {
-	s, err := r.readLive(ctx)
+// refreshRollingInput updates *in with the current state of Kubernetes and Kafka, and returns the state of Kubernetes. Minutes
+// may have passed since the first observation, if brokers or webhooks were slow to answer.
+//
+// The topics' min.insync.replicas is not read again. It is therefore unknown for a topic that was created in the meantime,
+// which can delay the restart until the next reconciliation.
+func (r *reconciliation) refreshRollingInput(ctx context.Context, in *rolling.Input) (*plan.State, error) {
+	s, err := r.readLiveState(ctx)
 	if err != nil {
 		return nil, err
 	}
-	minimums := in.MinInSync
-	*in = rollingInput(r.nodesToRoll(s), connection.Metadata(ctx, r.admin, r.state.Kafka.Status.ClusterID, metadata.ReadConfirmed))
-	in.MinInSync = minimums
+	minISR := in.MinInSync
+	*in = rollingInput(r.rollingNodes(s), connection.Metadata(ctx, r.admin, r.state.Kafka.Status.ClusterID, metadata.ReadConfirmed))
+	in.MinInSync = minISR
 	return s, nil
 }
 
 // restartNode stores a node's new configuration in a ControllerRevision, and then evicts or deletes its pod. The pod is
 // recreated from the stored configuration, so only this node gets the change: a pod of another node that goes missing comes
 // back unchanged.
-func (r *reconciliation) restartNode(ctx context.Context, m *plan.Node, pod *corev1.Pod, decision rolling.Restart) error {
-	// A working node is evicted, so that PodDisruptionBudgets (PDBs) apply. A node that is already down is deleted instead,
-	// because a PDB could forbid the restart that repairs it. The pod is also deleted if a dry run shows that the eviction is
-	// refused by Strimzi's Drain Cleaner, or by Sluice's own PDB on behalf of another node.
-	evict := decision.Disrupts
-	if evict {
+func (r *reconciliation) restartNode(ctx context.Context, node *plan.Node, pod *corev1.Pod, decision rolling.Restart) error {
+	// Normally the pod is evicted, so that PodDisruptionBudgets (PDBs) apply. It is deleted instead in these cases:
+	//   - The node is already down. A PDB could forbid the restart that repairs the node.
+	//   - A dry run shows that Strimzi's Drain Cleaner denies the eviction.
+	//   - A dry run shows that Sluice's own PDB refuses the eviction, only to protect another node.
+	useEviction := decision.Disrupts
+	if useEviction {
 		err := r.objects.Evict(ctx, pod, client.DryRunAll)
-		if evict = !isDeniedByDrainCleaner(err) && !r.isRefusedByOwnPDB(m, err); evict && err != nil {
-			return r.reportEviction(m, err)
+		if useEviction = !isDeniedByDrainCleaner(err) && !r.isRefusedByOwnPDB(node, err); useEviction && err != nil {
+			return r.handleEvictionError(node, err)
 		}
 	}
-	store, err := r.state.Store(m.Next, 0, "the node is restarted with this configuration")
+	storeRevision, err := r.state.Store(node.Next, 0, "the node is restarted with this configuration")
 	if err == nil {
-		err = r.objects.Change(ctx, store)
+		err = r.objects.Change(ctx, storeRevision)
 	}
 	if client.IgnoreAlreadyExists(err) != nil {
-		return fmt.Errorf("restarting node %d: %w", m.ID, err)
+		return fmt.Errorf("restarting node %d: %w", node.ID, err)
 	}
-	ctrl.LoggerFrom(ctx).Info("Restarting a node", "pod", m.Pod, "reason", decision.Reason)
-	if evict {
+	ctrl.LoggerFrom(ctx).Info("Restarting a node", "pod", node.Pod, "reason", decision.Reason)
+	if useEviction {
 		err = r.objects.Evict(ctx, pod)
 	} else {
 		err = r.objects.Delete(ctx, pod)
 	}
 	if err != nil {
-		return r.reportEviction(m, err)
+		return r.handleEvictionError(node, err)
 	}
 	r.podsDeleted = true
 	r.opts.Metrics.Restarted(r.key.Namespace, r.key.Name)
-	r.event(pod, reasonRestarting, "Restarting node %d: %s", m.ID, decision.Reason)
+	r.recordEvent(pod, reasonRestarting, "Restarting node %d: %s", node.ID, decision.Reason)
 	return nil
 }
 
-// dryRun asks the API server whether it would accept a node's next ConfigMap and pod: if they were refused after the old pod
-// was deleted, the node would be down. The old pod still has the name, so AlreadyExists means that the new pod passed
-// admission. A quota may have no room for a second pod, but will have room once the old pod is gone. An exceeded quota
-// therefore counts as a refusal only if the same pod was refused before.
-func (r *reconciliation) dryRun(ctx context.Context, next brokerpod.Parts) error {
+// dryRunNextPod asks the API server whether it would accept a node's next ConfigMap and pod. If they were refused after the old
+// pod was deleted, the node would be down. Two errors are expected while the old pod exists:
+//
+//   - AlreadyExists means that the new pod passed admission, and only its name is still in use.
+//   - A ResourceQuota may have no room for a second pod, but will have room once the old pod is gone. An exceeded quota
+//     therefore counts as a refusal only if an earlier attempt to really create the same pod was refused.
+func (r *reconciliation) dryRunNextPod(ctx context.Context, next brokerpod.Parts) error {
 	if err := r.objects.Apply(ctx, next.ConfigMap, client.DryRunAll); err != nil {
 		return fmt.Errorf("its next ConfigMap is refused: %w", err)
 	}
 	err := r.objects.Create(ctx, next.Pod.DeepCopy(), client.DryRunAll)
 	switch {
-	case err == nil, apierrors.IsAlreadyExists(err), exceedsQuota(err) && !r.history.refused.has(next.Pod):
+	case err == nil, apierrors.IsAlreadyExists(err), exceedsQuota(err) && !r.history.refusedPods.has(next.Pod):
 		return nil
 	case objects.IsRefused(err):
 		return fmt.Errorf("its next pod is refused. Correct the pod template: %w", err)
@@ -183,8 +193,8 @@ func (r *reconciliation) dryRun(ctx context.Context, next brokerpod.Parts) error
 	return fmt.Errorf("checking whether its next pod is accepted: %w", err)
 }
 
-// exceedsQuota reports whether a quota refused an object. Only the message distinguishes that from a
-// policy (CheckRequest in pkg/admission/plugin/resourcequota/controller.go of k8s.io/apiserver).
+// exceedsQuota reports whether a ResourceQuota refused an object. An admission policy answers Forbidden too, so only the
+// message tells them apart (CheckRequest in pkg/admission/plugin/resourcequota/controller.go of k8s.io/apiserver).
 func exceedsQuota(err error) bool {
 	return apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota")
 }

@@ -106,7 +106,7 @@ func TestBrokerIsNotRestartedIfAPartitionWouldFallBelowMinISR(t *testing.T) {
 	e.settled()
 }
 
-func TestPodThatEndedIsCreatedAgain(t *testing.T) {
+func TestPodInPhaseFailedIsRecreated(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	pod := e.podOf("c-brokers-1")
@@ -136,7 +136,7 @@ func TestNewNodeDoesNotReuseTheIDOfAStillRegisteredBroker(t *testing.T) {
 	}
 }
 
-func TestRackIsWrittenToTheConfigMapAfterSchedulingAndClearedBeforeThePodIsRecreated(t *testing.T) {
+func TestBrokerConfigMapHasARackOnlyAfterItsCurrentPodIsScheduled(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Rack = &apiv1.Rack{TopologyKey: "zone"}

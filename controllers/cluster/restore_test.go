@@ -85,7 +85,7 @@ func secondKafka() *apiv1.Kafka {
 	return k
 }
 
-func TestClusterThatIsAppliedAgainRunsOnItsKeptDisks(t *testing.T) {
+func TestDeletedAndRecreatedKafkaStartsFromItsRetainedPVCs(t *testing.T) {
 	t.Parallel()
 	kafka := func() client.Object { return secondKafka() }
 	// The controllers had the IDs 100 to 102 by an annotation, which is not needed again.
@@ -357,7 +357,7 @@ func TestPoolsThatAreAppliedAgainOneByOneKeepTheirDisks(t *testing.T) {
 	}
 }
 
-func TestRecreatedPoolDoesNotReclaimNodeIDsOfItsPVCsThatAnotherPoolUses(t *testing.T) {
+func TestRecreatedPoolDoesNotTakeBackNodeIDsThatAnotherPoolUses(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })

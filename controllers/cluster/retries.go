@@ -14,11 +14,12 @@ import (
 
 // newWriters returns writers that send each eviction and deletion only once.
 //
-// A pod is evicted or deleted right after a check that Kafka can do without it, and the result of that check is soon out of
-// date. If the API server answers with Retry-After, client-go waits and repeats a request up to ten times (checkWait in its
-// rest/with_retry.go). The API server sends Retry-After when it is overloaded, and for an eviction while a change of the
-// PodDisruptionBudget is still being processed. Another broker may have left the ISR by then, so the next attempt is left to
-// the next reconciliation, which checks again.
+// A pod is evicted or deleted right after a check that Kafka can do without it. A later retry is unsafe, because another broker
+// may have left the ISR by then. The retry is therefore left to the next reconciliation, which checks again.
+//
+// By default, client-go waits and repeats a request up to ten times if the response has a Retry-After header (checkWait in its
+// rest/with_retry.go). The API server sends that header when it is overloaded, and when it gets an eviction before a change of
+// the PodDisruptionBudget has been processed.
 func newWriters(mgr ctrl.Manager) (*objects.Writers, error) {
 	httpClient := *mgr.GetHTTPClient()
 	httpClient.Transport = noDeletionRetries{next: cmp.Or(httpClient.Transport, http.DefaultTransport)}

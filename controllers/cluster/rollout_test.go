@@ -214,7 +214,7 @@ func TestUnschedulablePodKeepsItsOldImageDuringAStalledRollout(t *testing.T) {
 }
 
 // The operator restarts nothing while Kafka does not answer, but the change may be what repairs Kafka.
-func TestPodAnnotatedForManualRollingUpdateAndDeletedGetsTheNewImageWhileKafkaIsUnreachable(t *testing.T) {
+func TestManuallyRestartedPodGetsTheNewImageWhileKafkaIsUnreachable(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Unreachable = errors.New("no broker answers")
@@ -270,7 +270,7 @@ func TestPoolWhosePodsAreRefusedDoesNotBlockRestartsInOtherPools(t *testing.T) {
 	}
 }
 
-func TestImageChangeRevertedDuringAReconciliationRestartsNoPod(t *testing.T) {
+func TestNoPodIsRestartedIfAnImageChangeIsRevertedDuringReconciliation(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.admins = connection.NewClients(func(connection.Endpoints) (connection.Admin, error) {

@@ -100,7 +100,7 @@ func TestScaleDownCordonsAndKeepsBrokersThatHoldReplicas(t *testing.T) {
 	if diff := cmp.Diff([]string{"Cordoned", "Cordoned", "Rebalancing", "ScaleDownHeld"}, reasons); diff != "" {
 		t.Errorf("events: -want +got:\n%s", diff)
 	}
-	if e.last.RequeueAfter != watchInterval {
+	if e.last.RequeueAfter != pollInterval {
 		t.Errorf("is requeued after %v", e.last.RequeueAfter)
 	}
 }

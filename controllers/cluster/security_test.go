@@ -37,7 +37,7 @@ func TestNoPrivilegedPodIsMadeUnlessTheOperatorAllowsIt(t *testing.T) {
 
 // After an upgrade to an operator that refuses privileged pods, existing privileged pods keep running and are still
 // recreated.
-func TestRunningPrivilegedPodsAreNotRestartedForThePodSecurityStandard(t *testing.T) {
+func TestDisallowingPrivilegedPodsDoesNotRestartThoseAlreadyRunning(t *testing.T) {
 	t.Parallel()
 	k := newKafka()
 	k.Spec.Kafka.Template = &apiv1.KafkaTemplate{KafkaContainer: &apiv1.ContainerTemplate{

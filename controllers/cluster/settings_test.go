@@ -25,7 +25,7 @@ func (e *env) outcome() string {
 	return fmt.Sprintf("%q", all)
 }
 
-func TestKafkaPoolAndPodAnnotationsTakeEffectOnStartupRestartAndScaleDown(t *testing.T) {
+func TestAnnotationsOnKafkasPoolsAndPodsChangeHowTheClusterIsReconciled(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ClusterScales, func(t *testing.T, c settings.Case) string {
 		kafka, brokers, controllers := newKafka(), newPool("brokers", 3, apiv1.RoleBroker), newPool("controllers", 1, apiv1.RoleController)

@@ -18,11 +18,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// writeStatuses writes the statuses of the Kafka and its pools.
-func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error {
-	achieved, changed := r.achieved(), r.state.Kafka.DeepCopy()
-	achieved.FillStatus(r.state, r.observed, &changed.Status)
-	changed.Status.Conditions = conditions.Replace(changed.Status.Conditions, r.conditions(failed), conditions.ByReason, r.opts.Clock.Now())
+// writeStatuses writes the statuses of the Kafka and its pools. reconcileErr is the error of the reconciliation so far, which
+// the conditions report.
+func (r *reconciliation) writeStatuses(ctx context.Context, reconcileErr error) error {
+	adjustedPlan, changed := r.adjustedPlan(), r.state.Kafka.DeepCopy()
+	adjustedPlan.FillStatus(r.state, r.observed, &changed.Status)
+	changed.Status.Conditions = conditions.Replace(changed.Status.Conditions, r.kafkaConditions(reconcileErr),
+		conditions.ByReason, r.opts.Clock.Now())
 	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, changed.Status.Conditions)
 	var errs []error
 	if !reflect.DeepEqual(changed.Status, r.state.Kafka.Status) {
@@ -32,8 +34,9 @@ func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error 
 	}
 	for _, p := range r.state.Pools {
 		pool := p.DeepCopy()
-		achieved.FillPoolStatus(pool)
-		pool.Status.Conditions = conditions.Replace(pool.Status.Conditions, achieved.PoolConditions(pool.Name), conditions.ByReason, r.opts.Clock.Now())
+		adjustedPlan.FillPoolStatus(pool)
+		pool.Status.Conditions = conditions.Replace(pool.Status.Conditions, adjustedPlan.PoolConditions(pool.Name),
+			conditions.ByReason, r.opts.Clock.Now())
 		if reflect.DeepEqual(pool.Status, p.Status) {
 			continue
 		}
@@ -44,49 +47,51 @@ func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error 
 	return errors.Join(errs...)
 }
 
-// report records Events about ongoing states, such as a scale-down that has to wait, and updates the cluster's metrics. Each
-// Event is recorded once. Passing an empty note to eventOnce marks a state as ended.
-func (r *reconciliation) report() {
-	var ids []int32
+// recordEventsAndMetrics records Events about ongoing states, such as a scale-down that has to wait, and updates the cluster's
+// metrics. Each Event is recorded once. An empty note tells recordEventOnce that the state has ended, so that its Event is
+// recorded again if the state returns.
+func (r *reconciliation) recordEventsAndMetrics() {
+	var heldBrokers []int32
 	for _, h := range r.plan.ScaleDown.Held {
-		ids = append(ids, h.ID)
+		heldBrokers = append(heldBrokers, h.ID)
 	}
-	// Compare the broker IDs rather than the message, which changes with every replica that is moved.
-	if r.history.reported.IsNew(reasonScaleDownHeld, words.Join(ids, ", ")) {
-		r.event(nil, reasonScaleDownHeld, "%s", r.plan.HeldMessage)
+	// A broker is "held" while a scale-down cannot remove it yet. A new Event is recorded only when the set of held brokers
+	// changes. The message is not compared, because it changes with every replica that is moved.
+	if r.history.reportedStates.IsNew(reasonScaleDownHeld, words.Join(heldBrokers, ", ")) {
+		r.recordEvent(nil, reasonScaleDownHeld, "%s", r.plan.HeldMessage)
 	}
 	if !r.plan.LacksPools {
-		r.eventOnce(reasonInvalidResource, strings.Join(r.plan.Problems, "; "))
+		r.recordEventOnce(reasonInvalidResource, strings.Join(r.plan.Problems, "; "))
 	}
 	if errors.Is(r.outcome.NotStarted, plan.ErrKeptDisks) {
-		r.eventOnce(reasonClusterNotStarted, r.outcome.NotStarted.Error())
+		r.recordEventOnce(reasonClusterNotStarted, r.outcome.NotStarted.Error())
 	}
 	if w := r.plan.Rebalance.Warning; w.Reason == autorebalance.ReasonNobodyMoves {
-		r.eventOnce(reasonNobodyMovesReplicas, w.Message)
+		r.recordEventOnce(reasonNobodyMovesReplicas, w.Message)
 	} else {
-		r.eventOnce(reasonNobodyMovesReplicas, "")
+		r.recordEventOnce(reasonNobodyMovesReplicas, "")
 	}
-	r.eventOnce(reasonStrimziPodSetExists, "")
-	r.eventOnce(reasonEntityOperatorRuns, r.state.RemainingEntityOperator())
-	r.eventOnce(reasonVersionRefused, r.plan.VersionRefusal())
-	_, answered := r.observed.Registration.Get()
-	r.opts.Metrics.Reachable(r.key.Namespace, r.key.Name, answered)
+	r.recordEventOnce(reasonStrimziPodSetExists, "")
+	r.recordEventOnce(reasonEntityOperatorRuns, r.state.RemainingEntityOperator())
+	r.recordEventOnce(reasonVersionRefused, r.plan.VersionRefusal())
+	_, reachable := r.observed.Registration.Get()
+	r.opts.Metrics.Reachable(r.key.Namespace, r.key.Name, reachable)
 	r.opts.Metrics.CertificateExpiry(r.key.Namespace, r.key.Name, r.plan.Certificates.FirstExpiry)
 	r.opts.Metrics.Brokers(r.key.Namespace, r.key.Name, len(r.plan.Nodes), len(r.plan.Cordoned), len(r.plan.ScaleDown.Held), len(r.plan.ScaleDown.Drain))
 }
 
-// writeCondition replaces all conditions of the Kafka with the given conditions, which say why the cluster is not being
-// reconciled.
-func (r *reconciliation) writeCondition(ctx context.Context, why ...apiv1.Condition) error {
-	before := r.state.Kafka.Status.Conditions
-	now := conditions.Replace(before, why, conditions.ByReason, r.opts.Clock.Now())
+// replaceConditions replaces all conditions of the Kafka. It is for reconciliations that end early, and the new conditions say
+// why.
+func (r *reconciliation) replaceConditions(ctx context.Context, newConditions ...apiv1.Condition) error {
+	previous := r.state.Kafka.Status.Conditions
+	updated := conditions.Replace(previous, newConditions, conditions.ByReason, r.opts.Clock.Now())
 	r.opts.Metrics.Unobserved(r.key.Namespace, r.key.Name)
-	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, now)
-	if slices.Equal(before, now) {
+	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, updated)
+	if slices.Equal(previous, updated) {
 		return nil
 	}
 	changed := r.state.Kafka.DeepCopy()
-	changed.Status.Conditions = now
+	changed.Status.Conditions = updated
 	if err := r.objects.PatchStatus(ctx, changed, r.state.Kafka); err != nil {
 		return fmt.Errorf("writing the status of Kafka %s: %w", r.key, err)
 	}
@@ -114,10 +119,10 @@ func (r *reconciliation) publishFacts(ctx context.Context) error {
 	return r.objects.Apply(ctx, desired)
 }
 
-// conditions returns the new conditions of the Kafka.
-func (r *reconciliation) conditions(failed error) []apiv1.Condition {
-	if isOutdated(failed) {
-		failed = nil
+// kafkaConditions returns the new conditions of the Kafka.
+func (r *reconciliation) kafkaConditions(reconcileErr error) []apiv1.Condition {
+	if isStaleReadError(reconcileErr) {
+		reconcileErr = nil
 	}
 	if message := r.objects.TakenNames(); message != "" {
 		r.warn(plan.ReasonNameTaken, "%s", message)
@@ -125,15 +130,15 @@ func (r *reconciliation) conditions(failed error) []apiv1.Condition {
 	if err := r.observed.Registration.Err(); err != nil && r.admin != nil {
 		r.warn(plan.ReasonKafkaUnreachable, "%s", connection.Unreachable(err))
 	}
-	all := r.achieved().Conditions(r.state, r.observed, failed, r.warnings)
-	if r.budgetClosed {
+	all := r.adjustedPlan().Conditions(r.state, r.observed, reconcileErr, r.warnings)
+	if r.pdbBlocksEvictions {
 		all = append(all, plan.Condition(apiv1.ConditionEvictionsWait, plan.ReasonEvictionUnsafe, r.evictions.Message))
 	}
-	return r.delayFault(all)
+	return r.hideTransientFault(all)
 }
 
-// recordNodes writes the node IDs and roles to the statuses of the pools.
-func (r *reconciliation) recordNodes(ctx context.Context) error {
+// recordNodeIDs writes the node IDs and roles to the statuses of the pools.
+func (r *reconciliation) recordNodeIDs(ctx context.Context) error {
 	for _, changed := range r.plan.UncommittedPools(r.state) {
 		pool, status := r.state.Pool(changed.Name), changed.Status
 		if r.poolErrors[pool.Name] != nil {
@@ -146,13 +151,13 @@ func (r *reconciliation) recordNodes(ctx context.Context) error {
 			}
 			continue
 		}
-		r.replacePool(changed)
+		r.replacePoolInState(changed)
 	}
-	r.reportRestored()
+	r.reportUndoneRemovals()
 	return nil
 }
 
-func (r *reconciliation) replacePool(changed *apiv1.KafkaNodePool) {
+func (r *reconciliation) replacePoolInState(changed *apiv1.KafkaNodePool) {
 	for i, p := range r.state.Pools {
 		if p.Name == changed.Name {
 			r.state.Pools[i] = changed
@@ -160,12 +165,15 @@ func (r *reconciliation) replacePool(changed *apiv1.KafkaNodePool) {
 	}
 }
 
-// skipPool leaves a pool out of this reconciliation because it cannot be written, for example because of a policy. The
-// pool's nodes are neither created nor removed until its status records them. skipPool returns the error if the
-// reconciliation cannot continue without the pool: if the pool changed since it was read, or if its controllers change,
-// because every node's configuration lists the controllers.
+// skipPool handles a failed write to a KafkaNodePool, such as a patch that an admission policy denies. Normally it leaves the
+// pool out of this reconciliation and returns nil, so that the other pools are still reconciled. The skipped pool's Kafka nodes
+// are neither created nor removed until the pool's status can be written.
+//
+// It returns err if the reconciliation cannot continue without the pool:
+//   - The pool was changed since it was read.
+//   - The pool adds or removes KRaft controllers, which every node's configuration lists.
 func (r *reconciliation) skipPool(p *apiv1.KafkaNodePool, err error) error {
-	if isOutdated(err) || !r.plan.SkipPool(r.state, p, &r.changes) {
+	if isStaleReadError(err) || !r.plan.SkipPool(r.state, p, &r.changes) {
 		return err
 	}
 	if r.poolErrors == nil {

@@ -9,7 +9,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestTransitionTimeStaysWhenOnlyTheReasonChanges(t *testing.T) {
+func TestReadyConditionKeepsItsTransitionTimeWhenOnlyItsReasonChanges(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	mainCondition := func() apiv1.Condition { return e.kafkaResource().Status.Conditions[0] }

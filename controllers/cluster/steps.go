@@ -18,6 +18,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 )
 
+// A reconciliation first computes a plan (package plan): the desired state of the cluster and the actions that lead there. This
+// file lists the steps that carry out the plan, and runs them in order. A "node" is a Kafka broker or KRaft controller, and a
+// "cordoned" broker accepts no new replicas.
+
 // reconciliation is the state that the steps share while they reconcile one cluster.
 type reconciliation struct {
 	opts     Options
@@ -25,7 +29,7 @@ type reconciliation struct {
 	// live reads from the API server.
 	live     objects.Reader
 	state    *plan.State
-	key      key
+	key      clusterKey
 	admin    connection.Admin
 	history  *history
 	observed observed.Cluster
@@ -40,26 +44,28 @@ type reconciliation struct {
 	brokerChanges []plan.BrokerChange
 	// warnings become conditions, in addition to the plan's own warnings.
 	warnings []plan.Warning
-	// poolErrors has the error of each pool that could not be written, by pool name.
+	// poolErrors has the error of each KafkaNodePool that could not be patched, by pool name.
 	poolErrors map[string]error
-	// evictions says which pods can safely be evicted. budgetClosed reports that the cluster's PodDisruptionBudget (PDB)
-	// refuses all other evictions.
-	evictions    rolling.Evictions
-	budgetClosed bool
-	// guard checks in the background that the evictions that the PDB allows stay safe.
-	guard *budgetGuard
+	// evictions says which pods can safely be evicted.
+	evictions rolling.Evictions
+	// pdbBlocksEvictions is true if the cluster's PodDisruptionBudget (PDB) refuses evictions, apart from the exceptions
+	// that the evictions field names.
+	pdbBlocksEvictions bool
+	// pdbGuard keeps checking in the background that evictions are safe while the PDB allows them.
+	pdbGuard *pdbGuard
 	// podsDeleted reports that pods were deleted in this reconciliation.
 	podsDeleted bool
-	// requeueSoon asks for another reconciliation after watchInterval. Steps set it while they wait for a change in Kafka,
+	// requeueSoon asks for another reconciliation after pollInterval. Steps set it while they wait for a change in Kafka,
 	// which triggers no reconciliation.
 	requeueSoon bool
-	// cordonUnanswered reports that a request to cordon or uncordon a broker got no answer, so that replica moves have to wait.
-	// It is not set again if the repeated request gets no answer either, so that a dead broker does not block the moves.
+	// cordonUnanswered is true if a request to cordon or uncordon a broker got no answer. No automatic rebalance starts or
+	// changes in this reconciliation then. Only a broker's first unanswered request counts, so that a dead broker does not
+	// block rebalances forever.
 	cordonUnanswered bool
 }
 
-// achieved returns the plan, adjusted for the parts that the steps could not carry out.
-func (r *reconciliation) achieved() *plan.Plan { return r.plan.After(r.state, r.outcome) }
+// adjustedPlan returns the plan, adjusted for the parts that the steps could not carry out.
+func (r *reconciliation) adjustedPlan() *plan.Plan { return r.plan.After(r.state, r.outcome) }
 
 // step is one step of a reconciliation.
 type step struct {
@@ -71,49 +77,49 @@ type step struct {
 	evenIfInvalid bool
 }
 
-// steps in the order in which they run:
+// steps lists the steps in the order in which they run. The reasons for the order are:
 //
-//  1. The cluster's ID is recorded before the first step (see recordClusterID), because a disk is unusable if it was formatted
-//     with an ID that is then forgotten. The pools' finalizers are added before anything is created, because a pool that is
-//     deleted without its finalizer loses its replicas.
-//  2. The node IDs are recorded in the pools' statuses before the nodes are created, so that a node never gets another ID; and
-//     before nodes are removed, so that a removal continues after a crash. Which brokers are new is recorded even earlier, in
-//     the Kafka's status. Once their IDs are recorded, nothing distinguishes them from the old brokers, and they would never
-//     get their share of the replicas.
-//  3. The services, the network policy, the certificates, the PVCs and the ConfigMaps are created before the pods
-//     that need them. Pods of controllers wait for permission to format their disks.
-//  4. Brokers are cordoned before other configs change, in requests of their own: one config that
-//     Kafka refuses fails the whole request, and a broker that is being drained must not take new
-//     replicas.
-//  5. Replicas are moved after every request to cordon was answered, even by a refusal. Otherwise some replicas would be moved
-//     to brokers that are cordoned next.
-//  6. Disks that outlive their nodes are marked before the nodes are removed. Removals come before
-//     restarts, so that no node is restarted just before its removal. Brokers are unregistered
-//     after their pods are gone.
-//  7. The PDB is made to refuse all evictions before a missing pod is created, because that pod may be ready before its
-//     replicas are in sync. The PDB allows evictions again, and gets the new number of pods, only after pods were created and
-//     removed. The restart is the last step that changes pods, because it counts which of them are down.
-//  8. The metadata version rises after the restarts, when all nodes run the new version.
-//  9. Finally, the observed state of Kafka is published in a ConfigMap (the "facts"), and the statuses are written.
+//  1. The cluster ID is written to the Kafka's status before the first step (see recordClusterID), because a disk is unusable
+//     if it was formatted with an ID that is then forgotten.
+//  2. The pools' finalizers are added before anything is created, because a pool that is deleted without its finalizer loses
+//     its replicas.
+//  3. New brokers are listed in the Kafka's status before their node IDs are written to the pools' statuses. After that write
+//     they look like the old brokers, and would never get their share of the replicas.
+//  4. The node IDs are written to the pools' statuses before nodes are created, so that a node never gets another ID. They are
+//     also written before nodes are removed, so that a removal continues after a crash.
+//  5. The Services, the NetworkPolicy, the certificates, the PVCs and the ConfigMaps are created before the pods that need
+//     them. A KRaft controller with an empty disk then waits for permission to format the disk.
+//  6. The PDB is set to refuse all evictions before a missing pod is created, because that pod may be ready before its replicas
+//     are in sync.
+//  7. Brokers are cordoned before other configs change, in separate requests. One config that Kafka refuses fails its whole
+//     request, and that must not leave a draining broker open to new replicas.
+//  8. A rebalance starts only after Kafka has accepted or refused every cordon request. Otherwise, replicas could be moved to a
+//     broker that is about to be cordoned.
+//  9. PVCs that must outlive their nodes are patched to be retained before the nodes are removed. Nodes are removed before any
+//     restart, so that no node is restarted just before its removal. Brokers are unregistered after their pods are gone.
+//  10. The PDB allows evictions again, and gets the new number of pods, only after pods were created and removed.
+//  11. The restart is the last step that changes pods, because it counts how many pods are down.
+//  12. The metadata version is raised after the restarts, when all nodes run the new Kafka version.
+//  13. Finally, the observed state of Kafka is published in a ConfigMap (the "facts"), and the statuses are written.
 var steps = []step{
 	{name: "add finalizers", do: (*reconciliation).addFinalizers, required: true},
 	{name: "record new brokers", do: (*reconciliation).recordNewBrokers, required: true},
-	{name: "record nodes", do: (*reconciliation).recordNodes, required: true},
+	{name: "record nodes", do: (*reconciliation).recordNodeIDs, required: true},
 	{name: "create services", do: (*reconciliation).createServices},
 	{name: "request certificates", do: (*reconciliation).requestCertificates, evenIfInvalid: true},
 	{name: "close disruption budget", do: (*reconciliation).closeDisruptionBudget, evenIfInvalid: true},
 	{name: "create nodes", do: (*reconciliation).createNodes, evenIfInvalid: true},
 	{name: "permit formatting", do: (*reconciliation).permitFormatting, evenIfInvalid: true},
 	{name: "adopt pods", do: (*reconciliation).adoptPods},
-	{name: "cordon", do: (*reconciliation).cordon, evenIfInvalid: true},
-	{name: "configure", do: (*reconciliation).configure},
-	{name: "rebalance", do: (*reconciliation).rebalance, evenIfInvalid: true},
-	{name: "keep claims", do: (*reconciliation).keepClaims},
+	{name: "cordon", do: (*reconciliation).applyCordons, evenIfInvalid: true},
+	{name: "configure", do: (*reconciliation).applyDynamicConfigs},
+	{name: "rebalance", do: (*reconciliation).applyAutoRebalance, evenIfInvalid: true},
+	{name: "keep claims", do: (*reconciliation).retainPVCs},
 	{name: "remove nodes", do: (*reconciliation).removeNodes},
-	{name: "unregister", do: (*reconciliation).unregister},
+	{name: "unregister", do: (*reconciliation).finishNodeRemovals},
 	{name: "remove finalizers", do: (*reconciliation).removeFinalizers},
 	{name: "apply disruption budget", do: (*reconciliation).applyDisruptionBudget, evenIfInvalid: true},
-	{name: "restart", do: (*reconciliation).restart},
+	{name: "restart", do: (*reconciliation).restartNextNode},
 	{name: "raise metadata version", do: (*reconciliation).raiseMetadataVersion},
 	{name: "publish facts", do: (*reconciliation).publishFacts, evenIfInvalid: true},
 }
@@ -142,46 +148,47 @@ func (r *reconciliation) runSteps(ctx context.Context) error {
 	for _, pool := range slices.Sorted(maps.Keys(r.poolErrors)) {
 		failures = append(failures, r.poolErrors[pool])
 	}
-	r.warnOfHealth(ctx)
-	r.report()
+	r.addHealthWarnings(ctx)
+	r.recordEventsAndMetrics()
 	if err := r.writeStatuses(ctx, errors.Join(failures...)); err != nil {
 		failures = append(failures, fmt.Errorf("write statuses: %w", err))
 	}
 	return errors.Join(failures...)
 }
 
-// watchInterval is how often a cluster is reconciled while it waits for Kafka, which sends no events.
-const watchInterval = 5 * time.Second
+// pollInterval is how often a cluster is reconciled while it waits for a change in Kafka, which cannot be watched.
+const pollInterval = 5 * time.Second
 
-// unansweredInterval is how often a cluster is reconciled while its brokers do not answer, so that its PDB opens soon after
-// they answer again. Each attempt blocks a worker until the requests time out.
-const unansweredInterval = 30 * time.Second
+// unreachablePollInterval is how often a cluster is reconciled while its brokers do not answer, so that its PDB allows
+// evictions soon after they answer again. It is longer than pollInterval, because each attempt blocks a worker until the
+// requests time out.
+const unreachablePollInterval = 30 * time.Second
 
 // requeueAfter is when to reconcile the cluster again without any event.
 func (r *reconciliation) requeueAfter() time.Duration {
-	after := r.opts.ResyncInterval
+	delay := r.opts.ResyncInterval
 	if r.admin != nil && !r.observed.Registration.Known() {
-		after = min(after, unansweredInterval)
+		delay = min(delay, unreachablePollInterval)
 	}
 	if r.requeueSoon || r.plan.AwaitsKafka() {
-		after = watchInterval
+		delay = pollInterval
 	}
 	if d := r.plan.Certificates.RequeueAfter; d > 0 {
-		after = min(after, d)
+		delay = min(delay, d)
 	}
 	if d := r.plan.ScaleDown.RequeueAfter; d > 0 {
-		after = min(after, d)
+		delay = min(delay, d)
 	}
 	if d := r.plan.Rebalance.RequeueAfter; d > 0 {
-		after = min(after, d)
+		delay = min(delay, d)
 	}
-	return after
+	return delay
 }
 
 // concurrentCalls is how many objects of a cluster are written, or brokers called, at a time.
 const concurrentCalls = 16
 
-// inParallel calls do for 0 to n-1, and returns the errors in order.
+// inParallel calls do concurrently for each index from 0 to n-1, and joins the errors in the order of the indexes.
 func inParallel(ctx context.Context, n int, do func(int) error) error {
 	failures := make([]error, n)
 	workqueue.ParallelizeUntil(ctx, concurrentCalls, n, func(i int) { failures[i] = do(i) })

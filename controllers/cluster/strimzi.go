@@ -15,66 +15,72 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
-// leaveToStrimzi reports that Strimzi runs a cluster, and changes none of Strimzi's objects. It checks again soon, because
-// those objects are not watched, and during a takeover the cluster is down as soon as Strimzi's last pod is gone.
+// Sluice and Strimzi read the same Kafka resources, so both may try to run a cluster. This file handles three cases: Strimzi
+// runs the cluster, both operators try to run it (it is "contested"), and Strimzi may be about to create a new cluster.
+
+// leaveToStrimzi reports that Strimzi runs a cluster, and changes none of Strimzi's objects. It polls, because Strimzi's
+// objects are not watched. When Sluice takes a cluster over, the cluster is down from the moment that Strimzi's last pod is
+// gone, so Sluice must notice that quickly.
 func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Result, error) {
-	c := r.begin(client.ObjectKeyFromObject(s.Kafka), s)
-	r.guard.forget(c.key)
-	err := errors.Join(c.objects.ChangeAll(ctx, s.ObsoleteParts()), c.reportOnly(ctx, s.Takeover()))
-	return ctrl.Result{RequeueAfter: watchInterval}, err
+	rec := r.newReconciliation(client.ObjectKeyFromObject(s.Kafka), s)
+	r.pdbGuard.forget(rec.key)
+	err := errors.Join(rec.objects.ChangeAll(ctx, s.ObsoleteParts()), rec.reportSingleWarning(ctx, s.Takeover()))
+	return ctrl.Result{RequeueAfter: pollInterval}, err
 }
 
-// keepNodes handles a cluster that both Sluice and Strimzi try to run. It runs only the steps that a missing pod needs in
-// order to start. These include the certificates, because Strimzi deletes unknown ConfigMaps that have the cluster's labels,
-// such as the ConfigMap with the trusted CAs (perBrokerKafkaConfiguration in its KafkaReconciler).
-func (r *reconciliation) keepNodes(ctx context.Context) (ctrl.Result, error) {
-	r.guard.forget(r.key)
-	failed := errors.Join(r.requestCertificates(ctx), r.createNodes(ctx), r.permitFormatting(ctx))
-	shown := failed
-	if taken := r.objects.TakenNames(); taken != "" {
-		shown = errors.Join(failed, errors.New(taken))
+// reconcileContested handles a cluster that both Sluice and Strimzi try to run. It only recreates missing pods and the objects
+// that they need in order to start. These include the ConfigMap with the trusted CAs, which requestCertificates writes. Strimzi
+// deletes that ConfigMap, like any unknown ConfigMap that has the cluster's labels (perBrokerKafkaConfiguration in its
+// KafkaReconciler).
+func (r *reconciliation) reconcileContested(ctx context.Context) (ctrl.Result, error) {
+	r.pdbGuard.forget(r.key)
+	stepsErr := errors.Join(r.requestCertificates(ctx), r.createNodes(ctx), r.permitFormatting(ctx))
+	reportedErr := stepsErr
+	if nameConflicts := r.objects.TakenNames(); nameConflicts != "" {
+		reportedErr = errors.Join(stepsErr, errors.New(nameConflicts))
 	}
-	return ctrl.Result{RequeueAfter: watchInterval}, errors.Join(failed, r.reportOnly(ctx, r.plan.Contest(r.state, shown)))
+	return ctrl.Result{RequeueAfter: pollInterval}, errors.Join(stepsErr, r.reportSingleWarning(ctx, r.plan.Contest(r.state, reportedErr)))
 }
 
-// reportOnly replaces the Kafka's conditions with a single warning, which is also the reason why the Kafka is not ready, and
-// records the warning as an Event. A takeover from Strimzi is reported as progress, but a cluster that both operators try to
-// run is reported as a fault.
-func (r *reconciliation) reportOnly(ctx context.Context, w plan.Warning) error {
-	r.eventOnce(reason(w.Reason), w.Message)
+// reportSingleWarning replaces the Kafka's conditions with a single warning, which is also the reason why the Kafka is not
+// ready, and records the warning as an Event. A takeover from Strimzi is reported as progress, but a cluster that both
+// operators try to run is reported as a fault.
+func (r *reconciliation) reportSingleWarning(ctx context.Context, w plan.Warning) error {
+	r.recordEventOnce(eventReason(w.Reason), w.Message)
 	all := []apiv1.Condition{conditions.Unready(w.Reason, w.Message), plan.Condition(apiv1.ConditionWarning, w.Reason, w.Message)}
 	if r.state.IsContested() {
 		all = conditions.WithFault(all)
 	}
-	return r.writeCondition(ctx, all...)
+	return r.replaceConditions(ctx, all...)
 }
 
-// strimziDelay is how long a new cluster waits in case Strimzi creates it.
-const strimziDelay = time.Minute
+// strimziWait is how long a new cluster waits in case Strimzi creates it.
+const strimziWait = time.Minute
 
-// awaitStrimzi returns how much longer a new cluster waits. Strimzi ignores the annotation that has Sluice manage a Kafka, and
-// may create the same cluster if it is installed. In that case its StrimziPodSets appear during the wait. The wait starts only
-// when the Kafka and its pools are complete and valid, because Strimzi cannot create the cluster any earlier either.
-func (r *reconciliation) awaitStrimzi() (time.Duration, error) {
+// remainingStrimziWait returns how much longer a new cluster waits; the wait is over if the result is not positive. If Strimzi
+// is installed, it may create the same cluster, because it ignores the annotation that assigns a Kafka to Sluice. In that case
+// its StrimziPodSets appear during the wait. The wait starts only when the Kafka and its pools are complete and valid, because
+// Strimzi cannot create the cluster any earlier either.
+func (r *reconciliation) remainingStrimziWait() (time.Duration, error) {
 	if r.state.Kafka.Status.ClusterID != "" || len(r.state.Pods) > 0 || len(r.plan.Problems) > 0 {
-		r.history.awaitsStrimziSince = time.Time{}
+		r.history.waitingForStrimziSince = time.Time{}
 		return 0, nil
 	}
-	served, err := podsets.Served(r.live.Mapper)
-	if err != nil || !served {
+	strimziInstalled, err := podsets.Served(r.live.Mapper)
+	if err != nil || !strimziInstalled {
 		return 0, err
 	}
-	if r.history.awaitsStrimziSince.IsZero() {
-		r.history.awaitsStrimziSince = r.opts.Clock.Now()
+	if r.history.waitingForStrimziSince.IsZero() {
+		r.history.waitingForStrimziSince = r.opts.Clock.Now()
 	}
-	return strimziDelay - r.opts.Clock.Since(r.history.awaitsStrimziSince), nil
+	return strimziWait - r.opts.Clock.Since(r.history.waitingForStrimziSince), nil
 }
 
-// reportStrimzi writes the condition that says that a new cluster waits in case Strimzi creates it.
-func (r *reconciliation) reportStrimzi(ctx context.Context, wait time.Duration) error {
+// reportStrimziWait writes the condition that says that a new cluster waits in case Strimzi creates it.
+func (r *reconciliation) reportStrimziWait(ctx context.Context, wait time.Duration) error {
 	if wait <= 0 {
 		return nil
 	}
-	return r.writeCondition(ctx, conditions.Unready(plan.ReasonAwaitsStrimzi,
-		"Strimzi is installed and may create this cluster: Sluice creates it unless Strimzi does so within "+duration.HumanDuration(strimziDelay)))
+	return r.replaceConditions(ctx, conditions.Unready(plan.ReasonAwaitsStrimzi,
+		"Strimzi is installed and may create this cluster: Sluice creates it unless Strimzi does so within "+duration.HumanDuration(strimziWait)))
 }

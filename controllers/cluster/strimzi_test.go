@@ -40,7 +40,7 @@ func (e *env) createPodSet() *unstructured.Unstructured {
 	return set
 }
 
-func TestNewClusterIsDelayedAMinuteInCaseAnInstalledStrimziOperatorCreatesIt(t *testing.T) {
+func TestClusterCreationWaitsAMinuteIfStrimziIsInstalled(t *testing.T) {
 	t.Parallel()
 	both := newPool("both", 3, apiv1.RoleBroker, apiv1.RoleController)
 	t.Run("it does not", func(t *testing.T) {
@@ -294,7 +294,7 @@ func TestClusterIsTakenOverWhenAllPodsOfStrimziAreGone(t *testing.T) {
 		}
 		e.must(e.store.Delete(e.byKubelet(), pod))
 	}
-	if e.last.RequeueAfter != watchInterval {
+	if e.last.RequeueAfter != pollInterval {
 		t.Errorf("the outage is noticed after %v", e.last.RequeueAfter)
 	}
 	e.eventReasons()
@@ -311,7 +311,7 @@ func TestClusterIsTakenOverWhenAllPodsOfStrimziAreGone(t *testing.T) {
 	e.wantOwnNodes()
 }
 
-func TestInvalidKafkaSpecIsReportedBeforeATakeoverWhileStrimziStillRunsTheCluster(t *testing.T) {
+func TestInvalidKafkaSpecIsReportedWhileStrimziStillRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	e, _, _ := givenToStrimzi(t)
 	edit(e, "c", addDuplicateListener)

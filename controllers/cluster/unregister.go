@@ -13,38 +13,39 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// unregister completes the removal of nodes whose pods are gone. It first clears a broker's dynamic configs, which is
-// possible only while the broker is registered. It then unregisters the broker and deletes the node's objects.
-func (r *reconciliation) unregister(ctx context.Context) error {
-	var failed []error
+// finishNodeRemovals completes the removal of scaled-down Kafka nodes whose pods are gone. It first clears a broker's dynamic
+// configs, which is possible only while the broker is registered. It then unregisters the broker and deletes the node's
+// remaining Kubernetes objects.
+func (r *reconciliation) finishNodeRemovals(ctx context.Context) error {
+	var errs []error
 	var unregistered []int32
 	for _, id := range r.plan.Departure.Unregister {
 		if err := r.unregisterBroker(ctx, id); err != nil {
-			failed = append(failed, err)
+			errs = append(errs, err)
 			continue
 		}
 		unregistered = append(unregistered, id)
 	}
 	for _, changes := range r.plan.Deletions(r.state, unregistered) {
-		failed = append(failed, r.objects.ChangeAll(ctx, changes))
+		errs = append(errs, r.objects.ChangeAll(ctx, changes))
 	}
 	r.warnOfBrokersWithoutPool()
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
 func (r *reconciliation) unregisterBroker(ctx context.Context, id int32) error {
 	if r.admin == nil {
 		return nil
 	}
-	options := r.plan.OptionsToClear(r.state, r.observed, id)
-	ctrl.LoggerFrom(ctx).Info("Unregistering a broker", "broker", id, "clearing", len(options))
-	err := r.admin.ClearBrokerConfig(ctx, id, options)
-	_, refused := errors.AsType[*kafka.RefusedOptionsError](err)
+	configNames := r.plan.OptionsToClear(r.state, r.observed, id)
+	ctrl.LoggerFrom(ctx).Info("Unregistering a broker", "broker", id, "clearing", len(configNames))
+	err := r.admin.ClearBrokerConfig(ctx, id, configNames)
+	_, someConfigsRefused := errors.AsType[*kafka.RefusedOptionsError](err)
 	switch {
 	case errors.Is(err, kafka.ErrBrokerNotRegistered):
-		return nil // already unregistered by an earlier operator process, but the queried broker did not show that yet
+		return nil // an earlier operator process unregistered the broker, and the metadata that was read is stale
 	case err == nil:
-	case refused:
+	case someConfigsRefused:
 		r.warn(plan.ReasonInvalidConfig, "some options of broker %d could not be removed, and would apply to the next broker with this ID: %v", id, err)
 	default:
 		r.requeueSoon = true
@@ -54,19 +55,21 @@ func (r *reconciliation) unregisterBroker(ctx context.Context, id int32) error {
 		r.requeueSoon = true
 		return fmt.Errorf("unregistering broker %d: %w", id, err)
 	}
-	r.history.sent.AddUnregistered(id, r.opts.Clock.Now())
+	r.history.recentChanges.AddUnregistered(id, r.opts.Clock.Now())
 	r.opts.Metrics.Unregistered(r.key.Namespace, r.key.Name)
-	r.event(r.podOrReference(nodepool.PodName(r.key.Name, r.plan.PoolOf(id), id)), reasonBrokerUnregistered, "Broker %d is unregistered", id)
+	r.recordEvent(r.podOrReference(nodepool.PodName(r.key.Name, r.plan.PoolOf(id), id)), reasonBrokerUnregistered,
+		"Broker %d is unregistered", id)
 	return nil
 }
 
-// warnOfBrokersWithoutPool names stopped brokers that hold replicas and belong to no pool.
+// warnOfBrokersWithoutPool warns about each stopped broker that still holds replicas, and that cannot be started again because
+// it belongs to no node pool.
 func (r *reconciliation) warnOfBrokersWithoutPool() {
-	for _, v := range r.plan.Departure.Restore {
-		if r.plan.Restored[v.ID] != "" {
+	for _, broker := range r.plan.Departure.Restore {
+		if r.plan.Restored[broker.ID] != "" {
 			continue
 		}
 		r.warn(plan.ReasonBrokerWithoutPool, "broker %d is stopped, belongs to no node pool and stays registered: %s. Move its replicas to other brokers, "+
-			"or assign its ID to a pool with the annotation %s", v.ID, v.Reason, apiv1.AnnotationNextNodeIDs)
+			"or assign its ID to a pool with the annotation %s", broker.ID, broker.Reason, apiv1.AnnotationNextNodeIDs)
 	}
 }

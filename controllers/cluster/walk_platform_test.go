@@ -109,7 +109,7 @@ func (p *platform) bringUp() {
 
 func (p *platform) node() *corev1.Node {
 	node := &corev1.Node{}
-	p.must(p.store.Get(p.t.Context(), key{Name: "node-1"}, node))
+	p.must(p.store.Get(p.t.Context(), clusterKey{Name: "node-1"}, node))
 	return node
 }
 

@@ -21,85 +21,90 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// sources are the objects in Kubernetes whose changes cause a reconciliation.
-func sources(resources, owned cache.Cache, certificates bool) []source.TypedSource[key] {
-	all := []source.TypedSource[key]{
-		watch(resources, &apiv1.Kafka{}, func(_ context.Context, o *apiv1.Kafka) []key {
-			return []key{client.ObjectKeyFromObject(o)}
+// newEventSources returns the watches that trigger reconciliations. resourceCache holds the custom resources, and ownedCache
+// holds the objects that the operator creates for clusters.
+func newEventSources(resourceCache, ownedCache cache.Cache, watchSecrets bool) []source.TypedSource[clusterKey] {
+	all := []source.TypedSource[clusterKey]{
+		watch(resourceCache, &apiv1.Kafka{}, func(_ context.Context, o *apiv1.Kafka) []clusterKey {
+			return []clusterKey{client.ObjectKeyFromObject(o)}
 		}, specChanges[*apiv1.Kafka]()),
-		watch(resources, &apiv1.KafkaNodePool{}, byLabel[*apiv1.KafkaNodePool], specChanges[*apiv1.KafkaNodePool]()),
-		watch(resources, &apiv1.KafkaRebalance{}, byLabel[*apiv1.KafkaRebalance], predicate.Or(specChanges[*apiv1.KafkaRebalance](), stateChanges())),
-		source.TypedKind(resources, &apiv1.KafkaTopic{}, topicChanges()),
-		watch(owned, &corev1.Pod{}, byLabel[*corev1.Pod]),
-		watch(owned, &corev1.ConfigMap{}, byLabel[*corev1.ConfigMap]),
-		watch(owned, &corev1.PersistentVolumeClaim{}, byLabel[*corev1.PersistentVolumeClaim]),
-		watch(owned, &corev1.Service{}, byLabel[*corev1.Service]),
-		watch(owned, &policyv1.PodDisruptionBudget{}, byLabel[*policyv1.PodDisruptionBudget]),
-		watch(owned, &networkingv1.NetworkPolicy{}, byLabel[*networkingv1.NetworkPolicy]),
-		watch(owned, &appsv1.ControllerRevision{}, byLabel[*appsv1.ControllerRevision]),
+		watch(resourceCache, &apiv1.KafkaNodePool{}, clusterFromLabel[*apiv1.KafkaNodePool], specChanges[*apiv1.KafkaNodePool]()),
+		watch(resourceCache, &apiv1.KafkaRebalance{}, clusterFromLabel[*apiv1.KafkaRebalance],
+			predicate.Or(specChanges[*apiv1.KafkaRebalance](), rebalanceStateChanges())),
+		source.TypedKind(resourceCache, &apiv1.KafkaTopic{}, topicChangeHandler()),
+		watch(ownedCache, &corev1.Pod{}, clusterFromLabel[*corev1.Pod]),
+		watch(ownedCache, &corev1.ConfigMap{}, clusterFromLabel[*corev1.ConfigMap]),
+		watch(ownedCache, &corev1.PersistentVolumeClaim{}, clusterFromLabel[*corev1.PersistentVolumeClaim]),
+		watch(ownedCache, &corev1.Service{}, clusterFromLabel[*corev1.Service]),
+		watch(ownedCache, &policyv1.PodDisruptionBudget{}, clusterFromLabel[*policyv1.PodDisruptionBudget]),
+		watch(ownedCache, &networkingv1.NetworkPolicy{}, clusterFromLabel[*networkingv1.NetworkPolicy]),
+		watch(ownedCache, &appsv1.ControllerRevision{}, clusterFromLabel[*appsv1.ControllerRevision]),
 	}
-	if certificates {
-		all = append(all, watch(owned, &corev1.Secret{}, byLabel[*corev1.Secret]))
+	if watchSecrets {
+		all = append(all, watch(ownedCache, &corev1.Secret{}, clusterFromLabel[*corev1.Secret]))
 	}
 	return all
 }
 
-func watch[T client.Object](from cache.Cache, obj T, clusters func(context.Context, T) []key, only ...predicate.TypedPredicate[T]) source.TypedSource[key] {
-	return source.TypedKind(from, obj, handler.TypedEnqueueRequestsFromMapFunc(clusters), only...)
+func watch[T client.Object](objectCache cache.Cache, obj T, clustersOf func(context.Context, T) []clusterKey,
+	predicates ...predicate.TypedPredicate[T]) source.TypedSource[clusterKey] {
+	return source.TypedKind(objectCache, obj, handler.TypedEnqueueRequestsFromMapFunc(clustersOf), predicates...)
 }
 
-// topicDelay is the delay between a change to a KafkaTopic and the reconciliation that updates the ConfigMap with the cluster's
-// observed state, such as the replicas on each broker. It batches changes, because many topics often change at once.
-const topicDelay = 5 * time.Second
+// topicChangeDelay is how long after a change to a KafkaTopic its cluster is reconciled. The delay batches changes, because
+// many topics often change at once.
+const topicChangeDelay = 5 * time.Second
 
-// topicChanges causes a reconciliation when a KafkaTopic shows that the replicas on brokers changed. Topics that exist when
-// the operator starts cause no reconciliation.
-func topicChanges() handler.TypedEventHandler[*apiv1.KafkaTopic, key] {
-	enqueue := func(ctx context.Context, t *apiv1.KafkaTopic, queue workqueue.TypedRateLimitingInterface[key]) {
-		for _, k := range byLabel(ctx, t) {
-			queue.AddAfter(k, topicDelay)
+// topicChangeHandler triggers a reconciliation when a KafkaTopic's status shows that replicas were added or removed, or when a
+// KafkaTopic is deleted. The reconciliation updates the ConfigMap that publishes the number of replicas on each broker. Create
+// events are ignored, so the topics that exist when the operator starts trigger nothing.
+func topicChangeHandler() handler.TypedEventHandler[*apiv1.KafkaTopic, clusterKey] {
+	enqueue := func(ctx context.Context, t *apiv1.KafkaTopic, queue workqueue.TypedRateLimitingInterface[clusterKey]) {
+		for _, k := range clusterFromLabel(ctx, t) {
+			queue.AddAfter(k, topicChangeDelay)
 		}
 	}
-	return handler.TypedFuncs[*apiv1.KafkaTopic, key]{
-		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[*apiv1.KafkaTopic], queue workqueue.TypedRateLimitingInterface[key]) {
-			was, is := e.ObjectOld.Status, e.ObjectNew.Status
-			if was.TopicID != is.TopicID || was.TopicName != is.TopicName || was.Partitions != is.Partitions || was.Replicas != is.Replicas {
+	return handler.TypedFuncs[*apiv1.KafkaTopic, clusterKey]{
+		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[*apiv1.KafkaTopic], queue workqueue.TypedRateLimitingInterface[clusterKey]) {
+			before, after := e.ObjectOld.Status, e.ObjectNew.Status
+			if before.TopicID != after.TopicID || before.TopicName != after.TopicName ||
+				before.Partitions != after.Partitions || before.Replicas != after.Replicas {
 				enqueue(ctx, e.ObjectNew, queue)
 			}
 		},
-		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[*apiv1.KafkaTopic], queue workqueue.TypedRateLimitingInterface[key]) {
+		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[*apiv1.KafkaTopic], queue workqueue.TypedRateLimitingInterface[clusterKey]) {
 			enqueue(ctx, e.Object, queue)
 		},
 	}
 }
 
-// stateChanges selects the changes of a KafkaRebalance's state. Its progress changes more often, and
-// does not matter here.
-func stateChanges() predicate.TypedPredicate[*apiv1.KafkaRebalance] {
+// rebalanceStateChanges selects the updates in which a KafkaRebalance changes its state or its observed generation. Progress
+// updates are far more frequent, and do not matter to this controller.
+func rebalanceStateChanges() predicate.TypedPredicate[*apiv1.KafkaRebalance] {
 	return predicate.TypedFuncs[*apiv1.KafkaRebalance]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.KafkaRebalance]) bool {
 		return e.ObjectOld.State() != e.ObjectNew.State() || e.ObjectOld.Status.ObservedGeneration != e.ObjectNew.Status.ObservedGeneration
 	}}
 }
 
-// byLabel returns the key of the cluster that an object's cluster label names.
-func byLabel[T client.Object](_ context.Context, o T) []key {
+// clusterFromLabel returns the key of the cluster that an object's cluster label names.
+func clusterFromLabel[T client.Object](_ context.Context, o T) []clusterKey {
 	name := o.GetLabels()[apiv1.LabelCluster]
 	if name == "" {
 		return nil
 	}
-	return []key{{Namespace: o.GetNamespace(), Name: name}}
+	return []clusterKey{{Namespace: o.GetNamespace(), Name: name}}
 }
 
 // specChanges selects the changes that users make to a resource. It ignores changes of the status, which this controller writes
 // itself.
 func specChanges[T client.Object]() predicate.TypedPredicate[T] {
 	return predicate.TypedFuncs[T]{UpdateFunc: func(e event.TypedUpdateEvent[T]) bool {
-		was, is := e.ObjectOld, e.ObjectNew
-		return was.GetUID() != is.GetUID() ||
-			was.GetGeneration() != is.GetGeneration() ||
-			(was.GetDeletionTimestamp() == nil) != (is.GetDeletionTimestamp() == nil) ||
-			!maps.Equal(was.GetLabels(), is.GetLabels()) ||
-			!maps.Equal(was.GetAnnotations(), is.GetAnnotations()) ||
-			!slices.Equal(was.GetFinalizers(), is.GetFinalizers())
+		before, after := e.ObjectOld, e.ObjectNew
+		return before.GetUID() != after.GetUID() ||
+			before.GetGeneration() != after.GetGeneration() ||
+			(before.GetDeletionTimestamp() == nil) != (after.GetDeletionTimestamp() == nil) ||
+			!maps.Equal(before.GetLabels(), after.GetLabels()) ||
+			!maps.Equal(before.GetAnnotations(), after.GetAnnotations()) ||
+			!slices.Equal(before.GetFinalizers(), after.GetFinalizers())
 	}}
 }

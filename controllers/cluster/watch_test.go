@@ -13,13 +13,13 @@ import (
 
 // delayed records what is queued with a delay.
 type delayed struct {
-	workqueue.TypedRateLimitingInterface[key]
-	keys map[key]time.Duration
+	workqueue.TypedRateLimitingInterface[clusterKey]
+	keys map[clusterKey]time.Duration
 }
 
-func (d *delayed) AddAfter(k key, after time.Duration) { d.keys[k] = after }
+func (d *delayed) AddAfter(k clusterKey, after time.Duration) { d.keys[k] = after }
 
-func TestChangedTopicCausesAReconciliation(t *testing.T) {
+func TestChangingAKafkaTopicsPartitionsTriggersAClusterReconciliation(t *testing.T) {
 	t.Parallel()
 	topic := func(partitions int64, message string) *apiv1.KafkaTopic {
 		o := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "t", Labels: map[string]string{apiv1.LabelCluster: "c"}}}
@@ -31,22 +31,22 @@ func TestChangedTopicCausesAReconciliation(t *testing.T) {
 		want int
 	}{
 		"it has partitions now": {func(d *delayed) {
-			topicChanges().Update(t.Context(), event.TypedUpdateEvent[*apiv1.KafkaTopic]{ObjectOld: topic(0, ""), ObjectNew: topic(3, "")}, d)
+			topicChangeHandler().Update(t.Context(), event.TypedUpdateEvent[*apiv1.KafkaTopic]{ObjectOld: topic(0, ""), ObjectNew: topic(3, "")}, d)
 		}, 1},
 		"only its conditions changed": {func(d *delayed) {
-			topicChanges().Update(t.Context(), event.TypedUpdateEvent[*apiv1.KafkaTopic]{ObjectOld: topic(3, "a"), ObjectNew: topic(3, "b")}, d)
+			topicChangeHandler().Update(t.Context(), event.TypedUpdateEvent[*apiv1.KafkaTopic]{ObjectOld: topic(3, "a"), ObjectNew: topic(3, "b")}, d)
 		}, 0},
 		"it is gone": {func(d *delayed) {
-			topicChanges().Delete(t.Context(), event.TypedDeleteEvent[*apiv1.KafkaTopic]{Object: topic(3, "")}, d)
+			topicChangeHandler().Delete(t.Context(), event.TypedDeleteEvent[*apiv1.KafkaTopic]{Object: topic(3, "")}, d)
 		}, 1},
 		"it was there at the start": {func(d *delayed) {
-			topicChanges().Create(t.Context(), event.TypedCreateEvent[*apiv1.KafkaTopic]{Object: topic(3, ""), IsInInitialList: true}, d)
+			topicChangeHandler().Create(t.Context(), event.TypedCreateEvent[*apiv1.KafkaTopic]{Object: topic(3, ""), IsInInitialList: true}, d)
 		}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := &delayed{keys: map[key]time.Duration{}}
+			d := &delayed{keys: map[clusterKey]time.Duration{}}
 			tc.send(d)
-			if after, there := d.keys[theKey]; len(d.keys) != tc.want || there && after != topicDelay {
+			if after, there := d.keys[theKey]; len(d.keys) != tc.want || there && after != topicChangeDelay {
 				t.Errorf("queued %v", d.keys)
 			}
 		})

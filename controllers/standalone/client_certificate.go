@@ -10,28 +10,29 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// ownCertificates is where the topic operator Deployments of Strimzi 0.51 and earlier mount the client certificate and its key.
+// The topic operator Deployments of Strimzi 0.51 and earlier mount the client certificate and its private key as these files.
 const (
-	ownCertificates = "/etc/eto-certs"
-	ownCertificate  = "entity-operator.crt"
-	ownKey          = "entity-operator.key"
+	clientCertDir  = "/etc/eto-certs"
+	clientCertFile = "entity-operator.crt"
+	clientKeyFile  = "entity-operator.key"
 )
 
-// readClientCertificate reads the client certificate and its key into data, if the connection needs them.
-func (l *login) readClientCertificate(ctx context.Context, data map[string][]byte) error {
+// readClientCertificate reads the client certificate and its private key from a Secret, a keystore or mounted files, and stores
+// them in data, the map that security.Parse takes. It stores nothing if the connection uses no client certificate.
+func (l *credentialReader) readClientCertificate(ctx context.Context, data map[string][]byte) error {
 	switch {
 	case l.KeySecret.Name != "":
 		return l.readClientCertificateSecret(ctx, data)
 	case l.KeyStore.Path != "":
-		return l.keyStore(data)
+		return l.readKeyStore(data)
 	case l.WithoutCertificate:
 		return nil
 	}
-	certificate, err := os.ReadFile(l.path(ownCertificates, ownCertificate))
+	certificate, err := os.ReadFile(l.pathUnderRoot(clientCertDir, clientCertFile))
 	if errors.Is(err, fs.ErrNotExist) && !l.NeedsCertificate {
 		return nil
 	}
-	key, keyErr := os.ReadFile(l.path(ownCertificates, ownKey))
+	key, keyErr := os.ReadFile(l.pathUnderRoot(clientCertDir, clientKeyFile))
 	if err := errors.Join(err, keyErr); err != nil {
 		return fmt.Errorf("reading the client's certificate and its key: %w", err)
 	}
@@ -39,8 +40,8 @@ func (l *login) readClientCertificate(ctx context.Context, data map[string][]byt
 	return nil
 }
 
-func (l *login) readClientCertificateSecret(ctx context.Context, data map[string][]byte) error {
-	secret, err := l.secret(ctx, l.KeySecret)
+func (l *credentialReader) readClientCertificateSecret(ctx context.Context, data map[string][]byte) error {
+	secret, err := l.readSecret(ctx, l.KeySecret)
 	if err != nil {
 		return err
 	}
@@ -54,8 +55,8 @@ func (l *login) readClientCertificateSecret(ctx context.Context, data map[string
 	return nil
 }
 
-// keyStore reads the client's certificate and key from a keystore.
-func (l *login) keyStore(data map[string][]byte) error {
+// readKeyStore reads the client's certificate and key from a keystore.
+func (l *credentialReader) readKeyStore(data map[string][]byte) error {
 	raw, err := l.readStore(l.KeyStore)
 	if err != nil {
 		return err

@@ -14,16 +14,18 @@ import (
 // CruiseControl returns a Cruise Control client that reads its CA, username and password from their files for each request, so
 // that it picks up rotated credentials. It returns an error if one of the files cannot be read now.
 func CruiseControl(settings options.CruiseControl) (*cruisecontrol.Client, error) {
-	_, err := credentials(settings)
+	_, err := readCruiseControlCredentials(settings)
 	return &cruisecontrol.Client{
-		URL:         settings.URL,
-		Credentials: func(context.Context) (cruisecontrol.Credentials, error) { return credentials(settings) },
+		URL: settings.URL,
+		Credentials: func(context.Context) (cruisecontrol.Credentials, error) {
+			return readCruiseControlCredentials(settings)
+		},
 	}, err
 }
 
-func credentials(settings options.CruiseControl) (cruisecontrol.Credentials, error) {
+func readCruiseControlCredentials(settings options.CruiseControl) (cruisecontrol.Credentials, error) {
 	var errs []error
-	read := func(variable, path string) string {
+	read := func(envVarSuffix, path string) string {
 		if path == "" {
 			return ""
 		}
@@ -32,14 +34,14 @@ func credentials(settings options.CruiseControl) (cruisecontrol.Credentials, err
 			err = fmt.Errorf("%s is empty", path)
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("reading the file of STRIMZI_CRUISE_CONTROL_%s: %w", variable, err))
+			errs = append(errs, fmt.Errorf("reading the file of STRIMZI_CRUISE_CONTROL_%s: %w", envVarSuffix, err))
 		}
 		return strings.TrimRight(string(content), "\r\n")
 	}
-	found := cruisecontrol.Credentials{
+	credentials := cruisecontrol.Credentials{
 		CA:       []byte(read("CRT_FILE_PATH", settings.CAFile)),
 		Username: read("API_USER_PATH", settings.UsernameFile),
 		Password: read("API_PASS_PATH", settings.PasswordFile),
 	}
-	return found, errors.Join(errs...)
+	return credentials, errors.Join(errs...)
 }

@@ -1,5 +1,6 @@
-// Package standalone reads the settings for the connection to Kafka from the same places as Strimzi's topic operator:
-// Secrets, keystores, truststores and mounted files.
+// Package standalone serves topic-only mode, in which Sluice replaces Strimzi's standalone topic operator. It reads the
+// certificates and credentials for Kafka and Cruise Control from the same places as that operator: Secrets, keystores,
+// truststores and mounted files.
 package standalone
 
 import (
@@ -20,8 +21,8 @@ import (
 // secretTimeout is the timeout for reading one Secret.
 const secretTimeout = 30 * time.Second
 
-// login reads the certificates and credentials for the connection to Kafka. It caches nothing.
-type login struct {
+// credentialReader reads the certificates and credentials for the connection to Kafka. It caches nothing.
+type credentialReader struct {
 	options.TopicOnlyLogin
 	secrets client.Reader
 	// root is prepended to all file paths. It is empty except in tests.
@@ -31,12 +32,12 @@ type login struct {
 // Login returns a function that reads the certificates and credentials from the files and Secrets in the settings. The
 // function reads them again on every call. Login fails if a configured keystore or truststore is invalid.
 func Login(settings options.TopicOnlyLogin, secrets client.Reader) (func(context.Context) (security.Config, error), error) {
-	l := &login{TopicOnlyLogin: settings, secrets: secrets}
-	return l.security, l.checkStores()
+	l := &credentialReader{TopicOnlyLogin: settings, secrets: secrets}
+	return l.readSecurityConfig, l.checkStores()
 }
 
-// security reads all files and Secrets.
-func (l *login) security(ctx context.Context) (security.Config, error) {
+// readSecurityConfig reads the configured files and Secrets, and returns the TLS and SASL settings for the connection to Kafka.
+func (l *credentialReader) readSecurityConfig(ctx context.Context) (security.Config, error) {
 	data := l.Data.Bytes()
 	if l.TLS {
 		if err := errors.Join(l.readTrustedCAs(ctx, data), l.readClientCertificate(ctx, data)); err != nil {
@@ -48,38 +49,38 @@ func (l *login) security(ctx context.Context) (security.Config, error) {
 
 // checkStores checks the keystore and the truststore that environment variables name. Other files and Secrets are not checked,
 // because they may be created later.
-func (l *login) checkStores() error {
+func (l *credentialReader) checkStores() error {
 	if !l.TLS {
 		return nil
 	}
 	data := map[string][]byte{}
 	var errs []error
 	if l.TrustSecret.Name == "" && l.TrustStore.Path != "" {
-		errs = append(errs, l.trustStore(data))
+		errs = append(errs, l.readTrustStore(data))
 	}
 	if l.KeySecret.Name == "" && l.KeyStore.Path != "" {
-		errs = append(errs, l.keyStore(data))
+		errs = append(errs, l.readKeyStore(data))
 	}
 	return errors.Join(errs...)
 }
 
-func (l *login) secret(ctx context.Context, at options.Secret) (map[string][]byte, error) {
+func (l *credentialReader) readSecret(ctx context.Context, ref options.Secret) (map[string][]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, secretTimeout)
 	defer cancel()
 	secret := &corev1.Secret{}
-	if err := l.secrets.Get(ctx, client.ObjectKey{Namespace: at.Namespace, Name: at.Name}, secret); err != nil {
+	if err := l.secrets.Get(ctx, client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name}, secret); err != nil {
 		return nil, fmt.Errorf("reading the Secret %s/%s for the connection to Kafka (the service account needs the permission to get it): %w",
-			at.Namespace, at.Name, err)
+			ref.Namespace, ref.Name, err)
 	}
 	return secret.Data, nil
 }
 
-func (l *login) path(elements ...string) string {
+func (l *credentialReader) pathUnderRoot(elements ...string) string {
 	return filepath.Join(append([]string{l.root}, elements...)...)
 }
 
-func (l *login) readStore(store options.Store) ([]byte, error) {
-	raw, err := os.ReadFile(l.path(store.Path))
+func (l *credentialReader) readStore(store options.Store) ([]byte, error) {
+	raw, err := os.ReadFile(l.pathUnderRoot(store.Path))
 	if err != nil {
 		return nil, fmt.Errorf("reading a store of certificates: %w", err)
 	}

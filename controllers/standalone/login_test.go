@@ -147,7 +147,7 @@ func TestCertificatesAreReadFromTheSamePlacesAsInStrimzi(t *testing.T) {
 			if tc.login.TLS {
 				tc.login.Data["security.protocol"] = "SSL"
 			}
-			l := &login{TopicOnlyLogin: tc.login, secrets: fakeclient.NewClientBuilder().WithObjects(secrets...).Build(), root: t.TempDir()}
+			l := &credentialReader{TopicOnlyLogin: tc.login, secrets: fakeclient.NewClientBuilder().WithObjects(secrets...).Build(), root: t.TempDir()}
 			for path, content := range mounted {
 				if !tc.bare || !strings.HasPrefix(path, "/etc/") {
 					write(t, filepath.Join(l.root, path), content)
@@ -156,7 +156,7 @@ func TestCertificatesAreReadFromTheSamePlacesAsInStrimzi(t *testing.T) {
 			if err := l.checkStores(); (err != nil) != tc.early {
 				t.Errorf("before the start: %v", err)
 			}
-			got, err := l.security(t.Context())
+			got, err := l.readSecurityConfig(t.Context())
 			if (err != nil) != (tc.wantErr != "") || err != nil && !strings.Contains(err.Error(), tc.wantErr) {
 				t.Fatalf("error %v, want one that says %q", err, tc.wantErr)
 			}
@@ -175,10 +175,10 @@ func TestCertificatesAreReadFromTheSamePlacesAsInStrimzi(t *testing.T) {
 
 // A kubelet replaces the files of a mounted Secret; stores may be replaced likewise.
 func TestReplacedCertificateFilesAreReadAgain(t *testing.T) {
-	l := &login{TopicOnlyLogin: options.TopicOnlyLogin{TLS: true, Data: options.Settings{"security.protocol": "SSL"}}, root: t.TempDir()}
+	l := &credentialReader{TopicOnlyLogin: options.TopicOnlyLogin{TLS: true, Data: options.Settings{"security.protocol": "SSL"}}, root: t.TempDir()}
 	for _, name := range []string{"first", "second"} {
-		write(t, filepath.Join(l.root, brokerCAs, "ca.crt"), newKeyPair(t, name).pem())
-		got, err := l.security(t.Context())
+		write(t, filepath.Join(l.root, brokerCADir, "ca.crt"), newKeyPair(t, name).pem())
+		got, err := l.readSecurityConfig(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -189,9 +189,9 @@ func TestReplacedCertificateFilesAreReadAgain(t *testing.T) {
 }
 
 func TestEmptyMountedCAFilesDoNotCountAsCAs(t *testing.T) {
-	l := &login{TopicOnlyLogin: options.TopicOnlyLogin{TLS: true, Data: options.Settings{"security.protocol": "SSL"}}, root: t.TempDir()}
-	write(t, filepath.Join(l.root, brokerCAs, "ca.crt"), "\n")
-	if _, err := l.security(t.Context()); err == nil || !strings.Contains(err.Error(), brokerCAs) {
+	l := &credentialReader{TopicOnlyLogin: options.TopicOnlyLogin{TLS: true, Data: options.Settings{"security.protocol": "SSL"}}, root: t.TempDir()}
+	write(t, filepath.Join(l.root, brokerCADir, "ca.crt"), "\n")
+	if _, err := l.readSecurityConfig(t.Context()); err == nil || !strings.Contains(err.Error(), brokerCADir) {
 		t.Errorf("error %v, want one that says where the CA is missing", err)
 	}
 }

@@ -13,18 +13,18 @@ import (
 
 const (
 	// stopTimeout is longer than the grace period of the operator's pods.
-	stopTimeout  = 2 * time.Minute
-	stopInterval = time.Second
+	stopTimeout      = 2 * time.Minute
+	stopPollInterval = time.Second
 )
 
-// awaitStop waits until the operator's pods have stopped. It fails at once if the operator's Deployment exists and is not being
-// deleted. That happens with tools that ignore Helm's hook annotations, and so run the uninstall Job when they install the
-// chart.
-func (r remover) awaitStop(ctx context.Context) error {
+// waitForOperatorToStop waits until the operator's pods have stopped. It fails at once if the operator's Deployment exists and
+// is not being deleted. That happens with tools that ignore Helm's hook annotations, and so run the uninstall Job when they
+// install the chart.
+func (r finalizerRemover) waitForOperatorToStop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	for waitingFor := ""; ; {
-		pod, err := r.runningPod(ctx)
+		pod, err := r.findRunningPod(ctx)
 		if err != nil || pod == "" {
 			return err
 		}
@@ -33,15 +33,16 @@ func (r remover) awaitStop(ctx context.Context) error {
 			fmt.Fprintf(r.Out, "Waiting for pod %s/%s to stop\n", r.Namespace, pod)
 		}
 		select {
-		case <-r.Clock.After(stopInterval):
+		case <-r.Clock.After(stopPollInterval):
 		case <-ctx.Done():
 			return fmt.Errorf("pod %s/%s has not stopped, and would add the finalizers again: delete it first: %w", r.Namespace, pod, ctx.Err())
 		}
 	}
 }
 
-// runningPod names a pod of the operator; empty if there is none.
-func (r remover) runningPod(ctx context.Context) (string, error) {
+// findRunningPod returns the name of an operator pod that has not stopped yet, or "" if there is none. It fails if the operator
+// is still installed.
+func (r finalizerRemover) findRunningPod(ctx context.Context) (string, error) {
 	deployments, pods := &appsv1.DeploymentList{}, &corev1.PodList{}
 	for _, list := range []client.ObjectList{deployments, pods} {
 		if err := r.client.List(ctx, list, client.InNamespace(r.Namespace), client.MatchingLabels{"app.kubernetes.io/name": "sluice"}); err != nil {

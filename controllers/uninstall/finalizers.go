@@ -14,44 +14,48 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// release says which finalizers to remove from one resource.
-type release struct {
+// This file decides which finalizers the uninstall removes from each kind of resource. Strimzi uses some of the same finalizer
+// names as Sluice, and Strimzi's finalizers must stay.
+
+// finalizerRemoval says which finalizers to remove from one resource.
+type finalizerRemoval struct {
 	// finalizers are the finalizers to remove.
 	finalizers []string
-	// warning says which work stays unfinished.
+	// warning tells the user which of the operator's work on the resource stays unfinished. It is printed after the resource's
+	// name.
 	warning string
-	// foreign reports that the resource keeps a finalizer that has the same name as Sluice's, but belongs to another
-	// operator.
-	foreign bool
+	// keepsForeignFinalizer is true if the resource keeps a finalizer that has the same name as Sluice's, but belongs to
+	// another operator.
+	keepsForeignFinalizer bool
 }
 
 func hasFinalizer(o metav1.Object, finalizer string) bool {
 	return slices.Contains(o.GetFinalizers(), finalizer)
 }
 
-// decidePool returns the finalizers to remove from a KafkaNodePool.
-func decidePool(pool metav1.Object) (r release) {
+// removalForPool returns the finalizers to remove from a KafkaNodePool.
+func removalForPool(pool metav1.Object) (removal finalizerRemoval) {
 	if hasFinalizer(pool, apiv1.FinalizerNodePool) {
-		r.finalizers = []string{apiv1.FinalizerNodePool}
+		removal.finalizers = []string{apiv1.FinalizerNodePool}
 	}
 	if pool.GetDeletionTimestamp() != nil {
-		r.warning = "was being deleted: its pods and disks stay. To have its brokers emptied, install Sluice and apply the pool again"
+		removal.warning = "was being deleted: its pods and disks stay. To have its brokers emptied, install Sluice and apply the pool again"
 	}
-	return r
+	return removal
 }
 
-// decideRebalance returns the finalizers to remove from a KafkaRebalance.
-func decideRebalance(rebalance metav1.Object) (r release) {
+// removalForRebalance returns the finalizers to remove from a KafkaRebalance.
+func removalForRebalance(rebalance metav1.Object) (removal finalizerRemoval) {
 	if hasFinalizer(rebalance, apiv1.FinalizerRebalance) {
-		r.finalizers = []string{apiv1.FinalizerRebalance}
-		r.warning = "was moving replicas: Kafka completes the moves that have begun, and their throttles stay until Sluice or `sluice rebalance` moves replicas again"
+		removal.finalizers = []string{apiv1.FinalizerRebalance}
+		removal.warning = "was moving replicas: Kafka completes the moves that have begun, and their throttles stay until Sluice or `sluice rebalance` moves replicas again"
 	}
-	// Strimzi's automatic KafkaRebalances have the same finalizer, but no owner. Sluice's are owned by their Kafka, and only
-	// those lose the finalizer.
+	// Both operators put this finalizer on the KafkaRebalances that they create when a cluster is scaled. Sluice's
+	// KafkaRebalances are owned by their Kafka, and lose the finalizer. Strimzi's have no owner, and keep the finalizer.
 	if owner := metav1.GetControllerOf(rebalance); owner != nil && owner.Kind == apiv1.KindKafka && hasFinalizer(rebalance, apiv1.FinalizerAutoRebalance) {
-		r.finalizers = append(r.finalizers, apiv1.FinalizerAutoRebalance)
+		removal.finalizers = append(removal.finalizers, apiv1.FinalizerAutoRebalance)
 	}
-	return r
+	return removal
 }
 
 // managerOfTopics returns the operator that manages a Kafka's topics. It reads only the fields that it needs, so that it
@@ -64,34 +68,36 @@ func managerOfTopics(resource *unstructured.Unstructured) effective.Operator {
 	return effective.AssumedOperator(kafka)
 }
 
-// topics decides which operator owns the finalizer of a KafkaTopic. Sluice and Strimzi use the same finalizer name, and each
-// keeps the existing finalizer when it takes over from the other.
-type topics struct {
+// topicOwnership decides which operator owns the finalizer of a KafkaTopic. Sluice and Strimzi use the same finalizer name, and
+// each keeps the existing finalizer when it takes over from the other.
+type topicOwnership struct {
 	selector labels.Selector
-	managers map[types.NamespacedName]effective.Operator
+	// operatorByCluster has the operator that manages the topics of each Kafka cluster.
+	operatorByCluster map[types.NamespacedName]effective.Operator
 }
 
-func (t topics) decide(topic metav1.Object) (r release) {
+func (t topicOwnership) removalForTopic(topic metav1.Object) (removal finalizerRemoval) {
 	if !hasFinalizer(topic, apiv1.FinalizerTopic) {
-		return release{}
+		return finalizerRemoval{}
 	}
-	if !t.wasManaged(topic) {
-		return release{foreign: true}
+	if !t.wasManagedBySluice(topic) {
+		return finalizerRemoval{keepsForeignFinalizer: true}
 	}
-	r.finalizers = []string{apiv1.FinalizerTopic}
+	removal.finalizers = []string{apiv1.FinalizerTopic}
 	if topic.GetDeletionTimestamp() != nil {
-		r.warning = "was being deleted: its topic may still exist in Kafka"
+		removal.warning = "was being deleted: its topic may still exist in Kafka"
 	}
-	return r
+	return removal
 }
 
-// wasManaged reports whether Sluice managed a KafkaTopic. The KafkaTopic must match Sluice's label selector, and Sluice must
-// manage the topics of its cluster. If no operator manages them, the KafkaTopic's managedFields show who added the finalizer.
-func (t topics) wasManaged(topic metav1.Object) bool {
+// wasManagedBySluice reports whether Sluice managed a KafkaTopic. The KafkaTopic must match Sluice's label selector, and Sluice
+// must manage the topics of its cluster. If no operator manages that cluster's topics, the KafkaTopic's managedFields show who
+// added the finalizer.
+func (t topicOwnership) wasManagedBySluice(topic metav1.Object) bool {
 	if !t.selector.Matches(labels.Set(topic.GetLabels())) {
 		return false
 	}
-	if m := t.managers[types.NamespacedName{Namespace: topic.GetNamespace(), Name: topic.GetLabels()[apiv1.LabelCluster]}]; m != effective.Nobody {
+	if m := t.operatorByCluster[types.NamespacedName{Namespace: topic.GetNamespace(), Name: topic.GetLabels()[apiv1.LabelCluster]}]; m != effective.Nobody {
 		return m == effective.Sluice
 	}
 	return topicplan.OwnsFinalizer(&apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: topic.GetManagedFields()}})

@@ -30,11 +30,11 @@ import (
 
 const (
 	pageSize = 500
-	// writers is the number of resources that are patched concurrently.
-	writers        = 16
-	requestTimeout = time.Minute
-	// progressEvery is the number of resources between two progress messages.
-	progressEvery = 5000
+	// maxConcurrentPatches is the number of resources that are patched concurrently.
+	maxConcurrentPatches = 16
+	requestTimeout       = time.Minute
+	// resourcesPerProgressMessage is the number of resources between two progress messages.
+	resourcesPerProgressMessage = 5000
 )
 
 // Options describe the installation that was removed.
@@ -55,7 +55,8 @@ type Options struct {
 	Out io.Writer
 }
 
-type remover struct {
+// finalizerRemover holds what one call of RemoveFinalizers needs.
+type finalizerRemover struct {
 	Options
 	client client.Client
 }
@@ -64,93 +65,95 @@ type remover struct {
 // a running operator would add them again. If one resource cannot be changed, the finalizers of the other resources are still
 // removed.
 func RemoveFinalizers(ctx context.Context, c client.Client, opts Options) error {
-	r := remover{Options: opts, client: c}
-	if err := r.awaitStop(ctx); err != nil {
+	r := finalizerRemover{Options: opts, client: c}
+	if err := r.waitForOperatorToStop(ctx); err != nil {
 		return err
 	}
-	var failed []error
+	var errs []error
 	runsClusters := slices.Contains(r.Controllers, options.ControllerCluster)
 	if runsClusters {
-		failed = append(failed, r.releaseAll(ctx, apiv1.KindKafkaNodePool, decidePool))
+		errs = append(errs, r.removeFromAll(ctx, apiv1.KindKafkaNodePool, removalForPool))
 	}
 	if runsClusters || slices.Contains(r.Controllers, options.ControllerRebalance) {
-		failed = append(failed, r.releaseAll(ctx, apiv1.KindKafkaRebalance, decideRebalance))
+		errs = append(errs, r.removeFromAll(ctx, apiv1.KindKafkaRebalance, removalForRebalance))
 	}
 	if slices.Contains(r.Controllers, options.ControllerTopic) {
-		failed = append(failed, r.releaseTopics(ctx))
+		errs = append(errs, r.removeFromTopics(ctx))
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
-func (r remover) releaseTopics(ctx context.Context) error {
-	t := topics{selector: r.TopicSelector, managers: map[types.NamespacedName]effective.Operator{}}
-	err := r.each(ctx, apiv1.KindKafka, func(kafka *unstructured.Unstructured) {
-		t.managers[client.ObjectKeyFromObject(kafka)] = managerOfTopics(kafka)
+func (r finalizerRemover) removeFromTopics(ctx context.Context) error {
+	ownership := topicOwnership{selector: r.TopicSelector, operatorByCluster: map[types.NamespacedName]effective.Operator{}}
+	err := r.forEachResource(ctx, apiv1.KindKafka, func(kafka *unstructured.Unstructured) {
+		ownership.operatorByCluster[client.ObjectKeyFromObject(kafka)] = managerOfTopics(kafka)
 	})
 	if err != nil {
 		return err
 	}
 	for _, cluster := range r.ExternalClusters {
-		t.managers[cluster] = effective.Sluice
+		ownership.operatorByCluster[cluster] = effective.Sluice
 	}
-	return r.releaseAll(ctx, apiv1.KindKafkaTopic, t.decide)
+	return r.removeFromAll(ctx, apiv1.KindKafkaTopic, ownership.removalForTopic)
 }
 
-// releaseAll removes the finalizers that decide selects from all resources of a kind, and prints warnings and a summary.
-func (r remover) releaseAll(ctx context.Context, kind string, decide func(metav1.Object) release) error {
+// removeFromAll removes the finalizers that decide selects from all resources of a kind, and prints warnings and a summary.
+func (r finalizerRemover) removeFromAll(ctx context.Context, kind string, decide func(metav1.Object) finalizerRemoval) error {
 	var (
-		group                     errgroup.Group
-		mu                        sync.Mutex
-		released, foreign, failed int
+		group                                   errgroup.Group
+		mu                                      sync.Mutex
+		removedCount, foreignCount, failedCount int
 	)
-	group.SetLimit(writers)
-	listErr := r.each(ctx, kind, func(o *unstructured.Unstructured) {
+	group.SetLimit(maxConcurrentPatches)
+	listErr := r.forEachResource(ctx, kind, func(o *unstructured.Unstructured) {
 		group.Go(func() error {
 			name := fmt.Sprintf("%s %s", kind, client.ObjectKeyFromObject(o))
-			done, err := r.release(ctx, o, decide)
+			removal, err := r.removeFromResource(ctx, o, decide)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				failed++
+				failedCount++
 				return fmt.Errorf("%s: %w", name, err)
 			}
-			if done.foreign {
-				foreign++
+			if removal.keepsForeignFinalizer {
+				foreignCount++
 			}
-			if len(done.finalizers) == 0 {
+			if len(removal.finalizers) == 0 {
 				return nil
 			}
-			if done.warning != "" {
-				fmt.Fprintf(r.Out, "Warning: %s %s\n", name, done.warning)
+			if removal.warning != "" {
+				fmt.Fprintf(r.Out, "Warning: %s %s\n", name, removal.warning)
 			}
-			if released++; released%progressEvery == 0 {
-				fmt.Fprintf(r.Out, "%ss released so far: %d\n", kind, released)
+			if removedCount++; removedCount%resourcesPerProgressMessage == 0 {
+				fmt.Fprintf(r.Out, "%ss released so far: %d\n", kind, removedCount)
 			}
 			return nil
 		})
 	})
 	err := group.Wait()
-	fmt.Fprintf(r.Out, "%ss released: %d\n", kind, released)
-	if foreign > 0 {
-		fmt.Fprintf(r.Out, "%ss that keep the finalizer of another operator, which has to run to delete them: %d\n", kind, foreign)
+	fmt.Fprintf(r.Out, "%ss released: %d\n", kind, removedCount)
+	if foreignCount > 0 {
+		fmt.Fprintf(r.Out, "%ss that keep the finalizer of another operator, which has to run to delete them: %d\n", kind, foreignCount)
 	}
 	if err != nil {
-		err = fmt.Errorf("removing the finalizers of %d resources failed, first of %w", failed, err)
+		err = fmt.Errorf("removing the finalizers of %d resources failed, first of %w", failedCount, err)
 	}
 	return errors.Join(listErr, err)
 }
 
-// release removes the finalizers that decide selects from one resource, and returns that decision. This works although Sluice's
-// webhooks are down, because the API server does not call them for a change to finalizers alone.
-func (r remover) release(ctx context.Context, o *unstructured.Unstructured, decide func(metav1.Object) release) (done release, err error) {
+// removeFromResource removes the finalizers that decide selects from one resource, and returns that decision. This works
+// although Sluice's webhooks are down, because the API server does not call them for a change to finalizers alone.
+func (r finalizerRemover) removeFromResource(ctx context.Context, o *unstructured.Unstructured,
+	decide func(metav1.Object) finalizerRemoval,
+) (removal finalizerRemoval, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	err = retry.RetryOnConflict(retry.DefaultRetry, func() error {
-		if done = decide(o); len(done.finalizers) == 0 {
+		if removal = decide(o); len(removal.finalizers) == 0 {
 			return nil
 		}
 		changed := o.DeepCopy()
-		changed.SetFinalizers(slices.DeleteFunc(o.GetFinalizers(), func(f string) bool { return slices.Contains(done.finalizers, f) }))
+		changed.SetFinalizers(slices.DeleteFunc(o.GetFinalizers(), func(f string) bool { return slices.Contains(removal.finalizers, f) }))
 		err := r.client.Patch(ctx, changed, client.MergeFromWithOptions(o, client.MergeFromWithOptimisticLock{}))
 		if apierrors.IsConflict(err) {
 			return cmp.Or(r.reread(ctx, o), err)
@@ -158,14 +161,14 @@ func (r remover) release(ctx context.Context, o *unstructured.Unstructured, deci
 		return err
 	})
 	if apierrors.IsNotFound(err) {
-		return release{}, nil
+		return finalizerRemoval{}, nil
 	}
-	return done, err
+	return removal, err
 }
 
-// reread reads a resource again. It uses a list, so that it does not need the get permission. If the resource is gone, o
-// stays unchanged, and the next write fails with NotFound.
-func (r remover) reread(ctx context.Context, o *unstructured.Unstructured) error {
+// reread replaces o with its current version. It lists by name, so that it does not need the get permission. If the resource is
+// gone, o stays unchanged, and the next write fails with NotFound.
+func (r finalizerRemover) reread(ctx context.Context, o *unstructured.Unstructured) error {
 	list, err := r.list(ctx, o.GetKind(), client.InNamespace(o.GetNamespace()), client.MatchingFields{metav1.ObjectNameField: o.GetName()})
 	if err == nil && len(list.Items) == 1 {
 		*o = list.Items[0]
@@ -173,29 +176,29 @@ func (r remover) reread(ctx context.Context, o *unstructured.Unstructured) error
 	return err
 }
 
-// each visits all resources of a kind, a page at a time.
-func (r remover) each(ctx context.Context, kind string, visit func(*unstructured.Unstructured)) error {
+// forEachResource visits all resources of a kind, a page at a time.
+func (r finalizerRemover) forEachResource(ctx context.Context, kind string, visit func(*unstructured.Unstructured)) error {
 	namespaces := r.WatchNamespaces
 	if len(namespaces) == 0 {
 		namespaces = []string{metav1.NamespaceAll}
 	}
-	var failed []error
+	var errs []error
 	for _, namespace := range namespaces {
-		for next, more := "", true; more; more = next != "" {
-			page, err := r.list(ctx, kind, client.InNamespace(namespace), client.Limit(pageSize), client.Continue(next))
-			failed = append(failed, err)
+		for continueToken, more := "", true; more; more = continueToken != "" {
+			page, err := r.list(ctx, kind, client.InNamespace(namespace), client.Limit(pageSize), client.Continue(continueToken))
+			errs = append(errs, err)
 			for i := range page.Items {
 				visit(&page.Items[i])
 			}
-			next = page.GetContinue()
+			continueToken = page.GetContinue()
 		}
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
-// list returns unstructured resources, so that an invalid resource cannot make it fail. The list is empty if the kind has no
-// CRD, and after an error.
-func (r remover) list(ctx context.Context, kind string, opts ...client.ListOption) (*unstructured.UnstructuredList, error) {
+// list lists the resources of a kind. They are unstructured, so that one invalid resource cannot make decoding fail. The list
+// is empty if the kind has no CRD, and after an error.
+func (r finalizerRemover) list(ctx context.Context, kind string, opts ...client.ListOption) (*unstructured.UnstructuredList, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	list := &unstructured.UnstructuredList{}

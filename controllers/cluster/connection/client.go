@@ -1,4 +1,5 @@
-// Package connection holds the clients of Kafka clusters and observes these clusters.
+// Package connection holds the cluster controller's Kafka admin clients, one per cluster, and reads the state of Kafka through
+// them.
 package connection
 
 import (
@@ -20,8 +21,8 @@ import (
 type Clients struct {
 	dial Dial
 
-	mu   sync.Mutex
-	open map[types.NamespacedName]*openClient
+	mu        sync.Mutex
+	byCluster map[types.NamespacedName]*openClient
 }
 
 // openClient is the client of a cluster, together with the addresses that the client currently uses.
@@ -32,7 +33,7 @@ type openClient struct {
 
 // NewClients returns an empty set of clients. Each client is created with dial when it is first needed.
 func NewClients(dial Dial) *Clients {
-	return &Clients{dial: dial, open: map[types.NamespacedName]*openClient{}}
+	return &Clients{dial: dial, byCluster: map[types.NamespacedName]*openClient{}}
 }
 
 // ForCluster returns the client of a cluster, configured with the addresses of the given pods. It returns nil if no broker
@@ -41,42 +42,42 @@ func (c *Clients) ForCluster(k types.NamespacedName, pods map[string]*corev1.Pod
 	brokers, controllers := brokerhosts.Servers(k, maps.Values(pods))
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	open := c.open[k]
+	existing := c.byCluster[k]
 	if len(brokers) == 0 {
 		return nil, nil
 	}
-	if open == nil {
+	if existing == nil {
 		client, err := c.dial(Endpoints{Namespace: k.Namespace, Name: k.Name, Brokers: brokers, Controllers: controllers})
 		if err != nil {
 			return nil, fmt.Errorf("creating the client of Kafka %s: %w", k, err)
 		}
-		open = &openClient{Admin: client, brokers: brokers, controllers: controllers}
-		c.open[k] = open
+		existing = &openClient{Admin: client, brokers: brokers, controllers: controllers}
+		c.byCluster[k] = existing
 	}
-	if !slices.Equal(open.brokers, brokers) || !slices.Equal(open.controllers, controllers) {
-		if err := open.SetServers(brokers, controllers); err != nil {
+	if !slices.Equal(existing.brokers, brokers) || !slices.Equal(existing.controllers, controllers) {
+		if err := existing.SetServers(brokers, controllers); err != nil {
 			return nil, fmt.Errorf("changing the addresses in the client of Kafka %s: %w", k, err)
 		}
-		open.brokers, open.controllers = brokers, controllers
+		existing.brokers, existing.controllers = brokers, controllers
 	}
-	return open.Admin, nil
+	return existing.Admin, nil
 }
 
 // Close closes the client of a cluster, if there is one.
 func (c *Clients) Close(k types.NamespacedName) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if open := c.open[k]; open != nil {
-		open.Close()
-		delete(c.open, k)
+	if existing := c.byCluster[k]; existing != nil {
+		existing.Close()
+		delete(c.byCluster, k)
 	}
 }
 
 // CloseAll closes all clients.
 func (c *Clients) CloseAll() {
 	c.mu.Lock()
-	keys := make([]types.NamespacedName, 0, len(c.open))
-	for k := range c.open {
+	keys := make([]types.NamespacedName, 0, len(c.byCluster))
+	for k := range c.byCluster {
 		keys = append(keys, k)
 	}
 	c.mu.Unlock()
@@ -91,7 +92,7 @@ type Admin interface {
 	// DescribeCluster returns the registered brokers, fenced ones included. It takes two requests at
 	// most.
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
-	// Features returns the finalized features. They are not cached.
+	// Features returns the finalized features, such as metadata.version. The client asks Kafka on every call.
 	Features(ctx context.Context) (observed.Features, error)
 	// Partitions returns the partitions of all topics, including ongoing reassignments. It takes two requests.
 	Partitions(ctx context.Context) ([]observed.Partition, error)

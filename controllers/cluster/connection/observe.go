@@ -11,16 +11,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// observeTimeout is the timeout of one observation. All clusters share the workers, so a cluster must not block a worker for
-// long, even if its brokers list thousands of other brokers that never answer.
+// observeTimeout bounds one call of Observe. All clusters share the controller's workers, so a cluster must not block a worker
+// for long, even if its metadata lists thousands of brokers that never answer.
 const observeTimeout = 30 * time.Second
 
-// Observe reads the state of a Kafka cluster, querying up to atATime brokers concurrently. Each part of the result that
-// cannot be read carries its own error. If admin is nil, nothing is observed.
+// Observe reads the state of a Kafka cluster. concurrency is the most brokers that it queries at a time. Each part of the
+// result that cannot be read carries its own error. If admin is nil, nothing is observed.
 //
-// The broker registrations are read before the partitions. A broker that is reported as fenced was therefore fenced before
-// the partitions were read, so the partitions include every replica that was assigned to it until then.
-func Observe(ctx context.Context, admin Admin, clusterID string, now time.Time, atATime int) observed.Cluster {
+// The broker registrations are read before the partitions. This order makes it safe to conclude that a fenced broker is empty:
+// the broker was already fenced when the partitions were read, so they include every replica that it got while it was running.
+func Observe(ctx context.Context, admin Admin, clusterID string, now time.Time, concurrency int) observed.Cluster {
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
 	observation := Metadata(ctx, admin, clusterID, metadata.Read)
@@ -50,19 +50,19 @@ func Observe(ctx context.Context, admin Admin, clusterID string, now time.Time, 
 			observation.LogDirs[b.ID], observation.Configs[b.ID] = dirs, config
 		})
 	}
-	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), atATime, len(calls), func(i int) { calls[i]() })
+	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), concurrency, len(calls), func(i int) { calls[i]() })
 	return observation
 }
 
-// Metadata reads only the registered brokers, the partitions and the quorum. If the broker that answered has stale metadata,
-// the partitions in the result are unknown.
+// Metadata reads only the registered brokers, the partitions and the quorum. read is metadata.Read, or the stricter
+// metadata.ReadConfirmed. If the broker that answered has stale metadata, the partitions in the result are marked as unknown.
 func Metadata(ctx context.Context, admin Admin, clusterID string, read func(context.Context, metadata.Kafka) (*metadata.View, error)) observed.Cluster {
 	if admin == nil {
 		return notObserved(errNoNodes)
 	}
 	view, err := read(ctx, admin)
 	if err == nil {
-		err = checkID(view.Registration, clusterID)
+		err = checkClusterID(view.Registration, clusterID)
 	}
 	if err != nil {
 		return notObserved(err)

@@ -28,7 +28,7 @@ func (unresponsiveCluster) LogDirs(ctx context.Context, _ int32) ([]observed.Log
 	return nil, ctx.Err()
 }
 
-func TestBrokersThatDoNotAnswerHoldUpAWorkerForAShortTimeOnly(t *testing.T) {
+func TestReadingClusterStateTimesOutIfBrokersDoNotAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun := time.Now()
 		observation := Observe(t.Context(), unresponsiveCluster{fake.New()}, "", begun, 16)

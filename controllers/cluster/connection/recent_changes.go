@@ -23,29 +23,29 @@ const AllBrokers int32 = -1
 // reconciliation would repeat a change, or would not know that there is a change to revert.
 type RecentChanges struct {
 	mu sync.Mutex
-	// options are the changed configs, by broker ID (or AllBrokers) and by config name.
-	options map[int32]map[string]recentOption
-	// unregistered has the time at which each broker was unregistered.
-	unregistered map[int32]time.Time
+	// configChanges are the changed configs, by broker ID (or AllBrokers) and by config name.
+	configChanges map[int32]map[string]recentConfigChange
+	// unregisteredAt has the time at which each broker was unregistered.
+	unregisteredAt map[int32]time.Time
 }
 
-type recentOption struct {
+type recentConfigChange struct {
 	kafka.ConfigOp
-	at time.Time
+	acceptedAt time.Time
 }
 
-// Add remembers config changes that Kafka has accepted.
-func (r *RecentChanges) Add(resource int32, at time.Time, ops []kafka.ConfigOp) {
+// Add remembers config changes that Kafka has accepted for a broker, or for AllBrokers.
+func (r *RecentChanges) Add(brokerID int32, acceptedAt time.Time, ops []kafka.ConfigOp) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.options == nil {
-		r.options = map[int32]map[string]recentOption{}
+	if r.configChanges == nil {
+		r.configChanges = map[int32]map[string]recentConfigChange{}
 	}
-	if r.options[resource] == nil {
-		r.options[resource] = map[string]recentOption{}
+	if r.configChanges[brokerID] == nil {
+		r.configChanges[brokerID] = map[string]recentConfigChange{}
 	}
 	for _, op := range ops {
-		r.options[resource][op.Name] = recentOption{ConfigOp: op, at: at}
+		r.configChanges[brokerID][op.Name] = recentConfigChange{ConfigOp: op, acceptedAt: acceptedAt}
 	}
 }
 
@@ -53,90 +53,92 @@ func (r *RecentChanges) Add(resource int32, at time.Time, ops []kafka.ConfigOp) 
 func (r *RecentChanges) AddUnregistered(broker int32, at time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.options, broker)
-	if r.unregistered == nil {
-		r.unregistered = map[int32]time.Time{}
+	delete(r.configChanges, broker)
+	if r.unregisteredAt == nil {
+		r.unregisteredAt = map[int32]time.Time{}
 	}
-	r.unregistered[broker] = at
+	r.unregisteredAt[broker] = at
 }
 
-// ApplyTo adds the recent changes to an observation that does not show them yet, and reports whether there were any. It
-// forgets changes that the observation already shows, and changes older than PropagationTime.
-func (r *RecentChanges) ApplyTo(observation *observed.Cluster) (late bool) {
+// ApplyTo edits an observation (the state read from Kafka) so that it includes the recent changes that brokers do not report
+// yet. It reports whether any such change is pending. It forgets changes that the observation already shows, and changes older
+// than PropagationTime.
+func (r *RecentChanges) ApplyTo(observation *observed.Cluster) (hasPending bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	late = r.applyToRegistration(observation)
-	for resource, sent := range r.options {
-		source, of := observed.SourceBroker, observation.Configs[resource]
-		if resource == AllBrokers {
-			source, of = observed.SourceDefault, observation.Default
+	hasPending = r.applyToRegistration(observation)
+	for brokerID, pendingOps := range r.configChanges {
+		source, observedConfig := observed.SourceBroker, observation.Configs[brokerID]
+		if brokerID == AllBrokers {
+			source, observedConfig = observed.SourceDefault, observation.Default
 		}
-		config, ok := of.Get()
+		config, ok := observedConfig.Get()
 		if !ok {
 			continue
 		}
-		maps.DeleteFunc(sent, func(_ string, op recentOption) bool {
-			return observation.At.Sub(op.at) > PropagationTime || op.showsIn(config, source)
+		maps.DeleteFunc(pendingOps, func(_ string, op recentConfigChange) bool {
+			return observation.At.Sub(op.acceptedAt) > PropagationTime || op.isReflectedIn(config, source)
 		})
-		if len(sent) == 0 {
-			delete(r.options, resource)
+		if len(pendingOps) == 0 {
+			delete(r.configChanges, brokerID)
 			continue
 		}
-		late = true
+		hasPending = true
 		config = maps.Clone(config)
-		for name, op := range sent {
+		for name, op := range pendingOps {
 			config[name] = op.applyTo(config[name], source)
 		}
-		if resource == AllBrokers {
+		if brokerID == AllBrokers {
 			observation.Default = observed.Known(config)
 		} else {
-			observation.Configs[resource] = observed.Known(config)
+			observation.Configs[brokerID] = observed.Known(config)
 		}
 	}
-	return late
+	return hasPending
 }
 
 // applyToRegistration removes the recently unregistered brokers from an observation. A broker that is not fenced has
 // registered again, and is kept.
-func (r *RecentChanges) applyToRegistration(observation *observed.Cluster) (late bool) {
+func (r *RecentChanges) applyToRegistration(observation *observed.Cluster) (hasPending bool) {
 	registration, ok := observation.Registration.Get()
-	if !ok || len(r.unregistered) == 0 {
+	if !ok || len(r.unregisteredAt) == 0 {
 		return false
 	}
 	fenced := map[int32]bool{}
 	for _, b := range registration.Brokers {
 		fenced[b.ID] = b.Fenced
 	}
-	maps.DeleteFunc(r.unregistered, func(id int32, at time.Time) bool { return observation.At.Sub(at) > PropagationTime || !fenced[id] })
+	maps.DeleteFunc(r.unregisteredAt, func(id int32, at time.Time) bool { return observation.At.Sub(at) > PropagationTime || !fenced[id] })
 	registration.Brokers = slices.DeleteFunc(slices.Clone(registration.Brokers), func(b observed.Broker) bool {
-		_, left := r.unregistered[b.ID]
-		return left
+		_, wasUnregistered := r.unregisteredAt[b.ID]
+		return wasUnregistered
 	})
 	observation.Registration = observed.Known(registration)
-	return len(r.unregistered) > 0
+	return len(r.unregisteredAt) > 0
 }
 
-// showsIn reports whether the config that a broker reported already reflects the change.
-func (op recentOption) showsIn(config observed.Config, source observed.ConfigSource) bool {
+// isReflectedIn reports whether the config that a broker reported already reflects the change.
+func (op recentConfigChange) isReflectedIn(config observed.Config, source observed.ConfigSource) bool {
 	entry := config[op.Name]
 	value, set := entry.Synonym(op.Name, source)
-	// Kafka never returns a sensitive value, so for a sensitive config it is enough that it is set.
+	// A deleted config must be absent. Any other config must be set to the new value. Kafka never returns a sensitive value, so
+	// a sensitive config only has to be set.
 	return set != op.Delete && (op.Delete || value == op.Value || entry.Sensitive)
 }
 
 // applyTo returns a config entry as it will be once the change is in effect.
-func (op recentOption) applyTo(e observed.ConfigEntry, source observed.ConfigSource) observed.ConfigEntry {
+func (op recentConfigChange) applyTo(e observed.ConfigEntry, source observed.ConfigSource) observed.ConfigEntry {
 	synonyms := slices.DeleteFunc(slices.Clone(e.Synonyms), func(s observed.ConfigSynonym) bool {
 		return s.Source == source && s.Name == op.Name
 	})
 	if !op.Delete {
 		// Kafka lists a config's synonyms by the precedence of their sources, so insert the new value at the position of its
 		// source.
-		at := slices.IndexFunc(synonyms, func(s observed.ConfigSynonym) bool { return s.Source >= source })
-		if at < 0 {
-			at = len(synonyms)
+		position := slices.IndexFunc(synonyms, func(s observed.ConfigSynonym) bool { return s.Source >= source })
+		if position < 0 {
+			position = len(synonyms)
 		}
-		synonyms = slices.Insert(synonyms, at, observed.ConfigSynonym{Name: op.Name, Value: op.Value, Source: source})
+		synonyms = slices.Insert(synonyms, position, observed.ConfigSynonym{Name: op.Name, Value: op.Value, Source: source})
 	}
 	e.Synonyms, e.Awaited = synonyms, true
 	if len(synonyms) > 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestJustAlteredBrokerConfigsOverrideStaleValuesReadFromKafka(t *testing.T) {
+func TestRecentConfigChangesOverrideStaleValuesThatBrokersReport(t *testing.T) {
 	t.Parallel()
 	const option = "log.retention.ms"
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -99,7 +99,7 @@ func TestBrokerCountsAsCordonedOnlyOnceItReportsTheNewCordonedLogDirs(t *testing
 	}
 }
 
-func TestJustUnregisteredBrokerIsIgnoredWhileKafkaStillListsIt(t *testing.T) {
+func TestRecentlyUnregisteredBrokerIsIgnoredWhileKafkaStillListsIt(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for name, tc := range map[string]struct {

@@ -20,20 +20,20 @@ func Unreachable(err error) string {
 	return fmt.Sprintf("the Kafka cluster could not be observed: %v", err)
 }
 
-// RegistrationOf returns the brokers that are registered with a cluster. It fails if the cluster that
-// answers has another ID; an empty clusterID matches any.
+// RegistrationOf returns the brokers that are registered with a cluster. It fails if the cluster that answers has an ID other
+// than clusterID. An empty clusterID matches any cluster.
 func RegistrationOf(ctx context.Context, admin Admin, clusterID string) (observed.Registration, error) {
 	if admin == nil {
 		return observed.Registration{}, errNoNodes
 	}
 	registration, err := admin.DescribeCluster(ctx)
 	if err == nil {
-		err = checkID(registration, clusterID)
+		err = checkClusterID(registration, clusterID)
 	}
 	return registration, err
 }
 
-func checkID(registration observed.Registration, clusterID string) error {
+func checkClusterID(registration observed.Registration, clusterID string) error {
 	if clusterID != "" && registration.ClusterID != clusterID {
 		return fmt.Errorf("%w: its ID is %s and should be %s", errOtherCluster, registration.ClusterID, clusterID)
 	}

@@ -14,13 +14,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file implements the cluster controller's admin client interface, connection.Admin, on the fake Kafka. The methods for
+// configs are in config.go.
+
 // Call records one call to the fake.
 type Call struct {
 	// Name is the method's name, followed by the broker ID if the call is about one broker: "AlterBrokerConfig 3".
 	Name string
 	// Detail is what the call changes; empty if it only reads.
 	Detail string
-	// Requests is how many requests the call sends.
+	// Requests is how many requests the real client would send to Kafka for this call.
 	Requests int
 }
 
@@ -39,7 +42,7 @@ func (k *Kafka) Calls() []Call {
 	return slices.Clone(k.calls)
 }
 
-// TakeCalls returns the calls since the last time, and forgets them.
+// TakeCalls returns the recorded calls, and forgets them.
 func (k *Kafka) TakeCalls() []Call {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -59,19 +62,19 @@ func (k *Kafka) TakeWrites() []string {
 	return writes
 }
 
-// begin records a call, and returns the error that the test has configured for it, if any. It always returns with k.mu locked,
-// and the caller must unlock it.
-func (k *Kafka) begin(ctx context.Context, c Call) error {
+// lockAndRecordCall records a call, and returns the error that the test has configured for it, if any. It always returns with
+// k.mu locked, and the caller must unlock it.
+func (k *Kafka) lockAndRecordCall(ctx context.Context, c Call) error {
 	if c.Requests == 0 {
 		c.Requests = 1
 	}
-	var stopped error
+	var hookErr error
 	if k.BeforeWrite != nil && c.Detail != "" {
-		stopped = k.BeforeWrite(c)
+		hookErr = k.BeforeWrite(c)
 	}
 	k.mu.Lock()
-	if stopped != nil {
-		return stopped
+	if hookErr != nil {
+		return hookErr
 	}
 	k.calls = append(k.calls, c)
 	switch {
@@ -83,8 +86,8 @@ func (k *Kafka) begin(ctx context.Context, c Call) error {
 	return k.CallErrs[c.Name]
 }
 
-// anyBroker fails if no broker can answer.
-func (k *Kafka) anyBroker() error {
+// requireRunningBroker fails if no broker can answer.
+func (k *Kafka) requireRunningBroker() error {
 	for _, b := range k.brokers {
 		if b.running {
 			return nil
@@ -93,22 +96,23 @@ func (k *Kafka) anyBroker() error {
 	return fmt.Errorf("%w: no broker is running", kafka.ErrUnreachable)
 }
 
-func (k *Kafka) oneBroker(id int32) (*broker, error) {
+// runningBroker returns a broker, or an error if the broker is not running.
+func (k *Kafka) runningBroker(id int32) (*broker, error) {
 	if b := k.brokers[id]; b != nil && b.running {
 		return b, nil
 	}
 	return nil, fmt.Errorf("%w: broker %d is not running", kafka.ErrUnreachable, id)
 }
 
-func refusal(code int16, name, message string) error {
+func kafkaError(code int16, name, message string) error {
 	return &kafka.Error{Code: code, Name: name, Message: message}
 }
 
 // These functions return errors with the codes of Kafka's protocol (org.apache.kafka.common.protocol.Errors).
-func invalidConfig(message string) error  { return refusal(40, "INVALID_CONFIG", message) }
-func invalidRequest(message string) error { return refusal(42, "INVALID_REQUEST", message) }
+func invalidConfig(message string) error  { return kafkaError(40, "INVALID_CONFIG", message) }
+func invalidRequest(message string) error { return kafkaError(42, "INVALID_REQUEST", message) }
 func notRegistered(id int32) error {
-	return refusal(102, "BROKER_ID_NOT_REGISTERED", fmt.Sprintf("broker ID %d is not registered", id))
+	return kafkaError(102, "BROKER_ID_NOT_REGISTERED", fmt.Sprintf("broker ID %d is not registered", id))
 }
 
 // Close implements Admin.
@@ -116,16 +120,16 @@ func (k *Kafka) Close() {}
 
 // DescribeCluster implements Admin.
 func (k *Kafka) DescribeCluster(ctx context.Context) (observed.Registration, error) {
-	err := k.begin(ctx, Call{Name: "DescribeCluster"})
+	err := k.lockAndRecordCall(ctx, Call{Name: "DescribeCluster"})
 	defer k.mu.Unlock()
 	if err == nil {
-		err = k.anyBroker()
+		err = k.requireRunningBroker()
 	}
 	if err != nil {
 		return observed.Registration{}, err
 	}
 	r := observed.Registration{ClusterID: k.clusterID}
-	for _, id := range k.registered() {
+	for _, id := range k.registeredIDs() {
 		b := k.brokers[id]
 		r.Brokers = append(r.Brokers, observed.Broker{ID: id, Rack: b.rack, Fenced: !b.running})
 	}
@@ -134,20 +138,22 @@ func (k *Kafka) DescribeCluster(ctx context.Context) (observed.Registration, err
 
 // Features implements Admin.
 func (k *Kafka) Features(ctx context.Context) (observed.Features, error) {
-	err := k.begin(ctx, Call{Name: "Features"})
+	err := k.lockAndRecordCall(ctx, Call{Name: "Features"})
 	defer k.mu.Unlock()
 	if err == nil {
-		err = k.anyBroker()
+		err = k.requireRunningBroker()
 	}
-	return observed.Features{MetadataVersion: k.metadata, MetadataLevel: k.level(), EligibleLeaderReplicas: k.elr}, err
+	return observed.Features{
+		MetadataVersion: k.metadataVersion, MetadataLevel: k.metadataLevel(), EligibleLeaderReplicas: k.elrEnabled,
+	}, err
 }
 
 // Partitions implements Admin.
 func (k *Kafka) Partitions(ctx context.Context) ([]observed.Partition, error) {
-	err := k.begin(ctx, Call{Name: "Partitions", Requests: 2})
+	err := k.lockAndRecordCall(ctx, Call{Name: "Partitions", Requests: 2})
 	defer k.mu.Unlock()
 	if err == nil {
-		err = k.anyBroker()
+		err = k.requireRunningBroker()
 	}
 	all := make([]observed.Partition, 0, len(k.partitions))
 	for _, p := range k.partitions {
@@ -160,12 +166,12 @@ func (k *Kafka) Partitions(ctx context.Context) ([]observed.Partition, error) {
 
 // LogDirs implements Admin.
 func (k *Kafka) LogDirs(ctx context.Context, id int32) ([]observed.LogDir, error) {
-	err := k.begin(ctx, Call{Name: fmt.Sprintf("LogDirs %d", id)})
+	err := k.lockAndRecordCall(ctx, Call{Name: fmt.Sprintf("LogDirs %d", id)})
 	defer k.mu.Unlock()
 	if err != nil {
 		return nil, err
 	}
-	b, err := k.oneBroker(id)
+	b, err := k.runningBroker(id)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +185,7 @@ func (k *Kafka) LogDirs(ctx context.Context, id int32) ([]observed.LogDir, error
 		}
 		if i == 0 {
 			d.Replicas = int64(k.replicasOn(id))
-			d.Bytes = d.Replicas * k.bytes
+			d.Bytes = d.Replicas * k.replicaBytes
 		}
 		dirs = append(dirs, d)
 	}
@@ -188,7 +194,7 @@ func (k *Kafka) LogDirs(ctx context.Context, id int32) ([]observed.LogDir, error
 
 // Quorum implements Admin.
 func (k *Kafka) Quorum(ctx context.Context) (observed.Quorum, error) {
-	err := k.begin(ctx, Call{Name: "Quorum"})
+	err := k.lockAndRecordCall(ctx, Call{Name: "Quorum"})
 	defer k.mu.Unlock()
 	q := observed.Quorum{Leader: k.quorum.Leader, Voters: slices.Clone(k.quorum.Voters)}
 	for i := range q.Voters {
@@ -199,28 +205,28 @@ func (k *Kafka) Quorum(ctx context.Context) (observed.Quorum, error) {
 
 // MinInSyncReplicas implements Admin.
 func (k *Kafka) MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error) {
-	err := k.begin(ctx, Call{Name: "MinInSyncReplicas"})
+	err := k.lockAndRecordCall(ctx, Call{Name: "MinInSyncReplicas"})
 	defer k.mu.Unlock()
-	ofAll := k.defaults[minISR]
-	for _, id := range k.registered() {
-		ofAll = cmp.Or(ofAll, k.brokers[id].static[minISR])
+	clusterMinISR := k.defaultConfigs[minISRConfig]
+	for _, id := range k.registeredIDs() {
+		clusterMinISR = cmp.Or(clusterMinISR, k.brokers[id].staticConfigs[minISRConfig])
 	}
-	all := map[string]int{}
+	minISRByTopic := map[string]int{}
 	for _, t := range topics {
-		all[t] = 1
-		if n, err := strconv.Atoi(ofAll); err == nil {
-			all[t] = n
+		minISRByTopic[t] = 1
+		if n, err := strconv.Atoi(clusterMinISR); err == nil {
+			minISRByTopic[t] = n
 		}
 		if n := k.MinISR[t]; n > 0 {
-			all[t] = n
+			minISRByTopic[t] = n
 		}
 	}
-	return all, err
+	return minISRByTopic, err
 }
 
 // UnregisterBroker implements Admin.
 func (k *Kafka) UnregisterBroker(ctx context.Context, id int32) error {
-	err := k.begin(ctx, Call{Name: fmt.Sprintf("UnregisterBroker %d", id), Detail: "forget it"})
+	err := k.lockAndRecordCall(ctx, Call{Name: fmt.Sprintf("UnregisterBroker %d", id), Detail: "forget it"})
 	defer k.mu.Unlock()
 	if err != nil {
 		return err
@@ -230,13 +236,13 @@ func (k *Kafka) UnregisterBroker(ctx context.Context, id int32) error {
 		return nil // the real client also treats an unknown broker as success
 	}
 	if n := k.replicasOn(id); n > 0 {
-		k.recordWrong("broker %d was unregistered with %d replicas on it", id, n)
+		k.recordMistake("broker %d was unregistered with %d replicas on it", id, n)
 	}
 	if b.running {
-		k.recordWrong("broker %d was unregistered while it ran", id)
+		k.recordMistake("broker %d was unregistered while it ran", id)
 	}
-	if len(k.dynamic[id]) > 0 {
-		k.recordWrong("broker %d was unregistered with %v set on it", id, slices.Sorted(maps.Keys(k.dynamic[id])))
+	if len(k.dynamicConfigs[id]) > 0 {
+		k.recordMistake("broker %d was unregistered with %v set on it", id, slices.Sorted(maps.Keys(k.dynamicConfigs[id])))
 	}
 	b.registered = false
 	return nil
@@ -244,26 +250,26 @@ func (k *Kafka) UnregisterBroker(ctx context.Context, id int32) error {
 
 // UpdateMetadataVersion implements Admin.
 func (k *Kafka) UpdateMetadataVersion(ctx context.Context, version string) error {
-	err := k.begin(ctx, Call{Name: "UpdateMetadataVersion", Detail: version})
+	err := k.lockAndRecordCall(ctx, Call{Name: "UpdateMetadataVersion", Detail: version})
 	defer k.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	if configdef.CompareMetadataVersions(version, k.metadata) < 0 {
-		return refusal(95, "INVALID_UPDATE_VERSION", "a metadata version cannot be lowered")
+	if configdef.CompareMetadataVersions(version, k.metadataVersion) < 0 {
+		return kafkaError(95, "INVALID_UPDATE_VERSION", "a metadata version cannot be lowered")
 	}
-	for _, id := range k.registered() {
+	for _, id := range k.registeredIDs() {
 		r, _, ok := configdef.ReleaseOf(k.brokers[id].version)
 		if !ok || !r.RunsAt(version) {
-			return refusal(95, "INVALID_UPDATE_VERSION", fmt.Sprintf("broker %d does not support %s", id, version))
+			return kafkaError(95, "INVALID_UPDATE_VERSION", fmt.Sprintf("broker %d does not support %s", id, version))
 		}
 	}
-	k.metadata = version
+	k.metadataVersion = version
 	return nil
 }
 
-// describe formats changes for comparison in tests.
-func describe(ops []kafka.ConfigOp) string {
+// describeOps formats changes for comparison in tests.
+func describeOps(ops []kafka.ConfigOp) string {
 	texts := make([]string, 0, len(ops))
 	for _, op := range ops {
 		if op.Delete {

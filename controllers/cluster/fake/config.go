@@ -11,17 +11,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// minISR is the config that individual brokers may no longer set once eligible leader replicas (KIP-966) are enabled.
-const minISR = "min.insync.replicas"
+// minISRConfig cannot be set on individual brokers while eligible leader replicas (ELR, KIP-966) are enabled.
+const minISRConfig = "min.insync.replicas"
 
 // BrokerConfig implements Admin.
 func (k *Kafka) BrokerConfig(ctx context.Context, id int32) (observed.Config, error) {
-	err := k.begin(ctx, Call{Name: fmt.Sprintf("BrokerConfig %d", id)})
+	err := k.lockAndRecordCall(ctx, Call{Name: fmt.Sprintf("BrokerConfig %d", id)})
 	defer k.mu.Unlock()
 	if err != nil {
 		return nil, err
 	}
-	b, err := k.oneBroker(id)
+	b, err := k.runningBroker(id)
 	if err != nil {
 		return nil, err
 	}
@@ -31,37 +31,38 @@ func (k *Kafka) BrokerConfig(ctx context.Context, id int32) (observed.Config, er
 			names[n] = true
 		}
 	}
-	for _, from := range []map[string]string{b.static, k.defaults, k.applied[id]} {
-		for n := range from {
+	for _, configs := range []map[string]string{b.staticConfigs, k.defaultConfigs, k.appliedConfigs[id]} {
+		for n := range configs {
 			names[n] = true
 		}
 	}
-	all := observed.Config{}
+	entries := observed.Config{}
 	for n := range names {
-		all[n] = k.entry(b, id, n)
+		entries[n] = k.configEntry(b, id, n)
 	}
-	return all, nil
+	return entries, nil
 }
 
-// entry returns a config with its sources in Kafka's order of precedence (DynamicBrokerConfig).
-func (k *Kafka) entry(b *broker, id int32, name string) observed.ConfigEntry {
+// configEntry returns a broker's config as DescribeConfigs reports it. Its synonyms are in Kafka's order of precedence
+// (DynamicBrokerConfig): the broker's dynamic value, the cluster-wide value, the properties file, and Kafka's default.
+func (k *Kafka) configEntry(b *broker, id int32, name string) observed.ConfigEntry {
 	var e observed.ConfigEntry
-	option, known := configdef.Broker(b.version, name)
-	e.Sensitive = known && option.Type == configdef.Password
-	e.ReadOnly = known && option.Update == configdef.ReadOnly
+	definition, known := configdef.Broker(b.version, name)
+	e.Sensitive = known && definition.Type == configdef.Password
+	e.ReadOnly = known && definition.Update == configdef.ReadOnly
 	add := func(value string, source observed.ConfigSource, ok bool) {
 		if ok {
 			e.Synonyms = append(e.Synonyms, observed.ConfigSynonym{Name: name, Value: value, Source: source})
 		}
 	}
-	value, ok := k.applied[id][name]
+	value, ok := k.appliedConfigs[id][name]
 	add(value, observed.SourceBroker, ok)
-	value, ok = k.defaults[name]
+	value, ok = k.defaultConfigs[name]
 	add(value, observed.SourceDefault, ok)
-	value, ok = b.static[name]
+	value, ok = b.staticConfigs[name]
 	add(value, observed.SourceStatic, ok)
-	if known && option.Default != nil {
-		add(*option.Default, observed.SourceKafka, true)
+	if known && definition.Default != nil {
+		add(*definition.Default, observed.SourceKafka, true)
 	}
 	if len(e.Synonyms) > 0 {
 		e.Value = e.Synonyms[0].Value
@@ -71,28 +72,28 @@ func (k *Kafka) entry(b *broker, id int32, name string) observed.ConfigEntry {
 
 // DefaultConfig implements Admin.
 func (k *Kafka) DefaultConfig(ctx context.Context) (observed.Config, error) {
-	err := k.begin(ctx, Call{Name: "DefaultConfig"})
+	err := k.lockAndRecordCall(ctx, Call{Name: "DefaultConfig"})
 	defer k.mu.Unlock()
 	if err == nil {
-		err = k.anyBroker()
+		err = k.requireRunningBroker()
 	}
-	all := observed.Config{}
-	for name, value := range k.defaults {
-		all[name] = observed.ConfigEntry{Value: value, Synonyms: []observed.ConfigSynonym{
+	entries := observed.Config{}
+	for name, value := range k.defaultConfigs {
+		entries[name] = observed.ConfigEntry{Value: value, Synonyms: []observed.ConfigSynonym{
 			{Name: name, Value: value, Source: observed.SourceDefault},
 		}}
 	}
-	return all, err
+	return entries, err
 }
 
 // AlterBrokerConfig implements Admin.
 func (k *Kafka) AlterBrokerConfig(ctx context.Context, id int32, ops []kafka.ConfigOp) error {
-	err := k.begin(ctx, Call{Name: fmt.Sprintf("AlterBrokerConfig %d", id), Detail: describe(ops)})
+	err := k.lockAndRecordCall(ctx, Call{Name: fmt.Sprintf("AlterBrokerConfig %d", id), Detail: describeOps(ops)})
 	defer k.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	b, err := k.oneBroker(id)
+	b, err := k.runningBroker(id)
 	if err != nil {
 		return err
 	}
@@ -103,35 +104,35 @@ func (k *Kafka) AlterBrokerConfig(ctx context.Context, id int32, ops []kafka.Con
 	}
 	for _, op := range ops {
 		if op.Delete {
-			delete(k.dynamic[id], op.Name)
+			delete(k.dynamicConfigs[id], op.Name)
 		} else {
-			k.set(id, op.Name, op.Value)
+			k.setDynamicConfig(id, op.Name, op.Value)
 		}
 	}
 	if !k.ApplyLate {
-		k.apply(id)
+		k.applyDynamicConfigs(id)
 	}
 	return nil
 }
 
 // validateConfig returns an error for a config change that a real broker would refuse.
 func (k *Kafka) validateConfig(b *broker, op kafka.ConfigOp) error {
-	option, known := configdef.Broker(b.version, op.Name)
+	definition, known := configdef.Broker(b.version, op.Name)
 	switch {
 	case k.Refused[op.Name]:
 		return invalidConfig("refused: " + op.Name)
-	case op.Name == cordoned && known:
+	case op.Name == cordonedLogDirsConfig && known:
 		return k.validateCordon(b, op)
-	case op.Name == minISR && k.elr:
+	case op.Name == minISRConfig && k.elrEnabled:
 		return invalidConfig("broker-level min.insync.replicas is not allowed with ELR")
-	case known && option.Update == configdef.ReadOnly:
+	case known && definition.Update == configdef.ReadOnly:
 		return invalidRequest("cannot update these configs dynamically: " + op.Name)
 	}
 	return nil
 }
 
 func (k *Kafka) validateCordon(b *broker, op kafka.ConfigOp) error {
-	if k.level() < cordonLevel {
+	if k.metadataLevel() < cordonLevel {
 		return invalidConfig("cordoned.log.dirs requires metadata.version >= 4.3-IV0")
 	}
 	if op.Delete || op.Value == "" || op.Value == "*" {
@@ -147,10 +148,10 @@ func (k *Kafka) validateCordon(b *broker, op kafka.ConfigOp) error {
 
 // AlterDefaultConfig implements Admin.
 func (k *Kafka) AlterDefaultConfig(ctx context.Context, ops []kafka.ConfigOp) error {
-	err := k.begin(ctx, Call{Name: "AlterDefaultConfig", Detail: describe(ops)})
+	err := k.lockAndRecordCall(ctx, Call{Name: "AlterDefaultConfig", Detail: describeOps(ops)})
 	defer k.mu.Unlock()
 	if err == nil {
-		err = k.anyBroker()
+		err = k.requireRunningBroker()
 	}
 	if err != nil {
 		return err
@@ -162,9 +163,9 @@ func (k *Kafka) AlterDefaultConfig(ctx context.Context, ops []kafka.ConfigOp) er
 	}
 	for _, op := range ops {
 		if op.Delete {
-			delete(k.defaults, op.Name)
+			delete(k.defaultConfigs, op.Name)
 		} else {
-			k.defaults[op.Name] = op.Value
+			k.defaultConfigs[op.Name] = op.Value
 		}
 	}
 	return nil
@@ -175,35 +176,35 @@ func (k *Kafka) validateDefault(op kafka.ConfigOp) error {
 	switch {
 	case k.Refused[op.Name]:
 		return invalidConfig("refused: " + op.Name)
-	case op.Name == cordoned:
+	case op.Name == cordonedLogDirsConfig:
 		return invalidRequest("cordoned.log.dirs is per broker")
-	case op.Name == minISR && k.elr && op.Delete:
+	case op.Name == minISRConfig && k.elrEnabled && op.Delete:
 		return invalidConfig("the cluster's min.insync.replicas cannot be removed with ELR")
 	}
-	for _, id := range k.registered() {
-		if option, known := configdef.Broker(k.brokers[id].version, op.Name); known && option.Update != configdef.ClusterWide {
+	for _, id := range k.registeredIDs() {
+		if definition, known := configdef.Broker(k.brokers[id].version, op.Name); known && definition.Update != configdef.ClusterWide {
 			return invalidRequest("cannot update these configs at the default cluster level: " + op.Name)
 		}
 	}
 	return nil
 }
 
-// ClearBrokerConfig implements Admin. The active controller answers it, also for a stopped broker. The recorded call lists
-// only the configs that were actually set.
+// ClearBrokerConfig implements Admin. It also works for a stopped broker, because in real Kafka the active controller answers
+// the request. The recorded call lists only the configs that were actually set.
 func (k *Kafka) ClearBrokerConfig(ctx context.Context, id int32, names []string) error {
 	k.mu.Lock()
 	var cleared []kafka.ConfigOp
 	for _, n := range names {
-		if _, set := k.dynamic[id][n]; set {
+		if _, set := k.dynamicConfigs[id][n]; set {
 			cleared = append(cleared, kafka.ConfigOp{Name: n, Delete: true})
 		}
 	}
 	k.mu.Unlock()
-	detail := describe(cleared)
+	detail := describeOps(cleared)
 	if detail == "" {
 		detail = "nothing was set"
 	}
-	err := k.begin(ctx, Call{Name: fmt.Sprintf("ClearBrokerConfig %d", id), Detail: detail})
+	err := k.lockAndRecordCall(ctx, Call{Name: fmt.Sprintf("ClearBrokerConfig %d", id), Detail: detail})
 	defer k.mu.Unlock()
 	if err != nil {
 		return err
@@ -213,13 +214,13 @@ func (k *Kafka) ClearBrokerConfig(ctx context.Context, id int32, names []string)
 	}
 	refused := &kafka.RefusedOptionsError{Broker: id, Options: map[string]error{}}
 	for _, n := range names {
-		if k.Refused[n] || n == minISR && k.elr {
+		if k.Refused[n] || n == minISRConfig && k.elrEnabled {
 			refused.Options[n] = invalidConfig("refused: " + n)
 			continue
 		}
-		delete(k.dynamic[id], n)
+		delete(k.dynamicConfigs[id], n)
 	}
-	k.apply(id)
+	k.applyDynamicConfigs(id)
 	if len(refused.Options) > 0 {
 		return refused
 	}

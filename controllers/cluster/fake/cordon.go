@@ -11,27 +11,28 @@ import (
 // directories (KIP-1066).
 const cordonLevel = 30
 
-// cordoned is the broker config that KIP-1066 introduced.
-const cordoned = "cordoned.log.dirs"
+// cordonedLogDirsConfig is the broker config that lists the log directories that accept no new replicas, or "*" for all.
+const cordonedLogDirsConfig = "cordoned.log.dirs"
 
-// level returns the feature level of the finalized metadata version. The fake distinguishes only the versions that support
-// cordons from those that do not.
-func (k *Kafka) level() int16 {
-	if configdef.CompareMetadataVersions(k.metadata, "4.3-IV0") >= 0 {
+// metadataLevel returns the feature level of the finalized metadata version. The fake distinguishes only the versions that
+// support cordons from those that do not.
+func (k *Kafka) metadataLevel() int16 {
+	if configdef.CompareMetadataVersions(k.metadataVersion, "4.3-IV0") >= 0 {
 		return cordonLevel
 	}
 	return cordonLevel - 1
 }
 
-// cordonedDirs are the log directories that accept no new replicas.
+// cordonedDirs returns, by path, whether each of a broker's log directories is cordoned. The map is empty if the broker's
+// version or the metadata version does not support cordons.
 func (k *Kafka) cordonedDirs(id int32) map[string]bool {
 	dirs, b := map[string]bool{}, k.brokers[id]
-	if k.level() < cordonLevel || configdef.CompareMetadataVersions(minor(b.version), "4.3") < 0 {
+	if k.metadataLevel() < cordonLevel || configdef.CompareMetadataVersions(majorMinor(b.version), "4.3") < 0 {
 		return dirs
 	}
-	value, ok := k.applied[id][cordoned]
+	value, ok := k.appliedConfigs[id][cordonedLogDirsConfig]
 	if !ok {
-		value = b.static[cordoned]
+		value = b.staticConfigs[cordonedLogDirsConfig]
 	}
 	for _, d := range b.logDirs {
 		dirs[d] = value == "*" || slices.Contains(strings.Split(value, ","), d)
@@ -39,7 +40,8 @@ func (k *Kafka) cordonedDirs(id int32) map[string]bool {
 	return dirs
 }
 
-func minor(version string) string {
+// majorMinor shortens a version such as "4.3.1" to "4.3".
+func majorMinor(version string) string {
 	parts := strings.SplitN(version, ".", 3)
 	return strings.Join(parts[:min(len(parts), 2)], ".")
 }
@@ -53,8 +55,8 @@ func (k *Kafka) Cordoned(id int32) bool {
 
 func (k *Kafka) isCordoned(id int32) bool {
 	dirs := k.cordonedDirs(id)
-	for _, yes := range dirs {
-		if !yes {
+	for _, dirCordoned := range dirs {
+		if !dirCordoned {
 			return false
 		}
 	}

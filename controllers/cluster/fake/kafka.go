@@ -15,17 +15,17 @@ import (
 
 // Kafka is a fake Kafka cluster. It is safe for concurrent use.
 type Kafka struct {
-	mu         sync.Mutex
-	brokers    map[int32]*broker
-	dynamic    map[int32]map[string]string // dynamic configs by broker ID, which remain after the broker is unregistered
-	defaults   map[string]string
-	partitions []observed.Partition
-	clusterID  string
-	metadata   string
-	elr        bool
-	quorum     observed.Quorum
-	calls      []Call
-	wrong      []string
+	mu              sync.Mutex
+	brokers         map[int32]*broker
+	dynamicConfigs  map[int32]map[string]string // dynamic configs by broker ID, which remain after the broker is unregistered
+	defaultConfigs  map[string]string
+	partitions      []observed.Partition
+	clusterID       string
+	metadataVersion string
+	elrEnabled      bool
+	quorum          observed.Quorum
+	calls           []Call
+	mistakes        []string
 
 	// Now returns the current time, which Quorum reports as the time of each voter's last fetch.
 	Now func() time.Time
@@ -33,7 +33,7 @@ type Kafka struct {
 	Unreachable error
 	// CallErrs has the errors that specific calls return, by Call.Name, such as "AlterBrokerConfig 3".
 	CallErrs map[string]error
-	// Refused names the configs that fail any call that sets or deletes them.
+	// Refused is a set of config names. A call that sets or deletes one of these configs fails.
 	Refused map[string]bool
 	// OfflineLogDirs are the log directories whose disks have failed, by broker ID.
 	OfflineLogDirs map[int32][]string
@@ -42,53 +42,54 @@ type Kafka struct {
 	// BeforeWrite, if set, is called before each call that changes something. Its error fails the
 	// call.
 	BeforeWrite func(Call) error
-	// ApplyLate delays dynamic configs until ApplyNow is called: Kafka answers when the controller has written a change, and
-	// a broker may apply it later.
+	// ApplyLate keeps brokers from reporting changed dynamic configs until ApplyNow is called. It simulates real Kafka, which
+	// answers as soon as the controller has written a change, possibly before the broker has applied the change.
 	ApplyLate bool
-	// applied has the dynamic configs that each broker has applied and reports. With ApplyLate, it lags behind dynamic.
-	applied map[int32]map[string]string
-	// bytes is the size of each replica.
-	bytes int64
+	// appliedConfigs has the dynamic configs that each broker has applied and reports. With ApplyLate, it lags behind
+	// dynamicConfigs.
+	appliedConfigs map[int32]map[string]string
+	// replicaBytes is the size of each replica.
+	replicaBytes int64
 }
 
 // GrowTo sets the size of each replica, in bytes.
 func (k *Kafka) GrowTo(bytes int64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.bytes = bytes
+	k.replicaBytes = bytes
 }
 
 // broker is a running or stopped broker.
 type broker struct {
-	version    string
-	static     map[string]string
-	logDirs    []string
-	rack       string
-	running    bool
-	registered bool
-	starts     int
+	version       string
+	staticConfigs map[string]string
+	logDirs       []string
+	rack          string
+	running       bool
+	registered    bool
+	startCount    int
 }
 
 // New returns a cluster without brokers. Call Format to give it an ID and a metadata version.
 func New() *Kafka {
 	return &Kafka{
-		brokers: map[int32]*broker{}, dynamic: map[int32]map[string]string{}, defaults: map[string]string{},
-		applied: map[int32]map[string]string{},
-		Now:     time.Now, CallErrs: map[string]error{}, Refused: map[string]bool{}, MinISR: map[string]int{},
+		brokers: map[int32]*broker{}, dynamicConfigs: map[int32]map[string]string{}, defaultConfigs: map[string]string{},
+		appliedConfigs: map[int32]map[string]string{},
+		Now:            time.Now, CallErrs: map[string]error{}, Refused: map[string]bool{}, MinISR: map[string]int{},
 	}
 }
 
-// Format sets the cluster ID and the metadata version, unless they are set.
+// Format sets the cluster ID and the metadata version, as formatting the first disk does. Later calls change nothing.
 func (k *Kafka) Format(clusterID, metadataVersion string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.clusterID == "" {
-		k.clusterID, k.metadata = clusterID, metadataVersion
+		k.clusterID, k.metadataVersion = clusterID, metadataVersion
 	}
 }
 
 // Start starts a broker with the contents of its properties file, and registers it.
-func (k *Kafka) Start(id int32, version, file string) {
+func (k *Kafka) Start(id int32, version, propertiesFile string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	b := k.brokers[id]
@@ -96,12 +97,12 @@ func (k *Kafka) Start(id int32, version, file string) {
 		b = &broker{}
 		k.brokers[id] = b
 	}
-	b.static = options(file)
-	b.logDirs = strings.Split(b.static["log.dirs"], ",")
-	b.version, b.rack = version, b.static["broker.rack"]
+	b.staticConfigs = parseProperties(propertiesFile)
+	b.logDirs = strings.Split(b.staticConfigs["log.dirs"], ",")
+	b.version, b.rack = version, b.staticConfigs["broker.rack"]
 	b.running, b.registered = true, true
-	b.starts++
-	k.apply(id)
+	b.startCount++
+	k.applyDynamicConfigs(id)
 	for i := range k.partitions {
 		p := &k.partitions[i]
 		if slices.Contains(p.Replicas, id) && !slices.Contains(p.InSync, id) {
@@ -113,16 +114,16 @@ func (k *Kafka) Start(id int32, version, file string) {
 	}
 }
 
-// options parses a properties file in the form that the operator writes.
-func options(file string) map[string]string {
-	read := map[string]string{}
+// parseProperties parses a properties file in the form that the operator writes.
+func parseProperties(file string) map[string]string {
+	properties := map[string]string{}
 	for line := range strings.Lines(file) {
 		name, value, ok := strings.Cut(strings.TrimSpace(line), "=")
 		if ok && !strings.HasPrefix(name, "#") {
-			read[strings.TrimSpace(name)] = strings.TrimSpace(value)
+			properties[strings.TrimSpace(name)] = strings.TrimSpace(value)
 		}
 	}
-	return read
+	return properties
 }
 
 // Stop stops a broker, which is then fenced.
@@ -153,7 +154,7 @@ func (k *Kafka) Starts(id int32) int {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if b := k.brokers[id]; b != nil {
-		return b.starts
+		return b.startCount
 	}
 	return 0
 }
@@ -162,10 +163,10 @@ func (k *Kafka) Starts(id int32) int {
 func (k *Kafka) Registered() []int32 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.registered()
+	return k.registeredIDs()
 }
 
-func (k *Kafka) registered() []int32 {
+func (k *Kafka) registeredIDs() []int32 {
 	var ids []int32
 	for _, id := range slices.Sorted(maps.Keys(k.brokers)) {
 		if k.brokers[id].registered {
@@ -189,43 +190,43 @@ func (k *Kafka) SetQuorum(ids ...int32) {
 func (k *Kafka) SetMetadataVersion(version string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.metadata = version
+	k.metadataVersion = version
 }
 
 // SetELR turns eligible leader replicas (KIP-966) on or off.
 func (k *Kafka) SetELR(on bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.elr = on
+	k.elrEnabled = on
 }
 
 // Dynamic returns a copy of the dynamic configs of a broker, registered or not.
 func (k *Kafka) Dynamic(id int32) map[string]string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return maps.Clone(k.dynamic[id])
+	return maps.Clone(k.dynamicConfigs[id])
 }
 
 // Defaults returns a copy of the cluster-wide dynamic configs.
 func (k *Kafka) Defaults() map[string]string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return maps.Clone(k.defaults)
+	return maps.Clone(k.defaultConfigs)
 }
 
 // SetDynamic sets a dynamic config on a broker, as an administrator would.
 func (k *Kafka) SetDynamic(id int32, name, value string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.set(id, name, value)
-	k.apply(id)
+	k.setDynamicConfig(id, name, value)
+	k.applyDynamicConfigs(id)
 }
 
-func (k *Kafka) set(id int32, name, value string) {
-	if k.dynamic[id] == nil {
-		k.dynamic[id] = map[string]string{}
+func (k *Kafka) setDynamicConfig(id int32, name, value string) {
+	if k.dynamicConfigs[id] == nil {
+		k.dynamicConfigs[id] = map[string]string{}
 	}
-	k.dynamic[id][name] = value
+	k.dynamicConfigs[id][name] = value
 }
 
 // ApplyNow applies the dynamic configs of all brokers.
@@ -233,20 +234,22 @@ func (k *Kafka) ApplyNow() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for id := range k.brokers {
-		k.apply(id)
+		k.applyDynamicConfigs(id)
 	}
 }
 
-func (k *Kafka) apply(id int32) { k.applied[id] = maps.Clone(k.dynamic[id]) }
+func (k *Kafka) applyDynamicConfigs(id int32) {
+	k.appliedConfigs[id] = maps.Clone(k.dynamicConfigs[id])
+}
 
-// Wrong describes each request that the fake received although the operator must never make it, such as unregistering a broker
-// that still runs, holds replicas or has dynamic configs.
+// Wrong returns the operator's mistakes: a message for each request that the operator must never have sent, such as
+// unregistering a broker that still runs, holds replicas or has dynamic configs.
 func (k *Kafka) Wrong() []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return slices.Clone(k.wrong)
+	return slices.Clone(k.mistakes)
 }
 
-func (k *Kafka) recordWrong(format string, args ...any) {
-	k.wrong = append(k.wrong, fmt.Sprintf(format, args...))
+func (k *Kafka) recordMistake(format string, args ...any) {
+	k.mistakes = append(k.mistakes, fmt.Sprintf(format, args...))
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Place puts a partition on brokers, as a manual assignment does.
+// Place creates or replaces a partition with the given replicas. All of them are in sync, and the first is the leader.
 func (k *Kafka) Place(topic string, partition int32, replicas ...int32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.place(topic, partition, replicas)
+	k.setPartition(topic, partition, replicas)
 }
 
-func (k *Kafka) place(topic string, partition int32, replicas []int32) {
-	k.remove(topic, partition)
+func (k *Kafka) setPartition(topic string, partition int32, replicas []int32) {
+	k.removePartition(topic, partition)
 	k.partitions = append(k.partitions, observed.Partition{
 		Topic: topic, ID: partition, Leader: replicas[0], Replicas: slices.Clone(replicas), InSync: slices.Clone(replicas),
 	})
@@ -27,33 +27,32 @@ func (k *Kafka) place(topic string, partition int32, replicas []int32) {
 	})
 }
 
-func (k *Kafka) remove(topic string, partition int32) {
+func (k *Kafka) removePartition(topic string, partition int32) {
 	k.partitions = slices.DeleteFunc(k.partitions, func(p observed.Partition) bool { return p.Topic == topic && p.ID == partition })
 }
 
-// Create creates a topic with one partition as CreateTopics does, on running brokers that accept
-// new replicas. It returns these brokers, or none if there are too few
-// (INVALID_REPLICATION_FACTOR).
-func (k *Kafka) Create(topic string, factor int) []int32 {
+// Create creates a topic with one partition. Like Kafka's CreateTopics, it uses only brokers that are running and not cordoned.
+// It returns the partition's replicas, or nil if there are too few such brokers (INVALID_REPLICATION_FACTOR in Kafka).
+func (k *Kafka) Create(topic string, replicationFactor int) []int32 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	var usable []int32
-	for _, id := range k.registered() {
+	for _, id := range k.registeredIDs() {
 		if k.brokers[id].running && !k.isCordoned(id) {
 			usable = append(usable, id)
 		}
 	}
-	if len(usable) < factor {
+	if len(usable) < replicationFactor {
 		return nil
 	}
 	start := len(k.partitions) % len(usable)
-	replicas := append(slices.Clone(usable[start:]), usable[:start]...)[:factor]
-	k.place(topic, 0, replicas)
+	replicas := append(slices.Clone(usable[start:]), usable[:start]...)[:replicationFactor]
+	k.setPartition(topic, 0, replicas)
 	return replicas
 }
 
 // Reassign starts to move a partition to other brokers.
-func (k *Kafka) Reassign(topic string, partition int32, to ...int32) {
+func (k *Kafka) Reassign(topic string, partition int32, targetReplicas ...int32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for i := range k.partitions {
@@ -62,17 +61,17 @@ func (k *Kafka) Reassign(topic string, partition int32, to ...int32) {
 			continue
 		}
 		p.Adding, p.Removing = nil, nil
-		for _, id := range to {
+		for _, id := range targetReplicas {
 			if !slices.Contains(p.Replicas, id) {
 				p.Adding = append(p.Adding, id)
 			}
 		}
 		for _, id := range p.Replicas {
-			if !slices.Contains(to, id) {
+			if !slices.Contains(targetReplicas, id) {
 				p.Removing = append(p.Removing, id)
 			}
 		}
-		p.Replicas = append(slices.Clone(to), p.Removing...)
+		p.Replicas = append(slices.Clone(targetReplicas), p.Removing...)
 	}
 }
 
@@ -87,7 +86,7 @@ func (k *Kafka) Drain(ids ...int32) {
 			if !slices.Contains(ids, r) {
 				continue
 			}
-			for _, other := range k.registered() {
+			for _, other := range k.registeredIDs() {
 				if k.brokers[other].running && !slices.Contains(ids, other) && !slices.Contains(replicas, other) {
 					replicas[i], changed = other, true
 					break
@@ -95,7 +94,7 @@ func (k *Kafka) Drain(ids ...int32) {
 			}
 		}
 		if changed {
-			k.place(p.Topic, p.ID, replicas)
+			k.setPartition(p.Topic, p.ID, replicas)
 		}
 	}
 }

@@ -19,21 +19,22 @@ import (
 // have an object's name, UID, resource version and a few labels. Use a labelled.Reader to read the full objects. Secrets are
 // cached only if certificates is true. If namespaces is nil, all namespaces are cached.
 func NewCache(mgr ctrl.Manager, namespaces map[string]cache.Config, certificates bool) (cache.Cache, error) {
-	ours, err := labels.NewRequirement(apiv1.LabelManagedBy, selection.Equals, []string{apiv1.FieldManager})
+	managedBySluice, err := labels.NewRequirement(apiv1.LabelManagedBy, selection.Equals, []string{apiv1.FieldManager})
 	if err != nil {
 		return nil, err
 	}
-	ofCluster, err := labels.NewRequirement(apiv1.LabelCluster, selection.Exists, nil)
+	hasClusterLabel, err := labels.NewRequirement(apiv1.LabelCluster, selection.Exists, nil)
 	if err != nil {
 		return nil, err
 	}
-	by := cache.ByObject{Label: labels.NewSelector().Add(*ours, *ofCluster), Transform: labelled.Stub}
+	stubsOnly := cache.ByObject{Label: labels.NewSelector().Add(*managedBySluice, *hasClusterLabel), Transform: labelled.Stub}
 	objects := map[client.Object]cache.ByObject{
-		&corev1.Pod{}: by, &corev1.ConfigMap{}: by, &corev1.PersistentVolumeClaim{}: by,
-		&corev1.Service{}: by, &policyv1.PodDisruptionBudget{}: by, &networkingv1.NetworkPolicy{}: by, &appsv1.ControllerRevision{}: by,
+		&corev1.Pod{}: stubsOnly, &corev1.ConfigMap{}: stubsOnly, &corev1.PersistentVolumeClaim{}: stubsOnly,
+		&corev1.Service{}: stubsOnly, &policyv1.PodDisruptionBudget{}: stubsOnly,
+		&networkingv1.NetworkPolicy{}: stubsOnly, &appsv1.ControllerRevision{}: stubsOnly,
 	}
 	if certificates {
-		objects[&corev1.Secret{}] = by
+		objects[&corev1.Secret{}] = stubsOnly
 	}
 	return cache.New(mgr.GetConfig(), cache.Options{
 		HTTPClient:        mgr.GetHTTPClient(),

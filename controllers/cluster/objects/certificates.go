@@ -27,7 +27,7 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 		return nil
 	}
 	var secrets corev1.SecretList
-	if err := r.Objects.List(ctx, &secrets, ofCluster(k)...); err != nil {
+	if err := r.Objects.List(ctx, &secrets, clusterListOptions(k)...); err != nil {
 		return fmt.Errorf("listing the Secrets of Kafka %s: %w", k, err)
 	}
 	// Secrets are recognized by their labels alone, because their owner may be a cert-manager resource.
@@ -35,7 +35,7 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 	for i := range secrets.Items {
 		s.Secrets[secrets.Items[i].Name] = &secrets.Items[i]
 	}
-	if err := r.readOtherSecrets(ctx, k, s); err != nil {
+	if err := r.readUncachedCASecrets(ctx, k, s); err != nil {
 		return err
 	}
 	installed, err := served.Serves(r.Mapper, served.CertManager)
@@ -46,7 +46,7 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 		return nil
 	}
 	var certificates certmanagerv1.CertificateList
-	err = r.Live.List(ctx, &certificates, ofCluster(k)...)
+	err = r.Live.List(ctx, &certificates, clusterListOptions(k)...)
 	if apierrors.IsNotFound(err) { // cert-manager was removed, but the REST mapper still remembers its kinds
 		s.NoCertManager = true
 		return nil
@@ -55,28 +55,30 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 		return fmt.Errorf("listing the Certificates of Kafka %s: %w", k, err)
 	}
 	var issuers certmanagerv1.IssuerList
-	if err := r.Live.List(ctx, &issuers, ofCluster(k)...); err != nil {
+	if err := r.Live.List(ctx, &issuers, clusterListOptions(k)...); err != nil {
 		return fmt.Errorf("listing the Issuers of Kafka %s: %w", k, err)
 	}
-	s.Certificates, s.Issuers = byName(certificates.Items, k.Name, false), byName(issuers.Items, k.Name, false)
+	s.Certificates, s.Issuers = indexByName(certificates.Items, k.Name, false), indexByName(issuers.Items, k.Name, false)
 	return nil
 }
 
-// readOtherSecrets reads the CA Secrets that Strimzi or the user created, and the CA of the user's issuer. An unrelated
-// Secret that merely has the name of one of the cluster's CAs is left out of s.Secrets, because the operator may overwrite
-// any Secret listed there.
-func (r Reader) readOtherSecrets(ctx context.Context, k types.NamespacedName, s *plan.State) error {
+// readUncachedCASecrets reads the CA Secrets that the cache lacks because Strimzi or the user created them. It also reads the
+// CA of the cert-manager issuer that the user configured, if any.
+//
+// An unrelated Secret that merely has the name of one of the cluster's CAs is left out of s.Secrets, because the operator may
+// overwrite any Secret listed there.
+func (r Reader) readUncachedCASecrets(ctx context.Context, k types.NamespacedName, s *plan.State) error {
 	for _, name := range clustercerts.NamesOfCAs(k.Name) {
 		if s.Secrets[name] != nil {
 			continue
 		}
-		secret, err := r.secret(ctx, k.Namespace, name)
+		secret, err := r.readSecret(ctx, k.Namespace, name)
 		if err != nil {
 			return err
 		}
 		switch {
 		case secret == nil:
-		case isStrimzisCA(secret, s.Kafka) || isOwnedBy(secret, s.Kafka):
+		case isStrimziStyleCA(secret, s.Kafka) || isOwnedBy(secret, s.Kafka):
 			s.Secrets[name] = secret
 		default:
 			s.UnreadSecrets = append(s.UnreadSecrets, name)
@@ -87,26 +89,27 @@ func (r Reader) readOtherSecrets(ctx context.Context, k types.NamespacedName, s 
 		return nil
 	}
 	var err error
-	s.IssuerCA, err = r.secret(ctx, k.Namespace, issuer.CASecret)
+	s.IssuerCA, err = r.readSecret(ctx, k.Namespace, issuer.CASecret)
 	return err
 }
 
-// isStrimzisCA reports whether a Secret with the name of one of Strimzi's CAs has the labels by which Strimzi finds it. A user
-// who brings their own CA sets only these labels, before creating the Kafka
-// (https://strimzi.io/docs/operators/latest/deploying#installing-your-own-ca-certificates-str), and a restore from a backup may
-// also create the Secret before the Kafka.
+// isStrimziStyleCA reports whether a Secret that is named like one of the cluster's CAs is one that Strimzi would use as that
+// CA. Like Strimzi, it goes by the labels strimzi.io/kind and strimzi.io/cluster. It does not require the Kafka as the owner,
+// because the Secret may be older than the Kafka. Users create their own CAs first
+// (https://strimzi.io/docs/operators/latest/deploying#installing-your-own-ca-certificates-str), and so may a restore from a
+// backup.
 //
 // The Secret must have no owner other than the Kafka. The exception is a CA that the Kafka's spec declares as provided by the
 // user. Sluice never writes such a Secret, so its owner may be a tool that copies it from a vault.
-func isStrimzisCA(secret *corev1.Secret, kafka *apiv1.Kafka) bool {
+func isStrimziStyleCA(secret *corev1.Secret, kafka *apiv1.Kafka) bool {
 	if secret.Labels[apiv1.LabelKind] != apiv1.KindKafka || secret.Labels[apiv1.LabelCluster] != kafka.Name {
 		return false
 	}
 	return !hasOtherOwner(secret, kafka) || clustercerts.DeclaresCA(kafka, secret.Name) && !slices.ContainsFunc(secret.OwnerReferences, isKafka)
 }
 
-// secret reads a Secret that no cache holds; nil if there is none.
-func (r Reader) secret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
+// readSecret reads a Secret from the API server. It returns nil if the Secret does not exist.
+func (r Reader) readSecret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
 	secret := &corev1.Secret{}
 	err := r.Live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, secret)
 	if apierrors.IsNotFound(err) {

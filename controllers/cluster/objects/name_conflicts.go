@@ -20,18 +20,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
+// An object that a cluster needs may have a name that is already in use. For example, the Kafka "a" with the pool "b-c" and the
+// Kafka "a-b" with the pool "c" both need a pod "a-b-c-0". This file detects such conflicts, so that Sluice never overwrites
+// somebody else's object, and describes them to the user.
+
 // errNameTaken reports that an object that the cluster needs exists and belongs to somebody else.
 var errNameTaken = errors.New("an object of this name exists and does not belong to the cluster")
 
-// ownerConflict describes who owns an object that does not belong to the cluster. It returns "" if the object does belong to
-// the cluster. An owner with the Kafka's name but another UID is the same Kafka before it was deleted and recreated.
+// describeOwnerConflict returns "" if an object belongs to the cluster. Otherwise, it describes who owns the object.
 //
-// PVCs that outlive their cluster have no owner. They are recognized by their labels alone, because they may have been restored
-// from a backup. Any other object without an owner belongs to the cluster only if Sluice wrote it, in which case it was left by
-// a Kafka that was deleted with --cascade=orphan. Whether Sluice wrote an object is decided by its labels and managedFields, or
-// by its labels alone for a cached object, which has no managedFields.
-func ownerConflict(o client.Object, cluster string) string {
-	owners, labelled := o.GetOwnerReferences(), o.GetLabels()[apiv1.LabelCluster]
+// An object with owners belongs to the cluster if one of them is a Kafka with the cluster's name. The UID is not compared,
+// because the Kafka may have been deleted and recreated.
+//
+// An object without an owner belongs to the cluster if Sluice wrote it and its cluster label matches. Examples are a PVC that
+// was retained after its cluster was deleted, and the objects of a Kafka that was deleted with --cascade=orphan.
+func describeOwnerConflict(o client.Object, cluster string) string {
+	owners, clusterLabel := o.GetOwnerReferences(), o.GetLabels()[apiv1.LabelCluster]
 	switch {
 	case slices.ContainsFunc(owners, func(r metav1.OwnerReference) bool { return isKafka(r) && r.Name == cluster }):
 		return ""
@@ -39,8 +43,8 @@ func ownerConflict(o client.Object, cluster string) string {
 		return fmt.Sprintf("belongs to %s %s", owners[0].Kind, owners[0].Name)
 	case !isWrittenBySluice(o):
 		return "has no owner and was not created by Sluice"
-	case labelled != cluster:
-		return "belongs to Kafka " + labelled
+	case clusterLabel != cluster:
+		return "belongs to Kafka " + clusterLabel
 	}
 	return ""
 }
@@ -52,49 +56,54 @@ func isKind(r metav1.OwnerReference, kind string) bool {
 	return err == nil && group.Group == apiv1.Group && r.Kind == kind
 }
 
+// isWrittenBySluice reports whether an object has one of Sluice's labels, and lists Sluice in its managedFields. The label
+// alone is enough for:
+//   - a PVC, which may have been restored from a backup;
+//   - a Secret, because cert-manager writes most Secrets;
+//   - an object without managedFields, such as a cached object.
 func isWrittenBySluice(o client.Object) bool {
 	labels, fields := o.GetLabels(), o.GetManagedFields()
 	if labels[apiv1.LabelManagedBy] != apiv1.FieldManager && labels[apiv1.LabelFacts] != "true" {
 		return false
 	}
 	switch o.(type) {
-	case *corev1.PersistentVolumeClaim, *corev1.Secret: // cert-manager writes most Secrets
+	case *corev1.PersistentVolumeClaim, *corev1.Secret:
 		return true
 	}
 	return len(fields) == 0 ||
 		slices.ContainsFunc(fields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == apiv1.FieldManager })
 }
 
-// createIfFree creates a missing object of the cluster, unless an object with that name belongs to somebody else: a
+// createIfNameIsFree creates a missing object of the cluster, unless an object with that name belongs to somebody else: a
 // server-side apply would take that object over. In that case it returns errNameTaken, and a condition names the owner. The
 // name is reserved during the call, because another cluster may be creating an object with the same name.
-func (w *Writer) createIfFree(ctx context.Context, change plan.Change, create func() error) error {
+func (w *Writer) createIfNameIsFree(ctx context.Context, change plan.Change, create func() error) error {
 	desired := change.Object
 	gvk, err := apiutil.GVKForObject(desired, w.client.Scheme())
 	if err != nil {
 		return err
 	}
 	name := gvk.Kind + " " + desired.GetNamespace() + "/" + desired.GetName()
-	if by, reserved := w.creating.LoadOrStore(name, w.kafka.Name); reserved {
-		w.conflicts.add(gvk.Kind, desired.GetName(), fmt.Sprintf("belongs to Kafka %s", by))
+	if otherCluster, reserved := w.reservedNames.LoadOrStore(name, w.kafka.Name); reserved {
+		w.conflicts.add(gvk.Kind, desired.GetName(), fmt.Sprintf("belongs to Kafka %s", otherCluster))
 		return errNameTaken
 	}
-	defer w.creating.Delete(name)
-	if err := w.checkName(ctx, desired.GetNamespace(), desired.GetName(), gvk, change); err != nil {
+	defer w.reservedNames.Delete(name)
+	if err := w.ensureNameIsUsable(ctx, desired.GetNamespace(), desired.GetName(), gvk, change); err != nil {
 		return err
 	}
 	if c, ok := desired.(*certmanagerv1.Certificate); ok {
 		// Check the name of the Certificate's Secret too, because cert-manager would overwrite an existing Secret.
-		if err := w.checkName(ctx, c.Namespace, c.Spec.SecretName, corev1.SchemeGroupVersion.WithKind("Secret"), change); err != nil {
+		if err := w.ensureNameIsUsable(ctx, c.Namespace, c.Spec.SecretName, corev1.SchemeGroupVersion.WithKind("Secret"), change); err != nil {
 			return err
 		}
 	}
 	return create()
 }
 
-// checkName returns errNameTaken unless the cluster may use a name. If the name belongs to a ConfigMap that Strimzi wrote
-// for the cluster, it deletes that ConfigMap.
-func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk schema.GroupVersionKind, c plan.Change) error {
+// ensureNameIsUsable returns errNameTaken unless the cluster may use a name. If the name belongs to a ConfigMap that Strimzi
+// wrote for the cluster, it deletes that ConfigMap.
+func (w *Writer) ensureNameIsUsable(ctx context.Context, namespace, name string, gvk schema.GroupVersionKind, c plan.Change) error {
 	// List by name instead of using Get, so that the operator needs no RBAC permission beyond the list permission of its
 	// caches.
 	list := &metav1.PartialObjectMetadataList{}
@@ -110,29 +119,29 @@ func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk sche
 			// Delete the ConfigMap, because a server-side apply would keep Strimzi's keys and owner reference in it.
 			return w.Delete(ctx, existing)
 		}
-		if whose := w.otherOwner(existing, c); whose != "" {
-			w.conflicts.add(gvk.Kind, name, whose)
+		if ownerDescription := w.describeForeignOwner(existing, c); ownerDescription != "" {
+			w.conflicts.add(gvk.Kind, name, ownerDescription)
 			return errNameTaken
 		}
 	}
 	return nil
 }
 
-// otherOwner is like ownerConflict, but also accepts the Secrets that cert-manager and the PVCs that Strimzi wrote for the
-// cluster.
-func (w *Writer) otherOwner(existing *metav1.PartialObjectMetadata, c plan.Change) string {
+// describeForeignOwner is like describeOwnerConflict, but two more kinds of objects count as the cluster's own: Secrets that
+// cert-manager wrote for the cluster, and PVCs that Strimzi wrote and that Sluice may take over.
+func (w *Writer) describeForeignOwner(existing *metav1.PartialObjectMetadata, c plan.Change) string {
 	switch {
-	case existing.Kind == "Secret" && isLabelled(existing, w.kafka.Name): // cert-manager wrote it
+	case existing.Kind == "Secret" && hasClusterLabels(existing, w.kafka.Name): // cert-manager wrote it
 		return ""
 	case existing.Kind != "PersistentVolumeClaim" || !isWrittenByStrimzi(existing, w.kafka):
-		return ownerConflict(existing, w.kafka.Name)
+		return describeOwnerConflict(existing, w.kafka.Name)
 	case mayAdopt(existing, w.kafka, c):
 		return ""
 	}
 	return fmt.Sprintf("is Strimzi's and older than this Kafka (if it is a disk of this cluster, annotate it with %s=%s)", apiv1.AnnotationClusterID, w.kafka.Status.ClusterID)
 }
 
-func isLabelled(o client.Object, cluster string) bool {
+func hasClusterLabels(o client.Object, cluster string) bool {
 	labels := o.GetLabels()
 	return labels[apiv1.LabelManagedBy] == apiv1.FieldManager && labels[apiv1.LabelCluster] == cluster
 }
@@ -145,16 +154,16 @@ func hasOtherOwner(o client.Object, kafka *apiv1.Kafka) bool {
 // nameConflicts collects the objects that have a name that the cluster needs, but belong to somebody else. It has a lock
 // because nodes are created concurrently.
 type nameConflicts struct {
-	mu      sync.Mutex
-	objects []string
+	mu           sync.Mutex
+	descriptions []string
 	// secrets are the names of the conflicting Secrets.
 	secrets []string
 }
 
-func (n *nameConflicts) add(kind, name, whose string) {
+func (n *nameConflicts) add(kind, name, ownerDescription string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.objects = append(n.objects, fmt.Sprintf("%s %s %s", kind, name, whose))
+	n.descriptions = append(n.descriptions, fmt.Sprintf("%s %s %s", kind, name, ownerDescription))
 	if kind == "Secret" {
 		n.secrets = append(n.secrets, name)
 	}
@@ -164,21 +173,22 @@ func (n *nameConflicts) add(kind, name, whose string) {
 func (n *nameConflicts) message(kafka *apiv1.Kafka) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if len(n.objects) == 0 {
+	if len(n.descriptions) == 0 {
 		return ""
 	}
-	slices.Sort(n.objects)
-	return "objects with names that this cluster needs already exist: " + strings.Join(n.objects, ", ") +
-		". Sluice does not change them: rename this Kafka or its node pool" + n.alternative(kafka)
+	slices.Sort(n.descriptions)
+	return "objects with names that this cluster needs already exist: " + strings.Join(n.descriptions, ", ") +
+		". Sluice does not change them: rename this Kafka or its node pool" + n.describeAlternative(kafka)
 }
 
-// alternative suggests what the user can do instead of renaming the Kafka. It never suggests deleting a Secret, which may
+// describeAlternative suggests what the user can do instead of renaming the Kafka. It never suggests deleting a Secret, which may
 // hold the only copy of a CA's key.
-func (n *nameConflicts) alternative(kafka *apiv1.Kafka) string {
-	cas := slices.DeleteFunc(clustercerts.NamesOfCAs(kafka.Name), func(name string) bool { return !slices.Contains(n.secrets, name) })
+func (n *nameConflicts) describeAlternative(kafka *apiv1.Kafka) string {
+	caSecrets := slices.DeleteFunc(clustercerts.NamesOfCAs(kafka.Name), func(name string) bool { return !slices.Contains(n.secrets, name) })
 	switch {
-	case len(cas) > 0:
-		return ", or, to use these Secrets as your own CA, set generateCertificateAuthority: false and run " + clustercerts.LabelCommand(kafka, cas)
+	case len(caSecrets) > 0:
+		return ", or, to use these Secrets as your own CA, set generateCertificateAuthority: false and run " +
+			clustercerts.LabelCommand(kafka, caSecrets)
 	case len(n.secrets) > 0:
 		return ", or give the objects other names"
 	}
@@ -187,7 +197,7 @@ func (n *nameConflicts) alternative(kafka *apiv1.Kafka) string {
 
 // IsOwn reports whether an existing object belongs to the cluster. If not, it records the conflict for TakenNames.
 func (w *Writer) IsOwn(kind string, o client.Object) bool {
-	owner := ownerConflict(o, w.kafka.Name)
+	owner := describeOwnerConflict(o, w.kafka.Name)
 	if owner != "" {
 		w.conflicts.add(kind, o.GetName(), owner)
 	}

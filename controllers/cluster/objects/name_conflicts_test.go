@@ -10,7 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestOwnerConflictDescribesWhoOwnsAForeignObject(t *testing.T) {
+func TestNameConflictMessageSaysWhoOwnsTheExistingObject(t *testing.T) {
 	yes := true
 	ours := map[string]string{apiv1.LabelCluster: "c", apiv1.LabelManagedBy: apiv1.FieldManager}
 	owned := func(kind, name string) []metav1.OwnerReference {
@@ -37,7 +37,7 @@ func TestOwnerConflictDescribesWhoOwnsAForeignObject(t *testing.T) {
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			if got := ownerConflict(tc.object, "c"); got != tc.want {
+			if got := describeOwnerConflict(tc.object, "c"); got != tc.want {
 				t.Errorf("it %q, want %q", got, tc.want)
 			}
 		})

@@ -25,18 +25,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
-// Reader reads clusters from Kubernetes: through caches or from the API server.
+// Reader reads the Kubernetes objects of Kafka clusters. Depending on its clients, it reads from caches or from the API server.
 type Reader struct {
 	// Resources reads the custom resources of Strimzi's API, and Objects reads the objects that the operator creates for a
 	// cluster.
 	Resources, Objects client.Reader
-	// Live reads objects that are not cached from the API server.
+	// Live always reads from the API server. It is used for objects that no cache holds.
 	Live client.Reader
 	// Mapper has the kinds that the API server serves.
 	Mapper meta.RESTMapper
 	// Certificates permits reading Secrets and cert-manager's resources.
 	Certificates bool
-	// Namespaced is set if the operator may not read Kubernetes nodes.
+	// Namespaced is true if the operator has permissions only within namespaces, and so cannot read Kubernetes Nodes.
 	Namespaced bool
 }
 
@@ -76,15 +76,16 @@ func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, e
 	if s.Pools, err = r.Pools(ctx, k); err != nil {
 		return nil, err
 	}
+	// Set aside the pools that have this cluster's label, but whose status has the ID of another Kafka cluster.
 	s.Pools = slices.DeleteFunc(s.Pools, func(p *apiv1.KafkaNodePool) bool {
 		id := p.Status.ClusterID
-		other := id != "" && kafka.Status.ClusterID != "" && id != kafka.Status.ClusterID
-		if other {
+		ofOtherCluster := id != "" && kafka.Status.ClusterID != "" && id != kafka.Status.ClusterID
+		if ofOtherCluster {
 			s.OtherPools = append(s.OtherPools, p.Name)
 		}
-		return other
+		return ofOtherCluster
 	})
-	if s.Rebalances, err = r.rebalances(ctx, k.Namespace); err != nil {
+	if s.Rebalances, err = r.listRebalances(ctx, k.Namespace); err != nil {
 		return nil, err
 	}
 	if err := r.readObjects(ctx, k, s); err != nil {
@@ -93,14 +94,15 @@ func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, e
 	if err := r.readCertificates(ctx, k, s); err != nil {
 		return nil, err
 	}
-	if err := r.readStrimzi(ctx, k, s); err != nil {
+	if err := r.readStrimziObjects(ctx, k, s); err != nil {
 		return nil, err
 	}
-	return s, errors.Join(r.readRacks(ctx, s), r.readNodeAddresses(ctx, s), r.readCordonedMachines(ctx, s), r.readMetricsRules(ctx, s), r.readListenerSecrets(ctx, s))
+	return s, errors.Join(r.readRacks(ctx, s), r.readNodeAddresses(ctx, s), r.readCordonedNodes(ctx, s),
+		r.readMetricsRules(ctx, s), r.readListenerSecrets(ctx, s))
 }
 
-// readStrimzi reads what Strimzi has created for the cluster.
-func (r Reader) readStrimzi(ctx context.Context, k types.NamespacedName, s *plan.State) (err error) {
+// readStrimziObjects reads what Strimzi has created for the cluster.
+func (r Reader) readStrimziObjects(ctx context.Context, k types.NamespacedName, s *plan.State) (err error) {
 	if s.PodSets, err = podsets.Of(ctx, r.Mapper, r.Live, k); err != nil {
 		return err
 	}
@@ -115,7 +117,7 @@ func (r Reader) readStrimzi(ctx context.Context, k types.NamespacedName, s *plan
 	return err
 }
 
-func (r Reader) rebalances(ctx context.Context, namespace string) ([]*apiv1.KafkaRebalance, error) {
+func (r Reader) listRebalances(ctx context.Context, namespace string) ([]*apiv1.KafkaRebalance, error) {
 	var list apiv1.KafkaRebalanceList
 	if err := r.Resources.List(ctx, &list, client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("listing the KafkaRebalances in namespace %s: %w", namespace, err)
@@ -133,63 +135,63 @@ func (r Reader) readObjects(ctx context.Context, k types.NamespacedName, s *plan
 	var (
 		pods       corev1.PodList
 		configMaps corev1.ConfigMapList
-		claims     corev1.PersistentVolumeClaimList
+		pvcs       corev1.PersistentVolumeClaimList
 		services   corev1.ServiceList
-		budgets    policyv1.PodDisruptionBudgetList
+		pdbs       policyv1.PodDisruptionBudgetList
 		policies   networkingv1.NetworkPolicyList
 		revisions  appsv1.ControllerRevisionList
 	)
-	for what, list := range map[string]client.ObjectList{
-		"pods": &pods, "ConfigMaps": &configMaps, "PersistentVolumeClaims": &claims, "Services": &services,
-		"PodDisruptionBudgets": &budgets, "NetworkPolicies": &policies, "ControllerRevisions": &revisions,
+	for kind, list := range map[string]client.ObjectList{
+		"pods": &pods, "ConfigMaps": &configMaps, "PersistentVolumeClaims": &pvcs, "Services": &services,
+		"PodDisruptionBudgets": &pdbs, "NetworkPolicies": &policies, "ControllerRevisions": &revisions,
 	} {
-		if err := r.Objects.List(ctx, list, ofCluster(k)...); err != nil {
-			return fmt.Errorf("listing the %s of Kafka %s: %w", what, k, err)
+		if err := r.Objects.List(ctx, list, clusterListOptions(k)...); err != nil {
+			return fmt.Errorf("listing the %s of Kafka %s: %w", kind, k, err)
 		}
 	}
-	s.Pods = byName(pods.Items, k.Name, true)
-	s.Claims = byName(claims.Items, k.Name, true)
-	s.ConfigMaps = byName(configMaps.Items, k.Name, true)
-	s.Services = byName(services.Items, k.Name, false)
-	s.Budgets = byName(budgets.Items, k.Name, false)
-	s.Policies = byName(policies.Items, k.Name, false)
-	s.Trust = byName(configMaps.Items, k.Name, false)[brokerpod.TrustConfigMapName(k.Name)]
+	s.Pods = indexByName(pods.Items, k.Name, true)
+	s.Claims = indexByName(pvcs.Items, k.Name, true)
+	s.ConfigMaps = indexByName(configMaps.Items, k.Name, true)
+	s.Services = indexByName(services.Items, k.Name, false)
+	s.Budgets = indexByName(pdbs.Items, k.Name, false)
+	s.Policies = indexByName(policies.Items, k.Name, false)
+	s.Trust = indexByName(configMaps.Items, k.Name, false)[brokerpod.TrustConfigMapName(k.Name)]
 	s.SetRevisions(revisions.Items)
 	s.RestoreRevisions()
 	// The "facts" ConfigMap, in which the operator publishes Kafka's observed state for the admission webhooks, is read by
 	// name. The lists above do not find it, because it has a label of its own instead of the cluster's labels.
-	published := &corev1.ConfigMap{}
-	err := r.Live.Get(ctx, types.NamespacedName{Namespace: k.Namespace, Name: facts.Name(k.Name)}, published)
+	factsConfigMap := &corev1.ConfigMap{}
+	err := r.Live.Get(ctx, types.NamespacedName{Namespace: k.Namespace, Name: facts.Name(k.Name)}, factsConfigMap)
 	if err == nil {
-		s.Facts = published
+		s.Facts = factsConfigMap
 	}
 	return client.IgnoreNotFound(err)
 }
 
-// ofCluster selects the objects that the operator created for a cluster.
-func ofCluster(k types.NamespacedName) []client.ListOption {
+// clusterListOptions selects the objects that the operator created for a cluster.
+func clusterListOptions(k types.NamespacedName) []client.ListOption {
 	return []client.ListOption{client.InNamespace(k.Namespace), client.MatchingLabels{apiv1.LabelCluster: k.Name, apiv1.LabelManagedBy: apiv1.FieldManager}}
 }
 
-// byName indexes the objects that belong to a cluster by name. If ofNodes is true, it keeps only the objects of Kafka nodes,
-// which have a pool label.
-func byName[T any, P interface {
+// indexByName returns the objects that belong to a cluster, by name. If onlyNodeObjects is true, it keeps only the objects of
+// individual Kafka nodes, which have a pool label.
+func indexByName[T any, P interface {
 	*T
 	client.Object
-}](items []T, cluster string, ofNodes bool) map[string]P {
+}](items []T, cluster string, onlyNodeObjects bool) map[string]P {
 	objects := make(map[string]P, len(items))
 	for i := range items {
 		o := P(&items[i])
-		if (!ofNodes || o.GetLabels()[apiv1.LabelPoolName] != "") && ownerConflict(o, cluster) == "" {
+		if (!onlyNodeObjects || o.GetLabels()[apiv1.LabelPoolName] != "") && describeOwnerConflict(o, cluster) == "" {
 			objects[o.GetName()] = o
 		}
 	}
 	return objects
 }
 
-// readRacks reads the rack label of each Kubernetes node that runs a pod whose ConfigMap has no rack yet. A Kubernetes node
-// without that label yields an empty rack, because the pod's container does not start until some rack is written to its
-// ConfigMap.
+// readRacks finds the racks of newly scheduled pods, whose ConfigMaps have no rack yet. A pod's rack is the value of the
+// topology label of its Kubernetes Node. If the Node lacks that label, the rack is recorded as "" rather than left out, because
+// the pod's container does not start until a rack, even an empty one, is written to its ConfigMap.
 func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 	rackKey := brokerpod.RackKey(brokerpod.Input{Kafka: s.Kafka})
 	if rackKey == "" || s.RacksUnreadable {
@@ -217,10 +219,10 @@ func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 	return nil
 }
 
-// AutoRebalances returns the KafkaRebalances that this operator created when a cluster was scaled. Those that Strimzi
-// creates have the same names and finalizer, but no owner.
+// AutoRebalances returns the KafkaRebalances that Sluice created when a cluster was scaled. They are recognized by their owner,
+// the Kafka. Strimzi's automatic KafkaRebalances have the same names and finalizer, but no owner.
 func (r Reader) AutoRebalances(ctx context.Context, k types.NamespacedName) ([]*apiv1.KafkaRebalance, error) {
-	rebalances, err := r.rebalances(ctx, k.Namespace)
+	rebalances, err := r.listRebalances(ctx, k.Namespace)
 	return slices.DeleteFunc(rebalances, func(rebalance *apiv1.KafkaRebalance) bool {
 		owner := metav1.GetControllerOf(rebalance)
 		return owner == nil || !isKafka(*owner) || owner.Name != k.Name || !controllerutil.ContainsFinalizer(rebalance, apiv1.FinalizerAutoRebalance)

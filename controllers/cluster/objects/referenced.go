@@ -16,10 +16,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// The objects that this file reads do not belong to the operator and are not watched. A change to one of them takes effect
-// at the next resync.
+// This file reads objects that a cluster depends on, but that do not belong to the operator: Kubernetes Nodes, and the user's
+// ConfigMaps and Secrets. They are not watched, so a change to one of them takes effect at the next periodic reconciliation.
 
-// readNodeAddresses reads the addresses of the Kubernetes nodes whose brokers advertise them on a node port listener.
+// readNodeAddresses reads the addresses of the Kubernetes Nodes that run brokers with a NodePort listener. Such a broker
+// advertises the address of its Node.
 func (r Reader) readNodeAddresses(ctx context.Context, s *plan.State) error {
 	s.NodeAddresses = map[string][]corev1.NodeAddress{}
 	for _, pod := range s.Pods {
@@ -36,9 +37,9 @@ func (r Reader) readNodeAddresses(ctx context.Context, s *plan.State) error {
 	return nil
 }
 
-// readCordonedMachines finds the Kubernetes nodes that are cordoned, as they are during a drain. It reads Nodes only if a
-// cordon keeps a pod from being scheduled.
-func (r Reader) readCordonedMachines(ctx context.Context, s *plan.State) error {
+// readCordonedNodes finds out which of the Kubernetes Nodes that run the cluster's pods are cordoned, as they are during
+// kubectl drain. It reads Nodes only if a cordon keeps one of the pods from being scheduled.
+func (r Reader) readCordonedNodes(ctx context.Context, s *plan.State) error {
 	if r.Namespaced || !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), isBlockedByCordon) {
 		return nil
 	}
@@ -68,7 +69,7 @@ func isBlockedByCordon(pod *corev1.Pod) bool {
 // readMetricsRules reads the user's ConfigMap with the rules of the metrics exporter, if the Kafka names one and it exists.
 func (r Reader) readMetricsRules(ctx context.Context, s *plan.State) error {
 	name := brokerpod.MetricsOf(s.Kafka).ValueFrom.Rules.Name
-	if !isObjectName(name) {
+	if !isValidObjectName(name) {
 		return nil
 	}
 	rules := &corev1.ConfigMap{}
@@ -84,15 +85,15 @@ func (r Reader) readListenerSecrets(ctx context.Context, s *plan.State) (err err
 	s.ListenerSecrets = map[string]*corev1.Secret{}
 	for _, l := range brokerconfig.Listeners(s.Kafka) {
 		source := brokerconfig.ConfigurationOf(l).Certificate
-		if source == nil || !r.Certificates || !isObjectName(source.SecretName) {
+		if source == nil || !r.Certificates || !isValidObjectName(source.SecretName) {
 			continue
 		}
-		if s.ListenerSecrets[source.SecretName], err = r.secret(ctx, s.Kafka.Namespace, source.SecretName); err != nil {
+		if s.ListenerSecrets[source.SecretName], err = r.readSecret(ctx, s.Kafka.Namespace, source.SecretName); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// isObjectName reports whether a name is valid. A request for an invalid name would fail and stop the whole reconciliation.
-func isObjectName(name string) bool { return len(validation.IsDNS1123Subdomain(name)) == 0 }
+// isValidObjectName reports whether a name is valid. A request for an invalid name would fail and stop the whole reconciliation.
+func isValidObjectName(name string) bool { return len(validation.IsDNS1123Subdomain(name)) == 0 }

@@ -21,13 +21,13 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-// Writers holds the state that the Writers of all clusters share.
+// Writers creates a Writer for each cluster (see For), and holds the state that they all share.
 type Writers struct {
 	client client.Client
-	// live reads objects that are not cached from the API server.
+	// live reads from the API server, bypassing the caches.
 	live client.Reader
-	// creating maps the name of each object that is being created to the name of its cluster.
-	creating sync.Map
+	// reservedNames maps the name of each object that is being created to the name of its cluster.
+	reservedNames sync.Map
 }
 
 // NewWriters returns writers that share a client, and a reader of the API server.
@@ -85,8 +85,8 @@ func (w *Writer) Delete(ctx context.Context, o client.Object) error {
 	return client.IgnoreNotFound(w.client.Delete(ctx, o, client.Preconditions{UID: &uid}))
 }
 
-// Evict evicts the pod that was read, but not a later pod with the same name. The eviction can be refused by a user's PDB,
-// or by the cluster's own PDB, which also counts pods that others evict.
+// Evict evicts the pod that was read, but not a later pod with the same name. A user's PodDisruptionBudget (PDB) can refuse the
+// eviction. So can the cluster's own PDB, for example if a Kubernetes node drain has just evicted another pod.
 func (w *Writer) Evict(ctx context.Context, pod *corev1.Pod, opts ...client.SubResourceCreateOption) error {
 	return client.IgnoreNotFound(w.client.SubResource("eviction").Create(ctx, pod, &policyv1.Eviction{
 		ObjectMeta:    metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name},
@@ -104,7 +104,8 @@ func (w *Writer) ChangeAll(ctx context.Context, changes []plan.Change) error {
 	return nil
 }
 
-// Change makes one change of the plan.
+// Change creates, applies, patches or deletes one object, as c says. Before it writes a new object, it checks that no object of
+// that name belongs to somebody else.
 func (w *Writer) Change(ctx context.Context, c plan.Change) error {
 	kind := strings.TrimPrefix(fmt.Sprintf("%T", c.Object), "*")
 	kind = kind[strings.LastIndex(kind, ".")+1:]
@@ -122,7 +123,7 @@ func (w *Writer) Change(ctx context.Context, c plan.Change) error {
 	}
 	var err error
 	if c.Live == nil && c.Verb != plan.Remove {
-		err = w.createIfFree(ctx, c, write)
+		err = w.createIfNameIsFree(ctx, c, write)
 	} else {
 		err = write()
 	}

@@ -15,9 +15,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// ReadClosedBrokers adds the objects that moves.Policy.Closed needs to a policy that already has its Kafka. If Sluice runs the
-// cluster, that is the ConfigMap in which the cluster controller publishes the state of the brokers (see package facts).
-// Otherwise, these are the KafkaNodePools.
+// ReadClosedBrokers reads the Kubernetes objects that show which brokers are "closed", which means that they must not get new
+// replicas. It stores the objects in policy, for moves.Policy.Closed to evaluate. policy.Kafka must already be set.
+//
+//   - If Sluice runs the cluster, it reads the "facts" ConfigMap, in which the cluster controller publishes the state of the
+//     brokers.
+//   - Otherwise, it reads the KafkaNodePools, which show the brokers that Strimzi is removing.
 //
 // The reader must bypass the cache, because a replica placed on a broker that was just cordoned would have to move again.
 func ReadClosedBrokers(ctx context.Context, live client.Reader, policy *moves.Policy) (err error) {
@@ -26,10 +29,10 @@ func ReadClosedBrokers(ctx context.Context, live client.Reader, policy *moves.Po
 		return err
 	}
 	key := types.NamespacedName{Namespace: policy.Kafka.Namespace, Name: facts.Name(policy.Kafka.Name)}
-	published := &corev1.ConfigMap{}
-	switch err := live.Get(ctx, key, published); {
+	factsConfigMap := &corev1.ConfigMap{}
+	switch err := live.Get(ctx, key, factsConfigMap); {
 	case err == nil:
-		policy.Facts = published
+		policy.Facts = factsConfigMap
 	case client.IgnoreNotFound(err) != nil:
 		return fmt.Errorf("reading ConfigMap %s: %w", key, err)
 	}
@@ -37,9 +40,9 @@ func ReadClosedBrokers(ctx context.Context, live client.Reader, policy *moves.Po
 }
 
 // NodePools lists the KafkaNodePools of a Kafka.
-func NodePools(ctx context.Context, from client.Reader, kafka *apiv1.Kafka) ([]*apiv1.KafkaNodePool, error) {
+func NodePools(ctx context.Context, reader client.Reader, kafka *apiv1.Kafka) ([]*apiv1.KafkaNodePool, error) {
 	var list apiv1.KafkaNodePoolList
-	if err := from.List(ctx, &list, client.InNamespace(kafka.Namespace), client.MatchingLabels{apiv1.LabelCluster: kafka.Name}); err != nil {
+	if err := reader.List(ctx, &list, client.InNamespace(kafka.Namespace), client.MatchingLabels{apiv1.LabelCluster: kafka.Name}); err != nil {
 		return nil, fmt.Errorf("listing the KafkaNodePools of Kafka %s: %w", kafka.Name, err)
 	}
 	var pools []*apiv1.KafkaNodePool
