@@ -14,7 +14,7 @@ import (
 
 const configurationPage = "docs/reference/configuration.md"
 
-func TestConfigurationPageHasEveryFlag(t *testing.T) {
+func TestConfigurationPageListsEveryOperatorFlag(t *testing.T) {
 	inCode, onPage := sets.New[string](), sets.New[string]()
 	opts, flags := options.Default(), pflag.NewFlagSet("operator", pflag.ContinueOnError)
 	opts.AddFlags(flags)

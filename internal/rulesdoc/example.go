@@ -21,10 +21,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// example is the parsed example file of a rule. Each YAML document in the file begins with a comment that
+// example is the parsed example file of a validation rule. Each YAML document in the file begins with a comment that
 // names the role of the document. Several documents can have the same comment:
 //
-//	policies          the policies of the organization
+//	policies          the rules for topics that an organization has defined itself
 //	existing          another object that already exists
 //	before            the object before the update
 //	refused           the object that the rule refuses
@@ -35,69 +35,69 @@ import (
 //	fixed             the object after the fix
 //	written           the object of a common mistake
 //
-// Examples omit the fields that do not matter to the rule, and the method complete adds the required ones.
+// Examples omit the fields that do not matter to the rule, and parseWithDefaults adds the required ones.
 type example struct {
-	rule, policies   string
-	existing, before string
-	// kind is the kind of the object that the rule refuses to delete. It is set only in an example of a deletion.
-	kind string
-	// wrong is the object that the rule refuses or warns about.
-	wrong, fixed      string
-	refused, deletion bool
-	// noCertManager reports that cert-manager is not installed.
+	ruleName, policiesYAML   string
+	existingYAML, beforeYAML string
+	// deletedKind is the kind of the object that the rule refuses to delete. It is set only if isDeletion is true.
+	deletedKind string
+	// faultyYAML is the object that the rule refuses or warns about.
+	faultyYAML, fixedYAML string
+	isRefused, isDeletion bool
+	// noCertManager is true if the example assumes that cert-manager is not installed.
 	noCertManager bool
-	// mistake reports that the example is for the page "Common mistakes" rather than for a rule. Such an example has no fixed
-	// object.
-	mistake bool
+	// isCommonMistake is true if the example is for the page "Common mistakes" rather than for a rule. Such an example has no
+	// fixed object.
+	isCommonMistake bool
 }
 
-func parse(d rule.Description) (example, error) {
-	e := example{rule: d.Name}
+func parseExample(d rule.Description) (example, error) {
+	e := example{ruleName: d.Name}
 	for document := range strings.SplitSeq(d.Example, "---\n") {
 		comment, text, _ := strings.Cut(document, "\n")
 		switch comment {
 		case "# policies":
-			e.policies = text
+			e.policiesYAML = text
 		case "# existing":
-			add(&e.existing, text)
+			appendDocument(&e.existingYAML, text)
 		case "# before":
-			e.before = text
+			e.beforeYAML = text
 		case "# refused", "# refused deletion", "# refused without cert-manager", "# warned":
-			add(&e.wrong, text)
-			e.refused, e.deletion = comment != "# warned", comment == "# refused deletion"
-			if e.deletion {
-				e.kind = d.Kinds[0]
+			appendDocument(&e.faultyYAML, text)
+			e.isRefused, e.isDeletion = comment != "# warned", comment == "# refused deletion"
+			if e.isDeletion {
+				e.deletedKind = d.Kinds[0]
 			}
 			e.noCertManager = comment == "# refused without cert-manager"
 		case "# written":
-			add(&e.wrong, text)
-			e.mistake = true
+			appendDocument(&e.faultyYAML, text)
+			e.isCommonMistake = true
 		case "# fixed":
-			add(&e.fixed, text)
+			appendDocument(&e.fixedYAML, text)
 		default:
 			return e, fmt.Errorf("the example of rule %s has a document that begins with %q", d.Name, comment)
 		}
 	}
-	if e.wrong == "" || e.fixed == "" && !e.mistake {
+	if e.faultyYAML == "" || e.fixedYAML == "" && !e.isCommonMistake {
 		return e, fmt.Errorf("the example of rule %s has no object that is refused or warned of, or no fix", d.Name)
 	}
 	return e, nil
 }
 
-// add appends a document to a string of YAML documents.
-func add(to *string, document string) {
-	if *to != "" {
-		*to += "---\n"
+// appendDocument appends a document to a string of YAML documents.
+func appendDocument(documents *string, document string) {
+	if *documents != "" {
+		*documents += "---\n"
 	}
-	*to += document
+	*documents += document
 }
 
-// complete adds the fields that examples omit: apiVersion, the name and the cluster label. It does not add the
-// label if the rule is about a missing label.
-func (e example) complete(text string) (map[string]any, error) {
+// parseWithDefaults parses one YAML document, and adds the fields that examples omit: apiVersion, the name and the cluster
+// label. It does not add the label if the rule is about a missing label.
+func (e example) parseWithDefaults(text string) (map[string]any, error) {
 	var o map[string]any
 	if err := yaml.UnmarshalStrict([]byte(text), &o); err != nil {
-		return nil, fmt.Errorf("reading the example of rule %s: %w", e.rule, err)
+		return nil, fmt.Errorf("reading the example of rule %s: %w", e.ruleName, err)
 	}
 	meta, _ := o["metadata"].(map[string]any)
 	if meta == nil {
@@ -111,7 +111,7 @@ func (e example) complete(text string) (map[string]any, error) {
 	case apiv1.KindKafka:
 		name = "my-cluster"
 	default:
-		if meta["labels"] == nil && !strings.HasSuffix(e.rule, "-label-missing") {
+		if meta["labels"] == nil && !strings.HasSuffix(e.ruleName, "-label-missing") {
 			meta["labels"] = map[string]any{apiv1.LabelCluster: "my-cluster"}
 		}
 	}
@@ -122,20 +122,20 @@ func (e example) complete(text string) (map[string]any, error) {
 	return o, nil
 }
 
-// documents splits the text into YAML documents, and completes each document.
-func (e example) documents(text string) ([][]byte, error) {
+// documentsWithDefaults splits the text into YAML documents, and adds the omitted fields to each document.
+func (e example) documentsWithDefaults(text string) ([][]byte, error) {
 	var all [][]byte
 	for part := range strings.SplitSeq(text, "---\n") {
 		if part == "" {
 			continue
 		}
-		o, err := e.complete(part)
+		o, err := e.parseWithDefaults(part)
 		if err != nil {
 			return nil, err
 		}
 		raw, err := yaml.Marshal(o)
 		if err != nil {
-			return nil, fmt.Errorf("writing the example of rule %s: %w", e.rule, err)
+			return nil, fmt.Errorf("writing the example of rule %s: %w", e.ruleName, err)
 		}
 		all = append(all, raw)
 	}
@@ -148,15 +148,16 @@ const (
 	exampleFile  = "example.yaml"
 )
 
-// validate returns the messages for the given object, which is either e.wrong or e.fixed.
+// validate runs the checks of `sluice validate` on an object, and returns the messages about it. object is either
+// e.faultyYAML or e.fixedYAML.
 func (e example) validate(ctx context.Context, object string, opts rule.Options) ([]validate.Message, error) {
-	if e.deletion {
+	if e.isDeletion {
 		return e.validateDeletion(object)
 	}
 	if e.noCertManager {
 		opts.NoCertificates = rule.NoCertManager
 	}
-	policies, err := policy.Parse(e.rule, strings.NewReader(cmp.Or(e.policies, "policies: []")))
+	policies, err := policy.Parse(e.ruleName, strings.NewReader(cmp.Or(e.policiesYAML, "policies: []")))
 	if err != nil {
 		return nil, err
 	}
@@ -165,10 +166,10 @@ func (e example) validate(ctx context.Context, object string, opts rule.Options)
 		to         *[]validate.File
 		name, text string
 	}{
-		{&req.Files, existingFile, e.existing}, {&req.Files, exampleFile, object},
-		{&req.Old, existingFile, e.existing}, {&req.Old, exampleFile, e.before},
+		{&req.Files, existingFile, e.existingYAML}, {&req.Files, exampleFile, object},
+		{&req.Old, existingFile, e.existingYAML}, {&req.Old, exampleFile, e.beforeYAML},
 	} {
-		documents, err := e.documents(part.text)
+		documents, err := e.documentsWithDefaults(part.text)
 		if err != nil {
 			return nil, err
 		}
@@ -186,17 +187,18 @@ func (e example) validate(ctx context.Context, object string, opts rule.Options)
 	var messages []validate.Message
 	for _, m := range report.Messages {
 		// Examples leave out the fields that do not matter, even if the schema requires them.
-		if m.File == exampleFile && (m.Rule != "field-required" || e.rule == m.Rule) {
+		if m.File == exampleFile && (m.Rule != "field-required" || e.ruleName == m.Rule) {
 			messages = append(messages, m)
 		}
 	}
 	return messages, nil
 }
 
-// validateDeletion validates a deletion as the webhook does. The given object replaces the example's object of the
-// same kind, so a fix can change either the deleted object or a related object.
+// validateDeletion validates a deletion as the webhook does. It loads the existing objects, the faulty object and then the given
+// object. A later object replaces an earlier object of the same kind, so a fix can change either the deleted object or a related
+// object.
 func (e example) validateDeletion(object string) ([]validate.Message, error) {
-	documents, err := e.documents(e.existing + "---\n" + e.wrong + "---\n" + object)
+	documents, err := e.documentsWithDefaults(e.existingYAML + "---\n" + e.faultyYAML + "---\n" + object)
 	if err != nil {
 		return nil, err
 	}
@@ -205,22 +207,23 @@ func (e example) validateDeletion(object string) ([]validate.Message, error) {
 	for _, raw := range documents {
 		kind, stored, err := addRelated(&related, raw)
 		if err != nil {
-			return nil, fmt.Errorf("reading the example of rule %s: %w", e.rule, err)
+			return nil, fmt.Errorf("reading the example of rule %s: %w", e.ruleName, err)
 		}
-		if kind == e.kind {
+		if kind == e.deletedKind {
 			deleted = stored
 		}
 	}
 	var messages []validate.Message
 	for _, f := range validation.ValidateDeletion(deleted, related).Refusals {
 		messages = append(messages, validate.Message{
-			File: exampleFile, Severity: validate.Error, Kind: e.kind, Rule: f.Rule, Path: f.Path.String(), Text: f.Text(),
+			File: exampleFile, Severity: validate.Error, Kind: e.deletedKind, Rule: f.Rule, Path: f.Path.String(), Text: f.Text(),
 		})
 	}
 	return messages, nil
 }
 
-// addRelated decodes a document, and stores the object in the field of related for its kind.
+// addRelated decodes a YAML document, and stores the object in the matching field of related. A ConfigMap is decoded as the
+// observed state of the Kafka cluster (the "facts"), which the operator publishes in that form.
 func addRelated(related *rule.Related, raw []byte) (kind string, object metav1.Object, err error) {
 	metadata := &metav1.PartialObjectMetadata{}
 	if err := yaml.Unmarshal(raw, metadata); err != nil {

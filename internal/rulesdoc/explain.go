@@ -13,6 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file produces the output of `sluice explain`, which lists the validation rules or prints the documentation of one rule.
+
 // allRules returns the admission rules and the rules that only sluice validate has, sorted by name.
 func allRules() []rule.Description {
 	all := slices.Concat(validation.Rules(), validate.OwnRules())
@@ -33,7 +35,7 @@ func List() string {
 	var page words.Page
 	for _, d := range allRules() {
 		page.Paragraph("", d.Name)
-		page.Paragraph("    ", plain(strings.SplitAfter(d.Summary, ". ")[0]))
+		page.Paragraph("    ", toPlainText(strings.SplitAfter(d.Summary, ". ")[0]))
 	}
 	return page.String()
 }
@@ -46,13 +48,13 @@ func Explain(ctx context.Context, name string) (string, error) {
 		case d.Name != name:
 			continue
 		case pageOf(d) == validatePage:
-			return forTerminal(validateSection(d), addressOf(d)), nil
+			return formatForTerminal(renderValidateOnlySection(d), sectionLink(d)), nil
 		}
-		e, err := newEntry(ctx, d)
+		e, err := newRuleEntry(ctx, d)
 		if err != nil {
 			return "", err
 		}
-		return forTerminal(e.section(scope(d)), addressOf(d)), nil
+		return formatForTerminal(e.renderSection(describeScope(d)), sectionLink(d)), nil
 	}
 	if similar := words.Suggestions(name, Names()); len(similar) > 0 {
 		similar = similar[:min(len(similar), words.Few)]

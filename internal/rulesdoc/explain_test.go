@@ -14,7 +14,7 @@ func TestEveryRuleIsIndexedAndExplainedInPlainText(t *testing.T) {
 	index := read(t, "docs/reference/rules.md")
 	for _, d := range allRules() {
 		text, err := Explain(t.Context(), d.Name)
-		if err != nil || !strings.HasPrefix(text, d.Name+"\n") || !strings.Contains(index, "(rules/"+addressOf(d)+")") {
+		if err != nil || !strings.HasPrefix(text, d.Name+"\n") || !strings.Contains(index, "(rules/"+sectionLink(d)+")") {
 			t.Errorf("%s is not in the index, or is explained as %q, %v", d.Name, text, err)
 		}
 		body, links, _ := strings.Cut(text, "\nDocumentation:\n")
@@ -32,7 +32,7 @@ func TestEveryRuleIsIndexedAndExplainedInPlainText(t *testing.T) {
 	}
 }
 
-func TestSluiceExplainKnowsEveryRuleThatOnlySluiceValidateChecks(t *testing.T) {
+func TestEveryRuleSpecificToTheValidateCommandHasAnExplanation(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../cli/validate/*.go")
 	if err != nil || len(files) == 0 {

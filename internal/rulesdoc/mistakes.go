@@ -14,12 +14,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// mistake is a faulty manifest that someone really wrote. Its file begins with comments that describe the mistake in Markdown
-// and say where it was reported. The rest has the format of a rule's example (see example), with the faulty object under the
-// comment "# written". what is the description from the first comment.
+// mistake is an entry of the manual's page "Common mistakes": a faulty manifest that someone really wrote.
+//
+// Each mistake is a file in the folder mistakes. The file begins with comments that describe the mistake and say where it was
+// reported. The rest has the format of a rule's example (see the type example), with the faulty object under the comment "#
+// written".
 type mistake struct {
 	example
-	what string
+	// description is the first comment line of the file, in Markdown.
+	description string
 }
 
 //go:embed mistakes
@@ -38,9 +41,9 @@ func readMistakes() ([]mistake, error) {
 			return nil, err
 		}
 		comments, documents, _ := strings.Cut(string(text), "---\n")
-		what, _, _ := strings.Cut(strings.TrimPrefix(comments, "# "), "\n")
-		m := mistake{what: what}
-		m.example, err = parse(rule.Description{Name: strings.TrimSuffix(path.Base(file), ".yaml"), Example: documents})
+		description, _, _ := strings.Cut(strings.TrimPrefix(comments, "# "), "\n")
+		m := mistake{description: description}
+		m.example, err = parseExample(rule.Description{Name: strings.TrimSuffix(path.Base(file), ".yaml"), Example: documents})
 		if err != nil {
 			return nil, err
 		}
@@ -49,10 +52,10 @@ func readMistakes() ([]mistake, error) {
 	return all, nil
 }
 
-// answers returns the refusals and warnings for the faulty manifest.
-func (m mistake) answers(ctx context.Context) ([]validate.Message, error) {
-	said, err := m.validate(ctx, m.wrong, rule.Options{})
-	return slices.DeleteFunc(said, func(s validate.Message) bool { return s.Severity == validate.Note }), err
+// refusalsAndWarnings returns the refusals and warnings for the faulty manifest.
+func (m mistake) refusalsAndWarnings(ctx context.Context) ([]validate.Message, error) {
+	messages, err := m.validate(ctx, m.faultyYAML, rule.Options{})
+	return slices.DeleteFunc(messages, func(s validate.Message) bool { return s.Severity == validate.Note }), err
 }
 
 const mistakesIntroduction = `<!-- Written by make generate from internal/rulesdoc/mistakes; do not edit. -->
@@ -76,27 +79,27 @@ func renderMistakes(ctx context.Context) ([]byte, error) {
 		return nil, err
 	}
 	rows := map[string]*bytes.Buffer{}
-	for _, kind := range kinds {
+	for _, kind := range mistakesPageKinds {
 		rows[kind] = &bytes.Buffer{}
 	}
 	for _, m := range all {
-		said, err := m.answers(ctx)
+		messages, err := m.refusalsAndWarnings(ctx)
 		if err != nil {
 			return nil, err
 		}
 		var texts []string
-		for _, s := range said {
-			texts = append(texts, fmt.Sprintf("%s: `%s: %s`", verdicts[s.Severity], s.Path, strings.ReplaceAll(s.Text, "|", `\|`)))
+		for _, s := range messages {
+			texts = append(texts, fmt.Sprintf("%s: `%s: %s`", severityLabels[s.Severity], s.Path, strings.ReplaceAll(s.Text, "|", `\|`)))
 		}
-		if len(said) > 0 {
-			fmt.Fprintf(rows[said[0].Kind], "| %s | %s | %s |\n", said[0].Kind, m.what, strings.Join(texts, "<br>"))
+		if len(messages) > 0 {
+			fmt.Fprintf(rows[messages[0].Kind], "| %s | %s | %s |\n", messages[0].Kind, m.description, strings.Join(texts, "<br>"))
 		}
 	}
 	page := bytes.NewBufferString(mistakesIntroduction)
-	for _, kind := range kinds {
+	for _, kind := range mistakesPageKinds {
 		page.Write(rows[kind].Bytes())
 	}
 	return page.Bytes(), nil
 }
 
-var verdicts = map[validate.Severity]string{validate.Error: "refused", validate.Warning: "warning"}
+var severityLabels = map[validate.Severity]string{validate.Error: "refused", validate.Warning: "warning"}

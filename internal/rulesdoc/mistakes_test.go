@@ -2,16 +2,16 @@ package rulesdoc
 
 import "testing"
 
-func TestEveryCommonMistakeGetsARefusalOrWarning(t *testing.T) {
+func TestEachManifestOnTheCommonMistakesPageGetsARefusalOrWarning(t *testing.T) {
 	t.Parallel()
 	all, err := readMistakes()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, m := range all {
-		t.Run(m.rule, func(t *testing.T) {
+		t.Run(m.ruleName, func(t *testing.T) {
 			t.Parallel()
-			said, err := m.answers(t.Context())
+			said, err := m.refusalsAndWarnings(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}

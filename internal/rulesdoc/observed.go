@@ -16,10 +16,10 @@ import (
 // splitExisting separates the existing objects of an example into the resources that users write, and the ConfigMap in which
 // the operator stores the observed state of the cluster. It returns the resources as YAML. The ConfigMap's format is internal,
 // so its content is returned as English sentences instead.
-func (e example) splitExisting() (resources, observed string, err error) {
-	for document := range strings.SplitSeq(e.existing, "---\n") {
+func (e example) splitExisting() (resources, clusterDescription string, err error) {
+	for document := range strings.SplitSeq(e.existingYAML, "---\n") {
 		if !strings.HasPrefix(document, "kind: ConfigMap\n") {
-			add(&resources, document)
+			appendDocument(&resources, document)
 			continue
 		}
 		var cm corev1.ConfigMap
@@ -28,11 +28,11 @@ func (e example) splitExisting() (resources, observed string, err error) {
 			cluster, err = facts.Decode(&cm)
 		}
 		if err != nil {
-			return "", "", fmt.Errorf("reading the example of rule %s: %w", e.rule, err)
+			return "", "", fmt.Errorf("reading the example of rule %s: %w", e.ruleName, err)
 		}
-		observed = describeCluster(cluster)
+		clusterDescription = describeCluster(cluster)
 	}
-	return resources, observed, nil
+	return resources, clusterDescription, nil
 }
 
 func describeCluster(c facts.Cluster) string {
@@ -63,15 +63,15 @@ func describeCluster(c facts.Cluster) string {
 func describeBrokers(brokers []facts.Broker) string {
 	groups := map[string][]int32{}
 	for _, b := range brokers {
-		load := ""
+		replicasText := ""
 		if b.Replicas != nil {
-			load = " with " + words.Count(*b.Replicas, "replica") + " per broker"
+			replicasText = " with " + words.Count(*b.Replicas, "replica") + " per broker"
 		}
-		groups[load] = append(groups[load], b.ID)
+		groups[replicasText] = append(groups[replicasText], b.ID)
 	}
 	var parts []string
-	for _, load := range slices.Sorted(maps.Keys(groups)) {
-		parts = append(parts, words.Brokers(groups[load], len(brokers))+load)
+	for _, replicasText := range slices.Sorted(maps.Keys(groups)) {
+		parts = append(parts, words.Brokers(groups[replicasText], len(brokers))+replicasText)
 	}
 	return strings.Join(parts, ", and ")
 }

@@ -15,9 +15,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
 
-const generated = "<!-- Written by make generate from internal/validation; do not edit. -->\n\n"
+// This file generates the reference pages of the admission rules in docs/reference: an overview with an index, and one page for
+// each group of rules, with a section for each rule.
 
-const overview = generated + `# Admission rules
+const generatedNotice = "<!-- Written by make generate from internal/validation; do not edit. -->\n\n"
+
+// overviewTemplate is the format string of rules.md. Its arguments are the table of pages, an example message and the index.
+const overviewTemplate = generatedNotice + `# Admission rules
 
 Sluice checks your resources when you create or update them, and [` + "`sluice validate`" + `](../guides/validate.md) applies the same rules to files
 and stored resources. To look up a rule, use the [index](#index-of-rules) or run ` + "`sluice explain RULE`" + `.
@@ -69,11 +73,11 @@ unless the rule depends on them.
 | --- | --- | --- |
 %s`
 
-// sample is the rule whose message the overview shows.
-const sample = "topic-partitions-shrink"
+// overviewExampleRule is the rule whose message the overview shows.
+const overviewExampleRule = "topic-partitions-shrink"
 
-// kinds lists the resource kinds in the order of the page of common mistakes.
-var kinds = []string{
+// mistakesPageKinds lists the resource kinds in the order of the page of common mistakes.
+var mistakesPageKinds = []string{
 	apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaTopic, apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2,
 	apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser,
 }
@@ -101,42 +105,42 @@ var rulePages = []struct{ name, title, about string }{
 // clientKinds lists the kinds whose rules are on clientsPage.
 var clientKinds = []string{apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaConnector, apiv1.KindKafkaBridge}
 
-// entry is a rule with its example and the messages that the example produces.
-type entry struct {
+// ruleEntry is a rule with its example and the messages that the example produces.
+type ruleEntry struct {
 	rule.Description
 	example
 	// page is the name of the page with the rule's section, without the file extension.
 	page     string
 	messages []validate.Message
-	// strict reports that StrictConfig turns the warning into a refusal.
-	strict bool
-	// resources has the YAML of the objects that already exist in the example. observed describes the state of the example's
-	// Kafka cluster in sentences.
-	resources, observed string
+	// isRefusedIfStrict is true if --strict-config turns the rule's warning into a refusal.
+	isRefusedIfStrict bool
+	// resources has the YAML of the objects that already exist in the example. clusterDescription describes the state of the
+	// example's Kafka cluster in sentences.
+	resources, clusterDescription string
 }
 
 // Pages returns the generated pages, keyed by their paths below docs/reference.
 func Pages(ctx context.Context) (map[string][]byte, error) {
-	var entries []entry
-	var shown string
+	var entries []ruleEntry
+	var exampleMessage string
 	for _, d := range validation.Rules() {
-		e, err := newEntry(ctx, d)
+		e, err := newRuleEntry(ctx, d)
 		if err != nil {
 			return nil, err
 		}
-		if d.Name == sample && len(e.messages) > 0 {
-			shown = e.messages[0].Path + ": " + e.messages[0].Text
+		if d.Name == overviewExampleRule && len(e.messages) > 0 {
+			exampleMessage = e.messages[0].Path + ": " + e.messages[0].Text
 		}
 		entries = append(entries, e)
 	}
 	var contents bytes.Buffer
 	pages := map[string][]byte{}
 	for _, p := range rulePages {
-		pages["rules/"+p.name+".md"] = page("Rules for "+p.title, p.name, entries)
+		pages["rules/"+p.name+".md"] = renderPage("Rules for "+p.title, p.name, entries)
 		fmt.Fprintf(&contents, "| [%s](rules/%s.md) | %s |\n", p.title, p.name, p.about)
 	}
-	pages["rules.md"] = fmt.Appendf(nil, overview, &contents, shown, indexByName(entries))
-	pages["rules/"+validatePage+".md"] = validateOnlyPage()
+	pages["rules.md"] = fmt.Appendf(nil, overviewTemplate, &contents, exampleMessage, renderIndex(entries))
+	pages["rules/"+validatePage+".md"] = renderValidateOnlyPage()
 	mistakes, err := renderMistakes(ctx)
 	pages["common-mistakes.md"] = mistakes
 	return pages, err
@@ -144,13 +148,13 @@ func Pages(ctx context.Context) (map[string][]byte, error) {
 
 // pageOf returns the name of the page that has a rule's section.
 func pageOf(d rule.Description) string {
-	same := func(other rule.Description) bool { return other.Name == d.Name }
+	isSameRule := func(other rule.Description) bool { return other.Name == d.Name }
 	switch {
 	case len(d.Kinds) == 0:
 		return validatePage
-	case slices.ContainsFunc(volumes.Rules(), same):
+	case slices.ContainsFunc(volumes.Rules(), isSameRule):
 		return volumesPage
-	case slices.ContainsFunc(protection.Rules(), same):
+	case slices.ContainsFunc(protection.Rules(), isSameRule):
 		return protectionPage
 	case slices.Contains(clientKinds, d.Kinds[0]):
 		return clientsPage
@@ -158,23 +162,23 @@ func pageOf(d rule.Description) string {
 	return strings.ToLower(d.Kinds[0])
 }
 
-// addressOf returns the link to a rule's section, relative to docs/reference/rules.
-func addressOf(d rule.Description) string { return pageOf(d) + ".md#" + d.Name }
+// sectionLink returns the link to a rule's section, relative to docs/reference/rules.
+func sectionLink(d rule.Description) string { return pageOf(d) + ".md#" + d.Name }
 
-// indexByName returns the rows of the index, which also lists the rules that only sluice validate has.
-func indexByName(entries []entry) string {
+// renderIndex returns the table rows of the index of all rules, including the rules that only `sluice validate` checks.
+func renderIndex(entries []ruleEntry) string {
 	var b strings.Builder
 	for _, d := range allRules() {
-		covered, result := "files", "only in `sluice validate`"
-		if i := slices.IndexFunc(entries, func(e entry) bool { return e.Name == d.Name }); i >= 0 {
-			covered, result = strings.Join(d.Kinds, ", "), entries[i].result()
+		kinds, result := "files", "only in `sluice validate`"
+		if i := slices.IndexFunc(entries, func(e ruleEntry) bool { return e.Name == d.Name }); i >= 0 {
+			kinds, result = strings.Join(d.Kinds, ", "), entries[i].describeResult()
 		}
-		fmt.Fprintf(&b, "| [`%s`](rules/%s) | %s | %s |\n", d.Name, addressOf(d), covered, result)
+		fmt.Fprintf(&b, "| [`%s`](rules/%s) | %s | %s |\n", d.Name, sectionLink(d), kinds, result)
 	}
 	return b.String()
 }
 
-func validateOnlyPage() []byte {
+func renderValidateOnlyPage() []byte {
 	b := bytes.NewBufferString("<!-- Written by make generate from internal/cli/validate; do not edit. -->\n\n" +
 		"# Rules for manifest files\n\n`sluice validate` checks these rules in addition to the [admission rules](../rules.md).\n")
 	for _, d := range validate.OwnRules() {
@@ -183,103 +187,105 @@ func validateOnlyPage() []byte {
 	return b.Bytes()
 }
 
-// validateSection returns the text that sluice explain shows for a rule that only sluice validate has.
-func validateSection(d rule.Description) string {
+// renderValidateOnlySection returns the text that sluice explain shows for a rule that only sluice validate has.
+func renderValidateOnlySection(d rule.Description) string {
 	return fmt.Sprintf("\n## %s\n\n%s\n\nOnly [`sluice validate`](../../guides/validate.md) checks this rule.\n", d.Name, d.Summary)
 }
 
-func newEntry(ctx context.Context, d rule.Description) (entry, error) {
-	parsed, err := parse(d)
+// newRuleEntry parses a rule's example, and runs the rule on it to get the messages for the documentation.
+func newRuleEntry(ctx context.Context, d rule.Description) (ruleEntry, error) {
+	parsed, err := parseExample(d)
 	if err != nil {
-		return entry{}, err
+		return ruleEntry{}, err
 	}
-	e := entry{Description: d, example: parsed, page: pageOf(d)}
-	if e.resources, e.observed, err = e.splitExisting(); err != nil {
+	e := ruleEntry{Description: d, example: parsed, page: pageOf(d)}
+	if e.resources, e.clusterDescription, err = e.splitExisting(); err != nil {
 		return e, err
 	}
-	said, err := e.validate(ctx, e.wrong, rule.Options{})
+	messages, err := e.validate(ctx, e.faultyYAML, rule.Options{})
 	if err != nil {
 		return e, err
 	}
-	e.messages = slices.DeleteFunc(said, func(m validate.Message) bool { return m.Rule != d.Name })
-	if !e.refused {
-		said, err = e.validate(ctx, e.wrong, rule.Options{StrictConfig: true})
-		e.strict = slices.ContainsFunc(said, func(m validate.Message) bool { return m.Rule == d.Name && m.Severity == validate.Error })
+	e.messages = slices.DeleteFunc(messages, func(m validate.Message) bool { return m.Rule != d.Name })
+	if !e.isRefused {
+		messages, err = e.validate(ctx, e.faultyYAML, rule.Options{StrictConfig: true})
+		e.isRefusedIfStrict = slices.ContainsFunc(messages, func(m validate.Message) bool { return m.Rule == d.Name && m.Severity == validate.Error })
 	}
 	return e, err
 }
 
 // MessagesOfExample returns the messages that a rule produces for its own example.
 func MessagesOfExample(ctx context.Context, d rule.Description) ([]validate.Message, error) {
-	e, err := newEntry(ctx, d)
+	e, err := newRuleEntry(ctx, d)
 	return e.messages, err
 }
 
-// page returns the page with the given name, which has a section for each of its rules.
-func page(title, name string, entries []entry) []byte {
+// renderPage returns the page with the given name, which has a section for each of its rules.
+func renderPage(title, name string, entries []ruleEntry) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s# %s\n\n[Admission rules](../rules.md) explains how to read this page, and has the index of all rules.\n", generated, title)
+	fmt.Fprintf(&b, "%s# %s\n\n[Admission rules](../rules.md) explains how to read this page, and has the index of all rules.\n", generatedNotice, title)
 	for _, e := range entries {
 		if e.page == name {
-			b.WriteString(e.section(unusualScope(e.Description)))
+			b.WriteString(e.renderSection(describeNonDefaultScope(e.Description)))
 		}
 	}
 	return b.Bytes()
 }
 
-func (e entry) result() string {
+// describeResult returns the text for the column "Result" of the index.
+func (e ruleEntry) describeResult() string {
 	always := e.AlwaysEnforced != ""
 	switch {
-	case always && e.refused:
+	case always && e.isRefused:
 		return "always refuses"
 	case always:
 		return "warns; some values are always refused"
-	case e.refused:
+	case e.isRefused:
 		return "refuses"
-	case e.strict:
+	case e.isRefusedIfStrict:
 		return "warns; refuses with `--strict-config`"
 	}
 	return "warns"
 }
 
-// section describes the rule in Markdown. The paragraph where, which may be empty, says where the rule applies.
-func (e entry) section(where string) string {
+// renderSection returns the rule's section in Markdown. scopeText is an optional paragraph that says where the rule applies.
+func (e ruleEntry) renderSection(scopeText string) string {
 	b := &bytes.Buffer{}
 	fmt.Fprintf(b, "\n## %s\n\n%s\n", e.Name, e.Summary)
-	if where != "" {
-		fmt.Fprintf(b, "\n%s\n", where)
+	if scopeText != "" {
+		fmt.Fprintf(b, "\n%s\n", scopeText)
 	}
-	if e.strict {
+	if e.isRefusedIfStrict {
 		b.WriteString("\nWith `--strict-config`, the warning becomes a refusal.\n")
 	}
 	if why := e.AlwaysEnforced; why != "" {
 		fmt.Fprintf(b, "\nThe rule is enforced even in [warn-only mode](../../guides/warn-only.md), because %s.\n", why)
 	}
-	if e.observed != "" {
-		fmt.Fprintf(b, "\n%s\n", e.observed)
+	if e.clusterDescription != "" {
+		fmt.Fprintf(b, "\n%s\n", e.clusterDescription)
 	}
-	block(b, "Policy", e.policies)
-	block(b, "Existing resources", e.resources)
-	block(b, "Before the update", e.before)
+	writeYAMLBlock(b, "Policy", e.policiesYAML)
+	writeYAMLBlock(b, "Existing resources", e.resources)
+	writeYAMLBlock(b, "Before the update", e.beforeYAML)
 	switch {
-	case e.deletion && e.kind != protection.KindPod: // the rule for pods refuses an annotation, not a deletion
-		block(b, "Sluice refuses to delete this resource", e.wrong)
+	case e.isDeletion && e.deletedKind != protection.KindPod: // the rule for pods refuses an annotation, not a deletion
+		writeYAMLBlock(b, "Sluice refuses to delete this resource", e.faultyYAML)
 	case e.noCertManager:
-		block(b, "Without cert-manager, Sluice refuses this manifest", e.wrong)
-	case e.refused:
-		block(b, "Sluice refuses this manifest", e.wrong)
+		writeYAMLBlock(b, "Without cert-manager, Sluice refuses this manifest", e.faultyYAML)
+	case e.isRefused:
+		writeYAMLBlock(b, "Sluice refuses this manifest", e.faultyYAML)
 	default:
-		block(b, "Sluice warns about this manifest", e.wrong)
+		writeYAMLBlock(b, "Sluice warns about this manifest", e.faultyYAML)
 	}
 	b.WriteString("\nIt reports:\n")
 	for _, m := range e.messages {
 		fmt.Fprintf(b, "\n```text\n%s: %s\n```\n", m.Path, m.Text)
 	}
-	block(b, "After the fix", e.fixed)
+	writeYAMLBlock(b, "After the fix", e.fixedYAML)
 	return b.String()
 }
 
-func block(b *bytes.Buffer, title, text string) {
+func writeYAMLBlock(b *bytes.Buffer, title, text string) {
 	if text = strings.TrimSpace(text); text != "" {
 		fmt.Fprintf(b, "\n%s:\n\n```yaml\n%s\n```\n", title, text)
 	}

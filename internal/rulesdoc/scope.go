@@ -6,42 +6,45 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// clustersText and validateNeedsText hold the phrases with which the documentation of a validation rule says where the rule
+// applies.
 var clustersText = map[rule.Clusters]string{
 	rule.AllClusters: "in all clusters",
 	rule.OfSluice:    "only in clusters that Sluice runs",
 	rule.OfStrimzi:   "only in clusters that Sluice does not run",
 }
 
-var offlineText = map[rule.Needs]string{
+var validateNeedsText = map[rule.Needs]string{
 	rule.NeedsManifests: "`sluice validate` needs only the manifests.",
 	rule.NeedsOldObject: "`sluice validate` needs the previous version of the resource from `--old` or `--kube-context`.",
 	rule.NeedsState:     "`sluice validate` needs the cluster state from `--kube-context`.",
 	rule.NeedsDeletion:  "`sluice validate` checks only the deletion of topics, and needs `--old` for that.",
 }
 
-// scope says in which clusters the webhook checks a rule, what sluice validate needs to check it, and which kinds it covers.
-func scope(d rule.Description) string {
-	text := webhookText(d) + " " + offlineText[d.Needs]
+// describeScope says in which clusters the webhook checks a rule, what `sluice validate` needs to check it, and which kinds it
+// covers. `sluice explain` prints this text.
+func describeScope(d rule.Description) string {
+	text := describeWebhookScope(d) + " " + validateNeedsText[d.Needs]
 	if len(d.Kinds) > 1 {
 		text += "\n\nThe rule covers these kinds: " + strings.Join(d.Kinds, ", ") + "."
 	}
 	return text
 }
 
-// unusualScope is a shorter form of scope for the pages of the manual. It says only what differs from the default, which is
-// that a rule applies to all clusters and needs only the manifests. The overview page states that default, and lists the kinds
-// of each rule.
-func unusualScope(d rule.Description) string {
+// describeNonDefaultScope is a shorter form of describeScope for the pages of the manual. It says only what differs from the
+// default, which is that a rule applies to all clusters and needs only the manifests. The overview page states that default, and
+// lists the kinds of each rule.
+func describeNonDefaultScope(d rule.Description) string {
 	var sentences []string
 	if d.Clusters != rule.AllClusters {
-		sentences = append(sentences, webhookText(d))
+		sentences = append(sentences, describeWebhookScope(d))
 	}
 	if d.Needs != rule.NeedsManifests {
-		sentences = append(sentences, offlineText[d.Needs])
+		sentences = append(sentences, validateNeedsText[d.Needs])
 	}
 	return strings.Join(sentences, " ")
 }
 
-func webhookText(d rule.Description) string {
+func describeWebhookScope(d rule.Description) string {
 	return "The admission webhook checks this rule " + clustersText[d.Clusters] + "."
 }

@@ -15,23 +15,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// TestEachValidationRuleAppliesToSluiceClustersStrimziClustersAndFilesAsDocumented validates each rule's example in both kinds of
+// TestEachValidationRuleAppliesOnlyWhereItsDocumentationSays validates each rule's example in both kinds of
 // cluster, and as files.
-func TestEachValidationRuleAppliesToSluiceClustersStrimziClustersAndFilesAsDocumented(t *testing.T) {
+func TestEachValidationRuleAppliesOnlyWhereItsDocumentationSays(t *testing.T) {
 	t.Parallel()
 	for _, d := range validation.Rules() {
 		t.Run(d.Name, func(t *testing.T) {
 			t.Parallel()
-			e, err := parse(d)
+			e, err := parseExample(d)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if e.deletion != (d.Needs == rule.NeedsDeletion) {
-				t.Errorf("only a rule about a deletion has NeedsDeletion: %s", scope(d))
+			if e.isDeletion != (d.Needs == rule.NeedsDeletion) {
+				t.Errorf("only a rule about a deletion has NeedsDeletion: %s", describeScope(d))
 			}
 			inFiles := e.withoutState(t)
 			created := inFiles
-			created.before = ""
+			created.beforeYAML = ""
 			for place, tc := range map[string]struct {
 				example example
 				want    bool
@@ -41,10 +41,10 @@ func TestEachValidationRuleAppliesToSluiceClustersStrimziClustersAndFilesAsDocum
 				"files with the old object":  {inFiles, d.Needs <= rule.NeedsOldObject},
 				"files":                      {created, d.Needs == rule.NeedsManifests},
 			} {
-				if e.deletion && strings.HasPrefix(place, "files") {
+				if e.isDeletion && strings.HasPrefix(place, "files") {
 					continue // files cannot express a deletion
 				}
-				said, err := tc.example.validate(t.Context(), tc.example.wrong, rule.Options{})
+				said, err := tc.example.validate(t.Context(), tc.example.faultyYAML, rule.Options{})
 				found := slices.ContainsFunc(said, func(m validate.Message) bool { return m.Rule == d.Name })
 				if err != nil || found != tc.want {
 					t.Errorf("found in %s: %v (%v); correct Clusters or Needs of the rule", place, found, err)
@@ -57,8 +57,8 @@ func TestEachValidationRuleAppliesToSluiceClustersStrimziClustersAndFilesAsDocum
 // edited returns the example with edit applied to each document. It drops the documents for which edit returns false.
 func (e example) edited(t *testing.T, edit func(*unstructured.Unstructured) bool) example {
 	t.Helper()
-	for _, text := range []*string{&e.existing, &e.before, &e.wrong} {
-		documents, err := e.documents(*text)
+	for _, text := range []*string{&e.existingYAML, &e.beforeYAML, &e.faultyYAML} {
+		documents, err := e.documentsWithDefaults(*text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +74,7 @@ func (e example) edited(t *testing.T, edit func(*unstructured.Unstructured) bool
 			if raw, err = yaml.Marshal(o.Object); err != nil {
 				t.Fatal(err)
 			}
-			add(text, string(raw))
+			appendDocument(text, string(raw))
 		}
 	}
 	return e
@@ -93,8 +93,8 @@ func (e example) withoutState(t *testing.T) example {
 // runBy makes Sluice or Strimzi run the cluster. For Strimzi, it marks the facts as written by the health monitor.
 func (e example) runBy(t *testing.T, sluice bool) example {
 	t.Helper()
-	if !slices.Contains(strings.Split(e.existing+e.wrong, "\n"), "kind: Kafka") {
-		add(&e.existing, "kind: Kafka\nspec:\n  kafka: {}\n")
+	if !slices.Contains(strings.Split(e.existingYAML+e.faultyYAML, "\n"), "kind: Kafka") {
+		appendDocument(&e.existingYAML, "kind: Kafka\nspec:\n  kafka: {}\n")
 	}
 	return e.edited(t, func(o *unstructured.Unstructured) bool {
 		set := func(value string, path ...string) {
@@ -107,7 +107,7 @@ func (e example) runBy(t *testing.T, sluice bool) example {
 			set("true", "metadata", "annotations", apiv1.AnnotationSluiceManaged)
 		case o.GetKind() == apiv1.KindKafka:
 			unstructured.RemoveNestedField(o.Object, "metadata", "annotations", apiv1.AnnotationSluiceManaged)
-			if strings.Contains(e.existing, facts.Key) {
+			if strings.Contains(e.existingYAML, facts.Key) {
 				set("true", "metadata", "annotations", apiv1.AnnotationSluiceRebalance)
 			}
 		case o.GetKind() == "ConfigMap" && !sluice:

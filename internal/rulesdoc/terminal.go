@@ -10,10 +10,10 @@ import (
 
 var markdownLink = regexp.MustCompile(`\[([^\[\]]+)\]\(([^)]+)\)`)
 
-// forTerminal converts a rule's Markdown section, with one line per paragraph, to plain text.
-// YAML is never wrapped, so that it can be copied.
-// The targets of links are listed at the end, after the section's own address.
-func forTerminal(section, address string) string {
+// formatForTerminal converts the Markdown documentation of a validation rule to plain text for `sluice explain`. section must
+// have one line per paragraph. Paragraphs are wrapped, but YAML is not, so that it can be copied. The text ends with a list of
+// links: first address, the link to the section itself, and then the targets of the links within the section.
+func formatForTerminal(section, address string) string {
 	var page words.Page
 	targets := []string{address}
 	language := ""
@@ -31,7 +31,7 @@ func forTerminal(section, address string) string {
 			for _, link := range markdownLink.FindAllStringSubmatch(line, -1) {
 				targets = append(targets, link[2])
 			}
-			page.Paragraph("", plain(strings.TrimPrefix(line, "## ")))
+			page.Paragraph("", toPlainText(strings.TrimPrefix(line, "## ")))
 		}
 	}
 	page.WriteString("\nDocumentation:\n")
@@ -44,8 +44,8 @@ func forTerminal(section, address string) string {
 	return page.String()
 }
 
-// plain replaces Markdown links with their text, and backticks with quotes. The quotes are needed so that a value such as "."
+// toPlainText replaces Markdown links with their text, and backticks with quotes. The quotes are needed so that a value such as "."
 // stays recognizable in a sentence.
-func plain(markdown string) string {
+func toPlainText(markdown string) string {
 	return strings.ReplaceAll(markdownLink.ReplaceAllString(markdown, "$1"), "`", `"`)
 }

@@ -23,6 +23,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file turns the errors of the Kubernetes client into messages that tell the user of the CLI what is wrong and how to fix
+// it.
+
 // explainedError is an error whose text is for the user. Its causes are only for errors.Is and errors.As.
 type explainedError struct {
 	text   string
@@ -32,13 +35,14 @@ type explainedError struct {
 func (e explainedError) Error() string   { return e.text }
 func (e explainedError) Unwrap() []error { return e.causes }
 
-func explain(cause error, format string, args ...any) error {
+func newExplainedError(cause error, format string, args ...any) error {
 	return explainedError{words.Printable(fmt.Sprintf(format, args...)), []error{cause}}
 }
 
-// notKnown returns an error with the given message that matches validate.ErrNotKnown.
-func notKnown(cause error, format string, args ...any) error {
-	return explain(errors.Join(validate.ErrNotKnown, cause), format, args...)
+// notKnownError returns an error with the given message that matches validate.ErrNotKnown. That error means that some data is
+// not available from the cluster, and that validation should continue without it.
+func notKnownError(cause error, format string, args ...any) error {
+	return newExplainedError(errors.Join(validate.ErrNotKnown, cause), format, args...)
 }
 
 // findContext checks that the kubeconfig can be read and contains the named context, and returns the context's name. An empty
@@ -50,7 +54,8 @@ func findContext(rules *clientcmd.ClientConfigLoadingRules, name string) (string
 		if pathErr, ok := errors.AsType[*fs.PathError](firstOfAggregate(err)); ok {
 			return "", validate.Unreadable("the kubeconfig "+pathErr.Path, pathErr)
 		}
-		return "", explain(err, "%s cannot be read as a kubeconfig: check it with kubectl config view, or name another file with --kubeconfig", files)
+		return "", newExplainedError(err,
+			"%s cannot be read as a kubeconfig: check it with kubectl config view, or name another file with --kubeconfig", files)
 	}
 	name = cmp.Or(name, config.CurrentContext)
 	names := slices.Sorted(maps.Keys(config.Contexts))
@@ -58,13 +63,14 @@ func findContext(rules *clientcmd.ClientConfigLoadingRules, name string) (string
 	case config.Contexts[name] != nil:
 		return name, nil
 	case len(names) == 0:
-		return "", explain(nil, "there is no context in %s: name the kubeconfig with --kubeconfig or $KUBECONFIG", files)
+		return "", newExplainedError(nil, "there is no context in %s: name the kubeconfig with --kubeconfig or $KUBECONFIG", files)
 	case name == "":
-		return "", explain(nil, "the kubeconfig has no current context: choose one of %s with --context", words.List(names, words.Few))
+		return "", newExplainedError(nil, "the kubeconfig has no current context: choose one of %s with --context",
+			words.List(names, words.Few))
 	case len(similar) > 0:
-		return "", explain(nil, "the kubeconfig has no context %q: did you mean %s?", name, words.OneOf(similar))
+		return "", newExplainedError(nil, "the kubeconfig has no context %q: did you mean %s?", name, words.OneOf(similar))
 	}
-	return "", explain(nil, "the kubeconfig has no context %q: it has %s", name, words.List(names, words.Few))
+	return "", newExplainedError(nil, "the kubeconfig has no context %q: it has %s", name, words.List(names, words.Few))
 }
 
 // firstOfAggregate returns the first error of a Kubernetes Aggregate, which errors.As cannot unwrap. It returns other errors
@@ -79,39 +85,42 @@ func firstOfAggregate(err error) error {
 // unusableContextError explains why no client can be created for a context that exists in the kubeconfig.
 func unusableContextError(name string, err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](firstOfAggregate(err)); ok {
-		return explain(err, "context %q needs the file %s, which cannot be read (%v): correct the kubeconfig", name, pathErr.Path, pathErr.Err)
+		return newExplainedError(err, "context %q needs the file %s, which cannot be read (%v): correct the kubeconfig",
+			name, pathErr.Path, pathErr.Err)
 	}
 	if clientcmd.IsEmptyConfig(err) {
-		return explain(err, "context %q names no cluster with a server: correct the kubeconfig", name)
+		return newExplainedError(err, "context %q names no cluster with a server: correct the kubeconfig", name)
 	}
-	return explain(err, "context %q cannot be used (%s): correct the kubeconfig", name, lastCause(firstOfAggregate(err)))
+	return newExplainedError(err, "context %q cannot be used (%s): correct the kubeconfig", name, lastCause(firstOfAggregate(err)))
 }
 
 // explainFailure explains why a request has failed, and returns nil if err is nil. If the user lacks a permission, or the cluster
 // lacks the kind or the object, the result matches validate.ErrNotKnown, so that validation continues without that data.
-func (c *Cluster) explainFailure(what string, err error) error {
-	status, answered := errors.AsType[*apierrors.StatusError](err)
+func (c *Cluster) explainFailure(requestedData string, err error) error {
+	status, hasStatus := errors.AsType[*apierrors.StatusError](err)
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, context.Canceled):
 		return validate.ErrInterrupted
 	case meta.IsNoMatchError(err):
-		return notKnown(err, "the cluster does not have this kind")
-	case answered && (apierrors.IsForbidden(err) || apierrors.IsNotFound(err)):
-		return notKnown(err, "%s", serverMessage(status))
+		return notKnownError(err, "the cluster does not have this kind")
+	case hasStatus && (apierrors.IsForbidden(err) || apierrors.IsNotFound(err)):
+		return notKnownError(err, "%s", serverMessage(status))
 	case apierrors.IsUnauthorized(err):
-		return explain(err, "the API server %s does not accept the credentials of context %q: renew them", c.server, c.context)
-	case answered:
-		return explain(err, "the API server %s answered the request for %s with an error: %s", c.server, what, serverMessage(status))
+		return newExplainedError(err, "the API server %s does not accept the credentials of context %q: renew them", c.server, c.context)
+	case hasStatus:
+		return newExplainedError(err, "the API server %s answered the request for %s with an error: %s",
+			c.server, requestedData, serverMessage(status))
 	case errors.As(err, new(*url.Error)):
-		return c.unreachable(err)
+		return c.unreachableError(err)
 	}
-	return explain(err, "the answer of %s to the request for %s cannot be read: check the server and its objects with kubectl", c.server, what)
+	return newExplainedError(err, "the answer of %s to the request for %s cannot be read: check the server and its objects with kubectl",
+		c.server, requestedData)
 }
 
-// serverMessage returns the API server's error message, or the HTTP status if the client has dropped the message. During
-// discovery, the client reports only "unknown".
+// serverMessage returns the API server's error message. If the Kubernetes client has replaced that message with a generic text,
+// such as "unknown" during API discovery, serverMessage returns the HTTP status instead.
 func serverMessage(status *apierrors.StatusError) string {
 	if code := int(status.Status().Code); apierrors.IsUnexpectedServerError(status) {
 		return fmt.Sprintf("HTTP status %d (%s)", code, http.StatusText(code))
@@ -119,8 +128,8 @@ func serverMessage(status *apierrors.StatusError) string {
 	return status.Error()
 }
 
-// unreachable explains a request that got no answer.
-func (c *Cluster) unreachable(err error) error {
+// unreachableError explains a request that got no answer.
+func (c *Cluster) unreachableError(err error) error {
 	why, fix := lastCause(err), "check the connection and the kubeconfig"
 	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
 		why = "it does not answer in time"
@@ -128,11 +137,11 @@ func (c *Cluster) unreachable(err error) error {
 	if errors.As(err, new(*tls.CertificateVerificationError)) {
 		fix = "check the certificate authority in the kubeconfig"
 	}
-	return explain(err, "the API server %s of context %q cannot be reached (%s): %s", c.server, c.context, why, fix)
+	return newExplainedError(err, "the API server %s of context %q cannot be reached (%s): %s", c.server, c.context, why, fix)
 }
 
-// lastCause returns the innermost cause in an error's text. The Kubernetes client joins many errors only as text, so they cannot
-// be unwrapped.
+// lastCause returns the innermost cause in an error's text, such as "connection refused" for "dial tcp: connect: connection
+// refused". The Kubernetes client joins many errors only as text, so they cannot be unwrapped.
 func lastCause(err error) string {
 	line, _, _ := strings.Cut(err.Error(), "\n")
 	parts := strings.Split(line, ": ")

@@ -73,7 +73,7 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	config.QPS = -1
 	config.Timeout = requestTimeout
 	clock := &serverClock{}
-	config.Wrap(clock.readDates)
+	config.Wrap(clock.wrapTransport)
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		corev1.AddToScheme, appsv1.AddToScheme, coordinationv1.AddToScheme, discoveryv1.AddToScheme, admissionregistrationv1.AddToScheme,
@@ -124,7 +124,7 @@ func newList(kind string) client.ObjectList {
 // Objects implements validate.Cluster.
 func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1.Object, error) {
 	if validation.NewObject(kind) == nil {
-		return nil, notKnown(nil, "kind %s is not one of Sluice's", kind)
+		return nil, notKnownError(nil, "kind %s is not one of Sluice's", kind)
 	}
 	if err := checkNames(namespace); err != nil {
 		return nil, err
@@ -181,11 +181,11 @@ func (c *Cluster) Facts(ctx context.Context, namespace string) (map[string]facts
 	return published, err
 }
 
-// forEachItem lists objects page by page, and calls do for each object. An empty namespace selects all namespaces.
-func (c *Cluster) forEachItem(ctx context.Context, kind string, list client.ObjectList, namespace string, labels client.MatchingLabels, do func(runtime.Object) error) error {
-	what := kind + "s in all namespaces"
+// forEachItem lists objects page by page, and calls visit for each object. An empty namespace selects all namespaces.
+func (c *Cluster) forEachItem(ctx context.Context, kind string, list client.ObjectList, namespace string, labels client.MatchingLabels, visit func(runtime.Object) error) error {
+	requestedData := kind + "s in all namespaces"
 	if namespace != "" {
-		what = fmt.Sprintf("%ss in namespace %q", kind, namespace)
+		requestedData = fmt.Sprintf("%ss in namespace %q", kind, namespace)
 	}
 	for token := ""; ; {
 		options := []client.ListOption{client.InNamespace(namespace), client.Limit(pageSize), client.Continue(token)}
@@ -193,15 +193,15 @@ func (c *Cluster) forEachItem(ctx context.Context, kind string, list client.Obje
 			options = append(options, labels)
 		}
 		if err := c.reader.List(ctx, list, options...); err != nil {
-			return c.explainFailure(what, err)
+			return c.explainFailure(requestedData, err)
 		}
 		items, err := meta.ExtractList(list)
 		if err != nil {
-			return c.explainFailure(what, err)
+			return c.explainFailure(requestedData, err)
 		}
 		for _, item := range items {
-			if err := do(item); err != nil {
-				return c.explainFailure(what, err)
+			if err := visit(item); err != nil {
+				return c.explainFailure(requestedData, err)
 			}
 		}
 		if token = list.GetContinue(); token == "" {
@@ -230,15 +230,16 @@ func (c *Cluster) HasCertManager() (bool, error) {
 	return installed, c.explainFailure("the kinds of cert-manager", err)
 }
 
-// checkNames returns validate.ErrNotKnown for a name that no Kubernetes object can have, such as an empty name or one with a
-// slash. Validation then continues, whereas the client's own error for such a name would look like a failure of the cluster.
+// checkNames returns validate.ErrNotKnown for a name that no Kubernetes object can have, such as an empty name or a name with a
+// slash. With that error, validation continues. The Kubernetes client's own error for such a name would abort the validation, as
+// if the cluster had failed.
 func checkNames(names ...string) error {
 	for _, name := range names {
 		if name == "" {
-			return notKnown(nil, "the name is empty")
+			return notKnownError(nil, "the name is empty")
 		}
 		if why := content.IsPathSegmentName(name); len(why) > 0 {
-			return notKnown(nil, "the name %q %s", name, why[0])
+			return notKnownError(nil, "the name %q %s", name, why[0])
 		}
 	}
 	return nil

@@ -39,7 +39,7 @@ func (c *Cluster) explainQueryFailure(q status.Query, err error) error {
 	return c.explainFailure(q.Resource, err)
 }
 
-// Now implements status.Kubernetes.
+// Now implements status.Kubernetes. It returns the current time according to the API server.
 func (c *Cluster) Now() time.Time { return time.Now().Add(time.Duration(c.clock.offset.Load())) }
 
 // serverClock holds the offset of the API server's clock from the local clock, in nanoseconds, based on the Date header of the
@@ -47,15 +47,18 @@ func (c *Cluster) Now() time.Time { return time.Now().Add(time.Duration(c.clock.
 // seconds, and a laptop's clock can be off by more.
 type serverClock struct{ offset atomic.Int64 }
 
-func (c *serverClock) readDates(next http.RoundTripper) http.RoundTripper { return dateReader{c, next} }
+func (c *serverClock) wrapTransport(next http.RoundTripper) http.RoundTripper {
+	return dateHeaderTransport{c, next}
+}
 
-type dateReader struct {
+// dateHeaderTransport updates a serverClock from the Date header of each response.
+type dateHeaderTransport struct {
 	clock *serverClock
 	next  http.RoundTripper
 }
 
 // RoundTrip implements http.RoundTripper.
-func (r dateReader) RoundTrip(req *http.Request) (*http.Response, error) {
+func (r dateHeaderTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := r.next.RoundTrip(req)
 	if err != nil {
 		return nil, err
@@ -67,4 +70,4 @@ func (r dateReader) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 // WrappedRoundTripper lets Kubernetes' client cancel a request that has timed out.
-func (r dateReader) WrappedRoundTripper() http.RoundTripper { return r.next }
+func (r dateHeaderTransport) WrappedRoundTripper() http.RoundTripper { return r.next }

@@ -15,11 +15,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// Each implements validate.Store. It calls do with the JSON of each stored object of a kind. The objects are read as
+// Each implements validate.Store. It calls visit with the JSON of each stored object of a kind. The objects are read as
 // unstructured, because decoding into Go types would drop unknown fields, and would fail for the whole list if one object had a
 // value of the wrong type.
-func (c *Cluster) Each(ctx context.Context, kind, namespace string, do func(raw []byte)) error {
+func (c *Cluster) Each(ctx context.Context, kind, namespace string, visit func(raw []byte)) error {
 	version, labels := apiv1.GroupVersion, client.MatchingLabels(nil)
+	// KindFacts stands for the labeled ConfigMaps in which the operator publishes the observed state of each Kafka cluster.
 	if kind == validate.KindFacts {
 		version, labels = corev1.SchemeGroupVersion, client.MatchingLabels{apiv1.LabelFacts: "true"}
 	}
@@ -31,7 +32,7 @@ func (c *Cluster) Each(ctx context.Context, kind, namespace string, do func(raw 
 		}
 		raw, err := json.Marshal(o)
 		if err == nil {
-			do(raw)
+			visit(raw)
 		}
 		return err
 	})

@@ -12,7 +12,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/fields"
 )
 
-// Object implements validate.Cluster.
+// This file reads what `sluice validate` needs to find unknown fields in a manifest: the API server's schema for the kind, and
+// the stored version of the object.
+
+// Object implements validate.Cluster. It returns a stored object with all its fields, even those that Sluice's Go types lack.
 func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
 	if err := checkNames(namespace, name); err != nil {
 		return nil, err
@@ -25,7 +28,8 @@ func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*un
 	return o, nil
 }
 
-// Schema implements validate.Cluster.
+// Schema implements validate.Cluster. It returns the schema of a kind from the API server's OpenAPI document, which is
+// downloaded only once. Every error matches validate.ErrNotKnown, so that validation continues without the schema.
 func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error) {
 	if c.schemas == nil && c.schemasErr == nil {
 		c.schemas, c.schemasErr = served.Read(ctx, c.discovery.OpenAPIV3WithContext(ctx), "")
@@ -36,7 +40,7 @@ func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error
 		err = c.schemas.Decode(kind, &schema)
 	}
 	if err != nil {
-		return fields.Schema{}, notKnown(err, "%v", c.explainFailure("its OpenAPI document", err))
+		return fields.Schema{}, notKnownError(err, "%v", c.explainFailure("its OpenAPI document", err))
 	}
 	return schema, nil
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
+// report builds the section of `sluice status` for one Kafka cluster. c holds the objects that were read from Kubernetes, and
+// each add method appends its findings to the result, r.
 func (c *cluster) report() Cluster {
 	r := Cluster{Namespace: c.namespace, Name: c.name, Health: c.health(), hasNoKafka: c.hasNoKafka()}
 	c.addRebalances(&r)
@@ -62,8 +64,10 @@ func (c *cluster) runBy() string {
 		return runByStrimzi
 	case c.Kafka.HandedOver():
 		return runBySluice
+	// An operator has written a status, and the Kafka lacks the annotation that lets Sluice run it. Assume Strimzi if the
+	// StrimziPodSets could not be read (ObservedAt is zero), or if the cluster is so new that they may not exist yet.
 	case len(c.Kafka.Status.Conditions) > 0 && (c.ObservedAt.IsZero() || c.Kafka.Status.ClusterID == ""):
-		return runByStrimzi // the StrimziPodSets could not be read, or Strimzi has not created them yet
+		return runByStrimzi
 	}
 	return runByNobody
 }
@@ -75,12 +79,14 @@ const (
 	rebalanceController = "rebalance"
 )
 
-// lacksController reports whether a controller is known not to run for this cluster.
+// lacksController reports whether it is certain that one of the Sluice operator's controllers, such as topicController, does not
+// run for this cluster.
 func (c *cluster) lacksController(controller string) bool {
 	if c.operator == nil {
 		return c.noOperator
 	}
-	return !slices.Contains(c.operator.values("controllers"), controller) || controller == clusterController && !c.operator.allows("cluster-namespaces", c.namespace)
+	return !slices.Contains(c.operator.listFlag("controllers"), controller) ||
+		controller == clusterController && !c.operator.flagIncludesNamespace("cluster-namespaces", c.namespace)
 }
 
 func (c *cluster) topicOperator() effective.Operator {
@@ -90,7 +96,7 @@ func (c *cluster) topicOperator() effective.Operator {
 // addFeatures lists the features of Sluice that are active for the Kafka, and warns about each requested feature whose controller
 // is disabled.
 func (c *cluster) addFeatures(r *Cluster) {
-	if c.operator != nil && c.operator.admits(c.namespaceObject) {
+	if c.operator != nil && c.operator.webhooksCover(c.namespaceObject) {
 		r.Features = append(r.Features, "admission")
 	}
 	movesReplicas := r.RunBy == runBySluice || c.Owner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
@@ -128,24 +134,24 @@ const (
 	reasonUnsupportedVersion   = "UnsupportedVersion"
 )
 
-// addConditions adds the waiting items and warnings that follow from the Kafka's status conditions, which Strimzi or Sluice has
-// written. An item that repeats another one is marked as redundant, which hides it in the text output.
+// addConditions turns the status conditions of the Kafka, which Strimzi or Sluice has written, into entries of r.Waiting and
+// r.Warnings. An entry that repeats another entry is marked as redundant, which hides it in the text output.
 func (c *cluster) addConditions(r *Cluster) {
 	if apiv1.Paused(c.Kafka) {
 		item := Item{Reason: apiv1.ConditionReconciliationPaused, Message: "The Kafka is paused, so no change is applied and no replica is moved"}
-		item.Since = itemOf(findCondition(c.Kafka.Status.Conditions, apiv1.ConditionReconciliationPaused)).Since
-		c.suggest(&item, c.annotate("To continue:", apiv1.AnnotationPauseReconciliation+"-"))
+		item.Since = itemFromCondition(findCondition(c.Kafka.Status.Conditions, apiv1.ConditionReconciliationPaused)).Since
+		c.addSteps(&item, c.stepToAnnotateKafka("To continue:", apiv1.AnnotationPauseReconciliation+"-"))
 		r.Waiting = append(r.Waiting, item)
 	} else if !r.Ready || r.RunBy == runByNobody {
-		item := c.whyNotReady()
+		item := c.explainNotReady()
 		item.isRedundant = item.Reason == reasonPodsNotReady && r.podsAreExplained ||
 			item.Reason == string(health.NoActiveController) && c.hasWarning(item.Reason) // the health section shows that warning
 		r.Waiting = append(r.Waiting, item)
 	}
 	for _, condition := range c.Kafka.Status.Conditions {
-		switch item := itemOf(condition); condition.Type {
+		switch item := itemFromCondition(condition); condition.Type {
 		case apiv1.ConditionEvictionsWait:
-			item.isRedundant = c.lacksPods() || r.podsAreExplained
+			item.isRedundant = c.reportsPodsNotReady() || r.podsAreExplained
 			r.Warnings = append(r.Warnings, item)
 		case apiv1.ConditionRebalancing:
 			if len(r.Moving) == 0 { // otherwise the report already lists the running KafkaRebalance
@@ -161,16 +167,16 @@ func (c *cluster) hasWarning(reason string) bool {
 	return slices.ContainsFunc(c.Kafka.Status.Conditions, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionWarning && c.Reason == reason })
 }
 
-// lacksPods reports whether the Kafka's Ready condition says that pods are not ready. Sluice always holds back evictions of Kafka
-// pods in that state, so an EvictionsWait warning adds nothing.
-func (c *cluster) lacksPods() bool {
+// reportsPodsNotReady reports whether the Kafka's Ready condition has the reason PodsNotReady. Sluice always delays evictions of
+// Kafka pods in that state, so an EvictionsWait warning would tell the user nothing new.
+func (c *cluster) reportsPodsNotReady() bool {
 	condition, _ := unreadyCondition(c.Kafka.Status.Conditions)
 	return condition.Reason == reasonPodsNotReady
 }
 
-// cannotAnswer reports whether so many pods are down that Kafka cannot answer requests even if the network works. That is so if
-// all brokers are down, or at least half of the controllers.
-func (c *cluster) cannotAnswer() bool {
+// hasTooFewPodsToAnswer reports whether so many pods are down that Kafka cannot answer requests even if the network works. That
+// is the case if all brokers are down, or if the KRaft controllers have lost their majority.
+func (c *cluster) hasTooFewPodsToAnswer() bool {
 	var brokersUp, controllersUp, controllers int
 	for _, pool := range c.Pools {
 		for _, id := range nodepool.ValidIDs(pool.Status.NodeIDs) {
@@ -189,8 +195,8 @@ func (c *cluster) cannotAnswer() bool {
 	return c.pods.wereRead && controllers > 0 && (brokersUp == 0 || 2*controllersUp <= controllers)
 }
 
-func findCondition(all []apiv1.Condition, kind string) (found apiv1.Condition) {
-	if i := slices.IndexFunc(all, func(c apiv1.Condition) bool { return c.Type == kind }); i >= 0 {
+func findCondition(all []apiv1.Condition, conditionType string) (found apiv1.Condition) {
+	if i := slices.IndexFunc(all, func(c apiv1.Condition) bool { return c.Type == conditionType }); i >= 0 {
 		found = all[i]
 	}
 	return found
@@ -206,9 +212,10 @@ func unreadyCondition(all []apiv1.Condition) (_ apiv1.Condition, found bool) {
 	return c, c.Type != ""
 }
 
-func (c *cluster) whyNotReady() Item {
+// explainNotReady returns the report entry that says why the Kafka is not ready, and what the user can do next.
+func (c *cluster) explainNotReady() Item {
 	if c.runBy() == runByNobody {
-		next := c.annotate("To have Sluice run it instead:", apiv1.AnnotationSluiceManaged+"=true", "--overwrite")
+		next := c.stepToAnnotateKafka("To have Sluice run it instead:", apiv1.AnnotationSluiceManaged+"=true", "--overwrite")
 		if c.lacksController(clusterController) {
 			next = Step{Advice: "Sluice cannot run it instead, because its cluster controller does not run for this namespace. To enable that controller, see docs/guides/install.md."}
 		}
@@ -218,49 +225,52 @@ func (c *cluster) whyNotReady() Item {
 	if !found {
 		return Item{Reason: "Pending", Message: c.runBy() + " has not applied the last change of the Kafka yet"}
 	}
-	item := itemOf(condition)
-	c.suggest(&item, c.nextForNotReady(item)...)
+	item := itemFromCondition(condition)
+	c.addSteps(&item, c.stepsForNotReady(item)...)
 	return item
 }
 
-func (c *cluster) nextForNotReady(item Item) []Step {
-	if steps := c.nextForCondition(item); len(steps) > 0 {
+func (c *cluster) stepsForNotReady(item Item) []Step {
+	if steps := c.stepsForCondition(item); len(steps) > 0 {
 		return steps
 	}
-	ofCluster := apiv1.LabelCluster + "=" + c.name
+	clusterSelector := apiv1.LabelCluster + "=" + c.name
 	switch item.Reason {
 	case apiv1.ReasonRollingUpdate:
 		return nil
 	case apiv1.ReasonInvalidResourceException, reasonUnsupportedVersion:
 		return []Step{{Advice: "Correct the manifest as the message says, and apply it again."}}
 	case reasonClusterNotStarted:
-		return []Step{c.step("If this lasts, compare the PVCs with the node pools, as described in docs/guides/recovery.md:", "get", "pvc,kafkanodepools", "", "-l", ofCluster)}
+		return []Step{c.step("If this lasts, compare the PVCs with the node pools, as described in docs/guides/recovery.md:",
+			"get", "pvc,kafkanodepools", "", "-l", clusterSelector)}
 	case reasonReconciliationFailed:
 		return []Step{c.step("Sluice keeps trying. If this lasts, correct what the message names. Events may say more:", "get", "events", "", "--field-selector", "type=Warning")}
 	}
-	if steps := slices.Concat(c.checkPod(), c.checkPendingService()); len(steps) > 0 {
+	if steps := slices.Concat(c.stepsToInspectPod(), c.stepsForPendingService()); len(steps) > 0 {
 		return steps
 	}
-	return []Step{c.step("If this lasts, check the pods and their machines:", "get", "pods", "", "-l", ofCluster, "-o", "wide")}
+	return []Step{c.step("If this lasts, check the pods and their machines:", "get", "pods", "", "-l", clusterSelector, "-o", "wide")}
 }
 
-// nextForCondition returns the steps to suggest to the user for those condition reasons that can appear both in a Warning
-// condition and in the Ready condition.
-func (c *cluster) nextForCondition(item Item) []Step {
+// stepsForCondition returns the steps to suggest for a problem with a listener or a ResourceQuota, and nil for any other
+// problem. The Kafka can report these problems in a Warning condition as well as in its Ready condition.
+func (c *cluster) stepsForCondition(item Item) []Step {
 	switch item.Reason {
 	case reasonLoadBalancerHeld, "ServiceTemplateConflict", "ListenerEntryUnused":
 		return []Step{c.step("Correct the listener in the manifest, or in the resource itself:", "edit", "kafka", c.name)}
 	case reasonAddressShared, reasonAddressOutdated:
-		return []Step{c.listServices("To see the address of each Service:")}
+		return []Step{c.stepToListServices("To see the address of each Service:")}
 	case reasonAddressPending:
-		if steps := c.checkPendingService(); len(steps) > 0 {
+		if steps := c.stepsForPendingService(); len(steps) > 0 {
 			return steps
 		}
 		return []Step{c.step("If this lasts, read the Events of the Service or the Certificate that the message names:", "get", "events", "", "--field-selector", "involvedObject.kind!=Pod")}
 	}
-	return c.checkQuota(item.Message)
+	return c.stepsForQuotaError(item.Message)
 }
 
+// addWarning adds a Warning condition of the Kafka to the right section of the report: a health problem goes to r.Health, a
+// blocked scale-down to r.Waiting, and anything else to r.Warnings.
 func (c *cluster) addWarning(r *Cluster, item Item) {
 	if r.Health.mergeWarning(item) {
 		return
@@ -271,20 +281,20 @@ func (c *cluster) addWarning(r *Cluster, item Item) {
 			return // the report already describes the scale-down, in more detail
 		}
 		if c.Owner() == moves.Strimzi && !c.UsesCruiseControl() && !c.lacksController(rebalanceController) {
-			c.suggest(&item, c.annotate("To have Sluice empty the brokers:", apiv1.AnnotationSluiceRebalance+"=true", "--overwrite"))
+			c.addSteps(&item, c.stepToAnnotateKafka("To have Sluice empty the brokers:", apiv1.AnnotationSluiceRebalance+"=true", "--overwrite"))
 		}
 		r.Waiting = append(r.Waiting, item)
 	case autorebalance.ReasonFailed:
-		c.suggest(&item, c.cancelScaleDown()...)
+		c.addSteps(&item, c.stepsToCancelScaleDown()...)
 		r.Waiting = append(r.Waiting, item)
 	default:
-		c.suggest(&item, c.nextForCondition(item)...)
-		item.isRedundant = item.Reason == reasonKafkaUnreachable && c.lacksPods() && c.cannotAnswer() ||
+		c.addSteps(&item, c.stepsForCondition(item)...)
+		item.isRedundant = item.Reason == reasonKafkaUnreachable && c.reportsPodsNotReady() && c.hasTooFewPodsToAnswer() ||
 			slices.ContainsFunc(r.Waiting, func(other Item) bool { return other.Reason == item.Reason && other.Message == item.Message })
 		r.Warnings = append(r.Warnings, item)
 	}
 }
 
-func (c *cluster) annotate(advice string, args ...string) Step {
+func (c *cluster) stepToAnnotateKafka(advice string, args ...string) Step {
 	return c.step(advice, "annotate", "kafka", c.name, args...)
 }

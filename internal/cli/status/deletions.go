@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// finalizers maps each finalizer that Sluice knows to an explanation of when it is removed.
-var finalizers = map[string]string{
+// finalizerExplanations maps each finalizer that Sluice knows to an explanation of when it is removed.
+var finalizerExplanations = map[string]string{
 	apiv1.FinalizerTopic:         "The topic operator removes it once the topic is deleted from Kafka. If this lasts, see docs/guides/topic-deletion.md.",
 	apiv1.FinalizerNodePool:      "Sluice's cluster controller removes it once the brokers of the pool are empty and have stopped.",
 	apiv1.FinalizerRebalance:     "Sluice's rebalance controller removes it once the reassignments have stopped.",
@@ -20,8 +20,8 @@ var finalizers = map[string]string{
 	"foregroundDeletion":         "Kubernetes removes it once the objects that this resource owns are deleted.",
 }
 
-// addDeletions adds to the report the cluster's objects that are being deleted, and are waiting for their finalizers. KafkaTopics
-// are handled by addTopics.
+// addDeletions adds to the report the objects of a Kafka cluster that are being deleted and still wait for their finalizers.
+// KafkaTopics are handled by addTopics.
 func (c *cluster) addDeletions(r *Cluster) {
 	add := func(kind string, o metav1.Object) {
 		if o.GetDeletionTimestamp() != nil {
@@ -46,16 +46,17 @@ func (c *cluster) addDeletions(r *Cluster) {
 // would skip the cleanup that the finalizer guarantees.
 func (c *cluster) deletionItem(kind string, o metav1.Object) Item {
 	item := Item{Reason: "Deleting", Object: kind + "/" + o.GetName(), Message: "it is being deleted", Since: o.GetDeletionTimestamp().UTC()}
-	all := o.GetFinalizers()
-	if len(all) == 0 {
+	finalizers := o.GetFinalizers()
+	if len(finalizers) == 0 {
 		return item
 	}
-	item.Message += ", and waits for the " + words.Named("finalizer", all, words.Few)
-	if i := slices.IndexFunc(all, func(name string) bool { return finalizers[name] == "" }); i >= 0 {
-		item.Next = []Step{c.step(fmt.Sprintf("Check the controller that added %s. The managed fields name it:", all[i]),
+	item.Message += ", and waits for the " + words.Named("finalizer", finalizers, words.Few)
+	// A finalizer that Sluice does not know belongs to another controller, so help the user to find that controller.
+	if i := slices.IndexFunc(finalizers, func(name string) bool { return finalizerExplanations[name] == "" }); i >= 0 {
+		item.Next = []Step{c.step(fmt.Sprintf("Check the controller that added %s. The managed fields name it:", finalizers[i]),
 			"get", strings.ToLower(kind), o.GetName(), "-o", "yaml", "--show-managed-fields")}
 	} else {
-		item.Next = []Step{{Advice: finalizers[all[0]]}}
+		item.Next = []Step{{Advice: finalizerExplanations[finalizers[0]]}}
 	}
 	return item
 }

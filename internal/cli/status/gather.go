@@ -27,12 +27,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// input holds everything that was read from Kubernetes for one report.
+// input holds everything that was read from Kubernetes for one report of `sluice status`.
 type input struct {
 	Options
-	operators []*operator
-	clusters  []*cluster
-	unread    []Unread
+	operators      []*operator
+	clusters       []*cluster
+	failedRequests []Unread
 
 	// foundAllOperators is true if the search for operators covered all namespaces, so that no other operator can exist.
 	// kafkasWereRead is false if the user may not list Kafkas.
@@ -44,6 +44,7 @@ type input struct {
 
 // cluster holds a Kafka and the objects that refer to it with the label strimzi.io/cluster.
 type cluster struct {
+	// kubectl holds the namespace, and builds the commands that the report suggests.
 	kubectl
 	// Policy holds the Kafka, its node pools and its StrimziPodSets, and decides from them who may move replicas. Policy.Kafka is
 	// nil if the Kafka does not exist or could not be read.
@@ -57,17 +58,17 @@ type cluster struct {
 	topics     []*apiv1.KafkaTopic
 	rebalances []*apiv1.KafkaRebalance
 	configMaps map[string]observed.Value[*corev1.ConfigMap]
-	// users are the names of the cluster's KafkaUsers. They are read only if Sluice cannot connect to Kafka.
-	users           []string
+	// kafkaUserNames are the names of the cluster's KafkaUsers. They are read only if Sluice cannot connect to Kafka.
+	kafkaUserNames  []string
 	namespaceObject *corev1.Namespace
-	// otherKafkas are the names of the Kafkas in the same namespace. They are set only if the label names a Kafka that does not
+	// otherKafkaNames are the names of the Kafkas in the same namespace. They are set only if the label names a Kafka that does not
 	// exist, and are used to suggest the correct label.
-	otherKafkas []string
+	otherKafkaNames []string
 
 	readAt time.Time
 	pods   kafkaPods
-	// unexplained are the pods that are down although no machine, volume or finalizer explains why.
-	unexplained []downPod
+	// unexplainedPods are the pods that are down although no machine, volume or finalizer explains why.
+	unexplainedPods []downPod
 	// services and quotas are only read if the Kafka is not ready.
 	services corev1.ServiceList
 	quotas   corev1.ResourceQuotaList
@@ -75,30 +76,32 @@ type cluster struct {
 	kafkaWasRead, topicsWereRead bool
 }
 
-// gather reads the objects for a report. It fails if the API server cannot be queried, or if the named cluster does not exist.
-func gather(ctx context.Context, from Kubernetes, opts Options) (*input, error) {
-	r := &reader{from: from}
+// gather reads the objects for a report. It fails if the API server cannot be queried, or if the Kafka that opts.Name selects
+// does not exist.
+func gather(ctx context.Context, api Kubernetes, opts Options) (*input, error) {
+	r := &reader{api: api}
 	in := &input{Options: opts}
 	var kafkas apiv1.KafkaList
 	q := Query{Resource: "kafkas", Namespace: opts.Namespace}
-	err := from.List(ctx, q, &kafkas)
+	err := api.List(ctx, q, &kafkas)
 	if in.kafkasWereRead = r.recordResult("list", q, err); !in.kafkasWereRead && !errors.Is(err, ErrForbidden) {
 		return nil, err
 	}
 	in.readOperators(ctx, r)
 	in.readClusters(ctx, r, kafkas.Items)
 	if opts.Name != "" && len(in.clusters) == 0 && in.kafkasWereRead {
-		return nil, noSuchKafka(opts, kafkas.Items)
+		return nil, noSuchKafkaError(opts, kafkas.Items)
 	}
+	// Read the details of all clusters concurrently.
 	observed.AskEach(in.clusters, func(c *cluster) struct{} {
 		c.readDetails(ctx, r)
 		return struct{}{}
 	})
-	in.unread = r.failures()
+	in.failedRequests = r.sortedFailures()
 	return in, ctx.Err()
 }
 
-func noSuchKafka(opts Options, kafkas []apiv1.Kafka) error {
+func noSuchKafkaError(opts Options, kafkas []apiv1.Kafka) error {
 	var names []string
 	for i := range kafkas {
 		names = append(names, kafkas[i].Name)
@@ -112,6 +115,8 @@ func noSuchKafka(opts Options, kafkas []apiv1.Kafka) error {
 	return fmt.Errorf("there is no Kafka %s in %s%s", words.Quote(opts.Name), describeScope(opts.Namespace), hint)
 }
 
+// readClusters lists the KafkaTopics, KafkaNodePools and KafkaRebalances, and groups them with their Kafkas into in.clusters.
+// Resources whose label names a missing Kafka also form a cluster, so that the report can point out the wrong label.
 func (in *input) readClusters(ctx context.Context, r *reader, kafkas []apiv1.Kafka) {
 	query := func(resource string) Query {
 		q := Query{Resource: resource, Namespace: in.Namespace}
@@ -128,7 +133,7 @@ func (in *input) readClusters(ctx context.Context, r *reader, kafkas []apiv1.Kaf
 	r.list(ctx, query("kafkarebalances"), &rebalances)
 
 	byName := map[types.NamespacedName]*cluster{}
-	of := func(namespace, name string) *cluster {
+	clusterFor := func(namespace, name string) *cluster {
 		key := types.NamespacedName{Namespace: namespace, Name: name}
 		if byName[key] == nil {
 			c := &cluster{kubectl: kubectl{namespace, in.KubectlFlags}, name: name, kafkaWasRead: in.kafkasWereRead, topicsWereRead: topicsWereRead}
@@ -142,29 +147,29 @@ func (in *input) readClusters(ctx context.Context, r *reader, kafkas []apiv1.Kaf
 	}
 	for i := range kafkas {
 		if k := &kafkas[i]; in.Name == "" || k.Name == in.Name {
-			of(k.Namespace, k.Name).Kafka = k
+			clusterFor(k.Namespace, k.Name).Kafka = k
 		}
 	}
 	for i := range topics.Items {
 		t := &topics.Items[i]
-		c := of(t.Namespace, t.Labels[apiv1.LabelCluster])
+		c := clusterFor(t.Namespace, t.Labels[apiv1.LabelCluster])
 		c.topics = append(c.topics, t)
 	}
 	for i := range pools.Items {
 		p := &pools.Items[i]
-		c := of(p.Namespace, p.Labels[apiv1.LabelCluster])
+		c := clusterFor(p.Namespace, p.Labels[apiv1.LabelCluster])
 		c.Pools = append(c.Pools, p)
 	}
 	for i := range rebalances.Items {
-		if one := &rebalances.Items[i]; !one.IsTemplate() {
-			c := of(one.Namespace, kafkarebalance.KafkaOf(one))
-			c.rebalances = append(c.rebalances, one)
+		if rebalance := &rebalances.Items[i]; !rebalance.IsTemplate() {
+			c := clusterFor(rebalance.Namespace, kafkarebalance.KafkaOf(rebalance))
+			c.rebalances = append(c.rebalances, rebalance)
 		}
 	}
 	for _, c := range byName {
 		for i := range kafkas {
 			if c.Kafka == nil && kafkas[i].Namespace == c.namespace {
-				c.otherKafkas = append(c.otherKafkas, kafkas[i].Name)
+				c.otherKafkaNames = append(c.otherKafkaNames, kafkas[i].Name)
 			}
 		}
 	}
@@ -181,32 +186,32 @@ func (c *cluster) readDetails(ctx context.Context, r *reader) {
 	}
 	c.namespaceObject, _ = get[corev1.Namespace](ctx, r, Query{Resource: "namespaces", Name: c.namespace}).Get()
 	var wasRead bool
-	c.PodSets, wasRead = r.names(ctx, apiv1.GroupStrimziPodSet, apiv1.KindStrimziPodSet,
+	c.PodSets, wasRead = r.listNames(ctx, apiv1.GroupStrimziPodSet, apiv1.KindStrimziPodSet,
 		Query{Resource: "strimzipodsets", Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name, apiv1.LabelKind: apiv1.KindKafka}})
 	if wasRead {
-		c.ObservedAt = r.from.Now()
+		c.ObservedAt = r.api.Now()
 	}
-	c.readAt = r.from.Now()
+	c.readAt = r.api.Now()
 	c.readPods(ctx, r)
 	c.readServicesAndQuotas(ctx, r)
 	names := []string{health.ConfigMapName(c.name), strimziscaling.ConfigMapName(c.name), leadership.ConfigMapName(c.name)}
-	for _, one := range c.rebalances {
-		if one.State() == apiv1.RebalanceRebalancing {
-			names = append(names, one.Name)
+	for _, rebalance := range c.rebalances {
+		if rebalance.State() == apiv1.RebalanceRebalancing {
+			names = append(names, rebalance.Name)
 		}
 	}
 	c.configMaps = observed.AskEach(names, func(name string) observed.Value[*corev1.ConfigMap] {
 		return get[corev1.ConfigMap](ctx, r, Query{Resource: "configmaps", Namespace: c.namespace, Name: name})
 	})
-	if record, _ := strimziscaling.ParseRecord(c.data(strimziscaling.ConfigMapName(c.name))); record.State == strimziscaling.CannotConnect {
-		c.users, _ = r.names(ctx, apiv1.Group, apiv1.KindKafkaUser,
+	if record, _ := strimziscaling.ParseRecord(c.configMapData(strimziscaling.ConfigMapName(c.name))); record.State == strimziscaling.CannotConnect {
+		c.kafkaUserNames, _ = r.listNames(ctx, apiv1.Group, apiv1.KindKafkaUser,
 			Query{Resource: "kafkausers", Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name}})
 	}
 }
 
-// data returns the data of a ConfigMap. It returns nil if the ConfigMap was not read, or is left over from an earlier Kafka of
+// configMapData returns the data of a ConfigMap. It returns nil if the ConfigMap was not read, or is left over from an earlier Kafka of
 // the same name.
-func (c *cluster) data(configMap string) map[string]string {
+func (c *cluster) configMapData(configMap string) map[string]string {
 	cm, _ := c.configMaps[configMap].Get()
 	if cm == nil {
 		return nil
@@ -220,7 +225,8 @@ func (c *cluster) data(configMap string) map[string]string {
 // defaultOperatorNamespace is the namespace into which Sluice's installation guide installs the Helm chart.
 const defaultOperatorNamespace = "sluice"
 
-// readOperators finds the operator's Deployments. If the user may not search all namespaces, it tries the likely namespaces.
+// readOperators finds the Deployments of Sluice's operator. Without --operator-namespace, it first searches all namespaces at
+// once (the namespace ""). If that fails, it tries the default namespace of the operator, and then the namespace of the Kafkas.
 func (in *input) readOperators(ctx context.Context, r *reader) {
 	namespaces := []string{in.OperatorNamespace}
 	if in.OperatorNamespace == "" {
@@ -229,10 +235,10 @@ func (in *input) readOperators(ctx context.Context, r *reader) {
 	failures := map[string]error{}
 	for _, namespace := range namespaces {
 		var list appsv1.DeploymentList
-		failures[namespace] = r.from.List(ctx, Query{Resource: "deployments", Namespace: namespace, Labels: map[string]string{"app.kubernetes.io/name": "sluice"}}, &list)
+		failures[namespace] = r.api.List(ctx, Query{Resource: "deployments", Namespace: namespace, Labels: map[string]string{"app.kubernetes.io/name": "sluice"}}, &list)
 		for i := range list.Items {
 			if o := newOperator(&list.Items[i], in.KubectlFlags); o != nil && (in.Namespace == "" || in.Namespace == o.namespace || o.watches(in.Namespace)) {
-				o.read(ctx, r)
+				o.readDetails(ctx, r)
 				in.operators = append(in.operators, o)
 			}
 		}
@@ -241,7 +247,8 @@ func (in *input) readOperators(ctx context.Context, r *reader) {
 			return
 		}
 	}
-	// Report the narrowest permission that would have been enough to find the operator.
+	// No operator was found. Report only one failed request, preferably for a single namespace, so that the user asks for no
+	// more permissions than necessary.
 	namespace := in.OperatorNamespace
 	if expected := cmp.Or(namespace, defaultOperatorNamespace); errors.Is(failures[expected], ErrForbidden) {
 		namespace, in.forbiddenNamespace = expected, expected
@@ -249,13 +256,14 @@ func (in *input) readOperators(ctx context.Context, r *reader) {
 	r.recordResult("list", Query{Resource: "deployments", Namespace: namespace}, failures[namespace])
 }
 
-func (o *operator) read(ctx context.Context, r *reader) {
-	o.readAt = r.from.Now()
+// readDetails reads the operator's leader Lease, its webhook configurations, the endpoints of the webhooks, and its pods.
+func (o *operator) readDetails(ctx context.Context, r *reader) {
+	o.readAt = r.api.Now()
 	o.lease = get[coordinationv1.Lease](ctx, r, Query{Resource: "leases", Namespace: o.namespace, Name: apiv1.LeaderLease})
-	if o.isOn("webhooks", true) {
-		o.validating = get[admissionregistrationv1.ValidatingWebhookConfiguration](ctx, r,
+	if o.boolFlag("webhooks", true) {
+		o.validatingConfig = get[admissionregistrationv1.ValidatingWebhookConfiguration](ctx, r,
 			Query{Resource: "validatingwebhookconfigurations", Name: cmp.Or(o.args["validating-webhook-configuration"], o.deployment.Name)})
-		o.mutating = get[admissionregistrationv1.MutatingWebhookConfiguration](ctx, r,
+		o.mutatingConfig = get[admissionregistrationv1.MutatingWebhookConfiguration](ctx, r,
 			Query{Resource: "mutatingwebhookconfigurations", Name: cmp.Or(o.args["mutating-webhook-configuration"], o.deployment.Name)})
 	}
 	if hook := o.firstWebhook(); hook != nil && hook.ClientConfig.Service != nil {
@@ -267,7 +275,7 @@ func (o *operator) read(ctx context.Context, r *reader) {
 	}
 	// While the operator works, its pods are only a detail, so a failure to list them is not reported.
 	if o.state() != Down && o.webhooks().State != Down {
-		r = r.optional()
+		r = r.ignoringFailures()
 	}
 	r.list(ctx, Query{Resource: "pods", Namespace: o.namespace, Labels: o.deployment.Spec.Selector.MatchLabels}, &o.pods)
 	o.downPods = readDownPods(ctx, r, o.pods.Items, nil)

@@ -10,11 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// health returns the health of the Kafka cluster, as the operator has published it in a ConfigMap. The state is Unknown unless an
-// operator is known to keep that ConfigMap up to date.
+// health returns the health of the Kafka cluster, which the operator publishes in a ConfigMap. If it is not certain that a
+// running operator keeps that ConfigMap up to date, the state is Unknown, and the message says why.
 func (c *cluster) health() Health {
 	name := health.ConfigMapName(c.name)
-	record, err := health.ParseRecord(c.data(name))
+	record, err := health.ParseRecord(c.configMapData(name))
 	unknown := Health{State: health.Unknown, Message: c.whyNotMonitored()}
 	switch {
 	case unknown.Message != "" && err == nil:
@@ -22,23 +22,28 @@ func (c *cluster) health() Health {
 	case unknown.Message != "":
 	case !c.configMaps[name].Known():
 		unknown.Message = "ConfigMap " + name + " could not be read"
-	case c.data(name) == nil:
+	case c.configMapData(name) == nil:
 		unknown.Message = "the operator has not reported it yet"
 	case err != nil:
 		unknown.Message = fmt.Sprintf("ConfigMap %s cannot be read: %v", name, err)
 	default:
 		h := Health{State: record.State, Since: record.Since}
 		for _, p := range record.Problems {
-			h.Problems = append(h.Problems, Item{Reason: string(p.Kind), Message: p.Message, Since: p.Since, Next: c.remedy(p)})
+			h.Problems = append(h.Problems, Item{Reason: string(p.Kind), Message: p.Message, Since: p.Since, Next: c.stepsForProblem(p)})
 		}
 		return h
 	}
 	return unknown
 }
 
-// mergeWarning merges a Warning condition of the Kafka resource into h, which was read from the operator's health ConfigMap, and
-// reports whether it did. It merges only warnings about health problems, and only if that ConfigMap is current. If both describe
-// the same problem, the warning's message wins, because it also names the pods or PVCs, and can be a few seconds newer.
+// mergeWarning adds a Warning condition of the Kafka resource to the problems in h, and reports whether it did.
+//
+// The operator can report a health problem in two places: in the health ConfigMap, from which h was read, and in a Warning
+// condition. Merging them shows the problem only once. The condition's message is kept, because it also names the pods or PVCs,
+// and can be a few seconds newer.
+//
+// Nothing is merged if the warning is not about a health problem, or if the ConfigMap is missing or outdated, which h.Message
+// indicates.
 func (h *Health) mergeWarning(warning Item) bool {
 	state := health.Kind(warning.Reason).State()
 	if h.Message != "" || !state.IsWorseThan(health.Unknown) {
@@ -80,12 +85,12 @@ func (c *cluster) whyNotMonitored() string {
 	return ""
 }
 
-// remedy returns the general remedy for a kind of problem, followed by the kubectl commands that help with it.
-func (c *cluster) remedy(p health.Problem) []Step {
+// stepsForProblem returns the general remedy for a kind of problem, followed by the kubectl commands that help with it.
+func (c *cluster) stepsForProblem(p health.Problem) []Step {
 	if p.Kind.Remedy() == "" {
 		return nil // an unknown kind of problem: the operator is newer than this sluice CLI
 	}
-	steps := c.commands(p)
+	steps := c.kubectlStepsForProblem(p)
 	if len(steps) == 0 {
 		return []Step{{Advice: p.Kind.Remedy()}}
 	}
@@ -94,20 +99,22 @@ func (c *cluster) remedy(p health.Problem) []Step {
 	return steps
 }
 
-func (c *cluster) commands(p health.Problem) []Step {
+// kubectlStepsForProblem returns the commands that help to inspect or fix a health problem, or nil if there are none.
+func (c *cluster) kubectlStepsForProblem(p health.Problem) []Step {
 	pool, pod := c.findBroker(p.Brokers)
-	canRequest := c.Owner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
+	// If Sluice moves the replicas of a cluster that Strimzi runs, users request a rebalance by annotating the Kafka.
+	canRequestRebalance := c.Owner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
 	switch {
 	case p.Kind == health.NoActiveController:
 		if pods := nodepool.ControllerPods(c.name, c.Pools); len(pods) > 0 {
 			return []Step{c.step("Check the pods of the controllers:", "describe", "pod", pods[0], pods[1:]...)}
 		}
-	case p.Kind == health.DisksNearlyFull && canRequest:
-		return c.requestUnlessBusy("To ask for a proposal that makes room:", "relieve")
+	case p.Kind == health.DisksNearlyFull && canRequestRebalance:
+		return c.stepsToRequestRebalance("To ask for a proposal that makes room:", "relieve")
 	case p.Kind == health.DisksNearlyFull && pool != "":
 		return []Step{c.step("To enlarge the disks, raise the size in spec.storage:", "edit", "kafkanodepool", pool)}
-	case p.Kind == health.TooFewRacks && canRequest:
-		return c.requestUnlessBusy("To ask for a proposal:", "full")
+	case p.Kind == health.TooFewRacks && canRequestRebalance:
+		return c.stepsToRequestRebalance("To ask for a proposal:", "full")
 	case p.Kind == health.DependsOnOneMachine:
 		return []Step{c.step("To see where the pods run:", "get", "pods", "", "-l", apiv1.LabelCluster+"="+c.name, "--output=wide")}
 	case p.Kind == health.LeftoverThrottles:

@@ -10,35 +10,39 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// hasNoKafka reports whether it is certain that no Kafka has the name that these resources give in their strimzi.io/cluster
-// label. For KafkaTopics, that need not be a mistake: the label can name an external cluster, which has no Kafka resource.
+// KafkaNodePools and KafkaTopics name their Kafka in the label strimzi.io/cluster. This file reports the resources whose label
+// is missing or matches no Kafka. For such resources, c.name is the value of the label, and c.Kafka is nil.
+
+// hasNoKafka reports whether it is certain that no Kafka named c.name exists. For KafkaTopics, that need not be a mistake: their
+// label can name an external cluster, which has no Kafka resource.
 func (c *cluster) hasNoKafka() bool { return c.Kafka == nil && c.kafkaWasRead }
 
 // addPoolsWithoutKafka adds the node pools whose cluster label matches no Kafka, so that no operator reconciles them.
 func (c *cluster) addPoolsWithoutKafka(r *Cluster) {
 	for _, pool := range c.Pools {
 		if c.hasNoKafka() && pool.DeletionTimestamp == nil {
-			r.Waiting = append(r.Waiting, c.mislabeled(apiv1.KindKafkaNodePool, pool, pool.Status.ClusterID == "" && len(pool.Status.NodeIDs) == 0))
+			r.Waiting = append(r.Waiting, c.mislabeledItem(apiv1.KindKafkaNodePool, pool, pool.Status.ClusterID == "" && len(pool.Status.NodeIDs) == 0))
 		}
 	}
 }
 
-// intendedKafka guesses which Kafka a mislabeled resource was meant for. It returns a Kafka whose name is so similar to the label
-// that the admission webhook would suggest it or, for a resource without the label, the only Kafka in the namespace. It returns
-// an empty string if there is no good guess.
-func (c *cluster) intendedKafka(o metav1.Object) string {
-	for _, name := range c.otherKafkas {
-		if c.name == "" && len(c.otherKafkas) == 1 || len(rule.CheckClusterLabel(o, rule.Related{Clusters: []string{name}})) > 0 {
+// guessIntendedKafka returns the name of the Kafka that a mislabeled resource was probably meant for, or an empty string if
+// there is no good guess. There are two good guesses:
+//   - The resource has no label, and the namespace has only one Kafka.
+//   - The label looks like a typo of a Kafka's name, according to the same check that the admission webhook uses.
+func (c *cluster) guessIntendedKafka(o metav1.Object) string {
+	for _, name := range c.otherKafkaNames {
+		if c.name == "" && len(c.otherKafkaNames) == 1 || len(rule.CheckClusterLabel(o, rule.Related{Clusters: []string{name}})) > 0 {
 			return name
 		}
 	}
 	return ""
 }
 
-// mislabeled returns the report entry for a resource whose cluster label matches no Kafka. It suggests changing the label only if
+// mislabeledItem returns the report entry for a resource whose cluster label matches no Kafka. It suggests changing the label only if
 // isNew is true, which means that the resource has never belonged to a cluster. Otherwise the resource may still have data in its
 // former cluster.
-func (c *cluster) mislabeled(kind string, o metav1.Object, isNew bool) Item {
+func (c *cluster) mislabeledItem(kind string, o metav1.Object, isNew bool) Item {
 	item := Item{Reason: apiv1.ReasonKafkaNotFound, Object: kind + "/" + o.GetName()}
 	item.Message = "its label " + apiv1.LabelCluster + " is " + words.Quote(c.name) + ", but this namespace has no such Kafka"
 	if c.name == "" {
@@ -49,9 +53,10 @@ func (c *cluster) mislabeled(kind string, o metav1.Object, isNew bool) Item {
 		advice += " An external cluster needs an entry in the chart value externalClusters."
 	}
 	item.Next = []Step{c.step(advice+" To list the Kafkas:", "get", "kafkas", "")}
-	if meant := c.intendedKafka(o); meant != "" && isNew {
-		item.Message += ": did you mean " + words.Quote(meant) + "?"
-		item.Next = []Step{c.step("If so, correct the label:", "label", strings.ToLower(kind), o.GetName(), apiv1.LabelCluster+"="+meant, "--overwrite")}
+	if intendedKafka := c.guessIntendedKafka(o); intendedKafka != "" && isNew {
+		item.Message += ": did you mean " + words.Quote(intendedKafka) + "?"
+		item.Next = []Step{c.step("If so, correct the label:",
+			"label", strings.ToLower(kind), o.GetName(), apiv1.LabelCluster+"="+intendedKafka, "--overwrite")}
 	}
 	return item
 }

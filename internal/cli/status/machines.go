@@ -10,14 +10,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// machine is the Kubernetes Node that a pod runs on or, for an unscheduled pod, the only Node that has its volume. The name is
-// empty if no such Node is known.
+// This file finds out whether a pod is down because of its Kubernetes Node. The code and the messages say "machine", because
+// Kafka also calls its brokers and controllers nodes.
+
+// machine is the Kubernetes Node that a pod runs on. For an unscheduled pod, it is the Node that holds the pod's local volume.
+// The name is empty if no such Node is known.
 type machine struct {
 	name string
-	// node is the result of reading the Node. A known result with a nil value means that the Node no longer exists.
+	// node is the result of reading the Node. It is unknown if the request has failed, and a known nil if the Node was deleted.
 	node observed.Value[*corev1.Node]
-	// pvc is the PVC whose local volume ties an unscheduled pod to this machine.
-	pvc *corev1.PersistentVolumeClaim
+	// pinnedPVC is the PVC whose local volume ties an unscheduled pod to this machine. It is nil for a scheduled pod.
+	pinnedPVC *corev1.PersistentVolumeClaim
 }
 
 func readMachine(ctx context.Context, r *reader, pod *corev1.Pod, pvcs []*corev1.PersistentVolumeClaim) machine {
@@ -39,12 +42,13 @@ func readMachineOfVolume(ctx context.Context, r *reader, pvc *corev1.PersistentV
 		return machine{}
 	}
 	pv, _ := get[corev1.PersistentVolume](ctx, r, Query{Resource: "persistentvolumes", Name: pvc.Spec.VolumeName}).Get()
-	m := machine{pvc: pvc}
+	m := machine{pinnedPVC: pvc}
 	for key, value := range requiredLabels(pv) {
-		// CSI drivers for local disks use their own topology keys, with the name of the Node as the value.
+		// Look for a label that selects a single Node. Usually that is the hostname label. CSI drivers for local disks use their
+		// own label instead, whose value is the name of the Node that the scheduler selected for the PVC.
 		if key == corev1.LabelHostname || value == pvc.Annotations[stuckpod.AnnotationSelectedNode] {
 			m.name = value
-			// The hostname label can differ from the name of the Node.
+			// Find the Node by its label, because the hostname label can differ from the name of the Node.
 			var nodes corev1.NodeList
 			switch wasRead := r.list(ctx, Query{Resource: "nodes", Labels: map[string]string{key: value}}, &nodes); {
 			case len(nodes.Items) > 0:
@@ -82,12 +86,12 @@ func readyCondition(node *corev1.Node) (found corev1.NodeCondition) {
 }
 
 // machineCause explains why a pod is down if its machine is gone, down or cordoned, and returns an empty cause otherwise. If
-// guidesApply is true, the advice also links to the recovery guides, which cover only the pods of a Kafka that Sluice runs.
-func (k kubectl) machineCause(pod downPod, now time.Time, guidesApply bool) cause {
+// linkToGuides is true, the advice also links to the recovery guide, which covers only the pods of a Kafka that Sluice runs.
+func (k kubectl) machineCause(pod downPod, now time.Time, linkToGuides bool) cause {
 	m := pod.machine
 	node, known := m.node.Get()
 	item := Item{Reason: "MachineDown", Object: "Node/" + m.name}
-	item.Next = []Step{k.clusterStep("Start the machine, or repair its network. To see what Kubernetes knows about it:", "describe", "node", m.name)}
+	item.Next = []Step{k.clusterScopedStep("Start the machine, or repair its network. To see what Kubernetes knows about it:", "describe", "node", m.name)}
 	guide := "If the machine is gone for good, follow docs/guides/lost-machine.md."
 	switch {
 	case m.name == "":
@@ -102,19 +106,20 @@ func (k kubectl) machineCause(pod downPod, now time.Time, guidesApply bool) caus
 		if ready.Status == corev1.ConditionFalse {
 			item.Message = "the machine is not ready: " + ready.Message
 		}
-	case known && node.Spec.Unschedulable && m.pvc != nil:
+	case known && node.Spec.Unschedulable && m.pinnedPVC != nil:
 		item.Reason, item.Message = "MachineCordoned", "the machine is cordoned, as after a drain"
-		item.Next = []Step{k.clusterStep("When its maintenance is over:", "uncordon", m.name)}
+		item.Next = []Step{k.clusterScopedStep("When its maintenance is over:", "uncordon", m.name)}
 		guide = "Until its pods run again, a drain of another machine has to wait. To retire the machine instead, replace the disks as described in docs/guides/lost-machine.md."
-	case !known && m.pvc == nil && (stuckpod.LostItsMachine(pod.Pod) || isOverdue(pod.Pod, now) && len(pod.Finalizers) == 0):
+	// The Node could not be read, so infer its state from the pod.
+	case !known && m.pinnedPVC == nil && (stuckpod.LostItsMachine(pod.Pod) || isStuckTerminating(pod.Pod, now) && len(pod.Finalizers) == 0):
 		item.Message = "the machine seems to be down or cut off: its kubelet no longer updates its pods"
 	default:
 		return cause{}
 	}
-	if m.pvc != nil {
+	if m.pinnedPVC != nil {
 		item.Message += ", and no other machine has its volumes"
 	}
-	if guidesApply {
+	if linkToGuides {
 		item.Next = append(item.Next, Step{Advice: guide})
 	}
 	return cause{item, item.Object}

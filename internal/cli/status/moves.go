@@ -13,35 +13,38 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
+// This file reports on operations that move replicas or partition leaders. An operation that is making progress goes into the
+// section Moving of the report, and an operation that is blocked or needs the user goes into the section Waiting.
+
 // addRebalances adds to the report the KafkaRebalances that have not succeeded yet, whether Sluice or Strimzi executes them.
 func (c *cluster) addRebalances(r *Cluster) {
-	for _, one := range c.rebalances {
-		object := apiv1.KindKafkaRebalance + "/" + one.Name
-		item := itemOf(findCondition(one.Status.Conditions, string(one.State())))
+	for _, rebalance := range c.rebalances {
+		object := apiv1.KindKafkaRebalance + "/" + rebalance.Name
+		item := itemFromCondition(findCondition(rebalance.Status.Conditions, string(rebalance.State())))
 		if item.Reason == "" {
-			item = Item{Reason: "Pending", Message: "no operator has picked it up yet", Since: one.CreationTimestamp.UTC()}
+			item = Item{Reason: "Pending", Message: "no operator has picked it up yet", Since: rebalance.CreationTimestamp.UTC()}
 		}
 		item.Object = object
-		switch one.State() {
+		switch rebalance.State() {
 		case apiv1.RebalanceReady:
 		case apiv1.RebalanceRebalancing:
 			if item.Reason != string(apiv1.RebalanceRebalancing) { // any other reason means that the rebalance is blocked
 				r.Waiting = append(r.Waiting, item)
 			} else {
-				r.Moving = append(r.Moving, withProgress(item, c.data(one.Name)))
+				r.Moving = append(r.Moving, withProgress(item, c.configMapData(rebalance.Name)))
 			}
 		case apiv1.RebalanceProposalReady:
-			if item.Message = awaitsApproval + item.Message; isApproved(one) {
+			if item.Message = awaitsApprovalPrefix + item.Message; isApproved(rebalance) {
 				item.Message = "the proposal is approved, but has not started yet"
 			}
 			fallthrough
 		default:
-			c.suggest(&item, c.nextForRebalance(one)...)
+			c.addSteps(&item, c.stepsForRebalance(rebalance)...)
 			r.Waiting = append(r.Waiting, item)
 		}
-		for _, condition := range one.Status.Conditions {
-			if condition.Type == apiv1.ConditionWarning && one.State() != apiv1.RebalanceReady {
-				warning := itemOf(condition)
+		for _, condition := range rebalance.Status.Conditions {
+			if condition.Type == apiv1.ConditionWarning && rebalance.State() != apiv1.RebalanceReady {
+				warning := itemFromCondition(condition)
 				warning.Object = object
 				r.Warnings = append(r.Warnings, warning)
 			}
@@ -49,13 +52,14 @@ func (c *cluster) addRebalances(r *Cluster) {
 	}
 }
 
-const awaitsApproval = "the proposal waits for your approval. "
+const awaitsApprovalPrefix = "the proposal waits for your approval. "
 
 func isApproved(r *apiv1.KafkaRebalance) bool {
 	return r.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true" || r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove
 }
 
-func (c *cluster) nextForRebalance(r *apiv1.KafkaRebalance) []Step {
+// stepsForRebalance returns the commands that get a waiting KafkaRebalance going, or nil if the user need not do anything.
+func (c *cluster) stepsForRebalance(r *apiv1.KafkaRebalance) []Step {
 	annotate := func(advice string, args ...string) Step {
 		return c.step(advice, "annotate", "kafkarebalance", r.Name, args...)
 	}
@@ -76,9 +80,11 @@ func (c *cluster) nextForRebalance(r *apiv1.KafkaRebalance) []Step {
 	return nil
 }
 
-// withProgress adds the percentage and the remaining time to an item. data is the content of the ConfigMap in which the operator
-// publishes the progress of a rebalance. Sluice also puts these figures into the condition's message, but Strimzi writes no
-// message. So if the item's message is just its reason, the figures are appended to the message too.
+// withProgress adds the percentage and the remaining time of a rebalance to an item. data is the content of the ConfigMap in
+// which the operator publishes that progress.
+//
+// Sluice's conditions already have these figures in their message. Strimzi's conditions have no message, so the item's message
+// is just a copy of its reason. In that case, the figures are also appended to the message.
 func withProgress(item Item, data map[string]string) Item {
 	var figures string
 	if percent, err := strconv.Atoi(data[kafkarebalance.KeyPercent]); err == nil {
@@ -99,9 +105,9 @@ func withProgress(item Item, data map[string]string) Item {
 // balancing. The operator records both in a ConfigMap.
 func (c *cluster) addLeaders(r *Cluster) {
 	name := leadership.ConfigMapName(c.name)
-	record, err := leadership.ParseRecord(c.data(name))
+	record, err := leadership.ParseRecord(c.configMapData(name))
 	if err != nil {
-		r.Waiting = append(r.Waiting, unreadable(name, err))
+		r.Waiting = append(r.Waiting, unreadableConfigMapItem(name, err))
 	}
 	for _, item := range []Item{
 		{Reason: string(record.Demotion.State), Message: "Demotion: " + record.Demotion.Message, Since: record.DemotionSince},
@@ -112,10 +118,10 @@ func (c *cluster) addLeaders(r *Cluster) {
 		case leadership.ChangingLeaders:
 			r.Moving = append(r.Moving, item)
 		case leadership.Waiting, leadership.Incomplete, leadership.Uneven:
-			item.Next = c.resumeMoves(c.Blocker(moves.Demotion))
+			item.Next = c.stepsToResumeMoves(c.Blocker(moves.Demotion))
 			r.Waiting = append(r.Waiting, item)
 		case leadership.Demoted:
-			c.suggest(&item, c.annotate("After the maintenance, give the leaders back:", apiv1.AnnotationDemote+"-"))
+			c.addSteps(&item, c.stepToAnnotateKafka("After the maintenance, give the leaders back:", apiv1.AnnotationDemote+"-"))
 			r.Warnings = append(r.Warnings, item)
 		default:
 			r.Warnings = append(r.Warnings, item)
@@ -123,22 +129,23 @@ func (c *cluster) addLeaders(r *Cluster) {
 	}
 }
 
-func unreadable(configMap string, err error) Item {
+func unreadableConfigMapItem(configMap string, err error) Item {
 	return Item{Reason: kafkarebalance.ReasonRecordUnreadable, Object: "ConfigMap/" + configMap, Message: err.Error(),
 		Next: []Step{{Advice: "Use the version of Sluice that wrote it, or correct the value."}}}
 }
 
-// resumeMoves returns the step that removes the pause annotation from the Kafka, if that annotation is what blocks the moves.
-func (c *cluster) resumeMoves(b moves.Blocker) []Step {
+// stepsToResumeMoves returns the command that removes the pause annotation from the Kafka. It returns nil if b, the reason why
+// nothing may be moved, is something other than that annotation.
+func (c *cluster) stepsToResumeMoves(b moves.Blocker) []Step {
 	if b.Cause != moves.MovesPaused {
 		return nil
 	}
-	return []Step{c.annotate("To continue:", apiv1.AnnotationPauseRebalance+"-")}
+	return []Step{c.stepToAnnotateKafka("To continue:", apiv1.AnnotationPauseRebalance+"-")}
 }
 
-// cancelScaleDown returns suggested kubectl commands that undo a pending scale-down, by setting the replicas of each shrinking
+// stepsToCancelScaleDown returns suggested kubectl commands that undo a pending scale-down, by setting the replicas of each shrinking
 // node pool back to its current number of nodes.
-func (c *cluster) cancelScaleDown() (steps []Step) {
+func (c *cluster) stepsToCancelScaleDown() (steps []Step) {
 	for _, p := range c.Pools {
 		if size := int64(len(p.Status.NodeIDs)); ptr.Deref(p.Spec.Replicas, size) < size {
 			steps = append(steps, c.step("Sluice tries again by itself. To keep the brokers instead:", "scale", "kafkanodepool", p.Name, fmt.Sprint("--replicas=", size)))

@@ -31,12 +31,13 @@ type operator struct {
 	args   map[string]string
 	readAt time.Time
 
-	lease      observed.Value[*coordinationv1.Lease]
-	validating observed.Value[*admissionregistrationv1.ValidatingWebhookConfiguration]
-	mutating   observed.Value[*admissionregistrationv1.MutatingWebhookConfiguration]
-	endpoints  observed.Value[[]discoveryv1.EndpointSlice]
-	pods       corev1.PodList
-	downPods   []downPod
+	lease            observed.Value[*coordinationv1.Lease]
+	validatingConfig observed.Value[*admissionregistrationv1.ValidatingWebhookConfiguration]
+	mutatingConfig   observed.Value[*admissionregistrationv1.MutatingWebhookConfiguration]
+	endpoints        observed.Value[[]discoveryv1.EndpointSlice]
+	pods             corev1.PodList
+	// downPods are the operator's pods that are not ready or are terminating.
+	downPods []downPod
 }
 
 // newOperator returns the installation that a Deployment belongs to, with the flags of its container parsed. It returns nil if
@@ -58,29 +59,33 @@ func newOperator(d *appsv1.Deployment, kubectlFlags []string) *operator {
 	return o
 }
 
-func (o *operator) isOn(flag string, byDefault bool) bool {
+func (o *operator) boolFlag(flag string, byDefault bool) bool {
 	if on, err := strconv.ParseBool(o.args[flag]); err == nil {
 		return on
 	}
 	return byDefault
 }
 
-func (o *operator) values(flag string) []string {
+// listFlag returns the values of a comma-separated flag of the operator.
+func (o *operator) listFlag(flag string) []string {
 	return strings.FieldsFunc(o.args[flag], func(r rune) bool { return r == ',' })
 }
 
-// allows reports whether a flag that lists namespaces includes the given namespace. An unset flag allows all namespaces.
-func (o *operator) allows(flag, namespace string) bool {
-	return o.args[flag] == "" || slices.Contains(o.values(flag), namespace)
+// flagIncludesNamespace reports whether a flag that lists namespaces includes the given namespace. An unset flag includes all
+// namespaces.
+func (o *operator) flagIncludesNamespace(flag, namespace string) bool {
+	return o.args[flag] == "" || slices.Contains(o.listFlag(flag), namespace)
 }
 
-func (o *operator) watches(namespace string) bool { return o.allows("watch-namespaces", namespace) }
+func (o *operator) watches(namespace string) bool {
+	return o.flagIncludesNamespace("watch-namespaces", namespace)
+}
 
 // state returns the state of the controllers, which run only in the replica that holds the leader Lease.
 func (o *operator) state() State {
 	lease, known := o.lease.Get()
 	switch {
-	case !o.isOn("leader-elect", true) && o.deployment.Status.ReadyReplicas > 0:
+	case !o.boolFlag("leader-elect", true) && o.deployment.Status.ReadyReplicas > 0:
 		return Running
 	case !known:
 		return Unknown
@@ -103,14 +108,15 @@ func (o *operator) version() string {
 // firstWebhook returns the first validating webhook, or nil. It represents all webhooks, because the chart gives them the same
 // address and namespace selector.
 func (o *operator) firstWebhook() *admissionregistrationv1.ValidatingWebhook {
-	if config, _ := o.validating.Get(); config != nil && len(config.Webhooks) > 0 {
+	if config, _ := o.validatingConfig.Get(); config != nil && len(config.Webhooks) > 0 {
 		return &config.Webhooks[0]
 	}
 	return nil
 }
 
-// admits reports whether the webhooks are known to check the changes in a namespace. It returns false if namespace is nil.
-func (o *operator) admits(namespace *corev1.Namespace) bool {
+// webhooksCover reports whether the namespace selector of the admission webhooks matches a namespace. It returns false if the
+// webhook configuration or the namespace is missing or could not be read.
+func (o *operator) webhooksCover(namespace *corev1.Namespace) bool {
 	hook := o.firstWebhook()
 	if hook == nil || namespace == nil {
 		return false
@@ -120,14 +126,14 @@ func (o *operator) admits(namespace *corev1.Namespace) bool {
 }
 
 func (o *operator) webhooks() Webhooks {
-	w := Webhooks{State: Running, WarnOnly: o.isOn("warn-only", false), ReadyEndpoints: o.readyEndpoints()}
-	mutating, _ := o.mutating.Get()
+	w := Webhooks{State: Running, WarnOnly: o.boolFlag("warn-only", false), ReadyEndpoints: o.readyEndpoints()}
+	mutating, _ := o.mutatingConfig.Get()
 	hook := o.firstWebhook()
 	w.FailsOpen = hook != nil && ptr.Equal(hook.FailurePolicy, new(admissionregistrationv1.Ignore))
 	switch {
-	case !o.isOn("webhooks", true):
+	case !o.boolFlag("webhooks", true):
 		w.State = Disabled
-	case !o.validating.Known() || !o.mutating.Known():
+	case !o.validatingConfig.Known() || !o.mutatingConfig.Known():
 		w.State = Unknown
 	case hook == nil || mutating == nil || len(hook.ClientConfig.CABundle) == 0:
 		w.State = NotConfigured
@@ -142,51 +148,54 @@ func (o *operator) webhooks() Webhooks {
 }
 
 // readyEndpoints returns the number of ready webhook endpoints. A pod with both an IPv4 and an IPv6 address counts once.
-func (o *operator) readyEndpoints() (most int) {
-	all, _ := o.endpoints.Get()
+func (o *operator) readyEndpoints() (count int) {
+	endpointSlices, _ := o.endpoints.Get()
 	ready := map[discoveryv1.AddressType]int{}
-	for i := range all {
-		for _, e := range all[i].Endpoints {
+	for i := range endpointSlices {
+		for _, e := range endpointSlices[i].Endpoints {
 			if ptr.Deref(e.Conditions.Ready, true) {
-				ready[all[i].AddressType]++
+				ready[endpointSlices[i].AddressType]++
 			}
 		}
-		most = max(most, ready[all[i].AddressType])
+		count = max(count, ready[endpointSlices[i].AddressType])
 	}
-	return most
+	return count
 }
 
+// report builds the section of `sluice status` for this installation.
 func (o *operator) report() Operator {
 	r := Operator{
 		Namespace: o.namespace, Name: o.deployment.Name, Version: o.version(), State: o.state(),
-		Controllers: o.values("controllers"), WatchNamespaces: o.values("watch-namespaces"), Webhooks: o.webhooks(),
+		Controllers: o.listFlag("controllers"), WatchNamespaces: o.listFlag("watch-namespaces"), Webhooks: o.webhooks(),
 	}
-	machines, elsewhere := groupByCause(o.downPods, func(pod downPod) cause { return o.machineCause(pod, o.readAt, false) })
+	machineProblems, otherDownPods := groupByCause(o.downPods, func(pod downPod) cause { return o.machineCause(pod, o.readAt, false) })
 	if r.State == Down || r.Webhooks.State == Down {
 		item := Item{Reason: "OperatorDown"}
 		if lease, _ := o.lease.Get(); r.State == Down && lease != nil && lease.Spec.RenewTime != nil {
 			item.Since = lease.Spec.RenewTime.UTC().Truncate(time.Second)
 		}
-		// stranded is the index of a pod that is down, and that Kubernetes has not begun to delete yet.
-		stranded := slices.IndexFunc(o.downPods, func(pod downPod) bool { return pod.DeletionTimestamp == nil })
-		if stranded >= 0 && len(elsewhere) == 0 && len(o.downPods) == len(o.pods.Items) {
+		// If all pods are on failed Nodes, Kubernetes replaces them only after some minutes. Deleting a pod speeds that up, so
+		// look for a pod that is not being deleted yet.
+		undeletedPodIndex := slices.IndexFunc(o.downPods, func(pod downPod) bool { return pod.DeletionTimestamp == nil })
+		if undeletedPodIndex >= 0 && len(otherDownPods) == 0 && len(o.downPods) == len(o.pods.Items) {
 			item.Message = "Its pods are on machines that are down. Kubernetes starts new pods elsewhere, by default after five minutes"
-			o.suggest(&item, o.step("To start a new pod now:", "delete", "pod", o.downPods[stranded].Name, "--wait=false"))
+			o.addSteps(&item, o.step("To start a new pod now:", "delete", "pod", o.downPods[undeletedPodIndex].Name, "--wait=false"))
 		} else {
 			var next Step
-			item.Message, next = o.whyDown()
-			o.suggest(&item, next)
+			item.Message, next = o.explainDown()
+			o.addSteps(&item, next)
 		}
 		r.Problems = append(r.Problems, item)
 	}
-	r.Problems = append(r.Problems, machines...)
+	r.Problems = append(r.Problems, machineProblems...)
 	if r.Webhooks.State == NotConfigured {
-		r.Problems = append(r.Problems, o.whyNotConfigured())
+		r.Problems = append(r.Problems, o.explainUnconfiguredWebhooks())
 	}
 	return r
 }
 
-func (o *operator) whyDown() (string, Step) {
+// explainDown returns a message that says why the operator is not running, and the step to suggest to the user.
+func (o *operator) explainDown() (string, Step) {
 	d := o.deployment
 	if ptr.Deref(d.Spec.Replicas, 1) == 0 {
 		return "The Deployment is scaled to 0", o.step("Start the operator:", "scale", "deployment", d.Name, "--replicas=1")
@@ -195,9 +204,9 @@ func (o *operator) whyDown() (string, Step) {
 		pod := &o.pods.Items[i]
 		describe := o.step("Read the Events of the pod:", "describe", "pod", pod.Name)
 		for _, c := range pod.Status.ContainerStatuses {
-			switch ended := c.LastTerminationState.Terminated; {
-			case !c.Ready && ended != nil:
-				return fmt.Sprintf("Pod %s has exited with code %d (%s)", pod.Name, ended.ExitCode, ended.Reason),
+			switch lastExit := c.LastTerminationState.Terminated; {
+			case !c.Ready && lastExit != nil:
+				return fmt.Sprintf("Pod %s has exited with code %d (%s)", pod.Name, lastExit.ExitCode, lastExit.Reason),
 					o.step("Read its last log:", "logs", "", pod.Name, "-c", c.Name, "--previous", "--tail=20")
 			case c.State.Waiting != nil:
 				return fmt.Sprintf("Pod %s has not started: %s", pod.Name, cmp.Or(c.State.Waiting.Message, c.State.Waiting.Reason)), describe
@@ -210,10 +219,12 @@ func (o *operator) whyDown() (string, Step) {
 		}
 	}
 	if d.Status.ReadyReplicas > 0 && o.webhooks().State != Down {
-		return "None of the ready pods is the leader. After an upgrade or a restart, that is normal for a few seconds" + o.describeLastLeader(), o.readLog()
+		return "None of the ready pods is the leader. After an upgrade or a restart, that is normal for a few seconds" +
+			o.describeLastLeader(), o.stepToReadLog()
 	}
 	if d.Status.Replicas > 0 {
-		return fmt.Sprintf("The operator is not serving, with %d of %s ready", d.Status.ReadyReplicas, words.Count(d.Status.Replicas, "pod")), o.readLog()
+		return fmt.Sprintf("The operator is not serving, with %d of %s ready",
+			d.Status.ReadyReplicas, words.Count(d.Status.Replicas, "pod")), o.stepToReadLog()
 	}
 	message := "The Deployment has no pods"
 	for _, c := range d.Status.Conditions {
@@ -224,8 +235,8 @@ func (o *operator) whyDown() (string, Step) {
 	return message, o.step("Read the Events of the Deployment:", "describe", "deployment", d.Name)
 }
 
-// describeLastLeader returns a sentence that names the pod that last held the leader Lease, and its Node. If that Node has just
-// failed, this points the user to it even during the minute that Kubernetes takes to notice the failure.
+// describeLastLeader returns a sentence that names the pod that last held the leader Lease, and its Node. Kubernetes takes about
+// a minute to notice a failed Node, and until then this sentence is the user's only hint at that Node.
 func (o *operator) describeLastLeader() string {
 	lease, _ := o.lease.Get()
 	for i := range o.pods.Items {
@@ -237,12 +248,14 @@ func (o *operator) describeLastLeader() string {
 	return ""
 }
 
-// webhookTest returns a kubectl command to suggest to the user: a server-side dry run on a Kafka, which tests that the API server
-// can reach the webhooks. It returns nil if there is no Kafka to run it on, if the webhooks are not known to be up, or if the dry
-// run would succeed even when the webhooks do not answer.
-func (o *operator) webhookTest(w Webhooks, clusters []*cluster) *Step {
+// stepToTestWebhooks returns a kubectl command with which the user can test that the API server reaches the webhooks: a
+// server-side dry run that labels a Kafka. It returns nil if:
+//   - the webhooks cover no Kafka on which to run the command;
+//   - the webhooks fail open, so that the dry run would succeed even without an answer; or
+//   - the webhooks are not known to be up.
+func (o *operator) stepToTestWebhooks(w Webhooks, clusters []*cluster) *Step {
 	i := slices.IndexFunc(clusters, func(c *cluster) bool {
-		return c.operator == o && c.Kafka != nil && c.Kafka.DeletionTimestamp == nil && o.admits(c.namespaceObject)
+		return c.operator == o && c.Kafka != nil && c.Kafka.DeletionTimestamp == nil && o.webhooksCover(c.namespaceObject)
 	})
 	if i < 0 || w.FailsOpen || w.State != Running && w.State != External {
 		return nil
@@ -250,16 +263,16 @@ func (o *operator) webhookTest(w Webhooks, clusters []*cluster) *Step {
 	return new(clusters[i].step("To test that the API server can reach them:", "label", "kafka", clusters[i].name, "webhook-test=1", "--dry-run=server"))
 }
 
-func (o *operator) readLog() Step {
+func (o *operator) stepToReadLog() Step {
 	return o.step("Read the log of the operator:", "logs", "deployment/"+o.deployment.Name, "", "--tail=20")
 }
 
-func (o *operator) whyNotConfigured() Item {
-	if mutating, _ := o.mutating.Get(); mutating == nil || o.firstWebhook() == nil {
+func (o *operator) explainUnconfiguredWebhooks() Item {
+	if mutating, _ := o.mutatingConfig.Get(); mutating == nil || o.firstWebhook() == nil {
 		return Item{Reason: "WebhooksMissing", Message: "A webhook configuration does not exist",
 			Next: []Step{{Advice: "Restore it with helm upgrade, or sync the application that installs Sluice."}}}
 	}
-	next := o.readLog()
+	next := o.stepToReadLog()
 	if o.args["cert-mode"] == "cert-manager" {
 		next = o.step("Check that cert-manager has issued the certificate:", "describe", "certificates", "")
 	}

@@ -16,6 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file finds the pods of a Kafka that are down or missing, and groups them by cause, such as a failed Kubernetes Node (a
+// "machine"), an unbound PVC or a finalizer.
+
 // downPod is a pod that is not ready, or that is terminating.
 type downPod struct {
 	*corev1.Pod
@@ -27,16 +30,16 @@ type kafkaPods struct {
 	wereRead bool
 	down     []downPod
 	// missing are the names of the pods that the node pools list, but that do not exist.
-	missing []string
-	pvcs    map[string]*corev1.PersistentVolumeClaim
-	classes observed.Value[[]storagev1.StorageClass]
+	missing        []string
+	pvcs           map[string]*corev1.PersistentVolumeClaim
+	storageClasses observed.Value[[]storagev1.StorageClass]
 }
 
 func isDown(pod *corev1.Pod) bool { return pod.DeletionTimestamp != nil || !conditions.PodReady(pod) }
 
-// ownObjects returns the query for the pods, PVCs or Services of this cluster's brokers and controllers. Strimzi and Sluice give
-// them the same labels.
-func (c *cluster) ownObjects(resource string) Query {
+// queryForKafkaNodes returns the query for the pods, PVCs or Services of this cluster's brokers and controllers. Strimzi and
+// Sluice use the same labels for these objects.
+func (c *cluster) queryForKafkaNodes(resource string) Query {
 	return Query{Resource: resource, Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name, apiv1.LabelName: c.name + "-kafka"}}
 }
 
@@ -45,10 +48,10 @@ func (c *cluster) ownObjects(resource string) Query {
 func (c *cluster) readPods(ctx context.Context, r *reader) {
 	// For a Kafka that is known to be ready, a failure to read the pods is not worth reporting.
 	if c.isReady() && !c.isStale() {
-		r = r.optional()
+		r = r.ignoringFailures()
 	}
 	var pods corev1.PodList
-	if c.pods.wereRead = r.list(ctx, c.ownObjects("pods"), &pods); !c.pods.wereRead {
+	if c.pods.wereRead = r.list(ctx, c.queryForKafkaNodes("pods"), &pods); !c.pods.wereRead {
 		return
 	}
 	for _, pool := range c.Pools {
@@ -65,6 +68,8 @@ func (c *cluster) readPods(ctx context.Context, r *reader) {
 	c.pods.down = readDownPods(ctx, r, pods.Items, c.pods.pvcs)
 }
 
+// readDownPods returns the pods that are down, and reads the Node of each. pvcs holds the namespace's PVCs by name, and may be
+// nil.
 func readDownPods(ctx context.Context, r *reader, pods []corev1.Pod, pvcs map[string]*corev1.PersistentVolumeClaim) (all []downPod) {
 	var down []*corev1.Pod
 	for i := range pods {
@@ -72,7 +77,9 @@ func readDownPods(ctx context.Context, r *reader, pods []corev1.Pod, pvcs map[st
 			down = append(down, &pods[i])
 		}
 	}
-	machines := observed.AskEach(down, func(pod *corev1.Pod) machine { return readMachine(ctx, r.optional(), pod, stuckpod.PVCs(pod, pvcs)) })
+	machines := observed.AskEach(down, func(pod *corev1.Pod) machine {
+		return readMachine(ctx, r.ignoringFailures(), pod, stuckpod.PVCs(pod, pvcs))
+	})
 	for _, pod := range down {
 		all = append(all, downPod{pod, machines[pod]})
 	}
@@ -82,40 +89,41 @@ func readDownPods(ctx context.Context, r *reader, pods []corev1.Pod, pvcs map[st
 // cause is a reason why pods are down. groupByCause appends the names of the affected pods to its message.
 type cause struct {
 	Item
-	// key is the same for all pods that have this cause.
+	// key identifies the cause, for example "Node/worker-1". Pods with the same key are reported together. An empty key means
+	// that no cause was found.
 	key string
 }
 
 // groupByCause groups the pods by cause. It returns one Item for each cause, and the pods for which causeOf finds no cause.
 func groupByCause(pods []downPod, causeOf func(downPod) cause) (items []Item, unexplained []downPod) {
 	var causes []cause
-	affected := map[string][]string{}
+	podNamesByCause := map[string][]string{}
 	for _, pod := range pods {
-		found := causeOf(pod)
+		podCause := causeOf(pod)
 		switch {
-		case found.key == "":
+		case podCause.key == "":
 			unexplained = append(unexplained, pod)
 			continue
-		case affected[found.key] == nil:
-			causes = append(causes, found)
+		case podNamesByCause[podCause.key] == nil:
+			causes = append(causes, podCause)
 		}
-		affected[found.key] = append(affected[found.key], pod.Name)
+		podNamesByCause[podCause.key] = append(podNamesByCause[podCause.key], pod.Name)
 	}
-	for _, found := range causes {
-		found.Pods = affected[found.key]
-		found.Message += ". This affects " + words.Named("pod", found.Pods, words.Few)
-		items = append(items, found.Item)
+	for _, podCause := range causes {
+		podCause.Pods = podNamesByCause[podCause.key]
+		podCause.Message += ". This affects " + words.Named("pod", podCause.Pods, words.Few)
+		items = append(items, podCause.Item)
 	}
 	return items, unexplained
 }
 
-// addCauses adds the machines, volumes and finalizers that keep the Kafka's pods down.
+// addCauses adds to the report why the Kafka's pods are down, and stores the pods without a known cause in c.unexplainedPods.
 func (c *cluster) addCauses(r *Cluster) {
-	r.Causes, c.unexplained = groupByCause(c.pods.down, c.causeOf)
+	r.Causes, c.unexplainedPods = groupByCause(c.pods.down, c.causeOf)
 	missing := slices.DeleteFunc(slices.Clone(c.pods.missing), c.awaitsLoadBalancer)
-	r.podsAreExplained = len(c.unexplained)+len(missing) == 0 && len(c.pods.down)+len(c.pods.missing) > 0
-	if c.isStale() && c.isOperatorDown() && len(c.unexplained)+len(missing) > 0 {
-		r.Causes = append(r.Causes, c.unreportedPods(missing))
+	r.podsAreExplained = len(c.unexplainedPods)+len(missing) == 0 && len(c.pods.down)+len(c.pods.missing) > 0
+	if c.isStale() && c.isOperatorDown() && len(c.unexplainedPods)+len(missing) > 0 {
+		r.Causes = append(r.Causes, c.unexplainedPodsItem(missing))
 	}
 }
 
@@ -123,30 +131,30 @@ func (c *cluster) causeOf(pod downPod) cause {
 	if found := c.machineCause(pod, c.readAt, c.runBy() == runBySluice); found.key != "" {
 		return found
 	}
-	if isOverdue(pod.Pod, c.readAt) && len(pod.Finalizers) > 0 {
+	if isStuckTerminating(pod.Pod, c.readAt) && len(pod.Finalizers) > 0 {
 		item := c.deletionItem("Pod", pod)
 		return cause{item, item.Object}
 	}
 	return c.volumeCause(pod)
 }
 
-// removalTime is how long a working kubelet may take to remove a terminating pod after its grace period has ended.
-const removalTime = time.Minute
+// maxPodRemovalTime is how long a working kubelet may take to remove a terminating pod after its grace period has ended.
+const maxPodRemovalTime = time.Minute
 
-func isOverdue(pod *corev1.Pod, now time.Time) bool {
-	return pod.DeletionTimestamp != nil && now.Sub(pod.DeletionTimestamp.Time) > removalTime
+func isStuckTerminating(pod *corev1.Pod, now time.Time) bool {
+	return pod.DeletionTimestamp != nil && now.Sub(pod.DeletionTimestamp.Time) > maxPodRemovalTime
 }
 
-// unreportedPods returns a report entry that lists the pods that are missing or down without a known cause. Normally the Kafka's
+// unexplainedPodsItem returns a report entry that lists the pods that are missing or down without a known cause. Normally the Kafka's
 // PodsNotReady condition says this, but the operator cannot write that condition while it is down itself.
-func (c *cluster) unreportedPods(missing []string) Item {
-	item := Item{Reason: reasonPodsNotReady, Next: c.checkPod()}
+func (c *cluster) unexplainedPodsItem(missing []string) Item {
+	item := Item{Reason: reasonPodsNotReady, Next: c.stepsToInspectPod()}
 	var states []string
 	for _, name := range missing {
 		item.Pods = append(item.Pods, name)
 		states = append(states, name+" (missing)")
 	}
-	for _, pod := range c.unexplained {
+	for _, pod := range c.unexplainedPods {
 		item.Pods = append(item.Pods, pod.Name)
 		states = append(states, pod.Name)
 	}
@@ -154,12 +162,12 @@ func (c *cluster) unreportedPods(missing []string) Item {
 	return item
 }
 
-// checkPod returns a suggested kubectl command that inspects the first pod that is down without a known cause.
-func (c *cluster) checkPod() []Step {
-	if len(c.unexplained) == 0 {
+// stepsToInspectPod returns a suggested kubectl command that inspects the first pod that is down without a known cause.
+func (c *cluster) stepsToInspectPod() []Step {
+	if len(c.unexplainedPods) == 0 {
 		return nil
 	}
-	pod := c.unexplained[0]
+	pod := c.unexplainedPods[0]
 	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		if !container.Ready && container.LastTerminationState.Terminated != nil {
 			return []Step{c.step("Read the log of the container that ended:", "logs", "", pod.Name, "-c", container.Name, "--previous", "--tail=20")}

@@ -48,17 +48,18 @@ var (
 
 // reader reads from Kubernetes and records the requests that fail, so that the rest of the status can still be shown.
 type reader struct {
-	from Kubernetes
+	api Kubernetes
 
-	mu     sync.Mutex
-	unread []Unread
+	mu             sync.Mutex
+	failedRequests []Unread
 }
 
-// optional returns a reader whose failed requests are not reported to the user. It is for extra details, whose absence should not
-// make the output say "This status is incomplete".
-func (r *reader) optional() *reader { return &reader{from: r.from} }
+// ignoringFailures returns a reader whose failed requests are not reported to the user. It is for optional details, whose
+// absence should not make the output say "This status is incomplete".
+func (r *reader) ignoringFailures() *reader { return &reader{api: r.api} }
 
-// recordResult records a failed request, and reports whether the request gave a definite answer. "Not found" is a definite answer.
+// recordResult reports whether a request gave a definite answer, which is either success or "not found". For any other error, it
+// adds the request to r.failedRequests.
 func (r *reader) recordResult(verb string, q Query, err error) bool {
 	if err == nil || errors.Is(err, ErrNotFound) {
 		return true
@@ -69,12 +70,12 @@ func (r *reader) recordResult(verb string, q Query, err error) bool {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.unread = append(r.unread, u)
+	r.failedRequests = append(r.failedRequests, u)
 	return false
 }
 
 func (r *reader) list(ctx context.Context, q Query, into ObjectList) (wasRead bool) {
-	return r.recordResult("list", q, r.from.List(ctx, q, into))
+	return r.recordResult("list", q, r.api.List(ctx, q, into))
 }
 
 // get reads one object. If the object does not exist, the result is a known value that is nil. If the request fails, the result
@@ -84,7 +85,7 @@ func get[T any, P interface {
 	Object
 }](ctx context.Context, r *reader, q Query) observed.Value[P] {
 	o := P(new(T))
-	switch err := r.from.Get(ctx, q, o); {
+	switch err := r.api.Get(ctx, q, o); {
 	case err == nil:
 		return observed.Known(o)
 	case r.recordResult("get", q, err):
@@ -94,8 +95,8 @@ func get[T any, P interface {
 	}
 }
 
-// names lists the names of objects of a kind that has no Go type.
-func (r *reader) names(ctx context.Context, group, kind string, q Query) (names []string, wasRead bool) {
+// listNames lists only the names of objects, so it also works for a kind for which Sluice has no Go type.
+func (r *reader) listNames(ctx context.Context, group, kind string, q Query) (names []string, wasRead bool) {
 	list := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: group + "/v1", Kind: kind + "List"}}
 	wasRead = r.list(ctx, q, list)
 	for i := range list.Items {
@@ -104,9 +105,9 @@ func (r *reader) names(ctx context.Context, group, kind string, q Query) (names 
 	return names, wasRead
 }
 
-func (r *reader) failures() []Unread {
-	slices.SortFunc(r.unread, func(a, b Unread) int {
+func (r *reader) sortedFailures() []Unread {
+	slices.SortFunc(r.failedRequests, func(a, b Unread) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.Verb, b.Verb), cmp.Compare(a.Error, b.Error))
 	})
-	return slices.Compact(r.unread)
+	return slices.Compact(r.failedRequests)
 }

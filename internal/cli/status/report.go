@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Report is the output of -o json.
+// Report is everything that `sluice status` shows. With -o json, it is printed as it is.
 type Report struct {
 	Operators []Operator `json:"operators"`
 	Clusters  []Cluster  `json:"clusters"`
@@ -21,7 +21,7 @@ type Report struct {
 	Unread []Unread `json:"unread,omitempty"`
 }
 
-// Operator is an installation of the Helm chart.
+// Operator is the status of one installation of Sluice's operator.
 type Operator struct {
 	Namespace   string   `json:"namespace"`
 	Name        string   `json:"name"`
@@ -77,14 +77,16 @@ type Cluster struct {
 	// Causes are the machines, PVCs and finalizers that keep pods down.
 	Causes []Item `json:"causes,omitempty"`
 	// Topics is nil if the KafkaTopics could not be read.
-	Topics   *Topics `json:"topics,omitempty"`
-	Moving   []Item  `json:"moving,omitempty"`
-	Waiting  []Item  `json:"waiting,omitempty"`
-	Warnings []Item  `json:"warnings,omitempty"`
+	Topics *Topics `json:"topics,omitempty"`
+	// Moving lists the operations that are moving replicas or leaders. Waiting lists the changes that are blocked or pending.
+	Moving   []Item `json:"moving,omitempty"`
+	Waiting  []Item `json:"waiting,omitempty"`
+	Warnings []Item `json:"warnings,omitempty"`
 
 	// podsAreExplained is true if some pods are down or missing, and the report names a cause for each of them.
 	podsAreExplained bool
-	hasNoKafka       bool
+	// hasNoKafka is true if it is certain that no Kafka with this name exists.
+	hasNoKafka bool
 }
 
 // Values of Cluster.RunBy.
@@ -136,7 +138,8 @@ type Step struct {
 	Advice string `json:"advice"`
 	// Command can be pasted into a shell. It is empty if no single command helps.
 	Command string `json:"command,omitempty"`
-	args    []string
+	// args holds Command as separate words.
+	args []string
 }
 
 // Unread describes a request to the API server that was forbidden or has failed, so that its data is missing from the report.
@@ -150,11 +153,11 @@ type Unread struct {
 }
 
 func (in *input) report() *Report {
-	r := &Report{Operators: []Operator{}, Clusters: []Cluster{}, Unread: in.unread}
+	r := &Report{Operators: []Operator{}, Clusters: []Cluster{}, Unread: in.failedRequests}
 	for _, o := range in.operators {
-		one := o.report()
-		one.Webhooks.Test = o.webhookTest(one.Webhooks, in.clusters)
-		r.Operators = append(r.Operators, one)
+		operatorReport := o.report()
+		operatorReport.Webhooks.Test = o.stepToTestWebhooks(operatorReport.Webhooks, in.clusters)
+		r.Operators = append(r.Operators, operatorReport)
 	}
 	for _, c := range in.clusters {
 		r.Clusters = append(r.Clusters, c.report())
@@ -193,27 +196,28 @@ type kubectl struct {
 	flags     []string
 }
 
-// step returns a Step with the command `kubectl VERB KIND NAME -n NAMESPACE MORE...`. name may be empty. Callers must take it
-// from an object that Kubernetes has stored, because such a name cannot begin with a dash and be read as a flag.
-func (k kubectl) step(advice, verb, kind, name string, more ...string) Step {
+// step returns a Step with the command `kubectl VERB KIND NAME -n NAMESPACE EXTRA_ARGS...`. name may be empty. Callers must take
+// name from an object that Kubernetes has stored: such a name cannot begin with a dash, so kubectl cannot mistake it for a flag.
+func (k kubectl) step(advice, verb, kind, name string, extraArgs ...string) Step {
 	args := slices.DeleteFunc([]string{verb, kind, name, "-n", k.namespace}, func(arg string) bool { return arg == "" })
-	return k.clusterStep(advice, append(args, more...)...)
+	return k.clusterScopedStep(advice, append(args, extraArgs...)...)
 }
 
-// clusterStep returns a step with a kubectl command for cluster-scoped objects.
-func (k kubectl) clusterStep(advice string, args ...string) Step {
+// clusterScopedStep returns a step with a kubectl command for cluster-scoped objects.
+func (k kubectl) clusterScopedStep(advice string, args ...string) Step {
 	args = slices.Concat([]string{"kubectl"}, args, k.flags)
 	return Step{Advice: advice, Command: words.Command(args...), args: args}
 }
 
-func itemOf(c apiv1.Condition) Item {
+func itemFromCondition(c apiv1.Condition) Item {
 	since, _ := time.Parse(time.RFC3339, c.LastTransitionTime)
 	return Item{Reason: cmp.Or(c.Reason, c.Type), Message: cmp.Or(c.Message, c.Reason, c.Type), Since: since}
 }
 
-// suggest adds steps to an item. The message of a condition may already end with a clause such as "; run kubectl ...". If that is
-// the command of one of the steps, the clause is removed, so that the command is not shown twice.
-func (k kubectl) suggest(item *Item, steps ...Step) {
+// addSteps appends steps to item.Next. The item's message comes from a condition, and may already end with a clause such as ";
+// run kubectl ...". If that clause has the same command as one of the steps, addSteps removes the clause, so that the command is
+// not shown twice.
+func (k kubectl) addSteps(item *Item, steps ...Step) {
 	item.Next = append(item.Next, steps...)
 	for _, s := range steps {
 		if s.Command == "" {

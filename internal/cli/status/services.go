@@ -16,15 +16,16 @@ func (c *cluster) readServicesAndQuotas(ctx context.Context, r *reader) {
 	if c.isReady() {
 		return
 	}
-	r.optional().list(ctx, c.ownObjects("services"), &c.services)
-	r.optional().list(ctx, Query{Resource: "resourcequotas", Namespace: c.namespace}, &c.quotas)
+	r.ignoringFailures().list(ctx, c.queryForKafkaNodes("services"), &c.services)
+	r.ignoringFailures().list(ctx, Query{Resource: "resourcequotas", Namespace: c.namespace}, &c.quotas)
 }
 
 // pendingService returns the name of a LoadBalancer Service that has no address yet, or an empty string. If pod is not empty,
 // only that pod's Service counts.
 //
-// A broker with an advertisedHost does not need the load balancer's address. So for a Kafka that Sluice runs, a Service counts as
-// pending only if the operator has set an AddressPending warning on the Kafka.
+// A missing address is not always a problem, because a broker with an advertisedHost does not need it. For a Kafka that Sluice
+// runs, the operator sets the warning AddressPending when an address is really needed. Without that warning, no Service counts
+// as pending.
 func (c *cluster) pendingService(pod string) string {
 	if c.runBy() == runBySluice && !c.hasWarning(reasonAddressPending) {
 		return ""
@@ -38,15 +39,18 @@ func (c *cluster) pendingService(pod string) string {
 	return ""
 }
 
-// awaitsLoadBalancer reports whether a pod has not been created because it waits for a load balancer, and a Warning condition of
-// the Kafka already says so.
+// awaitsLoadBalancer reports whether a Warning condition of the Kafka already explains that a missing pod waits for its load
+// balancer. There are two such warnings:
+//   - AddressPending: the pod's Service exists, but has no address yet.
+//   - LoadBalancerHeld: Sluice refuses to create a broker's Service, because the Service would lack an annotation that those of
+//     the other brokers have.
 func (c *cluster) awaitsLoadBalancer(pod string) bool {
 	hasService := slices.ContainsFunc(c.services.Items, func(s corev1.Service) bool { return s.Spec.Selector[apiv1.LabelPodName] == pod })
 	isController := slices.Contains(nodepool.ControllerPods(c.name, c.Pools), pod)
 	return c.pendingService(pod) != "" && c.hasWarning(reasonAddressPending) || c.hasWarning(reasonLoadBalancerHeld) && !hasService && !isController
 }
 
-func (c *cluster) checkPendingService() []Step {
+func (c *cluster) stepsForPendingService() []Step {
 	name := c.pendingService("")
 	if name == "" {
 		return nil
@@ -55,13 +59,13 @@ func (c *cluster) checkPendingService() []Step {
 		"describe", "service", name)}
 }
 
-func (c *cluster) listServices(advice string) Step {
+func (c *cluster) stepToListServices(advice string) Step {
 	return c.step(advice, "get", "services", "", "-l", apiv1.LabelCluster+"="+c.name)
 }
 
-// checkQuota returns a suggested `kubectl describe` command if message, which comes from a condition, says that a ResourceQuota
+// stepsForQuotaError returns a suggested `kubectl describe` command if message, which comes from a condition, says that a ResourceQuota
 // has refused a request. It has to search the text for the quota's name, because a condition holds no structured error.
-func (c *cluster) checkQuota(message string) []Step {
+func (c *cluster) stepsForQuotaError(message string) []Step {
 	for i := range c.quotas.Items {
 		name := c.quotas.Items[i].Name
 		if strings.Contains(message, "exceeded quota: "+name+",") || strings.Contains(message, "failed quota: "+name+":") {

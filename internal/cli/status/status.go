@@ -39,16 +39,16 @@ type Options struct {
 }
 
 // Run prints the status once.
-func Run(ctx context.Context, from Kubernetes, opts Options, out io.Writer) error {
-	report, err := read(ctx, from, opts)
+func Run(ctx context.Context, api Kubernetes, opts Options, out io.Writer) error {
+	report, err := readReport(ctx, api, opts)
 	if err != nil {
 		return err
 	}
-	return report.write(out, opts.Output, from.Now())
+	return report.write(out, opts.Output, api.Now())
 }
 
-func read(ctx context.Context, from Kubernetes, opts Options) (*Report, error) {
-	in, err := gather(ctx, from, opts)
+func readReport(ctx context.Context, api Kubernetes, opts Options) (*Report, error) {
+	in, err := gather(ctx, api, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -75,35 +75,35 @@ type Watch struct {
 
 const (
 	watchInterval = 2 * time.Second
-	// pausePerReadTime scales the pause between two reports: if reading the status took one second, the pause is five seconds.
-	// This keeps a watch of very many KafkaTopics from overloading the API server.
-	pausePerReadTime = 5
-	clearScreen      = "\x1b[H\x1b[2J"
+	// The pause between two reports is pauseFactor times as long as reading the status took, but at least watchInterval and at
+	// most a minute. This keeps a watch of very many KafkaTopics from overloading the API server.
+	pauseFactor = 5
+	clearScreen = "\x1b[H\x1b[2J"
 )
 
 // Run watches the status. A read error is fatal only for the first report, because later the API server may just be restarting.
-func (w Watch) Run(ctx context.Context, from Kubernetes) error {
-	var last *Report
+func (w Watch) Run(ctx context.Context, api Kubernetes) error {
+	var lastReport *Report
 	for isFirst := true; ; isFirst = false {
 		began := w.Clock.Now()
-		report, err := read(ctx, from, w.Options)
+		report, err := readReport(ctx, api, w.Options)
 		switch {
 		case ctx.Err() != nil:
 			return nil //nolint:nilerr // the user has ended the watch
 		case err != nil && isFirst:
 			return err
-		case err != nil && last != nil:
+		case err != nil && lastReport != nil:
 			fmt.Fprintln(w.Err, words.Line("The status above is out of date, and Sluice keeps trying: "+err.Error()))
-		case err == nil && (w.Redraw || !reflect.DeepEqual(report, last)):
-			if err := w.show(report, from.Now()); err != nil {
+		case err == nil && (w.Redraw || !reflect.DeepEqual(report, lastReport)):
+			if err := w.show(report, api.Now()); err != nil {
 				return err
 			}
 		}
-		last = report
+		lastReport = report
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-w.Clock.After(min(max(watchInterval, pausePerReadTime*w.Clock.Since(began)), time.Minute)):
+		case <-w.Clock.After(min(max(watchInterval, pauseFactor*w.Clock.Since(began)), time.Minute)):
 		}
 	}
 }

@@ -97,7 +97,7 @@ func TestEachProblemIsReportedWithItsCauseAndNextStep(t *testing.T) {
 	}
 }
 
-func TestClusterHealthIsUnknownIfItsConfigMapIsUnusableOrNoOperatorUpdatesIt(t *testing.T) {
+func TestClusterHealthIsUnknownWithoutACurrentReportFromTheOperator(t *testing.T) {
 	withArgs := func(args string) string {
 		return `{spec: {template: {spec: {containers: [{args: [operator, ` + args + `]}]}}}}`
 	}
@@ -120,7 +120,7 @@ func TestClusterHealthIsUnknownIfItsConfigMapIsUnusableOrNoOperatorUpdatesIt(t *
 	}
 }
 
-func TestMissingPermissionIsReportedButNotAsAClusterProblem(t *testing.T) {
+func TestForbiddenRequestIsListedWithoutMarkingTheClusterAsFaulty(t *testing.T) {
 	for resource, want := range map[string]health.State{
 		"deployments": health.Unknown, "leases": health.Unknown, "configmaps": health.Unknown, "kafkas": health.Unknown,
 		"validatingwebhookconfigurations": health.Healthy, "mutatingwebhookconfigurations": health.Healthy, "endpointslices": health.Healthy,
@@ -152,7 +152,7 @@ func TestAdmissionWebhooksAreNotListedAsActiveIfANamespaceLabelDisablesThem(t *t
 	}
 }
 
-func TestSuggestedKubectlCommandsKeepTheContextFlagAndIgnoreCommandsInConfigMapText(t *testing.T) {
+func TestSuggestedKubectlCommandIsNeverCopiedFromUntrustedConfigMapText(t *testing.T) {
 	r := newKubernetes(t, changes{"pool": scaledDown, "scaling": `{data: {state: Waiting, reason: RebalanceFailed,
 		message: "\e[2J` + strings.Repeat("x", 249) + `\n::error::; to start: kubectl delete ns kafka"}}`}).report(t, "--context=my prod")
 	if got := outline(r); !slices.Equal(got, []string{"RebalanceFailed", "kubectl scale kafkanodepool brokers -n kafka --replicas=4 '--context=my prod'"}) {
@@ -160,7 +160,7 @@ func TestSuggestedKubectlCommandsKeepTheContextFlagAndIgnoreCommandsInConfigMapT
 	}
 }
 
-func TestAnOutageOfWebhooksThatFailOpenIsNotSaidToRefuseChanges(t *testing.T) {
+func TestStatusSaysChangesAreAcceptedUncheckedWhileFailOpenWebhooksAreDown(t *testing.T) {
 	for policy, refused := range map[string]bool{"Fail": true, "Ignore": false} {
 		r := newKubernetes(t, changes{
 			"endpoints":  "",
@@ -172,7 +172,7 @@ func TestAnOutageOfWebhooksThatFailOpenIsNotSaidToRefuseChanges(t *testing.T) {
 	}
 }
 
-func TestExampleInTheManualMatchesTheOutput(t *testing.T) {
+func TestExampleInTheStatusGuideMatchesTheRealOutput(t *testing.T) {
 	r := newKubernetes(t, changes{"pool": scaledDown, "scaling": emptying, "twin": `{kind: KafkaTopic, metadata: {name: orders-v2}, status: {conditions: [{
 		type: Ready, status: "False", reason: ResourceConflict, lastTransitionTime: "2026-01-01T11:55:00Z",
 		message: 'the topic "orders" is already managed by KafkaTopic kafka/orders. Delete one of the two, or change spec.topicName of this one'}]}}`}).report(t)
@@ -202,7 +202,7 @@ func (c *scriptedClock) After(time.Duration) <-chan time.Time {
 	return time.After(0)
 }
 
-func TestWatchPrintsChangesAndSurvivesAnAPIServerOutage(t *testing.T) {
+func TestWatchKeepsPrintingChangesAfterAnAPIServerOutage(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	k := newKubernetes(t, nil)
@@ -216,7 +216,7 @@ func TestWatchPrintsChangesAndSurvivesAnAPIServerOutage(t *testing.T) {
 	}
 }
 
-func TestOfflinePartitionsConditionShowsTheClusterAsUnavailableDespiteAHealthyConfigMap(t *testing.T) {
+func TestClusterIsUnavailableIfAConditionReportsOfflinePartitions(t *testing.T) {
 	c := newKubernetes(t, changes{"kafka": `{status: {conditions: [{type: Warning, status: "True", reason: OfflinePartitions}]}}`}).report(t).Clusters[0]
 	if c.Health.State != health.Unavailable || len(c.Health.Problems) != 1 || len(c.Warnings) > 0 {
 		t.Errorf("%+v", c)

@@ -18,59 +18,63 @@ import (
 // These limits keep the text for one Kafka on one screen: the number of KafkaTopics that are listed as not ready, the number of
 // entries in each other section, and the length of a message. The JSON output has no limits.
 const (
-	maxTopics  = 3
-	maxItems   = 5
-	maxMessage = 800
+	maxListedTopics  = 3
+	maxListedItems   = 5
+	maxMessageLength = 800
 )
 
+// page builds the text output of `sluice status`. Each section has a heading, followed by rows with a label and a text.
 type page struct {
 	words.Page
 	now time.Time
-	// suggested records the steps that were already printed, because several problems can lead to the same step.
-	suggested map[string]bool
+	// printedSteps holds the suggested steps that the current section already shows, because several problems can lead to the
+	// same step.
+	printedSteps map[string]bool
 }
 
 func (r *Report) text(now time.Time) string {
 	p := &page{now: now}
 	for i := range r.Operators {
-		p.operator(&r.Operators[i])
+		p.writeOperator(&r.Operators[i])
 	}
 	for _, note := range r.Notes {
-		p.heading(note.Message + ".")
-		p.steps(note.Next)
+		p.writeHeading(note.Message + ".")
+		p.writeNewSteps(note.Next)
 	}
 	for i := range r.Clusters {
-		p.cluster(&r.Clusters[i])
+		p.writeCluster(&r.Clusters[i])
 	}
-	p.unread(r.Unread)
+	p.writeFailedRequests(r.Unread)
 	return p.String()
 }
 
-func (p *page) heading(text string) {
+func (p *page) writeHeading(text string) {
 	if p.Len() > 0 {
 		p.WriteString("\n")
 	}
 	p.Paragraph("", text)
-	p.suggested = map[string]bool{}
+	p.printedSteps = map[string]bool{}
 }
 
-func margin(label string) string { return fmt.Sprintf("  %-13s", label) }
+func labelColumn(label string) string { return fmt.Sprintf("  %-13s", label) }
 
-func (p *page) row(label, text string) { p.Paragraph(margin(label), text) }
+func (p *page) writeRow(label, text string) { p.Paragraph(labelColumn(label), text) }
 
-func (p *page) age(since time.Time) string { return duration.HumanDuration(max(0, p.now.Sub(since))) }
+func (p *page) formatAge(since time.Time) string {
+	return duration.HumanDuration(max(0, p.now.Sub(since)))
+}
 
-func (p *page) operator(o *Operator) {
-	p.heading(fmt.Sprintf("Operator %s/%s, version %s", o.Namespace, o.Name, o.Version))
+func (p *page) writeOperator(o *Operator) {
+	p.writeHeading(fmt.Sprintf("Operator %s/%s, version %s", o.Namespace, o.Name, o.Version))
 	state := map[State]string{Running: "running", Down: "NOT RUNNING", Unknown: "enabled, but not known to run"}[o.State]
-	p.row("Controllers", state+": "+cmp.Or(strings.Join(o.Controllers, ", "), "none"))
-	changes := "refused"
+	p.writeRow("Controllers", state+": "+cmp.Or(strings.Join(o.Controllers, ", "), "none"))
+	outageEffect := "refused"
 	if o.Webhooks.FailsOpen {
-		changes = "accepted without a check"
+		outageEffect = "accepted without a check"
 	}
 	webhooks := map[State]string{
 		Running:       "configured, " + words.Count(o.Webhooks.ReadyEndpoints, "ready endpoint") + ", not called",
-		Down:          "NO READY ENDPOINT, so changes to Kafka resources are " + changes,
+		Down:          "NO READY ENDPOINT, so changes to Kafka resources are " + outageEffect,
 		External:      "configured with a URL, which has no endpoints to check, not called",
 		NotConfigured: "NOT CONFIGURED",
 		Disabled:      "disabled",
@@ -79,17 +83,17 @@ func (p *page) operator(o *Operator) {
 	if o.Webhooks.WarnOnly {
 		webhooks += " (warn-only mode)"
 	}
-	p.row("Webhooks", webhooks)
+	p.writeRow("Webhooks", webhooks)
 	if test := o.Webhooks.Test; test != nil {
-		p.step("", *test)
+		p.writeStep("", *test)
 	}
 	if len(o.WatchNamespaces) > 0 {
-		p.row("Namespaces", words.List(o.WatchNamespaces, words.Few))
+		p.writeRow("Namespaces", words.List(o.WatchNamespaces, words.Few))
 	}
-	p.items("Problem", o.Problems, maxItems)
+	p.writeItems("Problem", o.Problems, maxListedItems)
 }
 
-func (p *page) cluster(c *Cluster) {
+func (p *page) writeCluster(c *Cluster) {
 	title := "Kafka " + c.Namespace + "/" + c.Name
 	switch {
 	case c.Name == "":
@@ -106,23 +110,27 @@ func (p *page) cluster(c *Cluster) {
 	default:
 		title += ", run by " + c.RunBy + ", ready"
 	}
-	p.heading(title)
+	p.writeHeading(title)
 	if len(c.Features) > 0 {
-		p.row("Sluice does", strings.Join(c.Features, ", "))
+		p.writeRow("Sluice does", strings.Join(c.Features, ", "))
 	}
-	p.items("Cause", c.Causes, maxItems)
-	p.health(c.Health, c.podsAreExplained, slices.ContainsFunc(c.Waiting, func(item Item) bool { return item.Reason == strimziscaling.CannotConnect }))
-	p.topics(c.Topics)
-	p.items("Moving", c.Moving, maxItems)
-	p.items("Waiting", c.Waiting, maxItems)
-	p.items("Warning", c.Warnings, maxItems)
+	p.writeItems("Cause", c.Causes, maxListedItems)
+	p.writeHealth(c.Health, c.podsAreExplained,
+		slices.ContainsFunc(c.Waiting, func(item Item) bool { return item.Reason == strimziscaling.CannotConnect }))
+	p.writeTopics(c.Topics)
+	p.writeItems("Moving", c.Moving, maxListedItems)
+	p.writeItems("Waiting", c.Waiting, maxListedItems)
+	p.writeItems("Warning", c.Warnings, maxListedItems)
 }
 
-func (p *page) health(h Health, podsAreExplained, connectionIsExplained bool) {
+// writeHealth writes the health of a cluster and its problems. The two flags avoid repetition. podsAreExplained means that the
+// rows above give a cause for every pod that is down. connectionIsExplained means that a row below says why Sluice cannot
+// connect to Kafka.
+func (p *page) writeHealth(h Health, podsAreExplained, connectionIsExplained bool) {
 	if h.Message != "" {
-		p.row("Health", fmt.Sprintf("%s: %s.", h.State, h.Message))
+		p.writeRow("Health", fmt.Sprintf("%s: %s.", h.State, h.Message))
 	} else {
-		p.row("Health", fmt.Sprintf("%s for %s", h.State, p.age(h.Since)))
+		p.writeRow("Health", fmt.Sprintf("%s for %s", h.State, p.formatAge(h.Since)))
 	}
 	for _, problem := range h.Problems {
 		if connectionIsExplained && problem.Reason == string(health.NotObserved) {
@@ -135,16 +143,17 @@ func (p *page) health(h Health, podsAreExplained, connectionIsExplained bool) {
 		if health.Kind(problem.Reason).State() == health.Healthy {
 			label = "Risk"
 		}
+		// Show the age only for a real problem, and only if it differs from the age in the row "Health".
 		if label == "Risk" || problem.Since.Equal(h.Since) {
 			problem.Since = time.Time{}
 		}
-		p.item(label, problem)
+		p.writeItem(label, problem)
 	}
 }
 
-func (p *page) topics(t *Topics) {
+func (p *page) writeTopics(t *Topics) {
 	if t == nil {
-		p.row("Topics", "unknown")
+		p.writeRow("Topics", "unknown")
 		return
 	}
 	text := fmt.Sprintf("%d of %d ready", t.Ready, t.Total)
@@ -157,57 +166,58 @@ func (p *page) topics(t *Topics) {
 	if t.Unmanaged > 0 {
 		text += fmt.Sprintf(", %d unmanaged", t.Unmanaged)
 	}
-	p.row("Topics", text)
-	p.items("Not ready", t.NotReady, maxTopics)
+	p.writeRow("Topics", text)
+	p.writeItems("Not ready", t.NotReady, maxListedTopics)
 }
 
-func (p *page) items(label string, items []Item, limit int) {
+func (p *page) writeItems(label string, items []Item, limit int) {
 	items = slices.DeleteFunc(slices.Clone(items), func(item Item) bool { return item.isRedundant })
 	for _, item := range items[:min(len(items), limit)] {
-		p.item(label, item)
+		p.writeItem(label, item)
 	}
 	if more := len(items) - limit; more > 0 {
-		p.row(label, fmt.Sprintf("%d more; -o json lists all.", more))
+		p.writeRow(label, fmt.Sprintf("%d more; -o json lists all.", more))
 	}
 }
 
-func (p *page) item(label string, item Item) {
-	text := words.CutMiddle(item.Message, maxMessage)
+func (p *page) writeItem(label string, item Item) {
+	text := words.CutMiddle(item.Message, maxMessageLength)
 	if item.Object != "" {
 		text = item.Object + ": " + text
 	}
 	if !item.Since.IsZero() {
-		text = "(for " + p.age(item.Since) + ") " + text
+		text = "(for " + p.formatAge(item.Since) + ") " + text
 	}
-	p.row(label, text)
-	p.steps(item.Next)
+	p.writeRow(label, text)
+	p.writeNewSteps(item.Next)
 }
 
-func (p *page) steps(all []Step) {
+// writeNewSteps writes the steps that the current section does not show yet.
+func (p *page) writeNewSteps(all []Step) {
 	for _, step := range all {
-		if !p.suggested[step.Advice+step.Command] {
-			p.suggested[step.Advice+step.Command] = true
-			p.step("  Next", step)
+		if !p.printedSteps[step.Advice+step.Command] {
+			p.printedSteps[step.Advice+step.Command] = true
+			p.writeStep("  Next", step)
 		}
 	}
 }
 
-func (p *page) step(label string, step Step) {
-	if p.row(label, step.Advice); len(step.args) > 0 {
-		p.Command(margin("")+"  ", step.args...)
+func (p *page) writeStep(label string, step Step) {
+	if p.writeRow(label, step.Advice); len(step.args) > 0 {
+		p.Command(labelColumn("")+"  ", step.args...)
 	}
 }
 
-func (p *page) unread(all []Unread) {
+func (p *page) writeFailedRequests(all []Unread) {
 	if len(all) > 0 {
-		p.heading("This status is incomplete")
+		p.writeHeading("This status is incomplete")
 	}
 	for _, u := range all {
 		request := fmt.Sprintf("%s %s in %s", u.Verb, u.Resource, describeScope(u.Namespace))
 		if u.Error == "" {
-			p.row("Forbidden", request)
+			p.writeRow("Forbidden", request)
 		} else {
-			p.row("Failed", request+": "+u.Error)
+			p.writeRow("Failed", request+": "+u.Error)
 		}
 	}
 }

@@ -16,9 +16,9 @@ func (c *cluster) addTopics(r *Cluster) {
 	}
 	r.Topics = &Topics{Total: len(c.topics)}
 	var pending []Item
-	// A KafkaTopic whose Kafka does not exist is either mislabeled, or belongs to an external cluster, which has no Kafka
-	// resource. The topics of an external cluster get a status from the operator. So if none has a status, they are taken as
-	// mislabeled.
+	// If the Kafka does not exist, its KafkaTopics are either mislabeled or belong to an external cluster, which has no Kafka
+	// resource. The operator writes a status for the topics of an external cluster. So if no topic has such a status
+	// (topicplan.HasReport), the label must be wrong.
 	noneReconciled := !slices.ContainsFunc(c.topics, topicplan.HasReport)
 	for _, t := range c.topics {
 		condition, hasFailed := unreadyCondition(t.Status.Conditions)
@@ -31,16 +31,16 @@ func (c *cluster) addTopics(r *Cluster) {
 		case state == topicplan.StateUnmanaged:
 			r.Topics.Unmanaged++
 		case c.hasNoKafka() && state != topicplan.StateDeleting && (condition.Reason == apiv1.ReasonKafkaNotFound || noneReconciled):
-			item := c.mislabeled(apiv1.KindKafkaTopic, t, t.Status.TopicID == "")
+			item := c.mislabeledItem(apiv1.KindKafkaTopic, t, t.Status.TopicID == "")
 			if !hasFailed {
 				item.Reason = "Pending"
 			}
-			item.Since = itemOf(condition).Since
+			item.Since = itemFromCondition(condition).Since
 			r.Topics.NotReady = append(r.Topics.NotReady, item)
 		case hasFailed && state != topicplan.StatePending:
-			item := itemOf(condition)
+			item := itemFromCondition(condition)
 			item.Object = object
-			item.Next = c.nextForTopic(t, item.Reason)
+			item.Next = c.stepsForFailedTopic(t, item.Reason)
 			if t.DeletionTimestamp != nil {
 				deleting := c.deletionItem(apiv1.KindKafkaTopic, t)
 				item.Message = deleting.Message + ": " + item.Message
@@ -54,12 +54,15 @@ func (c *cluster) addTopics(r *Cluster) {
 		}
 		addReplicasChange(r, object, t.Status.ReplicasChange)
 	}
+	// The advice for pending topics is the same for all of them, so only the first topic gets it, unless that topic already has
+	// a command of its own.
 	if len(pending) > 0 && !slices.ContainsFunc(pending[0].Next, func(s Step) bool { return s.Command != "" }) {
-		pending[0].Next = append(c.nextForPendingTopics(), pending[0].Next...)
+		pending[0].Next = append(c.stepsForPendingTopics(), pending[0].Next...)
 	}
 	r.Topics.NotReady = append(r.Topics.NotReady, pending...)
 }
 
+// addReplicasChange adds a running or waiting change of a topic's replication factor to the report. change may be nil.
 func addReplicasChange(r *Cluster, object string, change *apiv1.ReplicasChange) {
 	if change == nil {
 		return
@@ -75,11 +78,11 @@ func addReplicasChange(r *Cluster, object string, change *apiv1.ReplicasChange) 
 	}
 }
 
-func (c *cluster) nextForTopic(t *apiv1.KafkaTopic, reason string) []Step {
+func (c *cluster) stepsForFailedTopic(t *apiv1.KafkaTopic, reason string) []Step {
 	switch reason {
 	case apiv1.ReasonResourceConflict:
-		// Two KafkaTopics name the same topic. Do not suggest simply deleting this one: if the other has been removed since this
-		// status was written, this one now manages the topic, and deleting it would delete the topic in Kafka.
+		// Two KafkaTopics name the same topic in Kafka. Do not suggest simply deleting t: the other KafkaTopic may have been
+		// removed since t's status was written. t would then manage the topic, and deleting t would delete the topic in Kafka.
 		return []Step{c.step("To leave the topic to the other resource, so that this one can be deleted safely:",
 			"annotate", "kafkatopic", t.Name, apiv1.AnnotationManaged+"=false", "--overwrite")}
 	case apiv1.ReasonKafkaError:
@@ -90,7 +93,7 @@ func (c *cluster) nextForTopic(t *apiv1.KafkaTopic, reason string) []Step {
 	return nil
 }
 
-func (c *cluster) nextForPendingTopics() []Step {
+func (c *cluster) stepsForPendingTopics() []Step {
 	switch {
 	case c.Kafka == nil || c.isOperatorDown() || c.topicOperator() == effective.Strimzi || c.lacksController(topicController):
 		return nil
@@ -99,5 +102,6 @@ func (c *cluster) nextForPendingTopics() []Step {
 	case slices.ContainsFunc(c.topics, topicplan.HasReport):
 		return nil // some topics have a status, so a standalone topic operator must be managing them
 	}
-	return []Step{c.annotate("The Kafka has no topic operator. To have Sluice manage its topics:", apiv1.AnnotationSluiceTopics+"=true", "--overwrite")}
+	return []Step{c.stepToAnnotateKafka("The Kafka has no topic operator. To have Sluice manage its topics:",
+		apiv1.AnnotationSluiceTopics+"=true", "--overwrite")}
 }

@@ -26,24 +26,26 @@ func (c *cluster) readPVCs(ctx context.Context, r *reader) {
 		c.pods.pvcs[pvcs.Items[i].Name] = &pvcs.Items[i]
 	}
 	var classes storagev1.StorageClassList
-	if r.optional().list(ctx, Query{Resource: "storageclasses"}, &classes) {
-		c.pods.classes = observed.Known(classes.Items)
+	if r.ignoringFailures().list(ctx, Query{Resource: "storageclasses"}, &classes) {
+		c.pods.storageClasses = observed.Known(classes.Items)
 	}
 }
 
 // volumeCause returns a cause if a volume keeps the pod from being scheduled, and an empty cause otherwise.
 func (c *cluster) volumeCause(pod downPod) cause {
 	if pvc := stuckpod.AwaitedPVC(pod.Pod, c.pods.pvcs); pvc != nil {
-		return c.unboundPVC(pvc)
+		return c.unboundPVCCause(pvc)
 	}
-	refusal := stuckpod.Refusal(pod.Pod)
+	schedulerMessage := stuckpod.Refusal(pod.Pod)
 	item := Item{Reason: "VolumeNodeAffinity"}
-	if m := pod.machine; m.pvc != nil && refusal != "" {
+	// The pod's local volume is on a known Node, but the scheduler cannot put the pod there.
+	if m := pod.machine; m.pinnedPVC != nil && schedulerMessage != "" {
 		item.Object = "Node/" + m.name
-		item.Message = "only this machine has the volume of PVC " + m.pvc.Name + ", but the scheduler says: " + refusal
-		item.Next = []Step{c.clusterStep("Check that the machine is ready, is not cordoned, and has room:", "describe", "node", m.name)}
+		item.Message = "only this machine has the volume of PVC " + m.pinnedPVC.Name + ", but the scheduler says: " + schedulerMessage
+		item.Next = []Step{c.clusterScopedStep("Check that the machine is ready, is not cordoned, and has room:", "describe", "node", m.name)}
 		return cause{item, item.Object}
 	}
+	// No single Node is known, but the scheduler's message may still blame the node affinity of a bound volume.
 	pvcs := stuckpod.PVCs(pod.Pod, c.pods.pvcs)
 	i := slices.IndexFunc(pvcs, func(pvc *corev1.PersistentVolumeClaim) bool { return pvc.Spec.VolumeName != "" })
 	if i < 0 || !stuckpod.IsTiedByVolume(pod.Pod) {
@@ -54,10 +56,10 @@ func (c *cluster) volumeCause(pod downPod) cause {
 	if node := pvcs[i].Annotations[stuckpod.AnnotationSelectedNode]; node != "" {
 		item.Message += ", and this one was created for Node " + node
 	}
-	item.Message += ". The scheduler says: " + refusal
+	item.Message += ". The scheduler says: " + schedulerMessage
 	item.Next = []Step{
-		c.clusterStep("The node affinity names the machine or the zone:", "describe", "pv", pvcs[i].Spec.VolumeName),
-		c.clusterStep("Check that a Node there is ready and is not cordoned:", "get", "nodes"),
+		c.clusterScopedStep("The node affinity names the machine or the zone:", "describe", "pv", pvcs[i].Spec.VolumeName),
+		c.clusterScopedStep("Check that a Node there is ready and is not cordoned:", "get", "nodes"),
 	}
 	return cause{item, item.Object}
 }
@@ -65,14 +67,14 @@ func (c *cluster) volumeCause(pod downPod) cause {
 // noProvisioner is the provisioner of a StorageClass whose volumes an administrator creates.
 const noProvisioner = "kubernetes.io/no-provisioner"
 
-// unboundPVC explains why a PVC is not bound. All unbound PVCs of one StorageClass are reported as a single cause.
-func (c *cluster) unboundPVC(pvc *corev1.PersistentVolumeClaim) cause {
-	name, class := ptr.Deref(pvc.Spec.StorageClassName, ""), stuckpod.DescribeClass(pvc)
-	classes, known := c.pods.classes.Get()
+// unboundPVCCause explains why a PVC is not bound. All unbound PVCs of one StorageClass are reported as a single cause.
+func (c *cluster) unboundPVCCause(pvc *corev1.PersistentVolumeClaim) cause {
+	className, classDescription := ptr.Deref(pvc.Spec.StorageClassName, ""), stuckpod.DescribeClass(pvc)
+	classes, known := c.pods.storageClasses.Get()
 	provisioner := pvc.Annotations[stuckpod.AnnotationProvisioner]
-	var names []string
+	var classNames []string
 	for i := range classes {
-		if names = append(names, classes[i].Name); classes[i].Name == name {
+		if classNames = append(classNames, classes[i].Name); classes[i].Name == className {
 			provisioner = cmp.Or(provisioner, classes[i].Provisioner)
 		}
 	}
@@ -82,27 +84,28 @@ func (c *cluster) unboundPVC(pvc *corev1.PersistentVolumeClaim) cause {
 	if c.runBy() == runBySluice && pvc.Labels[apiv1.LabelCluster] == c.name { // only Sluice applies a changed class; Strimzi ignores it
 		advice = "Correct the class in spec.storage of the node pool. Then delete the unbound PVCs and their pods, because a PVC keeps its class."
 	}
-	chooseClass := []Step{c.clusterStep(advice+" To list the classes:", "get", "storageclasses")}
+	chooseClass := []Step{c.clusterScopedStep(advice+" To list the classes:", "get", "storageclasses")}
 	var why string
 	switch {
-	case name == "":
+	case className == "":
 		why = "it has no StorageClass, and no PersistentVolume fits it"
 		item.Next = chooseClass
-	case known && !slices.Contains(names, name):
-		why = class + " does not exist"
-		if similar := words.Similar(name, names); len(similar) > 0 {
+	case known && !slices.Contains(classNames, className):
+		why = classDescription + " does not exist"
+		if similar := words.Similar(className, classNames); len(similar) > 0 {
 			why += " (did you mean " + similar[0] + "?)"
 		}
 		item.Next = chooseClass
 	case provisioner == noProvisioner:
-		why = class + " creates no volumes, and no free PersistentVolume fits"
-		item.Next = []Step{c.clusterStep("Create a PersistentVolume of this class on a machine that can run the pod. To list those that exist:", "get", "pv")}
+		why = classDescription + " creates no volumes, and no free PersistentVolume fits"
+		item.Next = []Step{c.clusterScopedStep("Create a PersistentVolume of this class on a machine that can run the pod. To list those that exist:",
+			"get", "pv")}
 	case provisioner != "":
-		why = fmt.Sprintf("the driver %s of %s has not created a volume yet", provisioner, class)
+		why = fmt.Sprintf("the driver %s of %s has not created a volume yet", provisioner, classDescription)
 		item.Next[0].Advice = "If this lasts, check that the driver is running, and read the Events of the PVC:"
 	default:
-		why = class + " has not provided a volume yet"
+		why = classDescription + " has not provided a volume yet"
 	}
 	item.Message = "the PVC is not bound, because " + why
-	return cause{item, class}
+	return cause{item, classDescription}
 }

@@ -29,6 +29,7 @@ var Formats = []string{FormatTable, FormatJSON}
 
 // Options are the flags of the command.
 type Options struct {
+	// Window is the length of time over which the traffic is measured and averaged.
 	Window time.Duration
 	// Limit is how many topics, partitions and groups are listed; all if zero.
 	Limit  int
@@ -36,16 +37,18 @@ type Options struct {
 	// Broker and Topic, if set, limit the report to one broker or one topic.
 	Broker *int32
 	Topic  string
-	// Program and Connection are the program name and the connection flags to use in suggested commands.
+	// Program is how the user started sluice, and Connection holds the user's flags for connecting to Kafka. Both are repeated
+	// in the commands that the output suggests.
 	Program, Connection []string
 }
 
+// scope returns the part of the cluster that --broker and --topic select. Without these flags, it returns the zero value.
 func (o Options) scope() scope {
-	in := scope{topic: o.Topic}
+	selection := scope{topic: o.Topic}
 	if o.Broker != nil {
-		in.broker = idText(*o.Broker)
+		selection.broker = idText(*o.Broker)
 	}
-	return in
+	return selection
 }
 
 // Validate returns an error if the flags are invalid.
@@ -81,7 +84,7 @@ type Command struct {
 
 // Run measures for one window, and prints the result.
 func (c Command) Run(ctx context.Context) error {
-	c.say("Measuring traffic for %s. Ctrl-C stops.", c.Options.Window)
+	c.printProgress("Measuring traffic for %s. Ctrl-C stops.", c.Options.Window)
 	measured, err := c.measure(ctx)
 	switch {
 	case ctx.Err() != nil:
@@ -91,7 +94,7 @@ func (c Command) Run(ctx context.Context) error {
 	}
 	r := measured.report(c.Options.scope())
 	if c.Options.Output == FormatJSON {
-		return words.WriteJSON(c.Out, r.limited(c.Options.Limit), "  ")
+		return words.WriteJSON(c.Out, r.withRowLimit(c.Options.Limit), "  ")
 	}
 	_, err = io.WriteString(c.Out, r.table(c.Options.Limit))
 	return err
@@ -101,7 +104,8 @@ func (c Command) measure(ctx context.Context) (sample, error) {
 	if err := c.checkFilters(ctx); err != nil {
 		return sample{}, err
 	}
-	s, err := traffic.SampleWindow(ctx, c.Kafka, traffic.Options{Window: c.Options.Window, Clock: c.Clock, Progress: traffic.SayProgress(c.Options.Window, c.say)})
+	s, err := traffic.SampleWindow(ctx, c.Kafka,
+		traffic.Options{Window: c.Options.Window, Clock: c.Clock, Progress: traffic.SayProgress(c.Options.Window, c.printProgress)})
 	if err != nil {
 		return sample{}, err
 	}
@@ -111,8 +115,8 @@ func (c Command) measure(ctx context.Context) (sample, error) {
 // checkFilters returns an error if --broker or --topic names something that does not exist. A typo would otherwise look like an
 // idle cluster.
 func (c Command) checkFilters(ctx context.Context) error {
-	in := c.Options.scope()
-	if in == (scope{}) {
+	selection := c.Options.scope()
+	if selection == (scope{}) {
 		return nil
 	}
 	partitions, err := c.Kafka.Partitions(ctx)
@@ -123,14 +127,14 @@ func (c Command) checkFilters(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case !slices.ContainsFunc(registration.WithStopped(partitions).Brokers, func(b observed.Broker) bool { return in.hasBroker(b.ID) }):
-		return fmt.Errorf("--broker=%s: the cluster has no such broker: leave the flag out to list all", in.broker)
-	case in.topic != "" && observed.FindPartition(partitions, observed.TopicPartition{Topic: in.topic}) == nil:
-		return fmt.Errorf("--topic=%s: there is no such topic, or the user may not describe it: check its spelling", words.Command(in.topic))
+	case !slices.ContainsFunc(registration.WithStopped(partitions).Brokers, func(b observed.Broker) bool { return selection.hasBroker(b.ID) }):
+		return fmt.Errorf("--broker=%s: the cluster has no such broker: leave the flag out to list all", selection.broker)
+	case selection.topic != "" && observed.FindPartition(partitions, observed.TopicPartition{Topic: selection.topic}) == nil:
+		return fmt.Errorf("--topic=%s: there is no such topic, or the user may not describe it: check its spelling", words.Command(selection.topic))
 	}
 	return nil
 }
 
-func (c Command) say(format string, args ...any) {
+func (c Command) printProgress(format string, args ...any) {
 	fmt.Fprint(c.Err, proposal.Wrap(fmt.Sprintf(format, args...), proposal.Width))
 }

@@ -17,24 +17,24 @@ type Client interface {
 
 // Impatient wraps a Kafka client for `sluice top`, which polls all brokers for one traffic sample after another. The wrapper
 // skips a broker that has stopped responding, so that its timeout delays only one sample instead of every sample.
-func Impatient(c Client) Kafka { return &impatient{Client: c} }
+func Impatient(c Client) Kafka { return &impatientClient{Client: c} }
 
-type impatient struct {
+type impatientClient struct {
 	Client
-	// unresponsive maps the ID of each unresponsive broker to its last error. These brokers are probed in the background until
+	// unresponsiveBrokers maps the ID of each unresponsive broker to its last error. These brokers are probed in the background until
 	// they answer.
-	unresponsive sync.Map
+	unresponsiveBrokers sync.Map
 	// listDuration is the duration of the last successful request for the partitions, in nanoseconds.
 	listDuration atomic.Int64
 }
 
 // DescribeCluster implements traffic.Kafka.
-func (c *impatient) DescribeCluster(ctx context.Context) (observed.Registration, error) {
+func (c *impatientClient) DescribeCluster(ctx context.Context) (observed.Registration, error) {
 	return firstAnswer(ctx, c.retryDelay(), c.Client.DescribeCluster)
 }
 
 // Partitions implements traffic.Kafka. It omits the reassignments, because listing them would depend on the controller.
-func (c *impatient) Partitions(ctx context.Context) ([]observed.Partition, error) {
+func (c *impatientClient) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return firstAnswer(ctx, c.retryDelay(), func(ctx context.Context) ([]observed.Partition, error) {
 		began := time.Now()
 		partitions, err := c.ListedPartitions(ctx)
@@ -46,32 +46,33 @@ func (c *impatient) Partitions(ctx context.Context) ([]observed.Partition, error
 }
 
 // Storage implements traffic.Kafka.
-func (c *impatient) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
+func (c *impatientClient) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
 	return firstAnswer(ctx, c.retryDelay(), func(ctx context.Context) (map[string]observed.Storage, error) { return c.Client.Storage(ctx, topics) })
 }
 
 // DefaultConfig implements Kafka.
-func (c *impatient) DefaultConfig(ctx context.Context) (observed.Config, error) {
+func (c *impatientClient) DefaultConfig(ctx context.Context) (observed.Config, error) {
 	return firstAnswer(ctx, c.retryDelay(), c.Client.DefaultConfig)
 }
 
 // retryDelay returns how long to wait for a response before the request is sent again. The wait is longer in a cluster that is
 // generally slow, where a second request would only add to the load.
-func (c *impatient) retryDelay() time.Duration {
+func (c *impatientClient) retryDelay() time.Duration {
 	return max(time.Second, 3*time.Duration(c.listDuration.Load()))
 }
 
 // firstAnswer sends a request that any broker can answer, and returns the first response. Whenever retryDelay elapses without a
-// response, it sends the request again, up to three times in all. The client sends each attempt to the next broker.
-func firstAnswer[T any](ctx context.Context, retryDelay time.Duration, ask func(context.Context) (T, error)) (T, error) {
-	return observed.FirstAnswer(ctx, retryDelay, 3, func(ctx context.Context, _ int) (T, error) { return ask(ctx) })
+// response, it sends the request again, up to three times in all. The Kafka client sends each attempt to a different broker in
+// turn, so one hanging broker costs only retryDelay.
+func firstAnswer[T any](ctx context.Context, retryDelay time.Duration, request func(context.Context) (T, error)) (T, error) {
+	return observed.FirstAnswer(ctx, retryDelay, 3, func(ctx context.Context, _ int) (T, error) { return request(ctx) })
 }
 
 // EndOffsets implements traffic.Kafka. It fails immediately for a broker that is marked as unresponsive. The other methods need
 // no such check: EndOffsets is the first request to a broker in each sample, and if it fails, the sampler sends that broker no
 // further requests.
-func (c *impatient) EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
-	if err, unresponsive := c.unresponsive.Load(broker); unresponsive {
+func (c *impatientClient) EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
+	if err, unresponsive := c.unresponsiveBrokers.Load(broker); unresponsive {
 		return nil, err.(error)
 	}
 	began := time.Now()
@@ -80,21 +81,21 @@ func (c *impatient) EndOffsets(ctx context.Context, broker int32, partitions []o
 }
 
 // Replicas implements traffic.Kafka.
-func (c *impatient) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
+func (c *impatientClient) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
 	began := time.Now()
 	dirs, err := c.Client.Replicas(ctx, broker)
 	return dirs, c.trackResponsiveness(ctx, broker, began, err)
 }
 
-// trackResponsiveness records the result of a request to a broker, and returns err unchanged. If the request failed after a
-// second or more, it marks the broker as unresponsive, and probes it in the background. If the request succeeded or failed
-// quickly, it removes the mark.
-func (c *impatient) trackResponsiveness(ctx context.Context, broker int32, began time.Time, err error) error {
+// trackResponsiveness updates c.unresponsiveBrokers with the result of a request, and returns err unchanged. A broker counts as
+// unresponsive if the request failed after a second or more. Such a broker is probed in the background until a request succeeds
+// or fails quickly.
+func (c *impatientClient) trackResponsiveness(ctx context.Context, broker int32, began time.Time, err error) error {
 	if err == nil || time.Since(began) < time.Second {
-		c.unresponsive.Delete(broker)
+		c.unresponsiveBrokers.Delete(broker)
 		return err
 	}
-	c.unresponsive.Store(broker, err)
+	c.unresponsiveBrokers.Store(broker, err)
 	go func() { _, _ = c.Replicas(ctx, broker) }() // Replicas calls this method again with the result
 	return err
 }

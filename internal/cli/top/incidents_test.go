@@ -25,7 +25,7 @@ func (w *world) report(t *testing.T, opts top.Options) (r top.Report) {
 }
 
 // In each scene, broker 0 leads a partition that has 1 GB and gets 1 MB/s, and broker 1 follows it.
-func TestOutgoingBrokerTrafficIncludesConsumersAndReplicationAndFlagsUncertainEstimates(t *testing.T) {
+func TestOutgoingBrokerTrafficIsMeasuredCorrectlyOrMarkedAsUncertain(t *testing.T) {
 	const mb = 1_000_000
 	reading := func(g simulated.Group) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {

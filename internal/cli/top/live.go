@@ -18,16 +18,16 @@ func (c Command) Live(ctx context.Context, keys io.Reader) error {
 	v := newView(c.Options)
 	program := tea.NewProgram(v, tea.WithInput(keys), tea.WithOutput(c.Out), tea.WithoutSignalHandler(), tea.WithFPS(framesPerSecond))
 	context.AfterFunc(ctx, program.Quit)
-	failed := make(chan error, 1)
+	samplingErr := make(chan error, 1)
 	go func() {
-		failed <- c.keepSampling(ctx, func(s sample) { program.Send(s) })
+		samplingErr <- c.keepSampling(ctx, func(s sample) { program.Send(s) })
 		cancel()
 	}()
 	if _, err := program.Run(); err != nil {
 		return fmt.Errorf("the live view cannot be shown: %w; --once prints a table instead", err)
 	}
 	select {
-	case err := <-failed:
+	case err := <-samplingErr:
 		if err != nil {
 			return err
 		}
@@ -42,14 +42,14 @@ func (c Command) Live(ctx context.Context, keys io.Reader) error {
 
 const framesPerSecond = 20
 
-// keepSampling passes samples to show until ctx is done. It returns an error only if the first sample fails. Later errors are
-// shown in the view.
+// keepSampling measures the traffic repeatedly until ctx is done, and passes each result to show. It returns an error only if
+// the first measurement fails. Later errors are passed to show, so that the view displays them.
 func (c Command) keepSampling(ctx context.Context, show func(sample)) error {
 	o := c.newObserver()
-	s := traffic.NewSampler(c.Kafka, traffic.Options{Window: c.Options.Window, Clock: o.Clock})
+	sampler := traffic.NewSampler(c.Kafka, traffic.Options{Window: c.Options.Window, Clock: o.Clock})
 	err := c.checkFilters(ctx)
 	if err == nil {
-		err = s.Sample(ctx)
+		err = sampler.Sample(ctx)
 	}
 	if err != nil && ctx.Err() == nil {
 		return err
@@ -58,12 +58,12 @@ func (c Command) keepSampling(ctx context.Context, show func(sample)) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-o.Clock.After(s.Next().Sub(o.Clock.Now())):
+		case <-o.Clock.After(sampler.Next().Sub(o.Clock.Now())):
 		}
-		if err := s.Sample(ctx); err != nil {
+		if err := sampler.Sample(ctx); err != nil {
 			show(sample{err: err})
 		} else {
-			show(o.observe(ctx, s))
+			show(o.observe(ctx, sampler))
 		}
 	}
 }

@@ -9,50 +9,54 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
+// Before `sluice top` suggests a rebalance, it checks that the rebalance would really relieve the busiest broker. This file does
+// that check: it plans several kinds of rebalance without executing them, and estimates the traffic after each.
+
 const (
-	// minPeakReduction is the fraction by which a full rebalance must lower the traffic of the busiest broker to be worth
-	// suggesting, even if a broker would remain hot, that is, well above the mean.
+	// minPeakReduction is the smallest improvement for which a full rebalance is suggested although the traffic would remain
+	// uneven. 0.1 means that the highest traffic of any broker must drop by 10%.
 	minPeakReduction = 0.1
-	// ampleCapacity is the disk size that findRelief assumes for each broker, so that disk space never limits its trial plans.
+	// assumedDiskSize is the disk size that findRelief assumes for each broker, so that disk space never limits its trial plans.
 	// The `sluice rebalance --dry-run` that is suggested to the user then plans with the real sizes.
-	ampleCapacity = 1 << 50
-	// planPause limits how often the live view calls findRelief: a result is reused for this many times as long as it took to
-	// compute. With 100,000 partitions, that computation takes seconds.
-	planPause = 10
+	assumedDiskSize = 1 << 50
+	// cacheLifetimeFactor limits the CPU time that the live view spends in findRelief, which takes seconds for 100,000
+	// partitions. For example, a result that took 2 seconds to compute is reused for 20 seconds.
+	cacheLifetimeFactor = 10
 )
 
-// plannedRelief caches the last result of findRelief, together with its inputs and its expiry time.
-type plannedRelief struct {
-	op      placement.Operation
-	hot     int32
-	demoted []int32
-	until   time.Time
+// cachedRelief caches the last result of findRelief, together with its inputs and its expiry time.
+type cachedRelief struct {
+	op            placement.Operation
+	busiestBroker int32
+	demoted       []int32
+	expiresAt     time.Time
 }
 
-// relief returns the result of findRelief. It reuses the cached result unless that has expired, or the busiest broker or the
-// demoted brokers have changed.
-func (o *observer) relief(a *traffic.Activity, whole *Report, mean float64) placement.Operation {
+// findReliefCached returns the result of findRelief. It reuses the last result unless that has expired, or the busiest broker or
+// the demoted brokers have changed. A demoted broker is a broker that the user has told Sluice to keep free of leaders.
+func (o *observer) findReliefCached(a *traffic.Activity, clusterReport *Report, mean float64) placement.Operation {
 	var demoted []int32
 	for _, b := range a.Registration.Brokers {
-		if o.marks.Demotes(b.ID) {
+		if o.defaultConfig.Demotes(b.ID) {
 			demoted = append(demoted, b.ID)
 		}
 	}
-	began, hot := o.Clock.Now(), whole.Brokers[0].ID
-	if last := o.planned; last.hot != hot || !slices.Equal(last.demoted, demoted) || !began.Before(last.until) {
-		op := findRelief(a, whole, demoted, mean)
-		o.planned = plannedRelief{op, hot, demoted, began.Add(planPause * o.Clock.Since(began))}
+	began, busiestBroker := o.Clock.Now(), clusterReport.Brokers[0].ID
+	if last := o.lastRelief; last.busiestBroker != busiestBroker || !slices.Equal(last.demoted, demoted) || !began.Before(last.expiresAt) {
+		op := findRelief(a, clusterReport, demoted, mean)
+		o.lastRelief = cachedRelief{op, busiestBroker, demoted, began.Add(cacheLifetimeFactor * o.Clock.Since(began))}
 	}
-	return o.planned.op
+	return o.lastRelief.op
 }
 
-// findRelief runs the planner of `sluice rebalance` on trial, to find the cheapest operation that lowers the traffic of the
-// busiest broker enough. whole is the unfiltered report, and mean is the mean traffic per broker. If no operation helps,
-// findRelief returns the zero Operation.
-func findRelief(a *traffic.Activity, whole *Report, demoted []int32, mean float64) placement.Operation {
+// findRelief returns the cheapest rebalance operation that lowers the traffic of the busiest broker enough, or the zero
+// Operation if none does. An operation is enough if it brings every broker below hotRatio times mean, the mean traffic per
+// broker. A full rebalance is also enough if it achieves minPeakReduction. clusterReport must cover the whole cluster, with the
+// busiest broker first.
+func findRelief(a *traffic.Activity, clusterReport *Report, demoted []int32, mean float64) placement.Operation {
 	var brokers []placement.Broker
 	for _, b := range a.Registration.Brokers {
-		brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Capacity: ampleCapacity, Demoted: slices.Contains(demoted, b.ID)})
+		brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Capacity: assumedDiskSize, Demoted: slices.Contains(demoted, b.ID)})
 	}
 	partitions := make([]placement.Partition, len(a.Partitions))
 	for i := range a.Partitions {
@@ -71,22 +75,23 @@ func findRelief(a *traffic.Activity, whole *Report, demoted []int32, mean float6
 		if err != nil {
 			continue // `sluice rebalance` would fail to plan this operation too
 		}
-		peak := peakAfter(plan, a, whole)
-		if peak < hotRatio*mean || op.Mode == placement.Full && peak < (1-minPeakReduction)*whole.Brokers[0].totalBytes() {
+		peak := peakTrafficAfter(plan, a, clusterReport)
+		if peak < hotRatio*mean || op.Mode == placement.Full && peak < (1-minPeakReduction)*clusterReport.Brokers[0].totalBytes() {
 			return op
 		}
 	}
 	return placement.Operation{}
 }
 
-// peakAfter estimates the traffic of the busiest broker after a plan has run and the preferred leaders have been elected.
-func peakAfter(plan placement.Plan, a *traffic.Activity, whole *Report) (peak float64) {
+// peakTrafficAfter estimates the traffic of the busiest broker after a plan has run and the preferred leaders have been elected.
+func peakTrafficAfter(plan placement.Plan, a *traffic.Activity, clusterReport *Report) (peak float64) {
 	targets := make(map[observed.TopicPartition][]int32, len(plan.Assignments))
-	for _, to := range plan.Assignments {
-		targets[observed.TopicPartition{Topic: to.Topic, Partition: to.Partition}] = to.Replicas
+	for _, assignment := range plan.Assignments {
+		targets[observed.TopicPartition{Topic: assignment.Topic, Partition: assignment.Partition}] = assignment.Replicas
 	}
-	change := map[int32]float64{}
-	count := func(p *traffic.PartitionActivity, replicas []int32, leader int32, sign float64) {
+	changeByBroker := map[int32]float64{}
+	// addTraffic adds a partition's traffic to the given replicas if sign is 1, and subtracts it if sign is -1.
+	addTraffic := func(p *traffic.PartitionActivity, replicas []int32, leader int32, sign float64) {
 		out := p.SteadyOut
 		for _, read := range p.Reads {
 			if read.Broker != p.Leader { // fetches from a follower do not move with the leadership
@@ -95,22 +100,23 @@ func peakAfter(plan placement.Plan, a *traffic.Activity, whole *Report) (peak fl
 		}
 		for _, id := range replicas {
 			t := placement.ReplicaTraffic(p.Bytes, out, len(replicas), id == leader)
-			change[id] += sign * (t.In + t.Out)
+			changeByBroker[id] += sign * (t.In + t.Out)
 		}
 	}
 	for i := range a.Partitions {
 		p := &a.Partitions[i]
 		target, planned := targets[p.TopicPartition]
+		// A partition that the plan leaves alone still gets its preferred leader back, if that replica is in the ISR.
 		if !planned && slices.Contains(p.InSync, p.Replicas[0]) {
 			target = p.Replicas
 		}
 		if target != nil {
-			count(p, p.Replicas, p.Leader, -1)
-			count(p, target, target[0], 1)
+			addTraffic(p, p.Replicas, p.Leader, -1)
+			addTraffic(p, target, target[0], 1)
 		}
 	}
-	for _, b := range whole.Brokers {
-		peak = max(peak, b.totalBytes()+change[b.ID])
+	for _, b := range clusterReport.Brokers {
+		peak = max(peak, b.totalBytes()+changeByBroker[b.ID])
 	}
 	return peak
 }

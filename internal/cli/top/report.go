@@ -11,20 +11,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// Report is the result of a measurement. Rates are per second, averaged over the window. Lists are sorted with the busiest entry
-// first.
+// Report is the result of `sluice top`. Rates are per second, averaged over Window, the period of the measurement. Lists are
+// sorted with the busiest entry first.
 type Report struct {
 	ClusterID string         `json:"clusterID"`
 	Window    traffic.Window `json:"window"`
 	// Total covers all measured partitions that match the filters, including those that are not listed.
-	Total      Total               `json:"total"`
-	Brokers    []Broker            `json:"brokers"`
-	Topics     []Topic             `json:"topics"`
-	Partitions []Partition         `json:"partitions"`
-	Groups     []Group             `json:"groups"`
-	Verdict    Verdict             `json:"verdict"`
+	Total      Total       `json:"total"`
+	Brokers    []Broker    `json:"brokers"`
+	Topics     []Topic     `json:"topics"`
+	Partitions []Partition `json:"partitions"`
+	Groups     []Group     `json:"groups"`
+	// Verdict is the main finding, such as that one partition overloads a broker.
+	Verdict Verdict `json:"verdict"`
+	// BlindSpots describe the traffic that the measurement has missed or may have measured wrongly.
 	BlindSpots []traffic.BlindSpot `json:"blindSpots"`
 
+	// scope is the broker, topic, partition or group to which the report is limited. It is zero for the whole cluster.
 	scope scope
 }
 
@@ -49,8 +52,8 @@ type Total struct {
 	Rate
 }
 
-// Marks are the reasons why the figures in a row are uncertain, for example that a broker did not answer. Each is the Reason of a
-// traffic.BlindSpot, which describes traffic that the measurement has missed or may have wrong.
+// Marks lists the reasons why the figures in a row are uncertain, for example that a broker did not answer. Each entry is the
+// Reason of one of the report's BlindSpots.
 type Marks []string
 
 func (m *Marks) add(reasons ...string) {
@@ -71,7 +74,7 @@ type Broker struct {
 	RecordsIn float64 `json:"recordsIn"`
 	Marks     Marks   `json:"blindSpots,omitempty"`
 	// readMarks are the reasons why the consumer traffic of the broker is uncertain, and maxReadError is the largest possible
-	// error in that traffic.
+	// error in that traffic, in bytes per second. The reasons are copied to Marks only if that error is significant.
 	readMarks    Marks
 	maxReadError float64
 }
@@ -135,8 +138,8 @@ func sortByTraffic[T interface{ totalBytes() float64 }](all []T) {
 	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(b.totalBytes(), a.totalBytes()) })
 }
 
-// limited returns a copy of the report with at most limit topics, partitions and groups each. A limit of 0 keeps all of them.
-func (r Report) limited(limit int) *Report {
+// withRowLimit returns a copy of the report with at most limit topics, partitions and groups each. A limit of 0 keeps all of them.
+func (r Report) withRowLimit(limit int) *Report {
 	if limit > 0 {
 		r.Topics, r.Partitions, r.Groups = r.Topics[:min(len(r.Topics), limit)], r.Partitions[:min(len(r.Partitions), limit)], r.Groups[:min(len(r.Groups), limit)]
 	}

@@ -26,9 +26,10 @@ type column struct {
 }
 
 type row struct {
-	// opens selects the broker, topic, partition or group to which the live view narrows when the user presses Enter on this row.
-	opens   scope
-	name    string
+	// scope is the broker, topic, partition or group to which the live view narrows when the user presses Enter on this row.
+	scope scope
+	name  string
+	// figures are the values of the numeric columns, in the order of list.columns.
 	figures [5]float64
 	// traffic is the sum of the bytes in and the bytes out per second.
 	traffic float64
@@ -37,15 +38,15 @@ type row struct {
 }
 
 var (
-	bytesIn  = column{"IN", perSecond}
-	bytesOut = column{"OUT", perSecond}
-	records  = column{"REC/S", roughly}
-	lag      = column{"LAG", roughly}
-	count    = column{"PARTITIONS", exactly}
+	bytesInColumn    = column{"IN", formatByteRate}
+	bytesOutColumn   = column{"OUT", formatByteRate}
+	recordsColumn    = column{"REC/S", formatRounded}
+	lagColumn        = column{"LAG", formatRounded}
+	partitionsColumn = column{"PARTITIONS", formatExact}
 )
 
 func (r *Report) brokerList() list {
-	l := list{title: "BROKER", columns: []column{{"LEADER IN", perSecond}, bytesIn, bytesOut, records}}
+	l := list{title: "BROKER", columns: []column{{"LEADER IN", formatByteRate}, bytesInColumn, bytesOutColumn, recordsColumn}}
 	for _, b := range r.Brokers {
 		name := idText(b.ID)
 		if b.Down {
@@ -59,7 +60,7 @@ func (r *Report) brokerList() list {
 }
 
 func (r *Report) topicList() list {
-	l := list{title: "TOPIC", columns: []column{count, bytesIn, bytesOut, records, lag}}
+	l := list{title: "TOPIC", columns: []column{partitionsColumn, bytesInColumn, bytesOutColumn, recordsColumn, lagColumn}}
 	for _, t := range r.Topics {
 		l.rows = append(l.rows, row{scope{topic: t.Topic}, t.Topic, t.figures(t.Partitions, t.Lag), t.totalBytes(), t.Marks})
 	}
@@ -67,7 +68,8 @@ func (r *Report) topicList() list {
 }
 
 func (r *Report) partitionList() list {
-	l := list{title: "PARTITION", columns: []column{{"LEADER", exactly}, bytesIn, bytesOut, records, lag}, rows: make([]row, 0, len(r.Partitions))}
+	l := list{title: "PARTITION", columns: []column{{"LEADER", formatExact}, bytesInColumn, bytesOutColumn, recordsColumn, lagColumn},
+		rows: make([]row, 0, len(r.Partitions))}
 	for _, p := range r.Partitions {
 		id := idText(p.Partition)
 		l.rows = append(l.rows, row{scope{topic: p.Topic, partition: id}, p.Topic + "-" + id, p.figures(int(p.Leader), p.Lag), p.totalBytes(), p.Marks})
@@ -75,12 +77,14 @@ func (r *Report) partitionList() list {
 	return l
 }
 
-func (r Rate) figures(first int, lag int64) [5]float64 {
-	return [5]float64{float64(first), r.BytesIn, r.BytesOut, r.RecordsIn, float64(lag)}
+// figures returns the column values of a topic or a partition. firstFigure is a topic's partition count, or a partition's
+// leader.
+func (r Rate) figures(firstFigure int, lag int64) [5]float64 {
+	return [5]float64{float64(firstFigure), r.BytesIn, r.BytesOut, r.RecordsIn, float64(lag)}
 }
 
 func (r *Report) groupList() list {
-	l := list{title: "GROUP", columns: []column{count, lag, bytesOut, records}}
+	l := list{title: "GROUP", columns: []column{partitionsColumn, lagColumn, bytesOutColumn, recordsColumn}}
 	for _, g := range r.Groups {
 		l.rows = append(l.rows, g.row(g.Group, g.Group))
 	}
@@ -88,7 +92,7 @@ func (r *Report) groupList() list {
 }
 
 func (r *Report) memberList() list {
-	l := list{title: "MEMBER", columns: []column{count, lag, bytesOut, records}}
+	l := list{title: "MEMBER", columns: []column{partitionsColumn, lagColumn, bytesOutColumn, recordsColumn}}
 	for _, g := range r.Groups {
 		for _, m := range g.Members {
 			l.rows = append(l.rows, m.row(g.Group, memberName(m.ClientID, m.Host)))
@@ -120,7 +124,7 @@ var markLabels = []struct{ reason, label string }{
 	{traffic.NewTopics, "new"}, {traffic.NewPartitions, "new"}, {traffic.NewGroups, "new"}, {traffic.DeletedTopics, "deleted"},
 }
 
-// label returns the short label of the most serious mark, or an empty string if there are no marks.
+// label returns the short label, such as "? gaps", for the most serious reason in m. It returns an empty string if m is empty.
 func (m Marks) label() string {
 	for _, l := range markLabels {
 		if slices.Contains(m, l.reason) {
@@ -130,29 +134,29 @@ func (m Marks) label() string {
 	return ""
 }
 
-func perSecond(bytes float64) string {
+func formatByteRate(bytes float64) string {
 	return strings.Replace(words.Size(int64(bytes)), "bytes", "B", 1) + "/s"
 }
 
-// exactly formats a number without rounding it to a unit. A negative number stands for a missing value.
-func exactly(n float64) string {
+// formatExact formats a number without rounding it to a unit. A negative number stands for a missing value.
+func formatExact(n float64) string {
 	if n < 0 {
 		return "none"
 	}
 	return strconv.FormatFloat(n, 'f', 0, 64)
 }
 
-// roughly formats a number in short form, with a suffix for thousands, millions and so on. A negative number stands for a missing
+// formatRounded formats a number in short form, with a suffix for thousands, millions and so on. A negative number stands for a missing
 // value.
-func roughly(n float64) string {
+func formatRounded(n float64) string {
 	switch {
 	case n < 0:
 		return "unknown"
 	case n > 0 && n < 1:
 		return "<1"
 	}
-	return countUnits.Replace(words.Size(int64(math.Round(n))))
+	return byteUnitRemover.Replace(words.Size(int64(math.Round(n))))
 }
 
-// countUnits turns a formatted size in bytes into a plain count, by removing the space and the "B" or "bytes".
-var countUnits = strings.NewReplacer(" bytes", "", " ", "", "B", "")
+// byteUnitRemover turns a formatted size in bytes into a plain count, by removing the space and the "B" or "bytes".
+var byteUnitRemover = strings.NewReplacer(" bytes", "", " ", "", "B", "")

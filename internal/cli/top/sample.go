@@ -11,38 +11,40 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// sample is the result of one round of requests to Kafka. If activity is nil, the view keeps its previous figures.
+// sample is the result of one round of requests to Kafka.
 type sample struct {
+	// activity is the measured traffic. It is nil if the round has failed or has not produced figures yet. The live view then
+	// keeps its previous figures.
 	activity *traffic.Activity
-	// marks is Kafka's cluster-wide broker config, in which `sluice rebalance --demote-brokers` marks the brokers that should
-	// lead no partitions.
-	marks observed.Config
-	// whole is the report for the whole cluster, without filters. It includes the verdict, which is the main finding.
-	whole *Report
-	err   error
+	// defaultConfig is Kafka's cluster-wide broker config, in which `sluice rebalance --demote-brokers` records the demoted
+	// brokers, which should lead no partitions.
+	defaultConfig observed.Config
+	// clusterReport is the report for the whole cluster, without filters. It includes the verdict, which is the main finding.
+	clusterReport *Report
+	err           error
 }
 
 // report returns the report for the given scope, such as one broker or topic. Its verdict is always about the whole cluster.
-func (s sample) report(in scope) *Report {
-	if in == s.whole.scope {
-		return s.whole
+func (s sample) report(selection scope) *Report {
+	if selection == s.clusterReport.scope {
+		return s.clusterReport
 	}
-	r := newReport(s.activity, s.marks, in)
-	r.Verdict = s.whole.Verdict
+	r := newReport(s.activity, s.defaultConfig, selection)
+	r.Verdict = s.clusterReport.Verdict
 	return r
 }
 
-// marksInterval is how often the live view reads which brokers are demoted. If Kafka denies that request, the next one is sent
-// only after deniedMarksInterval, because Kafka logs every denied request.
-const marksInterval, deniedMarksInterval = 5 * time.Second, 15 * time.Minute
+// configReadInterval is how often the live view reads the cluster-wide broker config, to see which brokers are demoted. If Kafka
+// denies that request, the next request is sent only after deniedConfigReadInterval, because Kafka logs every denied request.
+const configReadInterval, deniedConfigReadInterval = 5 * time.Second, 15 * time.Minute
 
 // observer turns the measurements of a traffic.Sampler into samples. Between samples, it caches which brokers are demoted, and
 // which kind of rebalance would relieve the busiest broker.
 type observer struct {
 	Command
-	marks      observed.Config
-	marksDueAt time.Time
-	planned    plannedRelief
+	defaultConfig  observed.Config
+	nextConfigRead time.Time
+	lastRelief     cachedRelief
 }
 
 func (c Command) newObserver() *observer {
@@ -58,23 +60,23 @@ func (o *observer) observe(ctx context.Context, s *traffic.Sampler) sample {
 	if a == nil {
 		return sample{}
 	}
-	o.refreshMarks(ctx, a.Window.To)
-	whole := newReport(a, o.marks, scope{})
-	whole.Verdict = o.judge(a, whole)
-	return sample{activity: a, marks: o.marks, whole: whole}
+	o.refreshDefaultConfig(ctx, a.Window.To)
+	clusterReport := newReport(a, o.defaultConfig, scope{})
+	clusterReport.Verdict = o.findVerdict(a, clusterReport)
+	return sample{activity: a, defaultConfig: o.defaultConfig, clusterReport: clusterReport}
 }
 
-// refreshMarks reads which brokers are demoted, if a refresh is due. An error is not fatal, and leaves the previous marks in
-// place: reading them needs the DESCRIBE_CONFIGS permission, and `sluice top` must also work without it.
-func (o *observer) refreshMarks(ctx context.Context, now time.Time) {
-	if now.Before(o.marksDueAt) {
+// refreshDefaultConfig reads the cluster-wide broker config again, if that is due. After an error, the previous config stays in
+// place: the request needs the DESCRIBE_CONFIGS permission, and `sluice top` must also work without that permission.
+func (o *observer) refreshDefaultConfig(ctx context.Context, now time.Time) {
+	if now.Before(o.nextConfigRead) {
 		return
 	}
-	o.marksDueAt = now.Add(marksInterval)
-	switch marks, err := o.Kafka.DefaultConfig(ctx); {
+	o.nextConfigRead = now.Add(configReadInterval)
+	switch config, err := o.Kafka.DefaultConfig(ctx); {
 	case err == nil:
-		o.marks = marks
+		o.defaultConfig = config
 	case errors.Is(err, observed.ErrAuthorization):
-		o.marksDueAt = now.Add(deniedMarksInterval)
+		o.nextConfigRead = now.Add(deniedConfigReadInterval)
 	}
 }

@@ -14,22 +14,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-var tabNames = [tabs]string{"1 All", "2 Brokers", "3 Topics", "4 Partitions", "5 Groups", "6 Members", "? Blind spots"}
+// This file draws the live view of `sluice top`: a header with the tabs, a body with the lists of the selected tab, and a
+// footer. The state of the view and the handling of keys are in view.go.
+
+var tabNames = [tabCount]string{"1 All", "2 Brokers", "3 Topics", "4 Partitions", "5 Groups", "6 Members", "? Blind spots"}
 
 // The styles of the live view. Bubble Tea removes the styles that a terminal does not support, and removes colors if NO_COLOR is
 // set, so no information may depend on a style alone.
 var (
-	bold     = ansi.Style{}.Bold()
-	faint    = ansi.Style{}.Faint()
-	reversed = ansi.Style{}.Reverse(true)
-	alarming = ansi.Style{}.Bold().ForegroundColor(ansi.Yellow)
-	graphs   = ansi.Style{}.ForegroundColor(ansi.Cyan)
+	bold         = ansi.Style{}.Bold()
+	faint        = ansi.Style{}.Faint()
+	reversed     = ansi.Style{}.Reverse(true)
+	warningStyle = ansi.Style{}.Bold().ForegroundColor(ansi.Yellow)
+	graphStyle   = ansi.Style{}.ForegroundColor(ansi.Cyan)
 )
 
-// shortestGraph is the minimum width of a row's traffic graph, in columns.
-const shortestGraph = 6
+// minGraphColumns is the minimum width of a row's traffic graph, in columns.
+const minGraphColumns = 6
 
-// staleAfter is the age of the figures from which the header shows a warning such as "(12s ago)".
+// staleAfter is how old the figures may get before the header shows a warning such as "(12s ago)".
 const staleAfter = 5 * time.Second
 
 // View implements tea.Model.
@@ -53,7 +56,7 @@ func (v *view) header() []string {
 	if r := v.report; r != nil {
 		status, summary = fmt.Sprintf("mean of %s, up to %s", r.Window.Length().Round(time.Second), r.Window.To.Format(time.TimeOnly)), r.summary()
 		if age := v.now.Sub(r.Window.To); age >= staleAfter {
-			status += alarming.Styled(fmt.Sprintf(" (%s ago)", age.Round(time.Second)))
+			status += warningStyle.Styled(fmt.Sprintf(" (%s ago)", age.Round(time.Second)))
 		}
 		status = "Cluster " + words.Line(r.ClusterID) + ": " + status
 	}
@@ -71,17 +74,17 @@ func (v *view) header() []string {
 // is below the lists, so that the lists do not jump when it takes more or fewer lines.
 func (v *view) footer() (lines []string) {
 	switch {
-	case v.latest.err != nil:
-		lines = []string{alarming.Styled("Waiting for Kafka: " + words.Line(observed.Reason(v.latest.err)))}
+	case v.latestSample.err != nil:
+		lines = []string{warningStyle.Styled("Waiting for Kafka: " + words.Line(observed.Reason(v.latestSample.err)))}
 	case v.report != nil:
 		lines = strings.Split(strings.TrimSpace(v.report.Verdict.text()), "\n")
 		if reason := v.report.Verdict.Reason; reason != Even && reason != Quiet {
-			lines[0] = alarming.Styled(lines[0])
+			lines[0] = warningStyle.Styled(lines[0])
 		}
 	}
 	keys := faint.Styled("↑↓ select  Enter open  Esc back  Tab view  s sort  / filter  q quit")
 	switch {
-	case v.typing:
+	case v.isTypingFilter:
 		keys = "Filter: " + words.Line(v.filter) + "_  " + faint.Styled("Enter apply  Esc clear")
 	case v.filter != "":
 		keys = "Filter: " + words.Line(v.filter) + "  " + keys
@@ -93,28 +96,29 @@ func (v *view) body() (lines []string) {
 	switch {
 	case v.report == nil:
 		return nil
-	case v.tab == blindSpots:
+	case v.tab == blindSpotsTab:
 		return strings.Split(v.report.blindSpotText(), "\n")[v.cursor:]
 	case v.rowCount() == 0:
 		return []string{"  Nothing to list here."}
 	}
 	// Format only the page of rows that contains the cursor, so that drawing stays fast with very many rows.
-	lists, at := slices.Clone(v.lists), 0
-	if page := v.bodyHeight() - 1; v.tab != overview {
-		at = v.cursor / page * page
-		lists[0].rows = lists[0].rows[at:min(at+page, len(lists[0].rows))]
+	lists, rowIndex := slices.Clone(v.lists), 0
+	if page := v.bodyHeight() - 1; v.tab != overviewTab {
+		rowIndex = v.cursor / page * page
+		lists[0].rows = lists[0].rows[rowIndex:min(rowIndex+page, len(lists[0].rows))]
 	}
-	l := newLayout(v.width-2, shortestGraph, lists)
+	l := newLayout(v.width-2, minGraphColumns, lists)
+	// A row with uncertain figures ends in a label such as "? gaps", which takes its room from the graph.
 	graph := func(r row) string {
 		if label := r.marks.label(); label != "" {
-			return v.trends.graph(r, max(l.rest-len(label)-1, 0), l.rest)
+			return v.trends.graph(r, max(l.graphAndMarkWidth-len(label)-1, 0), l.graphAndMarkWidth)
 		}
-		return v.trends.graph(r, l.rest, l.rest)
+		return v.trends.graph(r, l.graphAndMarkWidth, l.graphAndMarkWidth)
 	}
 	for _, list := range lists {
-		lines = append(lines, "  "+bold.Styled(l.heading(list)))
-		for _, line := range l.lines(list, graph) {
-			lines, at = append(lines, styleRow(line, at == v.cursor)), at+1
+		lines = append(lines, "  "+bold.Styled(l.formatHeading(list)))
+		for _, line := range l.formatRows(list, graph) {
+			lines, rowIndex = append(lines, styleRow(line, rowIndex == v.cursor)), rowIndex+1
 		}
 		lines = append(lines, "")
 	}
@@ -125,8 +129,8 @@ func (v *view) body() (lines []string) {
 // colors would make a full graph look empty.
 func styleRow(line string, selected bool) string {
 	text, rest := line, ""
-	if at := graphRun.FindStringIndex(line); at != nil {
-		text, rest = line[:at[0]], graphRun.ReplaceAllStringFunc(line[at[0]:], graphs.Styled)
+	if match := graphPattern.FindStringIndex(line); match != nil {
+		text, rest = line[:match[0]], graphPattern.ReplaceAllStringFunc(line[match[0]:], graphStyle.Styled)
 	}
 	if selected {
 		return reversed.Styled("> "+text) + rest
@@ -134,5 +138,5 @@ func styleRow(line string, selected bool) string {
 	return "  " + text + rest
 }
 
-// graphRun matches the block characters that make up a graph.
-var graphRun = regexp.MustCompile(`[▁-█]+`)
+// graphPattern matches the block characters that make up a graph.
+var graphPattern = regexp.MustCompile(`[▁-█]+`)

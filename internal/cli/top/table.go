@@ -9,15 +9,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// sharedColumns is the number of figure columns that each list keeps when the lists of brokers, topics, partitions and groups are
-// shown together. That drops the fifth column of topics and partitions, the consumer lag, to leave more room for names.
-const sharedColumns = 4
+// overviewColumnCount is the number of numeric columns that each list keeps when the lists of brokers, topics, partitions and
+// groups are shown together. That drops the fifth column of topics and partitions, the consumer lag, to leave more room for
+// names.
+const overviewColumnCount = 4
 
-// shortestBar is the minimum number of columns that are reserved for the bars that visualize each row's traffic.
-const shortestBar = 3
+// minBarWidth is the minimum number of columns that are reserved for the bars that visualize each row's traffic.
+const minBarWidth = 3
 
-// table formats the report as text, with at most limit rows in each list except that of the brokers. A limit of 0 lists all rows.
-// Members of consumer groups are listed only if the report is narrowed, for example to one broker or topic.
+// table formats the report as text. It lists all brokers, and at most limit rows in each other list. A limit of 0 lists all
+// rows. Members of consumer groups are listed only if the report is narrowed, for example to one broker or topic.
 func (r *Report) table(limit int) string {
 	var page words.Page
 	page.Paragraph("", fmt.Sprintf("Cluster %s: mean of %s, up to %s", r.ClusterID, r.Window.Length().Round(time.Second), r.Window.To.Format("2006-01-02 15:04:05 MST")))
@@ -27,17 +28,18 @@ func (r *Report) table(limit int) string {
 		lists = append(lists, r.memberList().withoutIdle())
 	}
 	for i := range lists {
-		if lists[i].columns = lists[i].columns[:sharedColumns]; i > 0 && limit > 0 {
+		if lists[i].columns = lists[i].columns[:overviewColumnCount]; i > 0 && limit > 0 {
 			lists[i].rows = lists[i].rows[:min(len(lists[i].rows), limit)]
 		}
 	}
-	l := newLayout(words.PageWidth, shortestBar, lists)
+	l := newLayout(words.PageWidth, minBarWidth, lists)
 	for _, list := range lists {
+		// The first row is the busiest, and gets a bar of the full width. The other bars are proportionally shorter.
 		bar := func(r row) string {
-			return strings.Repeat("█", int(math.Round(float64(max(l.rest-l.marks, 0))*r.traffic/max(1, list.rows[0].traffic))))
+			return strings.Repeat("█", int(math.Round(float64(max(l.graphAndMarkWidth-l.markWidth, 0))*r.traffic/max(1, list.rows[0].traffic))))
 		}
 		if len(list.rows) > 0 {
-			fmt.Fprintf(&page, "\n%s\n%s\n", l.heading(list), strings.Join(l.lines(list, bar), "\n"))
+			fmt.Fprintf(&page, "\n%s\n%s\n", l.formatHeading(list), strings.Join(l.formatRows(list, bar), "\n"))
 		}
 	}
 	replication := "For brokers, both include replication."
@@ -49,7 +51,7 @@ func (r *Report) table(limit int) string {
 }
 
 func (r *Report) summary() string {
-	text := fmt.Sprintf("%s in and %s out, in %s of %s", perSecond(r.Total.BytesIn), perSecond(r.Total.BytesOut),
+	text := fmt.Sprintf("%s in and %s out, in %s of %s", formatByteRate(r.Total.BytesIn), formatByteRate(r.Total.BytesOut),
 		words.Count(r.Total.Partitions, "partition"), words.Count(r.Total.Topics, "topic"))
 	if r.scope != (scope{}) {
 		return "Only " + r.scope.String() + ": " + text
@@ -57,6 +59,8 @@ func (r *Report) summary() string {
 	return text
 }
 
+// blindSpotText lists the blind spots: traffic that the measurement has missed or may have measured wrongly. An entry begins
+// with the label that the affected rows show, such as "[? gaps]".
 func (r *Report) blindSpotText() string {
 	var page words.Page
 	for _, spot := range r.BlindSpots {

@@ -11,6 +11,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
+// This file builds a Report by adding up the measured traffic of each partition per broker, topic and consumer group. A
+// measurement that may be wrong has a Doubt, which is the reason for the uncertainty. That reason is copied to the Marks of
+// every row that includes the measurement, and the output shows such a row with a question mark.
+
 // scope narrows a report to one broker, topic, partition or consumer group, or to a combination of them. The zero value selects
 // all traffic.
 type scope struct {
@@ -18,8 +22,9 @@ type scope struct {
 	broker, topic, partition, group string
 }
 
-// with returns a copy of s in which the fields that are set in other are replaced.
-func (s scope) with(other scope) scope {
+// narrowedTo combines two scopes. For example, the scope of broker 1, narrowed to the topic orders, selects the traffic of that
+// topic on that broker. If both scopes set a field, other wins.
+func (s scope) narrowedTo(other scope) scope {
 	return scope{cmp.Or(other.broker, s.broker), cmp.Or(other.topic, s.topic), cmp.Or(other.partition, s.partition), cmp.Or(other.group, s.group)}
 }
 
@@ -45,27 +50,27 @@ func (s scope) hasPartition(p *traffic.PartitionActivity) bool {
 type totals struct {
 	*Report
 	brokers map[int32]*Broker
-	// groups and members hold the index of each group in Report.Groups, and of each member in Group.Members.
-	groups  map[string]int
-	members map[[3]string]int
-	// unmeasured maps each topic with a partition that could not be measured to the reason why it could not.
-	unmeasured map[string]string
+	// groupIndexes and members hold the index of each group in Report.Groups, and of each member in Group.Members.
+	groupIndexes  map[string]int
+	memberIndexes map[[3]string]int
+	// unmeasuredTopics holds the topics that have a partition without a measurement, and the reason for each.
+	unmeasuredTopics map[string]string
 }
 
 // negligibleError is the fraction of a broker's outgoing traffic that may be uncertain before its row is marked with a question
 // mark.
 const negligibleError = 0.05
 
-// newReport builds the report for a scope, and leaves its Verdict empty. marks is Kafka's cluster-wide broker config, which
-// records the brokers that `sluice rebalance` has demoted.
-func newReport(a *traffic.Activity, marks observed.Config, in scope) *Report {
+// newReport builds the report for the selected scope, and leaves its Verdict empty. defaultConfig is Kafka's cluster-wide broker
+// config, in which `sluice rebalance` records the demoted brokers, which should lead no partitions.
+func newReport(a *traffic.Activity, defaultConfig observed.Config, selection scope) *Report {
 	r := &Report{
-		ClusterID: a.Registration.ClusterID, Window: a.Window, BlindSpots: a.BlindSpots, scope: in,
+		ClusterID: a.Registration.ClusterID, Window: a.Window, BlindSpots: a.BlindSpots, scope: selection,
 		Brokers: []Broker{}, Topics: []Topic{}, Partitions: []Partition{}, Groups: []Group{},
 	}
 	t := totals{r, map[int32]*Broker{}, map[string]int{}, map[[3]string]int{}, map[string]string{}}
 	for i := range a.Partitions {
-		if p := &a.Partitions[i]; in.hasPartition(p) {
+		if p := &a.Partitions[i]; selection.hasPartition(p) {
 			t.addPartition(p)
 		}
 	}
@@ -74,13 +79,13 @@ func newReport(a *traffic.Activity, marks observed.Config, in scope) *Report {
 		if b.maxReadError > negligibleError*b.Out {
 			b.Marks.add(b.readMarks...)
 		}
-		if b.Marks.add(a.BrokerDoubts[b.ID]...); in.hasBroker(b.ID) {
-			b.Down, b.Demoted = registered.Fenced, marks.Demotes(b.ID)
+		if b.Marks.add(a.BrokerDoubts[b.ID]...); selection.hasBroker(b.ID) {
+			b.Down, b.Demoted = registered.Fenced, defaultConfig.Demotes(b.ID)
 			r.Brokers = append(r.Brokers, *b)
 		}
 	}
 	for i := range r.Topics {
-		r.Topics[i].Marks.add(t.unmeasured[r.Topics[i].Topic])
+		r.Topics[i].Marks.add(t.unmeasuredTopics[r.Topics[i].Topic])
 	}
 	for _, g := range r.Groups {
 		sortByTraffic(g.Members)
@@ -110,7 +115,7 @@ func (t totals) addPartition(p *traffic.PartitionActivity) {
 		}
 	}
 	if !p.Measured {
-		t.unmeasured[p.Topic] = p.Doubt
+		t.unmeasuredTopics[p.Topic] = p.Doubt
 	}
 	if !inScope || !p.Measured {
 		return
@@ -126,25 +131,25 @@ func (t totals) addPartition(p *traffic.PartitionActivity) {
 	t.Total.add(row.Rate)
 }
 
-// addWrites adds the bytes that producers write to a partition, and that its followers fetch, to the brokers and to the
-// partition's row. It reports whether the partition has a replica on the broker that the scope selects, which is always true if
-// the scope selects no broker.
+// addWrites adds the producer traffic and the replication traffic of a partition to its brokers and to row. It reports whether
+// the partition is in scope: either the scope selects no broker, or the selected broker has a replica of the partition.
 func (t totals) addWrites(p *traffic.PartitionActivity, row *Partition) bool {
-	written, leader, leads := math.Round(p.Bytes), t.broker(p.Leader), t.scope.hasBroker(p.Leader)
+	written, leader, leaderInScope := math.Round(p.Bytes), t.broker(p.Leader), t.scope.hasBroker(p.Leader)
 	leader.In, leader.LeaderIn, leader.RecordsIn = leader.In+written, leader.LeaderIn+written, leader.RecordsIn+p.Records
 	leader.Marks.add(p.Doubt)
-	if row.Marks.add(p.Doubt); leads {
+	if row.Marks.add(p.Doubt); leaderInScope {
 		row.BytesIn, row.RecordsIn = written, p.Records
 	}
-	inScope := leads
+	inScope := leaderInScope
 	for _, f := range p.Followers {
 		fetched, follower := math.Round(f.Bytes), t.broker(f.Broker)
 		follower.In, leader.Out = follower.In+fetched, leader.Out+fetched
 		follower.Marks.add(p.Doubt, f.Doubt)
 		leader.Marks.add(f.Doubt)
+		// The partition's row includes replication only in a report for one broker.
 		switch {
 		case t.scope.broker == "":
-		case leads:
+		case leaderInScope:
 			row.BytesOut += fetched
 			row.Marks.add(f.Doubt)
 		case t.scope.hasBroker(f.Broker):
@@ -159,22 +164,23 @@ func (t totals) addWrites(p *traffic.PartitionActivity, row *Partition) bool {
 	return inScope
 }
 
+// addRead adds what one consumer group reads from a partition to the serving broker, to row, to the group and to its member.
 func (t totals) addRead(read traffic.Read, row *Partition) {
 	source := t.broker(read.Broker)
 	source.Out, row.BytesOut, row.Lag = source.Out+math.Round(read.Bytes), row.BytesOut+math.Round(read.Bytes), max(row.Lag, read.Lag)
 	source.readMarks.add(read.Doubt)
 	source.maxReadError += read.MaxError
 	row.Marks.add(read.Doubt)
-	if _, listed := t.groups[read.Group]; !listed {
-		t.groups[read.Group], t.Groups = len(t.Groups), append(t.Groups, Group{Group: read.Group, Members: []Member{}})
+	if _, listed := t.groupIndexes[read.Group]; !listed {
+		t.groupIndexes[read.Group], t.Groups = len(t.Groups), append(t.Groups, Group{Group: read.Group, Members: []Member{}})
 	}
-	g := &t.Groups[t.groups[read.Group]]
+	g := &t.Groups[t.groupIndexes[read.Group]]
 	if g.add(read); read.Member == nil {
 		return
 	}
 	key := [3]string{read.Group, read.Member.ClientID, read.Member.Host}
-	if _, listed := t.members[key]; !listed {
-		t.members[key], g.Members = len(g.Members), append(g.Members, Member{ClientID: read.Member.ClientID, Host: read.Member.Host})
+	if _, listed := t.memberIndexes[key]; !listed {
+		t.memberIndexes[key], g.Members = len(g.Members), append(g.Members, Member{ClientID: read.Member.ClientID, Host: read.Member.Host})
 	}
-	g.Members[t.members[key]].add(read)
+	g.Members[t.memberIndexes[key]].add(read)
 }

@@ -12,47 +12,52 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file holds the state of the live view of `sluice top`, and handles the keys. screen.go draws the view.
+
 // tab identifies a tab of the live view.
 type tab int
 
-// The tabs, in the order in which they are shown. The last constant, tabs, is their number.
+// The tabs, in the order in which they are shown. blindSpotsTab shows text instead of lists: it explains which traffic could not
+// be measured reliably.
 const (
-	overview tab = iota
-	brokers
-	topics
-	partitions
-	groups
-	members
-	blindSpots
-	tabs
+	overviewTab tab = iota
+	brokersTab
+	topicsTab
+	partitionsTab
+	groupsTab
+	membersTab
+	blindSpotsTab
+	tabCount
 )
 
-// place is the user's position in the live view: what it is narrowed to, the tab, the filter, the sort order and the cursor.
-// Pressing Enter on a row narrows the view to that broker, topic, partition or group, which is a new place.
-type place struct {
+// position is where the user is in the live view. Pressing Enter on a row opens a new position, and Esc returns to the previous
+// position.
+type position struct {
+	// scope is the broker, topic, partition or group to which the view is narrowed. It is zero for the whole cluster.
 	scope  scope
 	tab    tab
 	filter string
-	// order selects the sort key: 0 sorts by traffic, 1 to n sort by that column, and n+1 sorts by name.
-	order  int
-	cursor int
-	// pinned is the row that the cursor follows when the rows are reordered. It is nil until the user moves the cursor.
-	pinned *row
+	// sortKey counts the presses of the key s, which cycles through the sort orders. For a list with n columns, 0 sorts by
+	// traffic, 1 to n sort by that column, and n+1 sorts by name.
+	sortKey int
+	cursor  int
+	// followedRow is the row that the cursor stays on when the rows are reordered. It is nil until the user moves the cursor.
+	followedRow *row
 }
 
-// view is the Bubble Tea model of the live view. It never calls Kafka itself: samples arrive as messages, so keys respond at
-// once.
+// view is the Bubble Tea model of the live view. It never calls Kafka itself, so that it responds to keys at once. Each new
+// measurement of the traffic arrives as a message of the type sample.
 type view struct {
-	place
-	// above is the stack of places that Esc returns to.
-	above         []place
+	position
+	// history is the stack of positions that Esc returns to.
+	history       []position
 	width, height int
-	// typing is true while the user is typing a filter.
-	typing bool
+	// isTypingFilter is true while the user is typing a filter.
+	isTypingFilter bool
 
-	latest sample
-	now    time.Time
-	trends trends
+	latestSample sample
+	now          time.Time
+	trends       trends
 	// report is the report for the current scope, and lists holds its rows, filtered and sorted for display.
 	report *Report
 	lists  []list
@@ -60,8 +65,8 @@ type view struct {
 
 func newView(opts Options) *view {
 	v := &view{width: words.PageWidth, height: 24}
-	if in := opts.scope(); in != v.scope {
-		v.above, v.scope = []place{{}}, in
+	if selection := opts.scope(); selection != v.scope {
+		v.history, v.scope = []position{{}}, selection
 	}
 	return v
 }
@@ -83,40 +88,40 @@ func (v *view) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case tea.WindowSizeMsg:
 		v.width, v.height = cmp.Or(msg.Width, v.width), cmp.Or(msg.Height, v.height)
 	case sample:
-		if v.latest.err = msg.err; msg.activity != nil {
-			v.latest, v.report = msg, nil
-			v.trends.add(msg.whole)
+		if v.latestSample.err = msg.err; msg.activity != nil {
+			v.latestSample, v.report = msg, nil
+			v.trends.add(msg.clusterReport)
 		}
 	case tea.PasteMsg:
-		if v.typing {
+		if v.isTypingFilter {
 			v.setFilter(v.filter + strings.TrimSpace(msg.Content))
 		}
 	case tea.KeyPressMsg:
 		switch key := msg.String(); {
-		case key == "ctrl+c", key == "q" && !v.typing:
+		case key == "ctrl+c", key == "q" && !v.isTypingFilter:
 			return v, tea.Quit
 		case key == "ctrl+z":
 			return v, tea.Suspend
-		case v.typing:
-			v.typeKey(msg)
-		case v.move(key):
+		case v.isTypingFilter:
+			v.editFilter(msg)
+		case v.moveCursor(key):
 			return v, nil
 		default:
-			v.press(key)
+			v.handleKey(key)
 		}
 	default:
 		return v, nil
 	}
-	v.selectRows()
+	v.refreshLists()
 	return v, nil
 }
 
-func (v *view) typeKey(key tea.KeyPressMsg) {
+func (v *view) editFilter(key tea.KeyPressMsg) {
 	switch typed := []rune(v.filter); key.String() {
 	case "enter":
-		v.typing = false
+		v.isTypingFilter = false
 	case "esc":
-		v.typing = false
+		v.isTypingFilter = false
 		v.setFilter("")
 	case "backspace":
 		v.setFilter(string(typed[:max(len(typed)-1, 0)]))
@@ -125,53 +130,57 @@ func (v *view) typeKey(key tea.KeyPressMsg) {
 	}
 }
 
-func (v *view) setFilter(text string) { v.filter, v.cursor, v.pinned = text, 0, nil }
+func (v *view) setFilter(text string) { v.filter, v.cursor, v.followedRow = text, 0, nil }
 
-// move moves the cursor if key is a navigation key, and reports whether it is one.
-func (v *view) move(key string) bool {
-	page, all := v.bodyHeight()-1, v.rowCount()
-	step, moves := map[string]int{"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -page, "pgdown": page, "home": -all, "g": -all, "end": all, "G": all}[key]
-	if moves {
-		v.cursor = max(min(v.cursor+step, all-1), 0)
-		v.pinned = v.selected()
+// moveCursor moves the cursor if key is a navigation key, and reports whether it is one.
+func (v *view) moveCursor(key string) bool {
+	page, rowCount := v.bodyHeight()-1, v.rowCount()
+	step, isNavigationKey := map[string]int{
+		"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -page, "pgdown": page,
+		"home": -rowCount, "g": -rowCount, "end": rowCount, "G": rowCount,
+	}[key]
+	if isNavigationKey {
+		v.cursor = max(min(v.cursor+step, rowCount-1), 0)
+		v.followedRow = v.selectedRow()
 	}
-	return moves
+	return isNavigationKey
 }
 
-func (v *view) press(key string) {
-	switchTo := func(t tab) { v.place = place{scope: v.scope, tab: (t + tabs) % tabs, filter: v.filter} }
+func (v *view) handleKey(key string) {
+	switchTo := func(t tab) { v.position = position{scope: v.scope, tab: (t + tabCount) % tabCount, filter: v.filter} }
 	switch key {
 	case "1", "2", "3", "4", "5", "6":
 		switchTo(tab(key[0] - '1'))
 	case "?":
-		switchTo(blindSpots)
+		switchTo(blindSpotsTab)
 	case "tab", "right":
 		switchTo(v.tab + 1)
 	case "shift+tab", "left":
 		switchTo(v.tab - 1)
 	case "s":
-		v.order, v.cursor, v.pinned = v.order+1, 0, nil
+		v.sortKey, v.cursor, v.followedRow = v.sortKey+1, 0, nil
 	case "/":
-		v.typing = true
+		v.isTypingFilter = true
 	case "enter":
-		if r := v.selected(); r != nil && v.scope.with(r.opens) != v.scope {
-			v.above = append(v.above, v.place)
-			v.place = place{scope: v.scope.with(r.opens)}
+		if r := v.selectedRow(); r != nil && v.scope.narrowedTo(r.scope) != v.scope {
+			v.history = append(v.history, v.position)
+			v.position = position{scope: v.scope.narrowedTo(r.scope)}
 		}
 	case "esc", "backspace":
-		switch last := len(v.above) - 1; {
+		switch last := len(v.history) - 1; {
 		case v.filter != "":
 			v.setFilter("")
-		case last >= 0 && v.tab != blindSpots:
-			v.place, v.above = v.above[last], v.above[:last]
+		case last >= 0 && v.tab != blindSpotsTab:
+			v.position, v.history = v.history[last], v.history[:last]
 		default:
-			switchTo(overview)
+			switchTo(overviewTab)
 		}
 	}
 }
 
+// rowCount returns the number of positions that the cursor can have. On blindSpotsTab, the cursor scrolls the text.
 func (v *view) rowCount() (n int) {
-	if v.tab == blindSpots && v.report != nil {
+	if v.tab == blindSpotsTab && v.report != nil {
 		return strings.Count(v.report.blindSpotText(), "\n") - v.bodyHeight() + 1
 	}
 	for _, l := range v.lists {
@@ -180,63 +189,67 @@ func (v *view) rowCount() (n int) {
 	return n
 }
 
-func (v *view) selected() *row {
-	at := v.cursor
+func (v *view) selectedRow() *row {
+	index := v.cursor
 	for _, l := range v.lists {
-		if at < len(l.rows) {
-			return new(l.rows[at])
+		if index < len(l.rows) {
+			return new(l.rows[index])
 		}
-		at -= len(l.rows)
+		index -= len(l.rows)
 	}
 	return nil
 }
 
-// selectRows recomputes v.report and v.lists from the latest sample, for the current scope, tab, filter and sort order. It then
-// moves the cursor to the new position of the pinned row.
-func (v *view) selectRows() {
-	if v.latest.whole == nil {
+// refreshLists recomputes v.report and v.lists from the latest sample, for the current scope, tab, filter and sort order. It
+// then moves the cursor to wherever v.followedRow is in the new lists.
+func (v *view) refreshLists() {
+	if v.latestSample.clusterReport == nil {
 		return
 	}
 	if v.report == nil || v.report.scope != v.scope {
-		v.report = v.latest.report(v.scope)
+		v.report = v.latestSample.report(v.scope)
 	}
 	v.lists = v.listsOfTab()
 	for i := range v.lists {
-		if v.tab == overview {
-			v.lists[i].columns = v.lists[i].columns[:sharedColumns]
+		if v.tab == overviewTab {
+			v.lists[i].columns = v.lists[i].columns[:overviewColumnCount]
 		}
-		v.lists[i] = v.lists[i].matching(v.filter).sortedBy(v.order)
+		v.lists[i] = v.lists[i].matching(v.filter).sortedBy(v.sortKey)
 	}
-	if v.tab == overview {
-		v.lists = shareLines(v.lists, v.bodyHeight())
+	if v.tab == overviewTab {
+		v.lists = fitLists(v.lists, v.bodyHeight())
 	}
-	before := 0
+	rowsAbove := 0
 	for _, l := range v.lists {
-		if i := slices.IndexFunc(l.rows, func(r row) bool { return v.pinned != nil && r.name == v.pinned.name && r.opens == v.pinned.opens }); i >= 0 {
-			v.cursor = before + i
+		if i := slices.IndexFunc(l.rows, func(r row) bool {
+			return v.followedRow != nil && r.name == v.followedRow.name && r.scope == v.followedRow.scope
+		}); i >= 0 {
+			v.cursor = rowsAbove + i
 		}
-		before += len(l.rows)
+		rowsAbove += len(l.rows)
 	}
 	v.cursor = max(min(v.cursor, v.rowCount()-1), 0)
 }
 
 func (v *view) listsOfTab() []list {
 	r := v.report
-	of := map[tab]func() list{brokers: r.brokerList, topics: r.topicList, partitions: r.partitionList, groups: r.groupList, members: r.memberList}
+	listBuilders := map[tab]func() list{brokersTab: r.brokerList, topicsTab: r.topicList, partitionsTab: r.partitionList,
+		groupsTab: r.groupList, membersTab: r.memberList}
 	switch {
-	case v.tab == blindSpots:
+	case v.tab == blindSpotsTab:
 		return nil
-	case v.tab != overview:
-		return []list{of[v.tab]()}
+	case v.tab != overviewTab:
+		return []list{listBuilders[v.tab]()}
 	case v.scope == scope{}:
 		return []list{r.brokerList(), r.topicList().withoutIdle(), r.groupList().withoutIdle()}
 	}
 	// Omit the list of the kind that the scope already selects, such as the topic list when a topic is open.
-	open := map[tab]string{brokers: v.scope.broker, topics: v.scope.topic, partitions: v.scope.partition, groups: v.scope.group}
+	selectedNames := map[tab]string{brokersTab: v.scope.broker, topicsTab: v.scope.topic,
+		partitionsTab: v.scope.partition, groupsTab: v.scope.group}
 	var lists []list
-	for _, t := range []tab{groups, members, topics, partitions, brokers} {
-		if open[t] == "" {
-			lists = append(lists, of[t]().withoutIdle())
+	for _, t := range []tab{groupsTab, membersTab, topicsTab, partitionsTab, brokersTab} {
+		if selectedNames[t] == "" {
+			lists = append(lists, listBuilders[t]().withoutIdle())
 		}
 	}
 	return lists
@@ -249,11 +262,11 @@ func (l list) matching(filter string) list {
 	return l
 }
 
-// sortedBy sorts the rows by the key that order selects (see place.order), and marks that key in the heading. For order 0 it
-// changes nothing, because the rows are already sorted by traffic.
-func (l list) sortedBy(order int) list {
+// sortedBy sorts the rows as sortKey says (see position.sortKey), and adds an arrow to the heading of the sorted column. For
+// sortKey 0, it changes nothing, because the rows are already sorted by traffic.
+func (l list) sortedBy(sortKey int) list {
 	byName := func(a, b row) int { return strings.Compare(a.name, b.name) }
-	switch i := order%(len(l.columns)+2) - 1; {
+	switch i := sortKey%(len(l.columns)+2) - 1; {
 	case i < 0:
 	case i == len(l.columns):
 		l.title += "▲"
@@ -265,23 +278,25 @@ func (l list) sortedBy(order int) list {
 	return l
 }
 
-// shareLines truncates the lists so that they fit into the given number of lines, including their headings and separating lines.
-func shareLines(lists []list, lines int) []list {
+// fitLists truncates the lists so that together they fit into the given number of lines. Each list needs a heading and at least
+// one row, and a blank line separates two lists. The lines for rows are handed out to the lists in turn. The title of a
+// truncated list shows how many rows are hidden, as in "TOPIC +12".
+func fitLists(lists []list, lines int) []list {
 	lists = slices.DeleteFunc(lists, func(l list) bool { return len(l.rows) == 0 })
 	lists = lists[:min(len(lists), max((lines+1)/3, 1))]
-	shown, left := make([]int, len(lists)), lines-2*len(lists)+1
+	rowCounts, linesLeft := make([]int, len(lists)), lines-2*len(lists)+1
 	for range lines {
 		for i, l := range lists {
-			if left > 0 && shown[i] < len(l.rows) {
-				shown[i], left = shown[i]+1, left-1
+			if linesLeft > 0 && rowCounts[i] < len(l.rows) {
+				rowCounts[i], linesLeft = rowCounts[i]+1, linesLeft-1
 			}
 		}
 	}
 	for i := range lists {
-		if hidden := len(lists[i].rows) - shown[i]; hidden > 0 {
-			lists[i].title += fmt.Sprintf(" +%s", roughly(float64(hidden)))
+		if hidden := len(lists[i].rows) - rowCounts[i]; hidden > 0 {
+			lists[i].title += fmt.Sprintf(" +%s", formatRounded(float64(hidden)))
 		}
-		lists[i].rows = lists[i].rows[:shown[i]]
+		lists[i].rows = lists[i].rows[:rowCounts[i]]
 	}
 	return lists
 }

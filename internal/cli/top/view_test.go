@@ -57,7 +57,7 @@ func (v *view) after(keys string) string {
 	return v.View().Content
 }
 
-func TestKeysForOpeningSortingAndFilteringMoveTheCursorInTheLiveView(t *testing.T) {
+func TestKeyPressesInTheLiveViewSelectTheExpectedRow(t *testing.T) {
 	for keys, want := range map[string]string{
 		"": "1", "enter": "backfill", "enter j": "app-28", "enter enter": "backfill-1@127.0.0.1", "enter esc": "1",
 		"3": "archive", "3 s s": "topic-29", "3 G": "topic-0", "4 / C - 7 enter": "topic-7-0", "5 / q esc": "backfill",
@@ -96,10 +96,10 @@ func TestGraphsInTheLiveViewShowWhichRowIsBusiest(t *testing.T) {
 	v, _ := watching(t, 30, "backfill")
 	for _, keys := range []string{"2", "3", "4", "5", "6"} {
 		screen := v.after(keys)
-		if got := graphRun.FindAllString(screen, 3); !slices.Equal(got, []string{"▇", "▁", "▁"}) {
+		if got := graphPattern.FindAllString(screen, 3); !slices.Equal(got, []string{"▇", "▁", "▁"}) {
 			t.Errorf("list %s has the graphs %q:\n%s", keys, got, screen)
 		}
-		if !strings.Contains(screen, graphs.Styled("▇")) {
+		if !strings.Contains(screen, graphStyle.Styled("▇")) {
 			t.Errorf("in list %s, the selection reverses the graph:\n%q", keys, screen)
 		}
 	}

@@ -25,19 +25,19 @@ func main() {
 
 // run writes the pages into a folder. It first removes the old rule pages, so that no page remains that is
 // no longer generated.
-func run(ctx context.Context, docs string) error {
+func run(ctx context.Context, dir string) error {
 	pages, err := rulesdoc.Pages(ctx)
 	if err != nil {
 		return err
 	}
-	if err := os.RemoveAll(filepath.Join(docs, "rules")); err != nil {
+	if err := os.RemoveAll(filepath.Join(dir, "rules")); err != nil {
 		return err
 	}
-	if err := os.Mkdir(filepath.Join(docs, "rules"), 0o755); err != nil {
+	if err := os.Mkdir(filepath.Join(dir, "rules"), 0o755); err != nil {
 		return err
 	}
 	for name, page := range pages {
-		if err := os.WriteFile(filepath.Join(docs, name), page, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), page, 0o644); err != nil {
 			return err
 		}
 	}
