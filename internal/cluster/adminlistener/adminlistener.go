@@ -15,29 +15,30 @@ import (
 // Listeners holds the listeners of a Kafka, and the settings that affect which listener Sluice chooses.
 type Listeners struct {
 	all []Listener
-	// named is the listener name that the user has chosen with AnnotationTopicsListener. secret is the name of the Secret
+	// annotatedName is the listener name that the user has chosen with AnnotationTopicsListener. secretName names the Secret
 	// with Sluice's credentials, from AnnotationTopicsCredentials. Each is empty if its annotation is not set.
-	named, secret   string
+	annotatedName, secretName string
+	// deniesAnonymous is true if clients without credentials may do only what ACLs explicitly allow.
 	deniesAnonymous bool
 }
 
 // Of returns the listeners of a Kafka.
 func Of(k *apiv1.Kafka) Listeners {
 	l := Listeners{
-		named: k.Annotations[apiv1.AnnotationTopicsListener], secret: k.Annotations[apiv1.AnnotationTopicsCredentials],
+		annotatedName: k.Annotations[apiv1.AnnotationTopicsListener], secretName: k.Annotations[apiv1.AnnotationTopicsCredentials],
 		deniesAnonymous: brokerconfig.DeniesAnonymous(k),
 	}
-	// In a cluster that Sluice runs, a listener that is external, or has custom addresses or a custom certificate, is meant
-	// for other clients, so it is tried last.
-	var last []Listener
+	// If Sluice runs the cluster (HandedOver), some listeners are tried last, because they are meant for other clients. These
+	// are the external listeners, and the listeners with custom addresses or a custom certificate.
+	var leastPreferred []Listener
 	for _, spec := range k.Spec.Kafka.Listeners {
 		if k.HandedOver() && brokerconfig.NeedsExternalAccess(spec) {
-			last = append(last, newListener(spec, k.Status.Listeners))
+			leastPreferred = append(leastPreferred, newListener(spec, k.Status.Listeners))
 		} else {
 			l.all = append(l.all, newListener(spec, k.Status.Listeners))
 		}
 	}
-	l.all = append(l.all, last...)
+	l.all = append(l.all, leastPreferred...)
 	return l
 }
 
@@ -61,31 +62,35 @@ type Problem struct {
 	Message string
 }
 
-// Choose returns the first listener that accepts the credentials and has an address. login is nil if the Kafka names no
-// Secret, or if the Secret has not been read yet.
+// Choose returns the first listener that accepts the credentials and has an address. login describes the credentials in the
+// Secret. It is nil if the Kafka names no Secret, or if the Secret has not been read yet.
 func (l Listeners) Choose(login *Login) (Listener, *Problem) {
-	fit, problem := l.suitableListeners(login)
+	candidates, problem := l.suitableListeners(login)
 	if problem != nil {
 		return Listener{}, problem
 	}
-	if i := slices.IndexFunc(fit, func(c Listener) bool { return c.BootstrapServers != "" }); i >= 0 {
-		return fit[i], nil
+	if i := slices.IndexFunc(candidates, func(c Listener) bool { return c.BootstrapServers != "" }); i >= 0 {
+		return candidates[i], nil
 	}
 	return Listener{}, &Problem{NoAddress, fmt.Sprintf(
-		"status.listeners has no address of the listener %s yet: Sluice waits until the operator that runs this Kafka adds it", fit[0].Name)}
+		"status.listeners has no address of the listener %s yet: Sluice waits until the operator that runs this Kafka adds it",
+		candidates[0].Name)}
 }
 
-// Check returns a problem that can be detected without the Secret and the Kafka's status, or nil. It is stricter than
-// Choose: it also reports setups that Choose still tries because they may work with the right ACLs or addresses.
+// Check returns a problem that can be detected without the Secret and the Kafka's status, or nil. It is stricter than Choose,
+// and reports two setups that Choose still tries:
+//
+//   - The annotation names a listener that is not of type internal. That works only if Sluice can reach its addresses.
+//   - Sluice has no credentials, and authorization denies anonymous clients. That works only with ACLs for those clients.
 func (l Listeners) Check() *Problem {
-	fit, problem := l.suitableListeners(nil)
+	candidates, problem := l.suitableListeners(nil)
 	switch {
 	case problem != nil:
 		return problem
-	case !fit[0].internal:
+	case !candidates[0].isInternal:
 		return &Problem{NoListener, fmt.Sprintf("Sluice connects only to listeners of type internal, which %s is not: correct the annotation %s, or remove it",
-			fit[0].Name, apiv1.AnnotationTopicsListener)}
-	case l.secret == "" && l.deniesAnonymous && fit[0].authentication == "":
+			candidates[0].Name, apiv1.AnnotationTopicsListener)}
+	case l.secretName == "" && l.deniesAnonymous && candidates[0].authentication == "":
 		return &Problem{NoCredentials, fmt.Sprintf("without a login, authorization denies Sluice everything: create a KafkaUser (see docs/guides/credentials.md), "+
 			"and name its Secret in the annotation %s", apiv1.AnnotationTopicsCredentials)}
 	}
@@ -94,46 +99,51 @@ func (l Listeners) Check() *Problem {
 
 // suitableListeners returns the listeners that may accept the credentials, in order of preference.
 func (l Listeners) suitableListeners(login *Login) ([]Listener, *Problem) {
-	fit, problem := l.eligible()
-	if problem != nil || login == nil && l.secret != "" {
-		return fit, problem
+	candidates, problem := l.eligibleListeners()
+	if problem != nil || login == nil && l.secretName != "" {
+		return candidates, problem
 	}
-	first, has := fit[0], *cmp.Or(login, &Login{})
-	fit = slices.DeleteFunc(fit, func(c Listener) bool { return !c.isSatisfiedBy(has) || l.named == "" && !c.supportsHandshakesOf(has) })
-	if len(fit) == 0 {
-		return nil, l.credentialsProblem(first, has)
+	firstEligible, credentials := candidates[0], *cmp.Or(login, &Login{})
+	candidates = slices.DeleteFunc(candidates, func(c Listener) bool {
+		return !c.isSatisfiedBy(credentials) || l.annotatedName == "" && !c.supportsHandshakesOf(credentials)
+	})
+	if len(candidates) == 0 {
+		return nil, l.credentialsProblem(firstEligible, credentials)
 	}
 	// A listener without authentication lets a client with a certificate connect, but treats it as anonymous. If ACLs deny
 	// anonymous clients, prefer a listener that checks the certificate.
-	if i := slices.IndexFunc(fit, func(c Listener) bool { return c.certificate }); i > 0 && l.deniesAnonymous {
-		fit = slices.DeleteFunc(fit, func(c Listener) bool { return c.authentication == "" })
+	if i := slices.IndexFunc(candidates, func(c Listener) bool { return c.requiresCertificate }); i > 0 && l.deniesAnonymous {
+		candidates = slices.DeleteFunc(candidates, func(c Listener) bool { return c.authentication == "" })
 	}
-	return fit, nil
+	return candidates, nil
 }
 
-// eligible returns the listener that the Kafka's annotation names, or else the listeners of type internal. If there are
-// credentials, an internal listener is eligible only if it is encrypted or uses SCRAM, which does not send the password.
-func (l Listeners) eligible() ([]Listener, *Problem) {
-	fit := slices.DeleteFunc(slices.Clone(l.all), func(c Listener) bool {
-		if l.named != "" {
-			return c.Name != l.named
+// eligibleListeners returns the listener that AnnotationTopicsListener names, or else the listeners of type internal. If
+// Sluice has credentials, an internal listener is eligible only if it keeps them safe: it must use TLS, or SCRAM, which does
+// not send the password.
+func (l Listeners) eligibleListeners() ([]Listener, *Problem) {
+	candidates := slices.DeleteFunc(slices.Clone(l.all), func(c Listener) bool {
+		if l.annotatedName != "" {
+			return c.Name != l.annotatedName
 		}
-		return !c.internal || l.secret != "" && !c.TLS && c.authentication != brokerconfig.AuthenticationScram
+		return !c.isInternal || l.secretName != "" && !c.TLS && c.authentication != brokerconfig.AuthenticationScram
 	})
 	switch {
-	case len(fit) > 0:
-		return fit, nil
-	case l.named != "":
+	case len(candidates) > 0:
+		return candidates, nil
+	case l.annotatedName != "":
 		return nil, &Problem{NoListener, fmt.Sprintf("spec.kafka.listeners has no listener %s (%s): correct the annotation %s, or remove it",
-			words.Quote(l.named), l.names(), apiv1.AnnotationTopicsListener)}
-	case l.secret != "":
+			words.Quote(l.annotatedName), l.describeNames(), apiv1.AnnotationTopicsListener)}
+	case l.secretName != "":
 		return nil, &Problem{NoListener, fmt.Sprintf("credentials are sent only to an internal listener with tls: true or scram-sha-512, and the Kafka has none (%s): "+
-			"add one, or name another in %s", l.names(), apiv1.AnnotationTopicsListener)}
+			"add one, or name another in %s", l.describeNames(), apiv1.AnnotationTopicsListener)}
 	}
-	return nil, &Problem{NoListener, fmt.Sprintf("spec.kafka.listeners has no listener of type internal (%s): add one", l.names())}
+	return nil, &Problem{NoListener, fmt.Sprintf("spec.kafka.listeners has no listener of type internal (%s): add one",
+		l.describeNames())}
 }
 
-func (l Listeners) names() string {
+// describeNames lists the names of the listeners for a message, as in "it has plain and tls".
+func (l Listeners) describeNames() string {
 	if len(l.all) == 0 {
 		return "it has none"
 	}
@@ -146,15 +156,16 @@ func (l Listeners) names() string {
 
 // credentialsProblem returns the Problem for credentials that no listener accepts. Its message says which credentials the first
 // eligible listener needs.
-func (l Listeners) credentialsProblem(first Listener, login Login) *Problem {
+func (l Listeners) credentialsProblem(firstEligible Listener, login Login) *Problem {
 	switch {
-	case l.secret == "":
+	case l.secretName == "":
 		return &Problem{NoCredentials, fmt.Sprintf("Sluice needs a login for the listener %s: create %s (see docs/guides/credentials.md), and name its Secret in the annotation %s",
-			first.Name, first.describeUser(), apiv1.AnnotationTopicsCredentials)}
-	case l.named != "":
+			firstEligible.Name, firstEligible.describeUser(), apiv1.AnnotationTopicsCredentials)}
+	case l.annotatedName != "":
 		return &Problem{NoListener, fmt.Sprintf("the Secret %s has %s, but the listener %s needs %s: remove the annotation %s to let Sluice choose, or name the Secret of %s in %s",
-			l.secret, login, first.Name, first.describeRequirements(), apiv1.AnnotationTopicsListener, first.describeUser(), apiv1.AnnotationTopicsCredentials)}
+			l.secretName, login, firstEligible.Name, firstEligible.describeRequirements(), apiv1.AnnotationTopicsListener,
+			firstEligible.describeUser(), apiv1.AnnotationTopicsCredentials)}
 	}
 	return &Problem{NoListener, fmt.Sprintf("the Secret %s has %s, which no listener of type internal accepts (%s needs %s): add a listener that does, or correct the annotation %s",
-		l.secret, login, first.Name, first.describeRequirements(), apiv1.AnnotationTopicsCredentials)}
+		l.secretName, login, firstEligible.Name, firstEligible.describeRequirements(), apiv1.AnnotationTopicsCredentials)}
 }

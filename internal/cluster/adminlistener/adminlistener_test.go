@@ -36,7 +36,7 @@ func kafkaWith(listeners string) *apiv1.Kafka {
 	return k
 }
 
-func TestListenerWhoseAuthenticationMatchesTheCredentialsIsChosen(t *testing.T) {
+func TestChoosePicksAListenerThatAcceptsTheCredentials(t *testing.T) {
 	t.Parallel()
 	scram, plain, certificate := &Login{Mechanism: "SCRAM-SHA-512"}, &Login{Mechanism: "PLAIN"}, &Login{Certificate: true, TLS: true}
 	const simple = `{"type":"simple"}`
@@ -99,7 +99,7 @@ func TestListenerWhoseAuthenticationMatchesTheCredentialsIsChosen(t *testing.T) 
 	}
 }
 
-func TestMatchingListenerWithoutAnAddressInTheKafkaStatusIsReported(t *testing.T) {
+func TestChooseReportsNoAddressIfTheKafkaStatusLacksTheSuitableListener(t *testing.T) {
 	t.Parallel()
 	k := kafkaWith("mtls scram")
 	k.Annotations[apiv1.AnnotationTopicsCredentials] = "sluice"

@@ -41,37 +41,39 @@ type Listener struct {
 	// Certificates lists the CA certificates with which clients verify the brokers.
 	Certificates []string
 
-	internal bool
+	isInternal bool
 	// authentication is the listener's authentication type, or empty if it has no authentication.
 	authentication string
-	// certificate and sasl report whether the listener requires a client certificate and SASL, respectively.
-	certificate, sasl bool
+	// requiresCertificate and requiresSASL say whether clients must present a certificate, and whether they must authenticate
+	// with SASL.
+	requiresCertificate, requiresSASL bool
 	// mechanisms lists the enabled SASL mechanisms. It is nil if they are not known.
 	mechanisms []string
 }
 
 func newListener(spec apiv1.KafkaListener, statuses []apiv1.ListenerStatus) Listener {
-	l := Listener{Name: spec.Name, TLS: spec.TLS, internal: spec.Type == apiv1.ListenerInternal, authentication: brokerconfig.AuthenticationType(spec)}
+	l := Listener{Name: spec.Name, TLS: spec.TLS, isInternal: spec.Type == apiv1.ListenerInternal,
+		authentication: brokerconfig.AuthenticationType(spec)}
 	if i := slices.IndexFunc(statuses, func(s apiv1.ListenerStatus) bool { return s.Name == l.Name && s.BootstrapServers != "" }); i >= 0 {
 		l.BootstrapServers, l.Certificates = statuses[i].BootstrapServers, slices.Clone(statuses[i].Certificates)
 	}
 	switch l.authentication {
 	case "":
 	case brokerconfig.AuthenticationTLS:
-		l.certificate = true
+		l.requiresCertificate = true
 	case brokerconfig.AuthenticationScram:
-		l.sasl, l.mechanisms = true, []string{"SCRAM-SHA-512"}
+		l.requiresSASL, l.mechanisms = true, []string{"SCRAM-SHA-512"}
 	case "custom":
-		l.readCustom(spec.Authentication.Raw)
+		l.readCustomAuthentication(spec.Authentication.Raw)
 	default: // the type oauth, which existed before Strimzi 1.0
-		l.sasl = true
+		l.requiresSASL = true
 	}
 	return l
 }
 
-// readCustom reads an authentication of type custom, whose configs Strimzi passes on to the listener
+// readCustomAuthentication reads an authentication of type custom, whose configs Strimzi passes on to the listener
 // (configureAuthentication in Strimzi's KafkaBrokerConfigurationBuilder).
-func (l *Listener) readCustom(authentication []byte) {
+func (l *Listener) readCustomAuthentication(authentication []byte) {
 	var custom struct {
 		SASL   bool `json:"sasl"`
 		Config struct {
@@ -80,36 +82,36 @@ func (l *Listener) readCustom(authentication []byte) {
 		} `json:"listenerConfig"`
 	}
 	_ = json.Unmarshal(authentication, &custom) // a value of the wrong type counts as not set
-	l.sasl, l.certificate = custom.SASL, l.TLS && strings.EqualFold(custom.Config.ClientAuth, "required")
-	if listed := strings.Fields(strings.ReplaceAll(strings.ToUpper(custom.Config.Mechanisms), ",", " ")); l.sasl && len(listed) > 0 {
+	l.requiresSASL, l.requiresCertificate = custom.SASL, l.TLS && strings.EqualFold(custom.Config.ClientAuth, "required")
+	if listed := strings.Fields(strings.ReplaceAll(strings.ToUpper(custom.Config.Mechanisms), ",", " ")); l.requiresSASL && len(listed) > 0 {
 		l.mechanisms = listed
 	}
 }
 
 // isSatisfiedBy reports whether the credentials include everything that the listener requires.
 func (l Listener) isSatisfiedBy(login Login) bool {
-	if l.certificate && !login.Certificate {
+	if l.requiresCertificate && !login.Certificate {
 		return false
 	}
-	return !l.sasl || login.Mechanism != "" && (l.mechanisms == nil || slices.Contains(l.mechanisms, login.Mechanism))
+	return !l.requiresSASL || login.Mechanism != "" && (l.mechanisms == nil || slices.Contains(l.mechanisms, login.Mechanism))
 }
 
 // supportsHandshakesOf reports whether the listener supports every handshake that a client with these credentials starts. A
 // broker closes the connection after an unexpected TLS or SASL handshake.
 func (l Listener) supportsHandshakesOf(login Login) bool {
-	return (l.TLS || !login.TLS) && (l.sasl || login.Mechanism == "")
+	return (l.TLS || !login.TLS) && (l.requiresSASL || login.Mechanism == "")
 }
 
 // describeRequirements describes, for a message, the credentials that the listener requires.
 func (l Listener) describeRequirements() string {
-	text := Login{Certificate: l.certificate}.String()
+	text := Login{Certificate: l.requiresCertificate}.String()
 	switch {
 	case l.mechanisms != nil:
 		text = "a login with " + strings.Join(l.mechanisms, " or ")
-	case l.sasl:
+	case l.requiresSASL:
 		text = "a login with SASL"
 	}
-	if l.sasl && l.certificate {
+	if l.requiresSASL && l.requiresCertificate {
 		text += " and a client certificate"
 	}
 	if !l.TLS {

@@ -33,28 +33,37 @@ func NodePlaceholder(preferred corev1.NodeAddressType) string {
 // HasNodePlaceholder reports whether a host, or a list of listeners, contains a NodePlaceholder.
 func HasNodePlaceholder(text string) bool { return strings.Contains(text, placeholderSuffix) }
 
-// ResolveHost chooses the address of a Kubernetes node that replaces a NodePlaceholder. The result is empty if the node has
-// no usable address. families are the IP families of the broker's Service, and current is the host that the broker
-// advertises now, if any.
+// ResolveHost chooses the address of a Kubernetes node that replaces a NodePlaceholder. placeholder also names the preferred
+// address type. The result is empty if the node has no usable address. families are the IP families of the broker's Service,
+// and current is the host that the broker advertises now, if any.
 //
-// An address outside the Service's IP families is used as a last resort, because a broker cannot start without an address.
-// Among addresses of the same type, the current address is kept, so that reordering them changes nothing.
+// The addresses are ranked by these rules, in this order:
+//
+//   - An address in one of the Service's IP families wins. Any other address is a last resort, because a broker cannot start
+//     without an address.
+//   - The preferred type wins, followed by the types in NodeAddressTypes.
+//   - The current address wins, so that nothing changes if the Kubernetes node lists its addresses in another order.
+//   - The IP family that the Service lists first wins.
 func ResolveHost(placeholder string, addresses []corev1.NodeAddress, families []corev1.IPFamily, current string) corev1.NodeAddress {
-	types := slices.Concat([]corev1.NodeAddressType{corev1.NodeAddressType(strings.TrimSuffix(placeholder, placeholderSuffix))}, NodeAddressTypes)
-	usable := slices.DeleteFunc(slices.Clone(addresses), func(a corev1.NodeAddress) bool { return !slices.Contains(types, a.Type) || !IsHost(a.Address) })
+	typesByPreference := slices.Concat(
+		[]corev1.NodeAddressType{corev1.NodeAddressType(strings.TrimSuffix(placeholder, placeholderSuffix))}, NodeAddressTypes)
+	usable := slices.DeleteFunc(slices.Clone(addresses), func(a corev1.NodeAddress) bool {
+		return !slices.Contains(typesByPreference, a.Type) || !IsHost(a.Address)
+	})
 	if len(usable) == 0 {
 		return corev1.NodeAddress{}
 	}
 	return slices.MinFunc(usable, func(a, b corev1.NodeAddress) int {
 		return cmp.Or(
 			trueFirst(IsServed(a.Address, families), IsServed(b.Address, families)),
-			cmp.Compare(slices.Index(types, a.Type), slices.Index(types, b.Type)),
+			cmp.Compare(slices.Index(typesByPreference, a.Type), slices.Index(typesByPreference, b.Type)),
 			trueFirst(a.Address == current, b.Address == current),
 			cmp.Compare(slices.Index(families, FamilyOf(a.Address)), slices.Index(families, FamilyOf(b.Address))),
 		)
 	})
 }
 
+// trueFirst is a comparison function that sorts true before false.
 func trueFirst(a, b bool) int {
 	switch {
 	case a == b:
@@ -99,7 +108,7 @@ type Endpoint struct {
 func (e Endpoint) String() string { return e.Name + "://" + net.JoinHostPort(e.Host, e.Port) }
 
 // ListenerPort returns the port that the broker listens on. It is taken from the listener's name, which always ends in the
-// port.
+// port, as in PLAIN-9092.
 func (e Endpoint) ListenerPort() int64 {
 	port, _ := strconv.ParseInt(e.Name[strings.LastIndex(e.Name, "-")+1:], 10, 32)
 	return port
@@ -107,13 +116,13 @@ func (e Endpoint) ListenerPort() int64 {
 
 // Endpoints returns the advertised listeners in a node's configs.
 func Endpoints(options map[string]string) []Endpoint {
-	var all []Endpoint
+	var endpoints []Endpoint
 	for l := range strings.SplitSeq(options[AdvertisedListeners], ",") {
 		name, address, _ := strings.Cut(l, "://")
 		if host, port, err := net.SplitHostPort(address); err == nil {
 			_, file := path.Split(options[listenerPrefix(name)+"ssl.keystore.location"])
-			all = append(all, Endpoint{name, host, port, file})
+			endpoints = append(endpoints, Endpoint{name, host, port, file})
 		}
 	}
-	return all
+	return endpoints
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-func TestTheNodeAddressFollowsTheIPFamiliesAndThePreferredType(t *testing.T) {
+func TestAdvertisedNodeAddressIsChosenByIPFamilyAndPreferredAddressType(t *testing.T) {
 	t.Parallel()
 	const dualStack = "InternalIP=192.0.2.1 InternalIP=2001:db8::1"
 	for name, c := range map[string]struct{ node, preferred, families, current, want string }{

@@ -27,8 +27,8 @@ func AuthenticationType(l apiv1.KafkaListener) string {
 	return cmp.Or(authentication.Type, "unknown")
 }
 
-// canAuthenticate reports whether Sluice supports a listener's authentication. The type tls requires tls: true.
-func canAuthenticate(l apiv1.KafkaListener) bool {
+// isAuthenticationSupported reports whether Sluice supports a listener's authentication. The type tls requires tls: true.
+func isAuthenticationSupported(l apiv1.KafkaListener) bool {
 	switch AuthenticationType(l) {
 	case "", AuthenticationScram:
 		return true
@@ -39,55 +39,55 @@ func canAuthenticate(l apiv1.KafkaListener) bool {
 	}
 }
 
-// userListener converts a listener from the Kafka's spec to its form in the config file, and returns its TLS and SASL
+// renderUserListener converts a listener from the Kafka's spec to its form in the config file, and returns its TLS and SASL
 // configs.
-func (in Input) userListener(l apiv1.KafkaListener) (listener, map[string]string) {
-	open := listener{in.listenerName(l), l.Port, "PLAINTEXT"}
+func (in Input) renderUserListener(l apiv1.KafkaListener) (listener, map[string]string) {
+	rendered := listener{in.listenerName(l), l.Port, "PLAINTEXT"}
 	options := map[string]string{}
 	authentication := AuthenticationType(l)
 	if l.TLS {
-		open.protocol = "SSL"
-		certificate, clients := FileNode, "none"
+		rendered.protocol = "SSL"
+		certificateFile, clientAuth := FileNode, "none"
 		if issuer, _ := IssuerOf(in.Kafka); issuer != nil {
-			certificate = FileListeners
+			certificateFile = FileListeners
 		}
 		if ConfigurationOf(l).Certificate != nil {
-			certificate = FileOfListener(l)
+			certificateFile = FileOfListener(l)
 		}
 		if authentication == AuthenticationTLS {
-			clients = "required"
+			clientAuth = "required"
 		}
-		options = tlsOptions(open.name, certificate, FileClientsCA, clients)
+		options = tlsOptions(rendered.name, certificateFile, FileClientsCA, clientAuth)
 	}
 	if authentication == AuthenticationScram {
-		open.protocol = "SASL_" + open.protocol
-		maps.Copy(options, prefixed(open.name, map[string]string{
+		rendered.protocol = "SASL_" + rendered.protocol
+		maps.Copy(options, withListenerPrefix(rendered.name, map[string]string{
 			"sasl.enabled.mechanisms":        "SCRAM-SHA-512",
 			"scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;",
 		}))
 	}
-	return open, options
+	return rendered, options
 }
 
-// tlsOptions returns the TLS configs of a listener. certificate and trusted name the files in TLSDir with the listener's
-// certificate and the trusted CAs. clients is the value of ssl.client.auth: required or none.
-func tlsOptions(name, certificate, trusted, clients string) map[string]string {
-	return prefixed(name, map[string]string{
-		"ssl.client.auth":          clients,
+// tlsOptions returns the TLS configs of the listener with the given name. certificateFile and trustedCAsFile are the names of
+// files in TLSDir. clientAuth is the value of ssl.client.auth: required or none.
+func tlsOptions(name, certificateFile, trustedCAsFile, clientAuth string) map[string]string {
+	return withListenerPrefix(name, map[string]string{
+		"ssl.client.auth":          clientAuth,
 		"ssl.engine.factory.class": EngineFactory,
-		"ssl.keystore.location":    TLSDir + "/" + certificate,
+		"ssl.keystore.location":    TLSDir + "/" + certificateFile,
 		"ssl.keystore.type":        "PEM",
-		"ssl.truststore.location":  TLSDir + "/" + trusted,
+		"ssl.truststore.location":  TLSDir + "/" + trustedCAsFile,
 		"ssl.truststore.type":      "PEM",
 	})
 }
 
-// prefixed adds the prefix of a listener, "listener.name.<name>.", to the name of each config.
-func prefixed(name string, options map[string]string) map[string]string {
-	prefix := listenerPrefix(name)
-	named := make(map[string]string, len(options))
+// withListenerPrefix adds the prefix of a listener, "listener.name.<name>.", to the name of each config.
+func withListenerPrefix(listenerName string, options map[string]string) map[string]string {
+	prefix := listenerPrefix(listenerName)
+	prefixedOptions := make(map[string]string, len(options))
 	for option, value := range options {
-		named[prefix+option] = value
+		prefixedOptions[prefix+option] = value
 	}
-	return named
+	return prefixedOptions
 }

@@ -18,8 +18,8 @@ type Authorization struct {
 	SuperUsers []string `json:"superUsers"`
 }
 
-// AuthorizationOf returns as much of a Kafka's authorization as can be decoded. Authorization still applies if the list of
-// super users is invalid.
+// AuthorizationOf decodes a Kafka's spec.kafka.authorization, and skips values that cannot be decoded. So an invalid list of
+// super users does not turn authorization off.
 func AuthorizationOf(k *apiv1.Kafka) Authorization {
 	var a Authorization
 	if raw := k.Spec.Kafka.Authorization; raw != nil {
@@ -41,30 +41,30 @@ func DeniesAnonymous(k *apiv1.Kafka) bool {
 	return a.Type == AuthorizationSimple && !slices.Contains(a.SuperUsers, Anonymous) && !strings.EqualFold(allowWithoutACL, "true")
 }
 
-// Authorizes reports whether the nodes of a Kafka enforce authorization. That requires the authorization type simple. It also
-// requires that the switch to TLS between the nodes, whose stage is e, is so far along that all nodes connect with TLS.
-// Without certificates, the nodes would be anonymous and deny each other access.
-func Authorizes(k *apiv1.Kafka, e Encryption) bool {
-	return e >= PortsEncrypted && AuthorizationOf(k).Type == AuthorizationSimple
+// Authorizes reports whether the nodes of a Kafka enforce authorization. That requires the authorization type simple, and TLS
+// on all connections between the nodes: without certificates, the nodes would be anonymous and deny each other access. stage
+// says how far the nodes are in their switch from plaintext to TLS.
+func Authorizes(k *apiv1.Kafka, stage Encryption) bool {
+	return stage >= PortsEncrypted && AuthorizationOf(k).Type == AuthorizationSimple
 }
 
-// authorizer returns the configs that enable authorization. A super user whose name contains ";" is skipped, because Kafka
-// uses that character as the separator.
-func authorizer(in Input) map[string]string {
+// authorizerOptions returns the configs that enable authorization. A super user whose name contains ";" is skipped, because
+// Kafka uses that character as the separator.
+func authorizerOptions(in Input) map[string]string {
 	if !Authorizes(in.Kafka, in.Encryption) {
 		return nil
 	}
-	var users []string
+	var superUsers []string
 	for _, client := range internalClients {
-		users = append(users, "User:"+internalPrincipal(client))
+		superUsers = append(superUsers, "User:"+internalPrincipal(client))
 	}
 	for _, name := range AuthorizationOf(in.Kafka).SuperUsers {
 		if name != "" && !strings.Contains(name, ";") {
-			users = append(users, "User:"+name)
+			superUsers = append(superUsers, "User:"+name)
 		}
 	}
 	return map[string]string{
 		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-		"super.users":           strings.Join(users, ";"),
+		"super.users":           strings.Join(superUsers, ";"),
 	}
 }

@@ -18,20 +18,21 @@ type Input struct {
 	// Kafka and Pool that the node belongs to.
 	Kafka *apiv1.Kafka
 	Pool  *apiv1.KafkaNodePool
-	// Node has the node's desired roles. These are the roles of its pool, unless the node has to keep a role for now, as a
-	// broker that still has replicas does.
+	// Node has the node's desired roles. These are normally the roles of its pool. But a node keeps a role that it cannot
+	// give up yet: for example, it stays a broker while it has replicas.
 	Node nodepool.Node
 	// Controllers lists the voters of the static quorum, in any order.
 	Controllers []nodepool.Node
 	// Version of Kafka that the node runs, such as 4.3.1.
 	Version string
-	// Cordoned reports whether the node should get no new replicas. The cordon is written to the file only for a broker
-	// whose Kafka version supports it.
+	// Cordoned is true if the node should get no new replicas. The config for that, cordoned.log.dirs, is written to the file
+	// only for a broker whose Kafka version supports it.
 	Cordoned bool
 	// ListenerNames maps each port to the listener name that the running brokers use for it, so that the name can be kept. It
 	// is nil for a new cluster.
 	ListenerNames map[int64]string
-	// Advertised are the addresses of the node by the port of their listener. The default is the DNS name of its pod.
+	// Advertised maps a listener's port to the address that the node advertises for that listener. The default is the DNS
+	// name of the node's pod.
 	Advertised map[int64]apiv1.ListenerAddress
 	// EmptiedDirs lists the node's log directories that must get no new replicas, because their replicas are being moved to
 	// the other directories.
@@ -46,10 +47,13 @@ type File struct {
 	Node nodepool.Node
 	// Version is the version of Kafka that reads the file.
 	Version string
-	// Cordon is the desired value of cordoned.log.dirs, whether or not the Kafka version supports it: "*", a list of log
-	// directories, or empty for no cordon. Only "*" is also written to Options. A list of directories is only set
-	// dynamically, for two reasons. A cordon that is only in the file does not reliably keep new replicas away (see
-	// observed.Cluster.Cordoned). And a broker does not start if its file cordons a path that is no longer in log.dirs.
+	// Cordon is the desired value of cordoned.log.dirs, whether or not the Kafka version supports that config. It is "*" for
+	// the whole broker, a list of log directories, or empty for no cordon.
+	//
+	// Only "*" is also written to Options. A list of directories is only set dynamically, for two reasons:
+	//
+	//   - A cordon that is only in the file does not reliably keep new replicas away (see observed.Cluster.Cordoned).
+	//   - A broker does not start if its file cordons a path that has been removed from log.dirs.
 	Cordon string
 	// Options has the configs by name, with their values in Kafka's format.
 	Options map[string]string
@@ -61,7 +65,7 @@ type File struct {
 type Refused struct {
 	// Key in spec.kafka.config, as it is written there.
 	Key string
-	// Reason says that the operator sets this config, or what is wrong with its name or value.
+	// Reason says why the config is left out: the operator sets the config itself, or its name or value is invalid.
 	Reason string
 }
 
@@ -70,10 +74,10 @@ type Refused struct {
 func Render(in Input) File {
 	f := File{Node: in.Node, Version: in.Version, Cordon: desiredCordon(in), Options: map[string]string{}}
 	f.addUserConfigs(in)
-	maps.Copy(f.Options, identity(in))
-	maps.Copy(f.Options, listeners(in))
-	maps.Copy(f.Options, authorizer(in))
-	maps.Copy(f.Options, logDirs(in))
+	maps.Copy(f.Options, identityOptions(in))
+	maps.Copy(f.Options, listenerOptions(in))
+	maps.Copy(f.Options, authorizerOptions(in))
+	maps.Copy(f.Options, logDirOptions(in))
 	if f.Cordon == cordonAll && CanCordon(in.Version) {
 		f.Options[CordonedLogDirs] = cordonAll
 	}
@@ -99,9 +103,9 @@ func (f *File) addUserConfigs(in Input) {
 		case err != nil:
 			f.refuse(key, err.Error())
 		default:
-			inKafka := in.nameInKafka(name)
-			if _, other := f.Options[inKafka]; !other || key == name {
-				f.Options[inKafka] = value
+			kafkaName := in.configNameInKafka(name)
+			if _, isDuplicate := f.Options[kafkaName]; !isDuplicate || key == name {
+				f.Options[kafkaName] = value
 			}
 		}
 	}
@@ -111,9 +115,9 @@ func (f *File) refuse(key, reason string) {
 	f.Refused = append(f.Refused, Refused{Key: key, Reason: reason})
 }
 
-// identity returns the configs with the node's ID, its roles and the quorum voters. The rack is not included, because it is
-// known only after the pod is scheduled.
-func identity(in Input) map[string]string {
+// identityOptions returns the configs with the node's ID, its roles and the quorum voters. The rack is not included, because
+// it is known only after the pod is scheduled.
+func identityOptions(in Input) map[string]string {
 	var roles []string
 	if in.Node.Broker {
 		roles = append(roles, "broker")
@@ -122,10 +126,10 @@ func identity(in Input) map[string]string {
 		roles = append(roles, "controller")
 	}
 	controllers := slices.SortedFunc(slices.Values(in.Controllers), func(a, b nodepool.Node) int { return cmp.Compare(a.ID, b.ID) })
-	port := in.Encryption.controlPlane()[0].port
+	port := in.Encryption.controlPlaneListeners()[0].port
 	voters := make([]string, len(controllers))
 	for i, c := range controllers {
-		voters[i] = fmt.Sprintf("%d@%s:%d", c.ID, in.host(c), port)
+		voters[i] = fmt.Sprintf("%d@%s:%d", c.ID, in.podHost(c), port)
 	}
 	return map[string]string{
 		"node.id":                  strconv.Itoa(int(in.Node.ID)),
@@ -134,6 +138,6 @@ func identity(in Input) map[string]string {
 	}
 }
 
-func (in Input) host(n nodepool.Node) string {
+func (in Input) podHost(n nodepool.Node) string {
 	return PodHost(in.Kafka.Name, in.Kafka.Namespace, n.Pod)
 }

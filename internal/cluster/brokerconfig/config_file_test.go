@@ -157,7 +157,7 @@ func TestWhitespaceAroundConfigKeysIsTrimmed(t *testing.T) {
 	}
 }
 
-func TestMetadataLogStaysOnItsVolume(t *testing.T) {
+func TestExistingNodeKeepsItsMetadataLogOnTheSameVolume(t *testing.T) {
 	t.Parallel()
 	shared := disk(0)
 	shared.KraftMetadata = "shared"
@@ -215,7 +215,7 @@ func TestVolumesAreDerivedFromThePoolsStorage(t *testing.T) {
 	}
 }
 
-func TestHashChangesOnlyForConfigsThatNeedARestart(t *testing.T) {
+func TestConfigFileHashChangesOnlyForConfigsThatNeedARestart(t *testing.T) {
 	t.Parallel()
 	controller := func(pairs ...string) brokerconfig.File {
 		in := input(pairs...)

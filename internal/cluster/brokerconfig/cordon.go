@@ -11,8 +11,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// cordonAll is the value of cordoned.log.dirs that cordons every log directory of a broker, so that Kafka places no new
-// replicas there. It cannot be combined with paths (KIP-1066).
+// A cordon keeps Kafka from placing new replicas on a broker, or in some of its log directories. It is set with the broker
+// config cordoned.log.dirs (KIP-1066). This file computes the desired value of that config, and the dynamic change that
+// brings a running broker to that value.
+
+// cordonAll is the value of cordoned.log.dirs that cordons every log directory of a broker. It cannot be combined with paths.
 const cordonAll = "*"
 
 // CordonState says what to do about a broker's cordon.
@@ -34,9 +37,9 @@ const (
 	CordonUnobserved CordonState = "Unobserved"
 )
 
-// cordonChange compares the cordon that the file f asks for with the broker's live config, and sets c.CordonState,
+// diffCordon compares the cordon that the file f asks for with the broker's live config, and sets c.CordonState,
 // c.CordonReason and c.Cordon accordingly.
-func (c *BrokerChange) cordonChange(f File, config observed.Config, features observed.Value[observed.Features]) {
+func (c *BrokerChange) diffCordon(f File, config observed.Config, features observed.Value[observed.Features]) {
 	if !CanCordon(f.Version) {
 		c.CordonState = CordonConverged
 		if f.Cordon != "" {
@@ -64,26 +67,28 @@ func (c *BrokerChange) cordonChange(f File, config observed.Config, features obs
 	}
 }
 
-// cordonOp returns the operation that sets the desired value; nil if none is needed.
+// cordonOp returns the operation that gives cordoned.log.dirs the desired value, or nil if none is needed. entry is the
+// broker's live entry for that config. Its dynamic value (override) takes precedence over the value that the broker read from
+// its file at startup.
 func cordonOp(desired string, entry observed.ConfigEntry) *Op {
 	override, overridden := entry.Synonym(CordonedLogDirs, observed.SourceBroker)
-	static, _ := entry.Synonym(CordonedLogDirs, observed.SourceStatic)
-	effective := static
+	startupValue, _ := entry.Synonym(CordonedLogDirs, observed.SourceStatic)
+	effective := startupValue
 	if overridden {
 		effective = override
 	}
-	same := configdef.List.Same
+	sameList := configdef.List.Same
 	switch {
-	case desired != "" && same(effective, desired):
+	case desired != "" && sameList(effective, desired):
 		return nil
 	case desired == cordonAll:
 		return &Op{Name: CordonedLogDirs, Value: cordonAll, Reason: "the broker must not get new replicas"}
 	case desired != "":
 		return &Op{Name: CordonedLogDirs, Value: desired, Reason: "a KafkaRebalance moves the replicas off these log directories"}
-	case !same(static, "") && same(effective, ""):
+	case !sameList(startupValue, "") && sameList(effective, ""):
 		// Keep the empty dynamic value. Deleting it would put the cordon from the file back into effect.
 		return nil
-	case !same(static, ""):
+	case !sameList(startupValue, ""):
 		return &Op{Name: CordonedLogDirs, Value: "", Reason: "the broker can get new replicas again; it was started with a cordon in its file, so deleting the option is not enough"}
 	case overridden:
 		return &Op{Name: CordonedLogDirs, Delete: true, Reason: "the broker can get new replicas again"}
@@ -100,27 +105,27 @@ func desiredCordon(in Input) string {
 	if in.Cordoned {
 		return cordonAll
 	}
-	var emptied []string
+	var dirsToEmpty []string
 	volumes := Volumes(in.Pool, in.Node)
 	for _, v := range volumes {
 		if slices.Contains(in.EmptiedDirs, v.LogDir) {
-			emptied = append(emptied, v.LogDir)
+			dirsToEmpty = append(dirsToEmpty, v.LogDir)
 		}
 	}
-	if len(emptied) == len(volumes) {
+	if len(dirsToEmpty) == len(volumes) {
 		// With every directory cordoned, the replicas would have no directory to move to, and the broker would accept no new
 		// replicas.
 		return ""
 	}
-	return strings.Join(emptied, ",")
+	return strings.Join(dirsToEmpty, ",")
 }
 
-// cordonsFrom is the first Kafka version that can cordon a broker (KIP-1066).
-var cordonsFrom = version.MustParseGeneric("4.3.0")
+// firstVersionWithCordons is the first Kafka version that can cordon a broker (KIP-1066).
+var firstVersionWithCordons = version.MustParseGeneric("4.3.0")
 
 // CanCordon reports whether a version of Kafka can cordon brokers. Its metadata version has
 // to allow it, too: see observed.Features.Cordons.
-func CanCordon(kafka string) bool {
-	v, err := version.ParseGeneric(kafka)
-	return err == nil && v.AtLeast(cordonsFrom)
+func CanCordon(kafkaVersion string) bool {
+	v, err := version.ParseGeneric(kafkaVersion)
+	return err == nil && v.AtLeast(firstVersionWithCordons)
 }

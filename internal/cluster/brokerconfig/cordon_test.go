@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestCordonIsSetAndLiftedDynamically(t *testing.T) {
+func TestBrokerIsCordonedAndUncordonedThroughADynamicConfig(t *testing.T) {
 	t.Parallel()
 	const option = brokerconfig.CordonedLogDirs
 	type synonyms = []observed.ConfigSynonym
@@ -111,7 +111,7 @@ func TestCordonIsSetAndLiftedDynamically(t *testing.T) {
 	}
 }
 
-func TestCordonIsReportedAsUnsupportedOnOlderKafka(t *testing.T) {
+func TestCordoningABrokerIsReportedAsUnsupportedOnOlderKafkaVersions(t *testing.T) {
 	t.Parallel()
 	in := input()
 	in.Version, in.Cordoned = older, true
@@ -126,7 +126,7 @@ func TestCordonIsReportedAsUnsupportedOnOlderKafka(t *testing.T) {
 }
 
 // The cordon is sent in a call of its own, because one rejected config fails the whole call.
-func TestCordonIsSentSeparatelyFromOtherConfigChanges(t *testing.T) {
+func TestCordonedLogDirsIsChangedSeparatelyFromOtherBrokerConfigs(t *testing.T) {
 	t.Parallel()
 	got := brokerconfig.DiffBroker(cordoned("ssl.protocol", "TLSv1.2"), observe(observed.Config{}))
 	if len(got.Cordon) != 1 || len(got.Options) != 1 || got.Options[0].Name != "ssl.protocol" {

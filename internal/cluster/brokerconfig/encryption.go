@@ -16,22 +16,22 @@ type Encryption int
 
 // The stages, in order. Temporary ports are needed because a port cannot use TLS for some nodes and plaintext for others.
 const (
-	// Plain nodes connect without TLS.
+	// Plain is the stage at which nodes connect to each other without TLS.
 	Plain Encryption = iota
-	// TemporaryOpened nodes also listen with TLS on temporary ports.
+	// TemporaryOpened is the stage at which nodes also listen with TLS on temporary ports.
 	TemporaryOpened
-	// TemporaryUsed nodes connect to the temporary ports.
+	// TemporaryUsed is the stage at which nodes connect to the temporary ports.
 	TemporaryUsed
-	// PortsEncrypted nodes listen with TLS on the usual ports, too, but still connect to the temporary ports.
+	// PortsEncrypted is the stage at which the usual ports have TLS too, but nodes still connect to the temporary ports.
 	PortsEncrypted
-	// PortsUsed nodes connect to the usual ports again, with TLS.
+	// PortsUsed is the stage at which nodes connect to the usual ports again, with TLS.
 	PortsUsed
-	// Encrypted nodes have closed the temporary ports.
+	// Encrypted is the stage at which nodes have closed the temporary ports.
 	Encrypted
 )
 
 // EnvEncryption is the environment variable that records a node's stage in its container. Unlike an annotation, it cannot be
-// changed while the pod runs. Plain nodes do not have the variable.
+// changed while the pod runs. Nodes at the stage Plain do not have the variable.
 const EnvEncryption = "KAFKA_ENCRYPTION"
 
 // encryptionNames are the values of EnvEncryption.
@@ -52,9 +52,9 @@ func EncryptionOf(pod *corev1.Pod) Encryption {
 	return Plain
 }
 
-// UsesCertificates reports whether the nodes of a Kafka need certificates.
-func UsesCertificates(k *apiv1.Kafka, e Encryption) bool {
-	return e != Plain || slices.ContainsFunc(Listeners(k), func(l apiv1.KafkaListener) bool { return l.TLS })
+// UsesCertificates reports whether the nodes of a Kafka need certificates, for TLS between the nodes or for a TLS listener.
+func UsesCertificates(k *apiv1.Kafka, stage Encryption) bool {
+	return stage != Plain || slices.ContainsFunc(Listeners(k), func(l apiv1.KafkaListener) bool { return l.TLS })
 }
 
 // TLSDir is where a node's certificates are mounted. The constants below name the files in it.
@@ -71,7 +71,7 @@ const (
 	FileClientsCA = "clients-ca.crt"
 	// FileClient has the client config with which Kafka's tools connect from inside the pod.
 	FileClient = "client.properties"
-	// EngineFactory is the name of Sluice's Java class with which Kafka reloads these files when they change.
+	// EngineFactory is not a file, but the name of Sluice's Java class with which Kafka reloads these files when they change.
 	EngineFactory = "ReloadingSslEngineFactory"
 )
 

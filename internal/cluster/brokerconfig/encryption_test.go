@@ -173,7 +173,7 @@ var mixes = map[string][]string{
 	"no other": {"both", "both", "broker", "broker"},
 }
 
-func TestNodesAtAdjacentStagesOfThePlaintextToTLSMigrationCanConnect(t *testing.T) {
+func TestNodesCanConnectIfTheyAreOneTLSMigrationStageApart(t *testing.T) {
 	t.Parallel()
 	for i, stage := range stages {
 		for name, roles := range mixes {
@@ -193,7 +193,7 @@ func TestNodesAtAdjacentStagesOfThePlaintextToTLSMigrationCanConnect(t *testing.
 }
 
 // No stage can be skipped. This also shows that the previous test is able to fail.
-func TestNodesTwoStagesApartInThePlaintextToTLSMigrationCannotConnect(t *testing.T) {
+func TestNodesCannotConnectIfTheyAreTwoTLSMigrationStagesApart(t *testing.T) {
 	t.Parallel()
 	for i, stage := range stages[2:] {
 		for name, roles := range mixes {

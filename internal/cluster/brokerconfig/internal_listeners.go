@@ -7,11 +7,15 @@ import (
 	"strings"
 )
 
+// This file renders the listeners on which the nodes connect to each other: the control plane listener of controllers, and
+// the replication listener of brokers. A running cluster switches these listeners from plaintext to TLS in several stages,
+// with a rolling restart for each. The type Encryption is a node's stage.
+
 // Ports of the listeners between nodes. The two permanent ports are the same as in Strimzi.
 const (
 	// ControlPlanePort is where controllers listen.
 	ControlPlanePort = 9090
-	// ReplicationPort is where brokers listen for each other and for operators.
+	// ReplicationPort is where brokers listen for each other, for Sluice and for Strimzi's user operator.
 	ReplicationPort = 9091
 	// TemporaryControlPlanePort and TemporaryReplicationPort are open while a running cluster is
 	// being encrypted.
@@ -19,10 +23,10 @@ const (
 	TemporaryReplicationPort  = 9089
 )
 
-// InternalPorts returns the ports that only nodes and operators may connect to. With temporary, it includes the ports that
-// are open while a running cluster is being encrypted.
-func InternalPorts(temporary bool) []int32 {
-	if temporary {
+// InternalPorts returns the ports that only nodes and operators may connect to. With includeTemporary, it includes the ports
+// that are open while a running cluster is being encrypted.
+func InternalPorts(includeTemporary bool) []int32 {
+	if includeTemporary {
 		return []int32{TemporaryControlPlanePort, TemporaryReplicationPort, ControlPlanePort, ReplicationPort}
 	}
 	return []int32{ControlPlanePort, ReplicationPort}
@@ -35,20 +39,21 @@ type listener struct {
 	protocol string
 }
 
-// controlPlane returns the listeners that controllers open at this stage of the switch to TLS. Nodes connect to the first of
+// controlPlaneListeners returns the listeners that controllers open at this stage of the switch to TLS. Nodes connect to the
+// first of them.
+func (e Encryption) controlPlaneListeners() []listener {
+	return e.internalListeners("CONTROLPLANE", ControlPlanePort, TemporaryControlPlanePort)
+}
+
+// replicationListeners returns the listeners that brokers open for each other at this stage. Brokers connect to the first of
 // them.
-func (e Encryption) controlPlane() []listener {
-	return e.internal("CONTROLPLANE", ControlPlanePort, TemporaryControlPlanePort)
+func (e Encryption) replicationListeners() []listener {
+	return e.internalListeners("REPLICATION", ReplicationPort, TemporaryReplicationPort)
 }
 
-// replication returns the listeners that brokers open for each other at this stage. Brokers connect to the first of them.
-func (e Encryption) replication() []listener {
-	return e.internal("REPLICATION", ReplicationPort, TemporaryReplicationPort)
-}
-
-// internal returns the listeners between nodes that are open at this stage of encryption. While a running cluster is switched
-// to TLS, a temporary TLS listener is open beside the usual one. The listener that nodes connect to comes first.
-func (e Encryption) internal(name string, usualPort, temporaryPort int64) []listener {
+// internalListeners returns the listeners between nodes that are open at this stage of encryption. While a running cluster is
+// switched to TLS, a temporary TLS listener is open beside the usual one. The listener that nodes connect to comes first.
+func (e Encryption) internalListeners(name string, usualPort, temporaryPort int64) []listener {
 	usual := listener{fmt.Sprintf("%s-%d", name, usualPort), usualPort, "PLAINTEXT"}
 	temporary := listener{fmt.Sprintf("%s-%d", name, temporaryPort), temporaryPort, "SSL"}
 	if e >= PortsEncrypted {
@@ -67,9 +72,11 @@ func (e Encryption) internal(name string, usualPort, temporaryPort int64) []list
 // internalClients are the common names of the certificates that may connect to the listeners between nodes.
 var internalClients = []string{"node", "operator", "user-operator"}
 
-// internalPrincipal returns the Kafka principal of one of the internalClients. No other client can get this principal, which
-// has a non-ASCII dot and no "=": the subject of a certificate always contains "=", and SCRAM user names are limited to ASCII
-// (ScramMessages in Kafka).
+// internalPrincipal returns the Kafka principal of one of the internalClients, such as "sluice·node". No other client can get
+// such a principal:
+//
+//   - The principal of a user's certificate is its subject, which always contains "=".
+//   - A SCRAM user name is limited to ASCII (ScramMessages in Kafka), and the middle dot is not ASCII.
 func internalPrincipal(client string) string { return "sluice·" + client }
 
 // principalRule returns the ssl.principal.mapping.rules that match only this cluster's certificates. Kafka rejects any other
@@ -79,16 +86,18 @@ func (in Input) principalRule() string {
 		regexp.QuoteMeta(in.Kafka.Name), regexp.QuoteMeta(in.Kafka.Namespace), internalPrincipal("$1"))
 }
 
-// internalTLS returns the TLS configs of a listener between nodes, which also apply to outgoing connections to that
-// listener. They override the user's global configs, which must neither weaken this listener nor keep the nodes from
-// connecting: a custom principal.builder.class would bypass principalRule, and the user's protocols or ciphers may not suit
-// the certificates.
-func (in Input) internalTLS(l listener) map[string]string {
+// internalTLSOptions returns the TLS configs of a listener between nodes, which also apply to outgoing connections to that
+// listener.
+//
+// These configs override the TLS configs that the user has set for all listeners. Otherwise, a custom principal.builder.class
+// would bypass principalRule, and protocols or ciphers that do not suit the certificates would keep the nodes from
+// connecting.
+func (in Input) internalTLSOptions(l listener) map[string]string {
 	if l.protocol != "SSL" {
 		return nil
 	}
 	options := tlsOptions(l.name, FileNode, FileClusterCA, "required")
-	maps.Copy(options, prefixed(l.name, map[string]string{
+	maps.Copy(options, withListenerPrefix(l.name, map[string]string{
 		"principal.builder.class":     "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
 		"ssl.cipher.suites":           "",
 		"ssl.enabled.protocols":       "TLSv1.3",

@@ -23,9 +23,10 @@ type Issuer struct {
 	CASecret, CAKey string
 }
 
-// IssuerOf returns the issuer that spec.clusterCa names with the type cert-manager.io, or else the issuer in
-// AnnotationClusterIssuer, or nil. The issuer's CA is also taken from spec.clusterCa, or else from
-// AnnotationClusterIssuerCA. Any error is a field.Error that says what to correct.
+// IssuerOf returns the cert-manager issuer that the user has chosen, or nil if there is none. The issuer can be named in
+// spec.clusterCa, with the type cert-manager.io, or in AnnotationClusterIssuer. Likewise, the Secret with its CA can be named
+// in spec.clusterCa or in AnnotationClusterIssuerCA. In both cases, the spec takes precedence. Any error is a field.Error
+// that says what to correct.
 func IssuerOf(k *apiv1.Kafka) (*Issuer, error) {
 	issuer, err := issuerInSpec(k)
 	if issuer == nil && err == nil {
@@ -38,7 +39,8 @@ func IssuerOf(k *apiv1.Kafka) (*Issuer, error) {
 	secret, key, _ := strings.Cut(value, "/")
 	issuer.CASecret, issuer.CAKey = secret, cmp.Or(key, "ca.crt")
 	if path := field.NewPath("metadata", "annotations").Key(apiv1.AnnotationClusterIssuerCA); issuer.checkCA(path) != nil {
-		return nil, invalid(path, value, "must be SECRET or SECRET/KEY: a Secret in the namespace of the Kafka, and its key with the CA certificates")
+		return nil, invalidFieldError(path, value,
+			"must be SECRET or SECRET/KEY: a Secret in the namespace of the Kafka, and its key with the CA certificates")
 	}
 	return issuer, nil
 }
@@ -70,7 +72,7 @@ func issuerInSpec(k *apiv1.Kafka) (*Issuer, error) {
 		return nil, field.Required(path.Child("certManager", "issuerRef", "name"), "name the issuer")
 	case ca.Type == certManager:
 	case ca.CertManager != nil:
-		return nil, invalid(path.Child("type"), ca.Type, "must be cert-manager.io if certManager is set")
+		return nil, invalidFieldError(path.Child("type"), ca.Type, "must be cert-manager.io if certManager is set")
 	default:
 		return nil, nil
 	}
@@ -79,8 +81,8 @@ func issuerInSpec(k *apiv1.Kafka) (*Issuer, error) {
 		Name: ref.Name, Kind: cmp.Or(ref.Kind, "Issuer"), Group: cmp.Or(ref.Group, certManager),
 		CASecret: caCert.SecretName, CAKey: caCert.Certificate,
 	}
-	if part, value, problem := issuer.problem(); problem != "" {
-		return nil, invalid(path.Child("certManager", "issuerRef", part), value, problem)
+	if part, value, problem := issuer.firstInvalidPart(); problem != "" {
+		return nil, invalidFieldError(path.Child("certManager", "issuerRef", part), value, problem)
 	}
 	if err := issuer.checkCA(path.Child("certManager", "caCert")); err != nil {
 		return nil, err
@@ -100,16 +102,16 @@ func issuerInAnnotation(k *apiv1.Kafka) (*Issuer, error) {
 			issuer.Kind, issuer.Group = kind, group
 		}
 	}
-	if part, _, problem := issuer.problem(); problem != "" {
-		return nil, invalid(field.NewPath("metadata", "annotations").Key(apiv1.AnnotationClusterIssuer), value,
+	if part, _, problem := issuer.firstInvalidPart(); problem != "" {
+		return nil, invalidFieldError(field.NewPath("metadata", "annotations").Key(apiv1.AnnotationClusterIssuer), value,
 			"must be NAME, KIND/NAME or KIND.GROUP/NAME: the "+part+" "+problem)
 	}
 	return issuer, nil
 }
 
-// problem returns the first invalid part of the issuer reference, its value, and what is wrong with it. The results are
-// empty if the reference is valid.
-func (i Issuer) problem() (part, value, problem string) {
+// firstInvalidPart returns the first invalid part of the issuer reference (name, group or kind), its value, and what is wrong
+// with it. The results are empty if the reference is valid.
+func (i Issuer) firstInvalidPart() (part, value, problem string) {
 	switch {
 	case len(validation.IsDNS1123Subdomain(i.Name)) > 0:
 		return "name", i.Name, "must be lowercase letters, digits, - and ."
@@ -129,18 +131,19 @@ func (i Issuer) checkCA(path *field.Path) error {
 	case i.CASecret == "" && i.CAKey == "":
 		return nil
 	case len(validation.IsDNS1123Subdomain(i.CASecret)) > 0:
-		return invalid(path.Child("secretName"), i.CASecret, "must be the name of a Secret in the namespace of the Kafka")
+		return invalidFieldError(path.Child("secretName"), i.CASecret, "must be the name of a Secret in the namespace of the Kafka")
 	case len(validation.IsConfigMapKey(i.CAKey)) > 0:
-		return invalid(path.Child("certificate"), i.CAKey, "must be the key in the Secret that has the CA certificates, such as ca.crt")
+		return invalidFieldError(path.Child("certificate"), i.CAKey,
+			"must be the key in the Secret that has the CA certificates, such as ca.crt")
 	}
 	return nil
 }
 
-// invalid returns a field.Invalid error, with a long value shortened.
-func invalid(path *field.Path, value, detail string) error {
-	const longest = 80
-	if len(value) > longest {
-		value = value[:longest] + "..."
+// invalidFieldError returns a field.Invalid error, with a long value shortened.
+func invalidFieldError(path *field.Path, value, detail string) error {
+	const maxValueLength = 80
+	if len(value) > maxValueLength {
+		value = value[:maxValueLength] + "..."
 	}
 	return field.Invalid(path, value, detail)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-func TestIssuerIsReadFromTheSpecOrTheAnnotation(t *testing.T) {
+func TestCertManagerIssuerIsReadFromTheKafkaSpecOrAnAnnotation(t *testing.T) {
 	t.Parallel()
 	const inAnnotation = "metadata.annotations[sluice.dev/cluster-issuer]: Invalid value: "
 	certManager := func(fields string) string { return `{"type":"cert-manager.io","certManager":{` + fields + `}}` }
@@ -83,7 +83,7 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-func TestIssuerCAAnnotationIsParsedAsSecretAndKey(t *testing.T) {
+func TestClusterIssuerCAAnnotationIsParsedIntoASecretNameAndKey(t *testing.T) {
 	t.Parallel()
 	const refused = "metadata.annotations[sluice.dev/cluster-issuer-ca]: Invalid value"
 	for value, want := range map[string]string{"roots": "roots ca.crt", "roots/all.pem": "roots all.pem", "/all.pem": refused, "other/roots/all.pem": refused} {

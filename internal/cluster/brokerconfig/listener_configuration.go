@@ -82,18 +82,21 @@ func ConfigurationOf(l apiv1.KafkaListener) (c ListenerConfiguration) {
 	return c
 }
 
-// NeedsExternalAccess reports whether a listener is external, or has an address or a certificate of the user's choice.
+// NeedsExternalAccess reports whether a listener is set up for outside clients. That is true for the types nodeport and
+// loadbalancer. It is also true for an internal listener with per-broker settings, custom advertised addresses, alternative
+// names, or the user's own certificate.
 func NeedsExternalAccess(l apiv1.KafkaListener) bool {
 	c := ConfigurationOf(l)
-	return IsExternal(l) || c.Certificate != nil || len(c.Brokers)+len(c.Bootstrap.AlternativeNames) > 0 || c.AdvertisedHostTemplate+c.AdvertisedPortTemplate != ""
+	return IsExternal(l) || c.Certificate != nil || len(c.Brokers)+len(c.Bootstrap.AlternativeNames) > 0 ||
+		c.AdvertisedHostTemplate+c.AdvertisedPortTemplate != ""
 }
 
 // Of returns a broker's entry in configuration.brokers, with missing fields filled in from the listener's templates.
 func (c ListenerConfiguration) Of(n nodepool.Node) (b BrokerConfiguration, err error) {
 	b = c.entryOf(n.ID)
 	expand := strings.NewReplacer("{nodeId}", strconv.Itoa(int(n.ID)), "{nodePodName}", n.Pod).Replace
-	b.Annotations = orTemplate(b.Annotations, c.AnnotationsTemplate, expand)
-	b.Labels = orTemplate(b.Labels, c.LabelsTemplate, expand)
+	b.Annotations = valuesOrTemplate(b.Annotations, c.AnnotationsTemplate, expand)
+	b.Labels = valuesOrTemplate(b.Labels, c.LabelsTemplate, expand)
 	b.AdvertisedHost = cmp.Or(b.AdvertisedHost, expand(c.AdvertisedHostTemplate))
 	if b.AdvertisedHost != "" && !IsHost(b.AdvertisedHost) {
 		return b, fmt.Errorf("the advertised host %.300q is no DNS name or IP address: write it without a port, as in kafka-{nodeId}.example.com", b.AdvertisedHost)
@@ -114,16 +117,16 @@ func (c ListenerConfiguration) entryOf(id int32) BrokerConfiguration {
 	return BrokerConfiguration{}
 }
 
-// WrittenAnnotations returns a broker's annotations with placeholders such as {nodeId} unexpanded, so that a key that
-// contains a placeholder is the same for all brokers.
+// WrittenAnnotations returns the annotations for a broker's Service as the user wrote them, without expanding placeholders. A
+// key such as example.com/broker-{nodeId} is then the same for all brokers, so their keys can be compared.
 func (c ListenerConfiguration) WrittenAnnotations(id int32) map[string]string {
-	return orTemplate(c.entryOf(id).Annotations, c.AnnotationsTemplate, func(text string) string { return text })
+	return valuesOrTemplate(c.entryOf(id).Annotations, c.AnnotationsTemplate, func(text string) string { return text })
 }
 
-// orTemplate returns a broker's own labels or annotations if it has any, and otherwise the expanded template.
-func orTemplate(own, template map[string]string, expand func(string) string) map[string]string {
-	if len(own) > 0 {
-		return own
+// valuesOrTemplate returns a broker's own labels or annotations if it has any, and otherwise the expanded template.
+func valuesOrTemplate(brokerValues, template map[string]string, expand func(string) string) map[string]string {
+	if len(brokerValues) > 0 {
+		return brokerValues
 	}
 	expanded := map[string]string{}
 	for key, value := range template {
@@ -140,7 +143,8 @@ func IsHost(text string) bool {
 	return len(validation.IsDNS1123Subdomain(strings.ToLower(text))) == 0
 }
 
-// IsCertificateName is IsHost, but allows a wildcard.
+// IsCertificateName reports whether a text can be a subject alternative name in a certificate: a host as in IsHost, or a
+// wildcard such as *.example.com.
 func IsCertificateName(text string) bool { return IsHost(strings.TrimPrefix(text, "*.")) }
 
 // ErrPortRange means that advertisedPortTemplate is a valid formula, but its result for one node is not a valid port. The
@@ -149,11 +153,13 @@ var ErrPortRange = errors.New("is no port from 1 to 65535: correct advertisedPor
 
 const maxFormulaLength = 200
 
+// evaluatePort computes the port from an advertisedPortTemplate in which {nodeId} is already replaced, such as "9000 + 2".
+// Such a formula is also a Go expression, so Go's parser can read it.
 func evaluatePort(formula string) (int64, error) {
 	port := math.NaN()
 	if len(formula) <= maxFormulaLength {
 		if parsed, err := parser.ParseExpr(formula); err == nil {
-			port = evaluate(parsed)
+			port = evaluateArithmetic(parsed)
 		}
 	}
 	switch {
@@ -165,17 +171,18 @@ func evaluatePort(formula string) (int64, error) {
 	return int64(port), nil
 }
 
-// evaluate computes an expression of sums, differences and products of numbers. It returns NaN for any other expression.
-func evaluate(e ast.Expr) float64 {
+// evaluateArithmetic computes an expression of sums, differences and products of numbers. It returns NaN for any other
+// expression.
+func evaluateArithmetic(e ast.Expr) float64 {
 	switch e := e.(type) {
 	case *ast.ParenExpr:
-		return evaluate(e.X)
+		return evaluateArithmetic(e.X)
 	case *ast.BasicLit:
 		if n, err := strconv.ParseFloat(e.Value, 64); err == nil {
 			return n
 		}
 	case *ast.BinaryExpr:
-		x, y := evaluate(e.X), evaluate(e.Y)
+		x, y := evaluateArithmetic(e.X), evaluateArithmetic(e.Y)
 		if result, ok := map[token.Token]float64{token.ADD: x + y, token.SUB: x - y, token.MUL: x * y}[e.Op]; ok {
 			return result
 		}

@@ -32,7 +32,7 @@ func WhyClosed(l apiv1.KafkaListener) string {
 	switch {
 	case l.Type != apiv1.ListenerInternal && !IsExternal(l):
 		return "Sluice does not support its type: use internal, nodeport or loadbalancer"
-	case !canAuthenticate(l):
+	case !isAuthenticationSupported(l):
 		return "Sluice does not support its authentication: use scram-sha-512, or tls together with tls: true"
 	}
 	return ""
@@ -43,28 +43,29 @@ func IsExternal(l apiv1.KafkaListener) bool {
 	return l.Type == apiv1.ListenerNodePort || l.Type == apiv1.ListenerLoadBalancer
 }
 
-// listenerName returns the default Kafka name for a listener in the spec, such as PLAIN-9092.
-func listenerName(l apiv1.KafkaListener) string {
+// defaultListenerName returns the default Kafka name for a listener in the spec, such as PLAIN-9092.
+func defaultListenerName(l apiv1.KafkaListener) string {
 	return strings.ToUpper(l.Name) + "-" + strconv.FormatInt(l.Port, 10)
 }
 
-// listenerName returns the Kafka name for a listener in the spec. If the user renames the listener, the name that the running
-// brokers use for its port is kept. The reason is that a broker tells its clients only about brokers that have a listener of
-// the same name (KRaftMetadataCache in Kafka). During the rolling update, clients would otherwise not find part of the
-// cluster.
+// listenerName returns the name in Kafka of a listener in the spec. That is normally its defaultListenerName. But if the user
+// renames a listener, it keeps the name that the running brokers use for its port.
+//
+// The reason is that a broker tells its clients only about brokers that have a listener of the same name (KRaftMetadataCache
+// in Kafka). If the name changed, clients would not find part of the cluster during the rolling update.
 func (in Input) listenerName(l apiv1.KafkaListener) string {
-	return cmp.Or(in.ListenerNames[l.Port], listenerName(l))
+	return cmp.Or(in.ListenerNames[l.Port], defaultListenerName(l))
 }
 
-// nameInKafka rewrites the name of a per-listener config (listener.name.<listener>.<config>) to use the name that the
+// configNameInKafka rewrites the name of a per-listener config (listener.name.<listener>.<config>) to use the name that the
 // listener has in Kafka, which differs from the spec after a rename. Other configs are returned unchanged.
-func (in Input) nameInKafka(option string) string {
+func (in Input) configNameInKafka(configName string) string {
 	for _, l := range in.Kafka.Spec.Kafka.Listeners {
-		if rest, ok := strings.CutPrefix(option, listenerPrefix(listenerName(l))); ok {
+		if rest, ok := strings.CutPrefix(configName, listenerPrefix(defaultListenerName(l))); ok {
 			return listenerPrefix(in.listenerName(l)) + rest
 		}
 	}
-	return option
+	return configName
 }
 
 // ListenerNames parses the value of the broker config "listeners", and returns the listener names by port.
@@ -91,47 +92,52 @@ func PodHost(cluster, namespace, pod string) string {
 	return pod + "." + HeadlessService(cluster) + "." + namespace + ".svc"
 }
 
-// listeners returns the configs of a node's listeners. listener.security.protocol.map always has the listeners between
-// nodes. On a controller-only node it leaves out the user's listeners, so that changing them does not restart that node.
-func listeners(in Input) map[string]string {
-	controlPlane, replication := in.Encryption.controlPlane(), in.Encryption.replication()
-	known := slices.Concat(controlPlane, replication)
+// listenerOptions returns the configs of a node's listeners.
+//
+// listener.security.protocol.map has the control plane and replication listeners on every node, even if the node does not
+// open them. The user's listeners appear only in the configs of brokers, so that changing them does not restart
+// controller-only nodes.
+func listenerOptions(in Input) map[string]string {
+	controlPlane, replication := in.Encryption.controlPlaneListeners(), in.Encryption.replicationListeners()
+	mappedListeners := slices.Concat(controlPlane, replication)
 	options := map[string]string{}
-	var own []listener
-	controllers := controlPlane[:1] // Kafka connects to the first of controller.listener.names
+	var openListeners []listener
+	controllerListeners := controlPlane[:1] // Kafka connects to the first of controller.listener.names
 	if in.Node.Controller {
-		controllers = controlPlane
-		own = append(own, controlPlane...)
+		controllerListeners = controlPlane
+		openListeners = append(openListeners, controlPlane...)
 	}
 	if in.Node.Broker {
-		own = append(own, replication...)
+		openListeners = append(openListeners, replication...)
 		options["inter.broker.listener.name"] = replication[0].name
 	}
-	for _, l := range slices.Concat(controllers, own) {
-		maps.Copy(options, in.internalTLS(l))
+	for _, l := range slices.Concat(controllerListeners, openListeners) {
+		maps.Copy(options, in.internalTLSOptions(l))
 	}
 	if in.Node.Broker {
 		for _, declared := range Listeners(in.Kafka) {
-			l, more := in.userListener(declared)
-			own, known = append(own, l), append(known, l)
-			maps.Copy(options, more)
+			l, securityOptions := in.renderUserListener(declared)
+			openListeners, mappedListeners = append(openListeners, l), append(mappedListeners, l)
+			maps.Copy(options, securityOptions)
 		}
 	}
 	maps.Copy(options, map[string]string{
-		"listeners": joined(own, func(l listener) string { return fmt.Sprintf("%s://0.0.0.0:%d", l.name, l.port) }),
-		AdvertisedListeners: joined(own, func(l listener) string {
-			return l.name + "://" + HostPort(cmp.Or(in.Advertised[l.port], apiv1.ListenerAddress{Host: in.host(in.Node), Port: l.port}))
+		"listeners": joinListeners(openListeners, func(l listener) string { return fmt.Sprintf("%s://0.0.0.0:%d", l.name, l.port) }),
+		AdvertisedListeners: joinListeners(openListeners, func(l listener) string {
+			return l.name + "://" + HostPort(cmp.Or(in.Advertised[l.port],
+				apiv1.ListenerAddress{Host: in.podHost(in.Node), Port: l.port}))
 		}),
-		"listener.security.protocol.map": joined(known, func(l listener) string { return l.name + ":" + l.protocol }),
-		"controller.listener.names":      joined(controllers, func(l listener) string { return l.name }),
+		"listener.security.protocol.map": joinListeners(mappedListeners, func(l listener) string { return l.name + ":" + l.protocol }),
+		"controller.listener.names":      joinListeners(controllerListeners, func(l listener) string { return l.name }),
 	})
 	return options
 }
 
-func joined(listeners []listener, form func(listener) string) string {
+// joinListeners formats each listener, and joins the results with commas.
+func joinListeners(listeners []listener, format func(listener) string) string {
 	items := make([]string, len(listeners))
 	for i, l := range listeners {
-		items[i] = form(l)
+		items[i] = format(l)
 	}
 	return strings.Join(items, ",")
 }

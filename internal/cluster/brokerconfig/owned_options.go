@@ -10,6 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// Some broker configs are "owned": the operator sets them itself, so users cannot set them in spec.kafka.config. This file
+// says which configs these are.
+
 // CordonedLogDirs is the broker config that keeps new replicas off a broker (KIP-1066).
 const CordonedLogDirs = observed.CordonedLogDirs
 
@@ -57,13 +60,13 @@ var perListenerOptions = []string{"connections.max.reauth.ms", "max.connections"
 // Owned tells which configs are reserved for the operator, and so cannot be set in spec.kafka.config.
 type Owned struct {
 	exceptions map[string]bool
-	// userOwnsReporter is true if the user may configure Cruise Control's metrics reporter. That is so in a cluster that
-	// Sluice runs, because unlike Strimzi, Sluice does not deploy Cruise Control and so does not configure the reporter.
+	// userOwnsReporter is true if the user may configure Cruise Control's metrics reporter, which is the case if Sluice runs
+	// the cluster. Strimzi reserves these configs because it deploys Cruise Control, and Sluice does not.
 	userOwnsReporter bool
 }
 
-// OwnedIn returns the configs that are reserved for the operator that runs the Kafka. The perListenerOptions of each
-// listener in the spec are not reserved.
+// OwnedIn returns the configs that are reserved for the operator that runs the Kafka, which is Sluice or Strimzi. The
+// perListenerOptions of each listener in the spec are not reserved.
 func OwnedIn(kafka *apiv1.Kafka) Owned {
 	listeners := kafka.Spec.Kafka.Listeners
 	exceptions := make(map[string]bool, len(listeners)*len(perListenerOptions))

@@ -9,6 +9,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file compares the config file that Sluice renders for a broker with the configs of the running broker, and computes
+// the dynamic changes for that one broker. An "override" is a dynamic value, which takes precedence over the value that the
+// broker read from its file at startup.
+
 // Op sets or deletes one dynamic config.
 type Op struct {
 	// Name is the name of the config.
@@ -21,14 +25,14 @@ type Op struct {
 	Reason string
 }
 
-// BrokerChange lists the changes to one broker's dynamic configs. Cordon and Options are sent in separate calls.
+// BrokerChange lists the changes to one broker's dynamic configs. Cordon and Options are sent in separate Admin API requests.
 type BrokerChange struct {
 	// CordonState says what to do about the broker's cordon (cordoned.log.dirs, which keeps new replicas away), and
 	// CordonReason why.
 	CordonState  CordonState
 	CordonReason string
 	// Cordon has at most one operation, on cordoned.log.dirs. It is sent first and on its own, because one rejected config
-	// fails a whole call.
+	// fails a whole request.
 	Cordon []Op
 	// Options has the operations on all other configs, sorted by name.
 	Options []Op
@@ -38,8 +42,8 @@ type BrokerChange struct {
 
 // LiveConfig is the observed configuration of a cluster.
 type LiveConfig struct {
-	// Brokers are the configurations by broker ID, with synonyms. A missing broker was not
-	// observed.
+	// Brokers holds the configs of each broker by ID, with their synonyms as DescribeConfigs returns them. A broker is
+	// missing if its configs were not read.
 	Brokers map[int32]observed.Value[observed.Config]
 	// Default holds the dynamic cluster-wide defaults.
 	Default observed.Value[observed.Config]
@@ -49,16 +53,17 @@ type LiveConfig struct {
 
 const minInsyncReplicas = "min.insync.replicas"
 
-// minISRSettable reports whether min.insync.replicas can be set and deleted per broker. While eligible leader replicas are
-// enabled (KIP-966), Kafka rejects any call that tries to. The result is also false if the cluster's features are unknown.
-func (l LiveConfig) minISRSettable() bool {
+// canSetMinISRPerBroker reports whether min.insync.replicas can be set and deleted per broker. While eligible leader replicas
+// are enabled (KIP-966), Kafka rejects any request that does so. The result is also false if the cluster's features are
+// unknown.
+func (l LiveConfig) canSetMinISRPerBroker() bool {
 	features, known := l.Features.Get()
 	return known && !features.EligibleLeaderReplicas
 }
 
-// withoutOverride returns the value that a broker's config would have without its per-broker dynamic override. It returns
-// false if Kafka reports no such value.
-func withoutOverride(entry observed.ConfigEntry, name string) (string, bool) {
+// valueWithoutOverride returns the value that a broker's config would have without its per-broker dynamic override. It
+// returns false if Kafka reports no such value.
+func valueWithoutOverride(entry observed.ConfigEntry, name string) (string, bool) {
 	for _, source := range []observed.ConfigSource{observed.SourceDefault, observed.SourceStatic, observed.SourceKafka} {
 		if v, ok := entry.Synonym(name, source); ok {
 			return v, true
@@ -67,10 +72,10 @@ func withoutOverride(entry observed.ConfigEntry, name string) (string, bool) {
 	return "", false
 }
 
-// fallback returns the value that applies to a config that is not in the file. For a per-listener config, that is the file's
-// value for all listeners, if there is one. Otherwise it is Kafka's default. fallback returns false if there is no value
+// defaultValue returns the value that applies to a config that is not in the file. For a per-listener config, that is the
+// file's value for all listeners, if there is one. Otherwise it is Kafka's default. The result is false if there is no value
 // that could be set explicitly.
-func (f File) fallback(name string) (string, bool) {
+func (f File) defaultValue(name string) (string, bool) {
 	if _, base, ok := configdef.OfListener(name); ok {
 		if v, configured := f.Options[base]; configured && !configdef.HasPlaceholder(v) {
 			return v, true
@@ -84,15 +89,15 @@ func (f File) fallback(name string) (string, bool) {
 	case o.Default != nil:
 		return *o.Default, true
 	}
-	return f.fromSynonym(name)
+	return f.valueFromSynonym(name)
 }
 
 // DiffBroker compares a broker's config file with its live configs, and returns the changes to make. It returns no changes
 // for a controller-only node.
 //
-// A running broker keeps the values that it read from its file at startup. So a config that has since been removed from the
-// file is dynamically set to Kafka's default. Deleting its dynamic value instead would leave the old value from the file in
-// effect, and would be repeated forever.
+// A running broker keeps the values that it read from its file at startup. So if such a config is later removed from the
+// file, DiffBroker sets it dynamically to Kafka's default. A deletion would not help: the value from startup would stay in
+// effect, and every reconcile would try the deletion again.
 func DiffBroker(f File, live LiveConfig) BrokerChange {
 	c := BrokerChange{CordonState: CordonConverged}
 	if !f.Node.Broker {
@@ -106,26 +111,26 @@ func DiffBroker(f File, live LiveConfig) BrokerChange {
 		c.CordonReason = "the broker's configuration could not be read: " + c.Unobserved.Error()
 		return c
 	}
-	c.cordonChange(f, config, live.Features)
-	for _, name := range union(maps.Keys(f.Options), maps.Keys(config)) {
-		if op := f.brokerOp(name, config[name], live); op != nil {
+	c.diffCordon(f, config, live.Features)
+	for _, name := range sortedUnion(maps.Keys(f.Options), maps.Keys(config)) {
+		if op := f.opForBrokerConfig(name, config[name], live); op != nil {
 			c.Options = append(c.Options, *op)
 		}
 	}
 	return c
 }
 
-// brokerOp returns the operation for one config of a broker, or nil if none is needed.
-func (f File) brokerOp(name string, entry observed.ConfigEntry, live LiveConfig) *Op {
-	h, option := f.handling(name)
+// opForBrokerConfig returns the operation for one config of a broker, or nil if none is needed.
+func (f File) opForBrokerConfig(name string, entry observed.ConfigEntry, live LiveConfig) *Op {
+	mode, option := f.updateModeOf(name)
 	if entry.Sensitive || option.Type == configdef.Password {
 		return nil
 	}
-	switch h {
+	switch mode {
 	case clusterWide:
 		return removeOverrideOp(name, entry, live)
 	case perBroker:
-		return f.perBrokerOp(name, option, entry)
+		return f.opForPerBrokerConfig(name, option, entry)
 	case byRestart:
 		return f.removeStrayOverrideOp(name, option, entry)
 	default:
@@ -136,20 +141,22 @@ func (f File) brokerOp(name string, entry observed.ConfigEntry, live LiveConfig)
 // removeOverrideOp removes a per-broker override of a cluster-wide config.
 func removeOverrideOp(name string, entry observed.ConfigEntry, live LiveConfig) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
-	if !overridden || name == minInsyncReplicas && !live.minISRSettable() {
+	if !overridden || name == minInsyncReplicas && !live.canSetMinISRPerBroker() {
 		return nil
 	}
 	op := &Op{Name: name, Delete: true, Reason: "it is set for all brokers, but this broker has a value of its own"}
-	rest, _ := withoutOverride(entry, name)
-	op, _ = inSteps(op, rest, override, observed.Config{name: entry})
+	valueAfterDelete, _ := valueWithoutOverride(entry, name)
+	op, _ = limitThreadPoolResize(op, valueAfterDelete, override, observed.Config{name: entry})
 	return op
 }
 
-func (f File) perBrokerOp(name string, option configdef.Option, entry observed.ConfigEntry) *Op {
+// opForPerBrokerConfig returns the operation for a config that Kafka accepts only per broker and not as a cluster-wide
+// default, or nil if none is needed.
+func (f File) opForPerBrokerConfig(name string, option configdef.Option, entry observed.ConfigEntry) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
 	desired, ok := f.Options[name]
 	if !ok {
-		return f.removedOp(name, option, overridden, override, []observed.ConfigEntry{entry})
+		return f.opForRemovedConfig(name, option, overridden, override, []observed.ConfigEntry{entry})
 	}
 	effective := entry.Value
 	if overridden {
@@ -161,12 +168,15 @@ func (f File) perBrokerOp(name string, option configdef.Option, entry observed.C
 	return &Op{Name: name, Value: desired, Reason: reasonConfigured}
 }
 
+// Values of Op.Reason.
 const (
 	reasonConfigured = "it is the configured value"
 	reasonRemoved    = "it is no longer configured"
-	reasonStatic     = "it is no longer configured, and the broker keeps the value from its file until it restarts"
-	reasonMinISR     = "it is no longer configured, and Kafka cannot delete min.insync.replicas while eligible leader replicas are enabled"
-	reasonFile       = "it is read from the broker's file, but is also set dynamically"
+
+	reasonRemovedButReadAtStartup = "it is no longer configured, and the broker keeps the value from its file until it restarts"
+
+	reasonMinISR        = "it is no longer configured, and Kafka cannot delete min.insync.replicas while eligible leader replicas are enabled"
+	reasonStrayOverride = "it is read from the broker's file, but is also set dynamically"
 )
 
 // removeStrayOverrideOp removes the dynamic override of a config that Sluice sets only in the file. It waits until the broker
@@ -176,42 +186,47 @@ func (f File) removeStrayOverrideOp(name string, option configdef.Option, entry 
 	if !overridden {
 		return nil
 	}
-	static, started := entry.Synonym(name, observed.SourceStatic)
-	desired, ok := f.Options[name]
+	startupValue, hasStartupValue := entry.Synonym(name, observed.SourceStatic)
+	desired, isInFile := f.Options[name]
 	switch {
-	case !ok && started:
+	case !isInFile && hasStartupValue:
 		return nil // the broker still has the value from its old file
-	case !ok, configdef.HasPlaceholder(desired):
-	case option.Type.Same(override, desired), !started, !option.Type.Same(static, desired):
+	case !isInFile, configdef.HasPlaceholder(desired):
+		// Delete the override: the config is not in the file, or the broker must resolve its value from a config provider.
+	case option.Type.Same(override, desired), !hasStartupValue, !option.Type.Same(startupValue, desired):
 		return nil // the override has the desired value, or the broker has not read the new file yet
 	}
-	return &Op{Name: name, Delete: true, Reason: reasonFile}
+	return &Op{Name: name, Delete: true, Reason: reasonStrayOverride}
 }
 
-// removedOp resets a config that is no longer in the file. If a broker has read the config from its file, or may have, the
-// config is set to its default. Otherwise its dynamic value is deleted. entries has the config's entry on each affected
-// broker.
-func (f File) removedOp(name string, option configdef.Option, overridden bool, override string, entries []observed.ConfigEntry) *Op {
-	plain, settable := f.fallback(name)
-	read, differs := false, false
+// opForRemovedConfig returns the operation for a config that is not in the file, or nil if none is needed. entries has the
+// config's live entry on each affected broker.
+//
+// Normally, the dynamic value is deleted. But if a broker read the config from its file at startup, a deletion would leave
+// that old value in effect. The config is then set to its default value, unless it already has that value.
+func (f File) opForRemovedConfig(name string, option configdef.Option,
+	overridden bool, override string, entries []observed.ConfigEntry) *Op {
+	defaultValue, hasDefault := f.defaultValue(name)
+	wasReadFromFile, fileValueDiffers := false, false
 	for _, e := range entries {
-		if static, ok := e.Synonym(name, observed.SourceStatic); ok {
-			read = true
-			differs = differs || !option.Type.Same(static, plain)
+		if startupValue, ok := e.Synonym(name, observed.SourceStatic); ok {
+			wasReadFromFile = true
+			fileValueDiffers = fileValueDiffers || !option.Type.Same(startupValue, defaultValue)
 		}
 	}
-	hide := read && settable
+	mustOverride := wasReadFromFile && hasDefault
 	switch {
-	case overridden && !hide:
+	case overridden && !mustOverride:
 		return &Op{Name: name, Delete: true, Reason: reasonRemoved}
-	case hide && overridden && !option.Type.Same(override, plain), hide && !overridden && differs:
-		return &Op{Name: name, Value: plain, Reason: reasonStatic}
+	case mustOverride && overridden && !option.Type.Same(override, defaultValue),
+		mustOverride && !overridden && fileValueDiffers:
+		return &Op{Name: name, Value: defaultValue, Reason: reasonRemovedButReadAtStartup}
 	}
 	return nil
 }
 
-// union returns the distinct names in all sequences, sorted.
-func union(sequences ...iter.Seq[string]) []string {
+// sortedUnion returns the distinct names in all sequences, sorted.
+func sortedUnion(sequences ...iter.Seq[string]) []string {
 	all := map[string]bool{}
 	for _, s := range sequences {
 		for name := range s {

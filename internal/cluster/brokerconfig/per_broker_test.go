@@ -322,7 +322,7 @@ func TestRemovedClusterWideConfigIsSetToItsDefaultWhileABrokerCannotBeQueried(t 
 
 // A controller uses the value from its own file unless a dynamic value is set, and Sluice never observes which value it
 // read.
-func TestRemovedConfigIsResetToItsDefaultIfControllersUseIt(t *testing.T) {
+func TestRemovedConfigIsSetToItsDefaultIfControllerOnlyNodesUseIt(t *testing.T) {
 	t.Parallel()
 	const unclean = "unclean.leader.election.enable"
 	in := input()
@@ -339,7 +339,7 @@ func TestRemovedConfigIsResetToItsDefaultIfControllersUseIt(t *testing.T) {
 }
 
 // During an upgrade, the oldest Kafka version decides which configs are dynamic.
-func TestOldestKafkaVersionDecidesWhichConfigsAreDynamic(t *testing.T) {
+func TestBrokerWithTheOldestKafkaVersionDeterminesWhichConfigsAreDynamic(t *testing.T) {
 	t.Parallel()
 	const option = "group.coordinator.cached.buffer.max.bytes" // dynamic from 4.3 on
 	old := input(option, "5000000")
@@ -421,7 +421,7 @@ func TestAllPerBrokerConfigsAreListedForDeletionIfARemovedBrokerCannotBeQueried(
 }
 
 // A broker that cannot follow the step would log an error, and would ignore all other changes too.
-func TestThreadCountIsNotAlteredIfNoValueIsWithinEveryBrokersResizeLimit(t *testing.T) {
+func TestThreadPoolIsNotResizedIfNoSizeSuitsAllBrokers(t *testing.T) {
 	t.Parallel()
 	const threads = "num.io.threads"
 	in := input(threads, "8")
@@ -436,7 +436,7 @@ func TestThreadCountIsNotAlteredIfNoValueIsWithinEveryBrokersResizeLimit(t *test
 
 // Kafka does not return the value of a password config, so it cannot be compared. Therefore no dynamic password config may
 // be left to the user.
-func TestDynamicPasswordConfigsAreReservedForTheOperator(t *testing.T) {
+func TestUsersCannotSetAnyDynamicBrokerConfigOfTypePassword(t *testing.T) {
 	t.Parallel()
 	secrets := 0
 	for _, version := range configdef.Versions() {

@@ -19,9 +19,9 @@ func (f File) Content() string {
 		text.WriteByte('=')
 		// In a value, only leading spaces need escaping, because Java would skip them.
 		value := f.Options[name]
-		blanks := len(value) - len(strings.TrimLeft(value, " "))
-		escape(&text, value[:blanks], " ")
-		escape(&text, value[blanks:], "")
+		leadingSpaces := len(value) - len(strings.TrimLeft(value, " "))
+		escape(&text, value[:leadingSpaces], " ")
+		escape(&text, value[leadingSpaces:], "")
 		text.WriteByte('\n')
 	}
 	return text.String()
@@ -32,6 +32,7 @@ func ParseContent(text string) map[string]string {
 	options := map[string]string{}
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
+		// Find the first "=" that is not escaped with a backslash.
 		end := 0
 		for end < len(line) && line[end] != '=' {
 			if line[end] == '\\' {
@@ -46,14 +47,15 @@ func ParseContent(text string) map[string]string {
 	return options
 }
 
+// unescape reverses escape.
 func unescape(text string) string {
 	if !strings.Contains(text, `\`) {
 		return text
 	}
-	var units []uint16
+	var utf16Units []uint16
 	for i := 0; i < len(text); i++ {
 		if text[i] != '\\' || i+1 == len(text) {
-			units = append(units, uint16(text[i]))
+			utf16Units = append(utf16Units, uint16(text[i]))
 			continue
 		}
 		i++
@@ -62,13 +64,13 @@ func unescape(text string) string {
 			unit, _ = strconv.ParseUint(text[i+1:i+5], 16, 16)
 			i += 4
 		}
-		units = append(units, uint16(unit))
+		utf16Units = append(utf16Units, uint16(unit))
 	}
-	return string(utf16.Decode(units))
+	return string(utf16.Decode(utf16Units))
 }
 
-// escape writes a string for java.util.Properties.load; the characters in special get a
-// backslash.
+// escape writes text to out in the form that java.util.Properties.load reads. Backslashes and the characters in special get a
+// backslash before them, and characters outside printable ASCII become \uXXXX.
 func escape(out *strings.Builder, text, special string) {
 	for _, r := range text {
 		switch {

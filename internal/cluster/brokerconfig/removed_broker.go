@@ -13,9 +13,11 @@ import (
 // broker's registration, and would apply to the next node with the same ID. If the broker's configs could not be observed,
 // Leftovers returns every config that the broker might have, since deleting a config that is not set is harmless.
 //
-// Kafka rejects the whole call if one config cannot be set. So min.insync.replicas is included only if eligible leader
-// replicas, which forbid changing it per broker, are known to be disabled. And cordoned.log.dirs is left out if the metadata
-// version is known to be too low for cordons.
+// Kafka rejects the whole request if one config cannot be changed, so two configs may be left out:
+//
+//   - min.insync.replicas cannot be changed per broker while the feature "eligible leader replicas" is enabled. It is left
+//     out unless that feature is known to be disabled.
+//   - cordoned.log.dirs is left out if the cluster's metadata version is known to be too low for this config.
 func Leftovers(kafka *apiv1.Kafka, version string, broker int32, live LiveConfig) []string {
 	config, known := live.Brokers[broker].Get()
 	var names []string
@@ -31,21 +33,22 @@ func Leftovers(kafka *apiv1.Kafka, version string, broker int32, live LiveConfig
 	slices.Sort(names)
 	features, known := live.Features.Get()
 	return slices.DeleteFunc(names, func(name string) bool {
-		return name == minInsyncReplicas && !live.minISRSettable() ||
+		return name == minInsyncReplicas && !live.canSetMinISRPerBroker() ||
 			name == CordonedLogDirs && known && !features.Cordons()
 	})
 }
 
 // settableConfigs returns the configs that can be set dynamically on a single broker.
 func settableConfigs(kafka *apiv1.Kafka, version string, live LiveConfig) []string {
-	listeners := []string{listenerPrefix(replicationListener)}
+	listenerPrefixes := []string{listenerPrefix(replicationListener)}
 	for _, l := range Listeners(kafka) {
-		listeners = append(listeners, listenerPrefix(listenerName(l)))
+		listenerPrefixes = append(listenerPrefixes, listenerPrefix(defaultListenerName(l)))
 	}
-	for _, other := range live.Brokers { // the other brokers still have the original names of renamed listeners
+	// A listener that was renamed in the spec keeps its original name in Kafka. The remaining brokers report that name.
+	for _, other := range live.Brokers {
 		config, _ := other.Get()
 		for _, name := range ListenerNames(config["listeners"].Value) {
-			listeners = append(listeners, listenerPrefix(name))
+			listenerPrefixes = append(listenerPrefixes, listenerPrefix(name))
 		}
 	}
 	names := map[string]bool{}
@@ -55,8 +58,8 @@ func settableConfigs(kafka *apiv1.Kafka, version string, live LiveConfig) []stri
 			continue
 		}
 		names[name] = true
-		if o.Update == configdef.PerBroker && name != CordonedLogDirs || listenerLevel[name] {
-			for _, prefix := range listeners {
+		if o.Update == configdef.PerBroker && name != CordonedLogDirs || clusterWideListenerConfigs[name] {
+			for _, prefix := range listenerPrefixes {
 				names[prefix+name] = true
 			}
 		}

@@ -6,10 +6,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// fromSynonym returns the value of a broker config that is not set and has no default of its own, such as log.retention.ms.
-// The value comes from the first synonym that is set in the file, such as log.retention.hours. Looking at the file alone is
-// enough, because none of these synonyms can be set dynamically.
-func (f File) fromSynonym(name string) (string, bool) {
+// valueFromSynonym returns the effective value of a broker config that is not set and has no default of its own. Kafka takes
+// such a value from a synonym. For example, log.retention.ms comes from log.retention.minutes, or else from
+// log.retention.hours.
+//
+// The result is the first synonym that is set in the file, converted to the config's unit. If none is set, it is the default
+// of the corresponding topic config, here retention.ms. Looking at the file is enough, because none of these synonyms can be
+// set dynamically.
+func (f File) valueFromSynonym(name string) (string, bool) {
 	option, ok := configdef.TopicOfSynonym(name)
 	if !ok || option.Synonyms[0].Name != name || len(option.Synonyms) == 1 {
 		return "", false

@@ -28,24 +28,26 @@ var threadPoolConfigs = map[string]bool{
 // ThreadPools returns the sorted names of the configs that Kafka allows to be at most doubled or halved in one change.
 func ThreadPools() []string { return slices.Sorted(maps.Keys(threadPoolConfigs)) }
 
-// PoolSizesFrom returns the smallest and the largest size that a running node accepts for a thread pool of this size.
+// PoolSizesFrom returns the smallest and the largest size to which a running node can resize a thread pool in one change. For
+// a pool of 8 threads, these are 4 and 16.
 func PoolSizesFrom(size int64) (low, high int64) { return max(size/2, 1), size * 2 }
 
-// nextStep returns the value closest to desired that all given brokers accept in a single change. That is desired itself,
-// unless the config sizes a thread pool. nextStep returns false if no value suits all brokers.
-func nextStep(name, desired string, brokers ...observed.Config) (string, bool) {
+// nextAcceptedValue returns the value closest to desired that all given brokers accept in a single change. That is desired
+// itself, unless the config sizes a thread pool. For example, on the way from 8 threads to 50, the next value is 16. The
+// result is false if no value suits all brokers.
+func nextAcceptedValue(name, desired string, brokers ...observed.Config) (string, bool) {
 	target, err := strconv.ParseInt(strings.TrimSpace(desired), 10, 32)
 	if !threadPoolConfigs[name] || err != nil {
 		return desired, true
 	}
 	low, high := int64(1), int64(math.MaxInt32)
 	for _, config := range brokers {
-		now, err := strconv.ParseInt(strings.TrimSpace(config[name].Value), 10, 32)
-		if err != nil || now < 1 {
+		currentSize, err := strconv.ParseInt(strings.TrimSpace(config[name].Value), 10, 32)
+		if err != nil || currentSize < 1 {
 			continue
 		}
-		least, most := PoolSizesFrom(now)
-		low, high = max(low, least), min(high, most)
+		brokerLow, brokerHigh := PoolSizesFrom(currentSize)
+		low, high = max(low, brokerLow), min(high, brokerHigh)
 	}
 	if low > high {
 		return "", false
@@ -56,23 +58,23 @@ func nextStep(name, desired string, brokers ...observed.Config) (string, bool) {
 	return strconv.FormatInt(min(max(target, low), high), 10), true
 }
 
-// inSteps limits op to a change of a thread pool size that the brokers accept. plain is the value that the config should end
-// up with, and override is its current dynamic value. The result is:
+// limitThreadPoolResize limits op to a change of a thread pool size that the brokers accept. target is the value that the
+// config should end up with, and override is its current dynamic value. The result is:
 //
-//   - op itself, if plain can be reached in one change.
-//   - An operation that sets an intermediate size, if plain is too far away.
+//   - op itself, if target can be reached in one change.
+//   - An operation that sets an intermediate size, if target is too far away.
 //   - nil, if that intermediate size is already set but the brokers have not applied it yet.
-//   - nil with held set, if no size suits all brokers. The change must then wait, because a broker that cannot follow it logs
-//     an error and ignores all other changes too (updateCurrentConfig in Kafka's DynamicBrokerConfig).
-func inSteps(op *Op, plain, override string, brokers ...observed.Config) (_ *Op, held bool) {
+//   - nil and mustWait, if no size suits all brokers. A broker that cannot apply a size logs an error and ignores all other
+//     config changes too (updateCurrentConfig in Kafka's DynamicBrokerConfig).
+func limitThreadPoolResize(op *Op, target, override string, brokers ...observed.Config) (_ *Op, mustWait bool) {
 	if op == nil {
 		return nil, false
 	}
-	value, ok := nextStep(op.Name, plain, brokers...)
+	value, ok := nextAcceptedValue(op.Name, target, brokers...)
 	switch {
 	case !ok:
 		return nil, true
-	case value == plain:
+	case value == target:
 		return op, false
 	case value == strings.TrimSpace(override):
 		return nil, false

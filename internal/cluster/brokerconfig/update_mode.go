@@ -7,77 +7,82 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// handling is the way in which a config change is applied to a broker.
-type handling int
+// updateMode is the way in which a config change is applied to a broker.
+type updateMode int
 
 const (
-	// byRestart configs are read from the file at startup. They include configs that the Kafka version does not know, which
-	// may belong to a plugin, and the operator's own configs, which change together with addresses and mounts.
-	byRestart handling = iota
-	// clusterWide configs are set dynamically, as a default for all brokers.
+	// byRestart is for configs that a broker reads from its file at startup. These include configs that the Kafka version
+	// does not know, which may belong to a plugin. They also include the configs that the operator sets itself, which change
+	// together with the pod's addresses and mounts.
+	byRestart updateMode = iota
+	// clusterWide is for configs that are set dynamically, as a default for all brokers.
 	clusterWide
-	// perBroker configs are set dynamically on each broker.
+	// perBroker is for configs that are set dynamically on each broker.
 	perBroker
-	// byOthers configs are never changed here. These are the replication throttles, which belong to the tool that runs a
-	// reassignment (KIP-73, KIP-455).
-	byOthers
-	// byCordon is only for cordoned.log.dirs, which is set dynamically by logic of its own (see cordonChange).
+	// byReassignmentTool is for the replication throttles. This package never changes them, because they belong to the tool
+	// that runs a reassignment (KIP-73, KIP-455).
+	byReassignmentTool
+	// byCordon is only for cordoned.log.dirs, which is set dynamically by separate code (see diffCordon).
 	byCordon
 )
 
-// listenerLevel is the set of the per-listener configs that Kafka accepts as cluster-wide defaults
+// clusterWideListenerConfigs is the set of the per-listener configs that Kafka accepts as cluster-wide defaults
 // (ClusterLevelListenerConfigs in its DynamicBrokerConfig).
-var listenerLevel = map[string]bool{"max.connections": true, "max.connection.creation.rate": true, "num.network.threads": true}
+var clusterWideListenerConfigs = map[string]bool{"max.connections": true,
+	"max.connection.creation.rate": true, "num.network.threads": true}
 
-// throttles are the name prefixes of the replication throttle configs. They are recognized by name, because brokers report
-// some of them as read-only although they are not.
-var throttles = []string{"leader.replication.throttled.", "follower.replication.throttled.", "replica.alter.log.dirs."}
+// throttlePrefixes are the name prefixes of the replication throttle configs. They are recognized by name, because brokers
+// report some of them as read-only although they are not.
+var throttlePrefixes = []string{"leader.replication.throttled.", "follower.replication.throttled.", "replica.alter.log.dirs."}
 
-// handlingOf returns how a config change is applied in a version of Kafka, and the config's definition in that version. For
-// a per-listener config, it returns the definition of the config without the listener prefix. The definition has an empty
-// name if the version does not know the config.
-func handlingOf(version, name string) (handling, configdef.Option) {
-	_, base, ofListener := configdef.OfListener(name)
-	if !ofListener {
+// updateModeInVersion returns how a config change is applied in a version of Kafka, and the config's definition in that
+// version. For a per-listener config, it returns the definition of the config without the listener prefix. The definition has
+// an empty name if the version does not know the config.
+func updateModeInVersion(version, name string) (updateMode, configdef.Option) {
+	_, base, isPerListener := configdef.OfListener(name)
+	if !isPerListener {
 		base = name
 	}
-	o, _ := configdef.Broker(version, base)
+	option, _ := configdef.Broker(version, base)
 	switch {
 	case name == CordonedLogDirs:
-		return byCordon, o
-	case o.Update == configdef.DynamicOnly || hasPrefix(name, throttles):
-		return byOthers, o
-	case ofListener && listenerLevel[base]:
-	case ofListener || restartOnly(name):
-		return byRestart, o
+		return byCordon, option
+	case option.Update == configdef.DynamicOnly || hasAnyPrefix(name, throttlePrefixes):
+		return byReassignmentTool, option
+	case isPerListener && clusterWideListenerConfigs[base]:
+		// The switch below handles these like any other dynamic config.
+	case isPerListener || isRestartOnly(name):
+		return byRestart, option
 	}
-	switch o.Update {
+	switch option.Update {
 	case configdef.ClusterWide:
-		return clusterWide, o
+		return clusterWide, option
 	case configdef.PerBroker:
-		return perBroker, o
+		return perBroker, option
 	default:
-		return byRestart, o
+		return byRestart, option
 	}
 }
 
-func hasPrefix(name string, prefixes []string) bool {
+func hasAnyPrefix(name string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// restartOnly reports whether a config is never changed dynamically, even if Kafka would allow it. This applies to the
-// operator's own configs, which include all secrets, and to the configs of config providers, which resolve placeholders when
-// the file is read.
-func restartOnly(name string) bool {
+// isRestartOnly reports whether a config is never changed dynamically, even if Kafka would allow it. This applies to two
+// kinds of configs:
+//
+//   - The configs that are reserved for the operator, which include all secrets.
+//   - The configs of config providers, because providers resolve placeholders when the broker reads its file.
+func isRestartOnly(name string) bool {
 	return Owned{}.Prefix(name) != "" || strings.HasPrefix(name, "config.providers")
 }
 
-// handling returns how a change to one of the file's configs is applied. A value with a config provider's placeholder needs
-// a restart, because the broker resolves it only at startup and it cannot be compared with the live value.
-func (f File) handling(name string) (handling, configdef.Option) {
-	h, o := handlingOf(f.Version, name)
-	if (h == clusterWide || h == perBroker) && configdef.HasPlaceholder(f.Options[name]) {
-		return byRestart, o
+// updateModeOf returns how a change to one of the file's configs is applied. A value with a config provider's placeholder
+// needs a restart, because the broker resolves it only at startup and it cannot be compared with the live value.
+func (f File) updateModeOf(name string) (updateMode, configdef.Option) {
+	mode, option := updateModeInVersion(f.Version, name)
+	if (mode == clusterWide || mode == perBroker) && configdef.HasPlaceholder(f.Options[name]) {
+		return byRestart, option
 	}
-	return h, o
+	return mode, option
 }

@@ -43,17 +43,18 @@ type Volume struct {
 	DeleteClaim bool
 	// Metadata reports whether this volume holds the node's metadata log. Exactly one volume does.
 	Metadata bool
-	// Shared is true if the volume has kraftMetadata: shared in the spec. On an existing node, Metadata may be true for
-	// another volume.
+	// Shared is true if the volume has kraftMetadata: shared in the spec, which asks for the metadata log to be on this
+	// volume. An existing node keeps its log where it is, so Shared and Metadata may differ.
 	Shared bool
 }
 
 // Volumes returns the disks of a node, with JBOD volumes sorted by ID, or nil if the pool has no storage. A JBOD volume
-// without an ID, which admission rejects, is left out, because its data could not be told apart from that of another volume.
+// without an ID is left out, because the ID is what gives a volume its own name and path. The admission webhook rejects such
+// a volume.
 //
 // The metadata log of an existing node stays on its volume, because Kafka does not start if it finds a metadata log outside
-// metadata.log.dir (KafkaRaftServer.initializeLogDirs). A new node puts it on the first volume that has kraftMetadata:
-// shared, or else on the first volume.
+// metadata.log.dir (KafkaRaftServer.initializeLogDirs). A new node puts its metadata log on the first volume that has
+// kraftMetadata: shared, or else on the first volume.
 func Volumes(pool *apiv1.KafkaNodePool, node nodepool.Node) []Volume {
 	s := pool.Spec.Storage
 	switch {
@@ -67,19 +68,19 @@ func Volumes(pool *apiv1.KafkaNodePool, node nodepool.Node) []Volume {
 	declared := slices.DeleteFunc(slices.Clone(s.Volumes), func(v apiv1.SingleVolume) bool { return v.ID == nil })
 	slices.SortStableFunc(declared, func(a, b apiv1.SingleVolume) int { return cmp.Compare(*a.ID, *b.ID) })
 	declared = slices.CompactFunc(declared, func(a, b apiv1.SingleVolume) bool { return *a.ID == *b.ID })
-	metadata := slices.IndexFunc(declared, func(v apiv1.SingleVolume) bool { return jbodName(*v.ID) == node.MetadataVolume })
-	if metadata < 0 {
-		metadata = max(slices.IndexFunc(declared, shared), 0)
+	metadataIndex := slices.IndexFunc(declared, func(v apiv1.SingleVolume) bool { return jbodVolumeName(*v.ID) == node.MetadataVolume })
+	if metadataIndex < 0 {
+		metadataIndex = max(slices.IndexFunc(declared, hasSharedMetadata), 0)
 	}
 	volumes := make([]Volume, len(declared))
 	for i, d := range declared {
-		volumes[i] = volumeOf(jbodName(*d.ID), d, node)
-		volumes[i].ID, volumes[i].Metadata, volumes[i].Shared = *d.ID, i == metadata, shared(d)
+		volumes[i] = volumeOf(jbodVolumeName(*d.ID), d, node)
+		volumes[i].ID, volumes[i].Metadata, volumes[i].Shared = *d.ID, i == metadataIndex, hasSharedMetadata(d)
 	}
 	return volumes
 }
 
-func shared(v apiv1.SingleVolume) bool { return v.KraftMetadata == metadataShared }
+func hasSharedMetadata(v apiv1.SingleVolume) bool { return v.KraftMetadata == metadataShared }
 
 // MetadataVolume returns the name of the volume that metadata.log.dir points to in a node's configs, or an empty string if
 // that config is not set.
@@ -88,16 +89,18 @@ func MetadataVolume(options map[string]string) string {
 	return name
 }
 
-func jbodName(id int64) string { return fmt.Sprintf("data-%d", id) }
+func jbodVolumeName(id int64) string { return fmt.Sprintf("data-%d", id) }
 
 func logDir(volume string, node int32) string {
 	return fmt.Sprintf("%s%s/kafka-log%d", dataPath, volume, node)
 }
 
 // LogDirOf is Kafka's log directory on a JBOD volume of a node.
-func LogDirOf(volume int64, node int32) string { return logDir(jbodName(volume), node) }
+func LogDirOf(volume int64, node int32) string { return logDir(jbodVolumeName(volume), node) }
 
-// VolumeOfLogDir returns the ID of the volume that has a log directory of a node. Strimzi uses the same paths.
+// VolumeOfLogDir returns the ID of the volume that a node's log directory is on. For example,
+// /var/lib/kafka/data-1/kafka-log3 of node 3 is on volume 1. The single volume of a node without JBOD has the ID 0. Strimzi
+// uses the same paths.
 func VolumeOfLogDir(path string, node int32) (volume int64, found bool) {
 	path = strings.TrimSuffix(path, "/")
 	name, _, _ := strings.Cut(strings.TrimPrefix(path, dataPath), "/")
@@ -126,7 +129,8 @@ func volumeOf(name string, declared apiv1.SingleVolume, node nodepool.Node) Volu
 	return v
 }
 
-func logDirs(in Input) map[string]string {
+// logDirOptions returns the configs log.dirs and metadata.log.dir of a node.
+func logDirOptions(in Input) map[string]string {
 	options := map[string]string{}
 	var dirs []string
 	for _, v := range Volumes(in.Pool, in.Node) {

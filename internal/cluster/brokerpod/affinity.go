@@ -4,9 +4,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// requireNodeLabel adds to an affinity, which may be nil, the requirement that the Kubernetes node has the given rack label.
-// On a node without the label, the Kafka container would never start, because it waits until the operator has copied the
-// label's value as its broker.rack. The requirement is added to every term, because a node needs to match only one term.
+// requireNodeLabel extends a pod's affinity, which may be nil, so that the pod runs only on Kubernetes nodes that have the
+// given label. This is the label from which a broker gets its rack, such as topology.kubernetes.io/zone. On a node without
+// the label, the Kafka container would never start, because it waits for the operator to supply broker.rack from that label.
+//
+// The requirement is added to every node selector term, because a node needs to match only one of the terms.
 func requireNodeLabel(label string, a *corev1.Affinity) *corev1.Affinity {
 	if label == "" {
 		return a

@@ -9,27 +9,31 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// A controller with an empty disk can vote like any other. If a majority of the controllers lost
-// their disks, they would elect a leader without the cluster's metadata, and brokers would discard
-// the partitions that this leader does not know (LogManager.isStrayKraftReplica in Kafka's
-// sources). So an empty disk is only formatted if the pod's annotation AnnotationStart permits it.
+// This file keeps a controller with an empty disk from starting until it has permission. Such a controller can vote like any
+// other. If a majority of the controllers lost their disks, they would elect a leader without the cluster's metadata. Brokers
+// would then discard the partitions that this leader does not know (LogManager.isStrayKraftReplica in Kafka's sources). So a
+// controller formats an empty disk only if its pod has AnnotationStart set to "true".
 
-// awaitMetadata is the init container in which a controller with an empty disk waits.
-const awaitMetadata = "await-metadata"
+// awaitContainerName names the init container in which a controller with an empty disk waits.
+const awaitContainerName = "await-metadata"
 
 // Containers read AnnotationStart from a downward API file, which the kubelet updates when the annotation changes
 // (https://kubernetes.io/docs/concepts/storage/volumes/#downwardapi).
 const (
-	volumePod = "sluice-pod"
-	podDir    = "/opt/kafka/pod"
-	startFile = "start"
+	volumeDownwardAPI = "sluice-pod"
+	downwardAPIDir    = "/opt/kafka/pod"
+	startFile         = "start"
 )
 
-// readConfig is the common beginning of awaitScript and of the Kafka container's start script. It defines the shell functions
-// annotated and mayStart, reads the node's data directories from the config file, and fails if one of them is not on a
-// volume, because Kafka would then write to the container's own file system. That happens if a volume was added to the config
-// file and the pod has not been recreated yet.
-const readConfig = `set -eu
+// scriptPrelude is the common beginning of awaitScript and of the Kafka container's start script. It reads the node's roles
+// and log directories from the config file, and defines two shell functions:
+//
+//   - "annotated VALUE" succeeds if AnnotationStart has that value.
+//   - "mayStart" succeeds if the node is not a controller, has a metadata log, or has AnnotationStart set to "true".
+//
+// The script fails if a log directory is not on a volume, because Kafka would then write to the container's own file system.
+// That happens if a volume was added to the config file and the pod has not been recreated yet.
+const scriptPrelude = `set -eu
 file=` + configDir + `/` + KeyServerConfig + `
 roles= dirs= metadata=
 while IFS='=' read -r option value; do
@@ -49,7 +53,7 @@ done
 unset IFS
 annotated() {
   start=
-  read -r start < ` + podDir + `/` + startFile + ` || :
+  read -r start < ` + downwardAPIDir + `/` + startFile + ` || :
   [ "$start" = "$1" ]
 }
 mayStart() {
@@ -62,16 +66,16 @@ trap 'exit 1' TERM
 // awaitScript is the script of the init container. It exits at once if the metadata log exists, and otherwise waits until
 // AnnotationStart is true. While it waits, a user may copy a metadata log to the disk, and annotate the pod when the copy is
 // complete.
-const awaitScript = readConfig + `if mayStart; then exit 0; fi
+const awaitScript = scriptPrelude + `if mayStart; then exit 0; fi
 echo "$metadata has no metadata log. This node starts when most other controllers have the cluster's metadata, or when this pod is annotated ` + apiv1.AnnotationStart + `=true"
 until annotated true; do sleep 1 & wait $!; done
 `
 
-var podMount = corev1.VolumeMount{Name: volumePod, MountPath: podDir, ReadOnly: true}
+var downwardAPIMount = corev1.VolumeMount{Name: volumeDownwardAPI, MountPath: downwardAPIDir, ReadOnly: true}
 
-// podVolume returns the downward API volume with the file that says whether the node may start.
-func podVolume() corev1.Volume {
-	return corev1.Volume{Name: volumePod, VolumeSource: corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
+// downwardAPIVolume returns the downward API volume with the file that says whether the node may start.
+func downwardAPIVolume() corev1.Volume {
+	return corev1.Volume{Name: volumeDownwardAPI, VolumeSource: corev1.VolumeSource{DownwardAPI: &corev1.DownwardAPIVolumeSource{
 		Items: []corev1.DownwardAPIVolumeFile{{
 			Path:     startFile,
 			FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.annotations['" + apiv1.AnnotationStart + "']"},
@@ -79,11 +83,12 @@ func podVolume() corev1.Volume {
 	}}}
 }
 
-// awaitMetadataContainer returns the init container in which a controller waits. It has the resources of the Kafka
-// container, because a ResourceQuota may require limits. This does not increase the pod's total requests.
+// awaitMetadataContainer returns the init container in which a controller waits. It has the resources of the Kafka container,
+// because a ResourceQuota may require limits. This does not increase the pod's total requests, because an init container ends
+// before the other containers start.
 func awaitMetadataContainer(kafka corev1.Container, mounts []corev1.VolumeMount) corev1.Container {
 	return corev1.Container{
-		Name:            awaitMetadata,
+		Name:            awaitContainerName,
 		Image:           kafka.Image,
 		Command:         []string{"/bin/sh", "-c", awaitScript},
 		Resources:       kafka.Resources,
@@ -95,17 +100,18 @@ func awaitMetadataContainer(kafka corev1.Container, mounts []corev1.VolumeMount)
 // WithMetadataWait returns a controller's pod with the init container that waits for the metadata log. Pods that older
 // versions of Sluice created lack this container.
 func WithMetadataWait(pod *corev1.Pod) *corev1.Pod {
-	named := func(name string) func(corev1.Container) bool {
+	hasName := func(name string) func(corev1.Container) bool {
 		return func(c corev1.Container) bool { return c.Name == name }
 	}
-	i := slices.IndexFunc(pod.Spec.Containers, named(containerName))
-	if i < 0 || slices.ContainsFunc(pod.Spec.InitContainers, named(awaitMetadata)) {
+	i := slices.IndexFunc(pod.Spec.Containers, hasName(containerName))
+	if i < 0 || slices.ContainsFunc(pod.Spec.InitContainers, hasName(awaitContainerName)) {
 		return pod
 	}
 	pod = pod.DeepCopy()
 	kafka := pod.Spec.Containers[i]
-	pod.Spec.Volumes = append(pod.Spec.Volumes, podVolume())
-	pod.Spec.InitContainers = slices.Insert(pod.Spec.InitContainers, 0, awaitMetadataContainer(kafka, append(slices.Clone(kafka.VolumeMounts), podMount)))
+	pod.Spec.Volumes = append(pod.Spec.Volumes, downwardAPIVolume())
+	pod.Spec.InitContainers = slices.Insert(pod.Spec.InitContainers, 0,
+		awaitMetadataContainer(kafka, append(slices.Clone(kafka.VolumeMounts), downwardAPIMount)))
 	return pod
 }
 
@@ -120,7 +126,7 @@ func AwaitsMetadata(pod *corev1.Pod) bool {
 // in every controller's pod, so only a longer wait shows that the disk is empty.
 func AwaitsMetadataSince(pod *corev1.Pod) (since time.Time, waits bool) {
 	for _, s := range pod.Status.InitContainerStatuses {
-		if s.Name == awaitMetadata && s.State.Running != nil {
+		if s.Name == awaitContainerName && s.State.Running != nil {
 			return s.State.Running.StartedAt.Time, pod.Annotations[apiv1.AnnotationStart] != "true"
 		}
 	}

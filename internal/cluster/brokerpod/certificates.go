@@ -52,13 +52,13 @@ func CertificateSecrets(pod *corev1.Pod) []string {
 	return names
 }
 
-// volumeTLS is the volume with a node's certificates and the cluster's trust ConfigMap.
+// volumeTLS is the name of the volume with a node's certificates and the CAs that it trusts.
 const volumeTLS = "sluice-tls"
 
-// keyCombined is the entry of a cert-manager Secret that has both the private key and the certificate
+// keyCombinedPEM is the entry of a cert-manager Secret that has both the private key and the certificate
 // (https://cert-manager.io/docs/usage/certificate/#additional-certificate-output-formats). Because they are in one file,
 // Kafka can never read a certificate together with the key of another certificate.
-const keyCombined = "tls-combined.pem"
+const keyCombinedPEM = "tls-combined.pem"
 
 // usesCertificates reports whether a node's config refers to certificates. The user's TLS listeners do not count for a
 // controller-only node, which does not open them.
@@ -66,13 +66,13 @@ func usesCertificates(in Input) bool {
 	return in.Encryption != brokerconfig.Plain || in.Node.Broker && brokerconfig.UsesCertificates(in.Kafka, in.Encryption)
 }
 
-// certificates returns the volume that is mounted at brokerconfig.TLSDir. Its files keep the default mode, which every user
-// can read, because templates and some platforms run the pod as another user. All keys of the ConfigMap are mounted, so that
-// adding a key needs no restart.
-func certificates(in Input) corev1.Volume {
+// certificatesVolume returns the volume that is mounted at brokerconfig.TLSDir. Its files keep the default mode, which every
+// user can read, because a pod template or the platform may change the pod's user ID. All keys of the ConfigMap are mounted,
+// so that adding a key needs no restart.
+func certificatesVolume(in Input) corev1.Volume {
 	secret := func(name, file string) corev1.VolumeProjection {
 		return corev1.VolumeProjection{Secret: &corev1.SecretProjection{
-			LocalObjectReference: corev1.LocalObjectReference{Name: name}, Items: []corev1.KeyToPath{{Key: keyCombined, Path: file}},
+			LocalObjectReference: corev1.LocalObjectReference{Name: name}, Items: []corev1.KeyToPath{{Key: keyCombinedPEM, Path: file}},
 		}}
 	}
 	sources := []corev1.VolumeProjection{

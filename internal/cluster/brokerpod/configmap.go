@@ -17,7 +17,8 @@ const (
 	// formatted at.
 	KeyMetadataVersion = "metadata.version"
 	// KeyRack holds a broker's rack, if the Kafka has spec.kafka.rack. The operator adds the key after the pod is scheduled.
-	// An environment variable refers to it, so the kubelet does not start the container until then.
+	// An environment variable of the Kafka container refers to the key, so the kubelet does not start the container until the
+	// key exists.
 	KeyRack = "rack"
 	// KeyAdvertised holds the advertised listeners of a broker that advertises the address of its Kubernetes node. Like
 	// KeyRack, it is added after scheduling, and the container does not start without it.
@@ -29,7 +30,7 @@ const (
 )
 
 //go:embed log4j2.properties
-var logging string
+var log4jConfig string
 
 // ConfigMap returns a node's ConfigMap, which has the same name as its pod. file is the content of the node's config file,
 // and metadataVersion is used to format new log directories. rack is nil while the node's rack is not known, and the key is
@@ -38,7 +39,7 @@ func ConfigMap(in Input, file, metadataVersion string, rack *string) *corev1.Con
 	data := map[string]string{
 		KeyServerConfig:    file,
 		KeyMetadataVersion: metadataVersion + "\n",
-		keyLogging:         logging,
+		keyLogging:         log4jConfig,
 	}
 	if in.MetricsRules != "" {
 		data[KeyMetricsRules] = in.MetricsRules
@@ -51,15 +52,15 @@ func ConfigMap(in Input, file, metadataVersion string, rack *string) *corev1.Con
 			Name:            in.Node.Pod,
 			Namespace:       in.Kafka.Namespace,
 			Labels:          merge(nodeLabels(in), roleLabels(in)),
-			OwnerReferences: []metav1.OwnerReference{owner(in.Kafka)},
+			OwnerReferences: []metav1.OwnerReference{ownerReference(in.Kafka)},
 		},
 		Data: data,
 	}
 }
 
 // RackKey returns the label of Kubernetes nodes from which a broker gets its rack, or an empty string if racks are not used.
-// A controller-only node has no rack, because racks matter only for replicas. Only the Kafka and the node's roles are read
-// from the input.
+// A controller-only node has no rack, because racks matter only for replicas. Only in.Kafka and the roles in in.Node need to
+// be set.
 func RackKey(in Input) string {
 	r := in.Kafka.Spec.Kafka.Rack
 	onlyController := in.Node.Controller && !in.Node.Broker

@@ -24,61 +24,68 @@ const (
 // configDir is where the node's ConfigMap is mounted.
 const configDir = "/opt/kafka/custom-config"
 
-// libs is where the jars are in Kafka's own image (docker/jvm/Dockerfile in its
-// sources).
-const libs = "'/opt/kafka/libs/*'"
+// kafkaClassPath is the class path with Kafka's jars in the official image (docker/jvm/Dockerfile in Kafka's sources).
+const kafkaClassPath = "'/opt/kafka/libs/*'"
 
-// script formats any new log directories, and then starts Kafka with the JVM options that it gets as arguments. It needs only
-// a shell, Java and Kafka's jars in the image. The metadata version is read from a file, so that changing it does not change
-// the pod. The rack is passed as an override, because it is not known until the pod is scheduled. The shell is process 1 and
-// would ignore SIGTERM without a trap, so the trap that readConfig sets stays in place until exec. Any change to this script
-// restarts all nodes.
-const script = readConfig + `while annotated false; do sleep 1 & wait $!; done
+// baseStartScript is the shell script of the Kafka container. It formats any new log directories, and then starts Kafka with
+// the JVM options that it gets as arguments. It needs only a shell, Java and Kafka's jars in the image. Any change to this
+// script restarts all nodes.
+//
+//   - The script first waits while the pod has AnnotationStart set to "false". The shell functions annotated and mayStart
+//     come from scriptPrelude.
+//   - The metadata version is read from a file, so that changing the version does not change the pod.
+//   - The rack is passed with --override, because it is not known until the pod is scheduled.
+//   - The trap for SIGTERM that scriptPrelude sets stays in place until exec. The shell is process 1, and would ignore
+//     SIGTERM without a trap.
+const baseStartScript = scriptPrelude + `while annotated false; do sleep 1 & wait $!; done
 if ! mayStart; then
   echo "$metadata was emptied while this pod ran: delete the pod, and the new one waits for the cluster's metadata" >&2
   exit 1
 fi
 read -r version < ` + configDir + `/` + KeyMetadataVersion + `
-java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ` + loggingOption + ` -cp ` + libs + ` kafka.tools.StorageTool format --ignore-formatted --cluster-id "$` + envClusterID + `" --release-version "$version" --config "$file"
-exec java "$@" -cp ` + libs + ` kafka.Kafka "$file" ${` + envRack + `:+--override "broker.rack=$` + envRack + `"}
+java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ` + loggingOption + ` -cp ` + kafkaClassPath + ` kafka.tools.StorageTool format --ignore-formatted --cluster-id "$` + envClusterID + `" --release-version "$version" --config "$file"
+exec java "$@" -cp ` + kafkaClassPath + ` kafka.Kafka "$file" ${` + envRack + `:+--override "broker.rack=$` + envRack + `"}
 `
 
-// startScript returns script with the additions that this node needs. They are not part of script itself, because that would
-// have changed, and so restarted, the pods that do not need them.
+// startScript returns baseStartScript with the additions that this node needs. Only nodes that need an addition get it,
+// because a changed script restarts the pod.
 func startScript(in Input) string {
-	own := script
+	nodeScript := baseStartScript
 	if usesCertificates(in) { // the class brokerconfig.EngineFactory is loaded from TLSDir
-		own = strings.ReplaceAll(own, libs, libs+":"+brokerconfig.TLSDir)
+		nodeScript = strings.ReplaceAll(nodeScript, kafkaClassPath, kafkaClassPath+":"+brokerconfig.TLSDir)
 	}
 	if in.NeedsNodeAddress {
-		own = strings.TrimSuffix(own, "\n") + ` --override "` + brokerconfig.AdvertisedListeners + `=$` + envAdvertised + "\"\n"
+		nodeScript = strings.TrimSuffix(nodeScript, "\n") +
+			` --override "` + brokerconfig.AdvertisedListeners + `=$` + envAdvertised + "\"\n"
 	}
-	return own
+	return nodeScript
 }
 
-func container(in Input, f *faults) corev1.Container {
-	template, ofPool := templating.KafkaContainer(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
-	at := f.of(in, ofPool, "template", "kafkaContainer")
-	reserved := resources(in, f)
+// renderKafkaContainer returns the container that runs Kafka, with the user's container template applied. It reports invalid
+// fields to f.
+func renderKafkaContainer(in Input, f *faultCollector) corev1.Container {
+	template, isFromPool := templating.KafkaContainer(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
+	path := f.specField(in, isFromPool, "template", "kafkaContainer")
+	requirements := decodeResources(in, f)
 
 	c := corev1.Container{
 		Name:            containerName,
 		Image:           cmp.Or(in.Kafka.Spec.Kafka.Image, "apache/kafka:"+in.Version),
 		Command:         []string{"/bin/sh", "-c", startScript(in), containerName},
-		Args:            escapeDollars(jvmOptions(in, reserved, f)),
+		Args:            escapeDollars(jvmOptions(in, requirements, f)),
 		Env:             environment(in),
 		Ports:           containerPorts(in),
-		Resources:       reserved,
-		VolumeMounts:    mounts(in),
-		SecurityContext: containerSecurity(),
+		Resources:       requirements,
+		VolumeMounts:    volumeMounts(in),
+		SecurityContext: defaultContainerSecurityContext(),
 	}
 	c.StartupProbe, c.ReadinessProbe, c.LivenessProbe = probes(in)
 	if template == nil {
 		return c
 	}
-	c.Env = withEnvironment(c.Env, decodeList[corev1.EnvVar](template.Env, at.child("env")))
+	c.Env = appendTemplateEnv(c.Env, decodeList[corev1.EnvVar](template.Env, path.child("env")))
 	c.VolumeMounts = append(c.VolumeMounts, template.VolumeMounts...)
-	if s := decodeObject[corev1.SecurityContext](template.SecurityContext, at.child("securityContext")); s != nil {
+	if s := decodeObject[corev1.SecurityContext](template.SecurityContext, path.child("securityContext")); s != nil {
 		c.SecurityContext = s
 	}
 	return c
@@ -107,10 +114,10 @@ func escapeDollars(options []string) []string {
 func environment(in Input) []corev1.EnvVar {
 	env := []corev1.EnvVar{{Name: envClusterID, Value: in.ClusterID}}
 	if RackKey(in) != "" {
-		env = append(env, fromConfigMap(in, envRack, KeyRack))
+		env = append(env, envFromConfigMap(in, envRack, KeyRack))
 	}
 	if in.NeedsNodeAddress {
-		env = append(env, fromConfigMap(in, envAdvertised, KeyAdvertised))
+		env = append(env, envFromConfigMap(in, envAdvertised, KeyAdvertised))
 	}
 	if in.Encryption != brokerconfig.Plain {
 		env = append(env, corev1.EnvVar{Name: brokerconfig.EnvEncryption, Value: in.Encryption.String()})
@@ -118,19 +125,19 @@ func environment(in Input) []corev1.EnvVar {
 	return env
 }
 
-// fromConfigMap returns an environment variable whose value comes from the node's ConfigMap. The kubelet does not start the
-// container until the key exists.
-func fromConfigMap(in Input, name, key string) corev1.EnvVar {
+// envFromConfigMap returns an environment variable whose value comes from the node's ConfigMap. The kubelet does not start
+// the container until the key exists.
+func envFromConfigMap(in Input, name, key string) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{
 		ConfigMapKeyRef: &corev1.ConfigMapKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: in.Node.Pod}, Key: key},
 	}}
 }
 
-// withEnvironment appends a template's environment variables. A template cannot override the cluster ID, the rack or the
-// encryption stage, because a node with wrong values would damage the cluster.
-func withEnvironment(own, given []corev1.EnvVar) []corev1.EnvVar {
-	out := slices.Clone(own)
-	for _, e := range given {
+// appendTemplateEnv appends a template's environment variables. A template cannot override the cluster ID, the rack, or the
+// variable that records the node's stage in the switch to TLS, because a node with wrong values would damage the cluster.
+func appendTemplateEnv(sluiceEnv, templateEnv []corev1.EnvVar) []corev1.EnvVar {
+	out := slices.Clone(sluiceEnv)
+	for _, e := range templateEnv {
 		if e.Name != envClusterID && e.Name != envRack && e.Name != brokerconfig.EnvEncryption {
 			out = append(out, e)
 		}
@@ -158,24 +165,24 @@ func containerPorts(in Input) []corev1.ContainerPort {
 // containerName is the name of the container that runs Kafka.
 const containerName = "kafka"
 
-// resources decodes a pool's spec.resources. It first checks each quantity on its own, because Kubernetes' decoding error
-// does not say which quantity is invalid.
-func resources(in Input, f *faults) corev1.ResourceRequirements {
-	at, before := f.of(in, true, "resources"), len(f.all)
-	written := decodeObject[map[string]apiextensionsv1.JSON](in.Pool.Spec.Resources, at)
+// decodeResources decodes a pool's spec.resources. It first checks each quantity on its own, because Kubernetes' decoding
+// error does not say which quantity is invalid.
+func decodeResources(in Input, f *faultCollector) corev1.ResourceRequirements {
+	path, faultsBefore := f.specField(in, true, "resources"), len(f.all)
+	rawFields := decodeObject[map[string]apiextensionsv1.JSON](in.Pool.Spec.Resources, path)
 	for _, name := range []string{"limits", "requests"} {
-		part, ok := ptr.Deref(written, nil)[name]
+		rawQuantities, ok := ptr.Deref(rawFields, nil)[name]
 		if !ok {
 			continue
 		}
-		quantities := ptr.Deref(decodeObject[map[string]apiextensionsv1.JSON](&part, at.child(name)), nil)
+		quantities := ptr.Deref(decodeObject[map[string]apiextensionsv1.JSON](&rawQuantities, path.child(name)), nil)
 		for _, key := range slices.Sorted(maps.Keys(quantities)) {
-			text, _ := scalar(quantities[key])
-			quantity(strings.TrimSpace(text), at.child(name).key(key))
+			text, _ := scalarText(quantities[key])
+			parseQuantity(strings.TrimSpace(text), path.child(name).key(key))
 		}
 	}
-	if len(f.all) > before {
+	if len(f.all) > faultsBefore {
 		return corev1.ResourceRequirements{}
 	}
-	return ptr.Deref(decodeObject[corev1.ResourceRequirements](in.Pool.Spec.Resources, at), corev1.ResourceRequirements{})
+	return ptr.Deref(decodeObject[corev1.ResourceRequirements](in.Pool.Spec.Resources, path), corev1.ResourceRequirements{})
 }

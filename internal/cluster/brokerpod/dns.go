@@ -7,10 +7,12 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// LeastNdots is the lowest value of the resolver option ndots with which Kafka nodes can resolve each other's names. These
-// names (<pod>.<service>.<namespace>.svc) have three dots, and rely on the DNS search list to add the cluster domain. Kafka's
-// own image is based on Alpine Linux, whose C library musl skips the search list for a name with at least ndots dots
-// (name_from_dns_search in its src/network/lookup_name.c).
+// LeastNdots is the lowest value of the DNS resolver option ndots with which Kafka nodes can resolve each other's names.
+//
+// These names (<pod>.<service>.<namespace>.svc) have three dots, and resolve only after the DNS search list has added the
+// cluster domain. Kafka's own image is based on Alpine Linux, which uses the C library musl. musl skips the search list if
+// the number of dots in a name is ndots or more (name_from_dns_search in its src/network/lookup_name.c). So with ndots 3, the
+// names would not resolve.
 const LeastNdots = 4
 
 // TooFewNdots returns the ndots option of a pod's DNS config, which may be nil, and reports whether it is below LeastNdots.

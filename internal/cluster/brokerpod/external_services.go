@@ -38,9 +38,11 @@ func HasBootstrapService(l apiv1.KafkaListener) bool {
 	return l.Type != apiv1.ListenerLoadBalancer || ptr.Deref(brokerconfig.ConfigurationOf(l).CreateBootstrapService, true)
 }
 
-// listenerLabel returns the pod label that records a listener's encryption and authentication. External Services select pods
-// by this label, so they never route to a broker that has not been restarted yet and still has the port open without TLS or
-// authentication.
+// listenerLabel returns the pod label that records a listener's encryption and authentication. Its key has the listener's
+// port, and its value is, for example, "tls.scram-sha-512".
+//
+// External Services select pods by this label. When the user adds TLS or authentication to a listener, the Services therefore
+// stop routing to brokers that have not restarted yet and still have the port open without that protection.
 func listenerLabel(l apiv1.KafkaListener) map[string]string {
 	transport := "plain"
 	if l.TLS {
@@ -80,81 +82,87 @@ func HasListenerLabel(labels map[string]string) bool {
 // ExternalServices returns the Services of the external listeners for the given brokers. Any error wraps ErrInvalid.
 //
 // A Service gets annotations and labels from both the listener's configuration and a Service template. If both set a key, the
-// template wins, as in Strimzi (ServiceUtils.createService). For the listeners named in listenerFirst, the listener's
-// configuration wins, as it did in Sluice 0.3.0.
-func ExternalServices(kafka *apiv1.Kafka, brokers []Input, listenerFirst ...string) ([]*corev1.Service, error) {
-	f := &faults{}
-	all := externalServices(kafka, brokers, f, listenerFirst...)
+// template wins, as in Strimzi (ServiceUtils.createService). The exception is the listeners named in listenersThatWin. For
+// these, the listener's configuration wins, which keeps the behavior of Sluice 0.3.0.
+func ExternalServices(kafka *apiv1.Kafka, brokers []Input, listenersThatWin ...string) ([]*corev1.Service, error) {
+	f := &faultCollector{}
+	all := externalServices(kafka, brokers, f, listenersThatWin...)
 	return all, f.err()
 }
 
-func externalServices(kafka *apiv1.Kafka, brokers []Input, f *faults, listenerFirst ...string) (all []*corev1.Service) {
+func externalServices(kafka *apiv1.Kafka, brokers []Input, f *faultCollector, listenersThatWin ...string) (all []*corev1.Service) {
 	for _, l := range brokerconfig.Listeners(kafka) {
 		if !brokerconfig.IsExternal(l) {
 			continue
 		}
-		c := brokerconfig.ConfigurationOf(l)
-		ofKafka, templateFirst := ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{}), !slices.Contains(listenerFirst, l.Name)
+		listenerConfig := brokerconfig.ConfigurationOf(l)
+		kafkaTemplate, templateWins :=
+			ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{}), !slices.Contains(listenersThatWin, l.Name)
 		if HasBootstrapService(l) {
-			template := serviceTemplate(ofKafka.ExternalBootstrapService, f.inTemplate(kafka, "externalBootstrapService"))
-			own := withTemplate(c.Bootstrap.ServiceConfiguration, template, templateFirst)
-			all = append(all, externalService(ClusterObject(kafka, ExternalBootstrapName(kafka.Name, l)), l, c, own))
+			template := decodeServiceTemplate(kafkaTemplate.ExternalBootstrapService,
+				f.kafkaTemplateField(kafka, "externalBootstrapService"))
+			serviceConfig := withTemplate(listenerConfig.Bootstrap.ServiceConfiguration, template, templateWins)
+			all = append(all, externalService(ClusterObject(kafka, ExternalBootstrapName(kafka.Name, l)), l, listenerConfig, serviceConfig))
 		}
 		for _, in := range brokers {
-			entry, _ := c.Of(in.Node) // the error concerns only the advertised address
-			ofPool := ptr.Deref(in.Pool.Spec.Template, apiv1.KafkaTemplate{}).PerPodService
-			template := serviceTemplate(cmp.Or(ofPool, ofKafka.PerPodService), f.of(in, ofPool != nil, "template", "perPodService"))
-			own := withTemplate(entry.ServiceConfiguration, template, templateFirst)
-			s := externalService(NodeObject(kafka, in.Node, BrokerServiceName(kafka.Name, in.Node, l)), l, c, own)
+			entry, _ := listenerConfig.Of(in.Node) // an error would be about the advertised address, which is not needed here
+			poolTemplate := ptr.Deref(in.Pool.Spec.Template, apiv1.KafkaTemplate{}).PerPodService
+			template := decodeServiceTemplate(cmp.Or(poolTemplate, kafkaTemplate.PerPodService),
+				f.specField(in, poolTemplate != nil, "template", "perPodService"))
+			serviceConfig := withTemplate(entry.ServiceConfiguration, template, templateWins)
+			s := externalService(NodeObject(kafka, in.Node, BrokerServiceName(kafka.Name, in.Node, l)), l, listenerConfig, serviceConfig)
 			s.Spec.Selector[apiv1.LabelPodName] = in.Node.Pod
 			// Kafka sends clients to a broker some seconds before its pod is ready.
-			s.Spec.PublishNotReadyAddresses = ptr.Deref(c.PublishNotReadyAddresses, true)
+			s.Spec.PublishNotReadyAddresses = ptr.Deref(listenerConfig.PublishNotReadyAddresses, true)
 			all = append(all, s)
 		}
 	}
 	return all
 }
 
-func externalService(meta metav1.ObjectMeta, l apiv1.KafkaListener, c brokerconfig.ListenerConfiguration, own brokerconfig.ServiceConfiguration) *corev1.Service {
+// externalService returns one Service of an external listener. listenerConfig applies to all Services of the listener, and
+// serviceConfig only to this Service.
+func externalService(meta metav1.ObjectMeta, l apiv1.KafkaListener,
+	listenerConfig brokerconfig.ListenerConfiguration, serviceConfig brokerconfig.ServiceConfiguration) *corev1.Service {
 	s := &corev1.Service{ObjectMeta: meta, Spec: corev1.ServiceSpec{
 		Type:                     corev1.ServiceTypeNodePort,
 		Selector:                 merge(podLabels(meta.Labels[apiv1.LabelCluster]), listenerLabel(l)),
 		Ports:                    []corev1.ServicePort{servicePort(portName(l), int(l.Port))},
-		ExternalTrafficPolicy:    c.ExternalTrafficPolicy,
-		IPFamilyPolicy:           c.IPFamilyPolicy,
-		IPFamilies:               c.IPFamilies,
-		PublishNotReadyAddresses: ptr.Deref(c.PublishNotReadyAddresses, false),
+		ExternalTrafficPolicy:    listenerConfig.ExternalTrafficPolicy,
+		IPFamilyPolicy:           listenerConfig.IPFamilyPolicy,
+		IPFamilies:               listenerConfig.IPFamilies,
+		PublishNotReadyAddresses: ptr.Deref(listenerConfig.PublishNotReadyAddresses, false),
 	}}
-	s.Labels, s.Annotations = merge(own.Labels, s.Labels), own.Annotations
-	s.Spec.Ports[0].NodePort = own.NodePort
+	s.Labels, s.Annotations = merge(serviceConfig.Labels, s.Labels), serviceConfig.Annotations
+	s.Spec.Ports[0].NodePort = serviceConfig.NodePort
 	if l.Type == apiv1.ListenerLoadBalancer {
-		s.Finalizers = c.Finalizers
+		s.Finalizers = listenerConfig.Finalizers
 		s.Spec.Type = corev1.ServiceTypeLoadBalancer
-		s.Spec.LoadBalancerClass = c.Class
-		s.Spec.LoadBalancerIP = own.LoadBalancerIP
-		s.Spec.LoadBalancerSourceRanges = c.SourceRanges
-		s.Spec.AllocateLoadBalancerNodePorts = c.AllocateNodePorts
+		s.Spec.LoadBalancerClass = listenerConfig.Class
+		s.Spec.LoadBalancerIP = serviceConfig.LoadBalancerIP
+		s.Spec.LoadBalancerSourceRanges = listenerConfig.SourceRanges
+		s.Spec.AllocateLoadBalancerNodePorts = listenerConfig.AllocateNodePorts
 	}
 	return s
 }
 
-// serviceTemplate returns the labels and annotations of a template.
-func serviceTemplate(raw *apiextensionsv1.JSON, at fieldRef) (c brokerconfig.ServiceConfiguration) {
-	if t := decodeObject[apiv1.InternalServiceTemplate](raw, at); t != nil {
-		c.Labels, c.Annotations = metadata(t.Metadata, at)
+// decodeServiceTemplate returns the labels and annotations of a template.
+func decodeServiceTemplate(raw *apiextensionsv1.JSON, path fieldRef) (c brokerconfig.ServiceConfiguration) {
+	if t := decodeObject[apiv1.InternalServiceTemplate](raw, path); t != nil {
+		c.Labels, c.Annotations = decodeMetadata(t.Metadata, path)
 	}
 	return c
 }
 
-// withTemplate merges a template's labels and annotations into own. If both have a key, the template wins if templateFirst
-// is true.
-func withTemplate(own, template brokerconfig.ServiceConfiguration, templateFirst bool) brokerconfig.ServiceConfiguration {
-	first, second := own, template
-	if templateFirst {
-		first, second = template, own
+// withTemplate returns serviceConfig with a template's labels and annotations merged in. templateWins says which value is
+// kept if both have the same key.
+func withTemplate(serviceConfig, template brokerconfig.ServiceConfiguration, templateWins bool) brokerconfig.ServiceConfiguration {
+	winner, loser := serviceConfig, template
+	if templateWins {
+		winner, loser = template, serviceConfig
 	}
-	own.Labels, own.Annotations = merge(second.Labels, first.Labels), merge(second.Annotations, first.Annotations)
-	return own
+	serviceConfig.Labels, serviceConfig.Annotations = merge(loser.Labels, winner.Labels), merge(loser.Annotations, winner.Annotations)
+	return serviceConfig
 }
 
 // WithNewRestrictions returns a copy of a live external Service in which only the source ranges and the selector are
@@ -172,6 +180,7 @@ func WithNewRestrictions(live, desired *corev1.Service) *corev1.Service {
 	if maps.Equal(s.Spec.Selector, live.Spec.Selector) && slices.Equal(s.Spec.LoadBalancerSourceRanges, live.Spec.LoadBalancerSourceRanges) {
 		return nil
 	}
-	delete(s.Annotations, apiv1.AnnotationApplied) // the Service is only partly updated, so the full spec must be applied again
+	// Remove the hash of the last applied spec. The Service is only partly updated, so the full spec must be applied again.
+	delete(s.Annotations, apiv1.AnnotationApplied)
 	return s
 }

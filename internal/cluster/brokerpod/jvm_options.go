@@ -28,35 +28,35 @@ var performanceOptions = []string{
 // unlockingOptions lists the -XX options that unlock other options, and therefore must come first.
 var unlockingOptions = []string{"UnlockDiagnosticVMOptions", "UnlockExperimentalVMOptions"}
 
-// heapOptions are the -XX options that set the maximum size of the heap, as -Xmx does.
-var heapOptions = []string{"MaxHeapSize", "MaxRAM", "MaxRAMFraction", "MaxRAMPercentage"}
+// maxHeapXXOptions are the -XX options that set the maximum size of the heap, as -Xmx does.
+var maxHeapXXOptions = []string{"MaxHeapSize", "MaxRAM", "MaxRAMFraction", "MaxRAMPercentage"}
 
 // jvmOptions returns the options of a node's JVM. A pool's jvmOptions replace the Kafka's as a whole, as in Strimzi
 // (KafkaPool.fromCrd in its cluster operator).
-func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faults) []string {
-	given, ofPool := in.Kafka.Spec.Kafka.JVMOptions, false
-	if own := in.Pool.Spec.JVMOptions; own != nil {
-		given, ofPool = own, true
+func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faultCollector) []string {
+	userOptions, isFromPool := in.Kafka.Spec.Kafka.JVMOptions, false
+	if poolOptions := in.Pool.Spec.JVMOptions; poolOptions != nil {
+		userOptions, isFromPool = poolOptions, true
 	}
-	if given == nil {
-		given = &apiv1.JVMOptions{}
+	if userOptions == nil {
+		userOptions = &apiv1.JVMOptions{}
 	}
-	at := f.of(in, ofPool, "jvmOptions")
-	chosen := readXXOptions(given, at.child("-XX"))
+	path := f.specField(in, isFromPool, "jvmOptions")
+	xxOptions := readXXOptions(userOptions, path.child("-XX"))
 
-	options := heap(given, chosen, resources)
-	if len(chosen) > 0 {
-		options = append(options, formatXXOptions(chosen)...)
+	options := heapSizeOptions(userOptions, xxOptions, resources)
+	if len(xxOptions) > 0 {
+		options = append(options, formatXXOptions(xxOptions)...)
 	} else {
 		options = append(options, performanceOptions...)
 	}
 	options = append(options, "-Djava.awt.headless=true", loggingOption)
-	if given.GCLoggingEnabled {
+	if userOptions.GCLoggingEnabled {
 		options = append(options, "-Xlog:gc*:stdout:time")
 	}
-	for i, p := range given.JavaSystemProperties {
+	for i, p := range userOptions.JavaSystemProperties {
 		if p.Name == "" {
-			at.child("javaSystemProperties").index(i).fault("must have a name: add one, or remove the property")
+			path.child("javaSystemProperties").index(i).report("must have a name: add one, or remove the property")
 			continue
 		}
 		options = append(options, "-D"+p.Name+"="+p.Value)
@@ -64,25 +64,26 @@ func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faults) []st
 	return options
 }
 
-// heap returns the options for the heap size. Unless the user sets the size, it is half the memory limit and at most 5 GiB,
-// because Kafka needs the rest for the page cache. Without a memory limit it is 1 GiB, as in Kafka's own start script
-// (bin/kafka-server-start.sh). The JVM's default, a quarter of the machine's memory, would be too much when several pods
-// share a machine.
-func heap(given *apiv1.JVMOptions, chosen map[string]string, resources corev1.ResourceRequirements) []string {
+// heapSizeOptions returns -Xms and -Xmx. If the user sets the heap size, only the user's values are returned. Otherwise:
+//
+//   - With a memory limit, the heap is half of the limit and at most 5 GiB, because Kafka needs the rest for the page cache.
+//   - Without a limit, the heap is 1 GiB, as in Kafka's own start script (bin/kafka-server-start.sh). The JVM's default, a
+//     quarter of the machine's memory, would be too much when several pods share a machine.
+func heapSizeOptions(userOptions *apiv1.JVMOptions, xxOptions map[string]string, resources corev1.ResourceRequirements) []string {
 	var options []string
-	if given.Xms != "" {
-		options = append(options, "-Xms"+given.Xms)
+	if userOptions.Xms != "" {
+		options = append(options, "-Xms"+userOptions.Xms)
 	}
-	if given.Xmx != "" {
-		options = append(options, "-Xmx"+given.Xmx)
+	if userOptions.Xmx != "" {
+		options = append(options, "-Xmx"+userOptions.Xmx)
 	}
-	if setsHeap(given, chosen) {
+	if setsHeapSize(userOptions, xxOptions) {
 		return options
 	}
-	const mebibyte, most = 1 << 20, 5 << 30
+	const mebibyte, maxDefaultHeap = 1 << 20, 5 << 30
 	size := int64(HeapWithoutLimit)
 	if limit, ok := resources.Limits[corev1.ResourceMemory]; ok {
-		size = min(limit.Value()/2, most)
+		size = min(limit.Value()/2, maxDefaultHeap)
 	}
 	mebibytes := strconv.FormatInt(max(size/mebibyte, 1), 10) + "m"
 	return []string{"-Xms" + mebibytes, "-Xmx" + mebibytes}
@@ -91,44 +92,45 @@ func heap(given *apiv1.JVMOptions, chosen map[string]string, resources corev1.Re
 // HeapWithoutLimit is the default heap of a node that has no limit on its memory.
 const HeapWithoutLimit = 1 << 30
 
-// HasDefaultHeap reports whether options, which may be nil, leave the size of the heap to Sluice.
-func HasDefaultHeap(given *apiv1.JVMOptions) bool {
-	return given == nil || !setsHeap(given, readXXOptions(given, (&faults{}).in("", "", nil)))
+// HasDefaultHeap reports whether the user's jvmOptions, which may be nil, leave the size of the heap to Sluice.
+func HasDefaultHeap(userOptions *apiv1.JVMOptions) bool {
+	return userOptions == nil || !setsHeapSize(userOptions, readXXOptions(userOptions, (&faultCollector{}).resourceField("", "", nil)))
 }
 
-func setsHeap(given *apiv1.JVMOptions, chosen map[string]string) bool {
-	return given.Xms != "" || given.Xmx != "" || slices.ContainsFunc(heapOptions, func(o string) bool { _, ok := chosen[o]; return ok })
+func setsHeapSize(userOptions *apiv1.JVMOptions, xxOptions map[string]string) bool {
+	return userOptions.Xms != "" || userOptions.Xmx != "" ||
+		slices.ContainsFunc(maxHeapXXOptions, func(o string) bool { _, ok := xxOptions[o]; return ok })
 }
 
 // readXXOptions returns the entries of jvmOptions["-XX"] by name, with each value as text.
-func readXXOptions(given *apiv1.JVMOptions, at fieldRef) map[string]string {
-	raw := decodeObject[map[string]apiextensionsv1.JSON](given.XX, at)
+func readXXOptions(userOptions *apiv1.JVMOptions, path fieldRef) map[string]string {
+	raw := decodeObject[map[string]apiextensionsv1.JSON](userOptions.XX, path)
 	if raw == nil {
 		return nil
 	}
-	chosen := make(map[string]string, len(*raw))
+	xxOptions := make(map[string]string, len(*raw))
 	for _, name := range slices.Sorted(maps.Keys(*raw)) {
 		value := (*raw)[name]
 		if value.Raw == nil {
 			continue
 		}
-		text, ok := scalar(value)
+		text, ok := scalarText(value)
 		if !ok {
-			at.key(name).fault("must be a string, a number or a boolean")
+			path.key(name).report("must be a string, a number or a boolean")
 			continue
 		}
-		chosen[name] = text
+		xxOptions[name] = text
 	}
-	return chosen
+	return xxOptions
 }
 
 // formatXXOptions formats -XX options, sorted by name, with the unlocking options first.
-func formatXXOptions(chosen map[string]string) []string {
-	names := slices.Sorted(maps.Keys(chosen))
-	slices.SortStableFunc(names, func(a, b string) int { return rank(a) - rank(b) })
+func formatXXOptions(xxOptions map[string]string) []string {
+	names := slices.Sorted(maps.Keys(xxOptions))
+	slices.SortStableFunc(names, func(a, b string) int { return xxOptionSortKey(a) - xxOptionSortKey(b) })
 	options := make([]string, 0, len(names))
 	for _, name := range names {
-		switch value := chosen[name]; value {
+		switch value := xxOptions[name]; value {
 		case "true":
 			options = append(options, "-XX:+"+name)
 		case "false":
@@ -140,7 +142,8 @@ func formatXXOptions(chosen map[string]string) []string {
 	return options
 }
 
-func rank(option string) int {
+// xxOptionSortKey sorts the unlockingOptions before all other -XX options.
+func xxOptionSortKey(option string) int {
 	if slices.Contains(unlockingOptions, option) {
 		return 0
 	}

@@ -57,7 +57,7 @@ func ClusterObject(kafka *apiv1.Kafka, name string) metav1.ObjectMeta {
 		Name:            name,
 		Namespace:       kafka.Namespace,
 		Labels:          clusterLabels(kafka.Name),
-		OwnerReferences: []metav1.OwnerReference{owner(kafka)},
+		OwnerReferences: []metav1.OwnerReference{ownerReference(kafka)},
 	}
 }
 
@@ -68,10 +68,10 @@ func NodeObject(kafka *apiv1.Kafka, node nodepool.Node, name string) metav1.Obje
 	return m
 }
 
-// owner returns the owner reference for a cluster's objects. The owner is the Kafka rather than the pool, because deleting a
-// pool would otherwise delete all of its brokers without the checks of a scale-down. blockOwnerDeletion is not set, because
-// it would require permission to update the Kafka's finalizers.
-func owner(kafka *apiv1.Kafka) metav1.OwnerReference {
+// ownerReference returns the owner reference for a cluster's objects. The owner is the Kafka rather than the pool, because
+// deleting a pool would otherwise delete all of its brokers without the checks of a scale-down. blockOwnerDeletion is not
+// set, because it would require permission to update the Kafka's finalizers.
+func ownerReference(kafka *apiv1.Kafka) metav1.OwnerReference {
 	return metav1.OwnerReference{
 		APIVersion: apiv1.GroupVersion.String(),
 		Kind:       apiv1.KindKafka,

@@ -14,9 +14,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// Most clouds make a load balancer public unless its Service has a cloud-specific annotation. Sluice does not know that
-// annotation. To detect a load balancer that would become public by mistake, it checks whether the Services of a listener
-// all get the same annotation keys.
+// This file looks for likely mistakes in the Services of an external listener, above all for a load balancer that would
+// become public by accident. Most clouds make a load balancer public unless its Service has a cloud-specific annotation.
+// Sluice does not know which annotation that is. So it checks whether all Services of a listener get the same annotation
+// keys.
 
 // Broker is a broker that has a Service for each external listener, or is about to get one.
 type Broker struct {
@@ -59,8 +60,8 @@ type ListenerReview struct {
 // ReviewListener looks for likely mistakes in the Services of a listener, mainly by comparing their annotations with each
 // other. All lists of the result are sorted.
 func ReviewListener(kafka *apiv1.Kafka, l apiv1.KafkaListener, brokers []Broker) ListenerReview {
-	c, templates := brokerconfig.ConfigurationOf(l), serviceTemplates{}
-	ofKafka := ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{})
+	c, templates := brokerconfig.ConfigurationOf(l), serviceTemplateCache{}
+	kafkaTemplate := ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{})
 	var r ListenerReview
 	r.Unknown, r.Repeated = unusedEntries(c.Brokers, brokers)
 	if !brokerconfig.IsExternal(l) {
@@ -68,17 +69,17 @@ func ReviewListener(kafka *apiv1.Kafka, l apiv1.KafkaListener, brokers []Broker)
 	}
 	conflicts, keys := map[string]bool{}, make([]keySet, len(brokers))
 	for i, b := range brokers {
-		raw, name := ofKafka.PerPodService, "template.perPodService"
+		raw, templateName := kafkaTemplate.PerPodService, "template.perPodService"
 		if b.Template != nil && b.Template.PerPodService != nil {
-			raw, name = b.Template.PerPodService, name+" of pool "+b.Pool
+			raw, templateName = b.Template.PerPodService, templateName+" of pool "+b.Pool
 		}
-		own, _ := c.Of(b.Node) // the error concerns only the advertised address
-		addConflicts(conflicts, own.ServiceConfiguration, templates.read(raw), name)
-		keys[i] = keysOf(c.WrittenAnnotations(b.ID), templates.read(raw).Annotations)
+		brokerEntry, _ := c.Of(b.Node) // an error would be about the advertised address, which is not needed here
+		addConflicts(conflicts, brokerEntry.ServiceConfiguration, templates.decode(raw), templateName)
+		keys[i] = keysOf(c.WrittenAnnotations(b.ID), templates.decode(raw).Annotations)
 	}
-	bootstrap := templates.read(ofKafka.ExternalBootstrapService)
+	bootstrapTemplate := templates.decode(kafkaTemplate.ExternalBootstrapService)
 	if HasBootstrapService(l) {
-		addConflicts(conflicts, c.Bootstrap.ServiceConfiguration, bootstrap, "template.externalBootstrapService")
+		addConflicts(conflicts, c.Bootstrap.ServiceConfiguration, bootstrapTemplate, "template.externalBootstrapService")
 	}
 	r.Conflicts = slices.Sorted(maps.Keys(conflicts))
 	if l.Type != apiv1.ListenerLoadBalancer {
@@ -86,11 +87,13 @@ func ReviewListener(kafka *apiv1.Kafka, l apiv1.KafkaListener, brokers []Broker)
 	}
 	r.Missing = missingKeys(c.Brokers, brokers, keys)
 	if HasBootstrapService(l) && len(brokers) > 0 {
-		r.OnlyBootstrap, r.OnlyBrokers = compareWithBootstrap(keysOf(c.Bootstrap.Annotations, bootstrap.Annotations), brokers, keys)
+		r.OnlyBootstrap, r.OnlyBrokers = compareWithBootstrap(
+			keysOf(c.Bootstrap.Annotations, bootstrapTemplate.Annotations), brokers, keys)
 	}
 	return r
 }
 
+// unusedEntries returns the broker IDs in configuration.brokers that no broker has, and the IDs that have several entries.
 func unusedEntries(entries []brokerconfig.BrokerConfiguration, brokers []Broker) (unknown, repeated []int32) {
 	count := map[int32]int{}
 	for _, e := range entries {
@@ -105,31 +108,34 @@ func unusedEntries(entries []brokerconfig.BrokerConfiguration, brokers []Broker)
 	return slices.Sorted(maps.Keys(count)), repeated
 }
 
-// serviceTemplates caches decoded Service templates. Decoding errors are ignored here, because CheckKafka and
+// serviceTemplateCache caches decoded Service templates. Decoding errors are ignored here, because CheckKafka and
 // ExternalServices report them.
-type serviceTemplates map[*apiextensionsv1.JSON]brokerconfig.ServiceConfiguration
+type serviceTemplateCache map[*apiextensionsv1.JSON]brokerconfig.ServiceConfiguration
 
-func (all serviceTemplates) read(raw *apiextensionsv1.JSON) brokerconfig.ServiceConfiguration {
-	t, known := all[raw]
+func (cache serviceTemplateCache) decode(raw *apiextensionsv1.JSON) brokerconfig.ServiceConfiguration {
+	t, known := cache[raw]
 	if !known {
-		t = serviceTemplate(raw, new(faults).in("", "", nil))
-		all[raw] = t
+		t = decodeServiceTemplate(raw, new(faultCollector).resourceField("", "", nil))
+		cache[raw] = t
 	}
 	return t
 }
 
-func addConflicts(conflicts map[string]bool, own, template brokerconfig.ServiceConfiguration, name string) {
-	add := func(kind string, own, template map[string]string) {
-		for key, value := range own {
+// addConflicts adds to conflicts a description of each annotation and label to which the listener and a template give
+// different values.
+func addConflicts(conflicts map[string]bool, fromListener, template brokerconfig.ServiceConfiguration, templateName string) {
+	add := func(kind string, fromListener, template map[string]string) {
+		for key, value := range fromListener {
 			if other, set := template[key]; set && other != value {
-				conflicts[fmt.Sprintf("%s %s in %s", kind, key, name)] = true
+				conflicts[fmt.Sprintf("%s %s in %s", kind, key, templateName)] = true
 			}
 		}
 	}
-	add("annotation", own.Annotations, template.Annotations)
-	add("label", own.Labels, template.Labels)
+	add("annotation", fromListener.Annotations, template.Annotations)
+	add("label", fromListener.Labels, template.Labels)
 }
 
+// keySet is a set of annotation keys.
 type keySet map[string]bool
 
 func keysOf(annotations ...map[string]string) keySet {
@@ -142,32 +148,33 @@ func keysOf(annotations ...map[string]string) keySet {
 	return keys
 }
 
-// group is a set of brokers. It counts how many of them have each annotation key.
-type group struct {
-	members map[int32]bool
-	count   map[string]int
+// brokerGroup is a set of brokers. It counts how many of them have each annotation key.
+type brokerGroup struct {
+	members       map[int32]bool
+	brokersPerKey map[string]int
 }
 
-func newGroup() group { return group{map[int32]bool{}, map[string]int{}} }
+func newBrokerGroup() brokerGroup { return brokerGroup{map[int32]bool{}, map[string]int{}} }
 
-func (g group) add(id int32, keys keySet) {
+func (g brokerGroup) add(id int32, keys keySet) {
 	g.members[id] = true
 	for key := range keys {
-		g.count[key]++
+		g.brokersPerKey[key]++
 	}
 }
 
-func (g group) sizeWithout(id int32) int {
+func (g brokerGroup) sizeWithout(id int32) int {
 	if g.members[id] {
 		return len(g.members) - 1
 	}
 	return len(g.members)
 }
 
-// missing returns the keys that a broker lacks, and that all other members have.
-func (g group) missing(id int32, has keySet) (keys []string) {
-	for key, n := range g.count {
-		if !has[key] && n == g.sizeWithout(id) {
+// keysMissingFrom returns the annotation keys that all other brokers in the group have, and that the broker with this ID
+// lacks.
+func (g brokerGroup) keysMissingFrom(id int32, brokerKeys keySet) (keys []string) {
+	for key, n := range g.brokersPerKey {
+		if !brokerKeys[key] && n == g.sizeWithout(id) {
 			keys = append(keys, key)
 		}
 	}
@@ -177,49 +184,52 @@ func (g group) missing(id int32, has keySet) (keys []string) {
 // missingKeys returns, by broker ID, the annotation keys that a broker's Service lacks although all its peers have them.
 // keys[i] has the keys of brokers[i]. A broker's peers are the first of these groups that contains some other broker:
 //
-//  1. the brokers that have a load balancer and stay
+//  1. the brokers that have a load balancer and will remain brokers
 //  2. the brokers that have a load balancer
-//  3. the brokers that have run
+//  3. the brokers that are not new
 //  4. all brokers
 //
-// This order keeps new brokers that all lack a key from being compared only with each other. Before any load balancer exists,
-// brokers are also compared with the entries in configuration.brokers, if several entries have annotations. This catches a
-// list that the user wrote for fewer brokers, or for other IDs.
+// The order matters for a scale-up. Suppose that broker 0 has the annotation for a private load balancer, and the new brokers
+// 1 and 2 lack it. Compared with all other brokers, neither would stand out. Compared with broker 0, both do.
+//
+// Before any load balancer exists, brokers are also compared with the entries in configuration.brokers, if several entries
+// have annotations. This catches a list that the user wrote for fewer brokers, or for other IDs.
 func missingKeys(entries []brokerconfig.BrokerConfiguration, brokers []Broker, keys []keySet) map[int32][]string {
-	staying, balanced, running, all, listed := newGroup(), newGroup(), newGroup(), newGroup(), newGroup()
+	staying, withLoadBalancer, haveRun, allBrokers, withEntry :=
+		newBrokerGroup(), newBrokerGroup(), newBrokerGroup(), newBrokerGroup(), newBrokerGroup()
 	for i, b := range brokers {
 		if b.HasLoadBalancer && !b.Leaves {
 			staying.add(b.ID, keys[i])
 		}
 		if b.HasLoadBalancer {
-			balanced.add(b.ID, keys[i])
+			withLoadBalancer.add(b.ID, keys[i])
 		}
 		if !b.IsNew {
-			running.add(b.ID, keys[i])
+			haveRun.add(b.ID, keys[i])
 		}
-		all.add(b.ID, keys[i])
+		allBrokers.add(b.ID, keys[i])
 	}
-	// Sluice reads only the first entry of a broker, but Strimzi takes the annotations from any of its entries. So keys that
-	// are only in a later entry count as missing.
-	written := map[int32]keySet{}
+	// If configuration.brokers has several entries for a broker, Sluice uses only the first entry, whereas Strimzi takes the
+	// annotations from any of them. So an annotation that is only in a later entry is reported as missing.
+	entryKeys := map[int32]keySet{}
 	for _, e := range entries {
-		if e.Broker != nil && len(e.Annotations) > 0 && written[*e.Broker] == nil {
-			written[*e.Broker] = keysOf(e.Annotations)
-			listed.add(*e.Broker, written[*e.Broker])
+		if e.Broker != nil && len(e.Annotations) > 0 && entryKeys[*e.Broker] == nil {
+			entryKeys[*e.Broker] = keysOf(e.Annotations)
+			withEntry.add(*e.Broker, entryKeys[*e.Broker])
 		}
 	}
-	groups, missing := []group{staying, balanced, running, all}, map[int32][]string{}
+	groups, missing := []brokerGroup{staying, withLoadBalancer, haveRun, allBrokers}, map[int32][]string{}
 	for i, b := range brokers {
-		lacks := slices.DeleteFunc(slices.Collect(maps.Keys(written[b.ID])), func(key string) bool { return keys[i][key] })
-		if first := slices.IndexFunc(groups, func(g group) bool { return g.sizeWithout(b.ID) > 0 }); first >= 0 {
-			lacks = append(lacks, groups[first].missing(b.ID, keys[i])...)
+		lackedKeys := slices.DeleteFunc(slices.Collect(maps.Keys(entryKeys[b.ID])), func(key string) bool { return keys[i][key] })
+		if first := slices.IndexFunc(groups, func(g brokerGroup) bool { return g.sizeWithout(b.ID) > 0 }); first >= 0 {
+			lackedKeys = append(lackedKeys, groups[first].keysMissingFrom(b.ID, keys[i])...)
 		}
-		if len(balanced.members) == 0 && listed.sizeWithout(b.ID) > 1 {
-			lacks = append(lacks, listed.missing(b.ID, keys[i])...)
+		if len(withLoadBalancer.members) == 0 && withEntry.sizeWithout(b.ID) > 1 {
+			lackedKeys = append(lackedKeys, withEntry.keysMissingFrom(b.ID, keys[i])...)
 		}
-		if len(lacks) > 0 {
-			slices.Sort(lacks)
-			missing[b.ID] = slices.Compact(lacks)
+		if len(lackedKeys) > 0 {
+			slices.Sort(lackedKeys)
+			missing[b.ID] = slices.Compact(lackedKeys)
 		}
 	}
 	return missing
@@ -228,30 +238,33 @@ func missingKeys(entries []brokerconfig.BrokerConfiguration, brokers []Broker, k
 // compareWithBootstrap returns the annotation keys that only the bootstrap Service has, and the keys that only the brokers'
 // Services have. It ignores ExternalDNS annotations, which users often want on just one kind of Service.
 func compareWithBootstrap(bootstrap keySet, brokers []Broker, keys []keySet) (onlyBootstrap, onlyBrokers []string) {
-	all := newGroup()
+	allBrokers := newBrokerGroup()
 	for i, b := range brokers {
-		all.add(b.ID, keys[i])
+		allBrokers.add(b.ID, keys[i])
 	}
-	onlyBootstrap = slices.DeleteFunc(slices.Collect(maps.Keys(bootstrap)), func(key string) bool { return all.count[key] > 0 })
-	relevant := func(keys []string) []string {
+	onlyBootstrap = slices.DeleteFunc(slices.Collect(maps.Keys(bootstrap)),
+		func(key string) bool { return allBrokers.brokersPerKey[key] > 0 })
+	sortedWithoutExternalDNS := func(keys []string) []string {
 		slices.Sort(keys)
 		return slices.DeleteFunc(keys, func(key string) bool { return strings.HasPrefix(key, "external-dns.") })
 	}
-	onlyBrokers = slices.DeleteFunc(slices.Collect(maps.Keys(all.count)), func(key string) bool { return bootstrap[key] || all.count[key] < len(brokers) })
-	return relevant(onlyBootstrap), relevant(onlyBrokers)
+	onlyBrokers = slices.DeleteFunc(slices.Collect(maps.Keys(allBrokers.brokersPerKey)),
+		func(key string) bool { return bootstrap[key] || allBrokers.brokersPerKey[key] < len(brokers) })
+	return sortedWithoutExternalDNS(onlyBootstrap), sortedWithoutExternalDNS(onlyBrokers)
 }
 
-// MissingOf returns the brokers for which include is true and that lack annotations, and all the keys that they lack.
+// MissingOf returns the IDs of the brokers that lack annotations, and all the keys that they lack. It considers only the
+// brokers for which include returns true.
 func (r ListenerReview) MissingOf(include func(id int32) bool) (ids []int32, keys []string) {
-	all := keySet{}
-	for id, lacks := range r.Missing {
+	allKeys := keySet{}
+	for id, lackedKeys := range r.Missing {
 		if include(id) {
 			ids = append(ids, id)
-			for _, key := range lacks {
-				all[key] = true
+			for _, key := range lackedKeys {
+				allKeys[key] = true
 			}
 		}
 	}
 	slices.Sort(ids)
-	return ids, slices.Sorted(maps.Keys(all))
+	return ids, slices.Sorted(maps.Keys(allKeys))
 }

@@ -25,7 +25,7 @@ func entriesFor(ids ...int) string {
 	return `{"brokers": [` + strings.Join(entries, ",") + `]}`
 }
 
-func TestLoadBalancersThatLackAnnotationsThatOtherBrokersHaveAreDetected(t *testing.T) {
+func TestLoadBalancerIsReportedIfItLacksTheAnnotationsOfOtherBrokers(t *testing.T) {
 	for name, tc := range map[string]struct {
 		// brokers has a letter for each ID from 0: with a Load balancer, Going with one, Running without one, or New.
 		brokers, configuration string
@@ -61,7 +61,7 @@ func TestLoadBalancersThatLackAnnotationsThatOtherBrokersHaveAreDetected(t *test
 	}
 }
 
-func TestServiceTemplateOverridesTheListenerButNotSluicesLabels(t *testing.T) {
+func TestServiceTemplateOverridesListenerAnnotationsButNotOperatorLabels(t *testing.T) {
 	kafka := &apiv1.Kafka{}
 	kafka.Name = "c"
 	kafka.Spec.Kafka.Listeners = []apiv1.KafkaListener{loadBalancerListener(`{"bootstrap": {"annotations": {"scheme": "internet-facing"}}}`)}

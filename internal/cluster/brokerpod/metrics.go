@@ -16,7 +16,7 @@ const JMXExporter = "jmxPrometheusExporter"
 
 // Prometheus's JMX exporter runs as an agent in Kafka's JVM. An init container copies it from Sluice's image.
 const (
-	// ExporterJar is the path of the agent in that image, and CopyExporter the subcommand that copies it.
+	// ExporterJar is the path of the agent in Sluice's image. CopyExporter is the subcommand of Sluice that copies the agent.
 	ExporterJar    = "/jmx_prometheus_javaagent.jar"
 	CopyExporter   = "copy-exporter"
 	exporterDir    = "/opt/kafka/exporter"
@@ -45,8 +45,8 @@ func MetricsOf(k *apiv1.Kafka) (m MetricsConfig) {
 }
 
 // addExporter adds the JMX exporter agent to a pod, and puts a hash of its rules into an annotation, so that changing the
-// rules restarts the pod. The agent could reload rules without a restart, but invalid rules stop the JVM at its next start,
-// so new rules must be rolled out one node at a time.
+// rules restarts the pod. The agent could reload its rules without a restart, but invalid rules keep the JVM from starting
+// the next time. A rolling restart reveals such rules while only one node is affected.
 func addExporter(pod *corev1.Pod, rules string) {
 	sum := sha256.Sum256([]byte(rules))
 	pod.Annotations[apiv1.AnnotationMetricsRulesHash] = hex.EncodeToString(sum[:8])

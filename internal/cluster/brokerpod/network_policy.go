@@ -11,10 +11,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// tunnelPort is the port on which Istio's ambient mode delivers the connections for all ports of a pod
+// istioTunnelPort is the port on which Istio's ambient mode delivers the connections for all ports of a pod
 // (https://istio.io/latest/docs/ambient/usage/networkpolicy). Anyone who may connect to it can also reach the ports between
 // nodes, so it is restricted like them.
-const tunnelPort = 15008
+const istioTunnelPort = 15008
 
 // operatorLabels are the labels of the operator's pods in Sluice's Helm chart.
 var operatorLabels = map[string]string{"app.kubernetes.io/name": apiv1.FieldManager}
@@ -28,13 +28,17 @@ func userOperatorLabels(cluster string) map[string]string {
 // NetworkPolicyName is the name of a cluster's NetworkPolicy, as in Strimzi.
 func NetworkPolicyName(cluster string) string { return cluster + "-network-policy-kafka" }
 
-// NetworkPolicy returns the NetworkPolicy of a cluster. The ports between nodes may have no authentication, so they admit
-// only the cluster's own pods and the operator, which runs in operatorNamespace. A listener with networkPolicyPeers admits
-// only those peers and the operator. The other listeners and the metrics port are open to everyone, and all remaining ports
-// are closed. temporaryPorts adds the extra ports that nodes use while a running cluster is switched to TLS. Any error wraps
-// ErrInvalid.
+// NetworkPolicy returns the NetworkPolicy of a cluster:
+//
+//   - The ports between nodes may have no authentication. So they admit only the cluster's own pods and the operator, which
+//     runs in operatorNamespace. The replication port also admits Strimzi's user operator, if the Kafka has one.
+//   - A listener with networkPolicyPeers admits only those peers and the operator.
+//   - The other listeners and the metrics port are open to everyone.
+//   - All remaining ports are closed.
+//
+// temporaryPorts adds the extra ports that nodes use while a running cluster is switched to TLS. Any error wraps ErrInvalid.
 func NetworkPolicy(kafka *apiv1.Kafka, operatorNamespace string, temporaryPorts bool) (*networkingv1.NetworkPolicy, error) {
-	f := &faults{}
+	f := &faultCollector{}
 	policy := networkPolicy(kafka, operatorNamespace, brokerconfig.InternalPorts(temporaryPorts), f)
 	if err := f.err(); err != nil {
 		return nil, err
@@ -42,38 +46,38 @@ func NetworkPolicy(kafka *apiv1.Kafka, operatorNamespace string, temporaryPorts 
 	return policy, nil
 }
 
-func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, between []int32, f *faults) *networkingv1.NetworkPolicy {
+func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, internalPorts []int32, f *faultCollector) *networkingv1.NetworkPolicy {
 	operator := networkingv1.NetworkPolicyPeer{
 		// The API server sets this label on every namespace.
 		NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: operatorNamespace}},
 		PodSelector:       &metav1.LabelSelector{MatchLabels: operatorLabels},
 	}
 	rules := []networkingv1.NetworkPolicyIngressRule{{
-		Ports: append(tcp(between...), tcp(tunnelPort)...),
+		Ports: append(tcpPorts(internalPorts...), tcpPorts(istioTunnelPort)...),
 		From:  []networkingv1.NetworkPolicyPeer{{PodSelector: &metav1.LabelSelector{MatchLabels: podLabels(kafka.Name)}}, operator},
 	}}
 	if kafka.Spec.HasUserOperator() {
 		rules = append(rules, networkingv1.NetworkPolicyIngressRule{
-			Ports: tcp(brokerconfig.ReplicationPort),
+			Ports: tcpPorts(brokerconfig.ReplicationPort),
 			From:  []networkingv1.NetworkPolicyPeer{{PodSelector: &metav1.LabelSelector{MatchLabels: userOperatorLabels(kafka.Name)}}},
 		})
 	}
-	var open []int32
+	var unrestrictedPorts []int32
 	for i, l := range kafka.Spec.Kafka.Listeners {
-		at := f.of(Input{Kafka: kafka}, false, "listeners").index(i).child("networkPolicyPeers")
-		peers := decodeObject[[]networkingv1.NetworkPolicyPeer](l.NetworkPolicyPeers, at)
+		path := f.specField(Input{Kafka: kafka}, false, "listeners").index(i).child("networkPolicyPeers")
+		peers := decodeObject[[]networkingv1.NetworkPolicyPeer](l.NetworkPolicyPeers, path)
 		if peers == nil || len(*peers) == 0 {
-			open = append(open, int32(l.Port))
+			unrestrictedPorts = append(unrestrictedPorts, int32(l.Port))
 			continue
 		}
-		// The operator uses a listener to manage topics.
-		rules = append(rules, networkingv1.NetworkPolicyIngressRule{Ports: tcp(int32(l.Port)), From: append(*peers, operator)})
+		// The operator is admitted too, because it manages topics through one of these listeners.
+		rules = append(rules, networkingv1.NetworkPolicyIngressRule{Ports: tcpPorts(int32(l.Port)), From: append(*peers, operator)})
 	}
 	if MetricsOf(kafka).Type == JMXExporter {
-		open = append(open, metricsPort)
+		unrestrictedPorts = append(unrestrictedPorts, metricsPort)
 	}
-	if len(open) > 0 { // a rule with an empty list of ports would open every port
-		rules = append(rules, networkingv1.NetworkPolicyIngressRule{Ports: tcp(open...)})
+	if len(unrestrictedPorts) > 0 { // a rule with an empty list of ports would open every port
+		rules = append(rules, networkingv1.NetworkPolicyIngressRule{Ports: tcpPorts(unrestrictedPorts...)})
 	}
 	return &networkingv1.NetworkPolicy{
 		ObjectMeta: ClusterObject(kafka, NetworkPolicyName(kafka.Name)),
@@ -85,7 +89,7 @@ func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, between []int32
 	}
 }
 
-func tcp(ports ...int32) []networkingv1.NetworkPolicyPort {
+func tcpPorts(ports ...int32) []networkingv1.NetworkPolicyPort {
 	out := make([]networkingv1.NetworkPolicyPort, 0, len(ports))
 	for _, port := range ports {
 		out = append(out, networkingv1.NetworkPolicyPort{Protocol: ptr.To(corev1.ProtocolTCP), Port: ptr.To(intstr.FromInt32(port))})

@@ -52,7 +52,7 @@ func TestNetworkPolicyOpensOnlyTheDeclaredPorts(t *testing.T) {
 	}
 }
 
-func TestNetworkPolicyHasNoOpenRuleIfAllListenersHavePeers(t *testing.T) {
+func TestNetworkPolicyHasNoAllowAllRuleIfEveryListenerSetsNetworkPolicyPeers(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	in = changed(t, in, `{spec: {kafka: {listeners: [{name: shop, port: 9095, type: internal, networkPolicyPeers: [{podSelector: {}}]}]}}}`, "")

@@ -16,19 +16,19 @@ import (
 // Pod returns the pod of a node. Its AnnotationRevision is a hash of the pod, and a running pod is restarted when that hash
 // changes. Any error wraps ErrInvalid and names every invalid field.
 func Pod(in Input) (*corev1.Pod, error) {
-	f := &faults{}
-	checkIdentity(in, f)
+	f := &faultCollector{}
+	checkPodNameLength(in, f)
 	checkPorts(in, f)
 	checkStorage(in, f)
-	pod := assemble(in, f)
+	pod := renderBasePod(in, f)
 	checkMounts(in, pod, f)
 	// The revision leaves out everything that is added below, so that these additions never restart a running pod.
-	revision, err := revisionOf(pod)
+	revision, err := computeRevision(pod)
 	if err != nil {
 		return nil, err
 	}
 	applySecurityDefaults(in, pod)
-	spread(in, &pod.Spec)
+	addDefaultAntiAffinity(in, &pod.Spec)
 	// The status of a failed container then includes the end of its log.
 	pod.Spec.Containers[0].TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
 	checkSecurity(in, pod, f)
@@ -36,37 +36,38 @@ func Pod(in Input) (*corev1.Pod, error) {
 		return nil, err
 	}
 	if in.Node.Controller {
-		pod.Spec.InitContainers = []corev1.Container{awaitMetadataContainer(pod.Spec.Containers[0], mounts(in))}
+		pod.Spec.InitContainers = []corev1.Container{awaitMetadataContainer(pod.Spec.Containers[0], volumeMounts(in))}
 	}
 	if in.MetricsRules != "" {
 		pod.Spec.InitContainers = append(pod.Spec.InitContainers, copyExporterContainer(pod.Spec.Containers[0], in.ExporterImage))
 	}
 	if !in.Node.Broker {
-		outlastBrokers(&pod.Spec)
+		delayControllerShutdown(&pod.Spec)
 	}
 	pod.Annotations[apiv1.AnnotationRevision] = revision
 	return pod.DeepCopy(), nil // the pod must share no memory with the cached Kafka and pool
 }
 
-// outlastBrokers adds a preStop hook that keeps a controller running for a third of its grace period. When a Kafka or its
-// namespace is deleted, Kubernetes stops all pods at once, and a broker cannot shut down cleanly without a controller.
-func outlastBrokers(spec *corev1.PodSpec) {
+// delayControllerShutdown adds a preStop hook that keeps a controller running for a third of its grace period. When a Kafka
+// or its namespace is deleted, Kubernetes stops all pods at once, and a broker cannot shut down cleanly without a controller.
+func delayControllerShutdown(spec *corev1.PodSpec) {
 	if seconds := *spec.TerminationGracePeriodSeconds / 3; seconds > 0 {
 		spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: min(seconds, maxPreStopSeconds)}}}
 	}
 }
 
-// maxPreStopSeconds is the maximum delay of outlastBrokers, in seconds. It can be short, because brokers need the controllers
-// only to hand over their leaderships, and not to close their logs.
+// maxPreStopSeconds is the maximum delay of delayControllerShutdown, in seconds. It can be short, because brokers need the
+// controllers only to hand over their leaderships, and not to close their logs.
 const maxPreStopSeconds = 30
 
-// assemble renders the pod from the Kafka and its pool.
-func assemble(in Input, f *faults) *corev1.Pod {
+// renderBasePod renders the part of the pod whose change needs a restart, from the Kafka and the node's pool. It reports
+// invalid fields to f.
+func renderBasePod(in Input, f *faultCollector) *corev1.Pod {
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Name:            in.Node.Pod,
 			Namespace:       in.Kafka.Namespace,
-			OwnerReferences: []metav1.OwnerReference{owner(in.Kafka)},
+			OwnerReferences: []metav1.OwnerReference{ownerReference(in.Kafka)},
 		},
 		Spec: corev1.PodSpec{
 			Hostname:                      in.Node.Pod,
@@ -75,13 +76,14 @@ func assemble(in Input, f *faults) *corev1.Pod {
 			AutomountServiceAccountToken:  ptr.To(false),
 			EnableServiceLinks:            ptr.To(false),
 			TerminationGracePeriodSeconds: ptr.To[int64](30),
-			SecurityContext:               podSecurity(),
-			Containers:                    []corev1.Container{container(in, f)},
-			Volumes:                       volumes(in, f),
+			SecurityContext:               defaultPodSecurityContext(),
+			Containers:                    []corev1.Container{renderKafkaContainer(in, f)},
+			Volumes:                       podVolumes(in, f),
 		},
 	}
 	labels, annotations := applyTemplate(in, &pod.Spec, f)
-	delete(annotations, apiv1.AnnotationStart) // it permits starting with an empty disk, which no template may do for all pods
+	// A template must not set AnnotationStart, which would let every controller start with an empty disk.
+	delete(annotations, apiv1.AnnotationStart)
 	pod.Labels = merge(labels, nodeLabels(in), roleLabels(in), listenerLabels(in))
 	pod.Annotations = merge(annotations, map[string]string{
 		apiv1.AnnotationConfigurationHash: in.ConfigurationHash,
@@ -93,30 +95,30 @@ func assemble(in Input, f *faults) *corev1.Pod {
 	return pod
 }
 
-// applyTemplate applies a pod template to a pod, and returns its labels and annotations.
-func applyTemplate(in Input, spec *corev1.PodSpec, f *faults) (labels, annotations map[string]string) {
-	t, ofPool := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
+// applyTemplate applies the user's pod template to a pod's spec, and returns the template's labels and annotations.
+func applyTemplate(in Input, spec *corev1.PodSpec, f *faultCollector) (labels, annotations map[string]string) {
+	t, isFromPool := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
 	if t == nil {
 		spec.Affinity = requireNodeLabel(RackKey(in), nil)
 		return nil, nil
 	}
-	at := f.of(in, ofPool, "template", "pod")
-	spec.Affinity = requireNodeLabel(RackKey(in), decodeObject[corev1.Affinity](t.Affinity, at.child("affinity")))
-	spec.Tolerations = decodeList[corev1.Toleration](t.Tolerations, at.child("tolerations"))
-	spec.TopologySpreadConstraints = decodeList[corev1.TopologySpreadConstraint](t.TopologySpreadConstraints, at.child("topologySpreadConstraints"))
-	spec.ImagePullSecrets = decodeList[corev1.LocalObjectReference](t.ImagePullSecrets, at.child("imagePullSecrets"))
-	spec.HostAliases = decodeList[corev1.HostAlias](t.HostAliases, at.child("hostAliases"))
-	spec.DNSConfig = decodeObject[corev1.PodDNSConfig](t.DNSConfig, at.child("dnsConfig"))
+	path := f.specField(in, isFromPool, "template", "pod")
+	spec.Affinity = requireNodeLabel(RackKey(in), decodeObject[corev1.Affinity](t.Affinity, path.child("affinity")))
+	spec.Tolerations = decodeList[corev1.Toleration](t.Tolerations, path.child("tolerations"))
+	spec.TopologySpreadConstraints = decodeList[corev1.TopologySpreadConstraint](t.TopologySpreadConstraints, path.child("topologySpreadConstraints"))
+	spec.ImagePullSecrets = decodeList[corev1.LocalObjectReference](t.ImagePullSecrets, path.child("imagePullSecrets"))
+	spec.HostAliases = decodeList[corev1.HostAlias](t.HostAliases, path.child("hostAliases"))
+	spec.DNSConfig = decodeObject[corev1.PodDNSConfig](t.DNSConfig, path.child("dnsConfig"))
 	spec.DNSPolicy = corev1.DNSPolicy(t.DNSPolicy)
 	spec.PriorityClassName = t.PriorityClassName
 	spec.SchedulerName = t.SchedulerName
 	spec.HostUsers = t.HostUsers
 	spec.EnableServiceLinks = cmp.Or(t.EnableServiceLinks, spec.EnableServiceLinks)
 	spec.TerminationGracePeriodSeconds = cmp.Or(t.TerminationGracePeriodSeconds, spec.TerminationGracePeriodSeconds)
-	if s := decodeObject[corev1.PodSecurityContext](t.SecurityContext, at.child("securityContext")); s != nil {
+	if s := decodeObject[corev1.PodSecurityContext](t.SecurityContext, path.child("securityContext")); s != nil {
 		spec.SecurityContext = s
 	}
-	return metadata(t.Metadata, at)
+	return decodeMetadata(t.Metadata, path)
 }
 
 // Input is what the objects of one node are rendered from.

@@ -12,36 +12,36 @@ import (
 
 // checkSecurity checks a pod against the restricted Pod Security Standard. Without this check, users who may write a Kafka
 // could have the operator create pods that they may not create themselves.
-func checkSecurity(in Input, pod *corev1.Pod, f *faults) {
+func checkSecurity(in Input, pod *corev1.Pod, f *faultCollector) {
 	if in.AllowPrivileged {
 		return
 	}
-	const instead = "%s: pods that Sluice creates must meet the restricted Pod Security Standard. " +
+	const messageFormat = "%s: pods that Sluice creates must meet the restricted Pod Security Standard. " +
 		"Remove this setting, or run the operator with --allow-privileged-pods"
-	_, ofPool := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
-	podAt := f.of(in, ofPool, "template", "pod")
+	_, isFromPool := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
+	podField := f.specField(in, isFromPool, "template", "pod")
 	for _, v := range pod.Spec.Volumes {
 		if v.CSI != nil && v.CSI.Driver == hostPathDriver {
-			podAt.child("volumes").fault(instead, "volume "+v.Name+" is a directory on the node")
+			podField.child("volumes").report(messageFormat, "volume "+v.Name+" is a directory on the node")
 		}
 	}
-	found := violations(pod)
-	if len(found) == 0 {
+	allViolations := findViolations(pod)
+	if len(allViolations) == 0 {
 		return
 	}
 	// To blame the right field, check again with the default container security context. Violations that remain come from
 	// the pod's security context.
-	plain := pod.DeepCopy()
-	plain.Spec.Containers[0].SecurityContext = containerSecurity()
-	ofPod := violations(plain)
-	_, ofPool = templating.KafkaContainer(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
-	containerAt := f.of(in, ofPool, "template", "kafkaContainer", "securityContext")
-	for _, v := range found {
-		at := containerAt
-		if slices.ContainsFunc(ofPod, func(o violation) bool { return o.check == v.check }) {
-			at = podAt.child("securityContext")
+	withDefaultContainer := pod.DeepCopy()
+	withDefaultContainer.Spec.Containers[0].SecurityContext = defaultContainerSecurityContext()
+	podViolations := findViolations(withDefaultContainer)
+	_, isFromPool = templating.KafkaContainer(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
+	containerField := f.specField(in, isFromPool, "template", "kafkaContainer", "securityContext")
+	for _, v := range allViolations {
+		path := containerField
+		if slices.ContainsFunc(podViolations, func(o violation) bool { return o.checkID == v.checkID }) {
+			path = podField.child("securityContext")
 		}
-		at.fault(instead, v.text)
+		path.report(messageFormat, v.text)
 	}
 }
 
@@ -60,20 +60,20 @@ func CheckSecurityOfPool(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) []Fault 
 }
 
 func securityFaults(in Input, kind string) []Fault {
-	pod := assemble(in, &faults{})
+	pod := renderBasePod(in, &faultCollector{})
 	applySecurityDefaults(in, pod)
-	f := &faults{}
+	f := &faultCollector{}
 	checkSecurity(in, pod, f)
-	return f.only(kind)
+	return f.ofKind(kind)
 }
 
 // hostPathDriver is the CSI driver for directories of the node
 // (https://github.com/kubernetes-csi/csi-driver-host-path).
 const hostPathDriver = "hostpath.csi.k8s.io"
 
-// standard has the checks of the newest restricted Pod Security Standard, including the baseline checks that no stricter
-// check replaces.
-var standard = func() []policy.Check {
+// restrictedChecks has the newest version of each check of the restricted Pod Security Standard. That standard includes the
+// checks of the baseline standard, except where a restricted check replaces one of them.
+var restrictedChecks = func() []policy.Check {
 	newest := func(c policy.Check) policy.VersionedCheck { return c.Versions[len(c.Versions)-1] }
 	checks := policy.DefaultChecks()
 	var replaced []policy.CheckID
@@ -86,22 +86,23 @@ var standard = func() []policy.Check {
 	return slices.DeleteFunc(checks, func(c policy.Check) bool { return slices.Contains(replaced, c.ID) })
 }()
 
-// violation is a failed check of the standard, with the check's ID and its message.
+// violation is a failed check of the restricted Pod Security Standard, with the check's ID and its message.
 type violation struct {
-	check, text string
+	checkID, text string
 }
 
-func violations(pod *corev1.Pod) []violation {
+func findViolations(pod *corev1.Pod) []violation {
 	spec := pod.Spec
-	spec.HostUsers = nil // hostUsers: false relaxes the checks, but a machine without user namespaces may ignore it
+	// hostUsers: false would relax the checks. Disregard it, because a machine without user namespaces may ignore the field.
+	spec.HostUsers = nil
 	var found []violation
-	for _, c := range standard {
+	for _, c := range restrictedChecks {
 		result := c.Versions[0].CheckPod(&pod.ObjectMeta, &spec)
 		if result.Allowed {
 			continue
 		}
-		all := policy.AggregateCheckResults([]policy.CheckResult{result})
-		found = append(found, violation{check: string(c.ID), text: all.ForbiddenDetail()})
+		aggregate := policy.AggregateCheckResults([]policy.CheckResult{result})
+		found = append(found, violation{checkID: string(c.ID), text: aggregate.ForbiddenDetail()})
 	}
 	return found
 }

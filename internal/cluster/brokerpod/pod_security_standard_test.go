@@ -13,7 +13,7 @@ import (
 )
 
 // Without any security settings from the user, the pod must start on every Kubernetes distribution.
-func TestPodStartsOnKubernetesAndOnOpenShift(t *testing.T) {
+func TestPodSecurityContextIsValidOnBothKubernetesAndOpenShift(t *testing.T) {
 	t.Parallel()
 	evaluator, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
 	if err != nil {
@@ -46,7 +46,7 @@ func TestPodStartsOnKubernetesAndOnOpenShift(t *testing.T) {
 	}
 }
 
-func TestPodsThatViolateTheRestrictedStandardAreRejected(t *testing.T) {
+func TestPodsThatViolateTheRestrictedPodSecurityStandardAreRejected(t *testing.T) {
 	t.Parallel()
 	const kafka, pool = "Kafka my-cluster: spec.kafka.template.", "KafkaNodePool dual: spec.template."
 	for name, tc := range map[string]struct{ kafka, pool, want, says string }{

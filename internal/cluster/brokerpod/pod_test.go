@@ -283,7 +283,7 @@ func TestProbesUseThePortOfTheNodesRole(t *testing.T) {
 }
 
 // The pod webhook sees every pod that is created. A pod that the operator renders must already be complete.
-func TestPodWebhookLeavesRenderedPodsUnchanged(t *testing.T) {
+func TestVolumeWebhookDoesNotChangePodsThatSluiceRenders(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"plain", "controller", "full"} {
 		t.Run(name, func(t *testing.T) {

@@ -27,6 +27,7 @@ func probes(in Input) (startup, readiness, liveness *corev1.Probe) {
 			FailureThreshold: failures,
 		}
 	}
-	const day = 24 * 60 * 60
-	return probe(2, 5, day/2), probe(5, 5, 3), probe(30, 10, 6)
+	const secondsPerDay = 24 * 60 * 60
+	// The startup probe runs every 2 seconds, so secondsPerDay/2 failures take a day.
+	return probe(2, 5, secondsPerDay/2), probe(5, 5, 3), probe(30, 10, 6)
 }

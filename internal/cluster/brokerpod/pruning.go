@@ -8,18 +8,21 @@ import (
 )
 
 // NotPruned returns the annotations plus the Argo CD options that keep an object from being pruned, deleted with its
-// Application, or shown as out of sync. An object without an owner needs these options: with label tracking, Argo CD assigns
-// it to the Application named in its label app.kubernetes.io/instance, which holds the Kafka's name. If an Application has
-// that name, it would prune the object, because the object is not in Git. Options that are already present keep their values.
+// Application, or shown as out of sync. Options that are already present keep their values.
+//
+// An object without an owner reference, such as a PVC, needs these options. With label tracking, Argo CD assigns the object
+// to the Application named in the label app.kubernetes.io/instance, which Sluice sets to the Kafka's name. An Application
+// with the same name as the Kafka would then prune the object, because the object is not in Git.
 func NotPruned(annotations map[string]string) map[string]string {
 	return merge(annotations, map[string]string{
-		apiv1.AnnotationArgoSyncOptions:    withOptions(annotations[apiv1.AnnotationArgoSyncOptions], "Prune=false", "Delete=false"),
-		apiv1.AnnotationArgoCompareOptions: withOptions(annotations[apiv1.AnnotationArgoCompareOptions], "IgnoreExtraneous"),
+		apiv1.AnnotationArgoSyncOptions: appendMissingOptions(annotations[apiv1.AnnotationArgoSyncOptions],
+			"Prune=false", "Delete=false"),
+		apiv1.AnnotationArgoCompareOptions: appendMissingOptions(annotations[apiv1.AnnotationArgoCompareOptions], "IgnoreExtraneous"),
 	})
 }
 
-// withOptions appends options to a comma-separated list, skipping any option whose name is already in the list.
-func withOptions(list string, options ...string) string {
+// appendMissingOptions appends options to a comma-separated list, skipping any option whose name is already in the list.
+func appendMissingOptions(list string, options ...string) string {
 	name := func(option string) string {
 		before, _, _ := strings.Cut(option, "=")
 		return strings.TrimSpace(before)

@@ -15,19 +15,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// Revision returns the revision annotation of a live or desired pod, or an empty string. A live pod needs no restart if its
-// revision equals that of the desired pod. The revision is never computed from a live pod, because the API server and
-// admission webhooks add fields to it.
+// Revision returns the revision annotation of a live or desired pod, or an empty string. The revision is a hash of the pod as
+// Sluice rendered it. A live pod needs no restart if its revision equals that of the desired pod. The revision is never
+// computed from a live pod, because the API server and admission webhooks add fields to it.
 func Revision(pod *corev1.Pod) string {
 	return pod.Annotations[apiv1.AnnotationRevision]
 }
 
-// revisionOf hashes the spec, the labels and the annotations of a desired pod. The annotations include the hash of the
+// computeRevision hashes the spec, the labels and the annotations of a desired pod. The annotations include the hash of the
 // configs that need a restart.
-func revisionOf(pod *corev1.Pod) (string, error) {
+func computeRevision(pod *corev1.Pod) (string, error) {
 	spec := pod.Spec.DeepCopy()
-	// The start script of earlier releases had the extra line "trap - TERM". Hash the script as if it still did, so that
-	// running pods are not restarted just to remove it.
+	// command[2] is the container's start script. Pods from earlier releases of Sluice have the extra line "trap - TERM" in
+	// that script. Hash the script with this line, so that an upgrade of Sluice does not restart those pods.
 	command := spec.Containers[0].Command
 	command[2] = strings.Replace(command[2], "if ! mayStart;", "trap - TERM\nif ! mayStart;", 1)
 	raw, err := json.Marshal(struct {
@@ -41,61 +41,63 @@ func revisionOf(pod *corev1.Pod) (string, error) {
 	return hex.EncodeToString(sum[:8]), nil
 }
 
-// Change describes the first difference between a node's old pod (was) and its new pod (is), in terms of the Kafka or
-// KafkaNodePool field that causes it. option is the caller's description of the difference between the two config files, and
-// is returned if that is the cause. Fields that the API server adds to a pod are ignored.
-func Change(was, is *corev1.Pod, option string) string {
-	if len(was.Spec.Containers) == 0 || len(is.Spec.Containers) == 0 {
+// Change describes the first difference between a node's old pod and its new pod, in terms of the Kafka or KafkaNodePool
+// field that causes it. configChange is the caller's description of the difference between the two config files, and is
+// returned if a changed config is the cause. Fields that the API server adds to a pod are ignored.
+func Change(oldPod, newPod *corev1.Pod, configChange string) string {
+	if len(oldPod.Spec.Containers) == 0 || len(newPod.Spec.Containers) == 0 {
 		return ""
 	}
-	before, now := &was.Spec.Containers[0], &is.Spec.Containers[0]
-	pool := " of KafkaNodePool " + is.Labels[apiv1.LabelPoolName]
-	for _, field := range []struct{ name, was, is string }{
-		{"spec.kafka.version", was.Annotations[apiv1.AnnotationKafkaVersion], is.Annotations[apiv1.AnnotationKafkaVersion]},
-		{"spec.kafka.image", before.Image, now.Image},
-		{"spec.roles" + pool, rolesOf(was), rolesOf(is)},
+	oldContainer, newContainer := &oldPod.Spec.Containers[0], &newPod.Spec.Containers[0]
+	poolSuffix := " of KafkaNodePool " + newPod.Labels[apiv1.LabelPoolName]
+	for _, field := range []struct{ name, oldValue, newValue string }{
+		{"spec.kafka.version", oldPod.Annotations[apiv1.AnnotationKafkaVersion], newPod.Annotations[apiv1.AnnotationKafkaVersion]},
+		{"spec.kafka.image", oldContainer.Image, newContainer.Image},
+		{"spec.roles" + poolSuffix, rolesOf(oldPod), rolesOf(newPod)},
 	} {
-		if field.was != field.is && field.was != "" {
-			return fmt.Sprintf("%s changed from %s to %s", field.name, field.was, field.is)
+		if field.oldValue != field.newValue && field.oldValue != "" {
+			return fmt.Sprintf("%s changed from %s to %s", field.name, field.oldValue, field.newValue)
 		}
 	}
-	step := encryptionStep(brokerconfig.EncryptionOf(was), brokerconfig.EncryptionOf(is))
+	encryptionChange := describeEncryptionChange(brokerconfig.EncryptionOf(oldPod), brokerconfig.EncryptionOf(newPod))
 	switch {
-	case step != "":
-		return step
-	case option != "" && was.Annotations[apiv1.AnnotationConfigurationHash] != is.Annotations[apiv1.AnnotationConfigurationHash]:
-		return option
-	case was.Annotations[apiv1.AnnotationMetricsRulesHash] != is.Annotations[apiv1.AnnotationMetricsRulesHash]:
+	case encryptionChange != "":
+		return encryptionChange
+	case configChange != "" &&
+		oldPod.Annotations[apiv1.AnnotationConfigurationHash] != newPod.Annotations[apiv1.AnnotationConfigurationHash]:
+		return configChange
+	case oldPod.Annotations[apiv1.AnnotationMetricsRulesHash] != newPod.Annotations[apiv1.AnnotationMetricsRulesHash]:
 		return "spec.kafka.metricsConfig or its rules changed"
-	case !equality.Semantic.DeepDerivative(now.Resources, before.Resources):
-		return "spec.resources" + pool + " changed"
-	case !slices.Equal(now.Args, before.Args):
+	case !equality.Semantic.DeepDerivative(newContainer.Resources, oldContainer.Resources):
+		return "spec.resources" + poolSuffix + " changed"
+	case !slices.Equal(newContainer.Args, oldContainer.Args):
 		return "the options of the JVM changed (jvmOptions, or the memory limit that they follow from)"
-	case !equality.Semantic.DeepDerivative(now.Env, before.Env):
+	case !equality.Semantic.DeepDerivative(newContainer.Env, oldContainer.Env):
 		return "the environment of the container changed (template.kafkaContainer.env)"
 	}
-	return volumeChange(was.Spec.Volumes, is.Spec.Volumes)
+	return describeVolumeChange(oldPod.Spec.Volumes, newPod.Spec.Volumes)
 }
 
-// encryptionStep describes a change of the encryption between nodes; empty if there is none.
-func encryptionStep(was, is brokerconfig.Encryption) string {
+// describeEncryptionChange describes a node's step in turning TLS between the nodes on or off, which takes several restarts.
+// The result is empty if the stage is unchanged.
+func describeEncryptionChange(oldStage, newStage brokerconfig.Encryption) string {
 	switch {
-	case is > was:
-		return fmt.Sprintf("the connections between nodes are being encrypted (step %d of %d)", is, brokerconfig.Encrypted)
-	case is < was:
+	case newStage > oldStage:
+		return fmt.Sprintf("the connections between nodes are being encrypted (step %d of %d)", newStage, brokerconfig.Encrypted)
+	case newStage < oldStage:
 		return fmt.Sprintf("the encryption of the connections between nodes is being removed (step %d of %d)",
-			brokerconfig.Encrypted-is, brokerconfig.Encrypted)
+			brokerconfig.Encrypted-newStage, brokerconfig.Encrypted)
 	}
 	return ""
 }
 
-func volumeChange(was, is []corev1.Volume) string {
-	for _, v := range is {
-		i := slices.IndexFunc(was, func(o corev1.Volume) bool { return o.Name == v.Name })
+func describeVolumeChange(oldVolumes, newVolumes []corev1.Volume) string {
+	for _, v := range newVolumes {
+		i := slices.IndexFunc(oldVolumes, func(o corev1.Volume) bool { return o.Name == v.Name })
 		if i < 0 {
 			return fmt.Sprintf("volume %s was added", v.Name)
 		}
-		if !equality.Semantic.DeepDerivative(v, was[i]) {
+		if !equality.Semantic.DeepDerivative(v, oldVolumes[i]) {
 			return fmt.Sprintf("volume %s changed", v.Name)
 		}
 	}

@@ -155,7 +155,7 @@ func TestRestartReasonShowsTheProgressOfDisablingTLSBetweenNodes(t *testing.T) {
 }
 
 // A controller-only node has no configs for the clients' listeners.
-func TestAnEncryptedListenerRestartsNoController(t *testing.T) {
+func TestAddingATLSListenerDoesNotRestartControllerOnlyNodes(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "controller")
 	with := changed(t, in, `{spec: {kafka: {listeners: [{name: tls, port: 9093, type: internal, tls: true}]}}}`, "")

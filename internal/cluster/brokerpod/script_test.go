@@ -134,7 +134,7 @@ func (m *machine) start() (string, error) {
 
 const started = "server.config\n"
 
-func TestControllerWithAnEmptyDiskWaitsForTheStartAnnotationBeforeFormattingIt(t *testing.T) {
+func TestControllerFormatsAnEmptyDiskOnlyAfterItsPodGetsTheStartAnnotation(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, "controller")
 	if text, err := m.start(); err == nil || strings.Contains(text, "java") || !strings.Contains(text, "delete the pod") {
@@ -168,7 +168,7 @@ func TestControllerWaitingForItsMetadataLogExitsOnSIGTERM(t *testing.T) {
 	}
 }
 
-func TestKafkaDoesNotStartIfItIsStoppedWhileItsDisksAreFormatted(t *testing.T) {
+func TestKafkaDoesNotStartIfItsContainerIsStoppedDuringDiskFormatting(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, "full")
 	m.install("java", "case \"$*\" in *StorageTool*) sleep ;; *) echo started ;; esac\n")

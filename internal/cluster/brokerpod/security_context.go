@@ -10,27 +10,28 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// appuser is the ID of the user in Kafka's own image (docker/jvm/Dockerfile in its sources). The image specifies this user
-// by name, but the kubelet can verify only a numeric user as non-root (verifyRunAsNonRoot in pkg/kubelet/kuberuntime).
-const appuser = 1000
+// kafkaImageUID is the ID of the user appuser in Kafka's own image (docker/jvm/Dockerfile in its sources). The image
+// specifies this user by name, but the kubelet can verify only a numeric user as non-root (verifyRunAsNonRoot in
+// pkg/kubelet/kuberuntime).
+const kafkaImageUID = 1000
 
-// containerSecurity returns the default container security context. Together with podSecurity, it meets the restricted Pod
-// Security Standard (https://kubernetes.io/docs/concepts/security/pod-security-standards).
-func containerSecurity() *corev1.SecurityContext {
+// defaultContainerSecurityContext returns the default container security context. Together with defaultPodSecurityContext, it
+// meets the restricted Pod Security Standard (https://kubernetes.io/docs/concepts/security/pod-security-standards).
+func defaultContainerSecurityContext() *corev1.SecurityContext {
 	return &corev1.SecurityContext{
 		AllowPrivilegeEscalation: ptr.To(false),
 		Capabilities:             &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 	}
 }
 
-// podSecurity returns the default pod security context, which runs as appuser. OnRootMismatch avoids changing the ownership
-// of all files on a volume at every start.
-func podSecurity() *corev1.PodSecurityContext {
+// defaultPodSecurityContext returns the default pod security context, which runs the pod as kafkaImageUID. OnRootMismatch
+// avoids changing the ownership of all files on a volume at every start.
+func defaultPodSecurityContext() *corev1.PodSecurityContext {
 	return &corev1.PodSecurityContext{
 		RunAsNonRoot:        ptr.To(true),
-		RunAsUser:           ptr.To[int64](appuser),
-		RunAsGroup:          ptr.To[int64](appuser),
-		FSGroup:             ptr.To[int64](appuser),
+		RunAsUser:           ptr.To[int64](kafkaImageUID),
+		RunAsGroup:          ptr.To[int64](kafkaImageUID),
+		FSGroup:             ptr.To[int64](kafkaImageUID),
 		FSGroupChangePolicy: ptr.To(corev1.FSGroupChangeOnRootMismatch),
 		SeccompProfile:      &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 	}
@@ -40,44 +41,47 @@ func podSecurity() *corev1.PodSecurityContext {
 // privileged pods are allowed, it also fills in the settings of the restricted Pod Security Standard that a template's
 // security contexts leave unset.
 func applySecurityDefaults(in Input, pod *corev1.Pod) {
-	p, c := pod.Spec.SecurityContext, pod.Spec.Containers[0].SecurityContext
-	if in.AssignsUsers && !choosesUser(in) {
-		p.RunAsUser, p.RunAsGroup, p.FSGroup = nil, nil, nil
+	podContext, containerContext := pod.Spec.SecurityContext, pod.Spec.Containers[0].SecurityContext
+	if in.AssignsUsers && !hasTemplateSecurityContext(in) {
+		podContext.RunAsUser, podContext.RunAsGroup, podContext.FSGroup = nil, nil, nil
 	}
 	if in.AllowPrivileged {
 		return
 	}
-	c.AllowPrivilegeEscalation = cmp.Or(c.AllowPrivilegeEscalation, ptr.To(false))
-	c.Capabilities = cmp.Or(c.Capabilities, &corev1.Capabilities{})
-	if !slices.Contains(c.Capabilities.Drop, "ALL") {
-		c.Capabilities.Drop = append(c.Capabilities.Drop, "ALL")
+	containerContext.AllowPrivilegeEscalation = cmp.Or(containerContext.AllowPrivilegeEscalation, ptr.To(false))
+	containerContext.Capabilities = cmp.Or(containerContext.Capabilities, &corev1.Capabilities{})
+	if !slices.Contains(containerContext.Capabilities.Drop, "ALL") {
+		containerContext.Capabilities.Drop = append(containerContext.Capabilities.Drop, "ALL")
 	}
-	if c.SeccompProfile == nil {
-		p.SeccompProfile = cmp.Or(p.SeccompProfile, &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault})
+	if containerContext.SeccompProfile == nil {
+		podContext.SeccompProfile = cmp.Or(podContext.SeccompProfile,
+			&corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault})
 	}
-	// The user of a custom image is not known. It may be root, or have a name but no numeric ID.
-	known := in.AssignsUsers || c.RunAsUser != nil || p.RunAsUser != nil
-	if !known && in.Kafka.Spec.Kafka.Image == "" {
-		useAppuser(p)
-		known = true
+	// runAsNonRoot is set only if the pod's user ID is known. The user of a custom image is not known: it may be root, or
+	// have a name but no numeric ID, and the kubelet would then refuse to start the container.
+	isUserKnown := in.AssignsUsers || containerContext.RunAsUser != nil || podContext.RunAsUser != nil
+	if !isUserKnown && in.Kafka.Spec.Kafka.Image == "" {
+		runAsKafkaImageUser(podContext)
+		isUserKnown = true
 	}
-	if known && c.RunAsNonRoot == nil {
-		p.RunAsNonRoot = cmp.Or(p.RunAsNonRoot, ptr.To(true))
-	}
-}
-
-// useAppuser runs the pod as appuser. It also sets fsGroup unless the template does, because a new disk belongs to root and
-// would not be writable.
-func useAppuser(p *corev1.PodSecurityContext) {
-	p.RunAsUser = ptr.To[int64](appuser)
-	if p.FSGroup == nil {
-		p.FSGroup = ptr.To[int64](appuser)
-		p.FSGroupChangePolicy = cmp.Or(p.FSGroupChangePolicy, ptr.To(corev1.FSGroupChangeOnRootMismatch))
+	if isUserKnown && containerContext.RunAsNonRoot == nil {
+		podContext.RunAsNonRoot = cmp.Or(podContext.RunAsNonRoot, ptr.To(true))
 	}
 }
 
-// choosesUser reports whether a template replaces the users and groups of podSecurity.
-func choosesUser(in Input) bool {
+// runAsKafkaImageUser runs the pod as kafkaImageUID. It also sets fsGroup unless the template does, because a new disk
+// belongs to root and would not be writable.
+func runAsKafkaImageUser(podContext *corev1.PodSecurityContext) {
+	podContext.RunAsUser = ptr.To[int64](kafkaImageUID)
+	if podContext.FSGroup == nil {
+		podContext.FSGroup = ptr.To[int64](kafkaImageUID)
+		podContext.FSGroupChangePolicy = cmp.Or(podContext.FSGroupChangePolicy, ptr.To(corev1.FSGroupChangeOnRootMismatch))
+	}
+}
+
+// hasTemplateSecurityContext reports whether the user's pod template has a security context. That context replaces
+// defaultPodSecurityContext, including its user and group IDs.
+func hasTemplateSecurityContext(in Input) bool {
 	template, _ := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
 	return template != nil && template.SecurityContext != nil
 }

@@ -36,8 +36,8 @@ func portName(l apiv1.KafkaListener) string {
 // also lists the extra ports that nodes use while a running cluster is switched to TLS. Istio needs that: its sidecars apply
 // their mutual TLS only to ports that a headless Service lists. Any error wraps ErrInvalid.
 func Services(kafka *apiv1.Kafka, temporaryPorts bool) ([]*corev1.Service, error) {
-	f := &faults{}
-	all := services(kafka, f)
+	f := &faultCollector{}
+	all := internalServices(kafka, f)
 	if err := f.err(); err != nil {
 		return nil, err
 	}
@@ -49,20 +49,21 @@ func Services(kafka *apiv1.Kafka, temporaryPorts bool) ([]*corev1.Service, error
 	return all, nil
 }
 
-func services(kafka *apiv1.Kafka, f *faults) []*corev1.Service {
+func internalServices(kafka *apiv1.Kafka, f *faultCollector) []*corev1.Service {
 	template := ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{})
-	headless := service(kafka, f, brokerconfig.HeadlessService(kafka.Name), "brokersService", template.BrokersService)
+	headless := clusterIPService(kafka, f, brokerconfig.HeadlessService(kafka.Name), "brokersService", template.BrokersService)
 	headless.Spec.ClusterIP = corev1.ClusterIPNone
 	headless.Spec.PublishNotReadyAddresses = true
 	headless.Spec.Ports = append([]corev1.ServicePort{servicePort(portControlPlane, brokerconfig.ControlPlanePort)}, headless.Spec.Ports...)
 
-	bootstrap := service(kafka, f, BootstrapServiceName(kafka.Name), "bootstrapService", template.BootstrapService)
+	bootstrap := clusterIPService(kafka, f, BootstrapServiceName(kafka.Name), "bootstrapService", template.BootstrapService)
 	bootstrap.Spec.Selector[apiv1.LabelBrokerRole] = "true"
 	return []*corev1.Service{headless, bootstrap}
 }
 
-// service returns a ClusterIP Service with the replication port and the ports of the internal listeners.
-func service(kafka *apiv1.Kafka, f *faults, name, part string, t *apiv1.InternalServiceTemplate) *corev1.Service {
+// clusterIPService returns a ClusterIP Service with the replication port and the ports of the listeners of type internal. t
+// is the user's template for the Service, or nil, and templateField is its name in spec.kafka.template.
+func clusterIPService(kafka *apiv1.Kafka, f *faultCollector, name, templateField string, t *apiv1.InternalServiceTemplate) *corev1.Service {
 	s := &corev1.Service{
 		ObjectMeta: ClusterObject(kafka, name),
 		Spec: corev1.ServiceSpec{
@@ -79,7 +80,7 @@ func service(kafka *apiv1.Kafka, f *faults, name, part string, t *apiv1.Internal
 	if t == nil {
 		return s
 	}
-	applyMetadataTemplate(&s.ObjectMeta, t.Metadata, f.inTemplate(kafka, part))
+	applyMetadataTemplate(&s.ObjectMeta, t.Metadata, f.kafkaTemplateField(kafka, templateField))
 	if t.IPFamilyPolicy != "" {
 		s.Spec.IPFamilyPolicy = ptr.To(corev1.IPFamilyPolicy(t.IPFamilyPolicy))
 	}
@@ -97,14 +98,15 @@ func servicePort(name string, port int) corev1.ServicePort {
 
 // applyMetadataTemplate adds a template's labels and annotations to an object. The object's own labels take precedence, because
 // selectors rely on them.
-func applyMetadataTemplate(o *metav1.ObjectMeta, m *apiv1.MetadataTemplate, at fieldRef) {
-	labels, annotations := metadata(m, at)
+func applyMetadataTemplate(o *metav1.ObjectMeta, m *apiv1.MetadataTemplate, path fieldRef) {
+	labels, annotations := decodeMetadata(m, path)
 	o.Labels = merge(labels, o.Labels)
 	o.Annotations = annotations
 }
 
-func (f *faults) inTemplate(kafka *apiv1.Kafka, part string) fieldRef {
-	return f.in(apiv1.KindKafka, kafka.Name, field.NewPath("spec", "kafka", "template", part))
+// kafkaTemplateField returns a handle for reporting invalid values in a field of spec.kafka.template.
+func (f *faultCollector) kafkaTemplateField(kafka *apiv1.Kafka, templateField string) fieldRef {
+	return f.resourceField(apiv1.KindKafka, kafka.Name, field.NewPath("spec", "kafka", "template", templateField))
 }
 
 // BootstrapServiceName is the name of the service for connecting to any broker, as in Strimzi.

@@ -24,7 +24,7 @@ func TestPDBAllowsOneEvictionAtATime(t *testing.T) {
 }
 
 // The PDB and the headless Service select all pods of the cluster, and the bootstrap Service selects only the brokers.
-func TestPDBAndHeadlessServiceSelectAllPodsAndBootstrapServiceOnlyBrokers(t *testing.T) {
+func TestPDBAndHeadlessServiceSelectControllersButTheBootstrapServiceDoesNot(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	services, err := brokerpod.Services(in.Kafka, false)
@@ -82,7 +82,7 @@ func TestConfigMapHasNoRackKeyUntilTheRackIsKnown(t *testing.T) {
 	}
 }
 
-func TestHeadlessServiceListsEveryPortBetweenNodes(t *testing.T) {
+func TestHeadlessServiceListsEveryPortOnWhichNodesConnectToEachOther(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	for _, temporary := range []bool{false, true} {

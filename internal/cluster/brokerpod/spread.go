@@ -7,32 +7,34 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// The scheduler adds up these weights for each matching pod that already runs on a Kubernetes node or in its zone.
+// Weights of the preferred anti-affinity terms. The scheduler lowers the score of a machine (a Kubernetes node) by
+// machineWeight for each matching pod on that machine, and by zoneWeight for each matching pod in its zone.
 const (
 	machineWeight = 100
 	zoneWeight    = 50
 )
 
-// spread asks the scheduler to keep a broker away from the machines and zones of the cluster's other brokers, and a
-// controller away from those of the other controllers. A node with both roles avoids both. spread does nothing if the
-// template has its own topology spread constraints or pod anti-affinity.
+// addDefaultAntiAffinity asks the scheduler to keep a broker away from the machines and zones of the cluster's other brokers,
+// and a controller away from those of the other controllers. A Kafka node with both roles avoids both brokers and
+// controllers. Nothing is added if the user's pod template has its own topology spread constraints or pod anti-affinity.
 //
-// The scheduler's default is not enough: it counts only the pods that match all Services of a pod (DefaultSelector in
-// pkg/scheduler/framework/plugins/helper), and with an external listener each broker has a Service of its own.
+// The scheduler's default spreading is not enough. It keeps a pod away only from the pods that are behind all of the same
+// Services (DefaultSelector in pkg/scheduler/framework/plugins/helper). With an external listener, each broker has a Service
+// of its own, so there are no such pods.
 //
-// Topology spread constraints would not work either. The scheduler gives no score to a machine that lacks the label of any
-// one constraint (requireAllTopologies in the plugin podtopologyspread), so without zone labels nothing would be spread. The
-// terms of an anti-affinity, in contrast, are scored independently.
-func spread(in Input, spec *corev1.PodSpec) {
+// Topology spread constraints would not work either. The scheduler scores a machine only if it has the topology labels of all
+// constraints (requireAllTopologies in the plugin podtopologyspread). So in a cluster without zone labels, the pods would not
+// even be spread across machines. The terms of an anti-affinity, in contrast, are scored independently.
+func addDefaultAntiAffinity(in Input, spec *corev1.PodSpec) {
 	if len(spec.TopologySpreadConstraints) > 0 || spec.Affinity != nil && spec.Affinity.PodAntiAffinity != nil {
 		return
 	}
 	var terms []corev1.WeightedPodAffinityTerm
 	if in.Node.Broker {
-		terms = append(terms, awayFrom(in.Kafka.Name, apiv1.LabelBrokerRole)...)
+		terms = append(terms, antiAffinityTerms(in.Kafka.Name, apiv1.LabelBrokerRole)...)
 	}
 	if in.Node.Controller {
-		terms = append(terms, awayFrom(in.Kafka.Name, apiv1.LabelControllerRole)...)
+		terms = append(terms, antiAffinityTerms(in.Kafka.Name, apiv1.LabelControllerRole)...)
 	}
 	if spec.Affinity == nil {
 		spec.Affinity = &corev1.Affinity{}
@@ -40,8 +42,8 @@ func spread(in Input, spec *corev1.PodSpec) {
 	spec.Affinity.PodAntiAffinity = &corev1.PodAntiAffinity{PreferredDuringSchedulingIgnoredDuringExecution: terms}
 }
 
-// awayFrom returns the terms that avoid the pods with a role, in all pools of a cluster.
-func awayFrom(cluster, roleLabel string) []corev1.WeightedPodAffinityTerm {
+// antiAffinityTerms returns the terms that avoid the pods with a role, in all pools of a cluster.
+func antiAffinityTerms(cluster, roleLabel string) []corev1.WeightedPodAffinityTerm {
 	peers := &metav1.LabelSelector{MatchLabels: merge(podLabels(cluster), map[string]string{roleLabel: "true"})}
 	return []corev1.WeightedPodAffinityTerm{
 		{Weight: machineWeight, PodAffinityTerm: corev1.PodAffinityTerm{TopologyKey: corev1.LabelHostname, LabelSelector: peers}},

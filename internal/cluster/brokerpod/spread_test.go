@@ -2,7 +2,7 @@ package brokerpod_test
 
 import "testing"
 
-func TestPodsGetDefaultAntiAffinityUnlessTheirTemplateSetsAntiAffinityOrSpreadConstraints(t *testing.T) {
+func TestPodsGetDefaultAntiAffinityUnlessTheirTemplateAlreadySpreadsThem(t *testing.T) {
 	t.Parallel()
 	const (
 		constraints  = `{pod: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]}}`

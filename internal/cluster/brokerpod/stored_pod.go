@@ -14,6 +14,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// Sluice keeps a copy of each node's last valid pod, ConfigMap and PVCs in a ControllerRevision. Names in this file call that
+// copy "accepted". If a pod is deleted while the Kafka or its pool is invalid, the node is recreated from the copy.
+
 // Parts holds the Kubernetes objects of one node.
 type Parts struct {
 	ConfigMap *corev1.ConfigMap               `json:"configMap,omitempty"`
@@ -22,22 +25,22 @@ type Parts struct {
 }
 
 // OwnedBy returns a copy of the parts with kafka as their owner. The stored owner may be an earlier Kafka of the same name,
-// and the garbage collector would delete objects whose owner is gone. A PVC without an owner gets none, because it is meant
-// to outlive its Kafka.
+// and the garbage collector would delete objects whose owner is gone. A PVC that was stored without an owner stays without
+// one, because it is meant to outlive its Kafka.
 func (p Parts) OwnedBy(kafka *apiv1.Kafka) Parts {
 	if p.Pod != nil {
 		p.Pod = p.Pod.DeepCopy()
-		p.Pod.OwnerReferences = []metav1.OwnerReference{owner(kafka)}
+		p.Pod.OwnerReferences = []metav1.OwnerReference{ownerReference(kafka)}
 	}
 	if p.ConfigMap != nil {
 		p.ConfigMap = p.ConfigMap.DeepCopy()
-		p.ConfigMap.OwnerReferences = []metav1.OwnerReference{owner(kafka)}
+		p.ConfigMap.OwnerReferences = []metav1.OwnerReference{ownerReference(kafka)}
 	}
 	p.Claims = slices.Clone(p.Claims)
 	for i, c := range p.Claims {
 		if len(c.OwnerReferences) > 0 {
 			p.Claims[i] = c.DeepCopy()
-			p.Claims[i].OwnerReferences = []metav1.OwnerReference{owner(kafka)}
+			p.Claims[i].OwnerReferences = []metav1.OwnerReference{ownerReference(kafka)}
 		}
 	}
 	return p
@@ -46,11 +49,12 @@ func (p Parts) OwnedBy(kafka *apiv1.Kafka) Parts {
 // AcceptedName is the name of the ControllerRevision that stores the parts of a pod.
 func AcceptedName(pod *corev1.Pod) string { return pod.Name + "-" + Revision(pod) }
 
-// StoreAccepted returns a ControllerRevision that stores a node's last valid objects. The node is recreated from it while the
-// Kafka or the pool is invalid. The copy is kept in a ControllerRevision because anyone who could write it could have the
-// operator create any pod in the namespace, and Kubernetes' edit and admin roles can only read ControllerRevisions
-// (plugin/pkg/auth/authorizer/rbac/bootstrappolicy in Kubernetes' sources). The copy refers to Secrets by name, and has none
-// of their contents. number orders the copies of a node: the latest has the highest number.
+// StoreAccepted returns a ControllerRevision that stores a node's last valid objects. number orders the copies of a node: the
+// latest has the highest number. The copy refers to Secrets by name, and has none of their contents.
+//
+// The copy must be protected, because anyone who could write the copy could have the operator create any pod in the
+// namespace. A ControllerRevision gives that protection: Kubernetes' edit and admin roles can read this kind, but not write
+// it (plugin/pkg/auth/authorizer/rbac/bootstrappolicy in Kubernetes' sources).
 func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.ControllerRevision, error) {
 	if parts.ConfigMap != nil {
 		parts.ConfigMap = WithRack(parts.ConfigMap, nil) // the rack depends on where the pod is scheduled
@@ -67,7 +71,7 @@ func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.Contr
 				apiv1.LabelPoolName: parts.Pod.Labels[apiv1.LabelPoolName],
 				apiv1.LabelPodName:  parts.Pod.Name,
 			}),
-			OwnerReferences: []metav1.OwnerReference{owner(kafka)},
+			OwnerReferences: []metav1.OwnerReference{ownerReference(kafka)},
 		},
 		Data:     runtime.RawExtension{Raw: raw},
 		Revision: number,
@@ -105,10 +109,10 @@ func Recreated(running *corev1.Pod) *corev1.Pod {
 	delete(pod.Annotations, apiv1.AnnotationStart)
 	pod.Spec.NodeName = ""
 	pod.Spec.EphemeralContainers = nil
-	// Velero's init container would hang: it waits for a file that marks the volumes as restored, and it deleted that file
-	// on its first run.
+	// The init container that Velero adds to a restored pod would hang: it waits for a file that marks the volumes as
+	// restored, and it deleted that file on its first run.
 	pod.Spec.InitContainers = slices.DeleteFunc(pod.Spec.InitContainers, func(c corev1.Container) bool { return c.Name == "restore-wait" })
-	// Admission computes these fields, and rejects a pod in which they have other values.
+	// The API server's admission plugins compute these fields, and reject a pod in which they have other values.
 	pod.Spec.Priority, pod.Spec.PreemptionPolicy, pod.Spec.Overhead = nil, nil, nil
 	return pod
 }

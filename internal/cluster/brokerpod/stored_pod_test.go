@@ -26,7 +26,7 @@ func partsOf(t *testing.T) (brokerpod.Input, brokerpod.Parts) {
 	return in, brokerpod.Parts{ConfigMap: brokerpod.ConfigMap(in, "node.id=4\n", "4.3-IV0", ptr.To("a")), Claims: claims, Pod: pod}
 }
 
-func TestPodConfigMapAndPVCsSurviveARoundTripThroughAControllerRevision(t *testing.T) {
+func TestObjectsStoredInAControllerRevisionCanBeReadBack(t *testing.T) {
 	t.Parallel()
 	in, parts := partsOf(t)
 	stored, err := brokerpod.StoreAccepted(in.Kafka, parts, 7)
@@ -50,7 +50,7 @@ func TestPodConfigMapAndPVCsSurviveARoundTripThroughAControllerRevision(t *testi
 	}
 }
 
-func TestPVCThatWasStoredWithAResourceVersionCanBeCreatedAgain(t *testing.T) {
+func TestPVCReadFromAControllerRevisionLosesItsResourceVersion(t *testing.T) {
 	t.Parallel()
 	in, parts := partsOf(t)
 	want := parts.Claims[0].DeepCopy()
@@ -68,7 +68,7 @@ func TestPVCThatWasStoredWithAResourceVersionCanBeCreatedAgain(t *testing.T) {
 	}
 }
 
-func TestPodConfigMapAndPVCsReadFromAControllerRevisionGetItsNamespace(t *testing.T) {
+func TestObjectsReadFromAControllerRevisionGetItsNamespace(t *testing.T) {
 	t.Parallel()
 	in, parts := partsOf(t)
 	parts.Pod.Namespace, parts.ConfigMap.Namespace, parts.Claims[0].Namespace = "kube-system", "kube-system", "kube-system"

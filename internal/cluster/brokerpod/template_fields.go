@@ -19,37 +19,41 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// Many fields of a Kafka and a KafkaNodePool, especially in templates, are stored as raw JSON. This file decodes such fields.
+// It also has the types that collect invalid fields ("faults"), so that one error can name them all. A decoding function does
+// not return an error, but reports the fault to the fieldRef that it is given.
+
 // decodeObject decodes a field that is stored as raw JSON; nil if it is absent. Unknown fields are
 // ignored, as the API server does.
-func decodeObject[T any](j *apiextensionsv1.JSON, at fieldRef) *T {
+func decodeObject[T any](j *apiextensionsv1.JSON, path fieldRef) *T {
 	if j == nil || len(j.Raw) == 0 {
 		return nil
 	}
 	var v T
 	if err := utiljson.Unmarshal(j.Raw, &v); err != nil {
-		at.fault("not a valid %s: %s", kindOf[T](), describeJSONError(err))
+		path.report("not a valid %s: %s", describeType[T](), describeJSONError(err))
 		return nil
 	}
 	return &v
 }
 
 // decodeList decodes a list of elements that are stored as raw JSON.
-func decodeList[T any](js []apiextensionsv1.JSON, at fieldRef) []T {
+func decodeList[T any](js []apiextensionsv1.JSON, path fieldRef) []T {
 	var all []T
 	for i := range js {
 		if len(js[i].Raw) == 0 {
-			at.index(i).fault("must not be null: remove it")
+			path.index(i).report("must not be null: remove it")
 			continue
 		}
-		if v := decodeObject[T](&js[i], at.index(i)); v != nil {
+		if v := decodeObject[T](&js[i], path.index(i)); v != nil {
 			all = append(all, *v)
 		}
 	}
 	return all
 }
 
-// kindOf returns the name of T for an error message, as Kubernetes' documentation calls it.
-func kindOf[T any]() string {
+// describeType returns the name of T for an error message, such as "Kubernetes Affinity".
+func describeType[T any]() string {
 	t := reflect.TypeFor[T]()
 	if t.Kind() == reflect.Slice {
 		return "list of Kubernetes " + t.Elem().Name()
@@ -62,57 +66,57 @@ func kindOf[T any]() string {
 
 // describeJSONError describes a JSON decoding error without mentioning Go types, if possible.
 func describeJSONError(err error) string {
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return cmp.Or(wrong.Field, "it") + " is a JSON " + wrong.Value
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return cmp.Or(typeErr.Field, "it") + " is a JSON " + typeErr.Value
 	}
 	return err.Error()
 }
 
-// quantity parses a Kubernetes quantity; nil if it is absent or invalid.
-func quantity(text string, at fieldRef) *resource.Quantity {
+// parseQuantity parses a Kubernetes quantity; nil if it is absent or invalid.
+func parseQuantity(text string, path fieldRef) *resource.Quantity {
 	if text == "" {
 		return nil
 	}
 	q, err := resource.ParseQuantity(text)
 	if err != nil {
-		at.fault("%q is not a valid quantity: write one such as 10Gi", text)
+		path.report("%q is not a valid quantity: write one such as 10Gi", text)
 		return nil
 	}
 	return &q
 }
 
-// metadata returns the labels and annotations of a template.
-func metadata(m *apiv1.MetadataTemplate, at fieldRef) (labels, annotations map[string]string) {
+// decodeMetadata returns the labels and annotations of a template.
+func decodeMetadata(m *apiv1.MetadataTemplate, path fieldRef) (labels, annotations map[string]string) {
 	if m == nil {
 		return nil, nil
 	}
-	at = at.child("metadata")
-	return stringMap(m.Labels, at.child("labels")), stringMap(m.Annotations, at.child("annotations"))
+	path = path.child("metadata")
+	return decodeStringMap(m.Labels, path.child("labels")), decodeStringMap(m.Annotations, path.child("annotations"))
 }
 
-// maxAnnotations is how many bytes of annotations Kubernetes allows
-// (TotalAnnotationSizeLimitB in k8s.io/apimachinery pkg/api/validation).
-const maxAnnotations = 256 << 10
+// maxAnnotationBytes is how many bytes of annotations Kubernetes allows (TotalAnnotationSizeLimitB in k8s.io/apimachinery
+// pkg/api/validation).
+const maxAnnotationBytes = 256 << 10
 
-// stringMap decodes a map of strings; null values are left out.
-func stringMap(j *apiextensionsv1.JSON, at fieldRef) map[string]string {
-	if j != nil && len(j.Raw) > maxAnnotations {
-		at.fault("must have at most %d KiB", maxAnnotations>>10)
+// decodeStringMap decodes a map of strings; null values are left out.
+func decodeStringMap(j *apiextensionsv1.JSON, path fieldRef) map[string]string {
+	if j != nil && len(j.Raw) > maxAnnotationBytes {
+		path.report("must have at most %d KiB", maxAnnotationBytes>>10)
 		return nil
 	}
-	all := decodeObject[map[string]apiextensionsv1.JSON](j, at)
-	if all == nil {
+	rawValues := decodeObject[map[string]apiextensionsv1.JSON](j, path)
+	if rawValues == nil {
 		return nil
 	}
-	out := make(map[string]string, len(*all))
-	for _, key := range slices.Sorted(maps.Keys(*all)) {
-		raw := (*all)[key].Raw
+	out := make(map[string]string, len(*rawValues))
+	for _, key := range slices.Sorted(maps.Keys(*rawValues)) {
+		raw := (*rawValues)[key].Raw
 		if len(raw) == 0 {
 			continue
 		}
 		var text string
 		if err := utiljson.Unmarshal(raw, &text); err != nil {
-			at.key(key).fault("must be a string: put it in quotes")
+			path.key(key).report("must be a string: put it in quotes")
 			continue
 		}
 		out[key] = text
@@ -120,8 +124,9 @@ func stringMap(j *apiextensionsv1.JSON, at fieldRef) map[string]string {
 	return out
 }
 
-// scalar returns the text of a JSON string, number or boolean. It returns false for an object, an array or an empty value.
-func scalar(j apiextensionsv1.JSON) (string, bool) {
+// scalarText returns the text of a JSON string, number or boolean. It returns false for an object, an array or an empty
+// value.
+func scalarText(j apiextensionsv1.JSON) (string, bool) {
 	raw := bytes.TrimSpace(j.Raw)
 	if len(raw) == 0 || raw[0] == '{' || raw[0] == '[' {
 		return "", false
@@ -138,8 +143,8 @@ func scalar(j apiextensionsv1.JSON) (string, bool) {
 // object and the path of each invalid field, and how to fix it.
 var ErrInvalid = errors.New("invalid resource")
 
-// faults collects everything that is wrong with a node's resources, to report it together.
-type faults struct {
+// faultCollector collects the invalid fields of a Kafka and its pool, so that they can be reported together.
+type faultCollector struct {
 	all []Fault
 }
 
@@ -158,25 +163,25 @@ func (f Fault) String() string {
 	return fmt.Sprintf("%s %s: %s: %s", f.Kind, f.Name, f.Path, f.Message)
 }
 
-// in returns a handle for reporting faults in one field of a resource.
-func (f *faults) in(kind, name string, path *field.Path) fieldRef {
+// resourceField returns a handle for reporting faults in one field of a resource.
+func (f *faultCollector) resourceField(kind, name string, path *field.Path) fieldRef {
 	return fieldRef{faults: f, kind: kind, name: name, path: path}
 }
 
-func (f *faults) err() error {
+func (f *faultCollector) err() error {
 	if len(f.all) == 0 {
 		return nil
 	}
 	texts := make([]string, len(f.all))
-	for i, one := range f.all {
-		texts[i] = one.String()
+	for i, fault := range f.all {
+		texts[i] = fault.String()
 	}
 	return fmt.Errorf("%w: %s", ErrInvalid, strings.Join(texts, "; "))
 }
 
 // fieldRef identifies a field of a resource, so that faults can be reported for that field.
 type fieldRef struct {
-	faults     *faults
+	faults     *faultCollector
 	kind, name string
 	path       *field.Path
 }
@@ -196,16 +201,16 @@ func (p fieldRef) key(name string) fieldRef {
 	return p
 }
 
-// fault reports what is wrong and what to do about it.
-func (p fieldRef) fault(format string, args ...any) {
+// report adds a fault for this field. The message should say what is wrong and what to do about it.
+func (p fieldRef) report(format string, args ...any) {
 	p.faults.all = append(p.faults.all, Fault{Kind: p.kind, Name: p.name, Path: p.path, Message: fmt.Sprintf(format, args...)})
 }
 
-// of returns a handle for reporting faults in a field that both a Kafka and a pool can have. The field is in the pool's spec
-// if ofPool is true, and in the Kafka's spec.kafka otherwise.
-func (f *faults) of(in Input, ofPool bool, path ...string) fieldRef {
-	if ofPool {
-		return f.in(apiv1.KindKafkaNodePool, in.Pool.Name, field.NewPath("spec", path...))
+// specField returns a handle for reporting faults in a field that both a Kafka and a pool can have. The field is in the
+// pool's spec if isFromPool is true, and in the Kafka's spec.kafka otherwise.
+func (f *faultCollector) specField(in Input, isFromPool bool, path ...string) fieldRef {
+	if isFromPool {
+		return f.resourceField(apiv1.KindKafkaNodePool, in.Pool.Name, field.NewPath("spec", path...))
 	}
-	return f.in(apiv1.KindKafka, in.Kafka.Name, field.NewPath("spec", append([]string{"kafka"}, path...)...))
+	return f.resourceField(apiv1.KindKafka, in.Kafka.Name, field.NewPath("spec", append([]string{"kafka"}, path...)...))
 }

@@ -11,16 +11,18 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// templateKeys records which labels and annotations a PVC got from a template. PVCs are patched rather than server-side
-// applied, so this record is the only way to tell a key that was removed from the template from a key that another tool
-// added.
+// templateKeys lists the labels and annotations that a PVC got from the user's PVC template. It is stored as JSON in the
+// PVC's AnnotationTemplateKeys.
+//
+// Sluice patches PVCs instead of using server-side apply, so Kubernetes does not remove keys for Sluice. Without this list, a
+// key that the user removed from the template would look like a key that another tool added.
 type templateKeys struct {
 	Labels      []string `json:"labels,omitempty"`
 	Annotations []string `json:"annotations,omitempty"`
 }
 
-// recordKeys returns the annotation that records a template's keys, or nil if the template has no keys.
-func recordKeys(labels, annotations map[string]string) map[string]string {
+// templateKeysAnnotation returns the annotation that records a template's keys, or nil if the template has no keys.
+func templateKeysAnnotation(labels, annotations map[string]string) map[string]string {
 	if len(labels)+len(annotations) == 0 {
 		return nil
 	}
@@ -32,22 +34,23 @@ func recordKeys(labels, annotations map[string]string) map[string]string {
 // those keys. Sluice's own annotations are kept, because they describe the data on the disk. Nothing is removed if the
 // recorded keys cannot be read.
 func withoutDroppedKeys(live, desired *corev1.PersistentVolumeClaim) (_ *corev1.PersistentVolumeClaim, dropped []string) {
-	var was templateKeys
-	c, record := live.DeepCopy(), live.Annotations[apiv1.AnnotationTemplateKeys]
-	if record == desired.Annotations[apiv1.AnnotationTemplateKeys] || json.Unmarshal([]byte(record), &was) != nil {
-		return c, nil
+	var recordedKeys templateKeys
+	pvc, recordedJSON := live.DeepCopy(), live.Annotations[apiv1.AnnotationTemplateKeys]
+	if recordedJSON == desired.Annotations[apiv1.AnnotationTemplateKeys] || json.Unmarshal([]byte(recordedJSON), &recordedKeys) != nil {
+		return pvc, nil
 	}
 	drop := func(from, wanted map[string]string, keys ...string) {
 		for _, key := range keys {
 			_, has := from[key]
-			if _, stays := wanted[key]; has && !stays {
+			if _, isWanted := wanted[key]; has && !isWanted {
 				delete(from, key)
 				dropped = append(dropped, key)
 			}
 		}
 	}
-	drop(c.Labels, desired.Labels, was.Labels...)
-	drop(c.Annotations, desired.Annotations, slices.DeleteFunc(was.Annotations, func(key string) bool { return strings.HasPrefix(key, "sluice.dev/") })...)
-	drop(c.Annotations, desired.Annotations, apiv1.AnnotationTemplateKeys)
-	return c, dropped
+	drop(pvc.Labels, desired.Labels, recordedKeys.Labels...)
+	drop(pvc.Annotations, desired.Annotations, slices.DeleteFunc(recordedKeys.Annotations,
+		func(key string) bool { return strings.HasPrefix(key, "sluice.dev/") })...)
+	drop(pvc.Annotations, desired.Annotations, apiv1.AnnotationTemplateKeys)
+	return pvc, dropped
 }

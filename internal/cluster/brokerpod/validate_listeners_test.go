@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-func TestMistakesInAListenersConfigurationAreFound(t *testing.T) {
+func TestInvalidListenerConfigurationIsReported(t *testing.T) {
 	for configuration, want := range map[string]string{
 		`{"advertisedHostTemplate": "B{nodeId}.example.com", "advertisedPortTemplate": "({nodeId} - 100) * 100"}`: "",
 		`{"bootstrap": {"alternativeNames": ["*.example.com", "2001:db8::1"]}}`:                                   "",

@@ -13,11 +13,11 @@ import (
 type State int
 
 const (
-	// Down is a pod that is neither Ready nor Waiting, or a missing pod.
+	// Down means that the pod is missing, or is neither Ready nor Waiting.
 	Down State = iota
-	// Ready is a pod whose Kafka answers.
+	// Ready means that the Kafka process in the pod is running and responds.
 	Ready
-	// Waiting is a pod without a metadata log, which waits for permission to start.
+	// Waiting means that the pod has no metadata log, and waits for permission to format its disk and start.
 	Waiting
 )
 
@@ -25,7 +25,7 @@ const (
 type Input struct {
 	// Controllers has the state of the pod of each desired voter, by node ID.
 	Controllers map[int32]State
-	// Quorum as the active controller describes it.
+	// Quorum is the state of the KRaft quorum, as the active controller describes it.
 	Quorum observed.Value[observed.Quorum]
 	// New is true if the cluster has never had an active controller.
 	New bool
@@ -34,30 +34,32 @@ type Input struct {
 }
 
 // Decide reports whether the waiting controllers may format their disks, and why. In an existing cluster, that is permitted
-// only if the controllers that have the log form a majority on their own. So all waiting controllers may then start at once.
+// only if the controllers that have the metadata log form a majority of all voters, for example 2 of 3. The waiting
+// controllers are then a minority that cannot elect a leader, so they may all start at once.
 func Decide(in Input) (permitted bool, why string) {
-	states := map[State]int{}
+	countByState := map[State]int{}
 	for _, s := range in.Controllers {
-		states[s]++
+		countByState[s]++
 	}
 	voters := len(in.Controllers)
 	switch {
 	case in.New:
 		return true, "the cluster is new"
-	case in.Ephemeral && states[Waiting] == voters:
+	case in.Ephemeral && countByState[Waiting] == voters:
 		return true, "all storage of the cluster is ephemeral and no controller has its metadata, so it starts again, without its topics"
 	case !in.Quorum.Known():
 		return false, fmt.Sprintf("it is not known which controllers have the metadata: %v", in.Quorum.Err())
 	}
-	have := 0
+	votersWithLog := 0
 	quorum, _ := in.Quorum.Get()
 	for _, v := range quorum.Voters {
 		if quorum.Leader >= 0 && !quorum.IsBehind(v.ID) && in.Controllers[v.ID] == Ready {
-			have++
+			votersWithLog++
 		}
 	}
-	if need := voters/2 + 1; have < need {
-		return false, fmt.Sprintf("only %d of %d controllers are known to have the metadata, and %d are needed", have, voters, need)
+	if majority := voters/2 + 1; votersWithLog < majority {
+		return false, fmt.Sprintf("only %d of %d controllers are known to have the metadata, and %d are needed",
+			votersWithLog, voters, majority)
 	}
-	return true, fmt.Sprintf("%d of %d controllers have the cluster's metadata", have, voters)
+	return true, fmt.Sprintf("%d of %d controllers have the cluster's metadata", votersWithLog, voters)
 }

@@ -29,7 +29,7 @@ func quorum(leader int32, behind ...time.Duration) observed.Value[observed.Quoru
 	return observed.Known(q)
 }
 
-func TestEmptyControllerDiskOfAnExistingClusterIsFormattedOnlyIfAMajorityHasTheMetadataLog(t *testing.T) {
+func TestExistingClusterFormatsEmptyDisksOnlyIfMostControllersHaveTheMetadata(t *testing.T) {
 	t.Parallel()
 	const ready, waiting, down = emptydisks.Ready, emptydisks.Waiting, emptydisks.Down
 	unseen := observed.Unknown[observed.Quorum](errors.New("nobody answers"))
