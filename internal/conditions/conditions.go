@@ -11,8 +11,8 @@ import (
 )
 
 // True returns a condition with the status True.
-func True(kind, reason, message string) apiv1.Condition {
-	return apiv1.Condition{Type: kind, Status: "True", Reason: reason, Message: message}
+func True(conditionType, reason, message string) apiv1.Condition {
+	return apiv1.Condition{Type: conditionType, Status: "True", Reason: reason, Message: message}
 }
 
 // Unready returns a Ready condition with the status False. By itself, it means that work is still in progress. To report a
@@ -21,8 +21,8 @@ func Unready(reason, message string) apiv1.Condition {
 	return apiv1.Condition{Type: apiv1.ConditionReady, Status: "False", Reason: reason, Message: message}
 }
 
-// WithFault appends NotReady and Stalled conditions with the reason and message of the first condition. They signal a problem
-// that will not resolve by itself. Both are needed, because Argo CD reads only NotReady, and Flux reads only Stalled.
+// WithFault marks a problem that will not resolve by itself. It appends the conditions NotReady and Stalled, with the reason
+// and message of all[0]. Both are needed, because Argo CD reads only NotReady, and Flux reads only Stalled.
 func WithFault(all []apiv1.Condition) []apiv1.Condition {
 	return append(all, True(apiv1.ConditionNotReady, all[0].Reason, all[0].Message), True(apiv1.ConditionStalled, all[0].Reason, all[0].Message))
 }
@@ -39,24 +39,25 @@ func HasFault(all []apiv1.Condition) bool {
 	return slices.ContainsFunc(all, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionStalled })
 }
 
-// ByReason is an identity function for Replace. Use it for a resource that has at most one warning for each reason.
+// ByReason tells warnings apart by their reason. Pass it to Replace for a resource that has at most one warning per reason.
 func ByReason(c apiv1.Condition) string { return c.Reason }
 
-// ByMessage is an identity function for Replace. Use it for a resource that may have several warnings with the same reason.
+// ByMessage tells warnings apart by their message. Pass it to Replace if several warnings may have the same reason.
 func ByMessage(c apiv1.Condition) string { return c.Message }
 
-// Replace prepares the new conditions of a resource (next) to replace its current conditions (before). It sets
-// LastTransitionTime in next, and returns next. A condition keeps its earlier time as long as its status is unchanged, and
-// gets now otherwise. Conditions are matched by type. All warnings have the same type, so they are also matched by the result
-// of the identity function.
-func Replace(before, next []apiv1.Condition, identity func(apiv1.Condition) string, now time.Time) []apiv1.Condition {
+// Replace sets LastTransitionTime in next, the conditions that are about to replace the current conditions of a resource, and
+// returns next. A condition whose status is unchanged keeps its time. Every other condition gets the time now.
+//
+// Conditions are matched by type. All warnings have the same type, so two warnings match only if identity (ByReason or
+// ByMessage) also returns the same string for both.
+func Replace(current, next []apiv1.Condition, identity func(apiv1.Condition) string, now time.Time) []apiv1.Condition {
 	for i, c := range next {
-		same := slices.IndexFunc(before, func(b apiv1.Condition) bool {
+		unchangedIndex := slices.IndexFunc(current, func(b apiv1.Condition) bool {
 			return b.Type == c.Type && b.Status == c.Status && b.LastTransitionTime != "" &&
 				(c.Type != apiv1.ConditionWarning || identity(b) == identity(c))
 		})
-		if same >= 0 {
-			next[i].LastTransitionTime = before[same].LastTransitionTime
+		if unchangedIndex >= 0 {
+			next[i].LastTransitionTime = current[unchangedIndex].LastTransitionTime
 		} else {
 			next[i].LastTransitionTime = now.UTC().Format(time.RFC3339)
 		}

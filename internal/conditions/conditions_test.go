@@ -39,7 +39,7 @@ func TestLastTransitionTimeChangesOnlyWithTheStatus(t *testing.T) {
 	}
 }
 
-func TestPodReadyFollowsTheReadyCondition(t *testing.T) {
+func TestPodCountsAsReadyOnlyIfItsReadyConditionIsTrue(t *testing.T) {
 	pod := func(ready corev1.ConditionStatus, deleted *metav1.Time) *corev1.Pod {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: deleted}, Status: corev1.PodStatus{Conditions: []corev1.PodCondition{
 			{Type: corev1.PodScheduled, Status: corev1.ConditionTrue}, {Type: corev1.PodReady, Status: ready},

@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	// timeout limits each request. By default, Cruise Control responds within 10 s, even if it only reports its progress.
-	timeout = 30 * time.Second
-	// maxBytes limits the size of a response. maxValues limits the number of its JSON values, estimated by counting commas,
-	// and with it the memory that the decoded response takes.
-	maxBytes  = 8 << 20
-	maxValues = 200_000
+	// requestTimeout limits each request. By default, Cruise Control responds within 10 s, even if it only reports its progress.
+	requestTimeout = 30 * time.Second
+	// maxResponseBytes limits the size of a response.
+	maxResponseBytes = 8 << 20
+	// maxJSONValues limits the memory that a decoded response takes. The number of values is estimated by counting commas.
+	maxJSONValues = 200_000
 	// defaultPath is the default of webserver.api.urlprefix.
 	defaultPath = "/kafkacruisecontrol"
 	taskHeader  = "User-Task-ID"
@@ -45,9 +45,9 @@ type Credentials struct {
 	Username, Password string
 }
 
-// Client calls one Cruise Control server. It reuses no connections and keeps no cookies, because Cruise Control answers a
-// request that is repeated within one HTTP session with the result of the first request, even if it asks for the current
-// state.
+// Client calls one Cruise Control server. It reuses no connections and keeps no cookies, so that each request starts a new
+// HTTP session. Within one session, Cruise Control answers a repeated request with the result of the first request, even if
+// the request asks for the current state.
 type Client struct {
 	// URL is the address of the server. If it has no path, defaultPath is used.
 	URL string
@@ -59,49 +59,49 @@ type Client struct {
 	Observe func(endpoint string, took time.Duration, err error)
 }
 
-// call is one request.
-type call struct {
+// apiCall is one HTTP request to Cruise Control.
+type apiCall struct {
 	method, endpoint string
 	query            url.Values
 	body             []byte
-	// task, if set, is the ID that Cruise Control gave to an earlier call. The request then asks for the result of that call.
-	task string
+	// taskID, if set, is the ID that Cruise Control gave to an earlier call. The request then asks for the result of that call.
+	taskID string
 }
 
 // do sends a request and decodes the response. It returns the task ID, under which Cruise Control remembers the request. The
 // ID may be set even if there is an error.
-func (c *Client) do(ctx context.Context, call call, into any) (task string, err error) {
+func (c *Client) do(ctx context.Context, call apiCall, into any) (task string, err error) {
 	if c.Observe != nil {
 		began := time.Now()
 		defer func() { c.Observe(call.endpoint, time.Since(began), err) }()
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	response, err := c.send(ctx, call)
 	if err != nil {
-		return "", c.unavailable(describeNetworkError(err))
+		return "", c.unavailableError(describeNetworkError(err))
 	}
 	defer func() { _ = response.Body.Close() }()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxBytes+1))
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes+1))
 	if err != nil {
-		return "", c.unavailable(describeNetworkError(err))
+		return "", c.unavailableError(describeNetworkError(err))
 	}
-	task = taskID.FindString(response.Header.Get(taskHeader))
-	if len(body) > maxBytes || bytes.Count(body, []byte(",")) > maxValues {
+	task = taskIDPattern.FindString(response.Header.Get(taskHeader))
+	if len(body) > maxResponseBytes || bytes.Count(body, []byte(",")) > maxJSONValues {
 		return task, fmt.Errorf("%w at %s: %w", ErrUnavailable, sanitize(c.URL), errTooLarge)
 	}
 	if response.StatusCode != http.StatusOK {
-		return task, c.errorOf(response.StatusCode, body)
+		return task, c.errorFromResponse(response.StatusCode, body)
 	}
 	if err := json.Unmarshal(body, into); err != nil {
-		return "", c.unavailable(otherServer)
+		return "", c.unavailableError(notCruiseControlMessage)
 	}
 	return task, nil
 }
 
 // send makes the HTTP request. It uses an http.Transport instead of an http.Client, so it follows no redirects. It uses no
 // proxy either.
-func (c *Client) send(ctx context.Context, call call) (*http.Response, error) {
+func (c *Client) send(ctx context.Context, call apiCall) (*http.Response, error) {
 	u, err := url.Parse(c.URL)
 	if err != nil {
 		return nil, err
@@ -115,10 +115,11 @@ func (c *Client) send(ctx context.Context, call call) (*http.Response, error) {
 	if call.body != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}
-	if call.task != "" {
-		request.Header.Set(taskHeader, call.task)
+	if call.taskID != "" {
+		request.Header.Set(taskHeader, call.taskID)
 	}
-	transport := &http.Transport{DialContext: c.Dial, DisableKeepAlives: true, TLSHandshakeTimeout: timeout, MaxResponseHeaderBytes: 64 << 10}
+	transport := &http.Transport{DialContext: c.Dial, DisableKeepAlives: true, TLSHandshakeTimeout: requestTimeout,
+		MaxResponseHeaderBytes: 64 << 10}
 	defer transport.CloseIdleConnections() // ends a dial that outlasts the request
 	if err := c.authenticate(request, transport); err != nil {
 		return nil, err
@@ -146,10 +147,10 @@ func (c *Client) authenticate(request *http.Request, transport *http.Transport) 
 	return nil
 }
 
-// unavailable returns an ErrUnavailable. It does not wrap the cause, which callers would mistake for an error from Kafka or
+// unavailableError returns an ErrUnavailable. It does not wrap the cause, which callers would mistake for an error from Kafka or
 // Kubernetes.
-func (c *Client) unavailable(why string) error {
-	return fmt.Errorf("%w at %s: %s", ErrUnavailable, sanitize(c.URL), sanitize(why))
+func (c *Client) unavailableError(cause string) error {
+	return fmt.Errorf("%w at %s: %s", ErrUnavailable, sanitize(c.URL), sanitize(cause))
 }
 
 // describeNetworkError describes a failed request, with advice in place of vague network errors. Replacing the text of a

@@ -56,7 +56,7 @@ func TestMalformedOrOversizedResponsesAreErrors(t *testing.T) {
 		"its error":      text(400, "private"),
 		"no fields":      text(200, "{}"),
 		"a long error":   text(500, `{"errorMessage": "`+strings.Repeat("é", 100_000)+`"}`),
-		"many values":    text(200, `{"userTasks": [], "ExecutorState": {"state": "x"}, "x": [`+strings.Repeat("0,", maxValues)+"0]}"),
+		"many values":    text(200, `{"userTasks": [], "ExecutorState": {"state": "x"}, "x": [`+strings.Repeat("0,", maxJSONValues)+"0]}"),
 		"no end": http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			for err := error(nil); err == nil; {
 				_, err = io.WriteString(w, strings.Repeat(" ", 1<<20))
@@ -97,7 +97,7 @@ func TestClosedAndResetConnectionsGiveTheSameErrorMessage(t *testing.T) {
 	}
 }
 
-func TestTaskReasonIsParsedCorrectlyWhenExcludedTopicsContainAReasonParameter(t *testing.T) {
+func TestReasonParameterOfARequestCannotBeForgedThroughExcludedTopics(t *testing.T) {
 	query, _ := url.QueryUnescape(Request{Endpoint: Rebalance, Reason: "own", ExcludedTopics: "a&reason=forged\n"}.Query().Encode())
 	if got := reasonInURL.FindStringSubmatch("POST /rebalance?" + query)[1]; got != "own" {
 		t.Errorf("the reason is %q", got)
@@ -109,7 +109,7 @@ func FuzzErrors(f *testing.F) {
 		f.Add(r.Response.Status, []byte(r.Response.Body))
 	}
 	f.Fuzz(func(t *testing.T, status int, body []byte) {
-		err := new(Client).errorOf(status, body)
+		err := new(Client).errorFromResponse(status, body)
 		if _, classified := errors.AsType[Error](err); !classified || len(err.Error()) > 800 || !utf8.ValidString(err.Error()) {
 			t.Error(err)
 		}

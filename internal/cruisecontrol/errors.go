@@ -16,8 +16,8 @@ type Error string
 // Error implements error.
 func (e Error) Error() string { return string(e) }
 
-// Classes of errors. After ErrUnavailable, the request may still have taken effect. After ErrPending, Cruise Control is still
-// working on the request. Only ErrRefused and ErrUnknownBroker are permanent.
+// These are the classes of errors. ErrRefused and ErrUnknownBroker are permanent, and all others are worth a retry. After
+// ErrUnavailable, the request may still have taken effect. After ErrPending, Cruise Control is still working on the request.
 const (
 	ErrUnavailable     Error = "Cruise Control is unavailable"
 	ErrPending         Error = "Cruise Control is still calculating"
@@ -31,12 +31,13 @@ const (
 
 var errTooLarge = errors.New("its answer is too large")
 
-// otherServer is the reason given for a response that does not look like Cruise Control's.
-const otherServer = "the answer is not from Cruise Control; check the URL"
+// notCruiseControlMessage is the reason given for a response that does not look like Cruise Control's.
+const notCruiseControlMessage = "the answer is not from Cruise Control; check the URL"
 
-// classes recognizes errors by their message, because nearly all of them have HTTP status 500. Each pattern contains a
-// character that is illegal in topic names, so a topic name in a message cannot match.
-var classes = []struct {
+// errorPatterns classify Cruise Control's errors by their message, because nearly all errors have HTTP status 500. A message
+// may quote a topic name. To keep that name from matching, each pattern contains a space or a colon, which topic names cannot
+// contain.
+var errorPatterns = []struct {
 	text  *regexp.Regexp
 	class Error
 }{
@@ -49,31 +50,31 @@ var classes = []struct {
 		`no topic in cluster matching|already have target replication factor`), ErrRefused},
 }
 
-// wrapping matches the text that Cruise Control writes around the cause in an error message, including the names of Java
+// errorBoilerplate matches the text that Cruise Control writes around the cause in an error message, including the names of Java
 // exceptions.
-var wrapping = regexp.MustCompile(`^Error processing \w+ request '[^']*' due to: '|([a-z]+\.)+\w+Exception: |\.?'\.$`)
+var errorBoilerplate = regexp.MustCompile(`^Error processing \w+ request '[^']*' due to: '|([a-z]+\.)+\w+Exception: |\.?'\.$`)
 
-// errorOf classifies a response whose status is not 200. An unknown error counts as temporary, because the server may be
-// starting.
-func (c *Client) errorOf(status int, body []byte) error {
+// errorFromResponse classifies a response whose status is not 200. An unknown error counts as temporary, because the server
+// may be starting.
+func (c *Client) errorFromResponse(status int, body []byte) error {
 	var answer struct{ ErrorMessage string }
 	_ = json.Unmarshal(body, &answer) // proxies and the web server answer with HTML
 	message := answer.ErrorMessage[:min(len(answer.ErrorMessage), 16<<10)]
-	cause := sanitize(wrapping.ReplaceAllString(message, ""))
+	cause := sanitize(errorBoilerplate.ReplaceAllString(message, ""))
 	switch status {
 	case http.StatusAccepted:
 		return ErrPending
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return c.unavailable(fmt.Sprintf("HTTP %d: it needs the name and the password of a user with the role ADMIN", status))
+		return c.unavailableError(fmt.Sprintf("HTTP %d: it needs the name and the password of a user with the role ADMIN", status))
 	case http.StatusRequestURITooLong, http.StatusRequestHeaderFieldsTooLarge:
 		return fmt.Errorf("%w: it is too long", ErrRefused)
 	}
 	if message == "" {
-		return c.unavailable(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status)))
+		return c.unavailableError(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status)))
 	}
-	switch class := classOf(status, message); class {
+	switch class := classifyError(status, message); class {
 	case ErrUnavailable:
-		return c.unavailable(fmt.Sprintf("HTTP %d: %s", status, cause))
+		return c.unavailableError(fmt.Sprintf("HTTP %d: %s", status, cause))
 	case ErrRefused, ErrUnknownBroker:
 		return fmt.Errorf("%w: %s", class, cause)
 	default:
@@ -81,10 +82,10 @@ func (c *Client) errorOf(status int, body []byte) error {
 	}
 }
 
-// classOf returns the class of the first pattern that matches the message. Without a match, HTTP 400 is ErrRefused, and any
+// classifyError returns the class of the first pattern that matches the message. Without a match, HTTP 400 is ErrRefused, and any
 // other status is ErrUnavailable.
-func classOf(status int, message string) Error {
-	for _, c := range classes {
+func classifyError(status int, message string) Error {
+	for _, c := range errorPatterns {
 		if c.text.MatchString(message) {
 			return c.class
 		}

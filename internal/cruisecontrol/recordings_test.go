@@ -153,7 +153,7 @@ func TestPartitionMovesAreDecodedFromARealCruiseControlProposal(t *testing.T) {
 		t.Errorf("%+v, %v", result.Moves, err)
 	}
 	for _, list := range []string{"", "{}", "[{}]", `[{"topicPartition": {"topic": "a"}, "oldReplicas": [1], "newReplicas": []}]`} {
-		if got := movesOf([]byte(list)); got != nil {
+		if got := decodeMoves([]byte(list)); got != nil {
 			t.Errorf("%s is read as %+v", list, got)
 		}
 	}

@@ -25,8 +25,8 @@ const (
 	TopicConfiguration = "topic_configuration"
 )
 
-// Request asks for a proposal, or for an execution. Fields that an endpoint does not have are not sent, and
-// for zero values Cruise Control's own configuration applies.
+// Request asks Cruise Control to propose replica moves (a dry run), or to execute them. Fields that the endpoint does not
+// support are not sent. For a field with the zero value, Cruise Control's own configuration applies.
 type Request struct {
 	Endpoint string
 	// Execute starts to move replicas; without it, the request is a dry run.
@@ -42,20 +42,23 @@ type Request struct {
 	Destinations []int32
 	// LogDirs to empty, by broker.
 	LogDirs map[int32][]string
-	// Factors are the new replication factors, by topic. With RackAware, the cluster needs at least as many racks as replicas.
-	Factors   map[string]int16
+	// Factors are the new replication factors, by topic.
+	Factors map[string]int16
+	// RackAware makes Cruise Control refuse a replication factor that is higher than the number of racks.
 	RackAware bool
 
+	// Goals and Strategies are the names of Cruise Control's optimization goals and replica movement strategies.
 	Goals, Strategies                []string
 	SkipHardGoalCheck, RebalanceDisk bool
 	ExcludedTopics                   string
 
-	// Throttle in bytes a second.
-	Throttle                                       int64
+	// Throttle is the replication throttle, in bytes per second.
+	Throttle int64
+	// These fields limit how many moves run at once: between brokers, between the disks of a broker, and of leaders.
 	MovesPerBroker, MovesWithinBroker, LeaderMoves int
 }
 
-// Result of a Request.
+// Result is Cruise Control's response to a Request.
 type Result struct {
 	// Task is the ID under which Cruise Control remembers the request. It may be set even if Submit returns an error.
 	Task    string
@@ -67,8 +70,8 @@ type Result struct {
 	Moves []Move
 }
 
-// Move is a change of one partition. In both lists of replicas, the first broker is the leader. Log directories are not
-// reported (ExecutionProposal.getJsonStructure).
+// Move is the proposed reassignment of one partition. In both lists of replicas, the first broker is the leader. Cruise
+// Control does not report log directories (ExecutionProposal.getJsonStructure).
 type Move struct {
 	TopicPartition struct {
 		Topic     string
@@ -77,13 +80,13 @@ type Move struct {
 	OldReplicas, NewReplicas []int32
 }
 
-func (m Move) invalid() bool {
-	return !topicName.MatchString(m.TopicPartition.Topic) || len(m.OldReplicas) == 0 || len(m.NewReplicas) == 0
+func (m Move) isInvalid() bool {
+	return !topicNamePattern.MatchString(m.TopicPartition.Topic) || len(m.OldReplicas) == 0 || len(m.NewReplicas) == 0
 }
 
-var topicName = regexp.MustCompile(`^[\w.-]{1,249}$`)
+var topicNamePattern = regexp.MustCompile(`^[\w.-]{1,249}$`)
 
-// Summary of a proposal.
+// Summary has the totals of a proposal, which is the set of moves that Cruise Control has calculated.
 type Summary struct {
 	ReplicaMovements        int     `json:"numReplicaMovements"`
 	LeaderMovements         int     `json:"numLeaderMovements"`
@@ -98,7 +101,7 @@ type Summary struct {
 	ProvisionRecommendation string  `json:"provisionRecommendation"`
 }
 
-// BrokerLoad is the load of a broker. Rates are in KB a second.
+// BrokerLoad is the load of a broker. Rates are in KB per second.
 type BrokerLoad struct {
 	Broker                                                  int32
 	Host                                                    string
@@ -106,8 +109,9 @@ type BrokerLoad struct {
 	LeaderNwInRate, FollowerNwInRate, NwOutRate, PnwOutRate float64
 }
 
-// Submit sends a request. If task is the ID from an earlier, identical request, Submit starts nothing and returns the result of
-// that task, or ErrForgotten.
+// Submit sends a request. For a new request, task is empty. To poll for the result, send the identical request again with the
+// ID from Result.Task. Cruise Control then starts nothing, and returns the result of that task. If it does not know the task
+// anymore, the error is ErrForgotten.
 func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, error) {
 	body, err := r.body()
 	if err != nil {
@@ -117,7 +121,7 @@ func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, er
 		Summary                          *Summary
 		LoadAfterOptimization, Proposals json.RawMessage
 	}
-	task, err = c.do(ctx, call{method: http.MethodPost, endpoint: r.Endpoint, query: r.Query(), body: body, task: task}, &answer)
+	task, err = c.do(ctx, apiCall{method: http.MethodPost, endpoint: r.Endpoint, query: r.Query(), body: body, taskID: task}, &answer)
 	if r.Verbose && errors.Is(err, errTooLarge) {
 		return Result{Task: task}, nil // the request succeeded: only a list of moves makes a response this large
 	}
@@ -131,20 +135,22 @@ func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, er
 	s.ProvisionStatus, s.ProvisionRecommendation = sanitize(s.ProvisionStatus), sanitize(s.ProvisionRecommendation)
 	var load struct{ Brokers []BrokerLoad }
 	_ = json.Unmarshal(answer.LoadAfterOptimization, &load) // a proposal is valid without the expected load
-	return Result{Task: task, Summary: *s, Brokers: load.Brokers, Moves: movesOf(answer.Proposals)}, nil
+	return Result{Task: task, Summary: *s, Brokers: load.Brokers, Moves: decodeMoves(answer.Proposals)}, nil
 }
 
-func movesOf(list json.RawMessage) (moves []Move) {
-	if json.Unmarshal(list, &moves) != nil || slices.ContainsFunc(moves, Move.invalid) {
+// decodeMoves returns nil if the list is malformed or has an invalid move.
+func decodeMoves(list json.RawMessage) (moves []Move) {
+	if json.Unmarshal(list, &moves) != nil || slices.ContainsFunc(moves, Move.isInvalid) {
 		return nil
 	}
 	return moves
 }
 
-// Query returns the parameters of a request. Cruise Control refuses any that the endpoint does not have.
+// Query returns the URL parameters of a request. They depend on the endpoint, because Cruise Control refuses unknown
+// parameters.
 func (r Request) Query() url.Values {
 	q := url.Values{"dryrun": {strconv.FormatBool(!r.Execute)}}
-	set(q, "reason", r.Reason)
+	setIfNotZero(q, "reason", r.Reason)
 	switch r.Endpoint {
 	case RemoveDisks:
 		var dirs []string
@@ -153,53 +159,53 @@ func (r Request) Query() url.Values {
 				dirs = append(dirs, fmt.Sprintf("%d-%s", id, dir))
 			}
 		}
-		set(q, "brokerid_and_logdirs", words.Join(dirs, ","))
+		setIfNotZero(q, "brokerid_and_logdirs", words.Join(dirs, ","))
 		return q
 	case TopicConfiguration:
-		set(q, "skip_rack_awareness_check", !r.RackAware)
+		setIfNotZero(q, "skip_rack_awareness_check", !r.RackAware)
 		return q
 	case Rebalance:
-		set(q, "ignore_proposal_cache", len(r.Goals) == 0) // not allowed with goals, which bypass the cache anyway
-		set(q, "verbose", r.Verbose)
-		set(q, "rebalance_disk", r.RebalanceDisk)
-		set(q, "concurrent_intra_broker_partition_movements", r.MovesWithinBroker)
+		setIfNotZero(q, "ignore_proposal_cache", len(r.Goals) == 0) // not allowed with goals, which bypass the cache anyway
+		setIfNotZero(q, "verbose", r.Verbose)
+		setIfNotZero(q, "rebalance_disk", r.RebalanceDisk)
+		setIfNotZero(q, "concurrent_intra_broker_partition_movements", r.MovesWithinBroker)
 	default:
-		set(q, "brokerid", words.Join(r.Brokers, ","))
+		setIfNotZero(q, "brokerid", words.Join(r.Brokers, ","))
 	}
 	if r.Endpoint != AddBroker {
-		set(q, "destination_broker_ids", words.Join(r.Destinations, ","))
+		setIfNotZero(q, "destination_broker_ids", words.Join(r.Destinations, ","))
 	}
 	// By default, Cruise Control puts no replicas on a recently removed broker, which would then stay empty after its
 	// scale-down was reverted.
 	q.Set("exclude_recently_removed_brokers", "false")
-	set(q, "goals", words.Join(r.Goals, ","))
-	set(q, "skip_hard_goal_check", r.SkipHardGoalCheck)
-	set(q, "excluded_topics", r.ExcludedTopics)
-	set(q, "replica_movement_strategies", words.Join(r.Strategies, ","))
-	set(q, "replication_throttle", r.Throttle)
-	set(q, "concurrent_partition_movements_per_broker", r.MovesPerBroker)
-	set(q, "concurrent_leader_movements", r.LeaderMoves)
+	setIfNotZero(q, "goals", words.Join(r.Goals, ","))
+	setIfNotZero(q, "skip_hard_goal_check", r.SkipHardGoalCheck)
+	setIfNotZero(q, "excluded_topics", r.ExcludedTopics)
+	setIfNotZero(q, "replica_movement_strategies", words.Join(r.Strategies, ","))
+	setIfNotZero(q, "replication_throttle", r.Throttle)
+	setIfNotZero(q, "concurrent_partition_movements_per_broker", r.MovesPerBroker)
+	setIfNotZero(q, "concurrent_leader_movements", r.LeaderMoves)
 	return q
 }
 
-// body returns the JSON body of a TopicConfiguration request, which has a regular expression for each replication factor.
-// Topic names are escaped, because the pattern "a.b" would also match the topic "a-b", which may belong to somebody else.
+// body returns the JSON body of a TopicConfiguration request, or nil for other endpoints. The body maps each replication
+// factor to a regular expression that matches its topics. Topic names are escaped, because the pattern "a.b" would also match
+// the topic "a-b", which may belong to somebody else.
 func (r Request) body() ([]byte, error) {
 	if r.Endpoint != TopicConfiguration {
 		return nil, nil
 	}
-	names, patterns := map[int16][]string{}, map[int16]string{}
+	topicsByFactor, patterns := map[int16][]string{}, map[int16]string{}
 	for _, topic := range slices.Sorted(maps.Keys(r.Factors)) {
-		names[r.Factors[topic]] = append(names[r.Factors[topic]], regexp.QuoteMeta(topic))
+		topicsByFactor[r.Factors[topic]] = append(topicsByFactor[r.Factors[topic]], regexp.QuoteMeta(topic))
 	}
-	for factor, list := range names {
+	for factor, list := range topicsByFactor {
 		patterns[factor] = strings.Join(list, "|")
 	}
 	return json.Marshal(map[string]any{"replication_factor": map[string]any{"topic_by_replication_factor": patterns}})
 }
 
-// set adds a parameter unless it is zero.
-func set[T comparable](q url.Values, name string, value T) {
+func setIfNotZero[T comparable](q url.Values, name string, value T) {
 	var zero T
 	if value != zero {
 		q.Set(name, fmt.Sprint(value))

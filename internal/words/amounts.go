@@ -16,10 +16,10 @@ func Number(n int64) string {
 	return digits
 }
 
-// LargeCount is like Count, but with thousands separators: "1,200 records".
+// LargeCount returns a number with thousands separators, followed by its noun: "1 record", or "1,200 records".
 func LargeCount(n int64, noun string) string {
-	_, counted, _ := strings.Cut(Count(n, noun), " ")
-	return Number(n) + " " + counted
+	_, inflectedNoun, _ := strings.Cut(Count(n, noun), " ")
+	return Number(n) + " " + inflectedNoun
 }
 
 type unit struct {
@@ -63,7 +63,8 @@ func ExactSize(bytes int64) string {
 	return LargeCount(bytes, "byte")
 }
 
-// SizeRoundedUp is like Size, but rounds up, so that the result can be used as an upper bound.
+// SizeRoundedUp formats a number of bytes with three significant digits, like Size, but rounds up, so that the result can be
+// used as an upper bound: 1,000,001 bytes become "1.01 MB".
 func SizeRoundedUp(bytes int64) string {
 	step := int64(1)
 	for bytes/step >= 1000 {

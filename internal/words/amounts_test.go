@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-func TestCountsDurationsAndByteSizesAreFormattedExactlyOrRoundedConservatively(t *testing.T) {
+func TestNumbersDurationsAndSizesAreFormattedWithSeparatorsAndUnits(t *testing.T) {
 	t.Parallel()
 	for want, got := range map[string]string{
 		"-100,000":                              words.Number(-100_000),

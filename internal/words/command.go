@@ -34,18 +34,18 @@ func Kubectl(verb, kind string, names []string, namespace string, args ...string
 	return Command(append(line, args...)...)
 }
 
-// plainWord matches the words that need no quotes in sh, bash and zsh. zsh expands a leading equals sign, so that is excluded.
-var plainWord = regexp.MustCompile(`^[\w./:,@+-][\w./:,@+=%-]*$`)
+// shellSafeWord matches the words that need no quotes in sh, bash and zsh. A word must not begin with "=", which zsh expands.
+var shellSafeWord = regexp.MustCompile(`^[\w./:,@+-][\w./:,@+=%-]*$`)
 
 func quoteForShell(word string) string {
 	switch {
-	case plainWord.MatchString(word):
+	case shellSafeWord.MatchString(word):
 		return word
 	case Line(word) == word:
 		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 	}
-	// Use $'...' quoting, so that control characters are printed as escapes. Quotes inside the word are escaped in octal too, so
-	// the word stays one argument even in a shell that does not support this syntax.
+	// The word has characters that are unsafe to print, so use $'...' quoting, which allows octal escapes. Quotes inside the
+	// word are escaped too, so that the word stays one argument even in a shell that does not support $'...'.
 	var out strings.Builder
 	for _, b := range []byte(word) {
 		if b < ' ' || b > '~' || strings.IndexByte(`'\#`, b) >= 0 {

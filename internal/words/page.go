@@ -6,25 +6,25 @@ import (
 	"unicode/utf8"
 )
 
-// Wrap escapes unprintable characters in text (see Line), and wraps the text at word boundaries. first is the prefix of the
-// first line, and others the prefix of the remaining lines.
-func Wrap(first, others, text string, width int) string {
+// Wrap escapes unprintable characters in text (see Line), and wraps the text at word boundaries. The first line begins with
+// firstPrefix, and every other line with laterPrefix.
+func Wrap(firstPrefix, laterPrefix, text string, width int) string {
 	fields := strings.Fields(text)
 	for i := range fields {
-		fields[i] = Line(fields[i]) // per word: Line escapes a leading "::", and any word may start a line
+		fields[i] = Line(fields[i]) // any word may start a line, where GitHub Actions reads "::" as a command
 	}
-	return strings.Join(fill(first, others, fields, width), "\n") + "\n"
+	return strings.Join(wrapFields(firstPrefix, laterPrefix, fields, width), "\n") + "\n"
 }
 
-func fill(first, others string, fields []string, width int) (lines []string) {
-	line := first
+func wrapFields(firstPrefix, laterPrefix string, fields []string, width int) (lines []string) {
+	line := firstPrefix
 	for i, field := range fields {
 		switch {
 		case i == 0:
 			line += field
 		case utf8.RuneCountInString(line)+1+utf8.RuneCountInString(field) > width:
 			lines = append(lines, line)
-			line = others + field
+			line = laterPrefix + field
 		default:
 			line += " " + field
 		}
@@ -38,8 +38,8 @@ const PageWidth = 80
 // Page builds a text report for a terminal.
 type Page struct{ strings.Builder }
 
-// Paragraph escapes and wraps text, and splits words that are longer than a line. Further lines are indented as far as
-// the prefix of the first.
+// Paragraph writes text after a prefix, escaped and wrapped to PageWidth. The lines after the first are indented by the
+// length of the prefix. Words that are longer than a line are split.
 func (p *Page) Paragraph(prefix, text string) {
 	var pieces []string
 	for word := range strings.FieldsSeq(text) {
@@ -57,5 +57,5 @@ func (p *Page) Command(indent string, args ...string) {
 	for i, arg := range args {
 		quoted[i] = quoteForShell(arg)
 	}
-	p.WriteString(strings.Join(fill(indent, indent+"  ", quoted, PageWidth-len(continuation)), continuation+"\n") + "\n")
+	p.WriteString(strings.Join(wrapFields(indent, indent+"  ", quoted, PageWidth-len(continuation)), continuation+"\n") + "\n")
 }

@@ -47,8 +47,8 @@ func Line(s string) string {
 // FileError returns an error of the form "PATH: cause", without the name of the system call that Go adds. prefix, such as
 // "--execute=", is written before the path.
 func FileError(prefix, path string, err error) error {
-	if system, ok := err.(*fs.PathError); ok { //nolint:errorlint // what wraps it says more, and stays
-		err = system.Err
+	if pathErr, ok := err.(*fs.PathError); ok { //nolint:errorlint // a wrapped PathError has added context, which must be kept
+		err = pathErr.Err
 	}
 	return fmt.Errorf("%s%s: %w", prefix, Printable(path), err)
 }
@@ -66,9 +66,9 @@ func WriteJSON(w io.Writer, value any, indent string) error {
 	return err
 }
 
-// EscapeJSON escapes the unprintable characters that encoding/json writes as they are, such as DEL, U+009B and
-// U+202E. It also escapes "##[", which GitHub Actions takes for a command anywhere in a
-// line. Both can only be inside strings, so the JSON decodes to the same values.
+// EscapeJSON makes encoded JSON safe to print. It escapes the unprintable characters that encoding/json leaves unescaped,
+// such as DEL, U+009B and U+202E. It also escapes "##[", which GitHub Actions reads as a command anywhere in a line. All of
+// these can occur only inside JSON strings, so the result decodes to the same values.
 func EscapeJSON(encoded []byte) []byte {
 	encoded = bytes.ReplaceAll(encoded, []byte("##["), []byte(`#\u0023[`))
 	needsEscape := func(r rune) bool { return r > '~' && isUnprintable(r) }

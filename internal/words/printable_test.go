@@ -26,7 +26,7 @@ func TestEscapedJSONIsPrintableAndDecodesToTheSameString(t *testing.T) {
 	}
 }
 
-func TestLineEscapesTerminalSequencesAndGitHubActionsCommands(t *testing.T) {
+func TestTerminalSequencesAndGitHubActionsCommandsAreEscapedInOutput(t *testing.T) {
 	for line, want := range map[string]string{
 		"[::1]:9092 é":   "[::1]:9092 é",
 		"a\x1b[2J\nb":    `a\x1b[2J\nb`,

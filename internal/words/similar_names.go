@@ -11,44 +11,46 @@ import (
 // maxComparedLength is the length in bytes above which a mistyped name is not compared with other names, to bound the work.
 const maxComparedLength = 100
 
-// Suggestions returns the names that a user may have meant by an unknown name. These are the names with the nearest spelling.
-// If no spelling is near, they are the names that match in part, as "bootstrap-server" does for "server".
-func Suggestions(written string, names []string) []string {
-	if nearest := nearestSpellings(written, names); len(nearest) > 0 {
+// Suggestions returns the names that a user may have meant by input, which is not a known name. Normally these are the names
+// with the nearest spelling. If no spelling is near, it returns the partial matches:
+//   - names with a word that begins with input, such as "bootstrap-server" for "server";
+//   - names that input begins with, such as "topic" for "topic-name".
+func Suggestions(input string, names []string) []string {
+	if nearest := nearestSpellings(input, names); len(nearest) > 0 {
 		return nearest
 	}
-	const shortestPart = 3
-	written = strings.ToLower(written)
+	const minPartialMatchLength = 3
+	input = strings.ToLower(input)
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		beginsAWord := strings.Contains("-"+name, "-"+written)
-		return len(written) < shortestPart || !beginsAWord && !strings.HasPrefix(written, name)
+		beginsAWord := strings.Contains("-"+name, "-"+input)
+		return len(input) < minPartialMatchLength || !beginsAWord && !strings.HasPrefix(input, name)
 	})
 }
 
 // Nearest returns the name whose spelling is nearest to a mistyped name, or the first of several that are equally near. It
 // returns false if no name is near.
-func Nearest(written string, names []string) (string, bool) {
-	if nearest := nearestSpellings(written, names); len(nearest) > 0 {
+func Nearest(input string, names []string) (string, bool) {
+	if nearest := nearestSpellings(input, names); len(nearest) > 0 {
 		return nearest[0], true
 	}
 	return "", false
 }
 
-// nearestSpellings returns the names that the fewest edits turn into written, ignoring case. It allows one edit for every four
-// letters, but at least one edit and at most three. Two swapped letters count as a single edit.
-func nearestSpellings(written string, names []string) (nearest []string) {
-	if len(written) > maxComparedLength {
+// nearestSpellings returns the names with the smallest edit distance to input, ignoring case. It allows one edit for every
+// four letters of input, but at least one edit and at most three. Two swapped letters count as a single edit.
+func nearestSpellings(input string, names []string) (nearest []string) {
+	if len(input) > maxComparedLength {
 		return nil
 	}
-	written = strings.ToLower(written)
-	fewestEdits := min(3, max(1, len(written)/4))
+	input = strings.ToLower(input)
+	fewestEdits := min(3, max(1, len(input)/4))
 	for _, name := range names {
-		if max(len(name)-len(written), len(written)-len(name)) > fewestEdits {
+		if max(len(name)-len(input), len(input)-len(name)) > fewestEdits {
 			continue
 		}
 		edits := 1
-		if typoKind(written, name) != missingExtraOrSwappedLetter {
-			edits = levenshtein.ComputeDistance(written, strings.ToLower(name))
+		if typoKind(input, name) != missingExtraOrSwappedLetter {
+			edits = levenshtein.ComputeDistance(input, strings.ToLower(name))
 		}
 		switch {
 		case edits < fewestEdits:
@@ -60,16 +62,16 @@ func nearestSpellings(written string, names []string) (nearest []string) {
 	return nearest
 }
 
-// Similar returns the names that are at most one typo away from written. They are quoted, and the most likely name comes first.
-// It is stricter than Nearest, so callers can use it to decide whether a name is a typo at all.
-func Similar(written string, names []string) []string {
+// Similar returns the names that are at most one typo away from input. They are quoted, and the most likely name comes first.
+// Similar is stricter than Nearest, so callers can use it to decide whether input is a typo at all.
+func Similar(input string, names []string) []string {
 	var similar []string
 	for _, name := range names {
-		if typoKind(written, name) != different {
+		if typoKind(input, name) != notATypo {
 			similar = append(similar, name)
 		}
 	}
-	slices.SortStableFunc(similar, func(a, b string) int { return cmp.Compare(typoKind(written, a), typoKind(written, b)) })
+	slices.SortStableFunc(similar, func(a, b string) int { return cmp.Compare(typoKind(input, a), typoKind(input, b)) })
 	for i := range similar {
 		similar[i] = Quote(similar[i])
 	}
@@ -78,33 +80,35 @@ func Similar(written string, names []string) []string {
 
 // The kinds of typo, ordered from the most likely to the least likely.
 const (
-	otherCase = iota
+	onlyCaseDiffers = iota
 	missingExtraOrSwappedLetter
 	replacedLetter
-	different
+	notATypo
 )
 
-// typoKind returns the kind of typo that turns name into written, or different if no single typo does.
-func typoKind(written, name string) int {
-	written, name = strings.ToLower(written), strings.ToLower(name)
-	begin, a, b := difference(written, name)
+// typoKind returns the kind of typo that turns name into input, or notATypo if no single typo does. A replaced character
+// counts as a typo only if it replaces a separator, or is in a segment of more than four characters. In a shorter segment it
+// probably makes another name: cluster-b is not a typo for cluster-a.
+func typoKind(input, name string) int {
+	input, name = strings.ToLower(input), strings.ToLower(name)
+	diffIndex, inputDiff, nameDiff := trimCommonEnds(input, name)
 	switch {
-	case a == "" && b == "":
-		return otherCase
-	case len(a)+len(b) == 1, len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]:
+	case inputDiff == "" && nameDiff == "":
+		return onlyCaseDiffers
+	case len(inputDiff)+len(nameDiff) == 1,
+		len(inputDiff) == 2 && len(nameDiff) == 2 && inputDiff[0] == nameDiff[1] && inputDiff[1] == nameDiff[0]:
 		return missingExtraOrSwappedLetter
-	case len(a) == 1 && len(b) == 1 && (strings.Contains(separators, b) || len(partAt(name, begin)) > 4):
+	case len(inputDiff) == 1 && len(nameDiff) == 1 && (strings.Contains(separators, nameDiff) || len(segmentAt(name, diffIndex)) > 4):
 		return replacedLetter
 	}
-	return different
+	return notATypo
 }
 
-// separators are the characters that separate the parts of a name.
+// separators are the characters that separate the segments of a name.
 const separators = "-."
 
-// partAt returns the part of a name, between separators, that contains the byte at index. typoKind uses it because replacing a
-// letter in a short part makes a different word: cluster-b is not a typo for cluster-a.
-func partAt(name string, index int) string {
+// segmentAt returns the segment of a name that contains the byte at index: segmentAt("my-topic", 4) is "topic".
+func segmentAt(name string, index int) string {
 	begin := strings.LastIndexAny(name[:index], separators) + 1
 	if length := strings.IndexAny(name[begin:], separators); length >= 0 {
 		return name[begin : begin+length]
@@ -112,15 +116,15 @@ func partAt(name string, index int) string {
 	return name[begin:]
 }
 
-// difference removes the common prefix and suffix of two strings. It returns the length of the prefix, and the rest of each
+// trimCommonEnds removes the common prefix and suffix of two strings. It returns the length of the prefix, and the rest of each
 // string.
-func difference(a, b string) (begin int, restOfA, restOfB string) {
+func trimCommonEnds(a, b string) (prefixLength int, restOfA, restOfB string) {
 	for a != "" && b != "" && a[0] == b[0] {
 		a, b = a[1:], b[1:]
-		begin++
+		prefixLength++
 	}
 	for a != "" && b != "" && a[len(a)-1] == b[len(b)-1] {
 		a, b = a[:len(a)-1], b[:len(b)-1]
 	}
-	return begin, a, b
+	return prefixLength, a, b
 }

@@ -1,5 +1,5 @@
-// Package words formats the common parts of messages: numbers with their nouns, sizes, lists and shortened strings. It imports
-// only the standard library, so that every package can use it.
+// Package words formats the common parts of messages: numbers with their nouns, sizes, lists and shortened strings. It
+// imports no other package of Sluice, so that every package can use it.
 package words
 
 import (
@@ -87,7 +87,7 @@ func AtMost(texts []string, limit int) []string {
 	return append(texts[:limit:limit], "and "+strconv.Itoa(len(texts)-limit)+" more")
 }
 
-// Named returns a noun followed by a List: "topic a", or "topics a, b and 3 more".
+// Named returns a noun, in the plural if needed, followed by a List of the items: "topic a", or "topics a, b and 3 more".
 func Named[T any](noun string, items []T, limit int) string {
 	return plural(len(items), noun) + " " + List(items, limit)
 }
@@ -98,11 +98,11 @@ func Brokers(ids []int32, limit int) string {
 }
 
 // OneOf joins alternatives: "a, b or c".
-func OneOf(all []string) string {
-	if len(all) == 1 {
-		return all[0]
+func OneOf(alternatives []string) string {
+	if len(alternatives) == 1 {
+		return alternatives[0]
 	}
-	return strings.Join(all[:len(all)-1], ", ") + " or " + all[len(all)-1]
+	return strings.Join(alternatives[:len(alternatives)-1], ", ") + " or " + alternatives[len(alternatives)-1]
 }
 
 // Count returns a number with its noun: "1 broker", or "3 brokers".

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-func TestCountsListsAndShortenedStringsAreFormattedAsDocumented(t *testing.T) {
+func TestCountsListsAndLongStringsAreFormattedCompactlyForMessages(t *testing.T) {
 	for name, c := range map[string]struct{ got, want string }{
 		"none is plural":             {words.Count(0, "broker"), "0 brokers"},
 		"one is singular":            {words.Count(int64(1), "broker"), "1 broker"},
@@ -33,7 +33,7 @@ func TestCountsListsAndShortenedStringsAreFormattedAsDocumented(t *testing.T) {
 	}
 }
 
-func TestSuggestionsPreferANearSpellingToAPartialMatch(t *testing.T) {
+func TestSuggestionsForAMistypedNamePreferSimilarSpellingsToPartialMatches(t *testing.T) {
 	t.Parallel()
 	names := []string{"bootstrap-server", "output", "remove-brokers", "remove-disks", "timeout"}
 	for written, want := range map[string]string{

@@ -1,12 +1,14 @@
-// Package brokerhosts finds the pods of a Kafka resource by the host names that its Services and brokers report. Users who can
-// create a Kafka control what its status, its Services and its brokers say. They must not be able to direct the operator, which
-// may have more access than they do, to another cluster. So only the Kafka's own pods are returned, and DNS is not used.
+// Package brokerhosts resolves the host names of a Kafka cluster to the IP addresses of its pods, without DNS.
+//
+// Users who can create a Kafka resource control the addresses that its status, its Services and its brokers report. They must
+// not be able to point the operator at another cluster, because the operator may have more access than they do. So a host
+// name resolves only to the Kafka's own pods.
 //
 // In a cluster that Sluice runs, the nodes may use TLS among themselves. The operator then connects to them with its own
-// certificate for that cluster, and accepts only certificates from the cluster's CA. The spec of a node's pod says whether the
-// node uses TLS. The pod is read from the API server for each connection, so neither an outdated cache nor an attacker on the
-// network can make the operator connect without TLS. Users who may create or change pods in the namespace could, but they gain
-// nothing by it: their pods can already mount the certificates of the nodes, and act as a node.
+// certificate for that cluster, and accepts only certificates from the cluster's CA. The spec of a node's pod says whether
+// the node uses TLS. The pod is read from the API server for each connection, so neither an outdated cache nor an attacker on
+// the network can make the operator connect without TLS. Users who may create or change pods in the namespace could turn TLS
+// off, but they would gain nothing: their pods can already mount the certificates of the nodes, and act as a node.
 package brokerhosts
 
 import (
@@ -39,9 +41,9 @@ import (
 // ErrNoPod means that a host belongs to the Kafka, but that no pod is running there at the moment.
 var ErrNoPod = errors.New("no pod runs there")
 
-// Servers returns the addresses at which the operator connects to the nodes of a Kafka that Sluice runs: the internal
-// listeners of the pods that have an IP address, sorted. The addresses stay the same while a cluster is migrated to TLS,
-// although its nodes use temporary ports then. Lookup maps each port to the port that the node has open at that time.
+// Servers returns the sorted addresses at which the operator connects to the brokers and controllers of a Kafka that Sluice
+// runs. Pods without an IP address are left out. The addresses always have the usual ports of the internal listeners. While a
+// cluster is migrated to TLS, its nodes use temporary ports, and Hosts.Lookup substitutes the port that is open.
 func Servers(kafka types.NamespacedName, pods iter.Seq[*corev1.Pod]) (brokers, controllers []string) {
 	for pod := range pods {
 		if pod.Status.PodIP == "" {
@@ -62,37 +64,38 @@ func Servers(kafka types.NamespacedName, pods iter.Seq[*corev1.Pod]) (brokers, c
 
 // Hosts resolves host names to the pods of one Kafka. It implements transport.Hosts.
 type Hosts struct {
-	live         client.Reader
-	kafka        types.NamespacedName
-	turn         atomic.Uint32
-	certificates certificates
+	apiReader         client.Reader
+	kafka             types.NamespacedName
+	roundRobinCounter atomic.Uint32
+	certificates      certificateCache
 }
 
 var _ transport.Hosts = (*Hosts)(nil)
 
-// Of returns the hosts of a Kafka. The reader should ask the API server: a cache may be outdated,
-// and the address may belong to the pod of another cluster by now.
-func Of(live client.Reader, kafka types.NamespacedName) *Hosts {
-	return &Hosts{live: live, kafka: kafka, certificates: certificates{live: live, kafka: kafka, now: time.Now}}
+// Of returns the resolver for the host names of a Kafka. apiReader should read from the API server: in an outdated cache, a
+// pod may have an IP address that has since passed to a pod of another cluster.
+func Of(apiReader client.Reader, kafka types.NamespacedName) *Hosts {
+	return &Hosts{apiReader: apiReader, kafka: kafka, certificates: certificateCache{apiReader: apiReader, kafka: kafka, now: time.Now}}
 }
 
-// Check implements transport.Hosts. A DNS name is checked by its form alone. Only an IP address requires reading the pods.
+// Check implements transport.Hosts. It returns an error if the host does not belong to the Kafka. A DNS name is checked by
+// its form alone. Only an IP address requires reading the pods.
 func (h *Hosts) Check(ctx context.Context, host string) error {
-	want, err := h.parse(host)
-	if err != nil || want.ip == "" {
+	selector, err := h.parseHost(host)
+	if err != nil || selector.ip == "" {
 		return err
 	}
-	_, err = h.pods(ctx, want)
+	_, err = h.listMatchingPods(ctx, selector)
 	return err
 }
 
-// Lookup implements transport.Hosts.
+// Lookup implements transport.Hosts. It returns the IP address, port and TLS settings of a pod that the host refers to.
 func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, error) {
-	want, err := h.parse(host)
+	selector, err := h.parseHost(host)
 	if err != nil {
 		return transport.Host{}, err
 	}
-	pods, err := h.pods(ctx, want)
+	pods, err := h.listMatchingPods(ctx, selector)
 	if err != nil {
 		return transport.Host{}, err
 	}
@@ -100,26 +103,29 @@ func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, 
 		return transport.Host{}, fmt.Errorf("%w: the Kafka %s has no running pod of that name with its own IP address", ErrNoPod, h.kafka)
 	}
 	// Rotate through the pods, as a Service does, because the previous pod may have failed.
-	pod := &pods[int(h.turn.Add(1))%len(pods)]
-	port, encrypted := portOf(port, brokerconfig.EncryptionOf(pod))
+	pod := &pods[int(h.roundRobinCounter.Add(1))%len(pods)]
+	port, encrypted := portAtTLSStage(port, brokerconfig.EncryptionOf(pod))
 	found := transport.Host{IP: pod.Status.PodIP, Port: port}
 	if encrypted {
-		found.TLS, err = h.certificates.current(ctx)
+		found.TLS, err = h.certificates.currentTLSSettings(ctx)
 	}
 	return found, err
 }
 
-// target is the pod that a host refers to, by name or IP address. The zero value means any broker.
-type target struct {
+// podSelector selects the pod that a host refers to, by name or IP address. The zero value selects any broker.
+type podSelector struct {
 	pod, ip string
 }
 
-// parse recognizes an IP address, or a DNS name that Strimzi and Sluice give to pods and to the Services of internal listeners.
-// These Services use the same ports as the pods (getServicePorts and getHeadlessServicePorts of Strimzi's KafkaCluster). A name
-// may end in the cluster domain.
-func (h *Hosts) parse(host string) (target, error) {
+// parseHost accepts an IP address, or one of the DNS names that Strimzi and Sluice use for internal listeners:
+//   - POD.HEADLESS-SERVICE.NAMESPACE.svc selects one pod.
+//   - HEADLESS-SERVICE.NAMESPACE.svc and BOOTSTRAP-SERVICE.NAMESPACE.svc select any broker.
+//
+// A name may end in the cluster domain. The port needs no translation, because these Services use the same ports as the pods
+// (getServicePorts and getHeadlessServicePorts of Strimzi's KafkaCluster).
+func (h *Hosts) parseHost(host string) (podSelector, error) {
 	if ip, err := netip.ParseAddr(host); err == nil {
-		return target{ip: ip.String()}, nil
+		return podSelector{ip: ip.String()}, nil
 	}
 	headless := brokerconfig.HeadlessService(h.kafka.Name)
 	labels := strings.Split(strings.TrimSuffix(host, "."), ".")
@@ -129,56 +135,56 @@ func (h *Hosts) parse(host string) (target, error) {
 	}
 	if len(labels) < 3 || labels[1] != h.kafka.Namespace || labels[2] != "svc" ||
 		labels[0] != headless && (pod != "" || labels[0] != brokerpod.BootstrapServiceName(h.kafka.Name)) {
-		return target{}, h.foreign()
+		return podSelector{}, h.foreignAddressError()
 	}
-	return target{pod: pod}, nil
+	return podSelector{pod: pod}, nil
 }
 
-func (h *Hosts) foreign() error {
+func (h *Hosts) foreignAddressError() error {
 	return fmt.Errorf("%w: the operator connects only to the pods of the Kafka %s", kafka.ErrForeignAddress, h.kafka)
 }
 
-// pods returns the pods that a host refers to, sorted by name. For an IP address that none of the Kafka's pods has, it returns
-// kafka.ErrForeignAddress.
-func (h *Hosts) pods(ctx context.Context, want target) ([]corev1.Pod, error) {
+// listMatchingPods returns the pods that a host refers to, sorted by name. For an IP address that none of the Kafka's pods
+// has, it returns kafka.ErrForeignAddress.
+func (h *Hosts) listMatchingPods(ctx context.Context, selector podSelector) ([]corev1.Pod, error) {
 	opts := []client.ListOption{
 		client.InNamespace(h.kafka.Namespace),
 		client.MatchingLabels{apiv1.LabelCluster: h.kafka.Name, apiv1.LabelComponentType: apiv1.ComponentKafka},
 	}
 	switch {
-	case want.pod != "":
-		opts = append(opts, client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", want.pod)})
-	case want.ip != "":
-		opts = append(opts, client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("status.podIP", want.ip)})
+	case selector.pod != "":
+		opts = append(opts, client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", selector.pod)})
+	case selector.ip != "":
+		opts = append(opts, client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("status.podIP", selector.ip)})
 	}
 	var list corev1.PodList
-	if err := h.live.List(ctx, &list, opts...); err != nil {
+	if err := h.apiReader.List(ctx, &list, opts...); err != nil {
 		return nil, fmt.Errorf("listing the pods of Kafka %s: %w", h.kafka, err)
 	}
-	pods := slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return !reachable(&p) })
-	if want.ip != "" && len(pods) == 0 {
-		return nil, h.foreign()
+	pods := slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return !isReachable(&p) })
+	if selector.ip != "" && len(pods) == 0 {
+		return nil, h.foreignAddressError()
 	}
-	if want == (target{}) {
-		pods = anyBroker(pods)
+	if selector == (podSelector{}) {
+		pods = preferReadyBrokers(pods)
 	}
 	slices.SortFunc(pods, func(a, b corev1.Pod) int { return cmp.Compare(a.Name, b.Name) })
 	return pods, nil
 }
 
-// reachable reports whether a pod is running with an IP address of its own. A terminating pod releases its address before the
+// isReachable reports whether a pod is running with an IP address of its own. A terminating pod releases its address before the
 // pod is deleted, and a pod on the host network shares the address of its node.
-func reachable(p *corev1.Pod) bool {
+func isReachable(p *corev1.Pod) bool {
 	return p.Status.PodIP != "" && p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil && !p.Spec.HostNetwork
 }
 
-// anyBroker returns the ready broker pods, or all broker pods if none is ready.
-func anyBroker(pods []corev1.Pod) []corev1.Pod {
+// preferReadyBrokers returns the ready broker pods, or all broker pods if none is ready.
+func preferReadyBrokers(pods []corev1.Pod) []corev1.Pod {
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return p.Labels[apiv1.LabelBrokerRole] == "false" })
-	if slices.ContainsFunc(pods, ready) {
-		pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return !ready(p) })
+	if slices.ContainsFunc(pods, isReady) {
+		pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return !isReady(p) })
 	}
 	return pods
 }
 
-func ready(p corev1.Pod) bool { return conditions.PodReady(&p) }
+func isReady(p corev1.Pod) bool { return conditions.PodReady(&p) }

@@ -63,7 +63,7 @@ func (c testCluster) objects() []client.Object { return []client.Object{c.secret
 
 func TestLastValidCertificatesAreUsedUntilTheyExpire(t *testing.T) {
 	type change = func(*corev1.Secret, *corev1.ConfigMap)
-	large := strings.Repeat("#", maxCertificates)
+	large := strings.Repeat("#", maxCertificateBytes)
 	for name, test := range map[string]struct {
 		change change
 		says   []string
@@ -86,34 +86,34 @@ func TestLastValidCertificatesAreUsedUntilTheyExpire(t *testing.T) {
 			secret, trust := cluster.secret(), cluster.trust()
 			c, now := &hostsOf(secret, trust).certificates, time.Now()
 			c.now = func() time.Time { return now }
-			first, err := c.current(t.Context())
+			first, err := c.currentTLSSettings(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
 			changedSecret, changedTrust := secret.DeepCopy(), trust.DeepCopy()
 			test.change(changedSecret, changedTrust)
-			c.live = hostsOf(changedSecret, changedTrust).live
-			if kept, err := c.current(t.Context()); err != nil || kept != first {
+			c.apiReader = hostsOf(changedSecret, changedTrust).apiReader
+			if kept, err := c.currentTLSSettings(t.Context()); err != nil || kept != first {
 				t.Errorf("got %v, want the certificates from before", err)
 			}
 			now = now.Add(25 * time.Hour) // longer than the CA is valid
-			_, err = c.current(t.Context())
+			_, err = c.currentTLSSettings(t.Context())
 			for _, part := range test.says {
 				if err == nil || !strings.Contains(err.Error(), part) {
 					t.Errorf("%v\ndoes not say %q", err, part)
 				}
 			}
-			c.live = hostsOf(cluster.secret(), trust).live
-			if renewed, err := c.current(t.Context()); err != nil || renewed == first {
+			c.apiReader = hostsOf(cluster.secret(), trust).apiReader
+			if renewed, err := c.currentTLSSettings(t.Context()); err != nil || renewed == first {
 				t.Errorf("got %v, want the renewed certificate", err)
 			}
 		})
 	}
 }
 
-func TestErrorForAForbiddenCertificateSecretNamesTheHelmValueThatGrantsAccess(t *testing.T) {
+func TestErrorSuggestsAHelmValueIfReadingTheCertificateIsForbidden(t *testing.T) {
 	h := hostsOf(newTestCluster(t, "k").objects()...)
-	h.certificates.live = interceptor.NewClient(h.live.(client.WithWatch), interceptor.Funcs{
+	h.certificates.apiReader = interceptor.NewClient(h.apiReader.(client.WithWatch), interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, k client.ObjectKey, o client.Object, opts ...client.GetOption) error {
 			if _, ok := o.(*corev1.Secret); ok {
 				return apierrors.NewForbidden(corev1.Resource("secrets"), k.Name, errors.New("not allowed"))
@@ -121,7 +121,7 @@ func TestErrorForAForbiddenCertificateSecretNamesTheHelmValueThatGrantsAccess(t 
 			return c.Get(ctx, k, o, opts...)
 		},
 	})
-	if _, err := h.certificates.current(t.Context()); err == nil || !strings.Contains(err.Error(), "controllers") || strings.Contains(err.Error(), "cert-manager") {
+	if _, err := h.certificates.currentTLSSettings(t.Context()); err == nil || !strings.Contains(err.Error(), "controllers") || strings.Contains(err.Error(), "cert-manager") {
 		t.Errorf("got %v, want the chart's value that gives the permission", err)
 	}
 }
@@ -132,7 +132,7 @@ func TestCertificatesAreParsedAgainOnlyIfTheyChanged(t *testing.T) {
 	h := hostsOf(secret, trust)
 	read := func() *security.TLS {
 		t.Helper()
-		settings, err := h.certificates.current(t.Context())
+		settings, err := h.certificates.currentTLSSettings(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -143,12 +143,12 @@ func TestCertificatesAreParsedAgainOnlyIfTheyChanged(t *testing.T) {
 		t.Error("the same certificates are taken for new ones")
 	}
 	secret.Data = cluster.secret().Data
-	if err := h.live.(client.Client).Update(t.Context(), secret); err != nil {
+	if err := h.apiReader.(client.Client).Update(t.Context(), secret); err != nil {
 		t.Fatal(err)
 	}
 	second := read()
 	trust.Data[brokerconfig.FileClusterCA] += string(newTestCluster(t, "new").ca.CA())
-	if err := h.live.(client.Client).Update(t.Context(), trust); err != nil {
+	if err := h.apiReader.(client.Client).Update(t.Context(), trust); err != nil {
 		t.Fatal(err)
 	}
 	third := read()
@@ -159,7 +159,7 @@ func TestCertificatesAreParsedAgainOnlyIfTheyChanged(t *testing.T) {
 
 func TestTLSHandshakeFailsWithABrokerOfAnotherCluster(t *testing.T) {
 	own, other := newTestCluster(t, "k"), newTestCluster(t, "k")
-	settings, err := hostsOf(own.objects()...).certificates.current(t.Context())
+	settings, err := hostsOf(own.objects()...).certificates.currentTLSSettings(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,19 +23,19 @@ import (
 // CruiseControl returns the client of a Kafka's Cruise Control. The client looks up the pod behind the Service in the URL, and
 // connects directly to that pod, which must be in the Kafka's namespace. It does not use DNS or the Service's endpoints,
 // because a tenant could point those at any address.
-func CruiseControl(live client.Reader, kafka types.NamespacedName, at cruisecontrol.Location) *cruisecontrol.Client {
+func CruiseControl(apiReader client.Reader, kafka types.NamespacedName, location cruisecontrol.Location) *cruisecontrol.Client {
 	return &cruisecontrol.Client{
-		URL: at.URL,
+		URL: location.URL,
 		Credentials: func(ctx context.Context) (cruisecontrol.Credentials, error) {
-			return credentials(ctx, live, types.NamespacedName{Namespace: kafka.Namespace, Name: at.Secret})
+			return readCredentials(ctx, apiReader, types.NamespacedName{Namespace: kafka.Namespace, Name: location.Secret})
 		},
 		Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
-			service, err := apiv1.ParseCruiseControlURL(at.URL, kafka.Namespace)
+			service, err := apiv1.ParseCruiseControlURL(location.URL, kafka.Namespace)
 			if err != nil {
 				return nil, fmt.Errorf("the URL %w", err)
 			}
 			_, port, _ := net.SplitHostPort(address)
-			if address, err = backend(ctx, live, kafka, service, port); err != nil {
+			if address, err = resolveServiceToPodAddress(ctx, apiReader, kafka, service, port); err != nil {
 				return nil, err
 			}
 			return new(net.Dialer).DialContext(ctx, network, address)
@@ -43,56 +43,61 @@ func CruiseControl(live client.Reader, kafka types.NamespacedName, at cruisecont
 	}
 }
 
-func credentials(ctx context.Context, live client.Reader, name types.NamespacedName) (cruisecontrol.Credentials, error) {
+// readCredentials reads the CA, username and password for Cruise Control from a Secret. An empty name means no credentials.
+func readCredentials(ctx context.Context, apiReader client.Reader, name types.NamespacedName) (cruisecontrol.Credentials, error) {
 	if name.Name == "" {
 		return cruisecontrol.Credentials{}, nil
 	}
 	secret := &corev1.Secret{}
-	err := live.Get(ctx, name, secret)
+	err := apiReader.Get(ctx, name, secret)
 	if apierrors.IsForbidden(err) {
 		err = fmt.Errorf("the operator has no permission to get the Secret %s: add {namespace: %s, name: %s} to the chart's value topics.credentials.secrets",
 			name, name.Namespace, name.Name)
 	}
-	line := func(key string) string { return strings.TrimRight(string(secret.Data[key]), "\r\n") }
-	return cruisecontrol.Credentials{CA: secret.Data["ca.crt"], Username: line("username"), Password: line("password")}, err
+	trimmedValue := func(key string) string { return strings.TrimRight(string(secret.Data[key]), "\r\n") }
+	return cruisecontrol.Credentials{CA: secret.Data["ca.crt"], Username: trimmedValue("username"),
+		Password: trimmedValue("password")}, err
 }
 
-// backend returns the address of the pod behind the port of a Service.
-func backend(ctx context.Context, live client.Reader, kafka types.NamespacedName, name, port string) (string, error) {
+// resolveServiceToPodAddress returns the address of the pod behind the port of a Service.
+func resolveServiceToPodAddress(ctx context.Context, apiReader client.Reader, kafka types.NamespacedName, serviceName,
+	port string) (string, error) {
 	service := &corev1.Service{}
-	if err := live.Get(ctx, types.NamespacedName{Namespace: kafka.Namespace, Name: name}, service); err != nil {
+	if err := apiReader.Get(ctx, types.NamespacedName{Namespace: kafka.Namespace, Name: serviceName}, service); err != nil {
 		return "", err
 	}
 	i := slices.IndexFunc(service.Spec.Ports, func(p corev1.ServicePort) bool { return strconv.Itoa(int(p.Port)) == port })
 	if i < 0 || len(service.Spec.Selector) == 0 {
-		return "", fmt.Errorf("the Service %s must have a selector and the port %s", name, port)
+		return "", fmt.Errorf("the Service %s must have a selector and the port %s", serviceName, port)
 	}
 	var list corev1.PodList
-	if err := live.List(ctx, &list, client.InNamespace(kafka.Namespace), client.MatchingLabels(service.Spec.Selector)); err != nil {
+	if err := apiReader.List(ctx, &list, client.InNamespace(kafka.Namespace), client.MatchingLabels(service.Spec.Selector)); err != nil {
 		return "", err
 	}
-	pod, err := onlyPod(list.Items)
+	pod, err := singleCruiseControlPod(list.Items)
 	if err == nil {
-		err = checkOwner(ctx, live, kafka, cmp.Or(pod.Labels[apiv1.LabelCluster], service.Labels[apiv1.LabelCluster]))
+		err = checkBelongsToKafka(ctx, apiReader, kafka, cmp.Or(pod.Labels[apiv1.LabelCluster], service.Labels[apiv1.LabelCluster]))
 	}
 	if err != nil {
-		return "", fmt.Errorf("the Service %s %w", name, err)
+		return "", fmt.Errorf("the Service %s %w", serviceName, err)
 	}
-	return targetOf(pod, service.Spec.Ports[i].TargetPort)
+	return podAddress(pod, service.Spec.Ports[i].TargetPort)
 }
 
-// checkOwner returns an error if the Cruise Control may belong to another Kafka in the namespace. owner is the label
-// strimzi.io/cluster of its pod or Service, and may be empty. Without this check, a Cruise Control URL that was copied from
-// another Kafka's annotations could make Sluice change the topics of the wrong cluster.
-func checkOwner(ctx context.Context, live client.Reader, kafka types.NamespacedName, owner string) error {
-	if owner == kafka.Name {
+// checkBelongsToKafka returns an error if the Cruise Control may belong to another Kafka in the namespace. Without this
+// check, a URL that was copied from another Kafka's annotations could make Sluice change the topics of the wrong cluster.
+//
+// clusterLabel is the label strimzi.io/cluster of Cruise Control's pod or Service. It may be empty only if the namespace has
+// no second Kafka.
+func checkBelongsToKafka(ctx context.Context, apiReader client.Reader, kafka types.NamespacedName, clusterLabel string) error {
+	if clusterLabel == kafka.Name {
 		return nil
 	}
-	if owner != "" {
-		return fmt.Errorf("belongs to Kafka %s", owner)
+	if clusterLabel != "" {
+		return fmt.Errorf("belongs to Kafka %s", clusterLabel)
 	}
 	var kafkas apiv1.KafkaList
-	if err := live.List(ctx, &kafkas, client.InNamespace(kafka.Namespace), client.Limit(2)); err != nil {
+	if err := apiReader.List(ctx, &kafkas, client.InNamespace(kafka.Namespace), client.Limit(2)); err != nil {
 		return fmt.Errorf("cannot be checked: %w", err)
 	}
 	if len(kafkas.Items) > 1 {
@@ -101,22 +106,25 @@ func checkOwner(ctx context.Context, live client.Reader, kafka types.NamespacedN
 	return nil
 }
 
-// onlyPod returns the single pod of Cruise Control, and fails if several are ready. That happens during a rolling update, when
-// the new pod knows nothing of what the old pod is still executing.
-func onlyPod(pods []corev1.Pod) (*corev1.Pod, error) {
+// singleCruiseControlPod picks the pod to connect to. A lone pod only has to be running, but among several pods, exactly one
+// must be ready. A rolling update can leave two pods ready. That is an error, because the new pod does not know which
+// reassignments the old pod is still executing.
+func singleCruiseControlPod(pods []corev1.Pod) (*corev1.Pod, error) {
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool {
-		return p.Status.Phase != corev1.PodRunning || !ready(p) && len(pods) > 1
+		return p.Status.Phase != corev1.PodRunning || !isReady(p) && len(pods) > 1
 	})
 	switch {
 	case len(pods) > 1:
 		return nil, fmt.Errorf("has %d pods, but only one Cruise Control may move replicas", len(pods))
-	case len(pods) == 0 || !reachable(&pods[0]):
+	case len(pods) == 0 || !isReachable(&pods[0]):
 		return nil, errors.New("has no running pod with its own IP address")
 	}
 	return &pods[0], nil
 }
 
-func targetOf(pod *corev1.Pod, port intstr.IntOrString) (string, error) {
+// podAddress returns the IP address and port of a pod for a Service's targetPort, which is a number or a container port's
+// name.
+func podAddress(pod *corev1.Pod, port intstr.IntOrString) (string, error) {
 	if port.Type == intstr.Int {
 		return net.JoinHostPort(pod.Status.PodIP, port.String()), nil
 	}

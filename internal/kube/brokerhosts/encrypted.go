@@ -16,18 +16,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// portOf returns the port at which the operator reaches a node's control plane or replication listener, and reports whether
-// the connection uses mutual TLS. Any other port belongs to a user-defined listener, and is returned unchanged.
+// portAtTLSStage returns the port at which the operator reaches a node's control plane or replication listener, and reports
+// whether the connection uses mutual TLS. Any other port belongs to a user-defined listener, and is returned unchanged.
 //
-// The result depends on the node's stage in the migration from plaintext to TLS, which goes through temporary TLS ports:
-//   - Before the stage TemporaryUsed, it is the usual port without TLS. Nodes still authorize every client then.
-//   - At TemporaryUsed, it is the temporary port with TLS.
-//   - After TemporaryUsed, it is the usual port with TLS.
+// A cluster migrates from plaintext to TLS in stages, with a rolling restart for each stage. In the middle, at the stage
+// TemporaryUsed, the nodes start to talk to each other on temporary TLS ports. The result depends on the node's stage:
+//   - Before TemporaryUsed: the usual port without TLS. The operator needs no certificate, because ACLs are not enforced yet.
+//   - At TemporaryUsed: the temporary port with TLS.
+//   - After TemporaryUsed: the usual port with TLS.
 //
-// During a rolling restart, the other nodes may be one stage behind or ahead, and a broker reports only those brokers that
-// also have the listener on which it was asked (KRaftMetadataCache in Kafka). The temporary ports are therefore used only at
-// TemporaryUsed, where nodes in both adjacent stages have them open too.
-func portOf(port string, stage brokerconfig.Encryption) (actual string, encrypted bool) {
+// A broker's metadata lists only the brokers that also have the listener on which the request arrived (KRaftMetadataCache in
+// Kafka). During a rolling restart, the other brokers may be one stage behind or ahead. The operator therefore uses the
+// temporary ports only at TemporaryUsed, because they are also open in the stages just before and after it.
+func portAtTLSStage(port string, stage brokerconfig.Encryption) (actual string, encrypted bool) {
 	for usual, temporary := range map[int]int{
 		brokerconfig.ControlPlanePort: brokerconfig.TemporaryControlPlanePort,
 		brokerconfig.ReplicationPort:  brokerconfig.TemporaryReplicationPort,
@@ -44,11 +45,12 @@ func portOf(port string, stage brokerconfig.Encryption) (actual string, encrypte
 	return port, false
 }
 
-// Encrypted reports whether all brokers of a Kafka accept the operator's certificate, at the address that
-// Bootstrap returns. ErrNoPod means that there is no broker. The reader should ask the API server.
-func Encrypted(ctx context.Context, live client.Reader, kafka types.NamespacedName) (bool, error) {
+// Encrypted reports whether all brokers of a Kafka accept TLS connections with the operator's certificate, at the address
+// that Bootstrap returns. It returns ErrNoPod if the Kafka has no broker pod. apiReader should read from the API server, not
+// a cache.
+func Encrypted(ctx context.Context, apiReader client.Reader, kafka types.NamespacedName) (bool, error) {
 	var pods corev1.PodList
-	err := live.List(ctx, &pods, client.InNamespace(kafka.Namespace), client.MatchingLabels{
+	err := apiReader.List(ctx, &pods, client.InNamespace(kafka.Namespace), client.MatchingLabels{
 		apiv1.LabelCluster: kafka.Name, apiv1.LabelComponentType: apiv1.ComponentKafka, apiv1.LabelBrokerRole: "true",
 	})
 	if err != nil {

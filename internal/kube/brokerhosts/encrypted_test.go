@@ -22,7 +22,7 @@ func stage(e brokerconfig.Encryption) func(*corev1.Pod) {
 	}
 }
 
-func TestLookupReturnsABrokersCurrentPortAtEachStageOfTheMigrationToTLS(t *testing.T) {
+func TestHostLookupReturnsTheOpenPortThroughoutTheMigrationToTLS(t *testing.T) {
 	cluster := newTestCluster(t, "k")
 	h := hostsOf(append(cluster.objects(),
 		aPod("k-brokers-0", "10.0.0.10"), aPod("k-brokers-1", "10.0.0.11", stage(brokerconfig.TemporaryOpened)),
@@ -53,7 +53,7 @@ func TestLookupReturnsABrokersCurrentPortAtEachStageOfTheMigrationToTLS(t *testi
 }
 
 // A broker reports only brokers that have the listener through which it was asked.
-func TestNodesOneStageApartInTheMigrationToTLSShareTheOperatorsListener(t *testing.T) {
+func TestOperatorUsesAListenerThatAllNodesHaveDuringTheMigrationToTLS(t *testing.T) {
 	options := func(e brokerconfig.Encryption) map[string]string {
 		return brokerconfig.Render(brokerconfig.Input{
 			Kafka: &apiv1.Kafka{}, Pool: &apiv1.KafkaNodePool{Spec: apiv1.KafkaNodePoolSpec{Storage: &apiv1.Storage{}}},
@@ -62,7 +62,7 @@ func TestNodesOneStageApartInTheMigrationToTLSShareTheOperatorsListener(t *testi
 	}
 	for e := brokerconfig.Plain; e <= brokerconfig.Encrypted; e++ {
 		for _, of := range []int{brokerconfig.ControlPlanePort, brokerconfig.ReplicationPort} {
-			port, encrypted := portOf(strconv.Itoa(of), e)
+			port, encrypted := portAtTLSStage(strconv.Itoa(of), e)
 			number, _ := strconv.ParseInt(port, 10, 64)
 			name := brokerconfig.ListenerNames(options(e)["listeners"])[number]
 			protocol := map[bool]string{false: "PLAINTEXT", true: "SSL"}[encrypted]
@@ -90,7 +90,7 @@ func TestOperatorNeverUsesPlaintextAfterAPodIsReplacedByAnEncryptedPod(t *testin
 	if found, err := h.Lookup(t.Context(), host, "9091"); err != nil || found.TLS != nil {
 		t.Fatalf("a plain node: %v, %v", found.TLS, err)
 	}
-	live := h.live.(client.Client)
+	live := h.apiReader.(client.Client)
 	stage(brokerconfig.PortsEncrypted)(plain)
 	if err := live.Update(t.Context(), plain); err != nil {
 		t.Fatal(err)
@@ -128,7 +128,7 @@ func TestClusterIsEncryptedOnlyWhenAllBrokersAre(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got, err := Encrypted(t.Context(), hostsOf(test.pods...).live, k); got != test.want || !errors.Is(err, test.err) {
+			if got, err := Encrypted(t.Context(), hostsOf(test.pods...).apiReader, k); got != test.want || !errors.Is(err, test.err) {
 				t.Errorf("got %t and %v, want %t and %v", got, err, test.want, test.err)
 			}
 		})

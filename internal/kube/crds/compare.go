@@ -10,75 +10,78 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// annotationRevision on a CRD has the revision that Sluice wrote and a digest of spec.versions, as in "3-0a1b2c3d4e5f6071".
-// The revision is a number that increases whenever Sluice's CRDs change. If the digest does not match, somebody else has
-// replaced spec.versions.
+// This file decides whether Sluice may overwrite a CRD in the Kubernetes cluster. Strimzi's CRDs have the same names as
+// Sluice's, so Sluice annotates the CRDs that it writes, and replaces only its own.
+
+// annotationRevision is the annotation that Sluice puts on each CRD that it writes. The value is REVISION-DIGEST, as in
+// "3-0a1b2c3d4e5f6071". The revision increases whenever Sluice's CRDs change. The digest is a hash of spec.versions, so a
+// mismatch shows that somebody else has replaced spec.versions.
 const annotationRevision = "sluice.dev/crd-revision"
 
 // action is what to do about one CRD.
 type action string
 
 const (
-	create  action = "create"
-	replace action = "replace"
-	// keep means that the CRD is up to date.
-	keep action = "keep"
-	// leave means that someone else wrote the CRD, so Sluice must not change it.
-	leave action = "leave"
+	actionCreate  action = "create"
+	actionReplace action = "replace"
+	// actionUpToDate means that the CRD is Sluice's own and needs no change.
+	actionUpToDate action = "keep"
+	// actionSkipForeign means that somebody else, or a newer version of Sluice, wrote the CRD, so it must not be changed.
+	actionSkipForeign action = "leave"
 )
 
-// decide returns what to do about a CRD, and why. revision is that of the desired CRD, and observed is nil if the CRD does not
-// exist.
-func decide(desired, observed *apiextensionsv1.CustomResourceDefinition, revision int) (action, string, error) {
+// decideAction returns what to do about a CRD, and why. revision is the revision of the desired CRD. observed is nil if the
+// CRD does not exist.
+func decideAction(desired, observed *apiextensionsv1.CustomResourceDefinition, revision int) (action, string, error) {
 	if observed == nil {
-		return create, "it is missing", nil
+		return actionCreate, "it is missing", nil
 	}
-	want, err := digest(desired)
+	desiredDigest, err := versionsDigest(desired)
 	if err != nil {
 		return "", "", err
 	}
-	have, err := digest(observed)
+	observedDigest, err := versionsDigest(observed)
 	if err != nil {
 		return "", "", err
 	}
-	var by int
+	var writtenRevision int
 	var writtenDigest string
-	mark, ok := observed.Annotations[annotationRevision]
-	if _, err := fmt.Sscanf(mark, "%d-%s", &by, &writtenDigest); err != nil {
-		ok = false
+	annotation, hasValidAnnotation := observed.Annotations[annotationRevision]
+	if _, err := fmt.Sscanf(annotation, "%d-%s", &writtenRevision, &writtenDigest); err != nil {
+		hasValidAnnotation = false
 	}
 	switch {
-	case fromChart(observed):
-		return replace, "an earlier chart of Sluice created it", nil
-	case !ok:
-		return leave, "Sluice did not create it", nil
-	case writtenDigest != have:
-		return leave, "it was changed after Sluice wrote it", nil
-	case have == want:
-		return keep, "it is up to date", nil
-	case by > revision:
+	case isFromOldChart(observed):
+		return actionReplace, "an earlier chart of Sluice created it", nil
+	case !hasValidAnnotation:
+		return actionSkipForeign, "Sluice did not create it", nil
+	case writtenDigest != observedDigest:
+		return actionSkipForeign, "it was changed after Sluice wrote it", nil
+	case observedDigest == desiredDigest:
+		return actionUpToDate, "it is up to date", nil
+	case writtenRevision > revision:
 		// This happens during a rolling update of the operator, and after a rollback.
-		return leave, "a newer version of Sluice wrote it", nil
+		return actionSkipForeign, "a newer version of Sluice wrote it", nil
 	default:
-		return replace, "an earlier version of Sluice wrote it", nil
+		return actionReplace, "an earlier version of Sluice wrote it", nil
 	}
 }
 
-// annotationGenerated is only on CRDs from older versions of Sluice's chart, which had them among its
-// templates.
-const annotationGenerated = "controller-gen.kubebuilder.io/version"
+// annotationControllerGen is on the CRDs that older versions of Sluice's Helm chart installed from their templates. The CRDs
+// that the operator writes do not have it.
+const annotationControllerGen = "controller-gen.kubebuilder.io/version"
 
-// fromChart reports whether the CRD was created by an older version of Sluice's chart, whose CRDs had both annotationGenerated
-// and helm.sh/resource-policy. Strimzi's CRDs have neither annotation, but both remain if `kubectl apply` has replaced
-// Sluice's CRD with Strimzi's. So a CRD with Strimzi's label never counts.
-func fromChart(crd *apiextensionsv1.CustomResourceDefinition) bool {
-	_, generated := crd.Annotations[annotationGenerated]
-	_, strimzi := crd.Labels["strimzi.io/crd-install"]
-	return generated && crd.Annotations["helm.sh/resource-policy"] == "keep" && !strimzi
+// isFromOldChart reports whether an older version of Sluice's Helm chart created the CRD. Such a CRD has the annotations
+// annotationControllerGen and helm.sh/resource-policy, which Strimzi's CRDs lack. However, both annotations remain if
+// `kubectl apply` replaces Sluice's CRD with Strimzi's, so the result is always false for a CRD with Strimzi's label.
+func isFromOldChart(crd *apiextensionsv1.CustomResourceDefinition) bool {
+	_, hasGeneratorAnnotation := crd.Annotations[annotationControllerGen]
+	_, hasStrimziLabel := crd.Labels["strimzi.io/crd-install"]
+	return hasGeneratorAnnotation && crd.Annotations["helm.sh/resource-policy"] == "keep" && !hasStrimziLabel
 }
 
-// digest returns a hash of a CRD's spec.versions, which include the schemas and the printer columns.
-func digest(crd *apiextensionsv1.CustomResourceDefinition) (string, error) {
+// versionsDigest returns a hash of a CRD's spec.versions, which include the schemas and the printer columns.
+func versionsDigest(crd *apiextensionsv1.CustomResourceDefinition) (string, error) {
 	h := sha256.New()
 	for i := range crd.Spec.Versions {
 		// Convert to a map, which is encoded with sorted keys, so that the hash does not depend on the order of the fields

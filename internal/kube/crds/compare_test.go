@@ -23,14 +23,14 @@ func crd(schema string, annotations map[string]string) *apiextensionsv1.CustomRe
 // writtenBy returns the CRD as a version of Sluice with the given CRD revision would write it.
 func writtenBy(t *testing.T, revision int, schema string, over *apiextensionsv1.CustomResourceDefinition) *apiextensionsv1.CustomResourceDefinition {
 	t.Helper()
-	c, err := written(crd(schema, nil), over, revision)
+	c, err := buildCRDToWrite(crd(schema, nil), over, revision)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return c
 }
 
-func TestDecideReplacesOnlyCRDsFromEarlierVersionsOfSluice(t *testing.T) {
+func TestOnlyCRDsFromEarlierVersionsOfSluiceAreReplaced(t *testing.T) {
 	chart := func(schema string) *apiextensionsv1.CustomResourceDefinition {
 		return crd(schema, map[string]string{"controller-gen.kubebuilder.io/version": "v0.23.0", "helm.sh/resource-policy": "keep"})
 	}
@@ -45,24 +45,24 @@ func TestDecideReplacesOnlyCRDsFromEarlierVersionsOfSluice(t *testing.T) {
 		want     action
 		reason   string
 	}{
-		"there is none":                            {nil, create, "it is missing"},
-		"Strimzi's":                                {appliedOver(crd("", nil)), leave, "Sluice did not create it"},
-		"printed by sluice crds and applied":       {crd("old", map[string]string{"helm.sh/resource-policy": "keep"}), leave, "Sluice did not create it"},
-		"written by this revision":                 {writtenBy(t, 3, "new", nil), keep, "it is up to date"},
-		"the same since an earlier revision":       {writtenBy(t, 1, "new", nil), keep, "it is up to date"},
-		"written by an earlier revision":           {writtenBy(t, 2, "old", nil), replace, "an earlier version of Sluice wrote it"},
-		"written by a newer revision":              {writtenBy(t, 4, "newer", nil), leave, "a newer version of Sluice wrote it"},
-		"ours, and Strimzi's applied over it":      {appliedOver(writtenBy(t, 2, "old", nil)), leave, "it was changed after Sluice wrote it"},
-		"an annotation that makes no sense":        {crd("old", map[string]string{annotationRevision: "x"}), leave, "Sluice did not create it"},
-		"from the chart":                           {chart("old"), replace, "an earlier chart of Sluice created it"},
-		"from the chart, as it would be now":       {chart("new"), replace, "an earlier chart of Sluice created it"},
-		"from the chart, and taken over":           {writtenBy(t, 3, "new", chart("old")), keep, "it is up to date"},
-		"from the chart, with Strimzi's over it":   {appliedOver(chart("old")), leave, "Sluice did not create it"},
-		"taken over from the chart, now Strimzi's": {appliedOver(writtenBy(t, 3, "new", chart("old"))), leave, "it was changed after Sluice wrote it"},
+		"there is none":                            {nil, actionCreate, "it is missing"},
+		"Strimzi's":                                {appliedOver(crd("", nil)), actionSkipForeign, "Sluice did not create it"},
+		"printed by sluice crds and applied":       {crd("old", map[string]string{"helm.sh/resource-policy": "keep"}), actionSkipForeign, "Sluice did not create it"},
+		"written by this revision":                 {writtenBy(t, 3, "new", nil), actionUpToDate, "it is up to date"},
+		"the same since an earlier revision":       {writtenBy(t, 1, "new", nil), actionUpToDate, "it is up to date"},
+		"written by an earlier revision":           {writtenBy(t, 2, "old", nil), actionReplace, "an earlier version of Sluice wrote it"},
+		"written by a newer revision":              {writtenBy(t, 4, "newer", nil), actionSkipForeign, "a newer version of Sluice wrote it"},
+		"ours, and Strimzi's applied over it":      {appliedOver(writtenBy(t, 2, "old", nil)), actionSkipForeign, "it was changed after Sluice wrote it"},
+		"an annotation that makes no sense":        {crd("old", map[string]string{annotationRevision: "x"}), actionSkipForeign, "Sluice did not create it"},
+		"from the chart":                           {chart("old"), actionReplace, "an earlier chart of Sluice created it"},
+		"from the chart, as it would be now":       {chart("new"), actionReplace, "an earlier chart of Sluice created it"},
+		"from the chart, and taken over":           {writtenBy(t, 3, "new", chart("old")), actionUpToDate, "it is up to date"},
+		"from the chart, with Strimzi's over it":   {appliedOver(chart("old")), actionSkipForeign, "Sluice did not create it"},
+		"taken over from the chart, now Strimzi's": {appliedOver(writtenBy(t, 3, "new", chart("old"))), actionSkipForeign, "it was changed after Sluice wrote it"},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			got, reason, err := decide(crd("new", nil), tc.observed, 3)
+			got, reason, err := decideAction(crd("new", nil), tc.observed, 3)
 			if err != nil || got != tc.want || reason != tc.reason {
 				t.Errorf("%s since %s (%v), want %s since %s", got, reason, err, tc.want, tc.reason)
 			}

@@ -1,8 +1,7 @@
 // Package crds holds the CRDs of Sluice's kinds and installs those that are missing.
 //
-// The kinds are Strimzi's, and so are the CRDs in most clusters. Sluice creates missing CRDs, replaces
-// only those that it created itself, and never deletes one: every Kafka and every topic would be deleted
-// with it.
+// Sluice uses the same kinds as Strimzi, so in most clusters Strimzi has already installed the CRDs. Sluice replaces only the
+// CRDs that it created itself. It never deletes a CRD, because that would delete every Kafka and every topic.
 package crds
 
 import (
@@ -21,7 +20,7 @@ var manifests embed.FS
 // Print writes the manifests of all CRDs, sorted by name.
 func Print(w io.Writer) error {
 	var all bytes.Buffer
-	if err := each(func(manifest []byte) error {
+	if err := forEachManifest(func(manifest []byte) error {
 		all.WriteString("---\n")
 		all.Write(manifest)
 		return nil
@@ -35,7 +34,7 @@ func Print(w io.Writer) error {
 // All returns the CRDs, sorted by name.
 func All() ([]*apiextensionsv1.CustomResourceDefinition, error) {
 	var all []*apiextensionsv1.CustomResourceDefinition
-	err := each(func(manifest []byte) error {
+	err := forEachManifest(func(manifest []byte) error {
 		crd := &apiextensionsv1.CustomResourceDefinition{}
 		all = append(all, crd)
 		return yaml.UnmarshalStrict(manifest, crd)
@@ -43,7 +42,7 @@ func All() ([]*apiextensionsv1.CustomResourceDefinition, error) {
 	return all, err
 }
 
-func each(do func(manifest []byte) error) error {
+func forEachManifest(visit func(manifest []byte) error) error {
 	files, err := manifests.ReadDir(".")
 	if err != nil {
 		return err
@@ -53,7 +52,7 @@ func each(do func(manifest []byte) error) error {
 		if err != nil {
 			return err
 		}
-		if err := do(manifest); err != nil {
+		if err := visit(manifest); err != nil {
 			return fmt.Errorf("%s: %w", f.Name(), err)
 		}
 	}

@@ -8,12 +8,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// disowned returns a copy of the CRD whose managedFields no longer list Sluice as the owner of the spec, or nil if Sluice does
-// not own the spec. A server-side apply, such as that of Helm 4, can then replace the CRD with Strimzi's without a conflict.
-// Sluice remains the owner of its annotation sluice.dev/crd-revision, because if managedFields were empty, the API server
-// would assign all fields to a manager named before-first-apply
+// withoutSpecOwnership returns a copy of the CRD whose managedFields do not list Sluice as the owner of the spec. It returns
+// nil if Sluice does not own the spec. Once the copy is written, a server-side apply, such as that of Helm 4, can replace
+// Sluice's CRD with Strimzi's without a conflict.
+//
+// Sluice remains the owner of its annotation sluice.dev/crd-revision. If managedFields were empty, the API server would
+// assign all fields to a manager named before-first-apply
 // (https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields).
-func disowned(crd *apiextensionsv1.CustomResourceDefinition) (*apiextensionsv1.CustomResourceDefinition, error) {
+func withoutSpecOwnership(crd *apiextensionsv1.CustomResourceDefinition) (*apiextensionsv1.CustomResourceDefinition, error) {
 	var out *apiextensionsv1.CustomResourceDefinition
 	for i, entry := range crd.ManagedFields {
 		if entry.Manager != fieldManager || entry.FieldsV1 == nil {

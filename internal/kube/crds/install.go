@@ -21,17 +21,17 @@ import (
 )
 
 const (
-	// installLimit is how long Install keeps trying. It must be shorter than the time after which the chart's liveness probe
-	// fails, because the operator answers the probe only once the CRDs are served.
-	installLimit = 30 * time.Second
-	pollInterval = 200 * time.Millisecond
+	// installTimeout is how long Install keeps trying. The operator answers its liveness probe only once the CRDs are served,
+	// so the timeout must end before the probe in the Helm chart gives up.
+	installTimeout = 30 * time.Second
+	pollInterval   = 200 * time.Millisecond
 
 	fieldManager = "sluice"
 )
 
-// errNotAllowed means that a CRD is not served, and that the operator may not create it. It is not retried, because somebody
+// errMayNotCreateCRD means that a CRD is not served, and that the operator may not create it. It is not retried, because somebody
 // else manages the CRDs in that case.
-var errNotAllowed = errors.New("not served, and the operator has no right to create CRDs: run " +
+var errMayNotCreateCRD = errors.New("not served, and the operator has no right to create CRDs: run " +
 	"`sluice crds | kubectl apply --server-side -f -`, or install the chart with crds.install=true")
 
 // Install creates the CRDs that are missing, replaces those that an earlier version of Sluice created, and waits until the API
@@ -44,20 +44,20 @@ func Install(ctx context.Context, c client.Client) error {
 	}
 	problems := map[string]error{}
 	// The error of the poll is ignored: it only says that the time is up, whereas problems has the causes.
-	_ = wait.PollUntilContextTimeout(ctx, pollInterval, installLimit, true, func(ctx context.Context) (bool, error) {
+	_ = wait.PollUntilContextTimeout(ctx, pollInterval, installTimeout, true, func(ctx context.Context) (bool, error) {
 		pending = slices.DeleteFunc(pending, func(crd *apiextensionsv1.CustomResourceDefinition) bool {
-			err := settle(ctx, c, crd)
+			err := ensureServed(ctx, c, crd)
 			switch {
 			case err == nil:
 				delete(problems, crd.Name)
 			case ctx.Err() == nil || problems[crd.Name] == nil:
 				problems[crd.Name] = err
 			}
-			return err == nil || errors.Is(err, errNotAllowed)
+			return err == nil || errors.Is(err, errMayNotCreateCRD)
 		})
 		return len(pending) == 0, nil
 	})
-	return summary(problems)
+	return joinProblems(problems)
 }
 
 // Check returns an error that names the CRDs that are not served. It needs no permissions.
@@ -69,29 +69,29 @@ func Check(mapper meta.RESTMapper) error {
 	problems := map[string]error{}
 	for _, crd := range all {
 		if !isServed(mapper, crd) {
-			problems[crd.Name] = errNotAllowed
+			problems[crd.Name] = errMayNotCreateCRD
 		}
 	}
-	return summary(problems)
+	return joinProblems(problems)
 }
 
-// summary joins the problems into one error, and groups the CRDs that have the same problem. It returns nil if there are no
+// joinProblems joins the problems into one error, and groups the CRDs that have the same problem. It returns nil if there are no
 // problems.
-func summary(problems map[string]error) error {
-	names := map[string][]string{}
+func joinProblems(problems map[string]error) error {
+	crdsByProblem := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(problems)) {
 		problem := problems[name].Error()
-		names[problem] = append(names[problem], name)
+		crdsByProblem[problem] = append(crdsByProblem[problem], name)
 	}
 	var all []error
-	for _, problem := range slices.Sorted(maps.Keys(names)) {
-		all = append(all, fmt.Errorf("%s: %s", strings.Join(names[problem], ", "), problem))
+	for _, problem := range slices.Sorted(maps.Keys(crdsByProblem)) {
+		all = append(all, fmt.Errorf("%s: %s", strings.Join(crdsByProblem[problem], ", "), problem))
 	}
 	return errors.Join(all...)
 }
 
-// settle creates or replaces one CRD if necessary, and returns nil once it is served.
-func settle(ctx context.Context, c client.Client, desired *apiextensionsv1.CustomResourceDefinition) error {
+// ensureServed creates or replaces one CRD if necessary, and returns nil once it is served.
+func ensureServed(ctx context.Context, c client.Client, desired *apiextensionsv1.CustomResourceDefinition) error {
 	observed := &apiextensionsv1.CustomResourceDefinition{}
 	err := c.Get(ctx, client.ObjectKeyFromObject(desired), observed)
 	switch {
@@ -99,37 +99,38 @@ func settle(ctx context.Context, c client.Client, desired *apiextensionsv1.Custo
 		if isServed(c.RESTMapper(), desired) {
 			return nil
 		}
-		return errNotAllowed
+		return errMayNotCreateCRD
 	case apierrors.IsNotFound(err):
 		observed = nil
 	case err != nil:
 		return err
 	}
-	act, reason, err := decide(desired, observed, revision)
+	act, reason, err := decideAction(desired, observed, revision)
 	if err != nil {
 		return err
 	}
 	log := ctrl.LoggerFrom(ctx).WithValues("crd", desired.Name, "reason", reason)
-	if act == create || act == replace {
-		if observed, err = write(ctx, c, desired, observed); err != nil {
+	if act == actionCreate || act == actionReplace {
+		if observed, err = createOrUpdate(ctx, c, desired, observed); err != nil {
 			return fmt.Errorf("failed to %s: %w", act, err)
 		}
 		log.Info("Wrote a CRD", "action", act)
 	}
 	if !isServed(c.RESTMapper(), desired) {
-		return errors.New(whyNotServed(observed))
+		return errors.New(explainWhyNotServed(observed))
 	}
-	if act == leave {
+	if act == actionSkipForeign {
 		log.Info("Left a CRD as it is")
 		return nil
 	}
-	return disown(ctx, c, observed)
+	return releaseSpecOwnership(ctx, c, observed)
 }
 
-// disown gives up Sluice's ownership of the CRD's spec. This needs a separate write, because a write always makes its author
-// the owner of the fields that it changes.
-func disown(ctx context.Context, c client.Client, observed *apiextensionsv1.CustomResourceDefinition) error {
-	crd, err := disowned(observed)
+// releaseSpecOwnership removes Sluice as the owner of the CRD's spec from managedFields, so that a server-side apply of
+// Strimzi's CRD causes no conflict. This needs a separate write, because a write always makes its author the owner of the
+// fields that it changes.
+func releaseSpecOwnership(ctx context.Context, c client.Client, observed *apiextensionsv1.CustomResourceDefinition) error {
+	crd, err := withoutSpecOwnership(observed)
 	if err != nil || crd == nil {
 		return err
 	}
@@ -139,9 +140,10 @@ func disown(ctx context.Context, c client.Client, observed *apiextensionsv1.Cust
 	return nil
 }
 
-// write creates or updates a CRD and returns the stored object. It fails if the CRD has changed since it was observed.
-func write(ctx context.Context, c client.Client, desired, observed *apiextensionsv1.CustomResourceDefinition) (*apiextensionsv1.CustomResourceDefinition, error) {
-	crd, err := written(desired, observed, revision)
+// createOrUpdate creates or updates a CRD and returns the stored object. It fails if the CRD has changed since it was observed.
+func createOrUpdate(ctx context.Context, c client.Client, desired,
+	observed *apiextensionsv1.CustomResourceDefinition) (*apiextensionsv1.CustomResourceDefinition, error) {
+	crd, err := buildCRDToWrite(desired, observed, revision)
 	if err != nil {
 		return nil, err
 	}
@@ -151,11 +153,14 @@ func write(ctx context.Context, c client.Client, desired, observed *apiextension
 	return crd, c.Update(ctx, crd, client.FieldOwner(fieldManager))
 }
 
-// written returns the CRD to write in place of the observed CRD. Existing labels and annotations are kept, above all
-// helm.sh/resource-policy. Older charts contained the CRDs, and during an upgrade to a chart without them, only that
-// annotation keeps Helm from deleting a CRD with all of its resources.
-func written(desired, observed *apiextensionsv1.CustomResourceDefinition, revision int) (*apiextensionsv1.CustomResourceDefinition, error) {
-	d, err := digest(desired)
+// buildCRDToWrite returns the desired CRD, annotated with Sluice's revision and a digest of its spec.versions. If the CRD
+// already exists (observed is not nil), its labels and annotations are kept, except for annotationControllerGen.
+//
+// Keeping helm.sh/resource-policy is essential. Older Helm charts contained the CRDs. During an upgrade to a chart without
+// them, only that annotation keeps Helm from deleting a CRD with all of its resources.
+func buildCRDToWrite(desired, observed *apiextensionsv1.CustomResourceDefinition,
+	revision int) (*apiextensionsv1.CustomResourceDefinition, error) {
+	d, err := versionsDigest(desired)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +172,7 @@ func written(desired, observed *apiextensionsv1.CustomResourceDefinition, revisi
 	if crd.Annotations == nil {
 		crd.Annotations = map[string]string{}
 	}
-	delete(crd.Annotations, annotationGenerated)
+	delete(crd.Annotations, annotationControllerGen)
 	crd.Annotations[annotationRevision] = fmt.Sprintf("%d-%s", revision, d)
 	return crd, nil
 }
@@ -177,7 +182,7 @@ func isServed(mapper meta.RESTMapper, crd *apiextensionsv1.CustomResourceDefinit
 	return err == nil
 }
 
-func whyNotServed(crd *apiextensionsv1.CustomResourceDefinition) string {
+func explainWhyNotServed(crd *apiextensionsv1.CustomResourceDefinition) string {
 	if crd != nil {
 		if !slices.ContainsFunc(crd.Spec.Versions, func(v apiextensionsv1.CustomResourceDefinitionVersion) bool {
 			return v.Name == apiv1.GroupVersion.Version && v.Served

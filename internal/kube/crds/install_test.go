@@ -102,7 +102,7 @@ func TestInstallingACRDReportsWhyTheAPIServerDoesNotServeIt(t *testing.T) {
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
 			c, _ := server(t, tc.served, tc.calls, tc.observed...)
-			err := settle(t.Context(), c, crd("new", nil))
+			err := ensureServed(t.Context(), c, crd("new", nil))
 			if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("got %v, want %q", err, tc.want)
 			}
@@ -137,7 +137,7 @@ func TestPrintWritesTheSameCRDsThatInstallCreates(t *testing.T) {
 			t.Errorf("%s is not printed", crd.Name)
 		}
 		// Sluice leaves a CRD alone if someone else applied it from the printed manifests.
-		if act, reason, err := decide(crd, crd, revision+1); err != nil || act != leave {
+		if act, reason, err := decideAction(crd, crd, revision+1); err != nil || act != actionSkipForeign {
 			t.Errorf("%s as printed: %s since %s (%v), want it left alone", crd.Name, act, reason, err)
 		}
 	}

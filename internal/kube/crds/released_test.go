@@ -15,7 +15,7 @@ func TestCRDsFromEarlierReleasesAreUpdated(t *testing.T) {
 		stored.Third: "an earlier version of Sluice wrote it", stored.Fourth: "an earlier version of Sluice wrote it",
 	} {
 		observed := stored.Objects[apiextensionsv1.CustomResourceDefinition](t, release, "crd.jsonl")[0]
-		if act, reason, err := decide(crd("new", nil), observed, revision); act != replace || reason != want || err != nil {
+		if act, reason, err := decideAction(crd("new", nil), observed, revision); act != actionReplace || reason != want || err != nil {
 			t.Errorf("%s: %s, because %s (%v)", release, act, reason, err)
 		}
 	}

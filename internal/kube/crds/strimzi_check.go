@@ -23,28 +23,30 @@ const checkInterval = 30 * time.Second
 
 const reasonStrimziLacksItsCRDs = "StrimziLacksItsCRDs"
 
-// StrimziCheck periodically checks whether Strimzi is installed while some of its CRDs are still those that Sluice installed.
-// It warns about that, because Sluice's CRDs accept values that Strimzi cannot read. It reads only the API server's discovery
-// and OpenAPI documents, which need no permissions, so it also works if an administrator applied Sluice's CRDs. It runs only
-// in the operator replica that is the leader.
+// StrimziCheck warns if Strimzi is installed but uses CRDs that came from Sluice. That is a problem, because Sluice's CRDs
+// accept values that Strimzi cannot read.
+//
+// The check runs periodically in the operator replica that is the leader. It reads only the API server's discovery and
+// OpenAPI documents. These need no permissions, so the check also works if an administrator applied the CRDs and the operator
+// may not read them.
 type StrimziCheck struct {
 	Mapper    meta.RESTMapper
 	Documents openapi.ClientWithContext
 	// Recorder is nil if the operator may not record Events about cluster-wide objects.
 	Recorder events.Recorder
 
-	// location identifies the OpenAPI document that was last read.
-	location string
-	// reported has the names of the CRDs that the last warning was about.
-	reported string
+	// lastDocumentURL is the URL of the OpenAPI document that was last read. The URL changes whenever the document does.
+	lastDocumentURL string
+	// lastReportedCRDs has the names of the CRDs that the last warning was about.
+	lastReportedCRDs string
 }
 
 // Start implements manager.Runnable.
 func (c *StrimziCheck) Start(ctx context.Context) error {
 	wait.UntilWithContext(ctx, func(ctx context.Context) {
-		limited, cancel := context.WithTimeout(ctx, checkInterval)
+		checkCtx, cancel := context.WithTimeout(ctx, checkInterval)
 		defer cancel()
-		if err := c.check(limited); err != nil && ctx.Err() == nil {
+		if err := c.check(checkCtx); err != nil && ctx.Err() == nil {
 			ctrl.LoggerFrom(ctx).Info("Could not check whether Strimzi has its own CRDs: trying again", "reason", err.Error())
 		}
 	}, checkInterval)
@@ -52,10 +54,11 @@ func (c *StrimziCheck) Start(ctx context.Context) error {
 }
 
 func (c *StrimziCheck) check(ctx context.Context) error {
+	// Strimzi counts as installed if the API server serves StrimziPodSets.
 	if installed, err := podsets.Served(c.Mapper); err != nil || !installed {
 		return err
 	}
-	document, err := served.Read(ctx, c.Documents, c.location)
+	document, err := served.Read(ctx, c.Documents, c.lastDocumentURL)
 	if err != nil || document == nil {
 		return err
 	}
@@ -63,8 +66,8 @@ func (c *StrimziCheck) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.location = document.Location
-	c.report(ctx, names)
+	c.lastDocumentURL = document.Location
+	c.reportIfChanged(ctx, names)
 	return nil
 }
 
@@ -88,12 +91,12 @@ func sluiceCRDsIn(document *served.Document) ([]string, error) {
 	return names, nil
 }
 
-func (c *StrimziCheck) report(ctx context.Context, names []string) {
+func (c *StrimziCheck) reportIfChanged(ctx context.Context, names []string) {
 	list := strings.Join(names, ", ")
-	if list == c.reported {
+	if list == c.lastReportedCRDs {
 		return
 	}
-	c.reported = list
+	c.lastReportedCRDs = list
 	if len(names) == 0 {
 		ctrl.LoggerFrom(ctx).Info("Strimzi has its own CRDs now")
 		return

@@ -181,7 +181,7 @@ func extremeValue(s schemaProps) any {
 }
 
 // The schemas have no formats that would protect a Go type such as int32 or metav1.Time from a value that it cannot hold.
-func TestGoTypesDecodeWhatTheSchemasAccept(t *testing.T) {
+func TestExtremeValuesAllowedByTheCRDSchemasDecodeIntoTheGoTypes(t *testing.T) {
 	scheme, byKind := runtime.NewScheme(), schemas(t)
 	if err := apiv1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)

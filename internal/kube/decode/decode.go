@@ -17,17 +17,17 @@ import (
 // Version 2 of Go's JSON package reads the text once, where Kubernetes' decoder reads it twice. It is also stricter, for
 // example about duplicate keys, so Object falls back to Kubernetes' decoder after any error.
 func Object(data []byte, into any) error {
-	if json.Unmarshal(data, into, volumes) == nil {
+	if json.Unmarshal(data, into, skipVolumeUnmarshalers) == nil {
 		return nil
 	}
 	reflect.ValueOf(into).Elem().SetZero()
 	return utiljson.Unmarshal(data, into)
 }
 
-// volumes is a decoding option that bypasses the UnmarshalJSON methods of the volume types, which would parse each volume a
-// second time. These methods only repair file modes that are out of range. Such a volume makes the fast decoder fail, and the
-// fallback then calls them.
-var volumes = json.WithUnmarshalers(json.JoinUnmarshalers(
+// skipVolumeUnmarshalers is a decoding option that bypasses the UnmarshalJSON methods of the volume types, which would parse
+// each volume a second time. These methods exist only to repair file modes that are out of range. Skipping them is safe: such
+// a file mode makes the fast decoder fail, and Object then falls back to Kubernetes' decoder, which calls the methods.
+var skipVolumeUnmarshalers = json.WithUnmarshalers(json.JoinUnmarshalers(
 	json.UnmarshalFromFunc(func(d *jsontext.Decoder, v *apiv1.AdditionalVolume) error {
 		type plain apiv1.AdditionalVolume
 		return json.UnmarshalDecode(d, (*plain)(v))

@@ -62,7 +62,7 @@ func TestFastJSONDecoderDecodesEveryFieldLikeTheKubernetesDecoder(t *testing.T) 
 				t.Fatal(err)
 			}
 			wantResultOfKubernetes(t, of, data)
-			if err := jsonv2.Unmarshal(data, reflect.New(of).Interface(), volumes); err != nil {
+			if err := jsonv2.Unmarshal(data, reflect.New(of).Interface(), skipVolumeUnmarshalers); err != nil {
 				t.Fatalf("a valid %s is read twice: %v", of, err)
 			}
 		}

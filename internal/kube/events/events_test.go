@@ -60,7 +60,7 @@ func broadcast(t *testing.T) func(note string) *eventsv1.Event {
 	}
 }
 
-func TestOnlyEventsWithEqualNotesAreMergedIntoASeries(t *testing.T) {
+func TestOnlyEventsWithEqualMessagesAreMergedIntoASeries(t *testing.T) {
 	record := broadcast(t)
 	for _, note := range []string{"100% of one", "another"} {
 		if e := record(note); e.Note != note || e.Series != nil || e.Related.Kind != "Pod" || e.Related.Name != "b" {
@@ -72,7 +72,7 @@ func TestOnlyEventsWithEqualNotesAreMergedIntoASeries(t *testing.T) {
 	}
 }
 
-func TestLongEventNotesAreTruncatedWithoutSplittingACharacter(t *testing.T) {
+func TestLongEventMessagesAreTruncatedWithoutSplittingACharacter(t *testing.T) {
 	record := broadcast(t)
 	for note, want := range map[string]string{
 		strings.Repeat("ü", 512):  strings.Repeat("ü", 512),
@@ -104,7 +104,7 @@ func TestEventForAnOngoingProblemIsRepeatedOnlyAfterTheProblemChangesOrEnds(t *t
 	}
 }
 
-func TestOtherPackagesRecordEventsOnlyThroughThisPackage(t *testing.T) {
+func TestAllKubernetesEventsAreRecordedThroughTheEventsPackage(t *testing.T) {
 	bypass := regexp.MustCompile(`GetEventRecorder|"k8s.io/client-go/tools/(events|record)"|"k8s.io/api/events/|corev1\.Event\{|\.Events\(`)
 	repository := os.DirFS("../../..")
 	for _, dir := range []string{"api", "certs", "cmd", "controllers", "internal", "webhooks"} {

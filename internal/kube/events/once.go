@@ -5,15 +5,16 @@ import (
 	"sync"
 )
 
-// Once remembers which ongoing states have been reported, so that each state causes only one Event. K identifies the subject of
-// a state, such as the reason of the Event. The zero value is ready to use, and is safe for concurrent use.
+// Once keeps a controller from recording the same Event on every reconciliation while a problem lasts. It stores the last
+// reported state of each subject. For example, the subject (of type K) can be the reason of an Event, and the state its
+// message. The zero value is ready to use, and is safe for concurrent use.
 type Once[K comparable] struct {
 	mu     sync.Mutex
 	states map[K]string
 }
 
-// IsNew stores the state of a subject, and reports whether it differs from the previous state, in which case an Event is due.
-// An empty state clears the previous state, and is never new.
+// IsNew stores the state of a subject, and reports whether it differs from the previous state. If so, the caller should
+// record an Event. An empty state means that the problem has ended: IsNew then forgets the subject and returns false.
 func (o *Once[K]) IsNew(subject K, state string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -29,7 +30,7 @@ func (o *Once[K]) IsNew(subject K, state string) bool {
 	return state != before
 }
 
-// Lasts reports whether a state is stored for a subject, which means that the state was reported and has not ended since.
+// Lasts reports whether a subject has an ongoing state: a state that was passed to IsNew and has not ended since.
 func (o *Once[K]) Lasts(subject K) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -14,9 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxNote is the longest note that the API server accepts, in bytes (ValidateEventCreate in
-// Kubernetes' pkg/apis/core/validation/events.go).
-const maxNote = 1024
+// maxNoteBytes is the maximum length of an Event's message, which the API events.k8s.io calls its note (ValidateEventCreate
+// in Kubernetes' pkg/apis/core/validation/events.go).
+const maxNoteBytes = 1024
 
 // Recorder records Events.
 type Recorder = events.EventRecorder
@@ -26,8 +26,8 @@ func For(mgr manager.Manager, controller string) Recorder {
 	return Wrap(mgr.GetEventRecorder(controller), mgr.GetScheme())
 }
 
-// Wrap returns a recorder that keeps notes from being lost, either because they are too long or because client-go merges their
-// Events.
+// Wrap returns a recorder that keeps the messages of Events from being lost. Without it, the API server would reject a
+// message that is too long, and client-go would merge Events that differ only in their messages.
 func Wrap(next Recorder, scheme *runtime.Scheme) Recorder { return recorder{next, scheme} }
 
 type recorder struct {
@@ -35,15 +35,17 @@ type recorder struct {
 	scheme *runtime.Scheme
 }
 
-// Eventf truncates a note that is too long, and puts the note's checksum into related.fieldPath. client-go treats Events that
-// differ only in their notes as one series, and keeps only the first note (getKey in k8s.io/client-go/tools/events).
-// related.fieldPath is part of the series key, and kubectl does not show it.
+// Eventf records an Event, and truncates its note if necessary.
+//
+// client-go treats Events that differ only in their notes as one series, and keeps only the first note (getKey in
+// k8s.io/client-go/tools/events). To keep such Events apart, Eventf puts a checksum of the note into related.fieldPath. That
+// field is part of the series key, and kubectl does not show it.
 func (r recorder) Eventf(regarding, related runtime.Object, eventType, reason, action, format string, args ...any) {
-	note := words.CutBytes(fmt.Sprintf(format, args...), maxNote)
-	var marked corev1.ObjectReference
+	note := words.CutBytes(fmt.Sprintf(format, args...), maxNoteBytes)
+	var relatedWithChecksum corev1.ObjectReference
 	if ref, err := reference.GetReference(r.scheme, related); err == nil { // there may be no related object
-		marked = *ref
+		relatedWithChecksum = *ref
 	}
-	marked.FieldPath = fmt.Sprintf("note{%x}", crc64.Checksum([]byte(note), crc64.MakeTable(crc64.ISO)))
-	r.next.Eventf(regarding, &marked, eventType, reason, action, "%s", note)
+	relatedWithChecksum.FieldPath = fmt.Sprintf("note{%x}", crc64.Checksum([]byte(note), crc64.MakeTable(crc64.ISO)))
+	r.next.Eventf(regarding, &relatedWithChecksum, eventType, reason, action, "%s", note)
 }

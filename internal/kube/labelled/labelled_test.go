@@ -44,14 +44,14 @@ func newEnv(t *testing.T) *env {
 	stubs := interceptor.NewClient(e.store, interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 			err := c.Get(ctx, key, o)
-			assign(o, stubOf(o))
+			overwrite(o, stubOf(o))
 			return err
 		},
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
 			err := c.List(ctx, list, opts...)
 			items := list.(*corev1.ConfigMapList).Items
 			for i := range items {
-				assign(&items[i], stubOf(&items[i]))
+				overwrite(&items[i], stubOf(&items[i]))
 			}
 			return err
 		},
@@ -162,12 +162,12 @@ func TestObjectIsFetchedFromTheAPIServerAgainOnlyAfterItChanges(t *testing.T) {
 
 func TestResponseCacheStaysWithinItsSizeLimit(t *testing.T) {
 	e, text := newEnv(t), strings.Repeat("x", 1<<20)
-	for i := range maxRemembered>>20 + 2 {
+	for i := range maxCachedBytes>>20 + 2 {
 		if got, err := e.get(e.create(fmt.Sprint("c", i), text).Name); got != text || err != nil {
 			t.Fatalf("read %d bytes: %v", len(got), err)
 		}
 	}
-	if want := maxRemembered>>20 - 1; len(e.answers) != want {
-		t.Errorf("%d answers of more than 1 MiB are remembered, want %d", len(e.answers), want)
+	if want := maxCachedBytes>>20 - 1; len(e.responses) != want {
+		t.Errorf("%d answers of more than 1 MiB are remembered, want %d", len(e.responses), want)
 	}
 }

@@ -12,66 +12,70 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// This file reads lists from the API server in small pages, and limits their total size. Anyone who can create a ConfigMap or
+// a pod can give it the labels that Sluice selects by, so an unlimited list could exhaust the operator's memory.
+
 const (
-	// pageSize is the number of objects in one answer of the API server. Each object can be as large as 1.5 MiB, the limit of
+	// pageSize is the number of objects in one response of the API server. Each object can be as large as 1.5 MiB, the limit of
 	// etcd.
 	pageSize = 20
-	// informerPageSize is the page size of informers. It is smaller than pageSize, because the informers of all kinds list at
-	// the same time.
+	// informerPageSize is the page size of informers. It is smaller than pageSize, because at startup the informers of all
+	// kinds read their lists at the same time.
 	informerPageSize = 10
-	// maxList limits the encoded size of a list.
-	maxList = 16 << 20
+	// maxListBytes limits the encoded size of a list.
+	maxListBytes = 16 << 20
 )
 
 // ErrTooLarge means that the objects that match a label selector are too large to be read.
 var ErrTooLarge = errors.New("too large to be read")
 
-// sized is an object or a list of one of Kubernetes' own kinds, which know their size in Protobuf.
-type sized interface{ Size() int }
+// protobufSizer is implemented by the objects and lists of Kubernetes' built-in kinds. Size is their Protobuf size in bytes.
+type protobufSizer interface{ Size() int }
 
-// Limit wraps a reader of the API server. Lists of built-in kinds with a label selector are read in pages, and fail with
-// ErrTooLarge before they take too much memory.
-func Limit(live client.Reader) client.Reader { return limited{live} }
+// Limit returns a reader that limits the size of lists. It reads a list of a built-in kind with a label selector in pages,
+// and fails with ErrTooLarge if the pages add up to more than maxListBytes. All other reads go to apiReader unchanged.
+func Limit(apiReader client.Reader) client.Reader { return sizeLimitedReader{apiReader} }
 
-type limited struct{ client.Reader }
+type sizeLimitedReader struct{ client.Reader }
 
 // List implements client.Reader.
-func (l limited) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	asked := (&client.ListOptions{}).ApplyOptions(opts)
-	if _, ok := list.(sized); !ok || asked.LabelSelector == nil || asked.Limit > 0 {
+func (l sizeLimitedReader) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
+	listOptions := (&client.ListOptions{}).ApplyOptions(opts)
+	if _, ok := list.(protobufSizer); !ok || listOptions.LabelSelector == nil || listOptions.Limit > 0 {
 		return l.Reader.List(ctx, list, opts...)
 	}
 	if err := meta.SetList(list, nil); err != nil {
 		return err
 	}
 	size := 0
-	all, err := inPages(func(token string) (runtime.Object, error) {
+	all, err := readAllPages(func(token string) (runtime.Object, error) {
 		page := list.DeepCopyObject().(client.ObjectList)
 		if err := l.Reader.List(ctx, page, append(slices.Clip(opts), client.Limit(pageSize), client.Continue(token))...); err != nil {
 			return nil, err
 		}
-		if size += page.(sized).Size(); size > maxList {
+		if size += page.(protobufSizer).Size(); size > maxListBytes {
 			return nil, fmt.Errorf("those with the labels %s are %w, with more than %d MiB: remove the labels from those that do not belong to the cluster",
-				asked.LabelSelector, ErrTooLarge, maxList>>20)
+				listOptions.LabelSelector, ErrTooLarge, maxListBytes>>20)
 		}
 		return page, nil
 	}, func(o client.Object) client.Object { return o })
 	if err == nil {
-		assign(list, all)
+		overwrite(list, all)
 	}
 	return err
 }
 
-// inPages reads all pages of a list and joins them. For each object, it retains only what keep returns.
-func inPages(read func(token string) (runtime.Object, error), keep func(client.Object) client.Object) (runtime.Object, error) {
+// readAllPages reads all pages of a list and joins them. readPage gets the continue token of the previous page. Each object
+// is replaced with the result of transform, which can drop fields to save memory.
+func readAllPages(readPage func(token string) (runtime.Object, error), transform func(client.Object) client.Object) (runtime.Object, error) {
 	var items []runtime.Object
 	for token := ""; ; {
-		page, err := read(token)
+		page, err := readPage(token)
 		if err != nil {
 			return nil, err
 		}
 		err = meta.EachListItem(page, func(o runtime.Object) error {
-			items = append(items, keep(o.(client.Object)))
+			items = append(items, transform(o.(client.Object)))
 			return nil
 		})
 		if err != nil {
@@ -83,7 +87,7 @@ func inPages(read func(token string) (runtime.Object, error), keep func(client.O
 	}
 }
 
-// assign overwrites an object or a list with another of its type.
-func assign(to, from runtime.Object) {
+// overwrite sets *to = *from, for two objects or lists of the same type.
+func overwrite(to, from runtime.Object) {
 	reflect.ValueOf(to).Elem().Set(reflect.ValueOf(from).Elem())
 }

@@ -14,36 +14,38 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// maxRemembered limits the encoded size of all answers that a Reader remembers.
-const maxRemembered = 16 << 20
+// maxCachedBytes limits the total encoded size of the responses that a Reader caches.
+const maxCachedBytes = 16 << 20
 
-// Reader reads complete objects of kinds whose informer cache holds only stubs, which are objects stripped down to their name,
-// resource version and a few labels (see Stub). It fetches the complete objects from the API server, and remembers the
-// responses. It asks again only when the resource versions of the stubs differ from those that it remembers. The objects are
-// at least as recent as their stubs, and have no managedFields.
+// Reader reads complete objects of the kinds whose informer cache holds only stubs. A stub is an object stripped down to its
+// name, resource version and a few labels (see Stub).
+//
+// Reader fetches the complete objects from the API server, and caches the responses. It fetches them again only when the
+// stubs show other resource versions than the cached response. The objects that it returns are at least as recent as their
+// stubs, and have no managedFields.
 type Reader struct {
-	stubs, live client.Reader
+	stubCache, apiReader client.Reader
 
-	mu      sync.Mutex
-	answers map[cacheKey]answer
-	size    int
+	mu          sync.Mutex
+	responses   map[cacheKey]cachedResponse
+	cachedBytes int
 }
 
 var _ client.Reader = (*Reader)(nil)
 
-// NewReader returns a Reader. stubs is an informer cache that uses the transform Stub. live reads from the API server, and
-// should be wrapped with Limit.
-func NewReader(stubs, live client.Reader) *Reader {
-	return &Reader{stubs: stubs, live: live, answers: map[cacheKey]answer{}}
+// NewReader returns a Reader. stubCache is an informer cache that uses the transform Stub. apiReader reads from the API
+// server, and should be wrapped with Limit.
+func NewReader(stubCache, apiReader client.Reader) *Reader {
+	return &Reader{stubCache: stubCache, apiReader: apiReader, responses: map[cacheKey]cachedResponse{}}
 }
 
 // cacheKey identifies a read: a Get by name, or a List by label selector.
 type cacheKey struct {
-	of                        reflect.Type
+	objectType                reflect.Type
 	namespace, nameOrSelector string
 }
 
-type answer struct {
+type cachedResponse struct {
 	// contents are an object or a list, and are never changed.
 	contents runtime.Object
 	// versions are the resource versions of the objects, by namespace and name.
@@ -54,65 +56,67 @@ type answer struct {
 // Get implements client.Reader. If the request to the API server fails, Get returns the version of the object that it read
 // last, as a lagging cache would.
 func (r *Reader) Get(ctx context.Context, key client.ObjectKey, into client.Object, _ ...client.GetOption) error {
-	q := cacheKey{reflect.TypeOf(into), key.Namespace, key.Name}
-	if err := r.stubs.Get(ctx, key, into); err != nil {
+	request := cacheKey{reflect.TypeOf(into), key.Namespace, key.Name}
+	if err := r.stubCache.Get(ctx, key, into); err != nil {
 		return err
 	}
-	last, known := r.recall(q)
-	if !known || last.versions[key] != into.GetResourceVersion() {
-		current := reflect.New(q.of.Elem()).Interface().(client.Object)
-		switch err := r.live.Get(ctx, key, current); {
+	cached, isCached := r.loadResponse(request)
+	if !isCached || cached.versions[key] != into.GetResourceVersion() {
+		current := reflect.New(request.objectType.Elem()).Interface().(client.Object)
+		switch err := r.apiReader.Get(ctx, key, current); {
 		case err == nil:
 			current.SetManagedFields(nil)
-			last = r.remember(q, current, map[client.ObjectKey]string{key: current.GetResourceVersion()})
-		case !known || apierrors.IsNotFound(err):
+			cached = r.storeResponse(request, current, map[client.ObjectKey]string{key: current.GetResourceVersion()})
+		case !isCached || apierrors.IsNotFound(err):
 			return err
 		}
 	}
-	assign(into, last.contents.DeepCopyObject())
+	overwrite(into, cached.contents.DeepCopyObject())
 	return nil
 }
 
 // List implements client.Reader.
 func (r *Reader) List(ctx context.Context, into client.ObjectList, opts ...client.ListOption) error {
-	asked := (&client.ListOptions{}).ApplyOptions(opts)
-	if !selectsStubs(asked) {
-		return r.live.List(ctx, into, opts...)
+	listOptions := (&client.ListOptions{}).ApplyOptions(opts)
+	if !canListFromStubs(listOptions) {
+		return r.apiReader.List(ctx, into, opts...)
 	}
-	q := cacheKey{reflect.TypeOf(into), asked.Namespace, asked.LabelSelector.String()}
-	if err := r.stubs.List(ctx, into, opts...); err != nil {
+	request := cacheKey{reflect.TypeOf(into), listOptions.Namespace, listOptions.LabelSelector.String()}
+	if err := r.stubCache.List(ctx, into, opts...); err != nil {
 		return err
 	}
-	versions, err := versionsOf(into)
+	versions, err := stripManagedFieldsAndGetVersions(into)
 	if err != nil || len(versions) == 0 {
 		return err
 	}
-	last, _ := r.recall(q)
-	if !maps.Equal(last.versions, versions) {
-		current := reflect.New(q.of.Elem()).Interface().(client.ObjectList)
-		if err := r.live.List(ctx, current, opts...); err != nil {
+	cached, _ := r.loadResponse(request)
+	if !maps.Equal(cached.versions, versions) {
+		current := reflect.New(request.objectType.Elem()).Interface().(client.ObjectList)
+		if err := r.apiReader.List(ctx, current, opts...); err != nil {
 			return err
 		}
-		if versions, err = versionsOf(current); err != nil {
+		if versions, err = stripManagedFieldsAndGetVersions(current); err != nil {
 			return err
 		}
-		last = r.remember(q, current, versions)
+		cached = r.storeResponse(request, current, versions)
 	}
-	assign(into, last.contents.DeepCopyObject())
+	overwrite(into, cached.contents.DeepCopyObject())
 	return nil
 }
 
-// selectsStubs reports whether a list can be evaluated on stubs, which requires that it selects only by labels that stubs keep.
-func selectsStubs(asked *client.ListOptions) bool {
-	if asked.LabelSelector == nil || asked.FieldSelector != nil || asked.Limit > 0 {
+// canListFromStubs reports whether the stub cache can tell which objects a list contains. The list must select only by labels
+// that stubs keep.
+func canListFromStubs(listOptions *client.ListOptions) bool {
+	if listOptions.LabelSelector == nil || listOptions.FieldSelector != nil || listOptions.Limit > 0 {
 		return false
 	}
-	requirements, _ := asked.LabelSelector.Requirements()
+	requirements, _ := listOptions.LabelSelector.Requirements()
 	return !slices.ContainsFunc(requirements, func(r labels.Requirement) bool { return !slices.Contains(stubLabels, r.Key()) })
 }
 
-// versionsOf returns the resource versions of the objects in a list, and removes the managedFields from these objects.
-func versionsOf(list client.ObjectList) (map[client.ObjectKey]string, error) {
+// stripManagedFieldsAndGetVersions returns the resource versions of the objects in a list, and removes the managedFields from
+// these objects.
+func stripManagedFieldsAndGetVersions(list client.ObjectList) (map[client.ObjectKey]string, error) {
 	versions := map[client.ObjectKey]string{}
 	return versions, meta.EachListItem(list, func(item runtime.Object) error {
 		o := item.(client.Object)
@@ -122,32 +126,32 @@ func versionsOf(list client.ObjectList) (map[client.ObjectKey]string, error) {
 	})
 }
 
-func (r *Reader) recall(q cacheKey) (answer, bool) {
+func (r *Reader) loadResponse(request cacheKey) (cachedResponse, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	a, known := r.answers[q]
-	return a, known
+	response, isCached := r.responses[request]
+	return response, isCached
 }
 
-// remember caches a response, and evicts random entries to make room. LRU would be the worst policy here: clusters are
-// reconciled in turn, so the least recently used entry is the next to be needed.
-func (r *Reader) remember(q cacheKey, contents runtime.Object, versions map[client.ObjectKey]string) answer {
-	a := answer{contents: contents, versions: versions}
-	s, ok := contents.(sized)
+// storeResponse caches a response, and evicts random entries to make room. LRU would be the worst choice here: clusters are
+// reconciled one after another in a cycle, so the least recently used entry is the next to be needed.
+func (r *Reader) storeResponse(request cacheKey, contents runtime.Object, versions map[client.ObjectKey]string) cachedResponse {
+	response := cachedResponse{contents: contents, versions: versions}
+	s, ok := contents.(protobufSizer)
 	if !ok {
-		return a
+		return response
 	}
-	a.size = s.Size()
+	response.size = s.Size()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.size += a.size - r.answers[q].size
-	r.answers[q] = a
-	for other, forgotten := range r.answers {
-		if r.size <= maxRemembered {
+	r.cachedBytes += response.size - r.responses[request].size
+	r.responses[request] = response
+	for evictedKey, evicted := range r.responses {
+		if r.cachedBytes <= maxCachedBytes {
 			break
 		}
-		r.size -= forgotten.size
-		delete(r.answers, other)
+		r.cachedBytes -= evicted.size
+		delete(r.responses, evictedKey)
 	}
-	return a
+	return response
 }

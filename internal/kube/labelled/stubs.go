@@ -1,6 +1,8 @@
-// Package labelled reads the objects of built-in kinds that Sluice selects by label. Anyone who can write such an object
-// controls its labels and more than a megabyte of its contents, and must not be able to fill the operator's memory. So
-// informers keep only stubs, the contents are read on demand, and both lists and cached responses are limited in size.
+// Package labelled reads the objects of built-in kinds that Sluice selects by label, within a memory limit.
+//
+// Anyone who can write such an object can give it Sluice's labels and more than a megabyte of contents. To keep these objects
+// from filling the operator's memory, informers cache only stubs: copies with little more than a name and a resource version.
+// The contents are read on demand, and both lists and cached responses are limited in size.
 package labelled
 
 import (
@@ -47,16 +49,17 @@ func stubOf(o client.Object) client.Object {
 // NewInformer returns an informer for use with the transform Stub. It reads the initial list in pages, and reduces each page
 // to stubs at once. client-go's own informer would hold the complete list in memory before it transforms any object, unless
 // the API server can stream the list.
-func NewInformer(source toolscache.ListerWatcher, of runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
-	from := toolscache.ToListerWatcherWithContext(source)
+func NewInformer(source toolscache.ListerWatcher, exampleObject runtime.Object, resync time.Duration,
+	indexers toolscache.Indexers) toolscache.SharedIndexInformer {
+	listWatcher := toolscache.ToListerWatcherWithContext(source)
 	return toolscache.NewSharedIndexInformer(&toolscache.ListWatch{
-		WatchFuncWithContext: from.WatchWithContext,
+		WatchFuncWithContext: listWatcher.WatchWithContext,
 		ListWithContextFunc: func(ctx context.Context, _ metav1.ListOptions) (runtime.Object, error) {
-			// Ignore the informer's options, and always list the latest resource version, which is never too old for it.
-			// With resource version 0, the API server would ignore the page size.
-			return inPages(func(token string) (runtime.Object, error) {
-				return from.ListWithContext(ctx, metav1.ListOptions{Limit: informerPageSize, Continue: token})
+			// Ignore the informer's options, which may ask for resource version 0: the API server would then ignore the page
+			// size. Without a resource version, the list is the most recent, which satisfies any request of the informer.
+			return readAllPages(func(token string) (runtime.Object, error) {
+				return listWatcher.ListWithContext(ctx, metav1.ListOptions{Limit: informerPageSize, Continue: token})
 			}, stubOf)
 		},
-	}, of, resync, indexers)
+	}, exampleObject, resync, indexers)
 }

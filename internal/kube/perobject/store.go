@@ -17,7 +17,8 @@ type entry[T any] struct {
 	value T
 }
 
-// Of returns the value for an object. The value starts as zero, even if a deleted object had the same name.
+// Of returns a pointer to the value for an object. A new object starts with the zero value, even if it has the name of a
+// deleted object.
 func (s *Store[T]) Of(o metav1.Object) *T {
 	name := types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}
 	stored, _ := s.entries.Load(name)

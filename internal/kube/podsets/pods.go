@@ -18,17 +18,18 @@ import (
 // Strimzi is the value of the label app.kubernetes.io/managed-by on the objects that Strimzi's cluster operator writes.
 const Strimzi = "strimzi-cluster-operator"
 
-// Pods are the names of the pods that one operator created for a Kafka, sorted. They include terminating ones.
+// Pods has the sorted names of the pods that Strimzi or Sluice created for a Kafka, including terminating pods.
 type Pods struct {
 	Nodes, EntityOperator []string
 }
 
 // PodsOf returns the pods that an operator created for a Kafka. operator is the value of the label
 // app.kubernetes.io/managed-by: the constant Strimzi, or apiv1.FieldManager for Sluice.
-func PodsOf(ctx context.Context, live client.Reader, kafka types.NamespacedName, operator string) (Pods, error) {
+func PodsOf(ctx context.Context, apiReader client.Reader, kafka types.NamespacedName, operator string) (Pods, error) {
 	all := &metav1.PartialObjectMetadataList{}
 	all.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("PodList"))
-	err := live.List(ctx, all, client.InNamespace(kafka.Namespace), client.MatchingLabels{apiv1.LabelCluster: kafka.Name, apiv1.LabelManagedBy: operator})
+	err := apiReader.List(ctx, all, client.InNamespace(kafka.Namespace),
+		client.MatchingLabels{apiv1.LabelCluster: kafka.Name, apiv1.LabelManagedBy: operator})
 	if err != nil {
 		return Pods{}, fmt.Errorf("listing the pods that %s created for Kafka %s: %w", operator, kafka, err)
 	}
@@ -46,12 +47,14 @@ func PodsOf(ctx context.Context, live client.Reader, kafka types.NamespacedName,
 	return pods, nil
 }
 
-// HadPods reports whether status.pods is above zero in any of a Kafka's StrimziPodSets. That means that Strimzi created or
-// recognized all of that set's pods in its last reconciliation. Strimzi reports zero pods if the reconciliation fails, which
-// happens when one of the pods was created by Sluice (reconcile in Strimzi's StrimziPodSetController).
-func HadPods(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka types.NamespacedName) (bool, error) {
+// HadPods reports whether Strimzi was in control of a Kafka's pods at its last reconciliation, which shows as a status.pods
+// above zero in any of the Kafka's StrimziPodSets.
+//
+// Strimzi sets that count after it has created or recognized all pods of the set. If Sluice created one of the pods,
+// Strimzi's reconciliation fails and reports zero pods (reconcile in Strimzi's StrimziPodSetController).
+func HadPods(ctx context.Context, mapper meta.RESTMapper, apiReader client.Reader, kafka types.NamespacedName) (bool, error) {
 	sets := &unstructured.UnstructuredList{}
-	if err := list(ctx, mapper, live, kafka, sets); err != nil {
+	if err := listPodSets(ctx, mapper, apiReader, kafka, sets); err != nil {
 		return false, err
 	}
 	return slices.ContainsFunc(sets.Items, func(set unstructured.Unstructured) bool {

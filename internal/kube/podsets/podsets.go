@@ -1,5 +1,4 @@
-// Package podsets finds out whether Strimzi runs a Kafka cluster: its pods then belong
-// to StrimziPodSets.
+// Package podsets finds out whether Strimzi runs a Kafka cluster, by looking for the StrimziPodSets that own Strimzi's pods.
 package podsets
 
 import (
@@ -17,20 +16,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 )
 
-var kind = schema.GroupKind{Group: apiv1.GroupStrimziPodSet, Kind: apiv1.KindStrimziPodSet}
+var podSetKind = schema.GroupKind{Group: apiv1.GroupStrimziPodSet, Kind: apiv1.KindStrimziPodSet}
 
-// Served reports whether the API server serves pod sets: Strimzi is installed then, and
-// may run any Kafka.
+// Served reports whether the API server serves the kind StrimziPodSet. If so, Strimzi is installed, and may run any Kafka.
 func Served(mapper meta.RESTMapper) (bool, error) {
-	return served.Serves(mapper, kind)
+	return served.Serves(mapper, podSetKind)
 }
 
-// Of returns the names of the pod sets of a Kafka, sorted; none if the kind is not served.
-// The reader should ask the API server, not a cache, to find out at once when Strimzi begins
-// to run the same cluster.
-func Of(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka types.NamespacedName) ([]string, error) {
+// Of returns the sorted names of a Kafka's StrimziPodSets, or nil if that kind is not served. apiReader should read from the
+// API server, not a cache, so that Sluice notices at once when Strimzi begins to run the same cluster.
+func Of(ctx context.Context, mapper meta.RESTMapper, apiReader client.Reader, kafka types.NamespacedName) ([]string, error) {
 	sets := &metav1.PartialObjectMetadataList{}
-	if err := list(ctx, mapper, live, kafka, sets); err != nil {
+	if err := listPodSets(ctx, mapper, apiReader, kafka, sets); err != nil {
 		return nil, err
 	}
 	var names []string
@@ -41,8 +38,9 @@ func Of(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka t
 	return names, nil
 }
 
-func list(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka types.NamespacedName, into client.ObjectList) error {
-	mapping, err := mapper.RESTMapping(kind)
+func listPodSets(ctx context.Context, mapper meta.RESTMapper, apiReader client.Reader, kafka types.NamespacedName,
+	into client.ObjectList) error {
+	mapping, err := mapper.RESTMapping(podSetKind)
 	if meta.IsNoMatchError(err) {
 		return nil
 	}
@@ -50,7 +48,7 @@ func list(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka
 		return fmt.Errorf("looking for StrimziPodSets of Kafka %s: %w", kafka, err)
 	}
 	into.GetObjectKind().SetGroupVersionKind(mapping.GroupVersionKind.GroupVersion().WithKind(apiv1.KindStrimziPodSet + "List"))
-	err = live.List(ctx, into, client.InNamespace(kafka.Namespace),
+	err = apiReader.List(ctx, into, client.InNamespace(kafka.Namespace),
 		client.MatchingLabels{apiv1.LabelCluster: kafka.Name, apiv1.LabelKind: apiv1.KindKafka})
 	if client.IgnoreNotFound(err) != nil { // the mapper still has the kind after Strimzi was removed
 		return fmt.Errorf("listing the StrimziPodSets of Kafka %s: %w", kafka, err)

@@ -11,21 +11,22 @@ import (
 	"k8s.io/utils/clock"
 )
 
-// interval is how often Wait calls find.
-const interval = 30 * time.Second
+// pollInterval is how often Wait calls find.
+const pollInterval = 30 * time.Second
 
-// Wait calls find until it returns no error, and logs each new error. It returns false if ctx ends first.
+// Wait blocks until the API server serves the kinds that a controller needs. It polls find, which returns an error while a
+// kind is missing (see Find), and logs each new error. It returns false if ctx ends first.
 func Wait(ctx context.Context, log logr.Logger, c clock.Clock, find func() error) bool {
-	for logged := ""; ; {
+	for lastLoggedReason := ""; ; {
 		err := find()
 		if err == nil {
 			return true
 		}
-		if reason := err.Error(); reason != logged {
-			logged = reason
+		if reason := err.Error(); reason != lastLoggedReason {
+			lastLoggedReason = reason
 			log.Info("Waiting until the API server serves all kinds that this controller needs", "reason", reason)
 		}
-		timer := c.NewTimer(interval)
+		timer := c.NewTimer(pollInterval)
 		select {
 		case <-timer.C():
 		case <-ctx.Done():
@@ -48,7 +49,7 @@ func Find(mapper meta.RESTMapper, group string, kinds ...string) error {
 // CertManager is a kind that the API server serves if cert-manager is installed.
 var CertManager = schema.GroupKind{Group: "cert-manager.io", Kind: "Certificate"}
 
-// Serves reports whether the API server serves a kind. An error means that this is unknown.
+// Serves reports whether the API server serves a kind. It returns an error if the lookup itself fails.
 func Serves(mapper meta.RESTMapper, kind schema.GroupKind) (bool, error) {
 	_, err := mapper.RESTMapping(kind)
 	if meta.IsNoMatchError(err) {

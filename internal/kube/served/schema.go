@@ -14,13 +14,13 @@ import (
 type Document struct {
 	// Location is the URL of the document on the API server. It contains a hash of the content, so it changes with the
 	// document.
-	Location string
-	kinds    map[string]json.RawMessage
+	Location      string
+	schemasByKind map[string]json.RawMessage
 }
 
-// Read returns the current OpenAPI document of Strimzi's API group, or nil if the document is unchanged since it was read at
-// the given location.
-func Read(ctx context.Context, documents openapi.ClientWithContext, location string) (*Document, error) {
+// Read returns the current OpenAPI document of Strimzi's API group. lastLocation is the Location from an earlier call, or
+// empty. If the document has not changed since that call, Read returns nil.
+func Read(ctx context.Context, documents openapi.ClientWithContext, lastLocation string) (*Document, error) {
 	paths, err := documents.PathsWithContext(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("listing the API server's OpenAPI documents: %w", err)
@@ -31,12 +31,12 @@ func Read(ctx context.Context, documents openapi.ClientWithContext, location str
 		return nil, fmt.Errorf("the API server has no OpenAPI document for %s: are the CRDs installed?", path)
 	}
 	d := &Document{Location: document.ServerRelativeURL()}
-	if d.Location == location {
+	if d.Location == lastLocation {
 		return nil, nil
 	}
 	raw, err := document.SchemaWithContext(ctx, "application/json")
 	if err == nil {
-		d.kinds, err = kindsIn(raw)
+		d.schemasByKind, err = parseSchemasByKind(raw)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading the API server's OpenAPI document for %s: %w", path, err)
@@ -44,7 +44,7 @@ func Read(ctx context.Context, documents openapi.ClientWithContext, location str
 	return d, nil
 }
 
-func kindsIn(document []byte) (map[string]json.RawMessage, error) {
+func parseSchemasByKind(document []byte) (map[string]json.RawMessage, error) {
 	var d struct {
 		Components struct {
 			Schemas map[string]json.RawMessage `json:"schemas"`
@@ -74,9 +74,9 @@ func kindsIn(document []byte) (map[string]json.RawMessage, error) {
 	return kinds, nil
 }
 
-// Decode decodes the schema of a kind.
+// Decode unmarshals the OpenAPI schema of a kind into schema. It fails if the document does not describe the kind.
 func (d *Document) Decode(kind string, schema any) error {
-	raw, ok := d.kinds[kind]
+	raw, ok := d.schemasByKind[kind]
 	if !ok {
 		return fmt.Errorf("the API server's OpenAPI document does not describe the kind %s", kind)
 	}

@@ -1,4 +1,4 @@
-// Package logging makes the one logger that everything in the process uses.
+// Package logging creates the logger that the whole operator process shares.
 package logging
 
 import (
@@ -28,13 +28,13 @@ func New(opts options.Log, out io.Writer) (logr.Logger, error) {
 	if opts.Format == options.LogFormatConsole {
 		encoder = zapcore.NewConsoleEncoder(config)
 	}
-	// zapr maps logr's V(n) to zap's level -n; zap's error level is 2, and its
-	// warning level 1 has no counterpart in logr.
+	// zap counts in the opposite direction: zapr maps logr's V(n) to zap's level -n. A verbosity of -1 stands for "errors
+	// only", but would become zap's warning level (1), so it is mapped to the error level (2) explicitly.
 	level := zapcore.Level(-verbosity)
 	if verbosity < 0 {
 		level = zapcore.ErrorLevel
 	}
 	core := zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(out)), level)
 	log := zapr.NewLogger(zap.New(core, zap.ErrorOutput(zapcore.Lock(os.Stderr))))
-	return log.WithSink(terminatingIsNoError{log.GetSink()}), nil
+	return log.WithSink(terminatingNamespaceSink{log.GetSink()}), nil
 }

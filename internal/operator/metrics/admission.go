@@ -7,19 +7,19 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// Verdicts of an admission request.
+// These are the values of the label verdict, which is the outcome of an admission request.
 const (
-	// VerdictAllowed: the request was allowed.
+	// VerdictAllowed means that the request was allowed.
 	VerdictAllowed = "allowed"
-	// VerdictWarned: it was allowed with a warning.
+	// VerdictWarned means that the request was allowed with a warning.
 	VerdictWarned = "warned"
-	// VerdictRefused: a rule refused it.
+	// VerdictRefused means that an admission rule refused the request.
 	VerdictRefused = "refused"
-	// VerdictUnreadable: the object could not be decoded.
+	// VerdictUnreadable means that the object could not be decoded.
 	VerdictUnreadable = "unreadable"
-	// VerdictUnavailable: something that a rule needs could not be read.
+	// VerdictUnavailable means that the webhook could not read data that an admission rule needs.
 	VerdictUnavailable = "unavailable"
-	// VerdictFailed: Sluice failed.
+	// VerdictFailed means that the webhook had an internal error, such as a panic.
 	VerdictFailed = "failed"
 )
 
@@ -37,11 +37,11 @@ const (
 // Admission has the metrics of the webhooks. The kind label is a kind for which a webhook is registered, and the rule label
 // names an admission rule.
 type Admission struct {
-	requests *prometheus.CounterVec
-	refusals *prometheus.CounterVec
-	waived   *prometheus.CounterVec
-	policies *prometheus.CounterVec
-	seconds  *prometheus.HistogramVec
+	requests         *prometheus.CounterVec
+	refusals         *prometheus.CounterVec
+	waivedRefusals   *prometheus.CounterVec
+	policyViolations *prometheus.CounterVec
+	requestSeconds   *prometheus.HistogramVec
 }
 
 // NewAdmission makes the metrics of the webhooks and registers them; a nil
@@ -57,15 +57,15 @@ func NewAdmission(reg prometheus.Registerer) *Admission {
 			Name: "sluice_admission_refusals_total",
 			Help: "Faults that admission requests were refused for, by kind and rule; one request may have several.",
 		}, []string{"kind", "rule"}),
-		waived: f.NewCounterVec(prometheus.CounterOpts{
+		waivedRefusals: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_admission_waived_refusals_total",
 			Help: "Faults that admission requests would have been refused for without warn-only mode, by kind and rule.",
 		}, []string{"kind", "rule"}),
-		policies: f.NewCounterVec(prometheus.CounterOpts{
+		policyViolations: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_admission_policy_violations_total",
 			Help: "Admission requests that broke a topic policy, by policy and verdict (refused, warned).",
 		}, []string{"policy", "verdict"}),
-		seconds: f.NewHistogramVec(prometheus.HistogramOpts{
+		requestSeconds: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "sluice_admission_request_duration_seconds",
 			Help:    "Time from an admission request to its answer, by kind and operation.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16),
@@ -73,15 +73,15 @@ func NewAdmission(reg prometheus.Registerer) *Admission {
 	}
 }
 
-// Answered records a request.
+// Answered counts an admission request, and records the time d that the webhook took to answer it.
 func (m *Admission) Answered(kind, operation, verdict string, d time.Duration) {
 	m.requests.WithLabelValues(kind, operation, verdict).Inc()
-	m.seconds.WithLabelValues(kind, operation).Observe(d.Seconds())
+	m.requestSeconds.WithLabelValues(kind, operation).Observe(d.Seconds())
 }
 
-// Waived records a rule that would have refused a request without warn-only mode.
+// Waived counts a violation of an admission rule that caused only a warning, because the operator runs with --warn-only.
 func (m *Admission) Waived(kind, rule string) {
-	m.waived.WithLabelValues(kind, rule).Inc()
+	m.waivedRefusals.WithLabelValues(kind, rule).Inc()
 }
 
 // Refused records a rule that refused a request.
@@ -89,13 +89,14 @@ func (m *Admission) Refused(kind, rule string) {
 	m.refusals.WithLabelValues(kind, rule).Inc()
 }
 
-// AddPolicy starts the counters of a policy at zero, so that its first violation shows as an increase.
+// AddPolicy starts the counters of a topic policy (an administrator's own rule for KafkaTopics, from --policies) at zero, so
+// that Prometheus sees the first violation as an increase.
 func (m *Admission) AddPolicy(policy string) {
-	m.policies.WithLabelValues(policy, VerdictRefused)
-	m.policies.WithLabelValues(policy, VerdictWarned)
+	m.policyViolations.WithLabelValues(policy, VerdictRefused)
+	m.policyViolations.WithLabelValues(policy, VerdictWarned)
 }
 
-// PolicyViolated records a request that broke a policy.
+// PolicyViolated records a request that violated a topic policy.
 func (m *Admission) PolicyViolated(policy, verdict string) {
-	m.policies.WithLabelValues(policy, verdict).Inc()
+	m.policyViolations.WithLabelValues(policy, verdict).Inc()
 }

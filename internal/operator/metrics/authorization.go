@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	// guardTimeout bounds the two calls to the API server for each request.
-	guardTimeout = 10 * time.Second
-	// guardQPS and guardBurst limit these calls. They are separate from the controllers' rate.
-	guardQPS, guardBurst = 10, 20
+	// reviewTimeout bounds the TokenReview and the SubjectAccessReview that each request for metrics causes.
+	reviewTimeout = 10 * time.Second
+	// reviewQPS and reviewBurst limit the rate of these calls, independently of the controllers' rate limit.
+	reviewQPS, reviewBurst = 10, 20
 )
 
-// guard allows requests whose token the API server authenticates and authorizes for the path.
-type guard struct {
-	identify func(ctx context.Context, token string) (authenticationv1.TokenReviewStatus, error)
-	allow    func(ctx context.Context, spec authorizationv1.SubjectAccessReviewSpec) (authorizationv1.SubjectAccessReviewStatus, error)
+// requestAuthorizer allows an HTTP request if the API server accepts its bearer token, and lets that user access the path.
+type requestAuthorizer struct {
+	reviewToken  func(ctx context.Context, token string) (authenticationv1.TokenReviewStatus, error)
+	reviewAccess func(ctx context.Context, spec authorizationv1.SubjectAccessReviewSpec) (authorizationv1.SubjectAccessReviewStatus, error)
 }
 
 // Guard returns a filter for the metrics server that lets the API server authenticate (TokenReview) and
@@ -38,7 +38,7 @@ type guard struct {
 func Guard(config *rest.Config, httpClient *http.Client) (metricsserver.Filter, error) {
 	config = rest.CopyConfig(config)
 	config.RateLimiter = nil
-	config.QPS, config.Burst = guardQPS, guardBurst
+	config.QPS, config.Burst = reviewQPS, reviewBurst
 	authentication, err := authenticationclient.NewForConfigAndClient(config, httpClient)
 	if err != nil {
 		return nil, fmt.Errorf("preparing the authentication of the metrics: %w", err)
@@ -47,8 +47,8 @@ func Guard(config *rest.Config, httpClient *http.Client) (metricsserver.Filter, 
 	if err != nil {
 		return nil, fmt.Errorf("preparing the authorization of the metrics: %w", err)
 	}
-	g := guard{
-		identify: func(ctx context.Context, token string) (authenticationv1.TokenReviewStatus, error) {
+	g := requestAuthorizer{
+		reviewToken: func(ctx context.Context, token string) (authenticationv1.TokenReviewStatus, error) {
 			review := &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: token}}
 			answer, err := authentication.TokenReviews().Create(ctx, review, metav1.CreateOptions{})
 			if err != nil {
@@ -56,7 +56,7 @@ func Guard(config *rest.Config, httpClient *http.Client) (metricsserver.Filter, 
 			}
 			return answer.Status, nil
 		},
-		allow: func(ctx context.Context, spec authorizationv1.SubjectAccessReviewSpec) (authorizationv1.SubjectAccessReviewStatus, error) {
+		reviewAccess: func(ctx context.Context, spec authorizationv1.SubjectAccessReviewSpec) (authorizationv1.SubjectAccessReviewStatus, error) {
 			answer, err := authorization.SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{Spec: spec}, metav1.CreateOptions{})
 			if err != nil {
 				return authorizationv1.SubjectAccessReviewStatus{}, err
@@ -65,13 +65,13 @@ func Guard(config *rest.Config, httpClient *http.Client) (metricsserver.Filter, 
 		},
 	}
 	return func(log logr.Logger, next http.Handler) (http.Handler, error) {
-		return g.protect(log, next), nil
+		return g.wrapHandler(log, next), nil
 	}, nil
 }
 
-func (g guard) protect(log logr.Logger, next http.Handler) http.Handler {
+func (g requestAuthorizer) wrapHandler(log logr.Logger, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		status, message, err := g.judge(req)
+		status, message, err := g.checkRequest(req)
 		if err != nil {
 			log.Error(err, "Failed to ask the API server about a request")
 		}
@@ -83,41 +83,42 @@ func (g guard) protect(log logr.Logger, next http.Handler) http.Handler {
 	})
 }
 
-// judge returns the HTTP status for a request, which is 200 if the request is allowed. If the API server cannot be reached,
-// every request is refused.
-func (g guard) judge(req *http.Request) (status int, message string, err error) {
+// checkRequest returns the HTTP status for a request, which is 200 if the request is allowed. If the API server cannot be
+// reached, every request is refused.
+func (g requestAuthorizer) checkRequest(req *http.Request) (status int, message string, err error) {
 	token, ok := strings.CutPrefix(req.Header.Get("Authorization"), "Bearer ")
 	token = strings.TrimSpace(token)
 	if !ok || token == "" {
 		return http.StatusUnauthorized, "a bearer token is required", nil
 	}
-	ctx, cancel := context.WithTimeout(req.Context(), guardTimeout)
+	ctx, cancel := context.WithTimeout(req.Context(), reviewTimeout)
 	defer cancel()
-	who, err := g.identify(ctx, token)
+	identity, err := g.reviewToken(ctx, token)
 	if err != nil {
 		return http.StatusServiceUnavailable, "the API server could not authenticate the request", fmt.Errorf("reviewing a token: %w", err)
 	}
-	if !who.Authenticated {
+	if !identity.Authenticated {
 		return http.StatusUnauthorized, "the API server does not accept this token", nil
 	}
-	verdict, err := g.allow(ctx, authorizationv1.SubjectAccessReviewSpec{
+	access, err := g.reviewAccess(ctx, authorizationv1.SubjectAccessReviewSpec{
 		NonResourceAttributes: &authorizationv1.NonResourceAttributes{Path: req.URL.Path, Verb: strings.ToLower(req.Method)},
-		User:                  who.User.Username,
-		UID:                   who.User.UID,
-		Groups:                who.User.Groups,
-		Extra:                 extraOf(who.User),
+		User:                  identity.User.Username,
+		UID:                   identity.User.UID,
+		Groups:                identity.User.Groups,
+		Extra:                 convertUserExtra(identity.User),
 	})
 	if err != nil {
-		return http.StatusServiceUnavailable, "the API server could not authorize the request", fmt.Errorf("reviewing the access of %s: %w", who.User.Username, err)
+		return http.StatusServiceUnavailable, "the API server could not authorize the request",
+			fmt.Errorf("reviewing the access of %s: %w", identity.User.Username, err)
 	}
-	if !verdict.Allowed || verdict.Denied {
+	if !access.Allowed || access.Denied {
 		return http.StatusForbidden, fmt.Sprintf("%s may not %s %s: bind it to a ClusterRole with that nonResourceURL",
-			who.User.Username, strings.ToLower(req.Method), req.URL.Path), nil
+			identity.User.Username, strings.ToLower(req.Method), req.URL.Path), nil
 	}
 	return http.StatusOK, "", nil
 }
 
-func extraOf(user authenticationv1.UserInfo) map[string]authorizationv1.ExtraValue {
+func convertUserExtra(user authenticationv1.UserInfo) map[string]authorizationv1.ExtraValue {
 	if user.Extra == nil {
 		return nil
 	}

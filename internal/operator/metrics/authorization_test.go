@@ -13,7 +13,7 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 )
 
-func TestGuardServesMetricsOnlyToAuthorizedTokens(t *testing.T) {
+func TestMetricsAreServedOnlyToRequestsWithAnAuthorizedToken(t *testing.T) {
 	known := authenticationv1.TokenReviewStatus{Authenticated: true, User: authenticationv1.UserInfo{
 		Username: "scraper", UID: "7", Groups: []string{"g"}, Extra: map[string]authenticationv1.ExtraValue{"k": {"v"}},
 	}}
@@ -39,20 +39,20 @@ func TestGuardServesMetricsOnlyToAuthorizedTokens(t *testing.T) {
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
 			var asked authorizationv1.SubjectAccessReviewSpec
-			g := guard{
-				identify: func(_ context.Context, token string) (authenticationv1.TokenReviewStatus, error) {
+			g := requestAuthorizer{
+				reviewToken: func(_ context.Context, token string) (authenticationv1.TokenReviewStatus, error) {
 					if token != "t" {
 						t.Errorf("asked about the token %q", token)
 					}
 					return tc.who, tc.whoErr
 				},
-				allow: func(_ context.Context, spec authorizationv1.SubjectAccessReviewSpec) (authorizationv1.SubjectAccessReviewStatus, error) {
+				reviewAccess: func(_ context.Context, spec authorizationv1.SubjectAccessReviewSpec) (authorizationv1.SubjectAccessReviewStatus, error) {
 					asked = spec
 					return tc.allowed, tc.allowErr
 				},
 			}
 			passed := false
-			h := g.protect(logr.Discard(), http.HandlerFunc(func(http.ResponseWriter, *http.Request) { passed = true }))
+			h := g.wrapHandler(logr.Discard(), http.HandlerFunc(func(http.ResponseWriter, *http.Request) { passed = true }))
 			req := httptest.NewRequest(http.MethodPost, "/debug/resync?x=y", nil)
 			if tc.header != "" {
 				req.Header.Set("Authorization", tc.header)

@@ -9,15 +9,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-func clusterDesc(name, help string, more ...string) *prometheus.Desc {
-	return prometheus.NewDesc(name, help, append([]string{"namespace", "cluster"}, more...), nil)
+// This file has a Prometheus collector for gauges whose label values change from one measurement of a Kafka cluster to the
+// next, such as the busiest partitions. The caller fills a clusterGauges, and passes it to clusterCollector.replace.
+
+func clusterDesc(name, help string, extraLabels ...string) *prometheus.Desc {
+	return prometheus.NewDesc(name, help, append([]string{"namespace", "cluster"}, extraLabels...), nil)
 }
 
 // clusterGauges are the series of one measurement of a cluster.
 type clusterGauges struct {
 	namespace, cluster string
-	// series is keyed by metric and labels, to drop duplicates. The labels come from brokers, and a duplicate series would
-	// fail the whole scrape.
+	// series is keyed by metric and label values, to drop duplicates. The label values come from the brokers, which may
+	// report an item twice, and a duplicate series would fail the whole scrape.
 	series map[string]prometheus.Metric
 }
 
@@ -26,8 +29,8 @@ func (g *clusterGauges) add(d *prometheus.Desc, value float64, labels ...string)
 		g.series = map[string]prometheus.Metric{}
 	}
 	// NewConstMetric fails only for a label that is not UTF-8, which Kafka does not send.
-	if one, err := prometheus.NewConstMetric(d, prometheus.GaugeValue, value, append([]string{g.namespace, g.cluster}, labels...)...); err == nil {
-		g.series[fmt.Sprintf("%p %q", d, labels)] = one
+	if metric, err := prometheus.NewConstMetric(d, prometheus.GaugeValue, value, append([]string{g.namespace, g.cluster}, labels...)...); err == nil {
+		g.series[fmt.Sprintf("%p %q", d, labels)] = metric
 	}
 }
 
@@ -36,11 +39,12 @@ type clusterCollector struct {
 	descs []*prometheus.Desc
 
 	mu sync.Mutex
-	of map[[2]string][]prometheus.Metric
+	// seriesByCluster is keyed by the namespace and name of the Kafka.
+	seriesByCluster map[[2]string][]prometheus.Metric
 }
 
 func newClusterCollector(reg prometheus.Registerer, descs ...*prometheus.Desc) *clusterCollector {
-	c := &clusterCollector{descs: descs, of: map[[2]string][]prometheus.Metric{}}
+	c := &clusterCollector{descs: descs, seriesByCluster: map[[2]string][]prometheus.Metric{}}
 	if reg != nil {
 		reg.MustRegister(c)
 	}
@@ -48,30 +52,30 @@ func newClusterCollector(reg prometheus.Registerer, descs ...*prometheus.Desc) *
 }
 
 // Describe implements prometheus.Collector.
-func (c *clusterCollector) Describe(to chan<- *prometheus.Desc) {
+func (c *clusterCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range c.descs {
-		to <- d
+		ch <- d
 	}
 }
 
 // Collect implements prometheus.Collector.
-func (c *clusterCollector) Collect(to chan<- prometheus.Metric) {
+func (c *clusterCollector) Collect(ch chan<- prometheus.Metric) {
 	c.mu.Lock()
-	clusters := slices.Collect(maps.Values(c.of))
+	clusters := slices.Collect(maps.Values(c.seriesByCluster))
 	c.mu.Unlock()
 	for _, series := range slices.Concat(clusters...) {
-		to <- series
+		ch <- series
 	}
 }
 
 func (c *clusterCollector) replace(g clusterGauges) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.of[[2]string{g.namespace, g.cluster}] = slices.Collect(maps.Values(g.series))
+	c.seriesByCluster[[2]string{g.namespace, g.cluster}] = slices.Collect(maps.Values(g.series))
 }
 
 func (c *clusterCollector) forget(namespace, cluster string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.of, [2]string{namespace, cluster})
+	delete(c.seriesByCluster, [2]string{namespace, cluster})
 }

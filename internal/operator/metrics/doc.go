@@ -1,3 +1,3 @@
-// Package metrics defines Sluice's metrics. All names begin with sluice_. The number of series does not grow with the number
-// of topics: only the traffic of the ten busiest partitions has a topic's name as a label.
+// Package metrics defines Sluice's Prometheus metrics. All names begin with sluice_. The number of series does not grow with
+// the number of topics: topic names appear only in the traffic metrics of a cluster's ten busiest partitions.
 package metrics

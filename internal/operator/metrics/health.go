@@ -13,18 +13,19 @@ var (
 	healthDiskUsed   = clusterDesc("sluice_health_disk_used_ratio", "Used share of the fullest disk of a broker, from 0 to 1.", "broker")
 )
 
-// Health records the health of a cluster. observation is nil if Kafka did not answer. In that case, only the state and the
-// problems are exported, without the partition counts and the disk usage.
-func (m *Rebalance) Health(namespace, cluster string, state health.State, found []health.Finding, observation *health.Cluster) {
+// Health exports the result of a cluster's health check. It is a method of Rebalance because the rebalance controller runs
+// that check. findings are the problems that the check found. observation is nil if Kafka did not answer, and the partition
+// counts and the disk usage are then left out.
+func (m *Rebalance) Health(namespace, cluster string, state health.State, findings []health.Finding, observation *health.Cluster) {
 	series := clusterGauges{namespace: namespace, cluster: cluster}
 	series.add(healthState, 1, string(state))
 	partitions := map[health.Kind]int{}
-	for _, f := range found {
+	for _, f := range findings {
 		partitions[f.Kind] = f.Partitions.Count()
 		if len(f.Brokers) == 0 {
 			series.add(healthProblem, 1, string(f.Kind), "")
 		}
-		for _, id := range f.Brokers[:min(len(f.Brokers), maxBrokers)] {
+		for _, id := range f.Brokers[:min(len(f.Brokers), maxExportedBrokers)] {
 			series.add(healthProblem, 1, string(f.Kind), strconv.Itoa(int(id)))
 		}
 	}
@@ -33,7 +34,7 @@ func (m *Rebalance) Health(namespace, cluster string, state health.State, found 
 			series.add(healthPartitions, float64(partitions[kind]), string(kind))
 		}
 		brokers := observation.Registration.Brokers
-		for _, b := range brokers[:min(len(brokers), maxBrokers)] {
+		for _, b := range brokers[:min(len(brokers), maxExportedBrokers)] {
 			if used, known := observation.FullestDisk(b.ID); known {
 				series.add(healthDiskUsed, used, strconv.Itoa(int(b.ID)))
 			}

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// RegisterBuild reports the version of this replica.
+// RegisterBuild exports the version of Sluice that this operator replica runs.
 func RegisterBuild(reg prometheus.Registerer, version string) {
 	promauto.With(reg).NewGaugeVec(prometheus.GaugeOpts{
 		Name: "sluice_build_info", Help: "Always 1, with the version of Sluice as a label.",
@@ -23,16 +23,16 @@ func RegisterServingCertificate(reg prometheus.Registerer, schedule func() (rene
 		Help: "When the certificate of the webhooks is due for renewal; 0 if there is none.",
 	}, func() float64 {
 		renewal, _ := schedule()
-		return timestamp(renewal)
+		return unixSeconds(renewal)
 	})
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "sluice_serving_certificate_expiration_timestamp_seconds",
 		Help: "When the certificate of the webhooks expires; 0 if there is none.",
 	}, func() float64 {
 		_, expiry := schedule()
-		return timestamp(expiry)
+		return unixSeconds(expiry)
 	})
 }
 
-// timestamp returns a time in seconds since the epoch, or 0 for the zero time.
-func timestamp(t time.Time) float64 { return float64(max(t.Unix(), 0)) }
+// unixSeconds returns a time in seconds since the epoch, or 0 for the zero time.
+func unixSeconds(t time.Time) float64 { return float64(max(t.Unix(), 0)) }

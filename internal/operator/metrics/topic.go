@@ -15,48 +15,50 @@ const (
 	Retried = "retried"
 )
 
-// Kinds of Kubernetes writes.
+// These are the kinds of write to a KafkaTopic, for Topic.KubernetesWrite.
 const (
 	WriteFinalizer = "finalizer"
 	WriteStatus    = "status"
 )
 
-// Reasons why a topic stays in Kafka when its resource is deleted.
+// These are the reasons why a topic is orphaned, which means that its KafkaTopic was deleted but the topic was not deleted
+// from Kafka: the Kafka resource is gone, or the cluster is unreachable.
 const (
 	OrphanKafkaGone   = "kafka_gone"
 	OrphanUnreachable = "unreachable"
 )
 
-// Topic measures the topic controller. Each metric carries the label cluster.
+// Topic has the metrics of the topic controller, which reconciles KafkaTopics in batches. Each metric carries the label
+// cluster.
 type Topic struct {
-	batches          *prometheus.CounterVec
-	batchSize        *prometheus.HistogramVec
-	batchSeconds     *prometheus.HistogramVec
-	inProgress       *prometheus.GaugeVec
-	queueLength      *prometheus.HistogramVec
-	queues           *queues
-	reconciliations  *prometheus.CounterVec
-	locked           *prometheus.CounterVec
-	adminCalls       *prometheus.HistogramVec
-	cruiseControl    *prometheus.HistogramVec
-	kubernetesWrites *prometheus.HistogramVec
-	reachable        *prometheus.GaugeVec
-	orphaned         *prometheus.CounterVec
-	stalled          *prometheus.GaugeVec
+	batches            *prometheus.CounterVec
+	batchSize          *prometheus.HistogramVec
+	batchSeconds       *prometheus.HistogramVec
+	batchesInProgress  *prometheus.GaugeVec
+	queueLength        *prometheus.HistogramVec
+	queues             *queueCollector
+	reconciliations    *prometheus.CounterVec
+	lockedTopics       *prometheus.CounterVec
+	adminCalls         *prometheus.HistogramVec
+	cruiseControlCalls *prometheus.HistogramVec
+	kubernetesWrites   *prometheus.HistogramVec
+	reachable          *prometheus.GaugeVec
+	orphanedTopics     *prometheus.CounterVec
+	stalledCopies      *prometheus.GaugeVec
 }
 
 // NewTopic makes the topic controller's metrics and registers them; a nil
 // registerer leaves them unregistered.
 func NewTopic(reg prometheus.Registerer) *Topic {
 	f := promauto.With(reg)
-	q := newQueues()
+	q := newQueueCollector()
 	if reg != nil {
 		reg.MustRegister(q)
 	}
-	seconds := prometheus.ExponentialBuckets(0.001, 2, 16)
+	durationBuckets := prometheus.ExponentialBuckets(0.001, 2, 16)
 	return &Topic{
 		queues: q,
-		stalled: f.NewGaugeVec(prometheus.GaugeOpts{
+		stalledCopies: f.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "sluice_topic_stalled_copies",
 			Help: "Copies for higher replication factors that have gained nothing for two minutes.",
 		}, []string{"cluster"}),
@@ -69,7 +71,7 @@ func NewTopic(reg prometheus.Registerer) *Topic {
 			Help:    "Topics in a batch.",
 			Buckets: []float64{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000},
 		}, []string{"cluster"}),
-		inProgress: f.NewGaugeVec(prometheus.GaugeOpts{
+		batchesInProgress: f.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "sluice_topic_batches_in_progress",
 			Help: "Batches of topics that are being reconciled.",
 		}, []string{"cluster"}),
@@ -80,29 +82,30 @@ func NewTopic(reg prometheus.Registerer) *Topic {
 		}, []string{"cluster"}),
 		batchSeconds: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "sluice_topic_batch_duration_seconds",
-			Help: "Time from the closing of a batch to its last status.", Buckets: seconds,
+			Help: "Time from the closing of a batch to its last status.", Buckets: durationBuckets,
 		}, []string{"cluster"}),
 		reconciliations: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_topic_reconciliations_total",
 			Help: "Reconciliations of single topics, by result (successful, failed, or retried if it will be repeated soon); their sum is the total.",
 		}, []string{"cluster", "result"}),
-		locked: f.NewCounterVec(prometheus.CounterOpts{
+		lockedTopics: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_topic_reconciliations_locked_total",
 			Help: "Topics that had to wait because the same topic was being reconciled.",
 		}, []string{"cluster"}),
-		cruiseControl: f.NewHistogramVec(prometheus.HistogramOpts{
+		cruiseControlCalls: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "sluice_topic_cruise_control_call_duration_seconds",
-			Help: "Durations of requests to Cruise Control, by endpoint and result (successful, failed).", Buckets: seconds,
+			Help: "Durations of requests to Cruise Control, by endpoint and result (successful, failed).", Buckets: durationBuckets,
 		}, []string{"cluster", "endpoint", "result"}),
 		adminCalls: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "sluice_topic_admin_call_duration_seconds",
-			Help: "Durations of requests to Kafka, by API and result (successful, failed); their count is the number of requests.", Buckets: seconds,
+			Help: "Durations of requests to Kafka, by API and result (successful, failed); their count is the number of requests.", Buckets: durationBuckets,
 		}, []string{"cluster", "api", "result"}),
 		kubernetesWrites: f.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "sluice_topic_kubernetes_write_duration_seconds",
-			Help: "Durations of writes to KafkaTopics, by kind (finalizer, status) and result (successful, failed).", Buckets: seconds,
+			Name:    "sluice_topic_kubernetes_write_duration_seconds",
+			Help:    "Durations of writes to KafkaTopics, by kind (finalizer, status) and result (successful, failed).",
+			Buckets: durationBuckets,
 		}, []string{"cluster", "kind", "result"}),
-		orphaned: f.NewCounterVec(prometheus.CounterOpts{
+		orphanedTopics: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_topic_orphaned_total",
 			Help: "Topics that stay in Kafka although their resources were deleted, by reason (kafka_gone, unreachable).",
 		}, []string{"cluster", "reason"}),
@@ -115,7 +118,7 @@ func NewTopic(reg prometheus.Registerer) *Topic {
 
 // BeginBatch counts a batch as in progress until end is called.
 func (m *Topic) BeginBatch(cluster string) (end func()) {
-	gauge := m.inProgress.WithLabelValues(cluster)
+	gauge := m.batchesInProgress.WithLabelValues(cluster)
 	gauge.Inc()
 	return gauge.Dec
 }
@@ -132,7 +135,7 @@ func (m *Topic) Batch(cluster string, size, queued int, d time.Duration) {
 // Reconciliations counts topics by result.
 type Reconciliations struct {
 	Successful, Failed, Retried int
-	// Locked topics had to wait because they were already being reconciled.
+	// Locked is the number of topics that had to wait because they were already being reconciled.
 	Locked int
 }
 
@@ -141,12 +144,12 @@ func (m *Topic) Reconciled(cluster string, n Reconciliations) {
 	m.reconciliations.WithLabelValues(cluster, Successful).Add(float64(n.Successful))
 	m.reconciliations.WithLabelValues(cluster, Failed).Add(float64(n.Failed))
 	m.reconciliations.WithLabelValues(cluster, Retried).Add(float64(n.Retried))
-	m.locked.WithLabelValues(cluster).Add(float64(n.Locked))
+	m.lockedTopics.WithLabelValues(cluster).Add(float64(n.Locked))
 }
 
 // AdminCall records a request to Kafka.
 func (m *Topic) AdminCall(cluster, api string, d time.Duration, err error) {
-	m.adminCalls.WithLabelValues(cluster, api, result(err)).Observe(d.Seconds())
+	m.adminCalls.WithLabelValues(cluster, api, resultLabel(err)).Observe(d.Seconds())
 }
 
 // AdminObserver returns a function that calls AdminCall for one cluster, for use as the Kafka client's Observe callback.
@@ -157,19 +160,19 @@ func (m *Topic) AdminObserver(cluster string) func(api string, d time.Duration, 
 // CruiseControlObserver returns a function that records the requests to the Cruise Control of a cluster.
 func (m *Topic) CruiseControlObserver(cluster string) func(endpoint string, d time.Duration, err error) {
 	return func(endpoint string, d time.Duration, err error) {
-		m.cruiseControl.WithLabelValues(cluster, endpoint, result(err)).Observe(d.Seconds())
+		m.cruiseControlCalls.WithLabelValues(cluster, endpoint, resultLabel(err)).Observe(d.Seconds())
 	}
 }
 
 // KubernetesWrite records a write to a KafkaTopic; kind is one of the Write constants.
 func (m *Topic) KubernetesWrite(cluster, kind string, d time.Duration, err error) {
-	m.kubernetesWrites.WithLabelValues(cluster, kind, result(err)).Observe(d.Seconds())
+	m.kubernetesWrites.WithLabelValues(cluster, kind, resultLabel(err)).Observe(d.Seconds())
 }
 
 // Reachable records whether Kafka answered.
-func (m *Topic) Reachable(cluster string, yes bool) {
+func (m *Topic) Reachable(cluster string, isReachable bool) {
 	value := 0.0
-	if yes {
+	if isReachable {
 		value = 1
 	}
 	m.reachable.WithLabelValues(cluster).Set(value)
@@ -182,31 +185,32 @@ func (m *Topic) Orphaned(cluster, reason string) {
 		// Forget before the next scrape, or stay forever.
 		cluster = ""
 	}
-	m.orphaned.WithLabelValues(cluster, reason).Inc()
+	m.orphanedTopics.WithLabelValues(cluster, reason).Inc()
 }
 
-func result(err error) string {
+func resultLabel(err error) string {
 	if err != nil {
 		return Failed
 	}
 	return Successful
 }
 
-// vector is a metric with labels, of any type.
-type vector interface {
+// metricVec is a metric with labels, of any type.
+type metricVec interface {
 	DeletePartialMatch(prometheus.Labels) int
 }
 
 // Forget deletes the metrics of a cluster that is no longer managed.
 func (m *Topic) Forget(cluster string) {
 	m.queues.mu.Lock()
-	delete(m.queues.sources, cluster)
-	delete(m.queues.counts, cluster)
+	delete(m.queues.queueByCluster, cluster)
+	delete(m.queues.stateCounterByCluster, cluster)
 	m.queues.mu.Unlock()
 	labels := prometheus.Labels{"cluster": cluster}
-	for _, v := range []vector{
-		m.batches, m.inProgress, m.batchSize, m.batchSeconds, m.queueLength, m.reconciliations, m.locked, m.adminCalls, m.cruiseControl, m.kubernetesWrites, m.reachable, m.orphaned,
-		m.stalled,
+	for _, v := range []metricVec{
+		m.batches, m.batchesInProgress, m.batchSize, m.batchSeconds, m.queueLength, m.reconciliations, m.lockedTopics,
+		m.adminCalls, m.cruiseControlCalls, m.kubernetesWrites, m.reachable, m.orphanedTopics,
+		m.stalledCopies,
 	} {
 		v.DeletePartialMatch(labels)
 	}
@@ -214,5 +218,5 @@ func (m *Topic) Forget(cluster string) {
 
 // StalledObserver returns a function that records how many replica copies in a cluster are making no progress.
 func (m *Topic) StalledObserver(cluster string) func(copies int) {
-	return func(copies int) { m.stalled.WithLabelValues(cluster).Set(float64(copies)) }
+	return func(copies int) { m.stalledCopies.WithLabelValues(cluster).Set(float64(copies)) }
 }

@@ -9,58 +9,58 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Queue is a work queue. It is read at scrape time, so that its metrics are correct even if the loop that drains it has
-// stopped.
+// Queue is the topic controller's work queue for one Kafka cluster. It is read at scrape time, so that its metrics are
+// correct even if the workers have stopped taking topics from it.
 type Queue interface {
 	Len() int
 	OldestAge() time.Duration
 }
 
-// queues collects the length and age of each cluster's queue, and the states of
-// its topics.
-type queues struct {
-	length *prometheus.Desc
-	oldest *prometheus.Desc
-	states *prometheus.Desc
+// queueCollector exports the length of each cluster's queue, the age of its oldest entry, and the number of KafkaTopics by
+// state.
+type queueCollector struct {
+	lengthDesc      *prometheus.Desc
+	oldestAgeDesc   *prometheus.Desc
+	topicStatesDesc *prometheus.Desc
 
-	mu      sync.Mutex
-	sources map[string]Queue
-	counts  map[string]func() map[string]int
+	mu                    sync.Mutex
+	queueByCluster        map[string]Queue
+	stateCounterByCluster map[string]func() map[string]int
 }
 
-func newQueues() *queues {
-	return &queues{
-		length: prometheus.NewDesc("sluice_topic_queue_length",
+func newQueueCollector() *queueCollector {
+	return &queueCollector{
+		lengthDesc: prometheus.NewDesc("sluice_topic_queue_length",
 			"Topics that are waiting to be reconciled, including those with a delay.", []string{"cluster"}, nil),
-		oldest: prometheus.NewDesc("sluice_topic_oldest_key_age_seconds",
+		oldestAgeDesc: prometheus.NewDesc("sluice_topic_oldest_key_age_seconds",
 			"How long the oldest topic in the queue has been waiting.", []string{"cluster"}, nil),
-		states: prometheus.NewDesc("sluice_topic_resources",
+		topicStatesDesc: prometheus.NewDesc("sluice_topic_resources",
 			"KafkaTopics of the cluster, by state (deleting, unmanaged, paused, pending, ready, not_ready).", []string{"cluster", "state"}, nil),
-		sources: map[string]Queue{},
-		counts:  map[string]func() map[string]int{},
+		queueByCluster:        map[string]Queue{},
+		stateCounterByCluster: map[string]func() map[string]int{},
 	}
 }
 
 // Describe implements prometheus.Collector.
-func (q *queues) Describe(ch chan<- *prometheus.Desc) {
-	ch <- q.length
-	ch <- q.oldest
-	ch <- q.states
+func (q *queueCollector) Describe(ch chan<- *prometheus.Desc) {
+	ch <- q.lengthDesc
+	ch <- q.oldestAgeDesc
+	ch <- q.topicStatesDesc
 }
 
 // Collect implements prometheus.Collector.
-func (q *queues) Collect(ch chan<- prometheus.Metric) {
+func (q *queueCollector) Collect(ch chan<- prometheus.Metric) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for _, cluster := range slices.Sorted(maps.Keys(q.sources)) {
-		s := q.sources[cluster]
-		ch <- prometheus.MustNewConstMetric(q.length, prometheus.GaugeValue, float64(s.Len()), cluster)
-		ch <- prometheus.MustNewConstMetric(q.oldest, prometheus.GaugeValue, s.OldestAge().Seconds(), cluster)
+	for _, cluster := range slices.Sorted(maps.Keys(q.queueByCluster)) {
+		s := q.queueByCluster[cluster]
+		ch <- prometheus.MustNewConstMetric(q.lengthDesc, prometheus.GaugeValue, float64(s.Len()), cluster)
+		ch <- prometheus.MustNewConstMetric(q.oldestAgeDesc, prometheus.GaugeValue, s.OldestAge().Seconds(), cluster)
 	}
-	for _, cluster := range slices.Sorted(maps.Keys(q.counts)) {
-		counts := q.counts[cluster]()
+	for _, cluster := range slices.Sorted(maps.Keys(q.stateCounterByCluster)) {
+		counts := q.stateCounterByCluster[cluster]()
 		for _, state := range slices.Sorted(maps.Keys(counts)) {
-			ch <- prometheus.MustNewConstMetric(q.states, prometheus.GaugeValue, float64(counts[state]), cluster, state)
+			ch <- prometheus.MustNewConstMetric(q.topicStatesDesc, prometheus.GaugeValue, float64(counts[state]), cluster, state)
 		}
 	}
 }
@@ -69,13 +69,13 @@ func (q *queues) Collect(ch chan<- prometheus.Metric) {
 func (m *Topic) WatchQueue(cluster string, q Queue) {
 	m.queues.mu.Lock()
 	defer m.queues.mu.Unlock()
-	m.queues.sources[cluster] = q
+	m.queues.queueByCluster[cluster] = q
 }
 
-// WatchTopics adds the number of topics of a cluster by state. count must return all states, with zero for
-// those without topics.
+// WatchTopics exports the number of a cluster's KafkaTopics by state. count is called for each scrape. It must return all
+// states, with zero for a state that no topic is in.
 func (m *Topic) WatchTopics(cluster string, count func() map[string]int) {
 	m.queues.mu.Lock()
 	defer m.queues.mu.Unlock()
-	m.queues.counts[cluster] = count
+	m.queues.stateCounterByCluster[cluster] = count
 }

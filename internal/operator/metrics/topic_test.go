@@ -15,7 +15,7 @@ type queue struct{ length int }
 func (q *queue) Len() int                 { return q.length }
 func (q *queue) OldestAge() time.Duration { return 1500 * time.Millisecond }
 
-func TestTopicControllerMetricsExportQueueBatchAndReconciliationCounts(t *testing.T) {
+func TestActivityOfTheTopicControllerIsExportedAsPrometheusMetrics(t *testing.T) {
 	reg := prometheus.NewPedanticRegistry()
 	m := NewTopic(reg)
 	q := &queue{}

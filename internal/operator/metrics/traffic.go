@@ -10,10 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// maxHotPartitions and maxBrokers are the most partitions and brokers of a cluster that get series of their own.
+// These constants limit how many partitions and brokers of one cluster get series of their own.
 const (
-	maxHotPartitions = 10
-	maxBrokers       = 500
+	maxExportedPartitions = 10
+	maxExportedBrokers    = 500
 )
 
 var (
@@ -24,30 +24,32 @@ var (
 	trafficBlindSpot = clusterDesc("sluice_traffic_blind_spot", "1 for each reason why traffic may be missing or wrong.", "reason")
 )
 
-// Traffic exports a measurement of a cluster's traffic. The traffic of a partition is attributed to the brokers that currently
-// hold its replicas.
-func (m *Rebalance) Traffic(namespace, cluster string, measured *traffic.Measurement, registration observed.Registration, partitions []observed.Partition) {
+// Traffic exports a measurement of a cluster's traffic, which the rebalance controller takes. The traffic of a partition is
+// attributed to the brokers that currently hold its replicas. registration lists the brokers of the cluster.
+func (m *Rebalance) Traffic(namespace, cluster string, measurement *traffic.Measurement, registration observed.Registration,
+	partitions []observed.Partition) {
 	series := clusterGauges{namespace: namespace, cluster: cluster}
-	series.add(trafficWindow, measured.Window.Length().Seconds())
-	series.add(trafficWindowEnd, float64(measured.Window.To.Unix()))
-	for _, spot := range measured.BlindSpots {
+	series.add(trafficWindow, measurement.Window.Length().Seconds())
+	series.add(trafficWindowEnd, float64(measurement.Window.To.Unix()))
+	// A blind spot is a reason why the measurement may miss some traffic, or have it wrong.
+	for _, spot := range measurement.BlindSpots {
 		series.add(trafficBlindSpot, 1, spot.Reason)
 	}
-	brokers := measured.ByBroker(registration, partitions)
-	for _, id := range slices.Sorted(maps.Keys(brokers))[:min(len(brokers), maxBrokers)] {
+	brokers := measurement.ByBroker(registration, partitions)
+	for _, id := range slices.Sorted(maps.Keys(brokers))[:min(len(brokers), maxExportedBrokers)] {
 		broker, t := strconv.Itoa(int(id)), brokers[id]
 		series.add(brokerTraffic, t.In, broker, "in")
 		series.add(brokerTraffic, t.LeaderIn, broker, "leader_in")
 		series.add(brokerTraffic, t.Out, broker, "out")
 	}
-	for _, p := range busiest(measured) {
+	for _, p := range busiestPartitions(measurement) {
 		series.add(partitionTraffic, p.In, p.Topic, strconv.Itoa(int(p.Partition)), "in")
 		series.add(partitionTraffic, p.Out, p.Topic, strconv.Itoa(int(p.Partition)), "out")
 	}
 	m.traffic.replace(series)
 }
 
-// ForgetTraffic deletes the traffic series of a cluster, for when there is no current measurement.
+// ForgetTraffic deletes the traffic series of a cluster. Call it when there is no current measurement.
 func (m *Rebalance) ForgetTraffic(namespace, cluster string) {
 	m.traffic.forget(namespace, cluster)
 }
@@ -57,16 +59,16 @@ type partitionRate struct {
 	traffic.Rate
 }
 
-// busiest returns the partitions with the most traffic. Ties are broken by name, so that the series of idle partitions do not
-// change between measurements.
-func busiest(measured *traffic.Measurement) (top []partitionRate) {
-	for name, rate := range measured.Rates {
+// busiestPartitions returns the partitions with the most traffic. Ties are broken by name, so that the series of idle
+// partitions do not change between measurements.
+func busiestPartitions(measurement *traffic.Measurement) (top []partitionRate) {
+	for name, rate := range measurement.Rates {
 		p := partitionRate{name, rate}
 		rank, _ := slices.BinarySearchFunc(top, p, func(a, b partitionRate) int {
 			return cmp.Or(cmp.Compare(b.In+b.Out, a.In+a.Out), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
 		top = slices.Insert(top, rank, p)
-		top = top[:min(len(top), maxHotPartitions)]
+		top = top[:min(len(top), maxExportedPartitions)]
 	}
 	return top
 }

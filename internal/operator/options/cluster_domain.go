@@ -13,17 +13,17 @@ func (o *Operator) ClusterDomain() string {
 	if o.Clusters.Domain != "" {
 		return o.Clusters.Domain
 	}
-	resolver, err := os.ReadFile("/etc/resolv.conf")
+	resolvConf, err := os.ReadFile("/etc/resolv.conf")
 	if err != nil {
 		return ""
 	}
-	return domainIn(string(resolver), o.Namespace)
+	return domainFromResolvConf(string(resolvConf), o.Namespace)
 }
 
-// domainIn finds the domain in the resolv.conf of a pod. The kubelet begins its search list with NAMESPACE.svc.DOMAIN
-// (https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/#namespaces-of-services).
-func domainIn(resolver, namespace string) string {
-	for line := range strings.Lines(resolver) {
+// domainFromResolvConf finds the domain in the resolv.conf of a pod. The kubelet begins the DNS search list with
+// NAMESPACE.svc.DOMAIN (https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/#namespaces-of-services).
+func domainFromResolvConf(resolvConf, namespace string) string {
+	for line := range strings.Lines(resolvConf) {
 		fields := strings.Fields(line)
 		if len(fields) < 2 || fields[0] != "search" {
 			continue
@@ -38,7 +38,8 @@ func domainIn(resolver, namespace string) string {
 
 func (o *Operator) checkDomain() error {
 	if domain := o.Clusters.Domain; domain != "" && len(validation.IsDNS1123Subdomain(domain)) > 0 {
-		return refuse("cluster-domain", domain, "must be a DNS name such as cluster.local, in lowercase and without a dot at either end")
+		return invalidOption("cluster-domain", domain,
+			"must be a DNS name such as cluster.local, in lowercase and without a dot at either end")
 	}
 	return nil
 }

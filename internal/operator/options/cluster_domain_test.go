@@ -12,13 +12,13 @@ func TestClusterDomainIsReadFromThePodsResolvConf(t *testing.T) {
 		"search svc.office.example office.example\n":                                                                "",
 		"# search sluice.svc.corp.example\nsearch\n":                                                                "",
 	} {
-		if got := domainIn(resolver, "sluice"); got != want {
+		if got := domainFromResolvConf(resolver, "sluice"); got != want {
 			t.Errorf("got %q, want %q in\n%s", got, want, resolver)
 		}
 	}
 }
 
-func TestClusterDomainFlagIsUsedAndValidated(t *testing.T) {
+func TestClusterDomainFlagAcceptsOnlyAValidDNSName(t *testing.T) {
 	if o, err := parse([]string{"--cluster-domain=corp.example"}, nil); err != nil || o.ClusterDomain() != "corp.example" {
 		t.Errorf("got %q, %v", o.ClusterDomain(), err)
 	}

@@ -16,9 +16,8 @@ func Default() Operator {
 		Controllers: []string{ControllerTopic, ControllerCluster, ControllerRebalance, ControllerVolumes},
 		LeaderElect: true,
 		InstallCRDs: true,
-		// The API server protects itself with API Priority and Fairness, so these limits only contain the damage of a bug.
-		// They are high because creating a thousand KafkaTopics at once takes two thousand writes: a finalizer and a status
-		// each.
+		// The API server protects itself with API Priority and Fairness, so these limits only keep a bug from flooding it.
+		// They are high because creating 1,000 KafkaTopics at once takes 2,000 writes: a finalizer and a status for each.
 		KubeAPIQPS:   1000,
 		KubeAPIBurst: 2000,
 		Webhooks: Webhooks{
@@ -53,8 +52,8 @@ func Default() Operator {
 			ImbalanceFor:       leadership.DefaultImbalanceDuration,
 			Workers:            4,
 			Certificates:       true,
-			// Clients may need this long to find a restarted pod: CoreDNS and the JVM each cache its old address for up to
-			// 30 s.
+			// A rolling restart waits this long after a pod gets its new IP address, so that clients can find the pod:
+			// CoreDNS and the JVM each cache the old address for up to 30 s.
 			SettleTime:    time.Minute,
 			NetworkPolicy: true,
 		},

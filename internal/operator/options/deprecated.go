@@ -7,9 +7,9 @@ var deprecatedFlags = map[string]string{
 	"cluster-look-interval": "cluster-resync-interval",
 }
 
-// addDeprecatedFlags adds the deprecated names, which the help does not show. Both names set the same option, so whichever
-// comes last on the command line wins. That lets a deprecated name in the Helm value extraArgs override the chart's own
-// arguments.
+// addDeprecatedFlags adds the deprecated names as hidden flags. A deprecated name sets the same option as the current name,
+// so whichever comes last on the command line wins. That lets a deprecated name in the Helm value extraArgs override the
+// chart's own arguments.
 func addDeprecatedFlags(fs *pflag.FlagSet) {
 	for deprecated, current := range deprecatedFlags {
 		f := fs.Lookup(current)
@@ -20,9 +20,9 @@ func addDeprecatedFlags(fs *pflag.FlagSet) {
 	}
 }
 
-// addDeprecatedTopicOnlyFlags accepts --enable-debug and ignores it. The flag would serve profiles, which expose the memory of
-// the process, on the metrics endpoint. In topic-only mode, where Sluice replaces Strimzi's topic operator, that endpoint has
-// no authentication.
+// addDeprecatedTopicOnlyFlags makes topic-only mode, in which Sluice replaces Strimzi's topic operator, accept --enable-debug
+// and ignore it. The flag would serve pprof profiles on the metrics endpoint. Profiles expose the memory of the process, and
+// in topic-only mode that endpoint has no authentication.
 func addDeprecatedTopicOnlyFlags(fs *pflag.FlagSet) {
 	const name = "enable-debug"
 	fs.String(name, "false", "no effect ["+envName(name)+"]")
@@ -31,10 +31,10 @@ func addDeprecatedTopicOnlyFlags(fs *pflag.FlagSet) {
 	f.Deprecated = "it has no effect, because profiles would be served to everybody who can reach the metrics"
 }
 
-// overridesVariable reports whether the environment variable of the flag f must be ignored. That is the case if the flag is on
-// the command line, under its current or its deprecated name. The variable of a deprecated flag is also ignored if the
-// variable of the current flag is set.
-func overridesVariable(fs *pflag.FlagSet, f *pflag.Flag, lookup func(string) (string, bool)) bool {
+// shouldIgnoreEnvVar reports whether another setting takes precedence over the environment variable of the flag f:
+//   - The flag is on the command line, under its current or its deprecated name.
+//   - f is a deprecated flag, and the variable of the current flag is set.
+func shouldIgnoreEnvVar(fs *pflag.FlagSet, f *pflag.Flag, lookup func(string) (string, bool)) bool {
 	if current, ok := deprecatedFlags[f.Name]; ok {
 		value, _ := lookup(envName(current))
 		return f.Changed || fs.Changed(current) || value != ""

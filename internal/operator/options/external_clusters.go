@@ -19,28 +19,30 @@ import (
 // ExternalCluster is an entry in the file that --external-clusters names. It describes a Kafka cluster whose topics Sluice
 // manages, although Sluice does not run the cluster.
 type ExternalCluster struct {
-	// Name is the value of the label strimzi.io/cluster of its topics.
+	// Name identifies the cluster. KafkaTopics refer to it with the label strimzi.io/cluster.
 	Name string `json:"name"`
-	// Namespaces whose KafkaTopics belong to it.
+	// Namespaces are the namespaces whose KafkaTopics may refer to the cluster.
 	Namespaces []string `json:"namespaces"`
-	// BootstrapServers are host:port.
+	// BootstrapServers are the addresses of brokers, as host:port.
 	BootstrapServers []string `json:"bootstrapServers"`
-	// TLS of the connections.
+	// TLS configures the encryption of the connections.
 	TLS ExternalTLS `json:"tls,omitzero"`
-	// Credentials of the client.
+	// Credentials authenticate the operator to the cluster.
 	Credentials ExternalCredentials `json:"credentials,omitzero"`
-	// ReplicasEngine is apiv1.EngineBuiltin if Sluice changes replication factors, or empty if they are not changed.
+	// ReplicasEngine is apiv1.EngineBuiltin to let Sluice change the replication factor of existing topics. If it is empty,
+	// replication factors are not changed.
 	ReplicasEngine string `json:"replicasEngine,omitempty"`
 	// AlterableConfig, if not empty, overrides Topics.AlterableConfig for this cluster.
 	AlterableConfig string `json:"alterableConfig,omitempty"`
 	// SkipClusterConfigReview skips, for this cluster, the check that warns about auto.create.topics.enable=true.
 	SkipClusterConfigReview bool `json:"skipClusterConfigReview,omitempty"`
-	// DistinctCluster states that this is a cluster of its own, even if it reports the same Kafka cluster ID as another entry
-	// or a Kafka resource. Otherwise, Sluice treats clusters with the same ID as one cluster.
+	// DistinctCluster declares that this is a separate cluster, even if it reports the same Kafka cluster ID as another entry
+	// or a Kafka resource. By default, Sluice treats clusters with the same ID as one cluster.
 	DistinctCluster bool `json:"distinctCluster,omitempty"`
 }
 
-// Alterable returns the topic configs that may be altered in this cluster; nil if the operator's list applies.
+// Alterable returns the topic configs that Sluice may change in this cluster. It returns nil if the entry has no
+// AlterableConfig, in which case --alterable-topic-config applies.
 func (c ExternalCluster) Alterable() (*topicplan.Alterable, error) {
 	if strings.TrimSpace(c.AlterableConfig) == "" {
 		return nil, nil
@@ -54,7 +56,7 @@ func (c ExternalCluster) Alterable() (*topicplan.Alterable, error) {
 
 // ExternalTLS is how connections to an external cluster are encrypted.
 type ExternalTLS struct {
-	// Enabled encrypts them.
+	// Enabled turns TLS on.
 	Enabled bool `json:"enabled"`
 	// CA verifies the brokers' certificates. The default is the system's CAs.
 	CA ExternalCA `json:"ca,omitzero"`
@@ -62,22 +64,22 @@ type ExternalTLS struct {
 
 // ExternalCA names certificates in a Secret.
 type ExternalCA struct {
-	// Secret in the operator's namespace.
+	// Secret is the name of a Secret in the operator's namespace.
 	Secret string `json:"secret"`
 	// Key is the key in the Secret's data. The default is ca.crt.
 	Key string `json:"key,omitempty"`
 }
 
-// ExternalCredentials name a Secret whose keys are those of security.Parse.
+// ExternalCredentials names a Secret with the Kafka client's credentials. security.Parse defines the keys of the Secret.
 type ExternalCredentials struct {
-	// Secret in the operator's namespace.
+	// Secret is the name of a Secret in the operator's namespace.
 	Secret string `json:"secret"`
 }
 
 const defaultCAKey = "ca.crt"
 
-// loadExternalClusters reads and validates the table of external clusters, a YAML list. All errors are
-// reported together, with their paths.
+// loadExternalClusters reads and validates the file of external clusters, a YAML list. All errors are
+// reported together, each with the path of its field, such as [0].name.
 func loadExternalClusters(path string) ([]ExternalCluster, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
@@ -93,34 +95,34 @@ func loadExternalClusters(path string) ([]ExternalCluster, error) {
 			ca.Key = defaultCAKey
 		}
 	}
-	if err := checkClusters(clusters); err != nil {
+	if err := checkExternalClusters(clusters); err != nil {
 		return nil, err
 	}
 	return clusters, nil
 }
 
-func checkClusters(clusters []ExternalCluster) error {
+func checkExternalClusters(clusters []ExternalCluster) error {
 	var failures []error
-	entries := map[string]int{}
+	indexByName := map[string]int{}
 	for i, c := range clusters {
-		failures = append(failures, checkCluster(fmt.Sprintf("[%d]", i), c)...)
+		failures = append(failures, checkExternalCluster(fmt.Sprintf("[%d]", i), c)...)
 		if _, err := c.Alterable(); err != nil {
 			failures = append(failures, fmt.Errorf("[%d].%w", i, err))
 		}
-		failures = append(failures, checkDistinct(clusters, i))
-		if other, taken := entries[c.Name]; taken {
+		failures = append(failures, checkDistinctCluster(clusters, i))
+		if other, taken := indexByName[c.Name]; taken {
 			failures = append(failures, fmt.Errorf(
 				"[%d].name: %q is already the name of entry [%d]; list a cluster once, with all of its namespaces", i, c.Name, other))
 			continue
 		}
-		entries[c.Name] = i
+		indexByName[c.Name] = i
 	}
 	return errors.Join(failures...)
 }
 
-// checkDistinct refuses distinctCluster on an entry that shares a bootstrap server with another entry. The setting turns off
-// the check that keeps two resources from managing one topic.
-func checkDistinct(clusters []ExternalCluster, i int) error {
+// checkDistinctCluster refuses distinctCluster on entry i if it shares a bootstrap server with another entry. The two entries
+// are then the same cluster, and distinctCluster would turn off the check that keeps two KafkaTopics from managing one topic.
+func checkDistinctCluster(clusters []ExternalCluster, i int) error {
 	for j, other := range clusters {
 		for _, server := range other.BootstrapServers {
 			if i != j && clusters[i].DistinctCluster && slices.Contains(clusters[i].BootstrapServers, server) {
@@ -131,7 +133,7 @@ func checkDistinct(clusters []ExternalCluster, i int) error {
 	return nil
 }
 
-func checkCluster(path string, c ExternalCluster) []error {
+func checkExternalCluster(path string, c ExternalCluster) []error {
 	var failures []error
 	if problems := validation.IsValidLabelValue(c.Name); c.Name == "" || len(problems) > 0 {
 		failures = append(failures, fmt.Errorf("%s.name: %q must be the value of the label strimzi.io/cluster of its topics: %s",
@@ -149,7 +151,7 @@ func checkCluster(path string, c ExternalCluster) []error {
 		failures = append(failures, fmt.Errorf("%s.bootstrapServers: name at least one broker of %q as host:port", path, c.Name))
 	}
 	for i, s := range c.BootstrapServers {
-		if !isServer(s) {
+		if !isHostPort(s) {
 			failures = append(failures, fmt.Errorf("%s.bootstrapServers[%d]: %q must be host:port, each server an entry of its own", path, i, s))
 		}
 	}
@@ -180,8 +182,8 @@ func checkConnection(path string, c ExternalCluster) []error {
 	return failures
 }
 
-// isServer reports whether s is host:port.
-func isServer(s string) bool {
+// isHostPort reports whether s is host:port.
+func isHostPort(s string) bool {
 	host, port, err := net.SplitHostPort(s)
 	n, numErr := strconv.ParseUint(port, 10, 16)
 	return err == nil && host != "" && numErr == nil && n > 0

@@ -13,7 +13,7 @@ import (
 // envPrefix begins the name of each option's environment variable.
 const envPrefix = "SLUICE_"
 
-// envName is the environment variable of a flag.
+// envName returns the environment variable of a flag: SLUICE_LOG_LEVEL for log-level.
 func envName(flag string) string {
 	return envPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
@@ -129,7 +129,7 @@ func BindEnv(fs *pflag.FlagSet, lookup func(string) (string, bool)) error {
 	var failures []error
 	fs.VisitAll(func(f *pflag.Flag) {
 		value, ok := lookup(envName(f.Name))
-		if !ok || value == "" || overridesVariable(fs, f, lookup) {
+		if !ok || value == "" || shouldIgnoreEnvVar(fs, f, lookup) {
 			return
 		}
 		if invalid, ok := errors.AsType[*pflag.InvalidValueError](fs.Set(f.Name, value)); ok {

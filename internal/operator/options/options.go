@@ -1,5 +1,5 @@
-// Package options has all options of `sluice operator`: each is a flag and an environment variable, and is
-// documented by --help. An invalid one is refused with the flag's name, its value and the valid values.
+// Package options defines the options of `sluice operator`. Each option is both a flag and an environment variable, and is
+// documented by --help. The error for an invalid option names the flag, its value and the valid values.
 package options
 
 import (
@@ -16,19 +16,18 @@ const (
 	ControllerCluster = "cluster"
 	// ControllerRebalance moves replicas for KafkaRebalance resources.
 	ControllerRebalance = "rebalance"
-	// ControllerVolumes restarts pods for their templated volumes.
+	// ControllerVolumes restarts pods so that they mount their templatedVolumes, the volumes that differ for each pod.
 	ControllerVolumes = "volumes"
 )
 
-// knownControllers are what --controllers accepts, in the order in which they
-// are named to the user.
+// knownControllers are the values that --controllers accepts, in the order in which messages list them.
 var knownControllers = []string{ControllerTopic, ControllerCluster, ControllerRebalance, ControllerVolumes}
 
 // Values of --cert-mode.
 const (
-	// CertModeSelfSigned lets the replicas create and renew the certificate.
+	// CertModeSelfSigned lets the operator create and renew the certificate.
 	CertModeSelfSigned = "self-signed"
-	// CertModeCertManager serves what cert-manager puts into the Secret.
+	// CertModeCertManager serves the certificate that cert-manager puts into the Secret.
 	CertModeCertManager = "cert-manager"
 )
 
@@ -52,16 +51,16 @@ type Operator struct {
 	// WatchNamespaces are the only namespaces that the controllers work in; empty for all. If they are set, the operator makes
 	// no request that needs a ClusterRole.
 	WatchNamespaces []string
-	// ClusterNamespaces are the only namespaces in which clusters are run; empty for all that are watched.
+	// ClusterNamespaces are the only namespaces in which Sluice runs Kafka clusters; empty for all watched namespaces.
 	ClusterNamespaces []string
-	// InstallCRDs creates missing CRDs at the start, and updates Sluice's own.
+	// InstallCRDs creates missing CRDs at startup, and updates the CRDs that Sluice created.
 	InstallCRDs bool
 	// Controllers has the names of the controllers to run, without duplicates.
 	Controllers []string
 	// LeaderElect makes the controllers run on one replica at a time.
 	LeaderElect bool
-	// KubeAPIQPS and KubeAPIBurst limit the rate of requests to the API server. A QPS of 0 leaves that to API Priority and
-	// Fairness.
+	// KubeAPIQPS and KubeAPIBurst limit the rate of requests to the API server. With a QPS of 0, only API Priority and
+	// Fairness limits the rate.
 	KubeAPIQPS   float32
 	KubeAPIBurst int
 
@@ -71,7 +70,7 @@ type Operator struct {
 	Clusters     Clusters
 	Serving      Serving
 	Log          Log
-	// Policies are as read from Webhooks.PoliciesFile.
+	// Policies are the administrator's own admission rules for KafkaTopics. Complete reads them from Webhooks.PoliciesFile.
 	Policies policy.Set
 }
 
@@ -91,7 +90,7 @@ type Webhooks struct {
 	StrictConfig bool
 	// WarnOnly turns refusals into warnings, except those that protect data or other tenants.
 	WarnOnly bool
-	// PoliciesFile is the path of the policies for topics.
+	// PoliciesFile is the path of a YAML file with the administrator's own admission rules for KafkaTopics.
 	PoliciesFile string
 }
 
@@ -103,35 +102,37 @@ type Certificates struct {
 	Secret string
 	// Service is the name of the Service in front of the webhooks.
 	Service string
-	// ExtraHosts are DNS names and IP addresses beside the Service's.
+	// ExtraHosts are DNS names and IP addresses that the certificate covers in addition to the name of the Service.
 	ExtraHosts []string
-	// Validity of a self-signed certificate.
+	// Validity is the lifetime of a self-signed certificate.
 	Validity time.Duration
 	// PropagationDelay and RetireAfter are the delays in a rotation of the CA. PropagationDelay is the time between adding a
 	// new CA to the webhook configurations and serving a certificate from that CA. RetireAfter is how long the old CA stays
-	// in them afterward.
+	// in the webhook configurations afterward.
 	PropagationDelay, RetireAfter time.Duration
 }
 
 // Topics has the options of the topic controller.
 type Topics struct {
-	// ExternalClustersFile is the path of the table of external clusters.
+	// ExternalClustersFile is the path of a YAML file that lists Kafka clusters whose topics Sluice manages without running
+	// them.
 	ExternalClustersFile string
-	// ExternalClusters as read from that file.
+	// ExternalClusters are the entries of that file. Complete reads them.
 	ExternalClusters []ExternalCluster
 	// Selector is the label selector of the KafkaTopics that are managed; empty for all.
 	Selector string
-	// MaxBatchSize is the most topics that are reconciled together in one batch.
+	// MaxBatchSize is the maximum number of topics that are reconciled together in one batch.
 	MaxBatchSize int
 	// MaxBatchLinger is how long a batch waits for more topics after its first topic has arrived.
 	MaxBatchLinger time.Duration
-	// ResyncInterval is how often every topic is checked.
+	// ResyncInterval is how often every topic is checked for drift in Kafka.
 	ResyncInterval time.Duration
-	// UnreachableAfter is how long Kafka may be unreachable before resources report it.
+	// UnreachableAfter is how long Kafka may be unreachable before KafkaTopics report the outage in their status.
 	UnreachableAfter time.Duration
 	// Workers is the number of batches of one cluster that run at once.
 	Workers int
-	// AlterableConfig names the topic configs that may be altered, in the form of topicplan.ParseAlterable.
+	// AlterableConfig names the topic configs that Sluice may change on existing topics: ALL, NONE, or a comma-separated
+	// list.
 	AlterableConfig string
 	// UseFinalizers keeps a deleted KafkaTopic until its topic has been deleted from Kafka.
 	UseFinalizers bool
@@ -147,8 +148,8 @@ type Topics struct {
 type Clusters struct {
 	// ResyncInterval is how often a cluster is reconciled without any event.
 	ResyncInterval time.Duration
-	// EmptyFor is how long a broker must be empty before it is removed, and EmptyForUncordoned
-	// the same for a broker that cannot be cordoned.
+	// EmptyFor is how long a cordoned broker, which gets no new replicas, must stay empty before a scale-down removes it.
+	// EmptyForUncordoned applies instead to a broker that cannot be cordoned, because it is down or Kafka is older than 4.3.
 	EmptyFor, EmptyForUncordoned time.Duration
 	// ImbalanceFor is how long traffic must be uneven before Sluice moves partition leaders to balance it. It also applies to
 	// clusters that Strimzi runs.
@@ -156,10 +157,9 @@ type Clusters struct {
 	// SettleTime is how long a pod must have had its IP address before the next pod is restarted or evicted, so that clients
 	// have time to find it.
 	SettleTime time.Duration
-	// Workers is the number of clusters that are worked on at once.
+	// Workers is the number of clusters that are reconciled at the same time.
 	Workers int
-	// Certificates lets clusters have certificates from cert-manager, for which the operator reads
-	// and writes Secrets.
+	// Certificates encrypts clusters with certificates from cert-manager. The operator then needs to read and write Secrets.
 	Certificates bool
 	// AllowPrivilegedPods lets clusters have pods that do not meet the restricted Pod
 	// Security Standard.
@@ -193,10 +193,9 @@ type Log struct {
 	Format string
 }
 
-// CertificateHosts returns the host names of the serving certificate: the name by which the API server calls
-// a Service
-// (https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#service-reference),
-// and ExtraHosts.
+// CertificateHosts returns the host names of the serving certificate: ExtraHosts, and the name by which the API server calls
+// the webhook Service
+// (https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#service-reference).
 func (o *Operator) CertificateHosts() []string {
 	hosts := []string{o.Certificates.Service + "." + o.Namespace + ".svc"}
 	return append(hosts, o.Certificates.ExtraHosts...)

@@ -27,7 +27,7 @@ func parse(args []string, env map[string]string) (Operator, error) {
 	return o, o.Complete()
 }
 
-func TestDefaultsAreValid(t *testing.T) {
+func TestDefaultOperatorOptionsPassValidation(t *testing.T) {
 	got, err := parse(nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestDefaultsAreValid(t *testing.T) {
 	}
 }
 
-func TestEveryFlagUsageNamesItsEnvironmentVariable(t *testing.T) {
+func TestHelpTextOfEveryFlagNamesItsEnvironmentVariable(t *testing.T) {
 	o := Default()
 	fs := pflag.NewFlagSet("test", pflag.ContinueOnError)
 	o.AddFlags(fs)

@@ -18,6 +18,8 @@ type CruiseControl struct {
 	CAFile, UsernameFile, PasswordFile string
 }
 
+// readCruiseControl reads the STRIMZI_CRUISE_CONTROL_ environment variables. It reads all of them even if Cruise Control is
+// disabled, so that none is reported as an unknown variable.
 func (s *strimziEnv) readCruiseControl() CruiseControl {
 	const prefix = "STRIMZI_CRUISE_CONTROL_"
 	c := CruiseControl{
@@ -38,9 +40,9 @@ func (s *strimziEnv) readCruiseControl() CruiseControl {
 	}
 	c.URL = scheme + "://" + net.JoinHostPort(host, port)
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		s.wrong(prefix+"PORT", "must be a number from 1 to 65535")
+		s.reportInvalid(prefix+"PORT", "must be a number from 1 to 65535")
 	} else if u, err := url.Parse(c.URL); err != nil || u.Hostname() != host {
-		s.wrong(prefix+"HOSTNAME", "must be a host name or an IP address, without a scheme or a port")
+		s.reportInvalid(prefix+"HOSTNAME", "must be a host name or an IP address, without a scheme or a port")
 	}
 	return c
 }

@@ -17,27 +17,31 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// strimziPrefix is the prefix of the variables of Strimzi's topic operator. Their names, meanings and
-// defaults are those of TopicOperatorConfig in Strimzi 1.x, and in 0.51 for the TLS variables that 1.0
-// dropped. An empty variable counts as not set, as in Strimzi.
+// In topic-only mode, Sluice replaces Strimzi's topic operator in an existing Deployment. This file translates that
+// operator's environment variables into Sluice's options. An invalid value is an error. A note only tells the
+// user about variables that are ignored or behave differently.
+
+// strimziPrefix is the prefix of the variables of Strimzi's topic operator. Their names, meanings and defaults follow
+// TopicOperatorConfig in Strimzi 1.x. The TLS variables that Strimzi 1.0 dropped follow version 0.51. An empty variable
+// counts as not set, as in Strimzi.
 const strimziPrefix = "STRIMZI_"
 
 // strimziEnv reads the environment variables of Strimzi's topic operator.
 type strimziEnv struct {
 	env   map[string]string
 	flags *pflag.FlagSet
-	// known has the names of the variables that were read or need no note. Every other STRIMZI_ variable is reported as
+	// handledVariables has the names of the variables that Sluice recognizes. Every other STRIMZI_ variable is reported as
 	// ignored.
-	known map[string]bool
-	// given maps the name of a flag to the Strimzi variable that set it, so that errors can name the variable.
-	given    map[string]string
-	login    *TopicOnlyLogin
-	notes    []Note
-	failures []error
+	handledVariables map[string]bool
+	// variableByFlag maps the name of a flag to the Strimzi variable that set it, so that errors can name the variable.
+	variableByFlag map[string]string
+	connection     *TopicOnlyLogin
+	notes          []Note
+	failures       []error
 }
 
-// withoutEffect are variables that are accepted but ignored, with the reason.
-var withoutEffect = map[string]string{
+// ignoredVariableReasons explains, for each of Strimzi's variables that has no effect in Sluice, why it is ignored.
+var ignoredVariableReasons = map[string]string{
 	"STRIMZI_MAX_QUEUE_SIZE":                    "a topic is queued only once however often it changes, so the queue needs no limit",
 	"STRIMZI_ENABLE_ADDITIONAL_METRICS":         "all metrics are always on",
 	"STRIMZI_FEATURE_GATES":                     "Sluice does not have Strimzi's feature gates",
@@ -52,78 +56,79 @@ var withoutEffect = map[string]string{
 }
 
 func (s *strimziEnv) read(t *TopicOnly) {
-	t.Namespace = s.required("STRIMZI_NAMESPACE", "set it to the namespace whose KafkaTopics are managed")
-	s.given["namespace"] = "STRIMZI_NAMESPACE"
-	t.BootstrapServers = s.servers("STRIMZI_KAFKA_BOOTSTRAP_SERVERS")
+	t.Namespace = s.requiredValue("STRIMZI_NAMESPACE", "set it to the namespace whose KafkaTopics are managed")
+	s.variableByFlag["namespace"] = "STRIMZI_NAMESPACE"
+	t.BootstrapServers = s.readBootstrapServers("STRIMZI_KAFKA_BOOTSTRAP_SERVERS")
 	t.ClientID = s.value("STRIMZI_CLIENT_ID")
-	s.linger()
-	s.flag("STRIMZI_RESOURCE_LABELS", "topic-selector", trimSelector)
-	s.flag("STRIMZI_FULL_RECONCILIATION_INTERVAL_MS", "resync-interval", milliseconds)
-	s.flag("STRIMZI_MAX_BATCH_SIZE", "max-batch-size", unchanged)
-	s.flag("STRIMZI_MAX_BATCH_LINGER_MS", "max-batch-linger", milliseconds)
-	s.flag("STRIMZI_USE_FINALIZERS", "use-finalizers", boolean)
-	s.flag("STRIMZI_ALTERABLE_TOPIC_CONFIG", "alterable-topic-config", unchanged)
-	s.flag("STRIMZI_SKIP_CLUSTER_CONFIG_REVIEW", "skip-cluster-config-review", boolean)
-	s.flag("STRIMZI_LOG_LEVEL", "log-level", logLevel)
-	s.readLogin(t.Namespace)
+	s.readUnprefixedBatchLinger()
+	s.setFlagFromVariable("STRIMZI_RESOURCE_LABELS", "topic-selector", trimSelector)
+	s.setFlagFromVariable("STRIMZI_FULL_RECONCILIATION_INTERVAL_MS", "resync-interval", convertMilliseconds)
+	s.setFlagFromVariable("STRIMZI_MAX_BATCH_SIZE", "max-batch-size", keepValue)
+	s.setFlagFromVariable("STRIMZI_MAX_BATCH_LINGER_MS", "max-batch-linger", convertMilliseconds)
+	s.setFlagFromVariable("STRIMZI_USE_FINALIZERS", "use-finalizers", convertBool)
+	s.setFlagFromVariable("STRIMZI_ALTERABLE_TOPIC_CONFIG", "alterable-topic-config", keepValue)
+	s.setFlagFromVariable("STRIMZI_SKIP_CLUSTER_CONFIG_REVIEW", "skip-cluster-config-review", convertBool)
+	s.setFlagFromVariable("STRIMZI_LOG_LEVEL", "log-level", convertLogLevel)
+	s.readTLSAndSASL(t.Namespace)
 	t.CruiseControl = s.readCruiseControl()
-	t.ClusterName = clusterName(t.Topics.Selector)
+	t.ClusterName = clusterNameFromSelector(t.Topics.Selector)
 	s.noteIgnoredVariables()
 }
 
-// value returns the trimmed value of a variable, and marks the variable as known.
+// value returns the trimmed value of a variable, and marks the variable as handled.
 func (s *strimziEnv) value(name string) string {
-	s.known[name] = true
+	s.handledVariables[name] = true
 	return strings.TrimSpace(s.env[name])
 }
 
-// secret returns the untrimmed value of a variable, and marks the variable as known.
-func (s *strimziEnv) secret(name string) security.Secret {
-	s.known[name] = true
+// secretValue returns the untrimmed value of a variable, and marks the variable as handled.
+func (s *strimziEnv) secretValue(name string) security.Secret {
+	s.handledVariables[name] = true
 	return security.Secret(s.env[name])
 }
 
 func (s *strimziEnv) isTrue(name string) bool {
-	text, err := boolean(cmp.Or(s.value(name), "false"))
+	text, err := convertBool(cmp.Or(s.value(name), "false"))
 	if err != nil {
-		s.wrong(name, err.Error())
+		s.reportInvalid(name, err.Error())
 	}
 	return text == "true"
 }
 
-func (s *strimziEnv) required(name, what string) string {
+func (s *strimziEnv) requiredValue(name, advice string) string {
 	value := s.value(name)
 	if value == "" {
-		s.missing(name, what)
+		s.reportWithoutValue(name, advice)
 	}
 	return value
 }
 
-// wrong records an error for an invalid value. right describes the valid values.
-func (s *strimziEnv) wrong(name, right string) {
-	s.failures = append(s.failures, fmt.Errorf("%s=%q: %s", name, s.env[name], right))
+// reportInvalid records an error that quotes the invalid value of a variable. requirement describes the valid values.
+func (s *strimziEnv) reportInvalid(name, requirement string) {
+	s.failures = append(s.failures, fmt.Errorf("%s=%q: %s", name, s.env[name], requirement))
 }
 
-// missing records an error for a missing or invalid variable without quoting the value, which may be secret.
-func (s *strimziEnv) missing(name, what string) {
+// reportWithoutValue records an error for a missing or invalid variable without quoting the value, which may be secret.
+func (s *strimziEnv) reportWithoutValue(name, advice string) {
 	if s.env[name] == "" {
-		what = "is missing: " + what
+		advice = "is missing: " + advice
 	}
-	s.failures = append(s.failures, fmt.Errorf("%s %s", name, what))
+	s.failures = append(s.failures, fmt.Errorf("%s %s", name, advice))
 }
 
-func (s *strimziEnv) note(name, text string) {
+func (s *strimziEnv) addNote(name, text string) {
 	s.notes = append(s.notes, Note{Variable: name, Text: text})
 }
 
-// flag sets a flag from a Strimzi variable, unless the command line or the flag's SLUICE_ variable has already set it.
-func (s *strimziEnv) flag(name, flag string, convert func(string) (string, error)) {
+// setFlagFromVariable sets a flag from a Strimzi variable, unless the command line or the flag's SLUICE_ variable has already
+// set it.
+func (s *strimziEnv) setFlagFromVariable(name, flag string, convert func(string) (string, error)) {
 	value := s.value(name)
 	if value == "" {
 		return
 	}
 	if s.flags.Changed(flag) {
-		s.note(name, fmt.Sprintf("--%s (or %s) is also set, and takes precedence", flag, envName(flag)))
+		s.addNote(name, fmt.Sprintf("--%s (or %s) is also set, and takes precedence", flag, envName(flag)))
 		return
 	}
 	text, err := convert(value)
@@ -134,18 +139,18 @@ func (s *strimziEnv) flag(name, flag string, convert func(string) (string, error
 		}
 	}
 	if err != nil {
-		s.wrong(name, err.Error())
+		s.reportInvalid(name, err.Error())
 		return
 	}
-	s.given[flag] = name
+	s.variableByFlag[flag] = name
 }
 
-func unchanged(value string) (string, error) { return value, nil }
+func keepValue(value string) (string, error) { return value, nil }
 
 // trimSelector removes trailing commas from a label selector, as Strimzi does (Labels.fromString).
 func trimSelector(value string) (string, error) { return strings.TrimRight(value, ", "), nil }
 
-func boolean(value string) (string, error) {
+func convertBool(value string) (string, error) {
 	switch text := strings.ToLower(value); text {
 	case "true", "false":
 		return text, nil
@@ -153,7 +158,7 @@ func boolean(value string) (string, error) {
 	return "", errors.New("must be true or false")
 }
 
-func milliseconds(value string) (string, error) {
+func convertMilliseconds(value string) (string, error) {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil || n < 1 || n > int64(time.Duration(1<<63-1)/time.Millisecond) {
 		return "", errors.New("must be a number of milliseconds, 1 or more")
@@ -161,9 +166,9 @@ func milliseconds(value string) (string, error) {
 	return (time.Duration(n) * time.Millisecond).String(), nil
 }
 
-// logLevel translates a Log4j level. Sluice has no warning level and logs warnings at info, so WARN maps to info. That level is
-// still quiet, because a reconciliation with nothing to do logs nothing.
-func logLevel(value string) (string, error) {
+// convertLogLevel translates a Log4j level. Sluice has no warning level and logs warnings at info, so WARN maps to info. The
+// info level is still quiet, because a reconciliation with nothing to do logs nothing.
+func convertLogLevel(value string) (string, error) {
 	switch strings.ToUpper(value) {
 	case "OFF", "FATAL", "ERROR":
 		return "error", nil
@@ -177,24 +182,25 @@ func logLevel(value string) (string, error) {
 	return "", errors.New("must be ERROR, WARNING, INFO, DEBUG or TRACE")
 }
 
-// linger reads MAX_BATCH_LINGER_MS. Strimzi's documentation uses that name for STRIMZI_MAX_BATCH_LINGER_MS
+// readUnprefixedBatchLinger reads MAX_BATCH_LINGER_MS. Strimzi's documentation uses that name for STRIMZI_MAX_BATCH_LINGER_MS
 // (con-tuning-topic-request-batches), although Strimzi's operator never read it.
-func (s *strimziEnv) linger() {
-	const documented, read = "MAX_BATCH_LINGER_MS", "STRIMZI_MAX_BATCH_LINGER_MS"
+func (s *strimziEnv) readUnprefixedBatchLinger() {
+	const unprefixedName, prefixedName = "MAX_BATCH_LINGER_MS", "STRIMZI_MAX_BATCH_LINGER_MS"
 	switch {
-	case s.env[documented] == "":
-	case s.env[read] == "":
-		s.flag(documented, "max-batch-linger", milliseconds)
+	case s.env[unprefixedName] == "":
+	case s.env[prefixedName] == "":
+		s.setFlagFromVariable(unprefixedName, "max-batch-linger", convertMilliseconds)
 	default:
-		s.note(documented, read+" is also set, and takes precedence")
+		s.addNote(unprefixedName, prefixedName+" is also set, and takes precedence")
 	}
 }
 
-// servers reads a list of host:port. Like Kafka's clients (Utils.getHost), it ignores a protocol prefix such as SSL://.
-func (s *strimziEnv) servers(name string) []string {
-	const form = "name at least one broker as host:port; several are separated by commas"
+// readBootstrapServers reads a list of host:port. Like Kafka's clients (Utils.getHost), it ignores a protocol prefix such as
+// SSL://.
+func (s *strimziEnv) readBootstrapServers(name string) []string {
+	const expectedFormat = "name at least one broker as host:port; several are separated by commas"
 	var list []string
-	for server := range strings.SplitSeq(s.required(name, form), ",") {
+	for server := range strings.SplitSeq(s.requiredValue(name, expectedFormat), ",") {
 		server = strings.TrimSpace(server)
 		if _, after, ok := strings.Cut(server, "://"); ok {
 			server = after
@@ -202,41 +208,41 @@ func (s *strimziEnv) servers(name string) []string {
 		if server == "" {
 			continue
 		}
-		if !isServer(server) {
-			s.wrong(name, fmt.Sprintf("%q is not host:port: %s", server, form))
+		if !isHostPort(server) {
+			s.reportInvalid(name, fmt.Sprintf("%q is not host:port: %s", server, expectedFormat))
 		}
 		list = append(list, server)
 	}
 	if len(list) == 0 && s.value(name) != "" {
-		s.wrong(name, form)
+		s.reportInvalid(name, expectedFormat)
 	}
 	return list
 }
 
-// clusterName returns the value of strimzi.io/cluster in the selector, as Strimzi's Deployment sets it, or else "kafka". The
-// name is used only in logs, metrics and conditions.
-func clusterName(selector string) string {
-	const any = "kafka"
+// clusterNameFromSelector returns the value of strimzi.io/cluster in the selector, as Strimzi's Deployment sets it, or else
+// "kafka". The name is used only in logs, metrics and conditions.
+func clusterNameFromSelector(selector string) string {
+	const defaultName = "kafka"
 	parsed, err := labels.Parse(selector)
 	if err != nil {
-		return any
+		return defaultName
 	}
 	requirements, _ := parsed.Requirements()
 	for _, r := range requirements {
 		if r.Key() == apiv1.LabelCluster && (r.Operator() == selection.Equals || r.Operator() == selection.DoubleEquals) {
-			return cmp.Or(r.Values().UnsortedList()[0], any)
+			return cmp.Or(r.Values().UnsortedList()[0], defaultName)
 		}
 	}
-	return any
+	return defaultName
 }
 
-// noteIgnoredVariables adds a note for each STRIMZI_ variable that is set but was not read, which says why it is ignored.
+// noteIgnoredVariables adds a note for each STRIMZI_ variable that is set but was not read. The note says why it is ignored.
 func (s *strimziEnv) noteIgnoredVariables() {
 	for name, value := range s.env {
-		if s.known[name] || !strings.HasPrefix(name, strimziPrefix) || value == "" {
+		if s.handledVariables[name] || !strings.HasPrefix(name, strimziPrefix) || value == "" {
 			continue
 		}
-		s.note(name, cmp.Or(withoutEffect[name], "Sluice does not know this variable of Strimzi's topic operator"))
+		s.addNote(name, cmp.Or(ignoredVariableReasons[name], "Sluice does not know this variable of Strimzi's topic operator"))
 	}
 }
 

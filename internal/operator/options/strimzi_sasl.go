@@ -13,48 +13,54 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
+// readSASL reads the SASL environment variables of Strimzi's topic operator, which Sluice replaces in topic-only mode. The
+// settings come from STRIMZI_SASL_CUSTOM_CONFIG_JSON if that is set, and otherwise from the variables for the mechanism,
+// username and password. If SASL is enabled but the security protocol does not use it, the settings are validated and then
+// dropped.
 func (s *strimziEnv) readSASL(protocol string) {
 	const (
-		mechanism, username, password = "STRIMZI_SASL_MECHANISM", "STRIMZI_SASL_USERNAME", "STRIMZI_SASL_PASSWORD"
+		varMechanism, varUsername, varPassword = "STRIMZI_SASL_MECHANISM", "STRIMZI_SASL_USERNAME", "STRIMZI_SASL_PASSWORD"
 	)
-	s.known[varSASLCustom] = true
-	name, user, secret := s.value(mechanism), s.secret(username), s.secret(password)
+	s.handledVariables[varSASLCustom] = true
+	mechanism, username, password := s.value(varMechanism), s.secretValue(varUsername), s.secretValue(varPassword)
 	usesSASL := protocol == security.ProtocolSASLPlain || protocol == security.ProtocolSASLTLS
 	if !s.isTrue(varSASL) {
 		if usesSASL {
-			s.wrong(varProtocol, fmt.Sprintf("logs in, but %s is not true: set it, and %s, %s and %s", varSASL, mechanism, username, password))
+			s.reportInvalid(varProtocol,
+				fmt.Sprintf("logs in, but %s is not true: set it, and %s, %s and %s", varSASL, varMechanism, varUsername, varPassword))
 		}
 		return
 	}
 	if !usesSASL {
-		s.note(varSASL, fmt.Sprintf("with the protocol %s Kafka's clients do not log in, with Strimzi neither: set %s=%s, or %s with TLS",
+		s.addNote(varSASL, fmt.Sprintf("with the protocol %s Kafka's clients do not log in, with Strimzi neither: set %s=%s, or %s with TLS",
 			protocol, varProtocol, security.ProtocolSASLPlain, security.ProtocolSASLTLS))
 	}
 	data := Settings{}
 	if strings.TrimSpace(s.env[varSASLCustom]) != "" {
 		s.readCustomSASL(data)
 	} else {
-		known := Settings{"plain": security.MechanismPlain, "scram-sha-256": security.MechanismScramSHA256, "scram-sha-512": security.MechanismScramSHA512}
-		data[security.KeySASLMechanism] = known[strings.ToLower(name)]
+		mechanisms := Settings{"plain": security.MechanismPlain, "scram-sha-256": security.MechanismScramSHA256,
+			"scram-sha-512": security.MechanismScramSHA512}
+		data[security.KeySASLMechanism] = mechanisms[strings.ToLower(mechanism)]
 		if data[security.KeySASLMechanism] == "" {
-			const right = "must be plain, scram-sha-256 or scram-sha-512; the settings of others go into " + varSASLCustom
-			if name == "" {
-				s.missing(mechanism, right)
+			const requirement = "must be plain, scram-sha-256 or scram-sha-512; the settings of others go into " + varSASLCustom
+			if mechanism == "" {
+				s.reportWithoutValue(varMechanism, requirement)
 			} else {
-				s.wrong(mechanism, right)
+				s.reportInvalid(varMechanism, requirement)
 			}
 		}
-		if data[security.KeyUsername] = user; user == "" {
-			s.missing(username, "give the name to log in with")
+		if data[security.KeyUsername] = username; username == "" {
+			s.reportWithoutValue(varUsername, "give the name to log in with")
 		}
-		if data[security.KeyPassword] = secret; secret == "" {
-			s.missing(password, "give the password to log in with")
+		if data[security.KeyPassword] = password; password == "" {
+			s.reportWithoutValue(varPassword, "give the password to log in with")
 		}
 	}
 	if !usesSASL {
 		return
 	}
-	maps.Copy(s.login.Data, data)
+	maps.Copy(s.connection.Data, data)
 }
 
 // readCustomSASL reads the settings in STRIMZI_SASL_CUSTOM_CONFIG_JSON. An unknown key is an error, because ignoring it could
@@ -62,27 +68,28 @@ func (s *strimziEnv) readSASL(protocol string) {
 func (s *strimziEnv) readCustomSASL(data Settings) {
 	config, err := parseCustomSASL(s.env[varSASLCustom])
 	if err != nil {
-		s.custom(err)
+		s.reportCustomSASLError(err)
 		return
 	}
 	maps.Copy(data, config)
 	if data[security.KeySASLMechanism] == "" {
-		s.custom(fmt.Errorf("key %q is missing: Kafka's clients would log in with Kerberos, which Sluice does not support", security.KeySASLMechanism))
+		s.reportCustomSASLError(fmt.Errorf("key %q is missing: Kafka's clients would log in with Kerberos, which Sluice does not support", security.KeySASLMechanism))
 		return
 	}
 	for _, key := range slices.Sorted(maps.Keys(security.HandlerClasses)) {
-		if known := security.HandlerClasses[key]; data[key] != "" && !slices.Contains(known, string(data[key])) {
-			s.custom(fmt.Errorf("key %q must be %s: Sluice runs no Java classes, and only replaces these", key, strings.Join(known, " or ")))
+		if supportedClasses := security.HandlerClasses[key]; data[key] != "" && !slices.Contains(supportedClasses, string(data[key])) {
+			s.reportCustomSASLError(fmt.Errorf("key %q must be %s: Sluice runs no Java classes, and only replaces these", key,
+				strings.Join(supportedClasses, " or ")))
 		}
 	}
 	if _, err := security.Parse(data.Bytes()); err != nil {
-		s.custom(err)
+		s.reportCustomSASLError(err)
 	}
 }
 
-// custom records errors about STRIMZI_SASL_CUSTOM_CONFIG_JSON. The errors must not quote a value.
-func (s *strimziEnv) custom(err error) {
-	for _, e := range each(err) {
+// reportCustomSASLError records errors about STRIMZI_SASL_CUSTOM_CONFIG_JSON. They must not quote a value, which may be secret.
+func (s *strimziEnv) reportCustomSASLError(err error) {
+	for _, e := range flattenErrors(err) {
 		s.failures = append(s.failures, fmt.Errorf("%s: %w", varSASLCustom, e))
 	}
 }
@@ -90,15 +97,15 @@ func (s *strimziEnv) custom(err error) {
 // parseCustomSASL parses a JSON object of scalars. Like Strimzi, it allows comments, and converts numbers and booleans to
 // strings.
 func parseCustomSASL(text string) (Settings, error) {
-	const form = "must be a JSON object with settings of a Kafka client, all of which begin with sasl"
+	const expectedFormat = "must be a JSON object with settings of a Kafka client, all of which begin with sasl"
 	// Errors from hujson and the JSON decoder are dropped, because they may quote secrets.
-	standard, err := hujson.Standardize([]byte(text))
+	standardJSON, err := hujson.Standardize([]byte(text))
 	if err != nil {
-		return nil, errors.New(form + "; it is not valid JSON")
+		return nil, errors.New(expectedFormat + "; it is not valid JSON")
 	}
 	var raw map[string]json.RawMessage
-	if err := json.Unmarshal(standard, &raw); err != nil || len(raw) == 0 {
-		return nil, errors.New(form)
+	if err := json.Unmarshal(standardJSON, &raw); err != nil || len(raw) == 0 {
+		return nil, errors.New(expectedFormat)
 	}
 	config := Settings{}
 	for _, key := range slices.Sorted(maps.Keys(raw)) {
@@ -106,12 +113,12 @@ func parseCustomSASL(text string) (Settings, error) {
 			return nil, fmt.Errorf("key %q does not begin with sasl.: only such settings can be given; all others have variables of their own", key)
 		}
 		value := strings.TrimSpace(string(raw[key]))
-		var quoted string
+		var stringValue string
 		switch {
 		case value == "null" || strings.HasPrefix(value, "{") || strings.HasPrefix(value, "["):
 			return nil, fmt.Errorf("key %q must be a string, a number or a boolean", key)
-		case json.Unmarshal(raw[key], &quoted) == nil:
-			config[key] = security.Secret(quoted)
+		case json.Unmarshal(raw[key], &stringValue) == nil:
+			config[key] = security.Secret(stringValue)
 		default:
 			config[key] = security.Secret(value)
 		}

@@ -21,7 +21,7 @@ func login(pairs ...string) map[string]string {
 	return env
 }
 
-func TestTopicOnlyReadsTLSAndSASLFromStrimziVariables(t *testing.T) {
+func TestTopicOnlyModeReadsTLSAndSASLFromStrimziVariables(t *testing.T) {
 	scram := Settings{"security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-512", "username": "me", "password": " letmein "}
 	tests := map[string]struct {
 		env  map[string]string
@@ -117,7 +117,7 @@ func TestTopicOnlyReadsTLSAndSASLFromStrimziVariables(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyParsesAndValidatesTheCustomSASLConfig(t *testing.T) {
+func TestTopicOnlyModeAcceptsOnlyAValidCustomSASLConfig(t *testing.T) {
 	const (
 		plain    = `org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";`
 		asPlain  = "org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";"

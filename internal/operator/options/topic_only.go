@@ -11,36 +11,35 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// TopicOnlyScript is the path by which Strimzi's Deployments start its topic
-// operator, as the only argument of the container (in Strimzi's repository:
-// install/topic-operator, EntityTopicOperator.createContainer).
+// TopicOnlyScript is the start script of Strimzi's topic operator. Strimzi's Deployments pass this path as the only argument
+// of the container (in Strimzi's repository: install/topic-operator, EntityTopicOperator.createContainer).
 const TopicOnlyScript = "/opt/strimzi/bin/topic_operator_run.sh"
 
 // topicOnlyAddress is where Strimzi's topic operator serves its probes and its metrics, over plain HTTP
 // (TopicOperator.HEALTH_CHECK_PORT). Strimzi has no environment variable to change it.
 const topicOnlyAddress = ":8080"
 
-// TopicOnly has the options for running Sluice in place of Strimzi's topic operator: only the topic
-// controller, for the resources of one namespace and one Kafka cluster.
+// TopicOnly has the options of topic-only mode, in which Sluice replaces Strimzi's topic operator. Only the topic controller
+// runs then, for the KafkaTopics of one namespace and one Kafka cluster.
 type TopicOnly struct {
 	// Operator has the options that topic-only mode shares with the full operator. Its Namespace is the namespace whose
 	// KafkaTopics are managed.
 	Operator
-	// ClusterName stands for the cluster in logs, metrics and conditions.
+	// ClusterName is the name of the cluster in logs, metrics and conditions.
 	ClusterName string
-	// BootstrapServers are host:port.
+	// BootstrapServers are the addresses of brokers, as host:port.
 	BootstrapServers []string
 	// ClientID is the Kafka client ID. If it is empty, the default is used.
 	ClientID string
 	// Login has the TLS and SASL settings for the cluster.
 	Login TopicOnlyLogin
-	// CruiseControl changes replication factors.
+	// CruiseControl is the server that changes replication factors, if one is enabled.
 	CruiseControl CruiseControl
-	// Notes name the variables that are ignored, or that behave differently than in Strimzi. They never include values.
+	// Notes are remarks for the user about environment variables. They never include the value of a variable.
 	Notes []Note
 }
 
-// Note is a remark about a variable.
+// Note tells the user that an environment variable is ignored, or behaves differently than in Strimzi.
 type Note struct {
 	Variable, Text string
 }
@@ -50,18 +49,18 @@ type Note struct {
 type TopicOnlyLogin struct {
 	// Data has the security protocol and the SASL settings, under the same keys as in a Secret with credentials.
 	Data Settings
-	// TLS reports whether connections are encrypted; the fields below count only then.
+	// TLS is true if connections are encrypted. The fields below apply only in that case.
 	TLS bool
 	// SystemCA trusts the system's CAs and reads no file.
 	SystemCA bool
 	// TrustStore and KeyStore are PKCS #12, JKS or PEM files.
 	TrustStore, KeyStore Store
-	// TrustSecret has CAs under all keys that end in .crt. KeySecret has a client certificate under the key CertificateKey,
-	// and its private key under the key KeyKey.
+	// TrustSecret has CAs under all keys that end in .crt. KeySecret has the client certificate and its private key.
 	TrustSecret, KeySecret Secret
+	// CertificateKey and KeyKey are the keys in the data of KeySecret that hold the certificate and the private key.
 	CertificateKey, KeyKey string
-	// WithoutCertificate ignores any client certificate in the mounted files. NeedsCertificate makes a missing client
-	// certificate an error.
+	// Without a KeySecret or a KeyStore, the client certificate comes from the files that Strimzi mounts, if they exist.
+	// WithoutCertificate ignores these files. NeedsCertificate makes it an error if they are missing.
 	WithoutCertificate, NeedsCertificate bool
 }
 
@@ -69,7 +68,7 @@ type TopicOnlyLogin struct {
 // secret.
 type Settings map[string]security.Secret
 
-// Bytes are a copy of the settings in the form of a Secret's data.
+// Bytes returns a copy of the settings in the form of a Secret's data.
 func (s Settings) Bytes() map[string][]byte {
 	data := make(map[string][]byte, len(s))
 	for key, value := range s {
@@ -107,12 +106,12 @@ var topicOnlyFlags = []string{"kubeconfig", "kube-api-qps", "kube-api-burst", "m
 
 // AddFlags adds the flags that apply in topic-only mode to fs.
 func (t *TopicOnly) AddFlags(fs *pflag.FlagSet) {
-	all, topics := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
-	t.addTopicFlags(topics)
-	t.Operator.AddFlags(all)
-	all.VisitAll(func(f *pflag.Flag) {
-		ofTopics := topics.Lookup(f.Name) != nil && f.Name != "external-clusters"
-		if ofTopics || slices.Contains(topicOnlyFlags, f.Name) {
+	allFlags, topicFlags := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
+	t.addTopicFlags(topicFlags)
+	t.Operator.AddFlags(allFlags)
+	allFlags.VisitAll(func(f *pflag.Flag) {
+		isTopicFlag := topicFlags.Lookup(f.Name) != nil && f.Name != "external-clusters"
+		if isTopicFlag || slices.Contains(topicOnlyFlags, f.Name) {
 			fs.AddFlag(f)
 		}
 	})
@@ -130,50 +129,50 @@ func (t *TopicOnly) Read(fs *pflag.FlagSet, environ []string) error {
 	}
 	lookup := func(name string) (string, bool) { v, ok := env[name]; return v, ok }
 	failures := []error{BindEnv(fs, lookup)}
-	s := &strimziEnv{env: env, flags: fs, known: map[string]bool{}, given: map[string]string{}, login: &t.Login}
+	s := &strimziEnv{env: env, flags: fs, handledVariables: map[string]bool{}, variableByFlag: map[string]string{}, connection: &t.Login}
 	s.read(t)
-	failures = append(append(failures, s.failures...), s.rename(t.Complete())...)
+	failures = append(append(failures, s.failures...), s.nameVariablesInErrors(t.Complete())...)
 	t.Notes = s.sortedNotes()
 	return errors.Join(failures...)
 }
 
-// rename rewrites errors about flags so that they name the Strimzi variables that set the flags.
-func (s *strimziEnv) rename(err error) []error {
+// nameVariablesInErrors rewrites errors about flags so that they name the Strimzi variables that set the flags.
+func (s *strimziEnv) nameVariablesInErrors(err error) []error {
 	var list []error
-	for _, e := range each(err) {
-		r, ok := errors.AsType[*refusal](e)
+	for _, e := range flattenErrors(err) {
+		r, ok := errors.AsType[*invalidOptionError](e)
 		name := ""
 		if ok {
-			name = s.given[r.flag]
+			name = s.variableByFlag[r.flag]
 		}
 		switch {
 		case name == "":
 			list = append(list, e)
 		case s.env[name] == "": // already reported as missing
 		case fmt.Sprint(r.value) != s.env[name]:
-			list = append(list, fmt.Errorf("%s=%q (%v): %s", name, s.env[name], r.value, r.right))
+			list = append(list, fmt.Errorf("%s=%q (%v): %s", name, s.env[name], r.value, r.requirement))
 		default:
-			list = append(list, fmt.Errorf("%s=%q: %s", name, s.env[name], r.right))
+			list = append(list, fmt.Errorf("%s=%q: %s", name, s.env[name], r.requirement))
 		}
 	}
 	return list
 }
 
-// each flattens joined errors into a list.
-func each(err error) []error {
-	var several interface {
+// flattenErrors flattens joined errors into a list.
+func flattenErrors(err error) []error {
+	var joined interface {
 		error
 		Unwrap() []error
 	}
-	if !errors.As(err, &several) {
+	if !errors.As(err, &joined) {
 		if err == nil {
 			return nil
 		}
 		return []error{err}
 	}
 	var list []error
-	for _, e := range several.Unwrap() {
-		list = append(list, each(e)...)
+	for _, e := range joined.Unwrap() {
+		list = append(list, flattenErrors(e)...)
 	}
 	return list
 }

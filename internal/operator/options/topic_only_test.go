@@ -44,7 +44,7 @@ func readTopicOnly(args []string, env map[string]string) (TopicOnly, error) {
 	return t, err
 }
 
-func TestTopicOnlyReadsOptionsFromFlagsAndStrimziVariables(t *testing.T) {
+func TestTopicOnlyModeReadsOptionsFromFlagsAndStrimziVariables(t *testing.T) {
 	tests := map[string]struct {
 		args []string
 		env  map[string]string
@@ -132,7 +132,7 @@ func TestTopicOnlyReadsOptionsFromFlagsAndStrimziVariables(t *testing.T) {
 			},
 			want: func(o *TopicOnly) {
 				o.Notes = []Note{
-					{"STRIMZI_JAVA_OPTS", withoutEffect["STRIMZI_JAVA_OPTS"]}, {"STRIMZI_MAX_QUEUE_SIZE", withoutEffect["STRIMZI_MAX_QUEUE_SIZE"]},
+					{"STRIMZI_JAVA_OPTS", ignoredVariableReasons["STRIMZI_JAVA_OPTS"]}, {"STRIMZI_MAX_QUEUE_SIZE", ignoredVariableReasons["STRIMZI_MAX_QUEUE_SIZE"]},
 					{"STRIMZI_NEW", "Sluice does not know this variable of Strimzi's topic operator"},
 				}
 			},
@@ -156,7 +156,7 @@ func TestTopicOnlyReadsOptionsFromFlagsAndStrimziVariables(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyTurnsFinalizersOffIfStrimziUseFinalizersIsFalse(t *testing.T) {
+func TestStrimziEnvironmentVariableCanTurnOffTopicFinalizers(t *testing.T) {
 	for value, want := range map[string]bool{"-": true, "true": true, "false": false, "FALSE": false} {
 		got, err := readTopicOnly(nil, map[string]string{"STRIMZI_USE_FINALIZERS": value})
 		if err != nil || got.Topics.UseFinalizers != want || len(got.Notes) > 0 {
@@ -165,7 +165,7 @@ func TestTopicOnlyTurnsFinalizersOffIfStrimziUseFinalizersIsFalse(t *testing.T) 
 	}
 }
 
-func TestTopicOnlySkipsTheBrokerConfigCheckIfStrimziSkipClusterConfigReviewIsTrue(t *testing.T) {
+func TestStrimziEnvironmentVariableCanTurnOffTheCheckOfBrokerConfigs(t *testing.T) {
 	for value, want := range map[string]bool{"-": false, "false": false, "true": true, "TRUE": true} {
 		got, err := readTopicOnly(nil, map[string]string{"STRIMZI_SKIP_CLUSTER_CONFIG_REVIEW": value})
 		if err != nil || got.Topics.SkipClusterConfigReview != want || len(got.Notes) > 0 {
@@ -174,7 +174,7 @@ func TestTopicOnlySkipsTheBrokerConfigCheckIfStrimziSkipClusterConfigReviewIsTru
 	}
 }
 
-func TestTopicOnlyTranslatesLog4jLevels(t *testing.T) {
+func TestLog4jLevelsAreTranslatedToSluiceLogLevels(t *testing.T) {
 	for level, want := range map[string]string{
 		"ERROR": "error", "WARNING": "info", "WARN": "info", "INFO": "info", "info": "info", "DEBUG": "debug", "TRACE": "4", "OFF": "error",
 	} {
@@ -185,7 +185,7 @@ func TestTopicOnlyTranslatesLog4jLevels(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyRefusesInvalidVariables(t *testing.T) {
+func TestTopicOnlyModeRefusesInvalidEnvironmentVariables(t *testing.T) {
 	tests := map[string]struct {
 		env map[string]string
 		// want has the substrings that the error must contain, and hidden is a substring that it must not contain.

@@ -23,7 +23,7 @@ func (o *Operator) Complete() error {
 	if path := o.Topics.ExternalClustersFile; path != "" {
 		clusters, err := loadExternalClusters(path)
 		if err != nil {
-			failures = append(failures, refuse("external-clusters", path, err.Error()))
+			failures = append(failures, invalidOption("external-clusters", path, err.Error()))
 		}
 		o.Topics.ExternalClusters = clusters
 	}
@@ -36,32 +36,31 @@ func (o *Operator) Complete() error {
 	return errors.Join(failures...)
 }
 
-// refusal is the error for an invalid option.
-type refusal struct {
+// invalidOptionError names an option, its invalid value, and the values that would be valid.
+type invalidOptionError struct {
 	flag  string
 	value any
-	// right describes the valid values.
-	right string
+	// requirement describes the valid values.
+	requirement string
 }
 
 // Error implements error.
-func (r *refusal) Error() string {
-	return fmt.Sprintf("--%s=%v (or %s): %s", r.flag, r.value, envName(r.flag), r.right)
+func (r *invalidOptionError) Error() string {
+	return fmt.Sprintf("--%s=%v (or %s): %s", r.flag, r.value, envName(r.flag), r.requirement)
 }
 
-// refuse returns the error for an invalid option.
-func refuse(flag string, value any, right string) error {
-	return &refusal{flag: flag, value: value, right: right}
+func invalidOption(flag string, value any, requirement string) error {
+	return &invalidOptionError{flag: flag, value: value, requirement: requirement}
 }
 
 func (o *Operator) checkControllers() error {
 	for i, c := range o.Controllers {
 		if !slices.Contains(knownControllers, c) {
-			return refuse("controllers", strings.Join(o.Controllers, ","),
+			return invalidOption("controllers", strings.Join(o.Controllers, ","),
 				fmt.Sprintf("%q is not a controller; use: %s", c, strings.Join(knownControllers, ", ")))
 		}
 		if slices.Contains(o.Controllers[:i], c) {
-			return refuse("controllers", strings.Join(o.Controllers, ","), fmt.Sprintf("%q is named twice; name it once", c))
+			return invalidOption("controllers", strings.Join(o.Controllers, ","), fmt.Sprintf("%q is named twice; name it once", c))
 		}
 	}
 	return nil
@@ -70,13 +69,13 @@ func (o *Operator) checkControllers() error {
 func (o *Operator) checkKubernetes() error {
 	var failures []error
 	if problems := validation.IsDNS1123Label(o.Namespace); len(problems) > 0 {
-		failures = append(failures, refuse("namespace", o.Namespace, strings.Join(problems, "; ")))
+		failures = append(failures, invalidOption("namespace", o.Namespace, strings.Join(problems, "; ")))
 	}
 	if o.KubeAPIQPS < 0 {
-		failures = append(failures, refuse("kube-api-qps", o.KubeAPIQPS, "must be 0 (no limit) or more"))
+		failures = append(failures, invalidOption("kube-api-qps", o.KubeAPIQPS, "must be 0 (no limit) or more"))
 	}
 	if o.KubeAPIQPS > 0 && o.KubeAPIBurst < 1 {
-		failures = append(failures, refuse("kube-api-burst", o.KubeAPIBurst, "must be 1 or more"))
+		failures = append(failures, invalidOption("kube-api-burst", o.KubeAPIBurst, "must be 1 or more"))
 	}
 	return errors.Join(failures...)
 }
@@ -88,14 +87,14 @@ func (o *Operator) checkWebhooks() error {
 	}
 	var failures []error
 	if w.Port < 1 || w.Port > 65535 {
-		failures = append(failures, refuse("webhook-port", w.Port, "must be a port, 1 to 65535"))
+		failures = append(failures, invalidOption("webhook-port", w.Port, "must be a port, 1 to 65535"))
 	}
 	for _, c := range []struct{ flag, name string }{
 		{"validating-webhook-configuration", w.ValidatingConfiguration},
 		{"mutating-webhook-configuration", w.MutatingConfiguration},
 	} {
 		if problems := validation.IsDNS1123Subdomain(c.name); c.name != "" && len(problems) > 0 {
-			failures = append(failures, refuse(c.flag, c.name, strings.Join(problems, "; ")))
+			failures = append(failures, invalidOption(c.flag, c.name, strings.Join(problems, "; ")))
 		}
 	}
 	return errors.Join(failures...)
@@ -105,30 +104,30 @@ func (o *Operator) checkCertificates() error {
 	c := &o.Certificates
 	var failures []error
 	if c.Mode != CertModeSelfSigned && c.Mode != CertModeCertManager {
-		failures = append(failures, refuse("cert-mode", c.Mode, "must be "+CertModeSelfSigned+" or "+CertModeCertManager))
+		failures = append(failures, invalidOption("cert-mode", c.Mode, "must be "+CertModeSelfSigned+" or "+CertModeCertManager))
 	}
 	if problems := validation.IsDNS1123Subdomain(c.Secret); len(problems) > 0 {
-		failures = append(failures, refuse("cert-secret", c.Secret, strings.Join(problems, "; ")))
+		failures = append(failures, invalidOption("cert-secret", c.Secret, strings.Join(problems, "; ")))
 	}
 	if problems := validation.IsDNS1035Label(c.Service); len(problems) > 0 {
-		failures = append(failures, refuse("webhook-service", c.Service, strings.Join(problems, "; ")))
+		failures = append(failures, invalidOption("webhook-service", c.Service, strings.Join(problems, "; ")))
 	}
 	for _, h := range c.ExtraHosts {
 		if net.ParseIP(h) == nil && len(validation.IsDNS1123Subdomain(h)) > 0 {
-			failures = append(failures, refuse("webhook-cert-hosts", strings.Join(c.ExtraHosts, ","),
+			failures = append(failures, invalidOption("webhook-cert-hosts", strings.Join(c.ExtraHosts, ","),
 				fmt.Sprintf("%q is neither a DNS name nor an IP address; give hosts without a port", h)))
 		}
 	}
 	if c.PropagationDelay < 0 {
-		failures = append(failures, refuse("cert-propagation-delay", c.PropagationDelay, "must not be negative"))
+		failures = append(failures, invalidOption("cert-propagation-delay", c.PropagationDelay, "must not be negative"))
 	}
 	if c.RetireAfter < c.PropagationDelay {
-		failures = append(failures, refuse("cert-retire-after", c.RetireAfter,
+		failures = append(failures, invalidOption("cert-retire-after", c.RetireAfter,
 			fmt.Sprintf("must not be less than --cert-propagation-delay=%v, or a replica that is still waiting would be refused", c.PropagationDelay)))
 	}
-	if least := 6 * (c.RetireAfter + c.PropagationDelay); c.Mode == CertModeSelfSigned && c.Validity < least {
-		failures = append(failures, refuse("cert-validity", c.Validity,
-			fmt.Sprintf("must be at least %v, six times --cert-propagation-delay and --cert-retire-after together, so that one rotation ends before the next begins", least)))
+	if minValidity := 6 * (c.RetireAfter + c.PropagationDelay); c.Mode == CertModeSelfSigned && c.Validity < minValidity {
+		failures = append(failures, invalidOption("cert-validity", c.Validity,
+			fmt.Sprintf("must be at least %v, six times --cert-propagation-delay and --cert-retire-after together, so that one rotation ends before the next begins", minValidity)))
 	}
 	return errors.Join(failures...)
 }
@@ -136,36 +135,37 @@ func (o *Operator) checkCertificates() error {
 func (o *Operator) checkTopics() error {
 	t := &o.Topics
 	var failures []error
-	// Larger batches gain nothing: each is held in memory whole, and Kafka's
-	// controller takes at most 10,000 records of one request (QuorumController,
-	// MAX_RECORDS_PER_USER_OP).
+	// Larger batches would gain nothing: a whole batch is held in memory, and the KRaft controller writes at most 10,000
+	// metadata records for one request (MAX_RECORDS_PER_USER_OP in QuorumController).
 	if t.MaxBatchSize < 1 || t.MaxBatchSize > 10000 {
-		failures = append(failures, refuse("max-batch-size", t.MaxBatchSize, "must be 1 to 10000"))
+		failures = append(failures, invalidOption("max-batch-size", t.MaxBatchSize, "must be 1 to 10000"))
 	}
 	if t.OnUnreachable != apiv1.OnUnreachableWait && t.OnUnreachable != apiv1.OnUnreachableOrphan {
-		failures = append(failures, refuse("on-unreachable", t.OnUnreachable, "must be "+apiv1.OnUnreachableWait+" or "+apiv1.OnUnreachableOrphan))
+		failures = append(failures,
+			invalidOption("on-unreachable", t.OnUnreachable, "must be "+apiv1.OnUnreachableWait+" or "+apiv1.OnUnreachableOrphan))
 	}
 	if _, err := labels.Parse(t.Selector); err != nil {
-		failures = append(failures, refuse("topic-selector", t.Selector, "must be a label selector, such as team=payments,stage!=test: "+err.Error()))
+		failures = append(failures,
+			invalidOption("topic-selector", t.Selector, "must be a label selector, such as team=payments,stage!=test: "+err.Error()))
 	}
 	if _, err := topicplan.ParseAlterable(t.AlterableConfig); err != nil {
-		failures = append(failures, refuse("alterable-topic-config", t.AlterableConfig, err.Error()))
+		failures = append(failures, invalidOption("alterable-topic-config", t.AlterableConfig, err.Error()))
 	}
 	if t.Workers < 1 || t.Workers > 100 {
-		failures = append(failures, refuse("topic-workers", t.Workers, "must be 1 to 100"))
+		failures = append(failures, invalidOption("topic-workers", t.Workers, "must be 1 to 100"))
 	}
 	for _, d := range []struct {
-		flag        string
-		value       time.Duration
-		least, most time.Duration
+		flag             string
+		value            time.Duration
+		minimum, maximum time.Duration
 	}{
 		{"max-batch-linger", t.MaxBatchLinger, 0, time.Minute},
 		{"resync-interval", t.ResyncInterval, time.Second, 24 * time.Hour},
 		{"unreachable-after", t.UnreachableAfter, time.Second, 24 * time.Hour},
 		{"orphan-after", t.OrphanAfter, time.Second, 30 * 24 * time.Hour},
 	} {
-		if d.value < d.least || d.value > d.most {
-			failures = append(failures, refuse(d.flag, d.value, fmt.Sprintf("must be %v to %v", d.least, d.most)))
+		if d.value < d.minimum || d.value > d.maximum {
+			failures = append(failures, invalidOption(d.flag, d.value, fmt.Sprintf("must be %v to %v", d.minimum, d.maximum)))
 		}
 	}
 	return errors.Join(failures...)
@@ -175,23 +175,23 @@ func (o *Operator) checkClusters() error {
 	c := &o.Clusters
 	var failures []error
 	if c.Workers < 1 || c.Workers > 100 {
-		failures = append(failures, refuse("cluster-workers", c.Workers, "must be 1 to 100"))
+		failures = append(failures, invalidOption("cluster-workers", c.Workers, "must be 1 to 100"))
 	}
 	for _, d := range []struct {
-		flag        string
-		value       time.Duration
-		least, most time.Duration
+		flag             string
+		value            time.Duration
+		minimum, maximum time.Duration
 	}{
 		{"cluster-resync-interval", c.ResyncInterval, 5 * time.Second, time.Hour},
 		{"imbalance-for", c.ImbalanceFor, time.Minute, 24 * time.Hour},
 		{"settle-time", c.SettleTime, 0, time.Hour},
-		// The minimum leaves time for a broker to tell the controller that it is cordoned, which it does in a heartbeat
-		// every 2 s (broker.heartbeat.interval.ms).
+		// The minimum leaves time for a broker to tell the controller that it is cordoned (takes no new replicas). The broker
+		// says so in its heartbeat, which it sends every 2 s (broker.heartbeat.interval.ms).
 		{"empty-for", c.EmptyFor, 5 * time.Second, 24 * time.Hour},
 		{"empty-for-uncordoned", c.EmptyForUncordoned, 10 * time.Second, 24 * time.Hour},
 	} {
-		if d.value < d.least || d.value > d.most {
-			failures = append(failures, refuse(d.flag, d.value, fmt.Sprintf("must be %v to %v", d.least, d.most)))
+		if d.value < d.minimum || d.value > d.maximum {
+			failures = append(failures, invalidOption(d.flag, d.value, fmt.Sprintf("must be %v to %v", d.minimum, d.maximum)))
 		}
 	}
 	return errors.Join(failures...)
@@ -199,13 +199,14 @@ func (o *Operator) checkClusters() error {
 
 func (o *Operator) checkServing() error {
 	s := &o.Serving
-	var unguarded error
+	var insecureDebugErr error
 	if s.EnableDebug && !s.MetricsSecure && s.MetricsBindAddress != Disabled {
-		unguarded = refuse("enable-debug", s.EnableDebug, "profiles include the contents of memory, and would be served to everybody who can reach the address of the metrics: "+
-			"use it with --metrics-secure=true, which authorizes clients with the API server")
+		insecureDebugErr = invalidOption("enable-debug", s.EnableDebug,
+			"profiles include the contents of memory, and would be served to everybody who can reach the address of the metrics: "+
+				"use it with --metrics-secure=true, which authorizes clients with the API server")
 	}
 	return errors.Join(
-		unguarded,
+		insecureDebugErr,
 		checkAddress("metrics-bind-address", s.MetricsBindAddress),
 		checkAddress("health-probe-bind-address", s.HealthProbeBindAddress),
 	)
@@ -217,10 +218,10 @@ func checkAddress(flag, value string) error {
 	}
 	_, port, err := net.SplitHostPort(value)
 	if err != nil {
-		return refuse(flag, value, "must be host:port or :port, or "+Disabled+" to switch it off")
+		return invalidOption(flag, value, "must be host:port or :port, or "+Disabled+" to switch it off")
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		return refuse(flag, value, fmt.Sprintf("port %q must be a number, 1 to 65535", port))
+		return invalidOption(flag, value, fmt.Sprintf("port %q must be a number, 1 to 65535", port))
 	}
 	return nil
 }
@@ -228,10 +229,10 @@ func checkAddress(flag, value string) error {
 func (o *Operator) checkLog() error {
 	var failures []error
 	if _, err := ParseLevel(o.Log.Level); err != nil {
-		failures = append(failures, refuse("log-level", o.Log.Level, err.Error()))
+		failures = append(failures, invalidOption("log-level", o.Log.Level, err.Error()))
 	}
 	if f := o.Log.Format; f != LogFormatJSON && f != LogFormatConsole {
-		failures = append(failures, refuse("log-format", f, "must be "+LogFormatJSON+" or "+LogFormatConsole))
+		failures = append(failures, invalidOption("log-format", f, "must be "+LogFormatJSON+" or "+LogFormatConsole))
 	}
 	return errors.Join(failures...)
 }
@@ -255,7 +256,7 @@ func ParseLevel(level string) (int, error) {
 
 func (o *Operator) loadPolicies() (err error) {
 	if o.Webhooks.PoliciesFile != "" && !o.Webhooks.Enabled {
-		return refuse("policies", o.Webhooks.PoliciesFile, "only the webhooks enforce policies: remove --webhooks=false")
+		return invalidOption("policies", o.Webhooks.PoliciesFile, "only the webhooks enforce policies: remove --webhooks=false")
 	}
 	o.Policies, err = policy.Load(o.Webhooks.PoliciesFile)
 	return err

@@ -17,12 +17,13 @@ func (o *Operator) checkWatchNamespaces() error {
 	if !o.Namespaced() {
 		return nil
 	}
-	failures := append(o.clusterWideOptions(), checkNamespaces("watch-namespaces", o.WatchNamespaces))
+	failures := append(o.checkClusterWideOptions(), checkNamespaces("watch-namespaces", o.WatchNamespaces))
 	value := strings.Join(o.WatchNamespaces, ",")
 	for _, c := range o.Topics.ExternalClusters {
 		for _, namespace := range c.Namespaces {
 			if !slices.Contains(o.WatchNamespaces, namespace) {
-				failures = append(failures, refuse("watch-namespaces", value, fmt.Sprintf("the external cluster %q has topics in namespace %q: add it", c.Name, namespace)))
+				failures = append(failures, invalidOption("watch-namespaces", value,
+					fmt.Sprintf("the external cluster %q has topics in namespace %q: add it", c.Name, namespace)))
 			}
 		}
 	}
@@ -33,7 +34,7 @@ func (o *Operator) checkClusterNamespaces() error {
 	failures := []error{checkNamespaces("cluster-namespaces", o.ClusterNamespaces)}
 	for _, namespace := range o.ClusterNamespaces {
 		if o.Namespaced() && !slices.Contains(o.WatchNamespaces, namespace) {
-			failures = append(failures, refuse("cluster-namespaces", strings.Join(o.ClusterNamespaces, ","),
+			failures = append(failures, invalidOption("cluster-namespaces", strings.Join(o.ClusterNamespaces, ","),
 				fmt.Sprintf("%q is not watched: add it to --watch-namespaces", namespace)))
 		}
 	}
@@ -45,14 +46,16 @@ func checkNamespaces(flag string, namespaces []string) error {
 	for _, namespace := range namespaces {
 		// This also refuses an empty name, which controller-runtime's cache would take to mean all namespaces.
 		if problems := validation.IsDNS1123Label(namespace); len(problems) > 0 {
-			failures = append(failures, refuse(flag, strings.Join(namespaces, ","), fmt.Sprintf("%q is not a namespace: %s", namespace, strings.Join(problems, "; "))))
+			failures = append(failures,
+				invalidOption(flag, strings.Join(namespaces, ","),
+					fmt.Sprintf("%q is not a namespace: %s", namespace, strings.Join(problems, "; "))))
 		}
 	}
 	return errors.Join(failures...)
 }
 
-// clusterWideOptions refuses each option that needs a ClusterRole.
-func (o *Operator) clusterWideOptions() (failures []error) {
+// checkClusterWideOptions refuses each option that needs a ClusterRole.
+func (o *Operator) checkClusterWideOptions() (failures []error) {
 	const problem = "needs cluster-wide permissions, so it does not work with --watch-namespaces: "
 	for _, option := range []struct {
 		flag string
@@ -63,11 +66,12 @@ func (o *Operator) clusterWideOptions() (failures []error) {
 		{"metrics-secure", o.Serving.MetricsSecure && o.Serving.MetricsBindAddress != Disabled},
 	} {
 		if option.set {
-			failures = append(failures, refuse(option.flag, true, problem+"set it to false"))
+			failures = append(failures, invalidOption(option.flag, true, problem+"set it to false"))
 		}
 	}
 	if slices.Contains(o.Controllers, ControllerVolumes) {
-		failures = append(failures, refuse("controllers", strings.Join(o.Controllers, ","), ControllerVolumes+" "+problem+"remove it"))
+		failures = append(failures,
+			invalidOption("controllers", strings.Join(o.Controllers, ","), ControllerVolumes+" "+problem+"remove it"))
 	}
 	return failures
 }

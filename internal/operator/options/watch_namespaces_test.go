@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestWatchNamespacesRefusesOptionsThatNeedWiderPermissions(t *testing.T) {
+func TestOptionsThatReachBeyondTheWatchedNamespacesAreRefused(t *testing.T) {
 	table := filepath.Join(t.TempDir(), "clusters.yaml")
 	if err := os.WriteFile(table, []byte(`[{name: east, namespaces: [a, c], bootstrapServers: ["h:9092"]}]`), 0o600); err != nil {
 		t.Fatal(err)

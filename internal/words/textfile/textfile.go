@@ -12,18 +12,18 @@ import (
 
 const byteOrderMark = "\ufeff"
 
-// Plain returns the content of a file as UTF-8 without byte order marks. Like kubectl, it replaces invalid bytes, such as Latin-1
-// in a comment. It also removes marks at the start of later lines, which result from concatenating files.
+// Plain returns the content of a file as UTF-8 without byte order marks (BOMs). That includes BOMs at the start of later
+// lines, which result from concatenating files. Like kubectl, it replaces invalid bytes, such as Latin-1 text in a comment.
 func Plain(data []byte) []byte {
-	if wide := wideEncodingOf(data); wide != nil {
-		data, _ = wide.NewDecoder().Bytes(data) // the decoder replaces invalid input instead of failing
+	if wideEncoding := wideEncodingOf(data); wideEncoding != nil {
+		data, _ = wideEncoding.NewDecoder().Bytes(data) // the decoder replaces invalid input instead of failing
 	}
 	if !utf8.Valid(data) {
 		data = bytes.ToValidUTF8(data, []byte(string(utf8.RuneError)))
 	}
 	data = bytes.TrimLeft(data, byteOrderMark)
-	if inside := []byte("\n" + byteOrderMark); bytes.Contains(data, inside) {
-		data = bytes.ReplaceAll(data, inside, []byte("\n"))
+	if bomAtLineStart := []byte("\n" + byteOrderMark); bytes.Contains(data, bomAtLineStart) {
+		data = bytes.ReplaceAll(data, bomAtLineStart, []byte("\n"))
 	}
 	return data
 }
