@@ -8,22 +8,22 @@ import (
 	"time"
 )
 
-// bundle is a set of CAs.
-type bundle map[fingerprint]*x509.Certificate
+// caSet is a set of CA certificates, such as the contents of a webhook's caBundle.
+type caSet map[fingerprint]*x509.Certificate
 
-func bundleOf(cas ...*x509.Certificate) bundle {
-	b := bundle{}
+func newCASet(cas ...*x509.Certificate) caSet {
+	b := caSet{}
 	b.add(cas)
 	return b
 }
 
-func (b bundle) add(cas []*x509.Certificate) {
+func (b caSet) add(cas []*x509.Certificate) {
 	for _, ca := range cas {
 		b[fingerprintOf(ca)] = ca
 	}
 }
 
-func (b bundle) contains(cas []*x509.Certificate) bool {
+func (b caSet) containsAll(cas []*x509.Certificate) bool {
 	for _, ca := range cas {
 		if _, ok := b[fingerprintOf(ca)]; !ok {
 			return false
@@ -32,7 +32,7 @@ func (b bundle) contains(cas []*x509.Certificate) bool {
 	return true
 }
 
-func (b bundle) equal(other bundle) bool {
+func (b caSet) equal(other caSet) bool {
 	if len(b) != len(other) {
 		return false
 	}
@@ -44,9 +44,9 @@ func (b bundle) equal(other bundle) bool {
 	return true
 }
 
-// encode returns the bundle in PEM format, sorted by expiry, so that all replicas write the
-// same bytes.
-func (b bundle) encode() []byte {
+// encode returns the CAs in PEM format. They are sorted, with the latest expiry first, so that all replicas of the operator
+// write the same bytes.
+func (b caSet) encode() []byte {
 	cas := make([]*x509.Certificate, 0, len(b))
 	for _, ca := range b {
 		cas = append(cas, ca)
@@ -64,10 +64,10 @@ func (b bundle) encode() []byte {
 	return out
 }
 
-// parseBundle parses PEM certificates. clean is false if raw contains anything other than valid certificates. The valid
+// parseBundle parses PEM certificates. allValid is false if raw contains anything other than valid certificates. The valid
 // certificates are returned in either case.
-func parseBundle(raw []byte) (cas []*x509.Certificate, clean bool) {
-	clean = true
+func parseBundle(raw []byte) (cas []*x509.Certificate, allValid bool) {
+	allValid = true
 	for len(bytes.TrimSpace(raw)) > 0 {
 		block, rest := pem.Decode(raw)
 		if block == nil {
@@ -76,28 +76,30 @@ func parseBundle(raw []byte) (cas []*x509.Certificate, clean bool) {
 		raw = rest
 		ca, err := x509.ParseCertificate(block.Bytes)
 		if err != nil || block.Type != "CERTIFICATE" {
-			clean = false
+			allValid = false
 			continue
 		}
 		cas = append(cas, ca)
 	}
-	return cas, clean
+	return cas, allValid
 }
 
-// retiring records, for each CA that is in a caBundle but no longer needed, the time at which this replica stopped needing it.
-type retiring map[fingerprint]time.Time
+// retirementStartTimes has an entry for each CA that is still in a caBundle, although this replica of the operator does not
+// need it. The value is the time at which the replica stopped needing the CA.
+type retirementStartTimes map[fingerprint]time.Time
 
-// planBundle decides which CAs belong in the caBundle of the webhook configurations. needed has the CAs of the served and of
-// the new certificate, which are always included. published has the CAs that are in a caBundle now. A published CA that is not
-// needed is "retiring": it stays for retireAfter, because another replica may still serve a certificate that it issued, unless
-// it has expired.
+// planBundle decides which CAs belong in the caBundle of the webhook configurations.
 //
-// left has the CAs that are still retiring, and is passed as observed to the next call. next is the time until the first of
-// them can be removed, or zero if no CA is retiring.
+// The CAs of the served certificate and of the certificate in the Secret (needed) are always included. Any other CA that is in
+// a caBundle (published) is "retiring": it stays for retireAfter, because another replica may still serve a certificate from
+// it. A retiring CA that has expired is removed at once.
+//
+// The caller passes stillRetiring to the next call as alreadyRetiring. nextRemovalIn is the time until the first retiring CA
+// can be removed, or zero if no CA is retiring.
 func planBundle(
-	now time.Time, retireAfter time.Duration, needed, published bundle, observed retiring,
-) (want bundle, left retiring, next time.Duration) {
-	want, left = bundle{}, retiring{}
+	now time.Time, retireAfter time.Duration, needed, published caSet, alreadyRetiring retirementStartTimes,
+) (want caSet, stillRetiring retirementStartTimes, nextRemovalIn time.Duration) {
+	want, stillRetiring = caSet{}, retirementStartTimes{}
 	for fp, ca := range needed {
 		want[fp] = ca
 	}
@@ -105,7 +107,7 @@ func planBundle(
 		if _, ok := want[fp]; ok || now.After(ca.NotAfter) {
 			continue
 		}
-		since, ok := observed[fp]
+		since, ok := alreadyRetiring[fp]
 		if !ok {
 			since = now
 		}
@@ -113,10 +115,10 @@ func planBundle(
 		if wait <= 0 {
 			continue
 		}
-		want[fp], left[fp] = ca, since
-		if next == 0 || wait < next {
-			next = wait
+		want[fp], stillRetiring[fp] = ca, since
+		if nextRemovalIn == 0 || wait < nextRemovalIn {
+			nextRemovalIn = wait
 		}
 	}
-	return want, left, next
+	return want, stillRetiring, nextRemovalIn
 }

@@ -79,7 +79,7 @@ func (a *authority) secretData(t *testing.T, ca *authority, chain ...*authority)
 		data[corev1.TLSCertKey] = append(data[corev1.TLSCertKey], encodeCertificate(c.certificate.Raw)...)
 	}
 	if ca != nil {
-		data[keyCA] = encodeCertificate(ca.certificate.Raw)
+		data[caCertKey] = encodeCertificate(ca.certificate.Raw)
 	}
 	return data
 }
@@ -119,7 +119,7 @@ func TestCertManagerCertificateIsServedOnlyIfItsChainAndHostsAreValid(t *testing
 			k := w.replica()
 			k.Mode = ModeCertManager
 			_, err := k.Reconcile(t.Context(), reconcile.Request{})
-			if served := k.source.served() != nil; served != (tc.want == nil) {
+			if served := k.source.servedCertificate() != nil; served != (tc.want == nil) {
 				t.Errorf("served: %v, error %v", served, err)
 			}
 			if (err != nil) != (tc.want != nil) {
@@ -141,7 +141,7 @@ func TestOldCertificateIsStillServedIfCertManagerIssuesAnUntrustedOne(t *testing
 	k := w.replica()
 	k.Mode = ModeCertManager
 	w.reconcile(k)
-	before := k.source.served()
+	before := k.source.servedCertificate()
 	w.setSecret(func(s *corev1.Secret) { s.Data = root.leaf(t, testHost).secretData(t, other) })
 	for range 3 {
 		if _, err := k.Reconcile(t.Context(), reconcile.Request{}); err == nil {
@@ -149,21 +149,21 @@ func TestOldCertificateIsStillServedIfCertManagerIssuesAnUntrustedOne(t *testing
 		}
 		w.clock.Step(testDelay)
 	}
-	if !k.source.served().same(before) {
+	if !k.source.servedCertificate().equal(before) {
 		t.Error("the old certificate is no longer served")
 	}
 	w.mustTrust(k)
 
 	w.setSecret(func(s *corev1.Secret) { s.Data = root.leaf(t, testHost).secretData(t, root) })
 	w.settle(2*testDelay, k)
-	if k.source.served().same(before) {
+	if k.source.servedCertificate().equal(before) {
 		t.Error("the next trusted certificate is not served")
 	}
 	w.mustTrust(k)
 }
 
 // An API server that has a caBundle trusts no other CA, and some issuers write no ca.crt.
-func TestCertificateOfAnIssuerWithoutCAIsTrustedBeforeItIsServed(t *testing.T) {
+func TestCABundleIsBuiltFromTheCertificateChainIfCertManagerProvidesNoCA(t *testing.T) {
 	old, root := (*authority)(nil).ca(t, "old", 2*testValid), (*authority)(nil).ca(t, "root", 2*testValid)
 	between, leaf := root.ca(t, "between", 2*testValid), root.leaf(t, testHost)
 	for name, tc := range map[string]struct {
@@ -179,10 +179,10 @@ func TestCertificateOfAnIssuerWithoutCAIsTrustedBeforeItIsServed(t *testing.T) {
 			k := w.replica()
 			k.Mode = ModeCertManager
 			w.reconcile(k)
-			before := k.source.served()
+			before := k.source.servedCertificate()
 			w.setSecret(func(s *corev1.Secret) { s.Data = tc.data })
 			w.reconcile(k)
-			if !k.source.served().same(before) {
+			if !k.source.servedCertificate().equal(before) {
 				t.Error("it is served before API servers can have received its CA")
 			}
 			for _, wait := range []time.Duration{testDelay, testDelay, testGrace} {
@@ -239,12 +239,12 @@ func TestSelfSignedSecretHasAnIssuerAnnotationForCertManager(t *testing.T) {
 		return s.Annotations[annotationIssuer]
 	}
 	w.reconcile(k)
-	if got := issuer(); got != issuerSelf {
+	if got := issuer(); got != selfSignedIssuerName {
 		t.Errorf("the new Secret has issuer %q", got)
 	}
 	w.setSecret(func(s *corev1.Secret) { s.Annotations[annotationIssuer], s.Data = "company", nil })
 	w.reconcile(k)
-	if got := issuer(); got != issuerSelf {
+	if got := issuer(); got != selfSignedIssuerName {
 		t.Errorf("the former Secret of cert-manager has issuer %q", got)
 	}
 }

@@ -22,46 +22,46 @@ import (
 
 const controllerName = "certificates"
 
-// Add registers the controller that keeps the certificate of s up to date. The controller runs on every replica of the
-// operator, because every replica serves webhooks.
+// Add registers the controller that keeps the webhook certificate in the Source up to date. The controller runs on every
+// replica of the operator, without leader election, because every replica serves webhooks.
 func Add(mgr ctrl.Manager, s *Source, opts Options) error {
-	k := &reconciler{Options: opts, reader: mgr.GetAPIReader(), writer: mgr.GetClient(), source: s, missing: map[string]bool{}}
+	r := &reconciler{Options: opts, reader: mgr.GetAPIReader(), writer: mgr.GetClient(), source: s, missingKinds: map[string]bool{}}
 	c, err := controller.New(controllerName, mgr, controller.Options{
-		Reconciler:         k,
+		Reconciler:         r,
 		NeedLeaderElection: ptr.To(false),
 		// Every reconcile request has the same key, so the key is not logged.
 		LogConstructor: func(*reconcile.Request) logr.Logger {
 			return mgr.GetLogger().WithValues("controller", controllerName)
 		},
-		RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](raceRetry, 30*time.Second),
+		RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](conflictRetryDelay, 30*time.Second),
 	})
 	if err != nil {
 		return fmt.Errorf("creating the %s controller: %w", controllerName, err)
 	}
-	watched, err := newCache(mgr, opts)
+	objectCache, err := newCache(mgr, opts)
 	if err != nil {
 		return err
 	}
-	if err := mgr.Add(ownCache{watched}); err != nil {
+	if err := mgr.Add(controllerCache{objectCache}); err != nil {
 		return fmt.Errorf("adding the cache of the %s controller: %w", controllerName, err)
 	}
-	return watch(c, watched, opts)
+	return addWatches(c, objectCache, opts)
 }
 
-// ownCache wraps this controller's cache so that the manager starts it before the controllers.
-type ownCache struct{ cache.Cache }
+// controllerCache wraps this controller's cache so that the manager starts it before the controllers.
+type controllerCache struct{ cache.Cache }
 
-// GetCache makes the manager recognize ownCache as a cache.
-func (c ownCache) GetCache() cache.Cache { return c.Cache }
+// GetCache makes the manager recognize controllerCache as a cache.
+func (c controllerCache) GetCache() cache.Cache { return c.Cache }
 
-// newCache watches only the named objects, so that the permissions can be restricted to
-// their names: a rule with resourceNames allows a watch that selects metadata.name
-// (https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources).
+// newCache returns a cache that watches only the certificate's Secret and the two webhook configurations, each by name. The
+// operator's RBAC rules can then be restricted to these names, because a rule with resourceNames allows a watch that selects
+// metadata.name (https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources).
 func newCache(mgr ctrl.Manager, opts Options) (cache.Cache, error) {
-	named := func(name string) cache.ByObject {
+	selectByName := func(name string) cache.ByObject {
 		return cache.ByObject{Field: fields.OneTermEqualSelector("metadata.name", name)}
 	}
-	secret := named(opts.SecretName)
+	secret := selectByName(opts.SecretName)
 	secret.Namespaces = map[string]cache.Config{opts.Namespace: {}}
 	c, err := cache.New(mgr.GetConfig(), cache.Options{
 		HTTPClient: mgr.GetHTTPClient(),
@@ -69,8 +69,8 @@ func newCache(mgr ctrl.Manager, opts Options) (cache.Cache, error) {
 		Mapper:     mgr.GetRESTMapper(),
 		ByObject: map[client.Object]cache.ByObject{
 			&corev1.Secret{}: secret,
-			&admissionv1.ValidatingWebhookConfiguration{}: named(opts.ValidatingConfiguration),
-			&admissionv1.MutatingWebhookConfiguration{}:   named(opts.MutatingConfiguration),
+			&admissionv1.ValidatingWebhookConfiguration{}: selectByName(opts.ValidatingConfiguration),
+			&admissionv1.MutatingWebhookConfiguration{}:   selectByName(opts.MutatingConfiguration),
 		},
 		ReaderFailOnMissingInformer: true,
 	})
@@ -80,21 +80,22 @@ func newCache(mgr ctrl.Manager, opts Options) (cache.Cache, error) {
 	return c, nil
 }
 
-// watch triggers the same reconciliation on every event and when the controller starts.
-func watch(c controller.Controller, watched cache.Cache, opts Options) error {
-	one := reconcile.Request{NamespacedName: client.ObjectKey{Namespace: opts.Namespace, Name: opts.SecretName}}
+// addWatches enqueues a reconcile request when the controller starts, and whenever the Secret or a webhook configuration
+// changes. The request is always the same, because one reconciliation handles all these objects.
+func addWatches(c controller.Controller, objectCache cache.Cache, opts Options) error {
+	request := reconcile.Request{NamespacedName: client.ObjectKey{Namespace: opts.Namespace, Name: opts.SecretName}}
 	sources := []source.Source{
 		source.Func(func(_ context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
-			q.Add(one)
+			q.Add(request)
 			return nil
 		}),
-		sourceFor(watched, &corev1.Secret{}, one),
+		sourceFor(objectCache, &corev1.Secret{}, request),
 	}
 	if opts.ValidatingConfiguration != "" {
-		sources = append(sources, sourceFor(watched, &admissionv1.ValidatingWebhookConfiguration{}, one))
+		sources = append(sources, sourceFor(objectCache, &admissionv1.ValidatingWebhookConfiguration{}, request))
 	}
 	if opts.MutatingConfiguration != "" {
-		sources = append(sources, sourceFor(watched, &admissionv1.MutatingWebhookConfiguration{}, one))
+		sources = append(sources, sourceFor(objectCache, &admissionv1.MutatingWebhookConfiguration{}, request))
 	}
 	for _, s := range sources {
 		if err := c.Watch(s); err != nil {

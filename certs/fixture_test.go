@@ -97,7 +97,7 @@ func (w *testCluster) replica() *reconciler {
 			ValidatingConfiguration: "sluice", MutatingConfiguration: "sluice",
 			Validity: testValid, PropagationDelay: testDelay, RetireAfter: testGrace, Clock: w.clock,
 		},
-		reader: w.client, writer: w.client, source: NewSource(w.clock), missing: map[string]bool{},
+		reader: w.client, writer: w.client, source: NewSource(w.clock), missingKinds: map[string]bool{},
 	}
 }
 

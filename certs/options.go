@@ -10,13 +10,13 @@ import (
 type Mode string
 
 const (
-	// ModeSelfSigned has the replicas issue and renew the certificate.
+	// ModeSelfSigned means that the operator's replicas issue and renew the certificate themselves.
 	ModeSelfSigned Mode = "self-signed"
 	// ModeCertManager leaves issuing and renewing the certificate to cert-manager.
 	ModeCertManager Mode = "cert-manager"
 )
 
-// Options of the certificates controller.
+// Options configure the controller that manages the operator's webhook certificate.
 type Options struct {
 	// Mode selects who issues the certificate.
 	Mode Mode
@@ -25,17 +25,17 @@ type Options struct {
 	// Hosts are the DNS names and IP addresses that API servers may call. A self-signed certificate is valid for all of
 	// them. A certificate from cert-manager must be valid for at least one of them.
 	Hosts []string
-	// ValidatingConfiguration and MutatingConfiguration name the webhook
-	// configurations whose caBundle is set; empty for none.
+	// ValidatingConfiguration and MutatingConfiguration name the webhook configurations whose caBundle the controller sets. An
+	// empty name means that there is no such configuration.
 	ValidatingConfiguration, MutatingConfiguration string
-	// Validity of a self-signed certificate, which is renewed after two thirds of it.
+	// Validity is the lifetime of a self-signed certificate. The certificate is renewed after two thirds of its lifetime.
 	Validity time.Duration
-	// PropagationDelay is how long a CA is published before a certificate that it issued is
-	// served. API servers have to receive a changed webhook configuration within this time.
+	// PropagationDelay is how long to wait between adding a CA to the caBundle and serving a certificate from that CA. API
+	// servers have to receive the changed webhook configuration within this time.
 	PropagationDelay time.Duration
-	// RetireAfter is how long a CA stays published after this replica has stopped needing it, because other replicas may
-	// still need it.
+	// RetireAfter is how long a CA stays in the caBundle after this replica has stopped needing it, because other replicas may
+	// still serve a certificate from that CA.
 	RetireAfter time.Duration
-	// Clock for validity and delays.
+	// Clock provides the current time, for the certificate's validity and for the delays.
 	Clock clock.PassiveClock
 }

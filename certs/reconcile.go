@@ -16,12 +16,13 @@ const (
 	// checkInterval is the longest time between two reconciliations. Certificates expire
 	// without an event, and events may be lost.
 	checkInterval = time.Minute
-	// raceRetry is how soon a replica tries again after losing a write conflict to another replica.
-	raceRetry = 250 * time.Millisecond
+	// conflictRetryDelay is how soon a replica tries again after losing a write conflict to another replica.
+	conflictRetryDelay = 250 * time.Millisecond
 )
 
-// reconciler manages the Secret, the CA bundles and the certificate that the Source
-// serves. Only one worker uses it.
+// reconciler manages the Secret with the webhook certificate, the caBundle of the webhook configurations, and the certificate
+// that this replica of the operator serves. A CA is "published" while it is in a caBundle. Only one worker uses the reconciler,
+// so its fields need no lock.
 type reconciler struct {
 	Options
 	// reader reads from the API server, not from a cache.
@@ -29,30 +30,30 @@ type reconciler struct {
 	writer client.Writer
 	source *Source
 
-	// target is the certificate that was last read from the Secret. publishedSince is the time since which the CAs of target
-	// have been in all webhook configurations.
-	target         *pair
+	// target is the certificate that was last read from the Secret. This replica serves it as soon as API servers trust it.
+	target *servingCertificate
+	// publishedSince is the time since which the CAs of target have been in all webhook configurations.
 	publishedSince time.Time
-	// othersTrusted reports that, when target was first read, a caBundle held an unexpired CA other than the CAs of target. API
-	// servers may then not trust target yet.
-	othersTrusted bool
-	// retiring are the published CAs that this replica does not need.
-	retiring retiring
-	// missing is the set of the kinds of webhook configuration that were not found, so that each is logged only once.
-	missing map[string]bool
+	// hadOtherCAs reports whether a caBundle had an unexpired CA of some other certificate when target was first read. In that
+	// case, API servers may still trust only that other CA.
+	hadOtherCAs bool
+	// retiringCAs are the published CAs that this replica does not need, and will remove after RetireAfter.
+	retiringCAs retirementStartTimes
+	// missingKinds has the kinds of webhook configuration that were not found, so that each is logged only once.
+	missingKinds map[string]bool
 }
 
 // Reconcile updates the Secret, the CA bundles and the served certificate.
 func (r *reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
-	next, err := r.reconcile(ctx)
-	if lostRace(err) {
+	requeueAfter, err := r.reconcile(ctx)
+	if isWriteConflict(err) {
 		r.logger(ctx).V(1).Info("Another replica was faster, trying again", "cause", err.Error())
-		return reconcile.Result{RequeueAfter: raceRetry}, nil
+		return reconcile.Result{RequeueAfter: conflictRetryDelay}, nil
 	}
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{RequeueAfter: next}, nil
+	return reconcile.Result{RequeueAfter: requeueAfter}, nil
 }
 
 // reconcile makes sure that the Secret has a certificate, publishes its CAs in the caBundle of the webhook configurations, and
@@ -65,38 +66,39 @@ func (r *reconciler) reconcile(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	target, secretErr := r.ensureCertificate(ctx)
-	if lostRace(secretErr) {
+	if isWriteConflict(secretErr) {
 		return 0, secretErr
 	}
-	r.observe(target, configurations)
+	r.recordTarget(target, configurations)
 
-	// If the Secret is unusable, the served certificate still has to be trusted.
+	// Publish the CAs even if the Secret is unusable, because API servers must keep trusting the certificate that is served.
 	retireIn, err := r.publishCAs(ctx, configurations)
 	if err := errors.Join(secretErr, err); err != nil {
 		return 0, err
 	}
 	serveIn := r.serveWhenTrusted(ctx)
-	return soonest(checkInterval, retireIn, serveIn, r.renewIn()), nil
+	return shortestDelay(checkInterval, retireIn, serveIn, r.timeUntilRenewal()), nil
 }
 
-// observe records the certificate in the Secret, and which CAs are published before this reconciliation changes them.
-func (r *reconciler) observe(target *pair, configurations []configuration) {
+// recordTarget records the certificate from the Secret as the target, and restarts the propagation delay if the certificate is
+// new or its CAs are not in every caBundle. It must run before publishCAs changes the configurations.
+func (r *reconciler) recordTarget(target *servingCertificate, configurations []webhookConfiguration) {
 	if target == nil {
 		return
 	}
-	anywhere, everywhere := publishedIn(configurations)
-	if !target.same(r.target) {
+	inAnyBundle, inEveryBundle := publishedCAs(configurations)
+	if !target.equal(r.target) {
 		r.target = target
 		r.publishedSince = time.Time{}
-		own := bundleOf(target.cas...)
-		r.othersTrusted = false
-		for fp, ca := range anywhere {
-			if _, ok := own[fp]; !ok && !r.Clock.Now().After(ca.NotAfter) {
-				r.othersTrusted = true
+		targetCAs := newCASet(target.cas...)
+		r.hadOtherCAs = false
+		for fp, ca := range inAnyBundle {
+			if _, ok := targetCAs[fp]; !ok && !r.Clock.Now().After(ca.NotAfter) {
+				r.hadOtherCAs = true
 			}
 		}
 	}
-	if len(configurations) > 0 && !everywhere.contains(target.cas) {
+	if len(configurations) > 0 && !inEveryBundle.containsAll(target.cas) {
 		// The CA is new, or someone has removed it from a caBundle, so the propagation delay starts again.
 		r.publishedSince = time.Time{}
 	}
@@ -104,26 +106,27 @@ func (r *reconciler) observe(target *pair, configurations []configuration) {
 
 // publishCAs writes the CAs of the served and of the target certificate to the webhook configurations, and removes CAs that
 // have been unneeded for RetireAfter. It returns the time until the next unneeded CA can be removed, or zero.
-func (r *reconciler) publishCAs(ctx context.Context, configurations []configuration) (next time.Duration, err error) {
-	needed := bundle{}
-	for _, p := range []*pair{r.source.served(), r.target} {
-		if p != nil {
-			needed.add(p.cas)
+func (r *reconciler) publishCAs(ctx context.Context,
+	configurations []webhookConfiguration) (nextRemovalIn time.Duration, err error) {
+	needed := caSet{}
+	for _, cert := range []*servingCertificate{r.source.servedCertificate(), r.target} {
+		if cert != nil {
+			needed.add(cert.cas)
 		}
 	}
 	if len(needed) > 0 {
-		anywhere, _ := publishedIn(configurations)
-		var want bundle
-		want, r.retiring, next = planBundle(r.Clock.Now(), r.RetireAfter, needed, anywhere, r.retiring)
-		if err := r.publish(ctx, configurations, want); err != nil {
+		published, _ := publishedCAs(configurations)
+		var want caSet
+		want, r.retiringCAs, nextRemovalIn = planBundle(r.Clock.Now(), r.RetireAfter, needed, published, r.retiringCAs)
+		if err := r.publishBundle(ctx, configurations, want); err != nil {
 			return 0, err
 		}
 	}
 	if r.publishedSince.IsZero() {
-		// The propagation delay, which API servers get to receive the CAs, starts only now that the CAs are written.
+		// The CAs have just been written, so the time that API servers get to receive them (PropagationDelay) starts here.
 		r.publishedSince = r.Clock.Now()
 	}
-	return next, nil
+	return nextRemovalIn, nil
 }
 
 // serveWhenTrusted starts to serve the target certificate if API servers have had time to receive its CAs. It returns the time
@@ -134,10 +137,10 @@ func (r *reconciler) serveWhenTrusted(ctx context.Context) (wait time.Duration) 
 	}
 	serve, wait, reason := planServing(servingInput{
 		now:              r.Clock.Now(),
-		served:           r.source.served(),
+		served:           r.source.servedCertificate(),
 		target:           r.target,
 		publishedSince:   r.publishedSince,
-		othersTrusted:    r.othersTrusted,
+		hadOtherCAs:      r.hadOtherCAs,
 		propagationDelay: r.PropagationDelay,
 	})
 	if serve {
@@ -145,13 +148,13 @@ func (r *reconciler) serveWhenTrusted(ctx context.Context) (wait time.Duration) 
 		r.logger(ctx).Info("Serving a new certificate", "reason", reason,
 			"hosts", r.target.hosts(), "notAfter", r.target.leaf().NotAfter.UTC())
 		// Reconcile again soon, to retire the CAs that are no longer needed.
-		return raceRetry
+		return conflictRetryDelay
 	}
 	return wait
 }
 
-// renewIn returns the time until the certificate must be renewed, or zero if cert-manager renews it.
-func (r *reconciler) renewIn() time.Duration {
+// timeUntilRenewal returns the time until the certificate must be renewed, or zero if cert-manager renews it.
+func (r *reconciler) timeUntilRenewal() time.Duration {
 	if r.target == nil || r.Mode != ModeSelfSigned {
 		return 0
 	}
@@ -160,15 +163,15 @@ func (r *reconciler) renewIn() time.Duration {
 
 func (r *reconciler) logger(ctx context.Context) logr.Logger { return log.FromContext(ctx) }
 
-// lostRace reports whether err consists only of write conflicts with another replica.
-func lostRace(err error) bool {
+// isWriteConflict reports whether err consists only of write conflicts with another replica.
+func isWriteConflict(err error) bool {
 	if err == nil {
 		return false
 	}
 	var joined interface{ Unwrap() []error }
 	if errors.As(err, &joined) {
 		for _, e := range joined.Unwrap() {
-			if !lostRace(e) {
+			if !isWriteConflict(e) {
 				return false
 			}
 		}
@@ -177,8 +180,8 @@ func lostRace(err error) bool {
 	return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err)
 }
 
-// soonest returns the shortest duration that is not zero.
-func soonest(first time.Duration, others ...time.Duration) time.Duration {
+// shortestDelay returns the shortest of the durations. It ignores zero and negative values in others.
+func shortestDelay(first time.Duration, others ...time.Duration) time.Duration {
 	for _, d := range others {
 		if d > 0 && d < first {
 			first = d

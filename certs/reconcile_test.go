@@ -29,7 +29,7 @@ func TestOperatorReplicasServeTheSameWebhookCertificate(t *testing.T) {
 	}
 	w.reconcile(a)
 	w.reconcile(b)
-	if !a.source.served().same(b.source.served()) {
+	if !a.source.servedCertificate().equal(b.source.servedCertificate()) {
 		t.Fatal("the replicas serve different certificates")
 	}
 	w.mustTrust(a)
@@ -51,19 +51,19 @@ func TestOperatorReplicasServeTheSameWebhookCertificate(t *testing.T) {
 	}
 }
 
-func TestReplicasThatRaceToCreateTheSecretServeTheSameCertificate(t *testing.T) {
+func TestOperatorReplicasServeTheSameCertificateAfterRacingToCreateItsSecret(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
 	// b reads the Secret just before a creates it.
 	b.reader = blindToSecrets{w.client}
 	w.reconcile(a)
 	w.reconcile(b)
-	if b.source.served() != nil {
+	if b.source.servedCertificate() != nil {
 		t.Fatal("the second replica serves its own certificate")
 	}
 	b.reader = w.client
 	w.reconcile(b)
-	if !a.source.served().same(b.source.served()) {
+	if !a.source.servedCertificate().equal(b.source.servedCertificate()) {
 		t.Fatal("the second replica does not serve the certificate of the first")
 	}
 	w.mustTrust(b)
@@ -117,7 +117,7 @@ func (s blindToSecrets) Get(ctx context.Context, key client.ObjectKey, o client.
 }
 
 // A replica with outdated configurations must not undo what another one has published.
-func TestStaleReplicaCannotOverwriteANewerCABundle(t *testing.T) {
+func TestOperatorReplicaWithAnOutdatedCertificateCannotOverwriteANewerCABundle(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
 	old, err := b.readConfigurations(t.Context())
@@ -125,18 +125,18 @@ func TestStaleReplicaCannotOverwriteANewerCABundle(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.reconcile(a)
-	foreign, err := issue(testStart, []string{"else"}, testValid)
+	foreign, err := issueSelfSigned(testStart, []string{"else"}, testValid)
 	if err != nil {
 		t.Fatal(err)
 	}
 	cas, _ := parseBundle(foreign.ca)
-	if err := b.publish(t.Context(), old, bundleOf(cas...)); !lostRace(err) {
+	if err := b.publishBundle(t.Context(), old, newCASet(cas...)); !isWriteConflict(err) {
 		t.Fatalf("error %v, want conflicts", err)
 	}
 	w.mustTrust(a)
 }
 
-func TestSecretAndWebhookConfigurationsAreNotRewrittenOnceUpToDate(t *testing.T) {
+func TestNothingIsWrittenWhenTheCertificateAndCABundlesAreUpToDate(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
 	w.settle(time.Minute, a, b)
@@ -151,10 +151,10 @@ func TestRenewalServesOldCertificateUntilNewOneIsTrusted(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a := w.replica()
 	w.reconcile(a)
-	first := a.source.served()
+	first := a.source.servedCertificate()
 	w.clock.SetTime(renewalTime(first).Add(time.Second))
 	w.reconcile(a)
-	if !a.source.served().same(first) {
+	if !a.source.servedCertificate().equal(first) {
 		t.Fatal("the new certificate is served immediately")
 	}
 	cas, _ := parseBundle(w.bundles()[0])
@@ -162,12 +162,12 @@ func TestRenewalServesOldCertificateUntilNewOneIsTrusted(t *testing.T) {
 		t.Fatalf("%d CAs published during the renewal, want the old and the new one", len(cas))
 	}
 	w.settle(testDelay+20*time.Second, a)
-	if a.source.served().same(first) {
+	if a.source.servedCertificate().equal(first) {
 		t.Fatal("the old certificate is still served after the propagation delay")
 	}
 	w.settle(testGrace+10*time.Minute, a)
 	cas, _ = parseBundle(w.bundles()[0])
-	if len(cas) != 1 || !cas[0].Equal(a.source.served().cas[0]) {
+	if len(cas) != 1 || !cas[0].Equal(a.source.servedCertificate().cas[0]) {
 		t.Fatalf("%d CAs are left after the retirement delay, want only the new one", len(cas))
 	}
 	w.mustTrust(a)
@@ -233,7 +233,7 @@ func (w *testCluster) checkLateAPIServers(replicas []*reconciler) {
 }
 
 func TestOverwrittenWebhookCABundleIsRepaired(t *testing.T) {
-	foreign, err := issue(testStart, []string{"else"}, testValid)
+	foreign, err := issueSelfSigned(testStart, []string{"else"}, testValid)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -279,7 +279,7 @@ func TestOldCertificateIsServedWhileTheCABundleCannotBePatched(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a := w.replica()
 	w.reconcile(a)
-	first := a.source.served()
+	first := a.source.servedCertificate()
 	w.deleteSecret()
 	w.failPatch = errors.New("no way")
 	for range 20 {
@@ -288,12 +288,12 @@ func TestOldCertificateIsServedWhileTheCABundleCannotBePatched(t *testing.T) {
 			t.Fatalf("error %v, want that of the patch", err)
 		}
 	}
-	if !a.source.served().same(first) {
+	if !a.source.servedCertificate().equal(first) {
 		t.Fatal("an untrusted certificate is served")
 	}
 	w.failPatch = nil
 	w.settle(2*testDelay, a)
-	if a.source.served().same(first) {
+	if a.source.servedCertificate().equal(first) {
 		t.Fatal("did not recover")
 	}
 	w.mustTrust(a)
@@ -314,7 +314,7 @@ func TestExpiredCertificateIsReplacedImmediately(t *testing.T) {
 	w.mustTrust(a)
 }
 
-func TestOperatorReplicasWithDifferentHostnamesAgreeOnOneCertificateForAll(t *testing.T) {
+func TestCertificateCoversAllHostsIfOperatorReplicasConfigureDifferentHosts(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
 	a.Hosts = []string{testHost, "10.0.0.7"}
@@ -326,7 +326,7 @@ func TestOperatorReplicasWithDifferentHostnamesAgreeOnOneCertificateForAll(t *te
 		t.Fatalf("the replicas overwrite each other's certificates: %v", w.writes)
 	}
 	for _, h := range []string{testHost, "10.0.0.7", "sluice.example.com"} {
-		if err := a.source.served().leaf().VerifyHostname(h); err != nil {
+		if err := a.source.servedCertificate().leaf().VerifyHostname(h); err != nil {
 			t.Error(err)
 		}
 	}
@@ -337,16 +337,16 @@ func TestCertManagerModeServesTheCertificateThatCertManagerWrites(t *testing.T) 
 	a := w.replica()
 	a.Mode = ModeCertManager
 	w.reconcile(a)
-	if a.source.served() != nil || len(w.writes) > 0 {
-		t.Fatalf("without a Secret: serves %v, wrote %v", a.source.served(), w.writes)
+	if a.source.servedCertificate() != nil || len(w.writes) > 0 {
+		t.Fatalf("without a Secret: serves %v, wrote %v", a.source.servedCertificate(), w.writes)
 	}
-	put := func() *pair {
-		fresh, err := issue(w.clock.Now(), []string{testHost}, testValid)
+	put := func() *servingCertificate {
+		fresh, err := issueSelfSigned(w.clock.Now(), []string{testHost}, testValid)
 		if err != nil {
 			t.Fatal(err)
 		}
-		data := map[string][]byte{corev1.TLSCertKey: fresh.cert, corev1.TLSPrivateKeyKey: fresh.key, keyCA: fresh.ca}
-		p, err := parsePair(data)
+		data := map[string][]byte{corev1.TLSCertKey: fresh.cert, corev1.TLSPrivateKeyKey: fresh.key, caCertKey: fresh.ca}
+		p, err := parseServingCertificate(data)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -358,18 +358,18 @@ func TestCertManagerModeServesTheCertificateThatCertManagerWrites(t *testing.T) 
 	}
 	first := put()
 	w.reconcile(a)
-	if !a.source.served().same(first) {
+	if !a.source.servedCertificate().equal(first) {
 		t.Fatal("the certificate of cert-manager is not served")
 	}
 	w.mustTrust(a)
 	second := put()
 	w.reconcile(a)
-	if !a.source.served().same(first) {
+	if !a.source.servedCertificate().equal(first) {
 		t.Fatal("the new certificate is served before it is trusted")
 	}
 	w.mustTrust(a)
 	w.settle(2*testDelay, a)
-	if !a.source.served().same(second) {
+	if !a.source.servedCertificate().equal(second) {
 		t.Fatal("the renewed certificate is not served")
 	}
 	clear(w.writes)

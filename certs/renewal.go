@@ -9,107 +9,109 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// renewal is why the self-signed certificate has to be replaced.
-type renewal struct {
-	// reason is empty if the certificate is valid.
+// This file decides when the operator's self-signed webhook certificate, which is stored in a Secret, has to be replaced.
+
+// renewalDecision says whether and why the certificate has to be replaced.
+type renewalDecision struct {
+	// reason is empty if the certificate can stay.
 	reason string
-	// keepHosts adds the hosts of the current certificate to the new one. Replicas with
-	// different hosts, as during an upgrade, would otherwise replace each other's
-	// certificates forever.
+	// keepHosts adds the hosts of the current certificate to the new certificate. Otherwise, replicas of the operator that are
+	// configured with different hosts, as during an upgrade, would replace each other's certificates forever.
 	keepHosts bool
 }
 
-func (r renewal) due() bool { return r.reason != "" }
+func (r renewalDecision) isDue() bool { return r.reason != "" }
 
-// candidate is the input of renewalChecks: the Secret, the hosts that its certificate must cover, and the current time. The
-// check pairUnreadable fills in pair, the parsed certificate and key, for the later checks.
-type candidate struct {
+// renewalInput is the input of renewalChecks: the Secret, the hosts that its certificate must cover, and the current time.
+type renewalInput struct {
 	secret *corev1.Secret
-	pair   *pair
-	hosts  []string
-	now    time.Time
+	// certificate is the parsed content of the Secret. renewIfUnreadable sets it for the later checks.
+	certificate *servingCertificate
+	hosts       []string
+	now         time.Time
 }
 
 // renewalChecks run in order, and the first check that finds a reason decides. Later checks rely on the earlier checks
 // having passed.
-var renewalChecks = []func(*candidate) renewal{
-	secretMissing,
-	pairUnreadable,
-	pairNotTrusted,
-	pairNearExpiry,
-	hostsNotCovered,
+var renewalChecks = []func(*renewalInput) renewalDecision{
+	renewIfSecretMissing,
+	renewIfUnreadable,
+	renewIfNotIssuedByCA,
+	renewIfNearExpiry,
+	renewIfHostsMissing,
 }
 
 // checkRenewal returns why the certificate in the Secret has to be replaced, and the
 // certificate if it is readable. The Secret may be nil.
-func checkRenewal(secret *corev1.Secret, hosts []string, now time.Time) (renewal, *pair) {
-	c := &candidate{secret: secret, hosts: hosts, now: now}
+func checkRenewal(secret *corev1.Secret, hosts []string, now time.Time) (renewalDecision, *servingCertificate) {
+	in := &renewalInput{secret: secret, hosts: hosts, now: now}
 	for _, check := range renewalChecks {
-		if r := check(c); r.due() {
-			return r, c.pair
+		if r := check(in); r.isDue() {
+			return r, in.certificate
 		}
 	}
-	return renewal{}, c.pair
+	return renewalDecision{}, in.certificate
 }
 
-func secretMissing(c *candidate) renewal {
-	if c.secret == nil {
-		return renewal{reason: "the Secret does not exist"}
+func renewIfSecretMissing(in *renewalInput) renewalDecision {
+	if in.secret == nil {
+		return renewalDecision{reason: "the Secret does not exist"}
 	}
-	return renewal{}
+	return renewalDecision{}
 }
 
-func pairUnreadable(c *candidate) renewal {
-	p, err := parsePair(c.secret.Data)
+func renewIfUnreadable(in *renewalInput) renewalDecision {
+	cert, err := parseServingCertificate(in.secret.Data)
 	if err != nil {
-		return renewal{reason: "the Secret is invalid: " + err.Error()}
+		return renewalDecision{reason: "the Secret is invalid: " + err.Error()}
 	}
-	c.pair = p
-	return renewal{}
+	in.certificate = cert
+	return renewalDecision{}
 }
 
-func pairNotTrusted(c *candidate) renewal {
-	err := c.pair.verify(c.now)
+func renewIfNotIssuedByCA(in *renewalInput) renewalDecision {
+	err := in.certificate.verify(in.now)
 	if err != nil {
-		return renewal{reason: fmt.Sprintf("the serving certificate was not issued by the CA in %s: %v", keyCA, err)}
+		return renewalDecision{reason: fmt.Sprintf("the serving certificate was not issued by the CA in %s: %v", caCertKey, err)}
 	}
-	return renewal{}
+	return renewalDecision{}
 }
 
-func pairNearExpiry(c *candidate) renewal {
-	due := renewalTime(c.pair)
-	if c.now.Before(due) {
-		return renewal{}
+func renewIfNearExpiry(in *renewalInput) renewalDecision {
+	renewAt := renewalTime(in.certificate)
+	if in.now.Before(renewAt) {
+		return renewalDecision{}
 	}
-	return renewal{reason: fmt.Sprintf("the serving certificate expires at %s, and is renewed from %s on",
-		c.pair.leaf().NotAfter.UTC().Format(time.RFC3339), due.UTC().Format(time.RFC3339))}
+	return renewalDecision{reason: fmt.Sprintf("the serving certificate expires at %s, and is renewed from %s on",
+		in.certificate.leaf().NotAfter.UTC().Format(time.RFC3339), renewAt.UTC().Format(time.RFC3339))}
 }
 
-func hostsNotCovered(c *candidate) renewal {
+func renewIfHostsMissing(in *renewalInput) renewalDecision {
 	var missing []string
-	for _, h := range c.hosts {
-		if c.pair.leaf().VerifyHostname(h) != nil {
+	for _, h := range in.hosts {
+		if in.certificate.leaf().VerifyHostname(h) != nil {
 			missing = append(missing, h)
 		}
 	}
 	if len(missing) == 0 {
-		return renewal{}
+		return renewalDecision{}
 	}
-	return renewal{reason: "the serving certificate is not valid for " + strings.Join(missing, ", "), keepHosts: true}
+	return renewalDecision{reason: "the serving certificate is not valid for " + strings.Join(missing, ", "), keepHosts: true}
 }
 
-// renewalTime returns the time at which two thirds of a certificate's validity have passed, counted from when it was issued.
-// The time of issue is NotBefore plus the constant backdating, because certificates are backdated for clocks that are behind.
-func renewalTime(p *pair) time.Time {
-	life := p.leaf().NotAfter.Sub(p.leaf().NotBefore.Add(backdating))
-	return p.leaf().NotAfter.Add(-life / 3)
+// renewalTime returns the time at which two thirds of a certificate's lifetime have passed: day 60 for a 90-day certificate.
+// The lifetime counts from when the certificate was issued. That is later than NotBefore, which is set back by
+// clockSkewAllowance.
+func renewalTime(cert *servingCertificate) time.Time {
+	lifetime := cert.leaf().NotAfter.Sub(cert.leaf().NotBefore.Add(clockSkewAllowance))
+	return cert.leaf().NotAfter.Add(-lifetime / 3)
 }
 
-// hostsFor returns the hosts of the certificate that replaces old, sorted and unique.
-func hostsFor(r renewal, old *pair, desired []string) []string {
+// hostsForRenewal returns the hosts of the certificate that replaces current, sorted and unique.
+func hostsForRenewal(decision renewalDecision, current *servingCertificate, desired []string) []string {
 	hosts := slices.Clone(desired)
-	if r.keepHosts && old != nil {
-		hosts = append(hosts, old.hosts()...)
+	if decision.keepHosts && current != nil {
+		hosts = append(hosts, current.hosts()...)
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)

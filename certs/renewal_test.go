@@ -10,12 +10,12 @@ import (
 
 func secretOf(t *testing.T, issuedAt time.Time, validity time.Duration, hosts ...string) *corev1.Secret {
 	t.Helper()
-	i, err := issue(issuedAt, hosts, validity)
+	i, err := issueSelfSigned(issuedAt, hosts, validity)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return &corev1.Secret{Data: map[string][]byte{
-		corev1.TLSCertKey: i.cert, corev1.TLSPrivateKeyKey: i.key, keyCA: i.ca,
+		corev1.TLSCertKey: i.cert, corev1.TLSPrivateKeyKey: i.key, caCertKey: i.ca,
 	}}
 }
 
@@ -45,9 +45,9 @@ func TestCertificateIsRenewedWhenMissingInvalidOrNearExpiry(t *testing.T) {
 		"no data":                                 {&corev1.Secret{}, nil, 0, "tls.crt is missing", false},
 		"no key":                                  {with(secretOf(t, testStart, testValid, testHost), corev1.TLSPrivateKeyKey, nil), nil, 0, "tls.key is missing", false},
 		"the key of another certificate":          {with(secretOf(t, testStart, testValid, testHost), corev1.TLSPrivateKeyKey, other.Data[corev1.TLSPrivateKeyKey]), nil, 0, "private key does not match", false},
-		"an invalid CA":                           {with(secretOf(t, testStart, testValid, testHost), keyCA, []byte("garbage")), nil, 0, "ca.crt", false},
-		"no CA":                                   {with(secretOf(t, testStart, testValid, testHost), keyCA, nil), nil, 0, "was not issued by the CA in ca.crt", false},
-		"another CA":                              {with(secretOf(t, testStart, testValid, testHost), keyCA, other.Data[keyCA]), nil, 0, "was not issued by the CA in ca.crt", false},
+		"an invalid CA":                           {with(secretOf(t, testStart, testValid, testHost), caCertKey, []byte("garbage")), nil, 0, "ca.crt", false},
+		"no CA":                                   {with(secretOf(t, testStart, testValid, testHost), caCertKey, nil), nil, 0, "was not issued by the CA in ca.crt", false},
+		"another CA":                              {with(secretOf(t, testStart, testValid, testHost), caCertKey, other.Data[caCertKey]), nil, 0, "was not issued by the CA in ca.crt", false},
 		"a missing host":                          {secretOf(t, testStart, testValid, testHost), []string{testHost, "127.0.0.1"}, 0, "not valid for 127.0.0.1", true},
 		"an additional host":                      {secretOf(t, testStart, testValid, testHost, "127.0.0.1"), []string{testHost}, 0, "", false},
 		"an address in another notation":          {secretOf(t, testStart, testValid, testHost, "::1"), []string{"0:0:0:0:0:0:0:1"}, 0, "", false},
@@ -60,10 +60,10 @@ func TestCertificateIsRenewedWhenMissingInvalidOrNearExpiry(t *testing.T) {
 				hosts = []string{testHost}
 			}
 			got, p := checkRenewal(tc.secret, hosts, testStart.Add(tc.at))
-			if got.due() != (tc.want != "") || !strings.Contains(got.reason, tc.want) || got.keepHosts != tc.keepHosts {
+			if got.isDue() != (tc.want != "") || !strings.Contains(got.reason, tc.want) || got.keepHosts != tc.keepHosts {
 				t.Errorf("renewal %+v, want a reason with %q, keepHosts %v", got, tc.want, tc.keepHosts)
 			}
-			if !got.due() && p == nil {
+			if !got.isDue() && p == nil {
 				t.Error("a valid certificate was not returned")
 			}
 		})
@@ -71,7 +71,7 @@ func TestCertificateIsRenewedWhenMissingInvalidOrNearExpiry(t *testing.T) {
 }
 
 func TestIssuingACertificateWithoutHostsFails(t *testing.T) {
-	if _, err := issue(testStart, nil, testValid); err == nil {
+	if _, err := issueSelfSigned(testStart, nil, testValid); err == nil {
 		t.Fatal("issued a certificate without hosts")
 	}
 }
@@ -80,7 +80,7 @@ func TestIssuingACertificateWithoutHostsFails(t *testing.T) {
 func TestCABundleIsEncodedInADeterministicOrder(t *testing.T) {
 	var raw []byte
 	for i := range 5 {
-		made, err := issue(testStart, []string{testHost}, testValid+time.Duration(i%2)*time.Hour)
+		made, err := issueSelfSigned(testStart, []string{testHost}, testValid+time.Duration(i%2)*time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -90,10 +90,10 @@ func TestCABundleIsEncodedInADeterministicOrder(t *testing.T) {
 	if len(cas) != 5 || !clean {
 		t.Fatalf("read %d CAs, clean %v", len(cas), clean)
 	}
-	want := string(bundleOf(cas...).encode())
+	want := string(newCASet(cas...).encode())
 	for range 20 {
 		cas = append(cas[1:], cas[0])
-		if got := string(bundleOf(cas...).encode()); got != want {
+		if got := string(newCASet(cas...).encode()); got != want {
 			t.Fatal("the order of the CAs changed the bytes")
 		}
 	}

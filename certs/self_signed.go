@@ -14,28 +14,28 @@ import (
 	"time"
 )
 
-// backdating is how far in the past the validity of a new certificate begins, so that clients whose clocks are behind accept
-// it.
-const backdating = time.Hour
+// clockSkewAllowance is how far in the past the validity of a new certificate begins, so that clients whose clocks are behind
+// accept the certificate.
+const clockSkewAllowance = time.Hour
 
-// issued is a new certificate in PEM format.
-type issued struct{ cert, key, ca []byte }
+// issuedCertificate is a new serving certificate with its key and its CA, all in PEM format.
+type issuedCertificate struct{ cert, key, ca []byte }
 
-// issue creates a CA, and a serving certificate for the hosts, which are DNS names or IP
+// issueSelfSigned creates a CA, and a serving certificate for the hosts, which are DNS names or IP
 // addresses. Both have the same validity. The key of the CA never leaves this function, so
 // nobody can use it to sign another certificate that the API server would trust.
-func issue(now time.Time, hosts []string, validity time.Duration) (issued, error) {
+func issueSelfSigned(now time.Time, hosts []string, validity time.Duration) (issuedCertificate, error) {
 	if len(hosts) == 0 {
-		return issued{}, errors.New("a serving certificate needs at least one host")
+		return issuedCertificate{}, errors.New("a serving certificate needs at least one host")
 	}
-	notBefore, notAfter := now.Add(-backdating), now.Add(validity)
+	notBefore, notAfter := now.Add(-clockSkewAllowance), now.Add(validity)
 	ca, caKey, caDER, err := issueCA(notBefore, notAfter)
 	if err != nil {
-		return issued{}, err
+		return issuedCertificate{}, err
 	}
 	serial, err := newSerial()
 	if err != nil {
-		return issued{}, err
+		return issuedCertificate{}, err
 	}
 	leaf := &x509.Certificate{
 		SerialNumber:          serial,
@@ -55,17 +55,17 @@ func issue(now time.Time, hosts []string, validity time.Duration) (issued, error
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return issued{}, fmt.Errorf("generating the serving key: %w", err)
+		return issuedCertificate{}, fmt.Errorf("generating the serving key: %w", err)
 	}
 	leafDER, err := x509.CreateCertificate(rand.Reader, leaf, ca, key.Public(), caKey)
 	if err != nil {
-		return issued{}, fmt.Errorf("signing the serving certificate: %w", err)
+		return issuedCertificate{}, fmt.Errorf("signing the serving certificate: %w", err)
 	}
 	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return issued{}, fmt.Errorf("encoding the serving key: %w", err)
+		return issuedCertificate{}, fmt.Errorf("encoding the serving key: %w", err)
 	}
-	return issued{
+	return issuedCertificate{
 		cert: encodeCertificate(leafDER),
 		key:  pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}),
 		ca:   encodeCertificate(caDER),

@@ -17,11 +17,11 @@ var ErrNotLoaded = errors.New("no serving certificate loaded yet")
 // ErrExpired is returned if the serving certificate has expired.
 var ErrExpired = errors.New("the serving certificate has expired")
 
-// Source provides TLS servers with the current certificate. A server can be configured with it before the first certificate
-// is loaded.
+// Source provides the operator's TLS servers (webhooks and metrics) with the current certificate. A server can be configured
+// with the Source before the first certificate is loaded.
 type Source struct {
 	clock   clock.PassiveClock
-	current atomic.Pointer[pair]
+	current atomic.Pointer[servingCertificate]
 }
 
 // NewSource returns a Source without a certificate.
@@ -36,22 +36,22 @@ func (s *Source) Configure(c *tls.Config) {
 
 // GetCertificate returns the current certificate. It is meant for the field GetCertificate of tls.Config.
 func (s *Source) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	p := s.current.Load()
-	if p == nil {
+	cert := s.current.Load()
+	if cert == nil {
 		return nil, ErrNotLoaded
 	}
-	return &p.certificate, nil
+	return &cert.certificate, nil
 }
 
 // Ready is a readiness check: it fails while there is no valid certificate.
 func (s *Source) Ready(*http.Request) error {
-	p := s.current.Load()
-	if p == nil {
+	cert := s.current.Load()
+	if cert == nil {
 		return ErrNotLoaded
 	}
-	if now := s.clock.Now(); p.expired(now) {
+	if now := s.clock.Now(); cert.isExpired(now) {
 		return fmt.Errorf("%w at %s; see the log of the certificates controller",
-			ErrExpired, p.leaf().NotAfter.UTC().Format(time.RFC3339))
+			ErrExpired, cert.leaf().NotAfter.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -59,34 +59,33 @@ func (s *Source) Ready(*http.Request) error {
 // Schedule returns when the served certificate is due for renewal, and when it expires. Both times are zero while no
 // certificate is served.
 func (s *Source) Schedule(mode Mode) (renewal, expiry time.Time) {
-	p := s.served()
-	if p == nil {
+	cert := s.servedCertificate()
+	if cert == nil {
 		return time.Time{}, time.Time{}
 	}
-	expiry = p.leaf().NotAfter
+	expiry = cert.leaf().NotAfter
 	if mode == ModeCertManager {
 		// cert-manager also renews after two thirds of the validity, but counts from NotBefore.
-		return expiry.Add(-expiry.Sub(p.leaf().NotBefore) / 3), expiry
+		return expiry.Add(-expiry.Sub(cert.leaf().NotBefore) / 3), expiry
 	}
-	return renewalTime(p), expiry
+	return renewalTime(cert), expiry
 }
 
-func (s *Source) served() *pair { return s.current.Load() }
+func (s *Source) servedCertificate() *servingCertificate { return s.current.Load() }
 
-func (s *Source) serve(p *pair) { s.current.Store(p) }
+func (s *Source) serve(cert *servingCertificate) { s.current.Store(cert) }
 
-// servingInput is the input of planServing.
+// servingInput is what planServing needs to decide when to switch to a new certificate. API servers verify the certificate with
+// the CAs in the caBundle of the webhook configurations, so they must receive a new CA before the switch.
 type servingInput struct {
 	now time.Time
 	// served is the certificate that is being served, or nil if there is none yet. target is the certificate in the Secret,
-	// which is to replace it.
-	served, target *pair
-	// publishedSince is since when the CAs of target have been in all webhook
-	// configurations, as observed by this replica.
+	// which will replace served.
+	served, target *servingCertificate
+	// publishedSince is the time since which this replica of the operator has seen the CAs of target in every caBundle.
 	publishedSince time.Time
-	// othersTrusted reports whether a webhook configuration had other CAs than those of
-	// target before this replica changed it.
-	othersTrusted bool
+	// hadOtherCAs reports whether a caBundle had an unexpired CA of some other certificate when this replica first read target.
+	hadOtherCAs bool
 	// propagationDelay is how long an API server may take to receive a changed webhook
 	// configuration.
 	propagationDelay time.Duration
@@ -95,11 +94,12 @@ type servingInput struct {
 // planServing decides whether to serve target now, and if not, how long to wait before checking again. It assumes that the
 // CAs of target are already in all webhook configurations.
 func planServing(in servingInput) (serve bool, wait time.Duration, reason string) {
-	idle := in.served == nil || in.served.expired(in.now)
+	hasNoValidCertificate := in.served == nil || in.served.isExpired(in.now)
 	switch {
-	case in.target.same(in.served):
+	case in.target.equal(in.served):
 		return false, 0, "it is already served"
-	case idle && !in.othersTrusted:
+	case hasNoValidCertificate && !in.hadOtherCAs:
+		// This replica has nothing valid to serve instead, and no other CA is in use, as after a fresh installation.
 		return true, 0, "no API server trusts another certificate"
 	}
 	if wait = in.propagationDelay - in.now.Sub(in.publishedSince); wait > 0 {

@@ -11,11 +11,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// This file reads and patches the caBundle of the operator's webhook configurations, with which API servers verify the webhook
+// certificate. To "publish" a CA is to add it to the caBundle of every webhook.
+
 // fieldOwner is the field manager of all writes.
 const fieldOwner = client.FieldOwner("sluice")
 
-// configuration is a webhook configuration.
-type configuration struct {
+// webhookConfiguration is a validating or a mutating webhook configuration, with its kind for messages.
+type webhookConfiguration struct {
 	kind string
 	// object is a ValidatingWebhookConfiguration or MutatingWebhookConfiguration.
 	object client.Object
@@ -40,67 +43,67 @@ func clientConfigs(object client.Object) []*admissionv1.WebhookClientConfig {
 
 // readConfigurations reads the webhook configurations from the API server, not from a cache. A missing configuration is
 // skipped. It is also logged once as an error, because its webhooks do not run.
-func (r *reconciler) readConfigurations(ctx context.Context) ([]configuration, error) {
-	named := []struct {
+func (r *reconciler) readConfigurations(ctx context.Context) ([]webhookConfiguration, error) {
+	expected := []struct {
 		kind, name string
 		object     client.Object
 	}{
 		{"ValidatingWebhookConfiguration", r.ValidatingConfiguration, &admissionv1.ValidatingWebhookConfiguration{}},
 		{"MutatingWebhookConfiguration", r.MutatingConfiguration, &admissionv1.MutatingWebhookConfiguration{}},
 	}
-	var out []configuration
-	for _, w := range named {
+	var out []webhookConfiguration
+	for _, w := range expected {
 		if w.name == "" {
 			continue
 		}
 		err := r.reader.Get(ctx, client.ObjectKey{Name: w.name}, w.object)
 		if apierrors.IsNotFound(err) {
-			if !r.missing[w.kind] {
+			if !r.missingKinds[w.kind] {
 				r.logger(ctx).Error(err, "Failed to find a webhook configuration: its webhooks do not run. Install the chart again",
 					"kind", w.kind, "name", w.name)
 			}
-			r.missing[w.kind] = true
+			r.missingKinds[w.kind] = true
 			continue
 		}
-		delete(r.missing, w.kind)
+		delete(r.missingKinds, w.kind)
 		if err != nil {
 			return nil, fmt.Errorf("reading the caBundle of %s %s: %w", w.kind, w.name, err)
 		}
-		out = append(out, configuration{kind: w.kind, object: w.object})
+		out = append(out, webhookConfiguration{kind: w.kind, object: w.object})
 	}
 	return out, nil
 }
 
-// publishedIn returns the CAs that are in the caBundle of any webhook, and the CAs that are in the caBundle of every
+// publishedCAs returns the CAs that are in the caBundle of any webhook, and the CAs that are in the caBundle of every
 // webhook.
-func publishedIn(configurations []configuration) (anywhere, everywhere bundle) {
-	anywhere = bundle{}
+func publishedCAs(configurations []webhookConfiguration) (inAnyBundle, inEveryBundle caSet) {
+	inAnyBundle = caSet{}
 	for _, c := range configurations {
 		for _, cc := range clientConfigs(c.object) {
 			cas, _ := parseBundle(cc.CABundle)
-			anywhere.add(cas)
-			here := bundleOf(cas...)
-			if everywhere == nil {
-				everywhere = here
+			inAnyBundle.add(cas)
+			webhookCAs := newCASet(cas...)
+			if inEveryBundle == nil {
+				inEveryBundle = webhookCAs
 				continue
 			}
-			for fp := range everywhere {
-				if _, ok := here[fp]; !ok {
-					delete(everywhere, fp)
+			for fp := range inEveryBundle {
+				if _, ok := webhookCAs[fp]; !ok {
+					delete(inEveryBundle, fp)
 				}
 			}
 		}
 	}
-	return anywhere, everywhere
+	return inAnyBundle, inEveryBundle
 }
 
-// publish sets the CAs of all webhooks in the configurations. It writes only configurations
-// that differ, and continues if one write fails.
+// publishBundle sets the caBundle of all webhooks in the configurations to want. It patches only the configurations that
+// differ, and continues if one patch fails.
 //
-// A replica that has read an older certificate cannot undo what another replica has published since. The caller reads the
-// configurations before the Secret with the certificate, and the patch carries the resource version that was read, so the patch
-// then fails with a conflict.
-func (r *reconciler) publish(ctx context.Context, configurations []configuration, want bundle) error {
+// Each patch carries the resource version that was read, and the caller reads the configurations before it reads the
+// certificate. So if another replica of the operator has published the CA of a newer certificate in the meantime, the patch
+// fails with a conflict instead of removing that CA.
+func (r *reconciler) publishBundle(ctx context.Context, configurations []webhookConfiguration, want caSet) error {
 	var failures []error
 	for _, c := range configurations {
 		base, _ := c.object.DeepCopyObject().(client.Object)
@@ -118,10 +121,10 @@ func (r *reconciler) publish(ctx context.Context, configurations []configuration
 }
 
 // setBundle sets the caBundle of each webhook to want, unless it already has exactly these CAs and nothing else.
-func setBundle(object client.Object, want bundle) (changed bool) {
+func setBundle(object client.Object, want caSet) (changed bool) {
 	for _, cc := range clientConfigs(object) {
-		cas, clean := parseBundle(cc.CABundle)
-		if clean && len(cas) == len(want) && bundleOf(cas...).equal(want) {
+		cas, allValid := parseBundle(cc.CABundle)
+		if allValid && len(cas) == len(want) && newCASet(cas...).equal(want) {
 			continue
 		}
 		cc.CABundle = want.encode()
@@ -131,7 +134,7 @@ func setBundle(object client.Object, want bundle) (changed bool) {
 }
 
 // describeCAs returns the names of the CAs, for the log.
-func describeCAs(b bundle) []string {
+func describeCAs(b caSet) []string {
 	cas, _ := parseBundle(b.encode())
 	out := make([]string, 0, len(cas))
 	for _, ca := range cas {

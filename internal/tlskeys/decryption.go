@@ -17,14 +17,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// encrypted is a private key (EncryptedPrivateKeyInfo), or a part of a PKCS #12 file.
-type encrypted struct {
+// This file decrypts password-protected private keys, and the encrypted parts of PKCS #12 files. It supports three families of
+// algorithms: PBES2 and the older PBES1 (both in RFC 8018), and the algorithms of PKCS #12 itself (RFC 7292). Keys are
+// derived from the password by keyDeriver, which limits the CPU time that this takes.
+
+// encryptedData is an encrypted private key (EncryptedPrivateKeyInfo), or an encrypted part of a PKCS #12 file.
+type encryptedData struct {
 	Algorithm pkix.AlgorithmIdentifier
 	Data      []byte
 }
 
-// method is a cipher with the size of its key.
-type method struct {
+// cipherSpec is a cipher's decryption function and the size of its key in bytes.
+type cipherSpec struct {
 	keySize int
 	decrypt func(key, iv, data []byte) ([]byte, error)
 }
@@ -35,31 +39,31 @@ const oidPBES2 = "1.2.840.113549.1.5.13"
 // keytool and OpenSSL write them, and older versions of Java can read an encrypted PEM key only with these algorithms. The maps
 // are keyed by the algorithm's OID.
 var (
-	pbes2Methods = map[string]method{
-		"2.16.840.1.101.3.4.1.2":  {16, cbc(aes.NewCipher)},
-		"2.16.840.1.101.3.4.1.22": {24, cbc(aes.NewCipher)},
-		"2.16.840.1.101.3.4.1.42": {32, cbc(aes.NewCipher)},
-		"1.2.840.113549.3.7":      {24, cbc(des.NewTripleDESCipher)},
+	pbes2Ciphers = map[string]cipherSpec{
+		"2.16.840.1.101.3.4.1.2":  {16, cbcDecrypter(aes.NewCipher)},
+		"2.16.840.1.101.3.4.1.22": {24, cbcDecrypter(aes.NewCipher)},
+		"2.16.840.1.101.3.4.1.42": {32, cbcDecrypter(aes.NewCipher)},
+		"1.2.840.113549.3.7":      {24, cbcDecrypter(des.NewTripleDESCipher)},
 	}
-	pkcs12Methods = map[string]method{
+	pkcs12Ciphers = map[string]cipherSpec{
 		"1.2.840.113549.1.12.1.1": {16, decryptRC4},
 		"1.2.840.113549.1.12.1.2": {5, decryptRC4},
-		"1.2.840.113549.1.12.1.3": {24, cbc(des.NewTripleDESCipher)},
-		"1.2.840.113549.1.12.1.5": {16, cbc(newRC2)},
-		"1.2.840.113549.1.12.1.6": {5, cbc(newRC2)},
+		"1.2.840.113549.1.12.1.3": {24, cbcDecrypter(des.NewTripleDESCipher)},
+		"1.2.840.113549.1.12.1.5": {16, cbcDecrypter(newRC2)},
+		"1.2.840.113549.1.12.1.6": {5, cbcDecrypter(newRC2)},
 	}
 	// pbes1Digests are the hash functions of the PBES1 schemes, which encrypt with DES.
 	pbes1Digests = map[string]func() hash.Hash{"1.2.840.113549.1.5.3": md5.New, "1.2.840.113549.1.5.10": sha1.New}
 )
 
-func unsupported(algorithm pkix.AlgorithmIdentifier) error {
+func unsupportedAlgorithmError(algorithm pkix.AlgorithmIdentifier) error {
 	return fmt.Errorf("is protected with an algorithm that is not supported (%s): write it again with the defaults of OpenSSL 3 or keytool",
 		words.CutEnd(algorithm.Algorithm.String(), 40))
 }
 
 // decrypt returns the plaintext, which must be a DER sequence. Any other plaintext means that the password is wrong.
-func (d *derivations) decrypt(e encrypted, p password) ([]byte, error) {
-	decrypt := d.decryptSalted
+func (d *keyDeriver) decrypt(e encryptedData, p password) ([]byte, error) {
+	decrypt := d.decryptLegacy
 	if e.Algorithm.Algorithm.String() == oidPBES2 {
 		decrypt = d.decryptPBES2
 	}
@@ -73,42 +77,44 @@ func (d *derivations) decrypt(e encrypted, p password) ([]byte, error) {
 	return der, nil
 }
 
-func (d *derivations) decryptPBES2(e encrypted, p password) ([]byte, error) {
+func (d *keyDeriver) decryptPBES2(e encryptedData, p password) ([]byte, error) {
 	var scheme pbkdf2Scheme
-	if !decode(e.Algorithm.Parameters.FullBytes, &scheme) {
+	if !decodeASN1(e.Algorithm.Parameters.FullBytes, &scheme) {
 		return nil, ErrFormat
 	}
-	m, known := pbes2Methods[scheme.Use.Algorithm.String()]
+	spec, known := pbes2Ciphers[scheme.Use.Algorithm.String()]
 	if !known {
-		return nil, unsupported(scheme.Use)
+		return nil, unsupportedAlgorithmError(scheme.Use)
 	}
-	key, err := d.derivePBKDF2(scheme.Derivation, p, m.keySize)
+	key, err := d.derivePBKDF2(scheme.Derivation, p, spec.keySize)
 	if err != nil {
 		return nil, err
 	}
-	return m.decrypt(key, scheme.Use.Parameters.Bytes, e.Data)
+	return spec.decrypt(key, scheme.Use.Parameters.Bytes, e.Data)
 }
 
-// decryptSalted decrypts with the algorithms of RFC 7292, appendix C, and RFC 8018, section 6.1.
-func (d *derivations) decryptSalted(e encrypted, p password) ([]byte, error) {
-	m, ofPKCS12 := pkcs12Methods[e.Algorithm.Algorithm.String()]
+// decryptLegacy decrypts with the algorithms that predate PBES2: those of PKCS #12 (RFC 7292, appendix C) and PBES1 (RFC 8018,
+// section 6.1).
+func (d *keyDeriver) decryptLegacy(e encryptedData, p password) ([]byte, error) {
+	spec, isPKCS12Cipher := pkcs12Ciphers[e.Algorithm.Algorithm.String()]
 	digest := pbes1Digests[e.Algorithm.Algorithm.String()]
-	var s salted
-	if !ofPKCS12 && digest == nil || !decode(e.Algorithm.Parameters.FullBytes, &s) {
-		return nil, unsupported(e.Algorithm)
+	var params legacyKDFParams
+	if !isPKCS12Cipher && digest == nil || !decodeASN1(e.Algorithm.Parameters.FullBytes, &params) {
+		return nil, unsupportedAlgorithmError(e.Algorithm)
 	}
-	if err := d.spend(s.Iterations); err != nil {
+	if err := d.countIterations(params.Iterations); err != nil {
 		return nil, err
 	}
-	if ofPKCS12 {
-		return m.decrypt(derivePKCS12(sha1.New, forKey, p, s, m.keySize), derivePKCS12(sha1.New, forIV, p, s, des.BlockSize), e.Data)
+	if isPKCS12Cipher {
+		return spec.decrypt(derivePKCS12(sha1.New, purposeKey, p, params, spec.keySize),
+			derivePKCS12(sha1.New, purposeIV, p, params, des.BlockSize), e.Data)
 	}
-	both := iterate(digest(), slices.Concat([]byte(p.text), s.Salt), s.Iterations)
-	return cbc(des.NewCipher)(both[:8], both[8:16], e.Data)
+	keyAndIV := hashRepeatedly(digest(), slices.Concat([]byte(p.text), params.Salt), params.Iterations)
+	return cbcDecrypter(des.NewCipher)(keyAndIV[:8], keyAndIV[8:16], e.Data)
 }
 
-// cbc decrypts with a block cipher, and removes the padding.
-func cbc(newCipher func(key []byte) (cipher.Block, error)) func(key, iv, data []byte) ([]byte, error) {
+// cbcDecrypter returns a function that decrypts with a block cipher in CBC mode, and removes the padding.
+func cbcDecrypter(newCipher func(key []byte) (cipher.Block, error)) func(key, iv, data []byte) ([]byte, error) {
 	return func(key, iv, data []byte) ([]byte, error) {
 		block, err := newCipher(key)
 		if err != nil {

@@ -15,8 +15,11 @@ import (
 	utf16 "golang.org/x/text/encoding/unicode"
 )
 
-// jksMagic is the first bytes of a JKS file. The file ends with a SHA-1 digest of the password, the fixed text jksSalt and the
-// contents (see JavaKeyStore in the JDK).
+// This file opens Java key stores in the JKS format with the keystore-go library. The library trusts the lengths in the file,
+// so jksReader first walks through the file to check them.
+
+// A JKS file begins with jksMagic. It ends with a SHA-1 digest, which is computed over the password, the fixed text jksSalt and
+// the contents (see JavaKeyStore in the JDK).
 var (
 	jksMagic = []byte{0xfe, 0xed, 0xfe, 0xed}
 	jksSalt  = []byte("Mighty Aphrodite")
@@ -27,19 +30,19 @@ var ErrJKSPassword = errors.New("is a JKS file, and Sluice cannot open those wit
 	"convert it to PKCS #12 with keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12, and choose an ASCII password")
 
 func openJKS(raw []byte, password string) (Store, error) {
-	end, whole := jksEntriesEnd(raw)
-	if !whole {
+	digestOffset, ok := findJKSDigestOffset(raw)
+	if !ok {
 		return Store{}, ErrFormat
 	}
 	if password == "" {
-		// Java skips the integrity check without a password, but the library always checks the digest. So replace the digest
-		// with the one for an empty password.
-		digest := sha1.Sum(slices.Concat(jksSalt, raw[:end]))
-		raw = slices.Concat(raw[:end], digest[:])
+		// Java skips the integrity check without a password, but the library always checks the digest. To make that check pass,
+		// replace the file's digest with a digest that is computed for the empty password.
+		digest := sha1.Sum(slices.Concat(jksSalt, raw[:digestOffset]))
+		raw = slices.Concat(raw[:digestOffset], digest[:])
 	}
 	file := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
-	if err := file.Load(bytes.NewReader(raw), jksPassword(password)); err != nil {
-		if !isLatin1(password) && jksDigestMatches(raw, end, password) {
+	if err := file.Load(bytes.NewReader(raw), encodeJKSPassword(password)); err != nil {
+		if !isLatin1(password) && jksDigestMatches(raw, digestOffset, password) {
 			return Store{}, ErrJKSPassword
 		}
 		return Store{}, ErrPassword
@@ -57,7 +60,7 @@ func openJKS(raw []byte, password string) (Store, error) {
 
 func jksKey(file keystore.KeyStore, alias string) Key {
 	key := Key{decrypt: func(password string) ([]byte, error) {
-		entry, err := file.GetPrivateKeyEntry(alias, jksPassword(password))
+		entry, err := file.GetPrivateKeyEntry(alias, encodeJKSPassword(password))
 		if err != nil && !isLatin1(password) {
 			return nil, ErrJKSPassword
 		}
@@ -73,9 +76,9 @@ func jksKey(file keystore.KeyStore, alias string) Key {
 	return key
 }
 
-// jksPassword encodes a password with one byte per character, as the library expects. A password outside ISO 8859-1 cannot
+// encodeJKSPassword encodes a password with one byte per character, as the library expects. A password outside ISO 8859-1 cannot
 // be encoded like this, and fails to open the file.
-func jksPassword(password string) []byte {
+func encodeJKSPassword(password string) []byte {
 	if encoded, err := charmap.ISO8859_1.NewEncoder().Bytes([]byte(password)); err == nil {
 		return encoded
 	}
@@ -86,22 +89,23 @@ func isLatin1(password string) bool {
 	return !strings.ContainsFunc(password, func(r rune) bool { return r > unicode.MaxLatin1 })
 }
 
-// jksDigestMatches reports whether Java accepts the password for a file whose digest begins at end.
-func jksDigestMatches(raw []byte, end int, password string) bool {
+// jksDigestMatches reports whether Java would accept the password for the file. digestOffset is where the file's digest begins.
+func jksDigestMatches(raw []byte, digestOffset int, password string) bool {
 	encoded, err := utf16.UTF16(utf16.BigEndian, utf16.IgnoreBOM).NewEncoder().Bytes([]byte(password))
-	digest := sha1.Sum(slices.Concat(encoded, jksSalt, raw[:end]))
-	return err == nil && bytes.HasPrefix(raw[end:], digest[:])
+	digest := sha1.Sum(slices.Concat(encoded, jksSalt, raw[:digestOffset]))
+	return err == nil && bytes.HasPrefix(raw[digestOffset:], digest[:])
 }
 
-// jksEntriesEnd returns the offset at which the digest begins, and reports whether all lengths and counts fit within the
-// file. This must be checked first, because the library allocates as much memory as those fields specify.
-func jksEntriesEnd(raw []byte) (end int, whole bool) {
+// findJKSDigestOffset returns the offset at which the entries end and the digest begins. ok is false if a length or a count in
+// the file exceeds the file's size. This must be checked before the library reads the file, because the library allocates as
+// much memory as those fields specify.
+func findJKSDigestOffset(raw []byte) (digestOffset int, ok bool) {
 	r := jksReader{String: raw[len(jksMagic):]}
-	var entries uint32
-	if !r.ReadUint32(&r.version) || r.version != 1 && r.version != 2 || !r.ReadUint32(&entries) {
+	var entryCount uint32
+	if !r.ReadUint32(&r.version) || r.version != 1 && r.version != 2 || !r.ReadUint32(&entryCount) {
 		return 0, false
 	}
-	for range entries {
+	for range entryCount {
 		if !r.skipEntry() {
 			return 0, false
 		}
@@ -109,6 +113,7 @@ func jksEntriesEnd(raw []byte) (end int, whole bool) {
 	return len(raw) - len(r.String), len(r.String) >= sha1.Size
 }
 
+// jksReader skips over the fields of a JKS file. Each method returns false if the field is truncated or invalid.
 type jksReader struct {
 	cryptobyte.String
 	version uint32
@@ -116,17 +121,17 @@ type jksReader struct {
 
 func (r *jksReader) skipEntry() bool {
 	const privateKey, trustedCertificate, sizeOfDate = 1, 2, 8
-	var kind, certificates uint32
+	var kind, certificateCount uint32
 	if !r.ReadUint32(&kind) || !r.skipName() || !r.Skip(sizeOfDate) {
 		return false
 	}
 	if kind == trustedCertificate {
 		return r.skipCertificate()
 	}
-	if kind != privateKey || !r.skipKey() || !r.ReadUint32(&certificates) {
+	if kind != privateKey || !r.skipKey() || !r.ReadUint32(&certificateCount) {
 		return false
 	}
-	for range certificates {
+	for range certificateCount {
 		if !r.skipCertificate() {
 			return false
 		}
@@ -149,7 +154,7 @@ func (r *jksReader) skipKey() bool {
 	if !r.ReadUint32(&size) || !r.ReadBytes(&der, int(size)) {
 		return false
 	}
-	var key encrypted
+	var key encryptedData
 	_, err := asn1.Unmarshal(der, &key)
 	return err == nil && len(key.Data) >= 2*sha1.Size
 }

@@ -8,8 +8,13 @@ import (
 	"slices"
 )
 
-// This file parses PKCS #12 (RFC 7292) without a library, because go-pkcs12 reads only stores with a single key or with nothing
-// but trusted certificates, does not say which certificates are trusted, and does not limit the iterations of key derivations.
+// This file parses key stores in the PKCS #12 format (RFC 7292). Such a file has several parts, each of which may be encrypted.
+// A part is a list of "bags", the RFC's term for an entry with one key or certificate and its attributes.
+//
+// The library go-pkcs12 is not used, for three reasons:
+//   - It reads only stores with a single key, or with nothing but trusted certificates.
+//   - It does not say which certificates are trusted.
+//   - It does not limit the iterations of key derivations.
 
 // pkcs12File is the top-level structure of a PKCS #12 file (PFX).
 type pkcs12File struct {
@@ -18,7 +23,7 @@ type pkcs12File struct {
 	MAC      pkcs12MAC `asn1:"optional"`
 }
 
-// pkcs12Contents is a ContentInfo of PKCS #7.
+// pkcs12Contents is a typed container (ContentInfo of PKCS #7). It wraps the file's whole contents, and also each part.
 type pkcs12Contents struct {
 	Type  asn1.ObjectIdentifier
 	Value asn1.RawValue `asn1:"tag:0,explicit"`
@@ -34,54 +39,54 @@ type pkcs12Bag struct {
 	} `asn1:"set,optional"`
 }
 
-// Types of contents, bags and attributes.
+// These OIDs identify the types of parts, bags and attributes. Java marks trusted certificates with oidJavaTrustedKeyUsage.
 const (
-	oidData          = "1.2.840.113549.1.7.1"
-	oidEncryptedData = "1.2.840.113549.1.7.6"
-	oidKeyBag        = "1.2.840.113549.1.12.10.1.1"
-	oidEncryptedKey  = "1.2.840.113549.1.12.10.1.2"
-	oidCertificate   = "1.2.840.113549.1.12.10.1.3"
-	oidAlias         = "1.2.840.113549.1.9.20"
-	oidKeyID         = "1.2.840.113549.1.9.21"
-	oidJavaTrusts    = "2.16.840.1.113894.746875.1.1"
+	oidData                = "1.2.840.113549.1.7.1"
+	oidEncryptedData       = "1.2.840.113549.1.7.6"
+	oidKeyBag              = "1.2.840.113549.1.12.10.1.1"
+	oidEncryptedKey        = "1.2.840.113549.1.12.10.1.2"
+	oidCertificate         = "1.2.840.113549.1.12.10.1.3"
+	oidAlias               = "1.2.840.113549.1.9.20"
+	oidKeyID               = "1.2.840.113549.1.9.21"
+	oidJavaTrustedKeyUsage = "2.16.840.1.113894.746875.1.1"
 )
 
 // maxChainLength is the maximum number of certificates that Java accepts from a client
 // (jdk.tls.server.maxInboundCertificateChainLength).
 const maxChainLength = 8
 
-// decode reports whether der begins with a value of the type of out.
-func decode(der []byte, out any) bool {
+// decodeASN1 parses the ASN.1 value at the start of der into out, and reports whether that succeeded.
+func decodeASN1(der []byte, out any) bool {
 	_, err := asn1.Unmarshal(der, out)
 	return err == nil
 }
 
-func asPKCS12(raw []byte) (file pkcs12File, ok bool) {
-	ok = decode(raw, &file)
+func parsePKCS12(raw []byte) (file pkcs12File, ok bool) {
+	ok = decodeASN1(raw, &file)
 	return file, ok && file.Version == 3 && file.Contents.Type.String() == oidData
 }
 
-func (f pkcs12File) open(text string) (Store, error) {
-	var signed []byte
+func (f pkcs12File) open(passwordText string) (Store, error) {
+	var authenticatedData []byte
 	var parts []pkcs12Contents
-	if !decode(f.Contents.Value.Bytes, &signed) || !decode(signed, &parts) {
+	if !decodeASN1(f.Contents.Value.Bytes, &authenticatedData) || !decodeASN1(authenticatedData, &parts) {
 		return Store{}, ErrFormat
 	}
-	r := &pkcs12Reader{password: newPassword(text)}
-	if err := r.verify(f.MAC, signed); err != nil {
+	r := &pkcs12Reader{password: newPassword(passwordText)}
+	if err := r.verifyMAC(f.MAC, authenticatedData); err != nil {
 		return Store{}, err
 	}
 	for _, part := range parts {
-		if err := r.read(part); err != nil {
+		if err := r.readPart(part); err != nil {
 			return Store{}, err
 		}
 	}
-	return r.store()
+	return r.buildStore()
 }
 
 // pkcs12Reader collects the keys and certificates of a file.
 type pkcs12Reader struct {
-	derivations
+	keyDeriver
 	password     password
 	keys         []pkcs12Bag
 	certificates []pkcs12Certificate
@@ -95,13 +100,13 @@ type pkcs12Certificate struct {
 	parsed *x509.Certificate
 }
 
-func (r *pkcs12Reader) read(part pkcs12Contents) error {
+func (r *pkcs12Reader) readPart(part pkcs12Contents) error {
 	der, err := r.decryptedBags(part)
 	if err != nil {
 		return err
 	}
 	var bags []pkcs12Bag
-	if !decode(der, &bags) {
+	if !decodeASN1(der, &bags) {
 		return ErrFormat
 	}
 	for _, bag := range bags {
@@ -109,7 +114,7 @@ func (r *pkcs12Reader) read(part pkcs12Contents) error {
 		case oidKeyBag, oidEncryptedKey:
 			r.keys = append(r.keys, bag)
 		case oidCertificate:
-			certificate, ok := bag.certificate()
+			certificate, ok := bag.parseCertificate()
 			if !ok {
 				return ErrFormat
 			}
@@ -119,13 +124,13 @@ func (r *pkcs12Reader) read(part pkcs12Contents) error {
 	return nil
 }
 
-// decryptedBags returns the bags of a part, decrypted.
+// decryptedBags returns the list of bags in a part of the file, in DER form. It decrypts the part if it is encrypted.
 func (r *pkcs12Reader) decryptedBags(part pkcs12Contents) ([]byte, error) {
 	var der []byte
-	if part.Type.String() == oidData && decode(part.Value.Bytes, &der) {
+	if part.Type.String() == oidData && decodeASN1(part.Value.Bytes, &der) {
 		return der, nil
 	}
-	var sealed struct {
+	var encryptedPart struct {
 		Version  int
 		Contents struct {
 			Type      asn1.ObjectIdentifier
@@ -133,10 +138,10 @@ func (r *pkcs12Reader) decryptedBags(part pkcs12Contents) ([]byte, error) {
 			Data      []byte `asn1:"tag:0"`
 		}
 	}
-	if part.Type.String() != oidEncryptedData || !decode(part.Value.Bytes, &sealed) {
+	if part.Type.String() != oidEncryptedData || !decodeASN1(part.Value.Bytes, &encryptedPart) {
 		return nil, ErrFormat
 	}
-	return r.decrypt(encrypted{Algorithm: sealed.Contents.Algorithm, Data: sealed.Contents.Data}, r.password)
+	return r.decrypt(encryptedData{Algorithm: encryptedPart.Contents.Algorithm, Data: encryptedPart.Contents.Data}, r.password)
 }
 
 // attribute returns the encoded values of an attribute; they are empty if the bag does not have it.
@@ -149,12 +154,12 @@ func (b pkcs12Bag) attribute(oid string) string {
 	return ""
 }
 
-func (b pkcs12Bag) certificate() (c pkcs12Certificate, ok bool) {
+func (b pkcs12Bag) parseCertificate() (c pkcs12Certificate, ok bool) {
 	var value struct {
 		Type asn1.ObjectIdentifier
 		DER  []byte `asn1:"tag:0,explicit"`
 	}
-	if !decode(b.Value.Bytes, &value) {
+	if !decodeASN1(b.Value.Bytes, &value) {
 		return c, false
 	}
 	parsed, err := x509.ParseCertificate(value.DER)
@@ -163,13 +168,13 @@ func (b pkcs12Bag) certificate() (c pkcs12Certificate, ok bool) {
 	}
 	return pkcs12Certificate{
 		der: value.DER, parsed: parsed,
-		keyID: b.attribute(oidKeyID), alias: b.attribute(oidAlias), trusted: b.attribute(oidJavaTrusts) != "",
+		keyID: b.attribute(oidKeyID), alias: b.attribute(oidAlias), trusted: b.attribute(oidJavaTrustedKeyUsage) != "",
 	}, true
 }
 
-func (r *pkcs12Reader) store() (Store, error) {
+func (r *pkcs12Reader) buildStore() (Store, error) {
 	if len(r.keys) > maxKeys {
-		return Store{}, errManyKeys
+		return Store{}, errTooManyKeys
 	}
 	var store Store
 	for _, c := range r.certificates {
@@ -178,26 +183,26 @@ func (r *pkcs12Reader) store() (Store, error) {
 		}
 	}
 	for _, bag := range r.keys {
-		decrypt := func(password string) ([]byte, error) { return r.key(bag, password) }
-		if err := store.addKey(Key{chain: r.chain(bag), decrypt: decrypt}); err != nil {
+		decrypt := func(password string) ([]byte, error) { return r.decryptKey(bag, password) }
+		if err := store.addKey(Key{chain: r.buildChain(bag), decrypt: decrypt}); err != nil {
 			return Store{}, err
 		}
 	}
 	return store, nil
 }
 
-func (r *pkcs12Reader) key(bag pkcs12Bag, text string) ([]byte, error) {
+func (r *pkcs12Reader) decryptKey(bag pkcs12Bag, passwordText string) ([]byte, error) {
 	if bag.Type.String() == oidKeyBag {
 		return bag.Value.Bytes, nil
 	}
-	var key encrypted
-	if !decode(bag.Value.Bytes, &key) {
+	var key encryptedData
+	if !decodeASN1(bag.Value.Bytes, &key) {
 		return nil, ErrFormat
 	}
-	if text == r.password.text {
+	if passwordText == r.password.text {
 		return r.decrypt(key, r.password)
 	}
-	return r.decrypt(key, newPassword(text))
+	return r.decrypt(key, newPassword(passwordText))
 }
 
 // findCertificate tries the conditions in order, and returns the first certificate that meets one of them, or nil.
@@ -210,8 +215,9 @@ func (r *pkcs12Reader) findCertificate(conditions ...func(pkcs12Certificate) boo
 	return nil
 }
 
-// certificateOf returns the certificate of a key, or nil. It prefers a match of both key ID and alias, then of the key ID, then
-// of the alias. If the file has only one key, it falls back to the first certificate that is not marked as trusted.
+// certificateOf returns the certificate that belongs to a private key, or nil. It looks for a certificate with the same key ID
+// and alias, then with the same key ID, and then with the same alias. If the file has only one key, it falls back to the first
+// certificate that is not marked as trusted.
 func (r *pkcs12Reader) certificateOf(key pkcs12Bag) *pkcs12Certificate {
 	id, alias := key.attribute(oidKeyID), key.attribute(oidAlias)
 	return r.findCertificate(
@@ -222,21 +228,21 @@ func (r *pkcs12Reader) certificateOf(key pkcs12Bag) *pkcs12Certificate {
 	)
 }
 
-// issuer returns the certificate that issued another certificate. It returns nil for a root, or if the file does not have the
-// issuer.
-func (r *pkcs12Reader) issuer(of *x509.Certificate) *pkcs12Certificate {
-	if bytes.Equal(of.RawIssuer, of.RawSubject) {
+// findIssuer returns the certificate that issued the child certificate. It returns nil if child is a root, or if the file does
+// not have the issuer.
+func (r *pkcs12Reader) findIssuer(child *x509.Certificate) *pkcs12Certificate {
+	if bytes.Equal(child.RawIssuer, child.RawSubject) {
 		return nil
 	}
-	named := func(c pkcs12Certificate) bool { return bytes.Equal(c.parsed.RawSubject, of.RawIssuer) }
+	hasIssuerName := func(c pkcs12Certificate) bool { return bytes.Equal(c.parsed.RawSubject, child.RawIssuer) }
 	return r.findCertificate(func(c pkcs12Certificate) bool {
-		return named(c) && bytes.Equal(c.parsed.SubjectKeyId, of.AuthorityKeyId)
-	}, named)
+		return hasIssuerName(c) && bytes.Equal(c.parsed.SubjectKeyId, child.AuthorityKeyId)
+	}, hasIssuerName)
 }
 
-// chain returns a key's certificate followed by its issuers. It has to search for them, because the file does not record
+// buildChain returns a key's certificate followed by its issuers. It has to search for them, because the file does not record
 // which certificates form a chain.
-func (r *pkcs12Reader) chain(key pkcs12Bag) (chain [][]byte) {
+func (r *pkcs12Reader) buildChain(key pkcs12Bag) (chain [][]byte) {
 	add := func(c *pkcs12Certificate) bool {
 		if c == nil || len(chain) == maxChainLength || slices.ContainsFunc(chain, func(der []byte) bool { return bytes.Equal(der, c.der) }) {
 			return false
@@ -245,7 +251,7 @@ func (r *pkcs12Reader) chain(key pkcs12Bag) (chain [][]byte) {
 		return true
 	}
 	for next := r.certificateOf(key); add(next); {
-		next = r.issuer(next.parsed)
+		next = r.findIssuer(next.parsed)
 	}
 	// If there is only one key, the other certificates that were exported with it are added too, because they may lead to
 	// another root.

@@ -17,8 +17,8 @@ const rc2Permutation = "" +
 	"\x2d\x5d\xfa\x98\xe3\x8a\x92\xae\x05\xdf\x29\x10\x67\x6c\xba\xc9\xd3\x00\xe6\xcf\xe1\x9e\xa8\x2c\x63\x16\x01\x3f\x58\xe2\x89\xa9" +
 	"\x0d\x38\x34\x1b\xab\x33\xff\xb0\xbb\x48\x0c\x5f\xb9\xb1\xcd\x2e\xc5\xf3\xdb\x47\xe5\xa5\x9c\x77\x0a\xa6\x20\x68\xfe\x7f\xc1\xad"
 
-// rc2 is an expanded key of RC2 (RFC 2268), with which OpenSSL before version 3 and older versions of keytool encrypt
-// the certificates in a PKCS #12 file. Go's libraries keep this cipher internal.
+// rc2 is an expanded key of the RC2 cipher (RFC 2268). OpenSSL before version 3 and older versions of keytool use RC2 to
+// encrypt the certificates in a PKCS #12 file. It is implemented here because Go's libraries do not export it.
 type rc2 [64]uint16
 
 // newRC2 expands an RC2 key. The effective key length is the full length of the key.
@@ -46,7 +46,8 @@ func (*rc2) BlockSize() int { return 8 }
 // Encrypt implements cipher.Block, but must not be called.
 func (*rc2) Encrypt(_, _ []byte) { panic("RC2 is only decrypted") }
 
-// Decrypt implements cipher.Block. It undoes 16 rounds of mixing, and the mashing after the fifth and the eleventh.
+// Decrypt implements cipher.Block. Encryption has 16 "mixing" rounds, with a "mashing" round after the fifth and the eleventh
+// (the terms are from RFC 2268). Decrypt undoes these rounds in reverse order.
 func (k *rc2) Decrypt(out, in []byte) {
 	var r [4]uint16
 	for i := range r {

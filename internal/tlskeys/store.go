@@ -16,31 +16,31 @@ var ErrPassword = errors.New("cannot be opened with the given password")
 var ErrFormat = errors.New("must be a PKCS #12 file, a JKS file or in PEM form; if it is damaged, replace it, " +
 	"and otherwise convert it with keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12")
 
-var errManyKeys = errors.New("has more than 100 private keys: use a store with only that of the client")
+var errTooManyKeys = errors.New("has more than 100 private keys: use a store with only that of the client")
 
 // Store has the entries of a key store or a trust store. Certificates are in DER form, and have not been parsed.
 type Store struct {
-	// Trusted lists the certificates that Java trusts if it uses this file as a trust store: the trusted certificate
-	// entries, and the first certificate in each key's chain (TrustStoreUtil).
+	// Trusted lists the certificates that Java trusts if it uses this file as a trust store (TrustStoreUtil in the JDK). These
+	// are the trusted certificate entries, and the first certificate in each key's chain.
 	Trusted [][]byte
 	// Keys are the private keys that have a certificate.
 	Keys []Key
 }
 
-// Key is a private key in a store. It may have another password than the store.
+// Key is a private key in a store, with its certificate chain. Its password may differ from the store's password.
 type Key struct {
 	chain   [][]byte
 	decrypt func(password string) ([]byte, error)
 }
 
 // OpenStore reads a JKS, PKCS #12 or PEM store, and detects the format from the contents. Like Java, it skips the integrity
-// check if the password is empty. Error messages are written to follow the file's name in a sentence, and never quote the
-// file's contents.
+// check if the password is empty. Its error messages have no subject, such as "has more than 100 private keys": the caller puts
+// the name of the file in front. They never quote the file's contents.
 func OpenStore(raw []byte, password string) (Store, error) {
 	if bytes.HasPrefix(raw, jksMagic) {
 		return openJKS(raw, password)
 	}
-	if file, ok := asPKCS12(raw); ok {
+	if file, ok := parsePKCS12(raw); ok {
 		return file.open(password)
 	}
 	return openPEM(raw)
@@ -51,14 +51,14 @@ func (s *Store) addKey(k Key) error {
 		return nil
 	}
 	if len(s.Keys) == maxKeys {
-		return errManyKeys
+		return errTooManyKeys
 	}
 	s.Keys, s.Trusted = append(s.Keys, k), append(s.Trusted, k.chain[0])
 	return nil
 }
 
-// PEM returns the chain of certificates and the decrypted key in the form that Read takes. Errors are like those
-// of OpenStore.
+// PEM decrypts the key, and returns its certificate chain and the key in PEM form, ready to be passed to Read. As with
+// OpenStore, the caller puts the name of the file in front of an error message.
 func (k Key) PEM(password string) (certificates, key []byte, err error) {
 	der, err := k.decrypt(password)
 	if err != nil {

@@ -60,7 +60,7 @@ func entries(t *testing.T, raw []byte, ofStore, ofKeys string) (string, error) {
 	return text, nil
 }
 
-func TestStoresWrittenByOpenSSLAndKeytoolCanBeOpened(t *testing.T) {
+func TestKeyStoresWrittenByOpenSSLAndKeytoolCanBeOpened(t *testing.T) {
 	t.Parallel()
 	// As in Java, the CA in the chain of a key is not trusted.
 	const exported, both = "trusts client; key of client ca", "trusts ca client; key of client ca"
@@ -84,7 +84,7 @@ func TestStoresWrittenByOpenSSLAndKeytoolCanBeOpened(t *testing.T) {
 	}
 }
 
-func TestStoresWrittenByGoLibrariesCanBeOpened(t *testing.T) {
+func TestKeyStoresWrittenByGoLibrariesCanBeOpened(t *testing.T) {
 	t.Parallel()
 	pair, err := Read(fixture(t, "client.pem"), fixture(t, "client.key"))
 	if err != nil {
@@ -99,7 +99,7 @@ func TestStoresWrittenByGoLibrariesCanBeOpened(t *testing.T) {
 			t.Errorf("%s: got %q, %v", name, got, err)
 		}
 		// Only the MAC protects the key's ID, which comes just before the MAC in the file.
-		file, _ := asPKCS12(raw)
+		file, _ := parsePKCS12(raw)
 		raw[bytes.Index(raw, file.Contents.Value.Bytes)+len(file.Contents.Value.Bytes)-1]++
 		if _, err := OpenStore(raw, "letmein"); !errors.Is(err, ErrPassword) {
 			t.Errorf("%s, changed: got %v", name, err)
@@ -124,7 +124,7 @@ func TestEncryptedPEMKeysAreDecrypted(t *testing.T) {
 	}
 }
 
-func TestPEMIsReadWhateverItsLineBreaks(t *testing.T) {
+func TestPEMStoreIsParsedEvenWithMissingOrUnusualLineBreaks(t *testing.T) {
 	t.Parallel()
 	clean := string(fixture(t, "client.pem", "ca.pem", "client.key"))
 	for name, text := range map[string]string{
@@ -141,7 +141,7 @@ func TestPEMIsReadWhateverItsLineBreaks(t *testing.T) {
 	}
 }
 
-func TestDamagedAndUnsupportedStoresAreRejected(t *testing.T) {
+func TestDamagedAndUnsupportedKeyStoresAreRejected(t *testing.T) {
 	t.Parallel()
 	encode := func(value any) []byte {
 		der, err := asn1.Marshal(value)
@@ -150,18 +150,18 @@ func TestDamagedAndUnsupportedStoresAreRejected(t *testing.T) {
 		}
 		return der
 	}
-	endlessMAC, _ := asPKCS12(fixture(t, "openssl.p12"))
+	endlessMAC, _ := parsePKCS12(fixture(t, "openssl.p12"))
 	endlessMAC.MAC.Iterations = 1 << 30
-	endlessKey := pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: encode(encrypted{
+	endlessKey := pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: encode(encryptedData{
 		Algorithm: pkix.AlgorithmIdentifier{
 			Algorithm:  asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 1, 3},
-			Parameters: asn1.RawValue{FullBytes: encode(salted{Salt: []byte("salt"), Iterations: 1 << 30})},
+			Parameters: asn1.RawValue{FullBytes: encode(legacyKDFParams{Salt: []byte("salt"), Iterations: 1 << 30})},
 		},
 		Data: make([]byte, 8),
 	})})
 	const oneEntry = "\xfe\xed\xfe\xed\x00\x00\x00\x02\x00\x00\x00\x01" + "\x00\x00\x00\x01\x00\x01a\x00\x00\x00\x00\x00\x00\x00\x00"
 	withKey := func(size int, rest string) []byte {
-		key := encode(encrypted{Algorithm: pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 42, 2, 17, 1, 1}}, Data: make([]byte, size)})
+		key := encode(encryptedData{Algorithm: pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 42, 2, 17, 1, 1}}, Data: make([]byte, size)})
 		return slices.Concat([]byte(oneEntry), []byte{0, 0, 0, byte(len(key))}, key, []byte(rest), make([]byte, 20))
 	}
 	for name, c := range map[string]struct {
@@ -189,11 +189,11 @@ func TestDamagedAndUnsupportedStoresAreRejected(t *testing.T) {
 
 func TestKeyDerivationIterationsAreLimitedPerFile(t *testing.T) {
 	t.Parallel()
-	var d derivations
-	if err := errors.Join(d.spend(maxIterations), d.spend(maxIterations), d.spend(maxIterations)); err != nil {
+	var d keyDeriver
+	if err := errors.Join(d.countIterations(maxIterations), d.countIterations(maxIterations), d.countIterations(maxIterations)); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.spend(1); !errors.Is(err, errIterations) {
+	if err := d.countIterations(1); !errors.Is(err, errTooManyIterations) {
 		t.Errorf("got %v", err)
 	}
 }

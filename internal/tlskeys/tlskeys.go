@@ -1,6 +1,7 @@
 // Package tlskeys parses certificates and private keys that users provide. Go validates an RSA key of any size and computes any
-// missing CRT values, which can take hours for a crafted key and cannot be interrupted. This package therefore rejects such
-// keys before Go parses them. It also opens key stores and encrypted keys, with limits on the work that they can cause.
+// missing CRT (Chinese remainder theorem) values, which can take hours for a crafted key and cannot be interrupted. This
+// package therefore rejects such keys before Go parses them. It also opens key stores and encrypted keys, with limits on the
+// CPU time that they can take.
 package tlskeys
 
 import (
@@ -13,7 +14,7 @@ import (
 )
 
 const (
-	// maxFileBytes is the maximum size of a file in PEM form. It may have a chain of certificates, and the key.
+	// maxFileBytes is the maximum size of a file in PEM form. It leaves room for a chain of certificates and a key in one file.
 	maxFileBytes = 32 << 10
 	// maxKeyBytes is the maximum size of a key in DER form. An RSA key of the maximum length takes 2.4 KB.
 	maxKeyBytes = 3 << 10
@@ -26,21 +27,21 @@ type RefusedError string
 func (e RefusedError) Error() string { return string(e) }
 
 const (
-	errLongFile = RefusedError("the certificate or the key is too large: at most 32 KB are read")
-	errLongKey  = RefusedError("the key is too large: use an RSA key of at most 4096 bits, or an ECDSA key")
-	errRSA      = RefusedError("the RSA key is incomplete or unusual: create a new one with at most 4096 bits, two primes and their CRT values, as OpenSSL and cert-manager do")
+	errFileTooLarge  = RefusedError("the certificate or the key is too large: at most 32 KB are read")
+	errKeyTooLarge   = RefusedError("the key is too large: use an RSA key of at most 4096 bits, or an ECDSA key")
+	errUnusualRSAKey = RefusedError("the RSA key is incomplete or unusual: create a new one with at most 4096 bits, two primes and their CRT values, as OpenSSL and cert-manager do")
 )
 
 // Read reads a certificate, its chain and its private key in PEM form, like tls.X509KeyPair. It takes a few
 // milliseconds at most.
 func Read(certificates, key []byte) (*tls.Certificate, error) {
 	if len(certificates) > maxFileBytes || len(key) > maxFileBytes {
-		return nil, errLongFile
+		return nil, errFileTooLarge
 	}
 	if der := firstKey(key); len(der) > maxKeyBytes {
-		return nil, errLongKey
+		return nil, errKeyTooLarge
 	} else if !isQuickToParse(der) {
-		return nil, errRSA
+		return nil, errUnusualRSAKey
 	}
 	pair, err := tls.X509KeyPair(certificates, key)
 	if err != nil {
@@ -49,7 +50,7 @@ func Read(certificates, key []byte) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// firstKey is the key that tls.X509KeyPair reads: the first one in the file.
+// firstKey returns the first private key of a PEM file in DER form, or nil. That is the key that tls.X509KeyPair parses.
 func firstKey(file []byte) []byte {
 	for {
 		var block *pem.Block
@@ -91,15 +92,17 @@ func isQuickToParse(der []byte) bool {
 	if _, err := asn1.Unmarshal(der, &key); err != nil {
 		return true
 	}
+	// In a normal key, the private exponent is no longer than the modulus N. The two primes and the CRT values are at most half
+	// as long.
 	bits := key.N.BitLen()
-	return bits <= maxRSABits && len(key.MorePrimes) == 0 && isWithin(bits, key.D) &&
-		isWithin((bits+1)/2, key.P, key.Q, key.DP, key.DQ, key.QInv)
+	return bits <= maxRSABits && len(key.MorePrimes) == 0 && allFitInBits(bits, key.D) &&
+		allFitInBits((bits+1)/2, key.P, key.Q, key.DP, key.DQ, key.QInv)
 }
 
-// isWithin reports whether all numbers are present, positive, and at most the given number of bits long.
-func isWithin(bits int, all ...*big.Int) bool {
-	for _, n := range all {
-		if n == nil || n.Sign() <= 0 || n.BitLen() > bits {
+// allFitInBits reports whether all numbers are present, positive, and at most the given number of bits long.
+func allFitInBits(maxBits int, numbers ...*big.Int) bool {
+	for _, n := range numbers {
+		if n == nil || n.Sign() <= 0 || n.BitLen() > maxBits {
 			return false
 		}
 	}

@@ -10,111 +10,114 @@ import (
 	"strings"
 )
 
+// This file validates the value of a broker or topic config against its definition (an Option), as Kafka would. The error
+// messages say which values are valid.
+
 // These errors classify invalid values, for use with errors.Is.
 var (
 	// ErrType marks a value of the wrong type.
 	ErrType = errors.New("the value has the wrong type for the option")
-	// ErrNoNumber is an ErrType for a value that no config of this numeric type accepts, whatever its range. Examples are "7d"
-	// and an integer of more than 64 bits.
+	// ErrNoNumber is the ErrType for a numeric config whose value cannot be parsed as a number at all, such as "7d" or an
+	// integer of more than 64 bits. An integer that is only too large for an INT or SHORT config is a plain ErrType.
 	ErrNoNumber = fmt.Errorf("%w: it is not a number of this kind", ErrType)
 	// ErrRange marks a value of the right type that the config does not allow.
 	ErrRange = errors.New("the value is not allowed for the option")
 )
 
-// fault is the error for an invalid value. kind is one of the errors above, and text says which values are valid.
-type fault struct {
+// valueError is the error for an invalid value. kind is one of the errors above, and text says which values are valid.
+type valueError struct {
 	kind error
 	text string
 }
 
-func (f fault) Error() string { return f.text }
-func (f fault) Unwrap() error { return f.kind }
+func (f valueError) Error() string { return f.text }
+func (f valueError) Unwrap() error { return f.kind }
 
-// formThrottled is how replicas are listed for throttling: as
-// [partition]:[broker], or * for all (org.apache.kafka.storage.internals.log.
-// ThrottledReplicaListValidator).
+// formThrottled is the Option.Form of a config that lists throttled replicas: either partition:broker pairs, or * for all
+// replicas (ThrottledReplicaListValidator in org.apache.kafka.storage.internals.log).
 const formThrottled = "throttled-replicas"
 
-// throttled matches one entry of a list of throttled replicas. Like Kafka, it accepts an empty entry.
-var throttled = regexp.MustCompile(`^(?:[0-9]+:[0-9]+)?$`)
+// throttledReplicaPattern matches one entry of a list of throttled replicas. Like Kafka, it accepts an empty entry.
+var throttledReplicaPattern = regexp.MustCompile(`^(?:[0-9]+:[0-9]+)?$`)
 
-// Check reports whether Kafka would accept a value, as far as that depends on this config alone. The error is ErrType or
-// ErrRange, and says which values are valid and, if it can guess, which one was meant.
+// Check returns nil if Kafka would accept the value for this config. Rules that involve other configs are not checked. The
+// error wraps ErrType or ErrRange. Its message lists the valid values, and suggests a correction if one is likely.
 func (o Option) Check(value string) error {
-	f := o.faultOf(value)
+	problem := o.validate(value)
 	switch {
-	case f.kind == nil:
+	case problem.kind == nil:
 		return nil
-	case f.text == "":
-		f.text = "must be " + o.validValues() + o.suggestion(value)
+	case problem.text == "":
+		problem.text = "must be " + o.describeValidValues() + o.formatSuggestion(value)
 	}
-	return f
+	return problem
 }
 
-// faultOf returns what is wrong with a value. The kind is nil for a valid value, and the text is empty if validValues explains
-// the problem well enough.
-func (o Option) faultOf(value string) fault {
+// validate returns what is wrong with a value. The result's kind is nil for a valid value. Its text is usually empty, in which
+// case Check fills in the general description from describeValidValues.
+func (o Option) validate(value string) valueError {
 	switch o.Type {
 	case Boolean:
 		if _, ok := parseBoolean(value); !ok {
-			return fault{kind: ErrType}
+			return valueError{kind: ErrType}
 		}
 	case Short, Int, Long:
 		n, ok := parseInteger(o.Type, value)
 		if !ok {
-			return o.noInteger(value)
+			return o.explainInvalidInteger(value)
 		}
-		return o.numberFault(float64(n), strconv.FormatInt(n, 10))
+		return o.validateNumber(float64(n), strconv.FormatInt(n, 10))
 	case Double:
 		n, ok := parseDouble(value)
 		if !ok {
-			return fault{kind: ErrNoNumber}
+			return valueError{kind: ErrNoNumber}
 		}
-		return o.numberFault(n, trim(value))
+		return o.validateNumber(n, trimLikeJava(value))
 	case List:
-		return o.listFault(Items(value))
+		return o.validateList(Items(value))
 	case Class:
 		// Only the broker knows which classes exist.
-		if trim(value) == "" {
-			return fault{kind: ErrType}
+		if trimLikeJava(value) == "" {
+			return valueError{kind: ErrType}
 		}
 	default:
-		return o.textFault(trim(value))
+		return o.validateString(trimLikeJava(value))
 	}
-	return fault{}
+	return valueError{}
 }
 
-// noInteger says why a value is not a whole number of the config's type.
-func (o Option) noInteger(value string) fault {
-	n, err := strconv.ParseInt(trim(value), 10, 64)
+// explainInvalidInteger returns the error for a value that could not be parsed as an integer of the config's type.
+func (o Option) explainInvalidInteger(value string) valueError {
+	n, err := strconv.ParseInt(trimLikeJava(value), 10, 64)
 	switch {
 	case err == nil:
-		return fault{kind: ErrType}
+		return valueError{kind: ErrType}
 	case n == math.MaxInt64 && o.Type == Long && o.Max == "":
-		// The value overflows an int64, possibly without the user's fault: kubectl apply may read a number as a double, and
-		// then sends 9223372036854775807, which is Kafka's default for some configs, as 9223372036854776000.
-		return fault{ErrNoNumber, fmt.Sprintf(`too large: write "%d" or less, in quotes, because kubectl and Helm round large numbers`, n)}
+		// The value overflows an int64 (ParseInt then returns MaxInt64). That may not be the user's mistake: kubectl apply can
+		// round a number to a double, which turns 9223372036854775807, Kafka's default for some configs, into
+		// 9223372036854776000.
+		return valueError{ErrNoNumber, fmt.Sprintf(`too large: write "%d" or less, in quotes, because kubectl and Helm round large numbers`, n)}
 	default:
-		return fault{kind: ErrNoNumber}
+		return valueError{kind: ErrNoNumber}
 	}
 }
 
-// numberFault checks a number against the range and the list of valid values. It compares the range as doubles, like Kafka's
-// ConfigDef.Range. plain is the number as text.
-func (o Option) numberFault(n float64, plain string) fault {
-	if limit, ok := bound(o.Min); ok && n < limit {
-		return fault{kind: ErrRange}
+// validateNumber checks a number against the range and the list of valid values. It compares the range as doubles, like Kafka's
+// ConfigDef.Range. text is the same number as a string.
+func (o Option) validateNumber(n float64, text string) valueError {
+	if limit, ok := parseBound(o.Min); ok && n < limit {
+		return valueError{kind: ErrRange}
 	}
-	if limit, ok := bound(o.Max); ok && n > limit {
-		return fault{kind: ErrRange}
+	if limit, ok := parseBound(o.Max); ok && n > limit {
+		return valueError{kind: ErrRange}
 	}
-	if len(o.Values) > 0 && !slices.Contains(o.Values, plain) {
-		return fault{kind: ErrRange}
+	if len(o.Values) > 0 && !slices.Contains(o.Values, text) {
+		return valueError{kind: ErrRange}
 	}
-	return fault{}
+	return valueError{}
 }
 
-func bound(text string) (float64, bool) {
+func parseBound(text string) (float64, bool) {
 	if text == "" {
 		return 0, false
 	}
@@ -122,54 +125,55 @@ func bound(text string) (float64, bool) {
 	return n, err == nil
 }
 
-func (o Option) textFault(value string) fault {
-	if o.NotEmpty && value == "" || len(o.Values) > 0 && !o.has(value) {
-		return fault{kind: ErrRange}
+func (o Option) validateString(value string) valueError {
+	if o.NotEmpty && value == "" || len(o.Values) > 0 && !o.isListedValue(value) {
+		return valueError{kind: ErrRange}
 	}
-	return fault{}
+	return valueError{}
 }
 
-func (o Option) has(value string) bool {
+func (o Option) isListedValue(value string) bool {
 	if o.IgnoreCase {
 		return slices.ContainsFunc(o.Values, func(v string) bool { return strings.EqualFold(v, value) })
 	}
 	return slices.Contains(o.Values, value)
 }
 
-func (o Option) listFault(list []string) fault {
+func (o Option) validateList(list []string) valueError {
 	if o.NotEmpty && len(list) == 0 {
-		return fault{kind: ErrRange}
+		return valueError{kind: ErrRange}
 	}
 	if o.Form == formThrottled {
-		return throttledFault(list)
+		return validateThrottledReplicas(list)
 	}
 	seen := make(map[string]bool, len(list))
 	for _, item := range list {
 		switch {
-		case len(o.Values) > 0 && !o.has(item):
-			return fault{ErrRange, fmt.Sprintf("%s is not one of %s%s", shown(item), strings.Join(o.Values, ", "), o.nearest(item))}
+		case len(o.Values) > 0 && !o.isListedValue(item):
+			return valueError{ErrRange, fmt.Sprintf("%s is not one of %s%s",
+				quoteTruncated(item), strings.Join(o.Values, ", "), o.formatItemSuggestion(item))}
 		case o.NoEmptyItem && item == "":
-			return fault{ErrRange, "the list must not have empty items: remove the extra comma"}
+			return valueError{ErrRange, "the list must not have empty items: remove the extra comma"}
 		case o.Unique && seen[item]:
-			return fault{ErrRange, fmt.Sprintf("the list must not have duplicates: write %s once", shown(item))}
+			return valueError{ErrRange, fmt.Sprintf("the list must not have duplicates: write %s once", quoteTruncated(item))}
 		}
 		seen[item] = true
 	}
-	return fault{}
+	return valueError{}
 }
 
-func throttledFault(list []string) fault {
+func validateThrottledReplicas(list []string) valueError {
 	if strings.Join(list, "") == "*" {
-		return fault{}
+		return valueError{}
 	}
-	if slices.ContainsFunc(list, func(item string) bool { return !throttled.MatchString(item) }) {
-		return fault{kind: ErrRange}
+	if slices.ContainsFunc(list, func(item string) bool { return !throttledReplicaPattern.MatchString(item) }) {
+		return valueError{kind: ErrRange}
 	}
-	return fault{}
+	return valueError{}
 }
 
-// validValues describes the valid values, as in "must be …".
-func (o Option) validValues() string {
+// describeValidValues describes the valid values, in words that complete the sentence "must be …".
+func (o Option) describeValidValues() string {
 	switch {
 	case o.Type == Boolean:
 		return "true or false"
@@ -178,19 +182,19 @@ func (o Option) validValues() string {
 	case o.Form == formThrottled:
 		return "* or a comma-separated list of partition:broker"
 	case o.Type == List:
-		return o.validList()
+		return o.describeValidList()
 	case len(o.Values) > 0:
 		return "one of " + strings.Join(o.Values, ", ")
 	case o.Type == Double:
-		return "a number" + o.bounds()
+		return "a number" + o.describeBounds()
 	case o.Type == Short || o.Type == Int || o.Type == Long:
-		return "a whole number" + o.unit() + o.bounds()
+		return "a whole number" + o.describeUnit() + o.describeBounds()
 	default:
 		return "a non-empty string"
 	}
 }
 
-func (o Option) validList() string {
+func (o Option) describeValidList() string {
 	list := "a comma-separated list"
 	if o.NotEmpty {
 		list = "a non-empty, comma-separated list"
@@ -201,22 +205,22 @@ func (o Option) validList() string {
 	return list
 }
 
-func (o Option) bounds() string {
-	high := o.Max
+func (o Option) describeBounds() string {
+	upperBound := o.Max
 	switch {
-	case high != "":
+	case upperBound != "":
 	case o.Type == Short:
-		high = strconv.Itoa(math.MaxInt16)
+		upperBound = strconv.Itoa(math.MaxInt16)
 	case o.Type == Int:
-		high = strconv.Itoa(math.MaxInt32)
+		upperBound = strconv.Itoa(math.MaxInt32)
 	}
 	switch {
-	case o.Min != "" && high != "":
-		return " from " + o.Min + " to " + high
+	case o.Min != "" && upperBound != "":
+		return " from " + o.Min + " to " + upperBound
 	case o.Min != "":
 		return ", " + o.Min + " or more"
-	case high != "":
-		return ", at most " + high
+	case upperBound != "":
+		return ", at most " + upperBound
 	default:
 		return ""
 	}

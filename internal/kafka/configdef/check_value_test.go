@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-func TestCheckAcceptsValidValuesAndExplainsInvalidValues(t *testing.T) {
+func TestOnlyInvalidConfigValuesAreRejectedWithAnExplanation(t *testing.T) {
 	t.Parallel()
 	const version = "4.3.2"
 	for name, tc := range map[string]struct {
@@ -96,7 +96,7 @@ func TestCheckAcceptsValidValuesAndExplainsInvalidValues(t *testing.T) {
 	}
 }
 
-func TestNearestSuggestsTheClosestNameForATypo(t *testing.T) {
+func TestClosestTopicConfigNameIsSuggestedForATypo(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		name, want string

@@ -16,7 +16,7 @@ const (
 	Password Type = "PASSWORD"
 )
 
-// Update says how a change of a broker config takes effect.
+// Update is the update mode of a broker config, which says how a change of the config takes effect.
 type Update string
 
 // Values of Update (KIP-226). They have no meaning for topic configs, which can all change at run time.
@@ -27,7 +27,7 @@ const (
 	PerBroker Update = "per-broker"
 	// ClusterWide configs change at run time, for one broker or as the cluster's default.
 	ClusterWide Update = "cluster-wide"
-	// DynamicOnly configs change at run time and are not read from a broker's file.
+	// DynamicOnly configs can only be set at run time, and are not read from a broker's properties file.
 	DynamicOnly Update = "dynamic-only"
 )
 
@@ -41,8 +41,8 @@ type Option struct {
 	// Default is the default value as Kafka shows it, or nil for passwords and configs without a default. The default of a
 	// topic config applies unless a broker config overrides it.
 	Default *string `json:"default,omitempty"`
-	// Synonyms of a topic config are the broker configs that provide its default. If several of them are set, the first in
-	// this list wins.
+	// Synonyms are the broker configs that provide the default of a topic config, such as log.retention.ms and
+	// log.retention.hours for retention.ms. If several of them are set, the first in this list wins.
 	Synonyms []Synonym `json:"synonyms,omitempty"`
 	// Min and Max bound a number, both inclusive; empty if there is no bound.
 	Min string `json:"min,omitempty"`
@@ -57,8 +57,8 @@ type Option struct {
 	Unique bool `json:"unique,omitempty"`
 	// NoEmptyItem reports whether a list with an empty item is refused.
 	NoEmptyItem bool `json:"noEmptyItem,omitempty"`
-	// Form names a special syntax of the value that the other fields cannot describe. The only such syntax is formThrottled,
-	// for lists of throttled replicas.
+	// Form names a special syntax of the value that the other fields cannot describe. The only such syntax is
+	// "throttled-replicas", for lists of throttled replicas.
 	Form string `json:"form,omitempty"`
 	// Update says how a change takes effect on a broker.
 	Update Update `json:"update,omitempty"`

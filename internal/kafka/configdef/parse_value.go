@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// Kafka parses values with ConfigDef.parseType, in
+// This file parses and compares config values as Kafka does. The reference is ConfigDef.parseType, in
 // clients/src/main/java/org/apache/kafka/common/config/ConfigDef.java.
 
-// trim works like Java's String.trim: control characters count as spaces, and spaces beyond ASCII do
-// not.
-func trim(s string) string {
+// trimLikeJava works like Java's String.trim: it removes leading and trailing spaces and ASCII control characters, but not
+// Unicode spaces such as the no-break space.
+func trimLikeJava(s string) string {
 	return strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
 }
 
@@ -27,14 +27,14 @@ var (
 
 // Items splits the value of a config of type List into its items, and keeps their order.
 func Items(list string) []string {
-	list = trim(list)
+	list = trimLikeJava(list)
 	if list == "" {
 		return nil
 	}
 	return listSeparator.Split(list, -1)
 }
 
-func (t Type) bits() int {
+func (t Type) bitSize() int {
 	switch t {
 	case Short:
 		return 16
@@ -46,12 +46,12 @@ func (t Type) bits() int {
 }
 
 func parseInteger(t Type, value string) (int64, bool) {
-	n, err := strconv.ParseInt(trim(value), 10, t.bits())
+	n, err := strconv.ParseInt(trimLikeJava(value), 10, t.bitSize())
 	return n, err == nil
 }
 
 func parseDouble(value string) (float64, bool) {
-	value = trim(value)
+	value = trimLikeJava(value)
 	if !javaDouble.MatchString(value) {
 		return 0, false
 	}
@@ -59,8 +59,9 @@ func parseDouble(value string) (float64, bool) {
 	case "NaN":
 		return math.NaN(), true
 	case "Infinity":
+		// ParseFloat accepts this as it is.
 	default:
-		value = strings.TrimRight(value, "fFdD")
+		value = strings.TrimRight(value, "fFdD") // Java's suffixes for float and double
 	}
 	// Numbers that are too large become infinite, as in Java.
 	n, _ := strconv.ParseFloat(value, 64)
@@ -68,7 +69,7 @@ func parseDouble(value string) (float64, bool) {
 }
 
 func parseBoolean(value string) (parsed, ok bool) {
-	switch value = trim(value); {
+	switch value = trimLikeJava(value); {
 	case strings.EqualFold(value, "true"):
 		return true, true
 	case strings.EqualFold(value, "false"):
@@ -81,17 +82,17 @@ func parseBoolean(value string) (parsed, ok bool) {
 // Same reports whether two values of this type mean the same to Kafka. Comparing the text is not enough, because Kafka reports
 // values in a normalized form: "0.50" as "0.5", and "TRUE" as "true".
 func (t Type) Same(a, b string) bool {
-	if trim(a) == trim(b) {
+	if trimLikeJava(a) == trimLikeJava(b) {
 		return true
 	}
 	switch t {
 	case Boolean:
-		return equal(a, b, parseBoolean, func(x bool) bool { return x })
+		return equalWhenParsed(a, b, parseBoolean, func(x bool) bool { return x })
 	case Short, Int, Long:
-		return equal(a, b, func(v string) (int64, bool) { return parseInteger(t, v) }, func(x int64) int64 { return x })
+		return equalWhenParsed(a, b, func(v string) (int64, bool) { return parseInteger(t, v) }, func(x int64) int64 { return x })
 	case Double:
 		// For Kafka -0.0 and 0.0 are different, and NaN equals itself.
-		return equal(a, b, parseDouble, math.Float64bits)
+		return equalWhenParsed(a, b, parseDouble, math.Float64bits)
 	case List:
 		return slices.Equal(Items(a), Items(b))
 	default:
@@ -99,17 +100,18 @@ func (t Type) Same(a, b string) bool {
 	}
 }
 
-// equal parses two values and compares the results by the keys that identity returns.
-func equal[T any, I comparable](a, b string, parse func(string) (T, bool), identity func(T) I) bool {
+// equalWhenParsed reports whether a and b can both be parsed, and have the same value. toComparable converts a parsed value to
+// the form that is compared with ==.
+func equalWhenParsed[T any, I comparable](a, b string, parse func(string) (T, bool), toComparable func(T) I) bool {
 	x, okX := parse(a)
 	y, okY := parse(b)
-	return okX && okY && identity(x) == identity(y)
+	return okX && okY && toComparable(x) == toComparable(y)
 }
 
-// placeholder is what a config provider replaces when the broker starts
-// (DEFAULT_PATTERN in Kafka's org.apache.kafka.common.config.ConfigTransformer).
-var placeholder = regexp.MustCompile(`\$\{[^}]*?:[^}]*?\}`)
+// placeholderPattern matches a placeholder such as ${env:PASSWORD} (DEFAULT_PATTERN in Kafka's
+// org.apache.kafka.common.config.ConfigTransformer).
+var placeholderPattern = regexp.MustCompile(`\$\{[^}]*?:[^}]*?\}`)
 
 // HasPlaceholder reports whether a value has a placeholder that a config provider (KIP-297) replaces
 // when the broker starts: only the broker knows the resulting value.
-func HasPlaceholder(value string) bool { return placeholder.MatchString(value) }
+func HasPlaceholder(value string) bool { return placeholderPattern.MatchString(value) }

@@ -2,7 +2,7 @@ package configdef
 
 import "testing"
 
-func TestSameComparesValuesAsKafkaParsesThem(t *testing.T) {
+func TestConfigValuesAreEqualIfKafkaParsesThemToTheSameValue(t *testing.T) {
 	for name, test := range map[string]struct {
 		kind Type
 		a, b string

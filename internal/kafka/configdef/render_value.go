@@ -11,24 +11,27 @@ import (
 	"strings"
 )
 
+// The values in a resource's spec.config are JSON: strings, numbers, booleans or lists. Kafka takes only strings, so this file
+// converts them.
+
 // These errors classify invalid values in spec.config.
 var (
-	// ErrNullValue marks a null, which is neither a value nor an absent config.
+	// ErrNullValue marks a null. To leave a config unset, the user must omit its key instead.
 	ErrNullValue = errors.New("null is not a valid value: remove the line to use the cluster's default")
 	// ErrNestedValue marks a map, or a list of something other than scalars.
 	ErrNestedValue = errors.New("must be a string, a number, a boolean or a list of these")
 	// ErrValueSyntax marks invalid JSON.
 	ErrValueSyntax = errors.New("not valid JSON")
-	// ErrNumberRange marks a number with more than maxDigits digits.
+	// ErrNumberRange marks a number in exponent notation whose mantissa or exponent exceeds the limit maxDigits.
 	ErrNumberRange = errors.New("the number has too many digits")
 )
 
-// MaxStringBytes is how many bytes a string in a request may have, such as a name or a value. If a string is longer, Kafka
-// closes the connection (MessageDataGenerator generates that check), and the whole request fails, including all other topics
-// in it.
+// MaxStringBytes is the maximum length of a string, such as a name or a value, in a request to Kafka. If a string is longer,
+// Kafka closes the connection (MessageDataGenerator generates that check). The whole request then fails, for all the topics in
+// it.
 const MaxStringBytes = math.MaxInt16
 
-// maxDigits limits the digits and the exponent of a number. Any double can be written out in fewer digits than this.
+// maxDigits limits the length of a number's mantissa and the magnitude of its exponent. Every double is within this limit.
 const maxDigits = 400
 
 // RenderValue converts a JSON value to Kafka's form: numbers and booleans without quotes or exponent,
@@ -37,13 +40,13 @@ func RenderValue(raw []byte) (string, error) {
 	if len(bytes.TrimSpace(raw)) == 0 {
 		return "", ErrNullValue
 	}
-	if plain, ok := plainValue(raw); ok {
+	if plain, ok := renderSimpleValue(raw); ok {
 		return plain, nil
 	}
-	return decodeValue(raw)
+	return decodeAndRenderValue(raw)
 }
 
-func decodeValue(raw []byte) (string, error) {
+func decodeAndRenderValue(raw []byte) (string, error) {
 	dec := json.NewDecoder(bytes.NewReader(raw))
 	dec.UseNumber()
 	var v any
@@ -69,11 +72,11 @@ func decodeValue(raw []byte) (string, error) {
 	return strings.Join(parts, ","), nil
 }
 
-// plainValue handles nearly all values without the cost of a decoder: whole numbers, booleans, and
-// strings of printable ASCII without escapes. It returns false for all others, valid or not.
-func plainValue(raw []byte) (string, bool) {
+// renderSimpleValue is the fast path of RenderValue, which avoids a JSON decoder for nearly all values: whole numbers,
+// booleans, and strings of printable ASCII without escapes. It returns false for all other values, valid or not.
+func renderSimpleValue(raw []byte) (string, bool) {
 	text := string(raw)
-	if text == "true" || text == "false" || isPlainNumber(strings.TrimPrefix(text, "-")) {
+	if text == "true" || text == "false" || isUnsignedInteger(strings.TrimPrefix(text, "-")) {
 		return text, true
 	}
 	inner, ok := strings.CutPrefix(text, `"`)
@@ -81,15 +84,15 @@ func plainValue(raw []byte) (string, bool) {
 		return "", false
 	}
 	inner, ok = strings.CutSuffix(inner, `"`)
-	return inner, ok && isPlainText(inner)
+	return inner, ok && isUnescapedASCII(inner)
 }
 
-// isPlainNumber reports whether text has only digits, without a leading zero.
-func isPlainNumber(text string) bool {
+// isUnsignedInteger reports whether text has only digits, without a leading zero.
+func isUnsignedInteger(text string) bool {
 	return text == "0" || text != "" && text[0] != '0' && !strings.ContainsFunc(text, func(r rune) bool { return r < '0' || r > '9' })
 }
 
-func isPlainText(text string) bool {
+func isUnescapedASCII(text string) bool {
 	return !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' })
 }
 
@@ -102,14 +105,15 @@ func renderScalar(v any) (string, error) {
 	case bool:
 		return strconv.FormatBool(v), nil
 	case json.Number:
-		return plainNumber(v.String())
+		return expandExponent(v.String())
 	default:
 		return "", ErrNestedValue
 	}
 }
 
-// plainNumber writes a JSON number without its exponent, which Kafka's integers do not support.
-func plainNumber(n string) (string, error) {
+// expandExponent rewrites a JSON number without its exponent, for example "1.5e3" as "1500", because Kafka does not accept an
+// exponent in an integer.
+func expandExponent(n string) (string, error) {
 	mantissa, exponent, ok := strings.Cut(strings.ToLower(n), "e")
 	if !ok {
 		return n, nil
@@ -123,18 +127,18 @@ func plainNumber(n string) (string, error) {
 		sign, mantissa = "-", mantissa[1:]
 	}
 	whole, fraction, _ := strings.Cut(mantissa, ".")
-	digits, point := whole+fraction, len(whole)+exp
-	if point <= 0 {
-		digits, point = strings.Repeat("0", 1-point)+digits, 1
+	digits, pointIndex := whole+fraction, len(whole)+exp
+	if pointIndex <= 0 {
+		digits, pointIndex = strings.Repeat("0", 1-pointIndex)+digits, 1
 	}
-	if point > len(digits) {
-		digits += strings.Repeat("0", point-len(digits))
+	if pointIndex > len(digits) {
+		digits += strings.Repeat("0", pointIndex-len(digits))
 	}
-	whole = strings.TrimLeft(digits[:point], "0")
+	whole = strings.TrimLeft(digits[:pointIndex], "0")
 	if whole == "" {
 		whole = "0"
 	}
-	fraction = strings.TrimRight(digits[point:], "0")
+	fraction = strings.TrimRight(digits[pointIndex:], "0")
 	if fraction == "" {
 		return sign + whole, nil
 	}

@@ -54,11 +54,11 @@ func FuzzPlainValue(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		got, ok := plainValue(raw)
+		got, ok := renderSimpleValue(raw)
 		if !ok {
 			return
 		}
-		if want, err := decodeValue(raw); err != nil || got != want {
+		if want, err := decodeAndRenderValue(raw); err != nil || got != want {
 			t.Errorf("%q became %q, the decoder says %q (%v)", raw, got, want, err)
 		}
 	})

@@ -10,49 +10,54 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// suggestion guesses which valid value was meant, and returns it as a suffix for an error message. It is empty without a
-// guess.
-func (o Option) suggestion(value string) string {
-	for _, guess := range o.guesses(trim(value)) {
-		if o.faultOf(guess).kind == nil {
+// This file guesses what a user meant by an invalid config value, so that the error message can suggest a correction: "true"
+// for "yes", "604800000" for "7d", or "compact" for "compcat".
+
+// formatSuggestion returns a suffix for an error message that suggests a valid value, such as ": write true". It returns an
+// empty string if there is no good guess.
+func (o Option) formatSuggestion(value string) string {
+	for _, guess := range o.guessIntendedValues(trimLikeJava(value)) {
+		if o.validate(guess).kind == nil {
 			return ": write " + guess
 		}
 	}
 	return ""
 }
 
-func (o Option) guesses(value string) []string {
+func (o Option) guessIntendedValues(value string) []string {
 	switch {
 	case o.Type == Boolean:
-		return synonyms[strings.ToLower(value)]
+		return booleanSpellings[strings.ToLower(value)]
 	case o.Type == Short || o.Type == Int || o.Type == Long:
-		return wholeNumbers(o.Name, value)
+		return guessIntegers(o.Name, value)
 	case len(o.Values) > 0:
-		if near, ok := words.Nearest(value, o.Values); ok {
-			return []string{near}
+		if closestValue, ok := words.Nearest(value, o.Values); ok {
+			return []string{closestValue}
 		}
 	}
 	return nil
 }
 
-// synonyms are what people write for true and false.
-var synonyms = map[string][]string{
+// booleanSpellings maps the words that people write for a boolean to the value that Kafka accepts.
+var booleanSpellings = map[string][]string{
 	"yes": {"true"}, "y": {"true"}, "on": {"true"}, "1": {"true"},
 	"no": {"false"}, "n": {"false"}, "off": {"false"}, "0": {"false"},
 }
 
-func wholeNumbers(name, value string) []string {
-	if n, ok := withUnit(name, value); ok {
+// guessIntegers returns the integer that a value with a unit ("7d") or in floating-point notation ("1e3", "5.0") stands for, or
+// nil.
+func guessIntegers(configName, value string) []string {
+	if n, ok := convertToConfigUnit(configName, value); ok {
 		return []string{n}
 	}
-	const exact = 1 << 53 // a float64 cannot represent every whole number above this
-	if n, err := strconv.ParseFloat(value, 64); err == nil && n == math.Trunc(n) && math.Abs(n) < exact {
+	const maxExactInteger = 1 << 53 // a float64 cannot represent every whole number above this
+	if n, err := strconv.ParseFloat(value, 64); err == nil && n == math.Trunc(n) && math.Abs(n) < maxExactInteger {
 		return []string{strconv.FormatInt(int64(n), 10)}
 	}
 	return nil
 }
 
-var measures = []measure{
+var configUnits = []configUnit{
 	{".ms", "milliseconds", map[string]int64{
 		"ms": 1, "s": 1000, "m": 60_000, "min": 60_000, "h": 3_600_000, "d": 86_400_000, "w": 604_800_000,
 	}},
@@ -65,51 +70,53 @@ var measures = []measure{
 	{".hours", "hours", map[string]int64{"h": 1, "d": 24, "w": 168}},
 }
 
-// withUnit converts a value with a unit, such as "7d" for a config in milliseconds.
-func withUnit(name, value string) (string, bool) {
-	written := amount.FindStringSubmatch(value)
-	m, ok := measureOf(name)
-	if written == nil || !ok {
+// convertToConfigUnit converts a value with a unit to the unit of the named config: "7d" is "604800000" for retention.ms.
+func convertToConfigUnit(configName, value string) (string, bool) {
+	match := numberWithUnitPattern.FindStringSubmatch(value)
+	unit, ok := unitOfConfig(configName)
+	if match == nil || !ok {
 		return "", false
 	}
-	factor, ok := m.factors[strings.ToLower(written[2])]
-	n, err := strconv.ParseInt(written[1], 10, 64)
+	factor, ok := unit.factors[strings.ToLower(match[2])]
+	n, err := strconv.ParseInt(match[1], 10, 64)
 	if !ok || err != nil || n > math.MaxInt64/factor {
 		return "", false
 	}
 	return strconv.FormatInt(n*factor, 10), true
 }
 
-var amount = regexp.MustCompile(`^([0-9]{1,12})\s*([a-zA-Z]{1,3})$`)
+var numberWithUnitPattern = regexp.MustCompile(`^([0-9]{1,12})\s*([a-zA-Z]{1,3})$`)
 
-// measure is the unit of the configs whose names have a certain suffix, with conversion factors for other units that users
-// write.
-type measure struct {
-	suffix, unit string
+// configUnit is the unit of all configs whose names end in suffix, such as milliseconds for ".ms". factors converts the units
+// that users write, such as "h" or "d", to that unit.
+type configUnit struct {
+	suffix, name string
 	factors      map[string]int64
 }
 
-func measureOf(name string) (measure, bool) {
-	i := slices.IndexFunc(measures, func(m measure) bool { return strings.HasSuffix(name, m.suffix) })
+func unitOfConfig(configName string) (configUnit, bool) {
+	i := slices.IndexFunc(configUnits, func(m configUnit) bool { return strings.HasSuffix(configName, m.suffix) })
 	if i < 0 {
-		return measure{}, false
+		return configUnit{}, false
 	}
-	return measures[i], true
+	return configUnits[i], true
 }
 
-func (o Option) unit() string {
-	if m, ok := measureOf(o.Name); ok {
-		return " of " + m.unit
-	}
-	return ""
-}
-
-func (o Option) nearest(item string) string {
-	if near, ok := words.Nearest(item, o.Values); ok {
-		return ": write " + near
+// describeUnit returns the config's unit for an error message, such as " of milliseconds", or an empty string if it has none.
+func (o Option) describeUnit() string {
+	if m, ok := unitOfConfig(o.Name); ok {
+		return " of " + m.name
 	}
 	return ""
 }
 
-// shown quotes a value and limits its length.
-func shown(s string) string { return strconv.Quote(words.CutAfter(s, 60)) }
+// formatItemSuggestion is like formatSuggestion, for one misspelled item of a list.
+func (o Option) formatItemSuggestion(item string) string {
+	if closestValue, ok := words.Nearest(item, o.Values); ok {
+		return ": write " + closestValue
+	}
+	return ""
+}
+
+// quoteTruncated quotes a value and limits its length.
+func quoteTruncated(s string) string { return strconv.Quote(words.CutAfter(s, 60)) }

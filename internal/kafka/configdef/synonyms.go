@@ -5,10 +5,11 @@ import (
 	"strconv"
 )
 
-// Synonym is a broker config that provides the default of a topic config (ServerTopicConfigSynonyms in Kafka).
+// Synonym is a broker config that provides the default of a topic config, such as log.retention.hours for retention.ms
+// (ServerTopicConfigSynonyms in Kafka).
 type Synonym struct {
 	Name string `json:"name"`
-	// Factor converts a value to the unit of the topic config, such as hours to milliseconds.
+	// Factor converts a value to the unit of the topic config. For example, it is 3,600,000 from hours to milliseconds.
 	Factor int64 `json:"factor"`
 }
 
@@ -17,7 +18,7 @@ func (s Synonym) Convert(value string) string {
 	n, ok := parseInteger(Long, value)
 	switch {
 	case !ok || s.Factor == 1:
-		return trim(value)
+		return trimLikeJava(value)
 	case n < 0: // unlimited, in any unit
 		return "-1"
 	}
@@ -26,9 +27,10 @@ func (s Synonym) Convert(value string) string {
 
 // NewestTopic returns the definition of a topic config from the newest Kafka version that has the config.
 func NewestTopic(name string) (Option, bool) {
-	var newest variant
-	for _, v := range load().topic[name] {
-		if v.releases > newest.releases {
+	var newest versionedOption
+	for _, v := range loadTable().topic[name] {
+		// releaseMask has a bit for each Kafka release, with higher bits for newer releases, so the largest mask wins.
+		if v.releaseMask > newest.releaseMask {
 			newest = v
 		}
 	}
@@ -40,7 +42,7 @@ func NewestTopic(name string) (Option, bool) {
 
 // TopicOfSynonym returns the topic config whose default a broker config provides.
 func TopicOfSynonym(brokerConfig string) (Option, bool) {
-	for _, name := range load().topicNames {
+	for _, name := range loadTable().topicNames {
 		option, _ := NewestTopic(name)
 		for _, s := range option.Synonyms {
 			if s.Name == brokerConfig {

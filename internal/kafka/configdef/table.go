@@ -10,17 +10,20 @@ import (
 	"sync"
 )
 
+// This file loads options.json, the generated table of Kafka's broker and topic configs, and looks up definitions in it. The
+// table stores a definition (an Option) only once for all the Kafka releases in which it is identical.
+
 //go:embed options.json
-var data []byte
+var tableJSON []byte
 
 // Release is a version of Kafka whose configs are known.
 type Release struct {
 	// Kafka is its version, such as "4.3.2": the newest patch release when the table was generated.
 	Kafka string `json:"kafka"`
-	// OldestLevel is the feature level of the first of MetadataVersions. Each later entry is one level higher.
+	// OldestLevel is the numeric feature level of MetadataVersions[0]. Each later entry is one level higher.
 	OldestLevel int16 `json:"oldestLevel"`
-	// MetadataVersions are the metadata versions that the release supports, in ascending order, such as "4.3-IV0"
-	// (org.apache.kafka.server.common.MetadataVersion, up to the newest for production).
+	// MetadataVersions are the metadata versions that the release supports in production, in ascending order, such as "4.3-IV0"
+	// (org.apache.kafka.server.common.MetadataVersion).
 	MetadataVersions []string `json:"metadataVersions"`
 }
 
@@ -28,112 +31,114 @@ type Release struct {
 type Table struct {
 	// Releases in ascending order.
 	Releases []Release `json:"releases"`
-	// Topic and Broker hold the definitions of topic configs and broker configs. They are sorted by name, and definitions of
-	// the same name by their oldest release.
+	// Topic and Broker hold the definitions of topic configs and broker configs, sorted by name. Several definitions with the
+	// same name are sorted by the oldest release that they apply to.
 	Topic  []Definition `json:"topic"`
 	Broker []Definition `json:"broker"`
 }
 
 // Definition is a config definition together with the releases that share it.
 type Definition struct {
-	// In lists the Kafka versions of those releases.
+	// In lists the Kafka versions that have this definition.
 	In []string `json:"in"`
 	Option
 }
 
-// variant is a config definition with its releases as a bit mask. The lowest bit is the oldest release.
-type variant struct {
-	releases uint64
-	option   *Option
+// versionedOption is a config definition with the releases that have it. Bit i of releaseMask stands for Table.Releases[i].
+type versionedOption struct {
+	releaseMask uint64
+	option      *Option
 }
 
-type index map[string][]variant
+// optionIndex maps the name of a config to its definitions, which can differ between releases.
+type optionIndex map[string][]versionedOption
 
-type tables struct {
+// indexedTable is a Table that is prepared for lookups.
+type indexedTable struct {
 	releases      []Release
-	minors        []string // of the releases, such as 4.3
-	topic, broker index
+	minorVersions []string // the minor version of each release, such as "4.3"
+	topic, broker optionIndex
 	topicNames    []string
 	brokerNames   []string
 }
 
-// load parses the embedded table on first use, so that a process that never validates a config saves half a megabyte of
+// loadTable parses the embedded table on first use, so that a process that never validates a config saves half a megabyte of
 // memory.
-var load = sync.OnceValue(func() tables {
-	t, err := parseTable(data)
+var loadTable = sync.OnceValue(func() indexedTable {
+	t, err := parseTable(tableJSON)
 	if err != nil {
 		panic(err) // the tests load the same data
 	}
 	return t
 })
 
-func parseTable(data []byte) (tables, error) {
+func parseTable(data []byte) (indexedTable, error) {
 	var stored Table
 	if err := json.Unmarshal(data, &stored); err != nil {
-		return tables{}, fmt.Errorf("reading the table of kafka's options: %w", err)
+		return indexedTable{}, fmt.Errorf("reading the table of kafka's options: %w", err)
 	}
-	t := tables{releases: stored.Releases}
-	bits := make(map[string]uint64, len(stored.Releases))
+	t := indexedTable{releases: stored.Releases}
+	releaseBits := make(map[string]uint64, len(stored.Releases))
 	for i, r := range stored.Releases {
-		bits[r.Kafka] = 1 << i
+		releaseBits[r.Kafka] = 1 << i
 		minor, _, ok := splitVersion(r.Kafka)
 		if !ok || len(r.MetadataVersions) == 0 || r.OldestLevel < 1 {
-			return tables{}, fmt.Errorf("the table of kafka's options has an invalid release %q: it needs a version, its metadata versions, and the level of the oldest", r.Kafka)
+			return indexedTable{}, fmt.Errorf("the table of kafka's options has an invalid release %q: it needs a version, its metadata versions, and the level of the oldest", r.Kafka)
 		}
-		t.minors = append(t.minors, minor)
+		t.minorVersions = append(t.minorVersions, minor)
 	}
 	var err error
-	if t.topic, err = indexOf(stored.Topic, bits); err != nil {
-		return tables{}, err
+	if t.topic, err = buildIndex(stored.Topic, releaseBits); err != nil {
+		return indexedTable{}, err
 	}
-	if t.broker, err = indexOf(stored.Broker, bits); err != nil {
-		return tables{}, err
+	if t.broker, err = buildIndex(stored.Broker, releaseBits); err != nil {
+		return indexedTable{}, err
 	}
 	t.topicNames, t.brokerNames = slices.Sorted(maps.Keys(t.topic)), slices.Sorted(maps.Keys(t.broker))
 	return t, nil
 }
 
-func indexOf(definitions []Definition, bits map[string]uint64) (index, error) {
-	x := make(index, len(definitions))
+func buildIndex(definitions []Definition, releaseBits map[string]uint64) (optionIndex, error) {
+	byName := make(optionIndex, len(definitions))
 	for i := range definitions {
 		d := &definitions[i]
-		v := variant{option: &d.Option}
+		v := versionedOption{option: &d.Option}
 		for _, version := range d.In {
-			bit, ok := bits[version]
+			bit, ok := releaseBits[version]
 			if !ok {
 				return nil, fmt.Errorf("option %s is listed for kafka %s, which is not a release in the table", d.Name, version)
 			}
-			v.releases |= bit
+			v.releaseMask |= bit
 		}
-		x[d.Name] = append(x[d.Name], v)
+		byName[d.Name] = append(byName[d.Name], v)
 	}
-	return x, nil
+	return byName, nil
 }
 
 // Topic returns the definition of a topic config in a Kafka version, whose patch number is ignored. It returns false if the
 // version is unsupported or does not have the config.
 func Topic(version, name string) (Option, bool) {
-	return load().topic.find(version, name)
+	return loadTable().topic.find(version, name)
 }
 
 // Broker is like Topic, for a broker config. For a per-listener config, first remove the prefix with OfListener.
 func Broker(version, name string) (Option, bool) {
-	return load().broker.find(version, name)
+	return loadTable().broker.find(version, name)
 }
 
 // TopicNames are the names of all topic configs in any known version, sorted.
-func TopicNames() []string { return slices.Clone(load().topicNames) }
+func TopicNames() []string { return slices.Clone(loadTable().topicNames) }
 
 // BrokerNames are the names of all broker configs in any known version, sorted.
-func BrokerNames() []string { return slices.Clone(load().brokerNames) }
+func BrokerNames() []string { return slices.Clone(loadTable().brokerNames) }
 
-func (x index) find(version, name string) (Option, bool) {
-	release := position(version)
+func (x optionIndex) find(version, name string) (Option, bool) {
+	release := releaseIndex(version)
 	if release < 0 {
 		return Option{}, false
 	}
 	for _, v := range x[name] {
-		if v.releases&(1<<release) != 0 {
+		if v.releaseMask&(1<<release) != 0 {
 			return *v.option, true
 		}
 	}

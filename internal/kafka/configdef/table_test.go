@@ -52,7 +52,7 @@ func TestEachKafkaVersionHasTheExpectedNumberOfConfigs(t *testing.T) {
 	}
 }
 
-func TestConfigsDifferBetweenKafkaVersions(t *testing.T) {
+func TestConfigIsFoundOnlyInTheKafkaVersionsThatHaveIt(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		version, option string
@@ -91,9 +91,9 @@ func TestConfigsDifferBetweenKafkaVersions(t *testing.T) {
 	}
 }
 
-// TestDefaultsAreValid checks the table against itself: Kafka accepts its own
+// TestDefaultValueOfEveryConfigPassesValidation checks the table against itself: Kafka accepts its own
 // defaults.
-func TestDefaultsAreValid(t *testing.T) {
+func TestDefaultValueOfEveryConfigPassesValidation(t *testing.T) {
 	t.Parallel()
 	for _, version := range Versions() {
 		for _, name := range TopicNames() {
@@ -116,7 +116,7 @@ func checkDefault(t *testing.T, version, name string, find func(version, name st
 	}
 }
 
-func TestTableOfConfigDefinitionsWithUnknownOrIncompleteKafkaReleasesIsRefused(t *testing.T) {
+func TestParsingTheConfigTableFailsIfAKafkaReleaseIsInvalid(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"no JSON":            `{`,
@@ -135,7 +135,7 @@ func TestTableOfConfigDefinitionsWithUnknownOrIncompleteKafkaReleasesIsRefused(t
 	}
 }
 
-func TestConfigNamesAreSortedUniqueAndCopied(t *testing.T) {
+func TestBrokerConfigNamesAreReturnedAsASortedCopyWithoutDuplicates(t *testing.T) {
 	t.Parallel()
 	names := BrokerNames()
 	if !slices.IsSorted(names) || len(slices.Compact(slices.Clone(names))) != len(names) {
@@ -150,7 +150,7 @@ func TestConfigNamesAreSortedUniqueAndCopied(t *testing.T) {
 	}
 }
 
-func TestOfListenerSplitsPerListenerConfigNames(t *testing.T) {
+func TestPerListenerConfigNameIsSplitIntoListenerAndConfig(t *testing.T) {
 	t.Parallel()
 	listener, option, ok := OfListener("listener.name.plain-9092.max.connections")
 	if listener != "plain-9092" || option != "max.connections" || !ok {

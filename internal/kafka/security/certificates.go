@@ -13,6 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/tlskeys"
 )
 
+// This file parses certificates and keys, and reads the TLS settings from the data of a Kubernetes Secret. The secretReader
+// methods are steps of Parse (see parse_secret.go).
+
 // Keys of the TLS settings in a Secret: the brokers' CA, host name verification, and the client's certificate and key.
 const (
 	KeyBrokerCA        = "broker-ca.crt"
@@ -77,61 +80,63 @@ func (k ClientKey) KeyPair() (*tls.Certificate, error) {
 	return nil, errors.New("the key cannot be read, or it is not that of the certificate")
 }
 
-// tls reads the TLS settings. It returns nil if the data has none.
-func (r *reader) tls() *TLS {
-	t := TLS{CA: r.bundle(KeyBrokerCA)}
-	if check, given := r.data[KeyHostNameCheck]; given {
-		t.SkipHostName = r.skipsHostName(strings.TrimSpace(string(check)))
+// readTLS reads the TLS settings. It returns nil if the data has none.
+func (r *secretReader) readTLS() *TLS {
+	t := TLS{CA: r.readCABundle(KeyBrokerCA)}
+	if algorithm, isSet := r.data[KeyHostNameCheck]; isSet {
+		t.SkipHostName = r.shouldSkipHostName(strings.TrimSpace(string(algorithm)))
 	}
-	t.Certificate, t.Key = r.pair()
+	t.Certificate, t.Key = r.readClientCertificate()
 	if len(t.CA) == 0 && len(t.Certificate) == 0 && !t.SkipHostName {
 		return nil
 	}
 	return &t
 }
 
-// skipsHostName reports whether the value of KeyHostNameCheck disables host name verification, which an empty value does.
-func (r *reader) skipsHostName(check string) bool {
-	if check != "" && !strings.EqualFold(check, "https") {
-		r.fault(KeyHostNameCheck, "must be https or empty")
+// shouldSkipHostName reports whether a value of KeyHostNameCheck disables host name verification. As in Kafka, an empty value
+// disables it and "https" enables it. Any other value is recorded as an error.
+func (r *secretReader) shouldSkipHostName(algorithm string) bool {
+	if algorithm != "" && !strings.EqualFold(algorithm, "https") {
+		r.recordError(KeyHostNameCheck, "must be https or empty")
 	}
-	return check == ""
+	return algorithm == ""
 }
 
-// pair returns the client's certificate and key; both are empty if neither is given.
-func (r *reader) pair() (certificate []byte, key Secret) {
+// readClientCertificate returns the client's certificate and key, from either tls.crt and tls.key or user.crt and user.key.
+// Both results are empty if the Secret has none of these keys.
+func (r *secretReader) readClientCertificate() (certificate []byte, key Secret) {
 	certificateField, keyField := KeyTLSCertificate, KeyTLSKey
-	if r.has(KeyUserCertificate) || r.has(KeyUserKey) {
-		if r.has(KeyTLSCertificate) || r.has(KeyTLSKey) {
-			r.fault(KeyUserCertificate, "is a second client certificate besides %s; remove one", KeyTLSCertificate)
+	if r.hasValue(KeyUserCertificate) || r.hasValue(KeyUserKey) {
+		if r.hasValue(KeyTLSCertificate) || r.hasValue(KeyTLSKey) {
+			r.recordError(KeyUserCertificate, "is a second client certificate besides %s; remove one", KeyTLSCertificate)
 		}
 		certificateField, keyField = KeyUserCertificate, KeyUserKey
 	}
 	switch {
-	case !r.has(certificateField) && !r.has(keyField):
+	case !r.hasValue(certificateField) && !r.hasValue(keyField):
 		return nil, ""
-	case !r.has(keyField):
-		r.fault(keyField, "is missing: %s needs it", certificateField)
+	case !r.hasValue(keyField):
+		r.recordError(keyField, "is missing: %s needs it", certificateField)
 		return nil, ""
-	case !r.has(certificateField):
-		r.fault(certificateField, "is missing: %s needs it", keyField)
+	case !r.hasValue(certificateField):
+		r.recordError(certificateField, "is missing: %s needs it", keyField)
 		return nil, ""
 	}
 	t := TLS{Certificate: slices.Clone(r.data[certificateField]), Key: Secret(r.data[keyField])}
 	if _, err := t.KeyPair(); err != nil {
-		r.fault(keyField, "and %s: %s", certificateField, err)
+		r.recordError(keyField, "and %s: %s", certificateField, err)
 	}
 	return t.Certificate, t.Key
 }
 
-// bundle returns the PEM certificates under a key, or nil if the key is absent. An empty value is an error, because it may be
-// a placeholder that is filled in later, and must not be taken to mean that no CA is configured.
-func (r *reader) bundle(key string) []byte {
-	if _, given := r.data[key]; !given {
+// readCABundle returns the PEM certificates under a key of the Secret, or nil if the key is absent. An empty value is an error
+// rather than "no CA", because it may be a placeholder that is filled in later.
+func (r *secretReader) readCABundle(key string) []byte {
+	if _, isSet := r.data[key]; !isSet {
 		return nil
 	}
 	if _, err := Certificates(r.data[key]); err != nil {
-		r.fault(key, "%s", err)
+		r.recordError(key, "%s", err)
 	}
 	return slices.Clone(r.data[key])
 }

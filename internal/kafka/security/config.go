@@ -12,7 +12,7 @@ import (
 type Config struct {
 	// TLS, if set, encrypts all connections.
 	TLS *TLS
-	// SASL, if set, authenticates them.
+	// SASL, if set, authenticates all connections.
 	SASL *SASL
 }
 
@@ -20,8 +20,7 @@ type Config struct {
 type TLS struct {
 	// CA has certificates in PEM form; if it is empty, the system's CAs are trusted.
 	CA []byte
-	// Certificate and Key, in PEM form, prove who the client is (mTLS); both or
-	// none.
+	// Certificate and Key are the client certificate and its private key for mTLS, in PEM form. Set both or neither.
 	Certificate []byte
 	Key         Secret
 	// SkipHostName disables the host name verification. The chain up to a CA is still
@@ -29,11 +28,12 @@ type TLS struct {
 	SkipHostName bool
 	// MatchCommonName compares the host name with the common name of a certificate that has no DNS names, as Java does.
 	MatchCommonName bool
-	// OtherKeys are alternatives to Certificate, for brokers that accept their CA but not the CA of Certificate.
+	// OtherKeys are further client certificates, each with its key. The client sends one of them to a broker that trusts that
+	// certificate's CA, but not the CA of Certificate.
 	OtherKeys []ClientKey
 	// OnlyTLS13 refuses TLS 1.2.
 	OnlyTLS13 bool
-	// CipherSuites, if not empty, are the only ones for TLS 1.2.
+	// CipherSuites, if not empty, restricts the cipher suites of TLS 1.2.
 	CipherSuites []uint16
 }
 
@@ -53,9 +53,9 @@ type SASL struct {
 	Password Secret
 	// DelegationToken says that the Username and Password of SCRAM are the ID and the HMAC of a token (KIP-48).
 	DelegationToken bool
-	// OAuth of OAUTHBEARER.
+	// OAuth has the settings for the mechanism OAUTHBEARER.
 	OAuth *OAuth
-	// AWS, if set, chooses the identity of AWS_MSK_IAM.
+	// AWS, if set, selects the AWS profile or role for the mechanism AWS_MSK_IAM.
 	AWS *AWS
 }
 
@@ -63,27 +63,28 @@ type SASL struct {
 // which reads untrusted Secrets, never sets it.
 type AWS struct {
 	Profile string
-	// RoleARN is the role to assume, using the SASL access key, secret key and SessionToken if given, or else the identity of
-	// this process.
+	// RoleARN is the role to assume. The request to assume it is signed with the access key and secret key in SASL.Username and
+	// SASL.Password, and with SessionToken. Without these keys, the AWS identity of this process is used.
 	RoleARN      string
 	SessionName  string
 	ExternalID   Secret
 	SessionToken Secret
-	// STSRegion is where roles are assumed; if it is empty, in the region of the AWS configuration.
+	// STSRegion is the region in which the role is assumed. If it is empty, the region of the AWS configuration is used.
 	STSRegion string
 }
 
-// UsesProcessIdentity reports whether authentication uses the identity of this process: its IAM role, variables or files. Only
-// an administrator's settings may do that, never a tenant's.
+// UsesProcessIdentity reports whether authentication uses the AWS identity of this process: its IAM role, environment variables
+// or AWS config files. Only an administrator's settings may do that, never the settings of a tenant (a user who can only create
+// resources in a namespace).
 func (s SASL) UsesProcessIdentity() bool {
 	return s.Mechanism == MechanismAWSMSKIAM && (s.Username == "" || s.AWS != nil)
 }
 
-// OAuth are client credentials (RFC 6749, section 4.4) for requesting tokens.
+// OAuth has the settings for requesting tokens with the client credentials grant (RFC 6749, section 4.4).
 type OAuth struct {
 	// TokenURL is the endpoint that issues tokens.
 	TokenURL string
-	// ClientID and ClientSecret.
+	// ClientID and ClientSecret authenticate the client to the token endpoint.
 	ClientID     string
 	ClientSecret Secret
 	// Scopes to request.
@@ -155,7 +156,7 @@ func (o OAuth) String() string {
 	return fmt.Sprintf("tokens of %s for %q", o.Endpoint(), o.ClientID)
 }
 
-// Endpoint is the URL of the endpoint without its query, which may have a secret in it.
+// Endpoint returns TokenURL without its query, which may contain a secret.
 func (o OAuth) Endpoint() string {
 	url, _, _ := strings.Cut(o.TokenURL, "?")
 	return url
@@ -182,19 +183,19 @@ func (c Config) WithoutSecrets() Config {
 	if c.SASL == nil {
 		return c
 	}
-	known := SASL{Mechanism: c.SASL.Mechanism, Username: c.SASL.Username}
+	redacted := SASL{Mechanism: c.SASL.Mechanism, Username: c.SASL.Username}
 	if c.SASL.OAuth != nil {
-		known.OAuth = &OAuth{TokenURL: c.SASL.OAuth.TokenURL, ClientID: c.SASL.OAuth.ClientID}
+		redacted.OAuth = &OAuth{TokenURL: c.SASL.OAuth.TokenURL, ClientID: c.SASL.OAuth.ClientID}
 	}
 	if c.SASL.AWS != nil {
-		known.AWS = &AWS{Profile: c.SASL.AWS.Profile, RoleARN: c.SASL.AWS.RoleARN}
+		redacted.AWS = &AWS{Profile: c.SASL.AWS.Profile, RoleARN: c.SASL.AWS.RoleARN}
 	}
-	c.SASL = &known
+	c.SASL = &redacted
 	return c
 }
 
-// WithTLS returns a copy of c with TLS enabled. If c has no CA or no client certificate, it gets them from the cluster's
-// settings.
+// WithTLS returns a copy of c with TLS enabled. cluster has the TLS settings of the Kafka cluster's listener, which provide the
+// CA and the client certificate if c lacks them. Host name verification is skipped if either c or cluster skips it.
 func (c Config) WithTLS(cluster TLS) Config {
 	out := TLS{SkipHostName: cluster.SkipHostName}
 	if c.TLS != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// TestNothingPrintsASecret passes credentials to whatever may print them.
-func TestNothingPrintsASecret(t *testing.T) {
+// TestPasswordsAndKeysAreHiddenWhenSettingsArePrintedOrLogged passes credentials to whatever may print them.
+func TestPasswordsAndKeysAreHiddenWhenSettingsArePrintedOrLogged(t *testing.T) {
 	const mark = "tell-nobody"
 	credentials := security.Config{
 		TLS: &security.TLS{Certificate: []byte("certificate"), Key: mark + "-key", OtherKeys: []security.ClientKey{{Key: mark + "-other"}}},

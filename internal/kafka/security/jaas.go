@@ -9,15 +9,15 @@ import (
 	"strings"
 )
 
-// jaas is one entry of Kafka's sasl.jaas.config: a login module and its options.
-type jaas struct {
-	// module is the name of its class, without the package.
+// jaasEntry is one entry of Kafka's sasl.jaas.config: a login module and its options.
+type jaasEntry struct {
+	// module is the class name of the login module, without the package.
 	module  string
 	options map[string]string
 }
 
-// moduleMechanisms are the mechanisms of each login module; the first is the default. For ScramLoginModule
-// that is SCRAM-SHA-512, the only SCRAM mechanism of Strimzi's user operator.
+// moduleMechanisms lists the SASL mechanisms of each login module, with the default first. The default for ScramLoginModule is
+// SCRAM-SHA-512, because Strimzi's user operator supports no other SCRAM mechanism.
 var moduleMechanisms = map[string][]string{
 	"PlainLoginModule":       {MechanismPlain},
 	"ScramLoginModule":       {MechanismScramSHA512, MechanismScramSHA256},
@@ -25,20 +25,20 @@ var moduleMechanisms = map[string][]string{
 	"IAMLoginModule":         {MechanismAWSMSKIAM},
 }
 
-// moduleOptions are the options of a login module that a Secret may have. All other options are refused, because they could
-// change how the client authenticates, for example by assuming a role, or could name a file in the operator's pod. A * stands
-// for any name.
+// moduleOptions lists, for each login module, the options that are allowed in the sasl.jaas.config of a Kubernetes Secret. All
+// other options are refused, because they could change how the client authenticates, for example by assuming a role, or could
+// name a file in the operator's pod. A trailing * matches any suffix.
 var moduleOptions = map[string][]string{
 	"PlainLoginModule": {"username", "password"},
 	"ScramLoginModule": {"username", "password"},
 	"OAuthBearerLoginModule": {
 		KeyOAuthTokenURL, KeyOAuthClientID, KeyOAuthSecret, KeyOAuthScope, KeyOAuthAudience, KeyOAuthExtension + "*",
-		"clientId", "clientSecret", "scope", kafkaExtension + "*",
+		"clientId", "clientSecret", "scope", kafkaExtensionPrefix + "*",
 	},
 	"IAMLoginModule": {"username", "password", "awsDebugCreds"},
 }
 
-var errJAAS = errors.New(`must have the form: class required name="value" ... ;`)
+var errJAASSyntax = errors.New(`must have the form: class required name="value" ... ;`)
 
 // parseJAAS reads a configuration of one entry (JaasConfig in Kafka's clients):
 //
@@ -46,64 +46,64 @@ var errJAAS = errors.New(`must have the form: class required name="value" ... ;`
 //
 // Values may be in single or double quotes, with the escapes of Java's StreamTokenizer. There may be comments
 // between words. Errors do not quote the text.
-func parseJAAS(text string) (jaas, error) {
-	tokens, err := jaasTokens(text)
+func parseJAAS(text string) (jaasEntry, error) {
+	tokens, err := tokenizeJAAS(text)
 	if err != nil {
-		return jaas{}, err
+		return jaasEntry{}, err
 	}
-	if len(tokens) < 3 || tokens[0].special || tokens[1].special || tokens[len(tokens)-1] != (jaasToken{";", true}) {
-		return jaas{}, errJAAS
+	if len(tokens) < 3 || tokens[0].isPunctuation || tokens[1].isPunctuation || tokens[len(tokens)-1] != (jaasToken{";", true}) {
+		return jaasEntry{}, errJAASSyntax
 	}
 	class := tokens[0].text
-	out := jaas{module: class[strings.LastIndexByte(class, '.')+1:], options: make(map[string]string)}
+	out := jaasEntry{module: class[strings.LastIndexByte(class, '.')+1:], options: make(map[string]string)}
 	if _, known := moduleMechanisms[out.module]; !known {
-		return jaas{}, errors.New("has an unsupported login module; use PlainLoginModule, ScramLoginModule, OAuthBearerLoginModule or IAMLoginModule")
+		return jaasEntry{}, errors.New("has an unsupported login module; use PlainLoginModule, ScramLoginModule, OAuthBearerLoginModule or IAMLoginModule")
 	}
-	if err := out.read(tokens[2 : len(tokens)-1]); err != nil {
-		return jaas{}, err
+	if err := out.parseOptions(tokens[2 : len(tokens)-1]); err != nil {
+		return jaasEntry{}, err
 	}
 	return out, nil
 }
 
-// read parses name=value tokens into j.options.
-func (j jaas) read(options []jaasToken) error {
+// parseOptions parses name=value tokens into j.options.
+func (j jaasEntry) parseOptions(options []jaasToken) error {
 	for ; len(options) >= 3; options = options[3:] {
 		name, equals, value := options[0], options[1], options[2]
-		if name.special || equals != (jaasToken{"=", true}) || value.special {
-			return errJAAS
+		if name.isPunctuation || equals != (jaasToken{"=", true}) || value.isPunctuation {
+			return errJAASSyntax
 		}
 		j.options[name.text] = value.text
 	}
 	if len(options) > 0 {
-		return errJAAS
+		return errJAASSyntax
 	}
 	return nil
 }
 
-// checkOptions refuses the options that a Secret must not have.
-func (j jaas) checkOptions() error {
+// checkOptions returns an error if the entry has an option that moduleOptions does not allow.
+func (j jaasEntry) checkOptions() error {
 	for name := range j.options {
-		if !j.supports(name) {
+		if !j.allowsOption(name) {
 			return fmt.Errorf("has an option that is not supported for %s; use %s", j.module, strings.Join(moduleOptions[j.module], ", "))
 		}
 	}
 	return nil
 }
 
-func (j jaas) supports(option string) bool {
+func (j jaasEntry) allowsOption(option string) bool {
 	return slices.ContainsFunc(moduleOptions[j.module], func(supported string) bool {
-		prefix, family := strings.CutSuffix(supported, "*")
-		return option == supported || family && strings.HasPrefix(option, prefix)
+		prefix, isWildcard := strings.CutSuffix(supported, "*")
+		return option == supported || isWildcard && strings.HasPrefix(option, prefix)
 	})
 }
 
 // jaasToken is a word, or one of the special characters = and ; outside of quotes.
 type jaasToken struct {
-	text    string
-	special bool
+	text          string
+	isPunctuation bool
 }
 
-func jaasTokens(text string) ([]jaasToken, error) {
+func tokenizeJAAS(text string) ([]jaasToken, error) {
 	var tokens []jaasToken
 	for {
 		text = skipJAASComments(text, len(tokens) > 0 && tokens[len(tokens)-1] == jaasToken{"=", true})
@@ -133,8 +133,8 @@ func jaasTokens(text string) ([]jaasToken, error) {
 }
 
 // skipJAASComments skips white space and comments at the start of the text. For Kafka, every slash outside of quotes begins a
-// comment. This parser is more lenient: an unquoted value may contain slashes, and may begin with one (beforeValue is true
-// after "=").
+// comment. This parser is more lenient, and allows slashes in an unquoted value. beforeValue is true right after "=", where a
+// slash therefore begins a value, unless it is part of "/*".
 func skipJAASComments(text string, beforeValue bool) string {
 	for {
 		text = strings.TrimLeftFunc(text, func(r rune) bool { return r <= ' ' })
@@ -153,7 +153,7 @@ func skipJAASComments(text string, beforeValue bool) string {
 var octalEscape = regexp.MustCompile(`^([0-3][0-7]{2}|[0-7]{1,2})`)
 
 // unescapeJAAS decodes the escape sequence that follows a backslash, and returns the character and the length of the sequence.
-func unescapeJAAS(text string) (meant string, length int) {
+func unescapeJAAS(text string) (character string, length int) {
 	if digits := octalEscape.FindString(text[:min(3, len(text))]); digits != "" {
 		code, _ := strconv.ParseUint(digits, 8, 8) // cannot fail: the pattern matches only values up to 255
 		return string(rune(code)), len(digits)
@@ -164,7 +164,8 @@ func unescapeJAAS(text string) (meant string, length int) {
 	return text[:1], 1
 }
 
-// unquoteJAAS reads up to the closing quote.
+// unquoteJAAS reads a quoted string from text, which begins after the opening quote. It returns the unescaped string and the
+// text after the closing quote. ok is false if the closing quote is missing.
 func unquoteJAAS(text string, quote byte) (word, rest string, ok bool) {
 	var out strings.Builder
 	for i := 0; i < len(text); i++ {
@@ -172,8 +173,8 @@ func unquoteJAAS(text string, quote byte) (word, rest string, ok bool) {
 		case text[i] == quote:
 			return out.String(), text[i+1:], true
 		case text[i] == '\\' && i+1 < len(text):
-			meant, length := unescapeJAAS(text[i+1:])
-			out.WriteString(meant)
+			character, length := unescapeJAAS(text[i+1:])
+			out.WriteString(character)
 			i += length
 		default:
 			out.WriteByte(text[i])

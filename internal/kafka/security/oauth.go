@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Keys of OAUTHBEARER.
+// These keys of a credentials Secret configure the SASL mechanism OAUTHBEARER.
 const (
 	KeyOAuthTokenURL = "oauth.token.endpoint.uri"
 	KeyOAuthClientID = "oauth.client.id"
@@ -15,7 +15,7 @@ const (
 	KeyOAuthCA       = "oauth.ca.crt"
 )
 
-// Kafka's own keys for OAUTHBEARER (KIP-768, KIP-1139).
+// These are the names of the same settings in Kafka's Java clients (KIP-768, KIP-1139). They are accepted too.
 const (
 	kafkaTokenURL     = "sasl.oauthbearer.token.endpoint.url"
 	kafkaClientID     = "sasl.oauthbearer.client.credentials.client.id"
@@ -29,25 +29,29 @@ var oauthKeys = []string{
 	kafkaTokenURL, kafkaClientID, kafkaClientSecret, kafkaScope,
 }
 
-// oauth reads the OAuth settings. It returns nil if the data has none.
-func (r *reader) oauth() *OAuth {
+// readOAuth reads the OAuth settings from the Secret's keys and from the options in sasl.jaas.config. It returns nil if there
+// are none.
+func (r *secretReader) readOAuth() *OAuth {
 	var o OAuth
 	var secret, scope string
-	o.TokenURL, _ = r.setting(KeyOAuthTokenURL, kafkaTokenURL, KeyOAuthTokenURL)
-	o.ClientID, _ = r.setting(KeyOAuthClientID, kafkaClientID, KeyOAuthClientID, "clientId")
-	secret, _ = r.setting(KeyOAuthSecret, kafkaClientSecret, KeyOAuthSecret, "clientSecret")
-	scope, _ = r.setting(KeyOAuthScope, kafkaScope, KeyOAuthScope, "scope")
-	o.Audience, _ = r.setting(KeyOAuthAudience, "", KeyOAuthAudience)
-	o.ClientSecret, o.Scopes, o.CA = Secret(secret), strings.Fields(scope), r.bundle(KeyOAuthCA)
-	// If no other OAuth key is set, a key that begins with extension_ is ignored like any unknown key.
-	if o.TokenURL+o.ClientID+secret+o.Audience == "" && len(o.Scopes) == 0 && len(o.CA) == 0 && !r.hasFamily(KeyOAuthExtension) {
+	o.TokenURL, _ = r.readSetting(KeyOAuthTokenURL, kafkaTokenURL, KeyOAuthTokenURL)
+	o.ClientID, _ = r.readSetting(KeyOAuthClientID, kafkaClientID, KeyOAuthClientID, "clientId")
+	secret, _ = r.readSetting(KeyOAuthSecret, kafkaClientSecret, KeyOAuthSecret, "clientSecret")
+	scope, _ = r.readSetting(KeyOAuthScope, kafkaScope, KeyOAuthScope, "scope")
+	o.Audience, _ = r.readSetting(KeyOAuthAudience, "", KeyOAuthAudience)
+	o.ClientSecret, o.Scopes, o.CA = Secret(secret), strings.Fields(scope), r.readCABundle(KeyOAuthCA)
+	// A key that begins with "oauth.sasl.extension." counts as an OAuth setting. A key that begins with Kafka's "extension_"
+	// does not: without other OAuth settings, it is ignored like any unknown key.
+	if o.TokenURL+o.ClientID+secret+o.Audience == "" && len(o.Scopes) == 0 && len(o.CA) == 0 &&
+		!r.hasKeyWithPrefix(KeyOAuthExtension) {
 		return nil
 	}
-	o.Extensions = r.extensions()
+	o.Extensions = r.readExtensions()
 	return &o
 }
 
-func (r *reader) checkOAuth(o *OAuth) {
+// checkOAuth records an error for each required OAuth setting that is missing or invalid.
+func (r *secretReader) checkOAuth(o *OAuth) {
 	if o == nil {
 		o = &OAuth{}
 	}
@@ -55,11 +59,11 @@ func (r *reader) checkOAuth(o *OAuth) {
 		KeyOAuthTokenURL: o.TokenURL, KeyOAuthClientID: o.ClientID, KeyOAuthSecret: string(o.ClientSecret),
 	} {
 		if value == "" {
-			r.fault(key, "is missing: %s needs it", MechanismOAuthBearer)
+			r.recordError(key, "is missing: %s needs it", MechanismOAuthBearer)
 		}
 	}
 	if o.TokenURL != "" && !IsTokenURL(o.TokenURL) {
-		r.fault(KeyOAuthTokenURL, "must have the form https://host[:port]/path")
+		r.recordError(KeyOAuthTokenURL, "must have the form https://host[:port]/path")
 	}
 }
 

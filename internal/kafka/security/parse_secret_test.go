@@ -160,7 +160,7 @@ func TestParseReadsTLSAndSASLSettingsFromASecret(t *testing.T) {
 	}
 }
 
-func TestErrorsAboutInvalidCredentialsNameTheKey(t *testing.T) {
+func TestErrorForAnInvalidSecretSaysWhichKeyIsWrong(t *testing.T) {
 	ca, certificate, key := identity(t)
 	_, _, other := identity(t)
 	tests := map[string]struct {
@@ -260,7 +260,7 @@ func TestErrorsAboutInvalidCredentialsNameTheKey(t *testing.T) {
 }
 
 // A properties file can do all of this, but tenants write Secrets.
-func TestCredentialsSecretCannotReferToTheOperatorsAWSIdentityFilesOrEnvironment(t *testing.T) {
+func TestSecretCannotReferToFilesVariablesOrAWSRolesOfTheOperator(t *testing.T) {
 	const iam, oauth = "x.IAMLoginModule required username='a' password='b' ", "x.OAuthBearerLoginModule required clientId='a' clientSecret='b' oauth.token.endpoint.uri='https://tokens/' "
 	for _, data := range []map[string]string{
 		{"sasl.jaas.config": iam + "awsProfileName='admin';"},

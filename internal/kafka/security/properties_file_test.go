@@ -55,7 +55,7 @@ func continued(text string) string {
 }
 
 // TestClientConnectsWithEachSecuritySettingAndReportsWrongOnes in test/integration authenticates to a broker with such files, using both Sluice and Kafka's own client.
-func TestPropertiesFilesThatKafkasToolsAcceptAreParsed(t *testing.T) {
+func TestValidKafkaClientPropertiesFilesAreParsed(t *testing.T) {
 	t.Setenv("SLUICE_TEST_USER", "me")
 	ca, certificate, key := stored(t, "ca.pem"), stored(t, "client.pem"), stored(t, "client.key")
 	secrets, password := fileWith(t, "password=tell-\n"), fileWith(t, "nobody")
@@ -196,7 +196,7 @@ func TestPropertiesFilesThatKafkasToolsAcceptAreParsed(t *testing.T) {
 	}
 }
 
-func TestPropertiesFilesAreParsedHoweverAnEditorSavesThem(t *testing.T) {
+func TestEncodingAndLineEndingsDoNotChangeHowAPropertiesFileIsParsed(t *testing.T) {
 	for _, clean := range []string{
 		"security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-256\n" + scramJAAS + store("key", "both.p12", "letmein"),
 		overTLS + "ssl.truststore.certificates=\\\n" + continued(stored(t, "ca.pem")),

@@ -9,85 +9,89 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file reads the SASL settings from a Kafka client properties file: the mechanism, and the credentials in
+// sasl.jaas.config. Every key and JAAS option that is read is marked as used, and the unused ones cause a warning.
+
 // awsTokenHandler is the class of AWS's library that authenticates to MSK with IAM and OAUTHBEARER.
 const awsTokenHandler = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler"
 
-// clientLogin returns the SASL settings of a file whose security.protocol uses SASL.
-func (f *clientFile) clientLogin() *SASL {
-	const kerberos = "is for Kerberos, which Sluice does not support: use a listener with another mechanism, or with client certificates"
+// readClientSASL returns the SASL settings of a file whose security.protocol uses SASL.
+func (f *propertiesReader) readClientSASL() *SASL {
+	const kerberosMessage = "is for Kerberos, which Sluice does not support: use a listener with another mechanism, or with client certificates"
 	text := f.value(KeyJAAS)
 	if strings.Contains(text, "Krb5LoginModule") {
-		f.fault(KeyJAAS, kerberos)
+		f.recordError(KeyJAAS, kerberosMessage)
 		return nil
 	}
 	if strings.EqualFold(f.value(KeySASLMechanism), "GSSAPI") {
-		f.fault(KeySASLMechanism, kerberos)
+		f.recordError(KeySASLMechanism, kerberosMessage)
 		return nil
 	}
 	if text != "" {
 		var err error
 		if f.jaas, err = parseJAAS(text); err != nil {
-			f.fault(KeyJAAS, "%s", err)
+			f.recordError(KeyJAAS, "%s", err)
 			return nil
 		}
 	}
-	s := &SASL{Mechanism: f.clientMechanism()}
+	s := &SASL{Mechanism: f.readClientMechanism()}
 	switch s.Mechanism {
 	case "":
 		return nil
 	case MechanismOAuthBearer:
-		s.OAuth = f.clientOAuth()
+		s.OAuth = f.readClientOAuth()
 	case MechanismAWSMSKIAM:
-		f.awsIdentity(s)
+		f.readAWSIdentity(s)
 	default:
-		f.userAndPassword(s)
+		f.readUserAndPassword(s)
 	}
-	f.ignoreOptions()
+	f.warnAboutUnusedOptions()
 	return s
 }
 
-// clientMechanism returns the configured mechanism, else the one that follows from the other keys. The login module in
-// sasl.jaas.config may belong to a different mechanism, because Kafka takes only the credentials from it. (Parse refuses such
-// a mismatch in a Secret.)
-func (f *clientFile) clientMechanism() string {
+// readClientMechanism returns the mechanism in sasl.mechanism, or else the mechanism that the other keys imply. The login
+// module in sasl.jaas.config may belong to a different mechanism, because Kafka takes only the credentials from the module.
+// (Parse refuses such a mismatch in a Secret.)
+func (f *propertiesReader) readClientMechanism() string {
 	usesAWS := f.readHandlers()
-	given := strings.ToUpper(f.value(KeySASLMechanism))
+	configuredName := strings.ToUpper(f.value(KeySASLMechanism))
 	switch {
-	case given == MechanismOAuthBearer && usesAWS:
-		f.warn("Sluice logs in with the mechanism %s in place of %s, with the same AWS identity", MechanismAWSMSKIAM, given)
+	case configuredName == MechanismOAuthBearer && usesAWS:
+		f.warn("Sluice logs in with the mechanism %s in place of %s, with the same AWS identity", MechanismAWSMSKIAM, configuredName)
 		return MechanismAWSMSKIAM
-	case slices.Contains(Mechanisms, given):
-		return given
-	case given != "":
-		f.fault(KeySASLMechanism, "must be one of %s", strings.Join(Mechanisms, ", "))
+	case slices.Contains(Mechanisms, configuredName):
+		return configuredName
+	case configuredName != "":
+		f.recordError(KeySASLMechanism, "must be one of %s", strings.Join(Mechanisms, ", "))
 	case f.jaas.module != "":
 		return moduleMechanisms[f.jaas.module][0]
-	case f.given(kafkaTokenURL) || f.given(KeyOAuthTokenURL):
+	case f.hasKey(kafkaTokenURL) || f.hasKey(KeyOAuthTokenURL):
 		return MechanismOAuthBearer
 	default:
-		f.fault(KeySASLMechanism, "is missing: Kafka's tools would log in with Kerberos, which Sluice does not support")
+		f.recordError(KeySASLMechanism, "is missing: Kafka's tools would log in with Kerberos, which Sluice does not support")
 	}
 	return ""
 }
 
-// readHandlers reads the keys that name Java callback handlers, and reports whether one of them names awsTokenHandler. A key
-// counts as used only if Sluice does the work of its handler itself, so that any other handler causes a warning.
-func (f *clientFile) readHandlers() (usesAWS bool) {
-	for key, replaced := range HandlerClasses {
+// readHandlers reads the keys that name Java callback handlers, and reports whether one of them names awsTokenHandler. Sluice
+// cannot run Java classes, but implements the behavior of some handlers itself. A key that names any other handler is marked as
+// unused, which causes a warning.
+func (f *propertiesReader) readHandlers() (usesAWS bool) {
+	for key, implementedClasses := range HandlerClasses {
 		class := f.value(key)
 		usesAWS = usesAWS || class == awsTokenHandler
-		f.used[key] = class == "" || class == awsTokenHandler || slices.Contains(replaced, class)
+		f.usedKeys[key] = class == "" || class == awsTokenHandler || slices.Contains(implementedClasses, class)
 	}
 	return usesAWS
 }
 
-// option returns an option of sasl.jaas.config.
-func (f *clientFile) option(name string) string {
+// jaasOption returns an option of sasl.jaas.config, and marks it as used.
+func (f *propertiesReader) jaasOption(name string) string {
 	f.usedOptions[name] = true
 	return f.jaas.options[name]
 }
 
-func (f *clientFile) ignoreOptions() {
+func (f *propertiesReader) warnAboutUnusedOptions() {
 	var ignored []string
 	for _, name := range slices.Sorted(maps.Keys(f.jaas.options)) {
 		if !f.usedOptions[name] {
@@ -99,72 +103,75 @@ func (f *clientFile) ignoreOptions() {
 	}
 }
 
-func (f *clientFile) userAndPassword(s *SASL) {
-	s.Username, s.Password = f.option("username"), Secret(f.option("password"))
+func (f *propertiesReader) readUserAndPassword(s *SASL) {
+	s.Username, s.Password = f.jaasOption("username"), Secret(f.jaasOption("password"))
 	if s.Mechanism != MechanismPlain {
-		s.DelegationToken = strings.EqualFold(f.option("tokenauth"), "true")
+		s.DelegationToken = strings.EqualFold(f.jaasOption("tokenauth"), "true")
 	}
 	switch {
 	case f.jaas.module == "":
-		f.fault(KeyJAAS, "is missing: %s needs it. If the login is in a JAAS file of Java (java.security.auth.login.config), copy its entry KafkaClient to this key", s.Mechanism)
+		f.recordError(KeyJAAS, "is missing: %s needs it. If the login is in a JAAS file of Java (java.security.auth.login.config), copy its entry KafkaClient to this key", s.Mechanism)
 	case s.Username == "" || s.Password == "":
-		f.fault(KeyJAAS, "needs the options username and password for %s", s.Mechanism)
+		f.recordError(KeyJAAS, "needs the options username and password for %s", s.Mechanism)
 	}
 }
 
-// awsIdentity reads the options of AWS's library for MSK (MSKCredentialProvider). As in that library, a profile takes
-// precedence over a role. The default session name is also the library's, because IAM policies can refer to it.
-func (f *clientFile) awsIdentity(s *SASL) {
-	if profile := f.option("awsProfileName"); profile != "" {
-		s.AWS = &AWS{Profile: profile, STSRegion: f.option("awsStsRegion")}
+// readAWSIdentity fills in s from the JAAS options of AWS's library for MSK (MSKCredentialProvider). As in that library, a
+// profile takes precedence over a role. The default role session name is also the same as in that library, because IAM policies
+// can refer to the name.
+func (f *propertiesReader) readAWSIdentity(s *SASL) {
+	if profile := f.jaasOption("awsProfileName"); profile != "" {
+		s.AWS = &AWS{Profile: profile, STSRegion: f.jaasOption("awsStsRegion")}
 		return
 	}
-	s.Username, s.Password = f.option("username"), Secret(f.option("password"))
-	if role := f.option("awsRoleArn"); role != "" {
-		s.Username, s.Password = cmp.Or(f.option("awsRoleAccessKeyId"), s.Username), cmp.Or(Secret(f.option("awsRoleSecretAccessKey")), s.Password)
+	s.Username, s.Password = f.jaasOption("username"), Secret(f.jaasOption("password"))
+	if role := f.jaasOption("awsRoleArn"); role != "" {
+		s.Username, s.Password = cmp.Or(f.jaasOption("awsRoleAccessKeyId"), s.Username),
+			cmp.Or(Secret(f.jaasOption("awsRoleSecretAccessKey")), s.Password)
 		s.AWS = &AWS{
-			RoleARN: role, STSRegion: f.option("awsStsRegion"), SessionName: cmp.Or(f.option("awsRoleSessionName"), "aws-msk-iam-auth"),
-			ExternalID: Secret(f.option("awsRoleExternalId")), SessionToken: Secret(f.option("awsRoleSessionToken")),
+			RoleARN: role, STSRegion: f.jaasOption("awsStsRegion"),
+			SessionName: cmp.Or(f.jaasOption("awsRoleSessionName"), "aws-msk-iam-auth"),
+			ExternalID:  Secret(f.jaasOption("awsRoleExternalId")), SessionToken: Secret(f.jaasOption("awsRoleSessionToken")),
 		}
 	}
 	if (s.Username == "") != (s.Password == "") {
-		f.fault(KeyJAAS, "needs both an access key and a secret key, or neither")
+		f.recordError(KeyJAAS, "needs both an access key and a secret key, or neither")
 	}
 }
 
-// overridden maps each option of sasl.jaas.config to the key that takes precedence over it in Kafka (KIP-1139).
-var overridden = map[string]string{"clientId": kafkaClientID, "clientSecret": kafkaClientSecret, "scope": kafkaScope}
+// overridingKeyByOption maps each option of sasl.jaas.config to the key that takes precedence over it in Kafka (KIP-1139).
+var overridingKeyByOption = map[string]string{"clientId": kafkaClientID, "clientSecret": kafkaClientSecret, "scope": kafkaScope}
 
-// clientOAuth reads the client credentials, and the trust store for the token endpoint.
-func (f *clientFile) clientOAuth() *OAuth {
-	o := f.oauthAsInSecret()
+// readClientOAuth reads the client credentials, and the trust store for the token endpoint.
+func (f *propertiesReader) readClientOAuth() *OAuth {
+	o := f.readSharedOAuthSettings()
 	if o == nil || o.ClientID == "" || o.ClientSecret == "" || !IsTokenURL(o.TokenURL) {
-		f.fault(KeySASLMechanism, "is %s, which Sluice supports only with client credentials: set %s to a URL of the form https://host[:port]/path, "+
+		f.recordError(KeySASLMechanism, "is %s, which Sluice supports only with client credentials: set %s to a URL of the form https://host[:port]/path, "+
 			"and the options clientId and clientSecret in %s", MechanismOAuthBearer, kafkaTokenURL, KeyJAAS)
 		return nil
 	}
 	// Strimzi's OAuth library uses Kafka's option names with the prefix "oauth.".
-	option := func(name string) string { return trimLikeJava(cmp.Or(f.option(name), f.option("oauth."+name))) }
-	if ca := f.trusted(option, func(string) string { return KeyJAAS }); ca != nil {
+	option := func(name string) string { return trimLikeJava(cmp.Or(f.jaasOption(name), f.jaasOption("oauth."+name))) }
+	if ca := f.readTrustedCAs(option, func(string) string { return KeyJAAS }); ca != nil {
 		o.CA = ca
 	}
 	option("ssl.truststore.type") // only marks the option as used: the type is detected from the store's contents
 	return o
 }
 
-// oauthAsInSecret reads the OAuth keys and JAAS options that are valid in both a properties file and a Kubernetes Secret, by
-// passing them to the reader for Secrets.
-func (f *clientFile) oauthAsInSecret() *OAuth {
-	secret := reader{data: map[string][]byte{}, jaas: jaas{options: map[string]string{}}, wrong: f.wrong}
+// readSharedOAuthSettings reads the OAuth keys and JAAS options that a properties file has in common with a Kubernetes Secret.
+// It copies them into a secretReader, so that both sources are parsed by the same code.
+func (f *propertiesReader) readSharedOAuthSettings() *OAuth {
+	shared := secretReader{data: map[string][]byte{}, jaas: jaasEntry{options: map[string]string{}}, keyErrors: f.keyErrors}
 	for _, key := range slices.Sorted(maps.Keys(f.values)) {
-		if _, extension := extensionOf(key); extension || slices.Contains(oauthKeys, key) {
-			secret.data[key] = []byte(f.value(key))
+		if _, isExtension := extensionNameOf(key); isExtension || slices.Contains(oauthKeys, key) {
+			shared.data[key] = []byte(f.value(key))
 		}
 	}
 	for name := range f.jaas.options {
-		if f.jaas.supports(name) && !secret.has(overridden[name]) {
-			secret.jaas.options[name] = trimLikeJava(f.option(name))
+		if f.jaas.allowsOption(name) && !shared.hasValue(overridingKeyByOption[name]) {
+			shared.jaas.options[name] = trimLikeJava(f.jaasOption(name))
 		}
 	}
-	return secret.oauth()
+	return shared.readOAuth()
 }

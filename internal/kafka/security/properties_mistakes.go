@@ -12,46 +12,50 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Java accepts any text as a properties file, so a setting in another tool's syntax is just an unknown key. The checks in this
-// file do not change how the file is read. They only point out what the user probably meant. Their messages give line numbers
-// and never quote values, which may be secrets.
+// This file finds likely mistakes in a Kafka client properties file. Java accepts any text as a properties file, so a setting
+// in another tool's syntax is just an unknown key. These checks do not change how the properties are read. They only point out
+// what the user probably meant. Their messages give line numbers and never quote values, which may be secrets.
 
-// These patterns match the result of plainText.
+// These patterns match the result of entry.normalizedText. An entry is one key-value pair of the properties file.
 var (
 	// setsProtocol matches any spelling of security.protocol whose value uses TLS, such as "protocol: SSL" in nested YAML.
 	setsProtocol = regexp.MustCompile(`(?:secur|prot)[\w.-]*["']?[ =:]+["']?(sasl[_-])?(?:ssl|tls)(?:$|[^\w:.])`)
-	// mentionsTLS matches how other clients enable TLS: with a switch, with a store, or in the address of a broker.
+	// mentionsTLS matches the ways in which other clients enable TLS: a flag such as tls.enabled=true, a setting for a key
+	// store, CA or certificate, or a broker address that begins with ssl://.
 	mentionsTLS = regexp.MustCompile(`^\W*(?:export=|set=)?[\w.-]*(?:ssl|tls)(?:[._-]?enabled?)?["']?[ =:]+["']?(?:true|yes|on|1)\b|` +
 		`^\W*(?:export=|set=)?(?:[\w.-]*[._-])?(?:ssl|tls)[._-](?:trust|key|ca|cert)|` +
 		`^[^=]*(?:bootstrap|broker).*ssl://`)
 	// beginsJAAS matches the first line of a JAAS file, or of its login module.
 	beginsJAAS = regexp.MustCompile(`^kafka(?:client|server) ?(?:\{|=\{|=$)|^[\w.]*loginmodule=required`)
-	// assigned captures the name that is assigned in a line from a shell script, a Dockerfile, a YAML list or a command line.
-	assigned = regexp.MustCompile(`^(?:(?:export|set|env|-|-x|-e)=)?([^=: ]*)`)
+	// assignedName captures the name that a line assigns to, and skips a leading word from a shell script, a Dockerfile, a YAML
+	// list or a command line. For example, Java reads "export FOO=1" as the key "export" with the value "FOO=1". Its normalized
+	// text is "export=foo=1", and the name is "foo".
+	assignedName = regexp.MustCompile(`^(?:(?:export|set|env|-|-x|-e)=)?([^=: ]*)`)
 )
 
-// plainText returns the entry as key=value in lowercase ASCII. Full-width characters and no-break spaces become their ASCII
+// normalizedText returns the entry as key=value in lowercase ASCII. Full-width characters and no-break spaces become their ASCII
 // equivalents, and all other non-ASCII characters are dropped.
-func (e entry) plainText() string {
+func (e entry) normalizedText() string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {
 			return -1
 		}
 		return unicode.ToLower(r)
-	}, strings.TrimSpace(norm.NFKC.String(asTyped(e.key+"="+e.value))))
+	}, strings.TrimSpace(norm.NFKC.String(restoreUTF8(e.key+"="+e.value))))
 }
 
-// aboutSecurity leaves out the entries that none of the checks can match, so that a large file is read quickly.
-func aboutSecurity(entries []entry) []entry {
-	signs := []string{"ssl", "tls", "sasl", "secur", "prot", "kafka", "loginmodule", "-----begin"}
+// securityRelatedEntries drops the entries that none of the checks in this file can match, so that a large properties file is
+// checked quickly.
+func securityRelatedEntries(entries []entry) []entry {
+	keywords := []string{"ssl", "tls", "sasl", "secur", "prot", "kafka", "loginmodule", "-----begin"}
 	return slices.DeleteFunc(entries, func(e entry) bool {
-		text := e.plainText()
-		return !slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(text, sign) })
+		text := e.normalizedText()
+		return !slices.ContainsFunc(keywords, func(keyword string) bool { return strings.Contains(text, keyword) })
 	})
 }
 
-// letters keeps only the letters of a name, so that ssl.truststore.location and ssl.trust-store-location compare equal.
-func letters(name string) string {
+// lettersOnly keeps only the letters of a name, so that ssl.truststore.location and ssl.trust-store-location compare equal.
+func lettersOnly(name string) string {
 	return strings.Map(func(r rune) rune {
 		if r < 'a' || r > 'z' {
 			return -1
@@ -60,23 +64,26 @@ func letters(name string) string {
 	}, name)
 }
 
-// resembles returns the first of the keys that the entry was probably meant to set: the entry's name is that key with
-// different punctuation or case, or with a prefix. An entry with exactly that key does not count.
-func (e entry) resembles(keys ...string) (key string, found bool) {
-	name := letters(assigned.FindStringSubmatch(e.plainText())[1])
-	i := slices.IndexFunc(keys, func(key string) bool { return strings.HasSuffix(name, letters(key)) })
+// findIntendedKey returns the first of the keys that the entry was probably meant to set. The entry's name may differ from that
+// key in punctuation or case, or have a prefix: KAFKA_SECURITY_PROTOCOL matches security.protocol. found is false if the entry
+// spells the key correctly.
+func (e entry) findIntendedKey(keys ...string) (key string, found bool) {
+	name := lettersOnly(assignedName.FindStringSubmatch(e.normalizedText())[1])
+	i := slices.IndexFunc(keys, func(key string) bool { return strings.HasSuffix(name, lettersOnly(key)) })
 	if i < 0 || e.key == keys[i] {
 		return "", false
 	}
 	return keys[i], true
 }
 
-// isForRegistry reports whether an entry is for the schema registry, whose settings often share the file.
-func (e entry) isForRegistry() bool { return strings.Contains(strings.ToLower(e.key), "registry") }
+// isForSchemaRegistry reports whether an entry is for the schema registry, whose settings often share the file.
+func (e entry) isForSchemaRegistry() bool {
+	return strings.Contains(strings.ToLower(e.key), "registry")
+}
 
-// respelling returns advice on how to rewrite an entry so that Kafka reads it. property is the correct key=value.
-func (e entry) respelling(property string) string {
-	for _, r := range asTyped(e.key) {
+// explainCorrectSpelling returns advice on how to rewrite an entry so that Kafka reads it. property is the correct key=value.
+func (e entry) explainCorrectSpelling(property string) string {
+	for _, r := range restoreUTF8(e.key) {
 		if r <= ' ' || r > '~' {
 			return fmt.Sprintf("its key has the character %U, so type it again as %s", r, property)
 		}
@@ -84,70 +91,74 @@ func (e entry) respelling(property string) string {
 	return fmt.Sprintf("write it as %s on a line of its own, without a prefix or quotes", property)
 }
 
-// warnOfMissingTLS warns if a file seems to ask for TLS although its protocol, given by name, is not encrypted.
-func (f *clientFile) warnOfMissingTLS(name string) {
-	because := fmt.Sprintf("connections are not encrypted, because %s is %s", KeySecurityProtocol, name)
-	if !f.given(KeySecurityProtocol) {
-		because = fmt.Sprintf("connections are not encrypted, because %s is not set", KeySecurityProtocol)
+// warnOfMissingTLS is called if protocolName, the security protocol in effect, does not use TLS. It warns if the file
+// nevertheless seems to ask for TLS.
+func (f *propertiesReader) warnOfMissingTLS(protocolName string) {
+	message := fmt.Sprintf("connections are not encrypted, because %s is %s", KeySecurityProtocol, protocolName)
+	if !f.hasKey(KeySecurityProtocol) {
+		message = fmt.Sprintf("connections are not encrypted, because %s is not set", KeySecurityProtocol)
 	}
-	if hint := f.misplacedProtocol(); hint != "" {
-		f.warn("%s, although %s", because, hint)
+	if hint := f.explainIneffectiveProtocol(); hint != "" {
+		f.warn("%s, although %s", message, hint)
 		return
 	}
-	if hint := f.otherKindOfFile(); hint != "" {
-		f.warn("%s: %s", because, hint)
+	if hint := f.explainWrongFileType(); hint != "" {
+		f.warn("%s: %s", message, hint)
 		return
 	}
 	for _, e := range f.entries {
 		// Keys with Kafka's own prefixes are skipped here, because they already get a warning as ignored keys.
-		if !hasAnyPrefix(e.key, securityPrefixes) && !e.isForRegistry() && mentionsTLS.MatchString(e.plainText()) {
-			f.warn("%s, although line %d seems to ask for TLS: set %s to %s or %s", because, e.line, KeySecurityProtocol, ProtocolTLS, ProtocolSASLTLS)
+		if !hasAnyPrefix(e.key, securityPrefixes) && !e.isForSchemaRegistry() && mentionsTLS.MatchString(e.normalizedText()) {
+			f.warn("%s, although line %d seems to ask for TLS: set %s to %s or %s", message, e.line, KeySecurityProtocol, ProtocolTLS, ProtocolSASLTLS)
 			return
 		}
 	}
 }
 
-// misplacedProtocol returns a hint about the first entry that was meant to set security.protocol, but has no effect. It
+// explainIneffectiveProtocol returns a hint about the first entry that was meant to set security.protocol, but has no effect. It
 // returns an empty string if there is no such entry.
-func (f *clientFile) misplacedProtocol() string {
-	var effective entry
+func (f *propertiesReader) explainIneffectiveProtocol() string {
+	var effectiveEntry entry
 	for _, e := range f.entries {
 		if e.key == KeySecurityProtocol {
-			effective = e
+			effectiveEntry = e
 		}
 	}
 	for _, e := range f.entries {
-		meant := e.meantProtocol(f.given(KeySecurityProtocol))
-		if meant == "" || e == effective {
+		intended := e.intendedProtocol(f.hasKey(KeySecurityProtocol))
+		if intended == "" || e == effectiveEntry {
 			continue
 		}
 		if e.key == KeySecurityProtocol {
-			return fmt.Sprintf("line %d sets it to %s: the last value counts, so remove line %d", e.line, meant, effective.line)
+			return fmt.Sprintf("line %d sets it to %s: the last value counts, so remove line %d",
+				e.line, intended, effectiveEntry.line)
 		}
-		hint := fmt.Sprintf("line %d seems to set it: %s", e.line, e.respelling(KeySecurityProtocol+"="+meant))
-		if !f.used[e.key] && hasAnyPrefix(e.key, []string{"security."}) {
-			f.used[e.key], hint = true, hint+"; ignored: "+shownKey(e.key)
+		hint := fmt.Sprintf("line %d seems to set it: %s", e.line, e.explainCorrectSpelling(KeySecurityProtocol+"="+intended))
+		if !f.usedKeys[e.key] && hasAnyPrefix(e.key, []string{"security."}) {
+			f.usedKeys[e.key], hint = true, hint+"; ignored: "+formatKey(e.key)
 		}
 		return hint
 	}
 	return ""
 }
 
-// meantProtocol returns the security protocol that an entry seems to ask for, or an empty string if it asks for none. given
-// says whether the file sets security.protocol properly; in that case, only an entry that asks for TLS counts. The result is
-// the placeholder "PROTOCOL" if the key resembles security.protocol, but the value is not recognized.
-func (e entry) meantProtocol(given bool) string {
-	if strings.HasPrefix(e.key, "ssl.") && !strings.Contains(e.value, KeySecurityProtocol) || e.isForRegistry() {
+// intendedProtocol returns the security protocol that an entry seems to ask for, or an empty string if it asks for none. If the
+// file already has a correctly spelled security.protocol (hasProtocolKey), only an entry that asks for TLS counts.
+//
+// If the entry's key resembles security.protocol but its value is not recognized, the result is the word "PROTOCOL", which the
+// warning shows as a placeholder.
+func (e entry) intendedProtocol(hasProtocolKey bool) string {
+	if strings.HasPrefix(e.key, "ssl.") && !strings.Contains(e.value, KeySecurityProtocol) || e.isForSchemaRegistry() {
 		return "" // such as ssl.protocol=TLS
 	}
-	text := e.plainText()
+	text := e.normalizedText()
 	if match := setsProtocol.FindStringSubmatch(text); match != nil {
 		if match[1] != "" {
 			return ProtocolSASLTLS
 		}
 		return ProtocolTLS
 	}
-	if _, similar := e.resembles(KeySecurityProtocol); given || !similar {
+	if _, isMisspelled := e.findIntendedKey(KeySecurityProtocol); hasProtocolKey || !isMisspelled {
 		return ""
 	}
 	switch {
@@ -159,12 +170,13 @@ func (e entry) meantProtocol(given bool) string {
 	return "PROTOCOL"
 }
 
-// otherKindOfFile returns a hint if the file looks like a JAAS or PEM file that was passed instead of client.properties.
-func (f *clientFile) otherKindOfFile() string {
+// explainWrongFileType returns a hint if the file looks like a JAAS or PEM file that was passed instead of client.properties.
+func (f *propertiesReader) explainWrongFileType() string {
 	switch {
-	case f.given(KeySecurityProtocol):
+	case f.hasKey(KeySecurityProtocol):
 		return ""
-	case !f.given(KeyJAAS) && slices.ContainsFunc(f.entries, func(e entry) bool { return beginsJAAS.MatchString(e.plainText()) }):
+	case !f.hasKey(KeyJAAS) &&
+		slices.ContainsFunc(f.entries, func(e entry) bool { return beginsJAAS.MatchString(e.normalizedText()) }):
 		return "this seems to be a JAAS file; give a properties file with that key, and with the entry KafkaClient in " + KeyJAAS
 	case slices.ContainsFunc(f.entries, func(e entry) bool { return e.key == "-----BEGIN" }):
 		return fmt.Sprintf("this seems to be a PEM file; give a properties file with that key, and name this file in %s or %s", trustStoreFile, keyStoreFile)
@@ -178,27 +190,28 @@ var (
 	saslKeys = []string{KeySASLMechanism, KeyJAAS}
 )
 
-// explainMissing looks for misspelled versions of those keys that the file lacks. For each, it adds a hint to the related
-// error, or else a warning.
-func (f *clientFile) explainMissing(keys []string) {
-	keys = slices.DeleteFunc(slices.Clone(keys), f.given)
+// explainMisspelledKeys checks, for each of the keys that the file lacks, whether the file has a misspelled version of it. A
+// hint about the misspelling is appended to the error that the missing key caused. If there is no such error, the hint becomes
+// a warning.
+func (f *propertiesReader) explainMisspelledKeys(keys []string) {
+	keys = slices.DeleteFunc(slices.Clone(keys), f.hasKey)
 	for _, e := range f.entries {
-		key, similar := e.resembles(keys...)
-		if !similar || e.isForRegistry() {
+		key, isMisspelled := e.findIntendedKey(keys...)
+		if !isMisspelled || e.isForSchemaRegistry() {
 			continue
 		}
 		keys = slices.DeleteFunc(keys, func(other string) bool { return other == key })
-		hint := fmt.Sprintf("line %d seems to set %s, but has no effect: %s", e.line, key, e.respelling(key+"=VALUE"))
+		hint := fmt.Sprintf("line %d seems to set %s, but has no effect: %s", e.line, key, e.explainCorrectSpelling(key+"=VALUE"))
 		if !f.addToError(key, hint) && !hasAnyPrefix(e.key, securityPrefixes) {
 			f.warn("%s", hint)
 		}
 	}
 }
 
-// explainLibrdkafka adds a hint to an error about missing credentials if the file has them under the keys of librdkafka and
+// explainLibrdkafkaKeys adds a hint to an error about missing credentials if the file has them under the keys of librdkafka and
 // kcat.
-func (f *clientFile) explainLibrdkafka() {
-	if f.given(KeyJAAS) || !f.given("sasl.username") && !f.given("sasl.mechanisms") {
+func (f *propertiesReader) explainLibrdkafkaKeys() {
+	if f.hasKey(KeyJAAS) || !f.hasKey("sasl.username") && !f.hasKey("sasl.mechanisms") {
 		return
 	}
 	const hint = "sasl.mechanisms, sasl.username and sasl.password are keys of librdkafka and kcat: write " + KeySASLMechanism + " and " + KeyJAAS + " in their place"
@@ -207,12 +220,12 @@ func (f *clientFile) explainLibrdkafka() {
 	}
 }
 
-// addToError adds a hint to the error of a key, and to any error that lists the key as a possible cause. It reports whether it
-// found such an error.
-func (f *clientFile) addToError(key, hint string) (added bool) {
-	for failed, message := range f.wrong {
-		if failed == key || slices.Contains(f.suspects[failed], key) {
-			f.wrong[failed], added = message+"; "+hint, true
+// addToError appends a hint to the error of a key. If the key holds the password of a key store or trust store that could not
+// be opened, the hint is also appended to the store's error. addToError reports whether it found an error to append to.
+func (f *propertiesReader) addToError(key, hint string) (added bool) {
+	for failedKey, message := range f.keyErrors {
+		if failedKey == key || slices.Contains(f.suspectPasswordKeys[failedKey], key) {
+			f.keyErrors[failedKey], added = message+"; "+hint, true
 		}
 	}
 	return added
@@ -220,74 +233,76 @@ func (f *clientFile) addToError(key, hint string) (added bool) {
 
 var (
 	quotedValue = regexp.MustCompile("(?s)^[\"'`“”„‘’].*[\"'`“”‘’][,;]?(?:\\s+(?:#|//).*)?$")
-	// trailingComment also matches a value that is only a comment.
+	// trailingComment matches a comment after a value, or in place of a value. Java treats it as part of the value.
 	trailingComment  = regexp.MustCompile(`(?:^|\s)#|\s(?:!|//)`)
 	commentAfterJAAS = regexp.MustCompile(`;\s*#[^;]*$`)
 )
 
-// provenKeys need no warning about odd-looking values, because a wrong value for these keys causes an error anyway.
-var provenKeys = []string{KeyJAAS, trustStoreFile, trustStorePassword, trustStorePEM, keyStoreFile, keyStorePassword, keyStorePEM, keyStoreKey, keyPassword}
+// keysThatFailIfWrong need no warning about odd-looking values, because a wrong value for these keys causes an error anyway.
+var keysThatFailIfWrong = []string{KeyJAAS, trustStoreFile, trustStorePassword, trustStorePEM,
+	keyStoreFile, keyStorePassword, keyStorePEM, keyStoreKey, keyPassword}
 
-// explainValues points out quotes, comments and other stray text that have probably become part of a value by mistake.
-func (f *clientFile) explainValues() {
-	for _, key := range f.read {
-		hint := strayText(key, trimLikeJava(f.values[key]))
-		if hint != "" && !f.addToError(key, hint) && !slices.Contains(provenKeys, key) {
+// explainStrayTextInValues points out quotes, comments and other stray text that have probably become part of a value by
+// mistake.
+func (f *propertiesReader) explainStrayTextInValues() {
+	for _, key := range f.lookedUpKeys {
+		hint := describeStrayText(key, trimLikeJava(f.values[key]))
+		if hint != "" && !f.addToError(key, hint) && !slices.Contains(keysThatFailIfWrong, key) {
 			f.warn("%s", hint)
 		}
 	}
 }
 
-// strayText describes the stray text in a value, if there is any. It never quotes the value, which may be a secret.
-func strayText(key, value string) string {
-	typed, comment := asTyped(value), trailingComment
+// describeStrayText describes the stray text in a value, if there is any. It never quotes the value, which may be a secret.
+func describeStrayText(key, value string) string {
+	original, commentPattern := restoreUTF8(value), trailingComment
 	if key == KeyJAAS {
-		comment = commentAfterJAAS
+		commentPattern = commentAfterJAAS
 	}
-	of := "the value of " + shownKey(key)
+	subject := "the value of " + formatKey(key)
 	switch {
-	case quotedValue.MatchString(typed):
-		return "quotes are part of " + of + ": remove them"
-	case comment.MatchString(typed):
-		return "a comment on the same line is part of " + of + ": move it to a line of its own"
-	case strings.ContainsFunc(typed, isInvisible):
-		return of + ` has an invisible character, such as a no-break space: type it again, and write a backslash as \\`
-	case typed != value && strings.HasSuffix(key, ".password"):
-		return of + ` seems to be in UTF-8, but is read as ISO 8859-1: write other characters than those of ASCII as \uXXXX`
-	case (key == KeySecurityProtocol || key == KeySASLMechanism) && strings.TrimRight(typed, ",;") != typed:
-		return "the comma or semicolon at the end is part of " + of + ": remove it"
+	case quotedValue.MatchString(original):
+		return "quotes are part of " + subject + ": remove them"
+	case commentPattern.MatchString(original):
+		return "a comment on the same line is part of " + subject + ": move it to a line of its own"
+	case strings.ContainsFunc(original, isInvisible):
+		return subject + ` has an invisible character, such as a no-break space: type it again, and write a backslash as \\`
+	case original != value && strings.HasSuffix(key, ".password"):
+		return subject + ` seems to be in UTF-8, but is read as ISO 8859-1: write other characters than those of ASCII as \uXXXX`
+	case (key == KeySecurityProtocol || key == KeySASLMechanism) && strings.TrimRight(original, ",;") != original:
+		return "the comma or semicolon at the end is part of " + subject + ": remove it"
 	}
 	return ""
 }
 
 func isInvisible(r rune) bool { return !unicode.IsPrint(r) && !strings.ContainsRune("\t\r\n", r) }
 
-// keyName matches a key up to and including the first character that is not valid in keys. That character may have been meant
-// as the separator, so the text after it could be a secret value.
-var keyName = regexp.MustCompile(`(?s)^\W*[\w.-]*.?`)
+// printableKeyPrefix matches a key up to and including the first character that is not valid in keys. The rest may be secret:
+// if the user typed "ssl.key.password→abc" with a wrong separator, the password has become part of the key.
+var printableKeyPrefix = regexp.MustCompile(`(?s)^\W*[\w.-]*.?`)
 
-// shownKey quotes a key for a message.
-func shownKey(key string) string {
-	typed := asTyped(key)
-	name := keyName.FindString(typed)
-	if name != typed {
+// formatKey quotes a key for a message, and cuts off any part that may be secret.
+func formatKey(key string) string {
+	original := restoreUTF8(key)
+	name := printableKeyPrefix.FindString(original)
+	if name != original {
 		name += "…"
 	}
 	return words.Quote(name)
 }
 
-// afterPath matches text that follows a path by mistake: a comment, or the next property after a stray line continuation.
+// textAfterPath matches text that follows a path by mistake: a comment, or the next property after a stray line continuation.
 // Either may contain a password.
-var afterPath = regexp.MustCompile(`(?s)(\s[#!]|\s//|=|-----BEGIN).+`)
+var textAfterPath = regexp.MustCompile(`(?s)(\s[#!]|\s//|=|-----BEGIN).+`)
 
-// maxShownPathLength limits the paths in messages, so that a Base64-encoded store that was pasted in place of its path is not
+// maxPrintedPathLength limits the paths in messages, so that a Base64-encoded store that was pasted in place of its path is not
 // printed.
-const maxShownPathLength = 255
+const maxPrintedPathLength = 255
 
-// shownPath prepares the path of a store for a message.
-func shownPath(path string) string {
-	if path = afterPath.ReplaceAllString(asTyped(path), "$1…"); len(path) > maxShownPathLength {
-		return "the path of more than " + words.Count(maxShownPathLength, "character")
+// formatStorePath returns the path of a key store or trust store for a message, without any part that may be secret.
+func formatStorePath(path string) string {
+	if path = textAfterPath.ReplaceAllString(restoreUTF8(path), "$1…"); len(path) > maxPrintedPathLength {
+		return "the path of more than " + words.Count(maxPrintedPathLength, "character")
 	}
 	return words.Printable(path)
 }

@@ -85,7 +85,7 @@ func TestCorrectPropertiesFileCausesNoWarning(t *testing.T) {
 	}
 }
 
-func TestMistypedKeysAndValuesCauseAWarning(t *testing.T) {
+func TestTypoInAPropertiesFileCausesAWarning(t *testing.T) {
 	for text, want := range map[string]string{
 		"\u00a0ssl.truststore.location=/a":               "line 2 seems to set ssl.truststore.location, but has no effect: its key has the character U+00A0",
 		"spring.kafka.ssl.key-store-location=/a":         "line 2 seems to set ssl.keystore.location",
@@ -103,7 +103,7 @@ func TestMistypedKeysAndValuesCauseAWarning(t *testing.T) {
 	}
 }
 
-func TestPropertiesErrorNamesTheTypoThatCausedIt(t *testing.T) {
+func TestErrorForAPropertiesFilePointsOutTheTypo(t *testing.T) {
 	const quotes, comment, convert = "quotes are part of the value of ", "a comment on the same line is part of the value of ", "convert it to PKCS #12"
 	const trustFile, jaas = overTLS + "ssl.truststore.location=", `x.PlainLoginModule required username='me' password='tell-nobody';`
 	for name, c := range map[string]struct{ text, want string }{

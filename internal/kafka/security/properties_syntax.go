@@ -18,6 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
+// This file reads the syntax of Java properties files, such as Kafka's client.properties: encodings, comments, line
+// continuations and escapes. What the keys mean is handled in properties_file.go.
+
 // maxFileSize is the limit for a properties file, and for each file that it names.
 const maxFileSize = 4 << 20
 
@@ -30,8 +33,8 @@ func readFile(path string) ([]byte, error) {
 		defer func() { _ = file.Close() }() // opened for reading
 		raw, err = io.ReadAll(io.LimitReader(file, maxFileSize+1))
 	}
-	if failed, ok := errors.AsType[*fs.PathError](err); ok {
-		return nil, fmt.Errorf("cannot be read: %w", failed.Err)
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return nil, fmt.Errorf("cannot be read: %w", pathErr.Err)
 	}
 	if len(raw) > maxFileSize {
 		return nil, errors.New("is too large: at most 4 MiB are read")
@@ -39,18 +42,19 @@ func readFile(path string) ([]byte, error) {
 	return raw, err
 }
 
-// readText reads a text file in the expected encoding, or as UTF-16 or UTF-32 if its first bytes show that. It removes all
-// byte order marks, including those in the middle of concatenated files. Its errors are like those of readFile.
-func readText(path string, expected encoding.Encoding) (string, error) {
+// readText reads a text file in the expected encoding, or as UTF-16 or UTF-32 if its first bytes show that. It removes all byte
+// order marks, including those in the middle of concatenated files. As with readFile, the caller puts the name of the file in
+// front of an error message.
+func readText(path string, expectedEncoding encoding.Encoding) (string, error) {
 	raw, err := readFile(path)
 	if err != nil {
 		return "", err
 	}
 	if bytes.Contains(raw[:min(4, len(raw))], []byte{0}) {
-		raw, expected = textfile.Plain(raw), encoding.Nop
+		raw, expectedEncoding = textfile.Plain(raw), encoding.Nop
 	}
 	raw = bytes.ReplaceAll(raw, []byte("\ufeff"), nil)
-	decoded, err := expected.NewDecoder().Bytes(raw)
+	decoded, err := expectedEncoding.NewDecoder().Bytes(raw)
 	if decoded = bytes.TrimRight(decoded, "\x00\x1a"); err != nil || bytes.Contains(decoded, []byte{0}) {
 		return "", errors.New("is not a text file")
 	}
@@ -60,13 +64,13 @@ func readText(path string, expected encoding.Encoding) (string, error) {
 // propertiesEncoding is the encoding in which Kafka's tools read a properties file (Utils.loadProps).
 var propertiesEncoding = charmap.ISO8859_1
 
-// blanks are the white space of a properties file.
+// blanks are the characters that count as white space in a properties file.
 const blanks = " \t\f"
 
 var (
-	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-	// property splits a line into its key and its value.
-	property = regexp.MustCompile(`(?s)^((?:[^\\=: \t\f]|\\.)*)[ \t\f]*[=:]?[ \t\f]*(.*)$`)
+	newlineNormalizer = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+	// propertyPattern splits a line into its key and its value.
+	propertyPattern = regexp.MustCompile(`(?s)^((?:[^\\=: \t\f]|\\.)*)[ \t\f]*[=:]?[ \t\f]*(.*)$`)
 	// blanksAfterBackslash matches spaces between a backslash and the end of a line. They are invisible in an editor, and
 	// keep the backslash from continuing the line.
 	blanksAfterBackslash = regexp.MustCompile(`\\[ \t]+([\r\n])`)
@@ -100,30 +104,31 @@ func valuesOf(entries []entry) map[string]string {
 // continuation lines and escapes differently from Java. Errors do not quote the text.
 func parseEntries(text string) ([]entry, error) {
 	var entries []entry
-	var joined []byte
-	number, first := 0, 0
+	var logicalLine []byte
+	lineNumber, firstLineNumber := 0, 0
 	// The appended newline terminates a final line that ends with a continuation backslash.
-	for line := range strings.SplitSeq(lineEnds.Replace(text)+"\n", "\n") {
-		number++
+	for line := range strings.SplitSeq(newlineNormalizer.Replace(text)+"\n", "\n") {
+		lineNumber++
 		line = strings.TrimLeft(line, blanks)
-		if len(joined) == 0 && (line == "" || line[0] == '#' || line[0] == '!') {
+		if len(logicalLine) == 0 && (line == "" || line[0] == '#' || line[0] == '!') {
 			continue
 		}
-		if len(joined) == 0 {
-			first = number
+		if len(logicalLine) == 0 {
+			firstLineNumber = lineNumber
 		}
-		joined = append(joined, line...)
+		logicalLine = append(logicalLine, line...)
+		// An odd number of trailing backslashes continues the line. In an even number, each pair is an escaped backslash.
 		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
-			joined = joined[:len(joined)-1]
+			logicalLine = logicalLine[:len(logicalLine)-1]
 			continue
 		}
-		parts := property.FindSubmatch(joined)
+		parts := propertyPattern.FindSubmatch(logicalLine)
 		key, keyOK := unescapeProperty(string(parts[1]))
 		value, valueOK := unescapeProperty(string(parts[2]))
 		if !keyOK || !valueOK {
-			return nil, fmt.Errorf(`has \u without four hexadecimal digits in the property that ends in line %d: write a backslash as \\`, number)
+			return nil, fmt.Errorf(`has \u without four hexadecimal digits in the property that ends in line %d: write a backslash as \\`, lineNumber)
 		}
-		entries, joined = append(entries, entry{key, value, first}), joined[:0]
+		entries, logicalLine = append(entries, entry{key, value, firstLineNumber}), logicalLine[:0]
 	}
 	return entries, nil
 }

@@ -10,14 +10,14 @@ import (
 // Convert it to a string to use it.
 type Secret string
 
-const hidden = "[hidden]"
+const redactedText = "[hidden]"
 
 // String hides the secret, unless it is empty.
 func (s Secret) String() string {
 	if s == "" {
 		return ""
 	}
-	return hidden
+	return redactedText
 }
 
 // Format implements fmt.Formatter, for verbs that do not call String.

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// These keys hold the SASL mechanism and credentials.
+// These keys of a credentials Secret hold the SASL mechanism and the credentials.
 const (
 	KeySASLMechanism = "sasl.mechanism"
 	KeyUsername      = "username"
@@ -13,15 +13,16 @@ const (
 	KeyJAAS          = "sasl.jaas.config"
 )
 
-// sasl reads the SASL settings. It returns nil if the data has none.
-func (r *reader) sasl() *SASL {
+// readSASL reads the SASL settings from the Secret, and records an error for each missing key. It returns nil if the Secret
+// does not configure SASL.
+func (r *secretReader) readSASL() *SASL {
 	s := SASL{}
-	var nameFrom, passwordFrom, password string
-	s.Username, nameFrom = r.setting(KeyUsername, "", "username")
-	password, passwordFrom = r.setting(KeyPassword, "", "password")
+	var usernameKey, passwordKey, password string
+	s.Username, usernameKey = r.readSetting(KeyUsername, "", "username")
+	password, passwordKey = r.readSetting(KeyPassword, "", "password")
 	s.Password = Secret(password)
-	oauth := r.oauth()
-	s.Mechanism = r.mechanism(oauth != nil, s.Username != "" || s.Password != "")
+	oauth := r.readOAuth()
+	s.Mechanism = r.readMechanism(oauth != nil, s.Username != "" || s.Password != "")
 	switch s.Mechanism {
 	case "":
 		return nil
@@ -35,41 +36,42 @@ func (r *reader) sasl() *SASL {
 		}
 	}
 	if oauth != nil {
-		r.fault(KeySASLMechanism, "is not %s, but there are keys of OAuth", MechanismOAuthBearer)
+		r.recordError(KeySASLMechanism, "is not %s, but there are keys of OAuth", MechanismOAuthBearer)
 	}
 	if s.Username == "" {
-		r.fault(nameFrom, "is missing: the user to log in as with %s", s.Mechanism)
+		r.recordError(usernameKey, "is missing: the user to log in as with %s", s.Mechanism)
 	}
 	if s.Password == "" {
-		r.fault(passwordFrom, "is missing: %s needs it", s.Mechanism)
+		r.recordError(passwordKey, "is missing: %s needs it", s.Mechanism)
 	}
 	return &s
 }
 
-// mechanism returns the configured mechanism, or else the mechanism that the other keys imply. It is empty if no key
-// configures SASL. oauth and user say whether the data has OAuth settings, and a user name or password.
-func (r *reader) mechanism(oauth, user bool) string {
-	of := moduleMechanisms[r.jaas.module]
-	given := r.text(KeySASLMechanism)
-	if given == "" {
+// readMechanism returns the mechanism in sasl.mechanism, or else the mechanism that the other keys imply. It returns an empty
+// string if no key configures SASL, or if the mechanism is unknown.
+func (r *secretReader) readMechanism(hasOAuthSettings, hasUserOrPassword bool) string {
+	jaasMechanisms := moduleMechanisms[r.jaas.module]
+	configuredName := r.textValue(KeySASLMechanism)
+	if configuredName == "" {
 		switch {
-		case r.wrong[KeySASLMechanism] != "" || r.wrong[KeyJAAS] != "":
-		case len(of) > 0:
-			return of[0]
-		case oauth:
+		case r.keyErrors[KeySASLMechanism] != "" || r.keyErrors[KeyJAAS] != "":
+			// One of these keys already has an error, so the mechanism is not guessed.
+		case len(jaasMechanisms) > 0:
+			return jaasMechanisms[0]
+		case hasOAuthSettings:
 			return MechanismOAuthBearer
-		case user:
-			r.fault(KeySASLMechanism, "is missing: a user and a password can be used with %s", strings.Join(Mechanisms[:3], ", "))
+		case hasUserOrPassword:
+			r.recordError(KeySASLMechanism, "is missing: a user and a password can be used with %s", strings.Join(Mechanisms[:3], ", "))
 		}
 		return ""
 	}
-	i := slices.IndexFunc(Mechanisms, func(m string) bool { return strings.EqualFold(m, given) })
+	i := slices.IndexFunc(Mechanisms, func(m string) bool { return strings.EqualFold(m, configuredName) })
 	if i < 0 {
-		r.fault(KeySASLMechanism, "must be one of %s", strings.Join(Mechanisms, ", "))
+		r.recordError(KeySASLMechanism, "must be one of %s", strings.Join(Mechanisms, ", "))
 		return ""
 	}
-	if len(of) > 0 && !slices.Contains(of, Mechanisms[i]) {
-		r.fault(KeyJAAS, "has the login module of another mechanism than %s", KeySASLMechanism)
+	if len(jaasMechanisms) > 0 && !slices.Contains(jaasMechanisms, Mechanisms[i]) {
+		r.recordError(KeyJAAS, "has the login module of another mechanism than %s", KeySASLMechanism)
 	}
 	return Mechanisms[i]
 }

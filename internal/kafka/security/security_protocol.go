@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// KeySecurityProtocol is the key of the protocol.
+// KeySecurityProtocol is the key that selects whether connections use TLS, SASL, both or neither.
 const KeySecurityProtocol = "security.protocol"
 
 // Values of KeySecurityProtocol, as in Kafka's clients (SecurityProtocol).
@@ -15,47 +15,48 @@ const (
 	ProtocolSASLTLS   = "SASL_SSL"
 )
 
-// protocols maps the values of KeySecurityProtocol to TLS and SASL.
-var protocols = map[string]struct{ encrypted, login bool }{
+// protocols says for each value of KeySecurityProtocol whether it uses TLS and whether it uses SASL.
+var protocols = map[string]struct{ usesTLS, usesSASL bool }{
 	ProtocolPlain:     {},
-	ProtocolTLS:       {encrypted: true},
-	ProtocolSASLPlain: {login: true},
-	ProtocolSASLTLS:   {encrypted: true, login: true},
+	ProtocolTLS:       {usesTLS: true},
+	ProtocolSASLPlain: {usesSASL: true},
+	ProtocolSASLTLS:   {usesTLS: true, usesSASL: true},
 }
 
-// protocol checks that security.protocol agrees with the TLS and SASL settings in s, and turns TLS in s on or off to match it.
-func (r *reader) protocol(s *Config) {
-	name := strings.ToUpper(r.text(KeySecurityProtocol))
+// applySecurityProtocol checks that the Secret's security.protocol agrees with the TLS and SASL settings in config, which were
+// read from the other keys. It also turns TLS in config on or off to match the protocol.
+func (r *secretReader) applySecurityProtocol(config *Config) {
+	name := strings.ToUpper(r.textValue(KeySecurityProtocol))
 	if name == "" {
 		return
 	}
-	p, ok := protocols[name]
+	protocol, ok := protocols[name]
 	if !ok {
-		r.faultProtocol()
+		r.recordUnknownProtocol()
 		return
 	}
 	switch {
-	case p.login && s.SASL == nil && r.wrong[KeySASLMechanism] == "" && r.wrong[KeyJAAS] == "":
-		r.fault(KeySASLMechanism, "is missing: %s requires a login", KeySecurityProtocol)
-	case !p.login && s.SASL != nil:
-		r.fault(KeySecurityProtocol, "has no login, but other keys configure one; use a protocol that begins with SASL_")
+	case protocol.usesSASL && config.SASL == nil && r.keyErrors[KeySASLMechanism] == "" && r.keyErrors[KeyJAAS] == "":
+		r.recordError(KeySASLMechanism, "is missing: %s requires a login", KeySecurityProtocol)
+	case !protocol.usesSASL && config.SASL != nil:
+		r.recordError(KeySecurityProtocol, "has no login, but other keys configure one; use a protocol that begins with SASL_")
 	}
-	s.TLS = r.encryption(s.TLS, p.encrypted)
+	config.TLS = r.tlsForProtocol(config.TLS, protocol.usesTLS)
 }
 
-func (r *reader) faultProtocol() {
-	r.fault(KeySecurityProtocol, "must be one of %s, %s, %s, %s", ProtocolPlain, ProtocolTLS, ProtocolSASLPlain, ProtocolSASLTLS)
+func (r *secretReader) recordUnknownProtocol() {
+	r.recordError(KeySecurityProtocol, "must be one of %s, %s, %s, %s", ProtocolPlain, ProtocolTLS, ProtocolSASLPlain, ProtocolSASLTLS)
 }
 
-// encryption returns the TLS settings that fit the protocol, or nil if the protocol does not use TLS.
-func (r *reader) encryption(given *TLS, encrypted bool) *TLS {
+// tlsForProtocol returns the TLS settings that fit the protocol, or nil if the protocol does not use TLS.
+func (r *secretReader) tlsForProtocol(settings *TLS, usesTLS bool) *TLS {
 	switch {
-	case encrypted && given == nil:
+	case usesTLS && settings == nil:
 		return &TLS{}
-	case encrypted:
-		return given
-	case given != nil && (len(given.CA) > 0 || len(given.Certificate) > 0):
-		r.fault(KeySecurityProtocol, "is not encrypted, but there are certificates")
+	case usesTLS:
+		return settings
+	case settings != nil && (len(settings.CA) > 0 || len(settings.Certificate) > 0):
+		r.recordError(KeySecurityProtocol, "is not encrypted, but there are certificates")
 	}
 	// Without TLS, Kafka's own clients also ignore the setting for host name verification.
 	return nil

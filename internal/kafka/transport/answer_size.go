@@ -8,103 +8,111 @@ import (
 	"sync"
 )
 
+// The operator also connects to Kafka clusters that its users (tenants) control, and does not trust their brokers. This file
+// limits the size of the responses from such brokers, so that a broker cannot make the operator run out of memory.
+
 const (
-	// maxAnswer is the maximum size in bytes of a response from brokers that a tenant controls, and that the operator
-	// therefore does not trust. The configs of 10,000 topics take about 15 MB, as does the metadata of 400,000 partitions. A
-	// decoded response takes up to five times its encoded size.
-	maxAnswer = 24 << 20
+	// maxResponseBytes is the maximum size of a response from an untrusted broker. For comparison, the configs of 10,000 topics
+	// take about 15 MB, as does the metadata of 400,000 partitions. A decoded response takes up to five times its encoded size.
+	maxResponseBytes = 24 << 20
 	// MaxBrokers is the maximum number of brokers in a tenant's cluster, because franz-go keeps several hundred bytes for
 	// each broker that a response lists.
 	MaxBrokers = 10_000
 )
 
-// metadataKey is the API key of the Metadata request.
-const metadataKey = 3
+// metadataAPIKey is the API key of the Metadata request.
+const metadataAPIKey = 3
 
-// boundedConn refuses answers that would need too much memory, before they are read. It sits above TLS, so it sees requests and
-// responses in plaintext.
-type boundedConn struct {
+// sizeLimitedConn refuses responses that would need too much memory, before they are read. It wraps the TLS connection, if
+// there is one, so it sees requests and responses in plaintext.
+type sizeLimitedConn struct {
 	net.Conn
-	// metadata has the versions of the Metadata requests under way, by correlation ID.
-	metadata sync.Map
-	// head is the start of the current response, which was read ahead. left is the number of bytes that follow it.
-	head []byte
-	left int
+	// metadataVersions maps the correlation ID of each in-flight Metadata request to the request's API version.
+	metadataVersions sync.Map
+	// readAhead has the first bytes of the current response, which were read for the checks but not yet returned by Read.
+	readAhead []byte
+	// remainingBytes is the number of bytes of the current response that follow readAhead.
+	remainingBytes int
 }
 
-// Write implements net.Conn. franz-go writes one request at a time: its length, API key,
-// version and correlation ID come first.
-func (c *boundedConn) Write(p []byte) (int, error) {
-	if len(p) >= 12 && binary.BigEndian.Uint16(p[4:]) == metadataKey {
-		c.metadata.Store(binary.BigEndian.Uint32(p[8:]), binary.BigEndian.Uint16(p[6:]))
+// Write implements net.Conn. It records the version of each Metadata request, which is needed to parse the response. franz-go
+// writes one request at a time, which begins with its length (4 bytes), API key (2), API version (2) and correlation ID (4).
+func (c *sizeLimitedConn) Write(p []byte) (int, error) {
+	if len(p) >= 12 && binary.BigEndian.Uint16(p[4:]) == metadataAPIKey {
+		c.metadataVersions.Store(binary.BigEndian.Uint32(p[8:]), binary.BigEndian.Uint16(p[6:]))
 	}
 	return c.Conn.Write(p)
 }
 
 // Read implements net.Conn.
-func (c *boundedConn) Read(p []byte) (int, error) {
-	if len(c.head) == 0 && c.left == 0 {
-		if err := c.begin(); err != nil {
+func (c *sizeLimitedConn) Read(p []byte) (int, error) {
+	if len(c.readAhead) == 0 && c.remainingBytes == 0 {
+		if err := c.checkNextResponse(); err != nil {
 			return 0, err
 		}
 	}
-	if len(c.head) > 0 {
-		n := copy(p, c.head)
-		c.head = c.head[n:]
+	if len(c.readAhead) > 0 {
+		n := copy(p, c.readAhead)
+		c.readAhead = c.readAhead[n:]
 		return n, nil
 	}
-	n, err := c.Conn.Read(p[:min(len(p), c.left)])
-	c.left -= n
+	n, err := c.Conn.Read(p[:min(len(p), c.remainingBytes)])
+	c.remainingBytes -= n
 	return n, err
 }
 
-// begin reads ahead at the start of a response, and refuses the response if it is too large or lists too many brokers.
-func (c *boundedConn) begin() error {
+// checkNextResponse reads ahead at the start of a response, and refuses the response if it is too large or lists too many
+// brokers.
+func (c *sizeLimitedConn) checkNextResponse() error {
+	// The length takes 4 bytes. The number of brokers is within the next 14: the correlation ID (4), the header's tagged fields
+	// (1), ThrottleTimeMs (4) and the number itself (up to 5).
 	var start [4 + 14]byte
 	if _, err := io.ReadFull(c.Conn, start[:4]); err != nil {
 		return err
 	}
 	size := binary.BigEndian.Uint32(start[:])
-	if size > maxAnswer {
-		return fmt.Errorf("%w: a broker's answer has %d bytes, more than %d: check that the listener belongs to Kafka", ErrNotAnswered, size, maxAnswer)
+	if size > maxResponseBytes {
+		return fmt.Errorf("%w: a broker's answer has %d bytes, more than %d: check that the listener belongs to Kafka", ErrNotAnswered, size, maxResponseBytes)
 	}
-	shown := start[4 : 4+min(int(size), len(start)-4)]
-	if _, err := io.ReadFull(c.Conn, shown); err != nil {
+	bodyStart := start[4 : 4+min(int(size), len(start)-4)]
+	if _, err := io.ReadFull(c.Conn, bodyStart); err != nil {
 		return err
 	}
-	if len(shown) >= 4 {
-		if version, ok := c.metadata.LoadAndDelete(binary.BigEndian.Uint32(shown)); ok && brokersIn(shown[4:], version.(uint16)) > MaxBrokers {
+	if len(bodyStart) >= 4 {
+		if version, ok := c.metadataVersions.LoadAndDelete(binary.BigEndian.Uint32(bodyStart)); ok &&
+			countBrokers(bodyStart[4:], version.(uint16)) > MaxBrokers {
 			return fmt.Errorf("%w: a broker lists more than %d brokers", ErrNotAnswered, MaxBrokers)
 		}
 	}
-	c.head, c.left = start[:4+len(shown)], int(size)-len(shown)
+	c.readAhead, c.remainingBytes = start[:4+len(bodyStart)], int(size)-len(bodyStart)
 	return nil
 }
 
-// brokersIn returns the number of brokers in a Metadata answer (MetadataResponse.json of Kafka), from
-// its start after the correlation ID. For an invalid answer it returns more than MaxBrokers.
-func brokersIn(answer []byte, version uint16) uint64 {
-	const unreadable = MaxBrokers + 1
+// countBrokers returns the number of brokers in a Metadata response (MetadataResponse.json of Kafka). response has the bytes
+// that follow the correlation ID. For an invalid response, the result is greater than MaxBrokers.
+func countBrokers(response []byte, version uint16) uint64 {
+	const invalidResponseCount = MaxBrokers + 1
+	// From version 9 on, Metadata uses the "flexible" encoding, with tagged fields and compact arrays (KIP-482).
 	flexible := version >= 9
 	if flexible {
 		// Kafka sends no tagged fields in the response header, so their count must be zero.
-		if len(answer) == 0 || answer[0] != 0 {
-			return unreadable
+		if len(response) == 0 || response[0] != 0 {
+			return invalidResponseCount
 		}
-		answer = answer[1:]
+		response = response[1:]
 	}
 	if version >= 3 { // skip the field ThrottleTimeMs
-		answer = answer[min(4, len(answer)):]
+		response = response[min(4, len(response)):]
 	}
 	if flexible {
-		n, read := binary.Uvarint(answer)
-		if read <= 0 {
-			return unreadable
+		n, bytesRead := binary.Uvarint(response)
+		if bytesRead <= 0 {
+			return invalidResponseCount
 		}
-		return max(n, 1) - 1
+		return max(n, 1) - 1 // a compact array stores its length plus one, and zero for null
 	}
-	if len(answer) < 4 {
-		return unreadable
+	if len(response) < 4 {
+		return invalidResponseCount
 	}
-	return uint64(binary.BigEndian.Uint32(answer))
+	return uint64(binary.BigEndian.Uint32(response))
 }

@@ -165,7 +165,7 @@ func TestHangingAWSRequestDoesNotBlockLaterAuthentication(t *testing.T) {
 }
 
 // A status with the error must not change with each attempt.
-func TestAWSRefusingARoleGivesTheSameErrorTextOnEveryAttempt(t *testing.T) {
+func TestErrorMessageIsTheSameEachTimeAWSDeniesARole(t *testing.T) {
 	startIssuer(t, "IRSA")
 	t.Setenv("AWS_WEB_IDENTITY_TOKEN_FILE", fileWith(t, "forged"))
 	_, first := signer(t.Context(), iam(t, security.SASL{}, time.Minute))
@@ -184,7 +184,7 @@ func TestAWSErrorDoesNotRevealTheOutputOfACredentialProcess(t *testing.T) {
 	}
 }
 
-func TestConfiguredAWSKeysIgnoreTheAWSConfigurationOfTheProcess(t *testing.T) {
+func TestAWSEnvironmentIsIgnoredWhenAccessKeysAreConfigured(t *testing.T) {
 	i := startIssuer(t, "Pod Identity")
 	t.Setenv("AWS_PROFILE", "missing") // loading the configuration fails
 	if _, err := Login(security.SASL{Mechanism: security.MechanismAWSMSKIAM}, time.Minute); err == nil {

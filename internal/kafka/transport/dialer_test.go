@@ -103,7 +103,7 @@ func TestEachConnectionUsesTheCurrentTLSSettings(t *testing.T) {
 	} {
 		server.Store(step.server)
 		hosts.settings = step.settings
-		var parsed *encryption
+		var parsed *parsedTLS
 		for range 2 {
 			conn, err := d.Dial(t.Context(), "tcp", "broker:"+port)
 			if err != nil {
@@ -115,10 +115,10 @@ func TestEachConnectionUsesTheCurrentTLSSettings(t *testing.T) {
 			if d.TLS() != step.settings {
 				t.Errorf("%s: errors would describe other settings", step.name)
 			}
-			if parsed != nil && d.latest.Load() != parsed {
+			if parsed != nil && d.lastParsedTLS.Load() != parsed {
 				t.Errorf("%s: the same certificates were parsed twice", step.name)
 			}
-			parsed = d.latest.Load()
+			parsed = d.lastParsedTLS.Load()
 		}
 	}
 }

@@ -8,28 +8,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Classes of errors, which internal/kafka documents and exports too.
+// These errors classify failures, for use with errors.Is. The package internal/kafka exports them too.
 var (
-	// ErrAuthentication means that authentication failed: SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM or
-	// ILLEGAL_SASL_STATE, credentials that a mechanism cannot use, or a token endpoint that gives no token.
+	// ErrAuthentication means that authentication failed, for one of three reasons. The broker returned
+	// SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM or ILLEGAL_SASL_STATE; the SASL mechanism cannot use the
+	// credentials; or the OAuth token endpoint did not issue a token.
 	ErrAuthentication = errors.New("not authenticated")
 	// ErrTLS means that the TLS handshake failed: one side did not accept the other's
 	// certificate, or only one side uses TLS.
 	ErrTLS = errors.New("no trusted connection")
-	// ErrForeignAddress means that a host does not belong to the cluster (see Hosts):
-	// nothing is sent there. The error is an *AddressError.
+	// ErrForeignAddress means that the client refused to connect to a host, because the host does not belong to the Kafka
+	// cluster (see Hosts). It is wrapped in an *AddressError.
 	ErrForeignAddress = errors.New("not an address of this cluster")
 	// ErrUnreachable means that no broker could be reached.
 	ErrUnreachable = errors.New("kafka is unreachable")
-	// ErrNotAnswered means that Kafka's answer is incomplete: the missing part is not
-	// known.
+	// ErrNotAnswered means that Kafka's response lacks some of the requested data, or was refused for its size. Callers must
+	// treat the missing data as unknown.
 	ErrNotAnswered = errors.New("kafka's answer is incomplete")
 	// ErrClosed means that the client was closed.
 	ErrClosed = errors.New("the kafka client is closed")
 )
 
-// NotConnected reports whether no connection could be made: ErrUnreachable, ErrAuthentication
-// or ErrTLS.
+// NotConnected reports whether err means that no connection could be made: ErrUnreachable, ErrAuthentication or ErrTLS.
 func NotConnected(err error) bool {
 	return errors.Is(err, ErrUnreachable) || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrTLS)
 }

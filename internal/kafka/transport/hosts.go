@@ -9,15 +9,15 @@ import (
 // Hosts decides which hosts belong to one Kafka cluster, and how to reach them. It keeps a client from connecting to any other
 // address that a broker advertises. Implementations must be safe for concurrent use.
 type Hosts interface {
-	// Check returns ErrForeignAddress for a host that does not belong to the cluster. A host of the cluster passes even if
-	// its broker is down.
+	// Check returns ErrForeignAddress for a host that does not belong to the cluster. For a host of the cluster it succeeds,
+	// even if the broker on that host is down.
 	Check(ctx context.Context, host string) error
 	// Lookup returns how to connect to a port of a host. It is called for each new connection, and fails for the same hosts
 	// as Check. It also fails if no broker is running at the host.
 	Lookup(ctx context.Context, host, port string) (Host, error)
 }
 
-// Host is how to connect to a port of a broker.
+// Host has the address and the TLS settings for one connection to a broker.
 type Host struct {
 	// IP and Port are the address to dial. The port may differ from the requested port.
 	IP, Port string

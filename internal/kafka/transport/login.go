@@ -19,31 +19,33 @@ import (
 // Mechanism is a franz-go SASL mechanism that can be told about failed authentication.
 type Mechanism interface {
 	sasl.Mechanism
-	// Refused tells the mechanism that a broker has refused its credentials. The SASL session cannot detect that itself,
-	// because a broker may answer SASL_AUTHENTICATION_FAILED without a challenge, as Redpanda and Strimzi's OAuth library do.
+	// Refused tells the mechanism that a broker has refused its credentials. The mechanism cannot always detect that itself:
+	// Redpanda and Strimzi's OAuth library return SASL_AUTHENTICATION_FAILED without first sending a SASL challenge.
 	Refused()
 }
 
-// Login returns the mechanism for the given SASL settings. The timeout bounds each request for a token or for AWS credentials.
+// Login returns the SASL mechanism for the given settings. It does not connect or authenticate yet. The timeout bounds each
+// request for a token or for AWS credentials.
 func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	switch s.Mechanism {
 	case security.MechanismOAuthBearer:
 		if s.OAuth == nil {
 			return nil, fmt.Errorf("%s needs a token endpoint and client credentials", s.Mechanism)
 		}
-		tokens, err := newTokens(*s.OAuth, timeout)
+		tokens, err := newTokenSource(*s.OAuth, timeout)
 		if err != nil {
 			return nil, err
 		}
-		return login{Mechanism: oauth.Oauth(tokens.auth), description: s.String(), refused: tokens.replace}, nil
+		return classifyingMechanism{Mechanism: oauth.Oauth(tokens.fetchToken),
+			description: s.String(), onRefused: tokens.markRefused}, nil
 	case security.MechanismAWSMSKIAM:
-		return awsLogin(s, timeout)
+		return newAWSMechanism(s, timeout)
 	}
 	if s.Username == "" || s.Password == "" {
 		return nil, fmt.Errorf("%s needs a user name and a password", cmp.Or(s.Mechanism, "a login"))
 	}
 	auth := scram.Auth{User: s.Username, Pass: string(s.Password), IsToken: s.DelegationToken}
-	l := login{description: s.String()}
+	l := classifyingMechanism{description: s.String()}
 	switch s.Mechanism {
 	case security.MechanismPlain:
 		l.Mechanism = plain.Auth{User: s.Username, Pass: string(s.Password)}.AsMechanism()
@@ -57,50 +59,52 @@ func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	return l, nil
 }
 
-// login wraps a SASL mechanism and classifies its errors.
-type login struct {
+// classifyingMechanism wraps a SASL mechanism so that its errors match ErrAuthentication or another error in errors.go.
+type classifyingMechanism struct {
 	sasl.Mechanism
 	// description names the mechanism and the user, for error messages.
 	description string
-	// refused, if set, is called when the broker refuses the credentials.
-	refused func()
+	// onRefused, if set, is called when the broker refuses the credentials.
+	onRefused func()
 }
 
 // Refused implements Mechanism.
-func (l login) Refused() {
-	if l.refused != nil {
-		l.refused()
+func (l classifyingMechanism) Refused() {
+	if l.onRefused != nil {
+		l.onRefused()
 	}
 }
 
 // Authenticate implements sasl.Mechanism.
-func (l login) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
-	session, first, err := l.Mechanism.Authenticate(ctx, host)
+func (l classifyingMechanism) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
+	session, initialMessage, err := l.Mechanism.Authenticate(ctx, host)
 	if err != nil {
-		return nil, nil, l.failed(err)
+		return nil, nil, l.classifyError(err)
 	}
-	return loginSession{Session: session, login: l}, first, nil
+	return classifyingSession{Session: session, mechanism: l}, initialMessage, nil
 }
 
-func (l login) failed(err error) error {
+// classifyError wraps err in ErrAuthentication, unless err already wraps ErrClosed or one of the connection errors.
+func (l classifyingMechanism) classifyError(err error) error {
 	if NotConnected(err) || errors.Is(err, ErrClosed) {
 		return err
 	}
 	return fmt.Errorf("%w with %s: %w", ErrAuthentication, l.description, err)
 }
 
-type loginSession struct {
+// classifyingSession wraps one SASL exchange with a broker, and classifies its errors.
+type classifyingSession struct {
 	sasl.Session
-	login login
+	mechanism classifyingMechanism
 }
 
 // Challenge implements sasl.Session.
-func (s loginSession) Challenge(answer []byte) (bool, []byte, error) {
-	done, next, err := s.Session.Challenge(answer)
+func (s classifyingSession) Challenge(challenge []byte) (bool, []byte, error) {
+	done, response, err := s.Session.Challenge(challenge)
 	if err != nil {
-		err = s.login.failed(err)
+		err = s.mechanism.classifyError(err)
 	}
-	return done, next, err
+	return done, response, err
 }
 
 // Advice tells the user what to check when a broker refuses authentication.

@@ -59,7 +59,7 @@ func TestAWSKeysComeFromTheSettingsOrTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestMSKAuthenticationFailsForAHostWithoutARegion(t *testing.T) {
+func TestMSKAuthenticationFailsIfTheBrokerHostNameHasNoAWSRegion(t *testing.T) {
 	t.Setenv("AWS_REGION", "")
 	t.Setenv("AWS_DEFAULT_REGION", "")
 	mechanism, err := Login(security.SASL{Mechanism: security.MechanismAWSMSKIAM, Username: "KEY", Password: "tell-nobody"}, time.Second)

@@ -30,7 +30,7 @@ func newAuthority(t *testing.T, name string) *testkafka.Authority {
 // handshake connects to a server on loopback under a host name, and returns what the server observed.
 func handshake(t *testing.T, settings *security.TLS, host string, server *tls.Config) (tls.ConnectionState, error) {
 	t.Helper()
-	e, err := newEncryption(settings)
+	e, err := parseTLS(settings)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,49 +20,50 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// tokens fetches an OAuth token and caches it for later connections.
-type tokens struct {
-	// endpoint is where tokens come from, as errors name it.
+// tokenSource fetches an OAuth token and caches it for later connections.
+type tokenSource struct {
+	// endpoint is the URL of the token endpoint without its query, for error messages.
 	endpoint   string
 	config     clientcredentials.Config
 	extensions map[string]string
-	http       *http.Client
+	httpClient *http.Client
 	timeout    time.Duration
 	now        func() time.Time
 
 	mu    sync.Mutex
 	token string
-	// renew is when to request a new token, or zero for never. It is some time before the token expires, because at the
-	// expiry brokers require the client to authenticate again (KIP-368).
-	renew time.Time
-	// issued is when the token was requested, and refused reports that a broker has refused it.
-	issued  time.Time
-	refused bool
-	// keep is how long after it was requested a token is still used although a broker has refused it. This backoff keeps the
-	// client from flooding the endpoint with requests.
-	keep time.Duration
-	// failed is the error of the last request for a token. It is returned again until the time in retry, so that not every
-	// new connection sends another request.
-	failed error
-	retry  time.Time
+	// renewAt is when to request a new token, or zero if the token does not expire. A token is renewed after 80% of its
+	// lifetime, because brokers require the client to authenticate again when the token expires (KIP-368).
+	renewAt time.Time
+	// requestedAt is when the token was requested.
+	requestedAt time.Time
+	// isRefused reports whether a broker has refused the token.
+	isRefused bool
+	// refusalBackoff is the minimum time between requestedAt and the request that replaces a refused token. Until then, the
+	// refused token stays in use, so that the client does not flood the endpoint with requests.
+	refusalBackoff time.Duration
+	// lastErr is the error of the last request for a token. It is returned again until retryAt, so that not every new
+	// connection sends another request.
+	lastErr error
+	retryAt time.Time
 }
 
 const (
-	// tokenPause is how long to wait after a failure.
-	tokenPause = time.Second
-	// longestKeep is the longest time between two requests while the brokers refuse every token.
-	longestKeep = time.Minute
+	// tokenRetryDelay is how long to wait after a failed request for a token. It is also the first step of refusalBackoff.
+	tokenRetryDelay = time.Second
+	// maxRefusalBackoff is the longest time between two requests while the brokers refuse every token.
+	maxRefusalBackoff = time.Minute
 )
 
-// newTokens returns a token source, or an error if the settings are invalid.
-func newTokens(o security.OAuth, timeout time.Duration) (*tokens, error) {
+// newTokenSource returns a token source, or an error if the settings are invalid.
+func newTokenSource(o security.OAuth, timeout time.Duration) (*tokenSource, error) {
 	switch {
 	case !security.IsTokenURL(o.TokenURL):
 		return nil, errors.New("the token endpoint must have the form https://host[:port]/path")
 	case o.ClientID == "" || o.ClientSecret == "":
 		return nil, fmt.Errorf("%s needs a client ID and a client secret", security.MechanismOAuthBearer)
 	}
-	roots, _, err := trust(o.CA)
+	roots, _, err := parseCABundle(o.CA)
 	if err != nil {
 		return nil, fmt.Errorf("the token endpoint: %w", err)
 	}
@@ -70,23 +71,23 @@ func newTokens(o security.OAuth, timeout time.Duration) (*tokens, error) {
 		Proxy:             http.ProxyFromEnvironment,
 		TLSClientConfig:   &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots},
 		ForceAttemptHTTP2: true,
-		// Tokens are requested rarely.
+		// Tokens are requested too rarely for a connection to be reused.
 		DisableKeepAlives: true,
 	}
 	parameters := url.Values{}
 	if o.Audience != "" {
 		parameters.Set("audience", o.Audience)
 	}
-	return &tokens{
+	return &tokenSource{
 		endpoint:   o.Endpoint(),
 		extensions: maps.Clone(o.Extensions),
 		config: clientcredentials.Config{
 			ClientID: o.ClientID, ClientSecret: string(o.ClientSecret), TokenURL: o.TokenURL, Scopes: slices.Clone(o.Scopes),
 			EndpointParams: parameters,
 		},
-		http: &http.Client{
+		httpClient: &http.Client{
 			Transport: transport,
-			// The secret must not be sent to another endpoint.
+			// Redirects are not followed, because the client secret must not be sent to another endpoint.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 		timeout: timeout,
@@ -94,80 +95,84 @@ func newTokens(o security.OAuth, timeout time.Duration) (*tokens, error) {
 	}, nil
 }
 
-// auth returns the cached token, or requests a new one. The context from franz-go ends only when the Kafka client is closed,
-// so auth adds a timeout. It is shorter than the timeout of the Kafka call that waits for the token.
-func (t *tokens) auth(ctx context.Context) (oauth.Auth, error) {
+// fetchToken returns the cached token, or requests a new token. The context from franz-go ends only when the Kafka client is
+// closed, so fetchToken adds t.timeout, which is shorter than the timeout of the Kafka call that waits for the token.
+func (t *tokenSource) fetchToken(ctx context.Context) (oauth.Auth, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	asked := t.now()
-	if t.usable(asked) {
+	now := t.now()
+	if t.canReuseToken(now) {
 		return oauth.Auth{Token: t.token, Extensions: t.extensions}, nil
 	}
-	if t.failed != nil && asked.Before(t.retry) {
-		return oauth.Auth{}, t.failed
+	if t.lastErr != nil && now.Before(t.retryAt) {
+		return oauth.Auth{}, t.lastErr
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.timeout)
 	defer cancel()
-	token, err := t.config.Token(context.WithValue(ctx, oauth2.HTTPClient, t.http))
+	token, err := t.config.Token(context.WithValue(ctx, oauth2.HTTPClient, t.httpClient))
 	if err != nil {
-		t.failed, t.retry = t.failure(err), t.now().Add(tokenPause)
-		return oauth.Auth{}, t.failed
+		t.lastErr, t.retryAt = t.classifyError(err), t.now().Add(tokenRetryDelay)
+		return oauth.Auth{}, t.lastErr
 	}
-	t.failed = nil
-	if t.refused && asked.Sub(t.issued) < 2*longestKeep {
-		t.keep = min(max(2*t.keep, tokenPause), longestKeep)
+	t.lastErr = nil
+	// While brokers keep refusing recent tokens, the backoff doubles: 1s, 2s, 4s, and so on. Otherwise it is reset.
+	if t.isRefused && now.Sub(t.requestedAt) < 2*maxRefusalBackoff {
+		t.refusalBackoff = min(max(2*t.refusalBackoff, tokenRetryDelay), maxRefusalBackoff)
 	} else {
-		t.keep = 0
+		t.refusalBackoff = 0
 	}
-	t.token, t.issued, t.refused, t.renew = token.AccessToken, asked, false, time.Time{}
+	t.token, t.requestedAt, t.isRefused, t.renewAt = token.AccessToken, now, false, time.Time{}
+	// Renew after 80% of the token's lifetime.
 	if !token.Expiry.IsZero() {
-		t.renew = asked.Add(token.Expiry.Sub(asked) / 10 * 8)
+		t.renewAt = now.Add(token.Expiry.Sub(now) / 10 * 8)
 	}
 	return oauth.Auth{Token: t.token, Extensions: t.extensions}, nil
 }
 
-func (t *tokens) usable(now time.Time) bool {
-	return t.token != "" && (t.renew.IsZero() || now.Before(t.renew)) && (!t.refused || now.Before(t.issued.Add(t.keep)))
+func (t *tokenSource) canReuseToken(now time.Time) bool {
+	return t.token != "" && (t.renewAt.IsZero() || now.Before(t.renewAt)) &&
+		(!t.isRefused || now.Before(t.requestedAt.Add(t.refusalBackoff)))
 }
 
-// replace marks the token for replacement because a broker refused it. The token may have been revoked, or its signing key
-// withdrawn. If the replacements are refused too, the cause lies elsewhere, so each replacement is kept twice as long as the
-// previous one.
-func (t *tokens) replace() {
+// markRefused marks the token for replacement because a broker refused it. A new token helps if the token was revoked or its
+// signing key was withdrawn. If new tokens are refused too, the cause lies elsewhere, so fetchToken replaces them less and less
+// often (see refusalBackoff).
+func (t *tokenSource) markRefused() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.refused = true
+	t.isRefused = true
 }
 
-// failure classifies an error of the endpoint: it refuses the request, is not trusted, or cannot be
-// reached.
-func (t *tokens) failure(err error) error {
+// classifyError classifies the error of a request for a token: ErrAuthentication if the endpoint refused the request, ErrTLS if
+// its certificate is not trusted, and ErrUnreachable if it is unavailable.
+func (t *tokenSource) classifyError(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return ErrClosed
 	}
-	from := fmt.Sprintf("asking %s for a token for the client %q", t.endpoint, t.config.ClientID)
-	if asking, ok := errors.AsType[*url.Error](err); ok {
-		err = asking.Err
+	operation := fmt.Sprintf("asking %s for a token for the client %q", t.endpoint, t.config.ClientID)
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		err = urlErr.Err
 	}
-	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
-		said := strings.TrimSpace(refused.Response.Status + " " + refused.ErrorCode + " " + refused.ErrorDescription)
-		// The endpoint's message may include parts of the request.
-		said = strings.ReplaceAll(said, t.config.ClientSecret, security.Secret(t.config.ClientSecret).String())
-		advice, is := refusedToken(refused.Response.StatusCode)
-		return fmt.Errorf("%w: %s: it answered %s; %s", is, from, said, advice)
+	if responseErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+		responseText := strings.TrimSpace(responseErr.Response.Status + " " + responseErr.ErrorCode + " " +
+			responseErr.ErrorDescription)
+		// The endpoint's message may quote the request, so the client secret is hidden.
+		responseText = strings.ReplaceAll(responseText, t.config.ClientSecret, security.Secret(t.config.ClientSecret).String())
+		advice, errorClass := classifyTokenStatus(responseErr.Response.StatusCode)
+		return fmt.Errorf("%w: %s: it answered %s; %s", errorClass, operation, responseText, advice)
 	}
-	if invalid, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return fmt.Errorf("%w: %s: its certificate is not accepted: %w; configure the CA certificate of the endpoint", ErrTLS, from, invalid.Err)
+	if verifyErr, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return fmt.Errorf("%w: %s: its certificate is not accepted: %w; configure the CA certificate of the endpoint", ErrTLS, operation, verifyErr.Err)
 	}
 	if errors.Is(err, context.DeadlineExceeded) || IsNetworkError(err) {
-		return fmt.Errorf("%w: %s: %w", ErrUnreachable, from, err)
+		return fmt.Errorf("%w: %s: %w", ErrUnreachable, operation, err)
 	}
-	return fmt.Errorf("%w: %s: the answer is not a token: check that the URL is that of a token endpoint", ErrAuthentication, from)
+	return fmt.Errorf("%w: %s: the answer is not a token: check that the URL is that of a token endpoint", ErrAuthentication, operation)
 }
 
-// refusedToken classifies an endpoint's status code. 400 and 401 mean a refusal (RFC 6749, section
-// 5.2).
-func refusedToken(code int) (advice string, is error) {
+// classifyTokenStatus returns advice and the class of error for the HTTP status of a failed request for a token. The statuses
+// 400 and 401 mean that the endpoint refused the request (RFC 6749, section 5.2).
+func classifyTokenStatus(code int) (advice string, errorClass error) {
 	switch code {
 	case http.StatusTooManyRequests, http.StatusRequestTimeout:
 		return "it may answer later", ErrUnreachable

@@ -19,7 +19,7 @@ import (
 const oauthSecret = "tell-nobody"
 
 // endpointFor serves a handler as a token endpoint, and counts its requests.
-func endpointFor(t *testing.T, handle http.HandlerFunc) (*tokens, *atomic.Int64) {
+func endpointFor(t *testing.T, handle http.HandlerFunc) (*tokenSource, *atomic.Int64) {
 	t.Helper()
 	requests := &atomic.Int64{}
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -30,7 +30,7 @@ func endpointFor(t *testing.T, handle http.HandlerFunc) (*tokens, *atomic.Int64)
 	server.Start()
 	t.Cleanup(server.Close)
 	o := security.OAuth{TokenURL: server.URL + "/token?code=" + oauthSecret, ClientID: "client", ClientSecret: oauthSecret, Scopes: []string{"a", "b"}}
-	got, err := newTokens(o, time.Minute)
+	got, err := newTokenSource(o, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func answerJSON(status int, body string) http.HandlerFunc {
 	}
 }
 
-func TestTokenIsCachedUntilItIsDueForRenewal(t *testing.T) {
+func TestOAuthTokenIsCachedUntilItIsDueForRenewal(t *testing.T) {
 	var asked string
 	tokens, requests := endpointFor(t, func(w http.ResponseWriter, r *http.Request) {
 		asked = r.FormValue("grant_type") + " " + r.FormValue("scope")
@@ -60,7 +60,7 @@ func TestTokenIsCachedUntilItIsDueForRenewal(t *testing.T) {
 	}{{0, 1}, {79 * time.Second, 1}, {90 * time.Second, 2}, {91 * time.Second, 2}}
 	for _, step := range steps {
 		now = start.Add(step.after)
-		got, err := tokens.auth(t.Context())
+		got, err := tokens.fetchToken(t.Context())
 		if err != nil || got.Token != "token" {
 			t.Fatalf("after %s: %q, %v", step.after, got.Token, err)
 		}
@@ -71,8 +71,8 @@ func TestTokenIsCachedUntilItIsDueForRenewal(t *testing.T) {
 	if asked != "client_credentials a b" {
 		t.Errorf("asked for with %q", asked)
 	}
-	tokens.replace()
-	if _, err := tokens.auth(t.Context()); err != nil {
+	tokens.markRefused()
+	if _, err := tokens.fetchToken(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if n := requests.Load(); n != 3 {
@@ -80,7 +80,7 @@ func TestTokenIsCachedUntilItIsDueForRenewal(t *testing.T) {
 	}
 }
 
-func TestRefusedTokensAreReplacedWithExponentialBackoff(t *testing.T) {
+func TestOAuthTokensRefusedByTheBrokerAreReplacedWithExponentialBackoff(t *testing.T) {
 	tokens, requests := endpointFor(t, answerJSON(200, `{"access_token":"token"}`))
 	start := time.Now()
 	now := start
@@ -88,7 +88,7 @@ func TestRefusedTokensAreReplacedWithExponentialBackoff(t *testing.T) {
 	var seconds []int
 	login := func() {
 		before := requests.Load()
-		if _, err := tokens.auth(t.Context()); err != nil {
+		if _, err := tokens.fetchToken(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if requests.Load() > before {
@@ -97,7 +97,7 @@ func TestRefusedTokensAreReplacedWithExponentialBackoff(t *testing.T) {
 	}
 	for ; now.Sub(start) < 200*time.Second; now = now.Add(100 * time.Millisecond) {
 		login()
-		tokens.replace()
+		tokens.markRefused()
 	}
 	if want := []int{0, 0, 1, 3, 7, 15, 31, 63, 123, 183}; !slices.Equal(seconds, want) {
 		t.Errorf("tokens were requested in the seconds %v, want %v", seconds, want)
@@ -105,19 +105,19 @@ func TestRefusedTokensAreReplacedWithExponentialBackoff(t *testing.T) {
 	// After a long time, the backoff starts over.
 	now, seconds = start.Add(time.Hour), nil
 	login()
-	tokens.replace()
+	tokens.markRefused()
 	login()
 	if want := []int{3600, 3600}; !slices.Equal(seconds, want) {
 		t.Errorf("later in the seconds %v, want %v", seconds, want)
 	}
 }
 
-func TestTokenWithoutAnExpiryIsNeverRenewed(t *testing.T) {
+func TestOAuthTokenWithoutAnExpiryIsNeverRenewed(t *testing.T) {
 	tokens, requests := endpointFor(t, answerJSON(200, `{"access_token":"token"}`))
 	now := time.Now()
 	tokens.now = func() time.Time { return now }
 	for range 3 {
-		if _, err := tokens.auth(t.Context()); err != nil {
+		if _, err := tokens.fetchToken(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		now = now.Add(1000 * time.Hour)
@@ -127,13 +127,13 @@ func TestTokenWithoutAnExpiryIsNeverRenewed(t *testing.T) {
 	}
 }
 
-func TestFailedTokenRequestIsNotRetriedImmediately(t *testing.T) {
+func TestFailedOAuthTokenRequestIsNotRetriedImmediately(t *testing.T) {
 	tokens, requests := endpointFor(t, answerJSON(503, `{}`))
 	now := time.Now()
 	tokens.now = func() time.Time { return now }
 	once := int64(0)
 	for i := range 4 {
-		if _, err := tokens.auth(t.Context()); !errors.Is(err, ErrUnreachable) {
+		if _, err := tokens.fetchToken(t.Context()); !errors.Is(err, ErrUnreachable) {
 			t.Errorf("%d: %v", i, err)
 		}
 		if i == 0 {
@@ -143,8 +143,8 @@ func TestFailedTokenRequestIsNotRetriedImmediately(t *testing.T) {
 	if n := requests.Load(); n != once {
 		t.Errorf("%d requests for the first failure, %d for all", once, n)
 	}
-	now = now.Add(tokenPause)
-	if _, err := tokens.auth(t.Context()); err == nil || requests.Load() == once {
+	now = now.Add(tokenRetryDelay)
+	if _, err := tokens.fetchToken(t.Context()); err == nil || requests.Load() == once {
 		t.Errorf("not tried again later: %v", err)
 	}
 }
@@ -190,7 +190,7 @@ func TestTokenEndpointErrorsAreClassifiedAndExplained(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			tokens, _ := endpointFor(t, test.handle)
-			_, err := tokens.auth(t.Context())
+			_, err := tokens.fetchToken(t.Context())
 			if err == nil || !errors.Is(err, test.want) || !NotConnected(err) {
 				t.Fatalf("got %v, want %v", err, test.want)
 			}
@@ -219,14 +219,14 @@ func TestRequestToAHangingTokenEndpointTimesOutOrIsCanceled(t *testing.T) {
 	})
 	defer close(hang)
 	tokens.timeout = 50 * time.Millisecond
-	if _, err := tokens.auth(t.Context()); !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "/token") {
+	if _, err := tokens.fetchToken(t.Context()); !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "/token") {
 		t.Errorf("got %v", err)
 	}
 	// The client is closed while it waits.
-	tokens.timeout, tokens.failed = time.Minute, nil
+	tokens.timeout, tokens.lastErr = time.Minute, nil
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(20*time.Millisecond, cancel)
-	if _, err := tokens.auth(ctx); !errors.Is(err, ErrClosed) {
+	if _, err := tokens.fetchToken(ctx); !errors.Is(err, ErrClosed) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -21,14 +21,14 @@ import (
 // had when the list was last updated. They are in ascending order.
 var Versions = []string{"4.0.2", "4.1.2", "4.2.2", "4.3.2", "4.4.0"}
 
-// program holds the Maven project and the Java program that read Kafka's config definitions.
+// javaProject holds the Maven project and the Java program that read Kafka's config definitions.
 //
 //go:embed pom.xml Options.java
-var program embed.FS
+var javaProject embed.FS
 
 // Options are the config definitions of one Kafka version.
 type Options struct {
-	// MetadataVersions that the version runs at, in ascending order.
+	// MetadataVersions are the metadata versions that this Kafka version supports, in ascending order.
 	MetadataVersions []string `json:"metadataVersions"`
 	// OldestLevel is the feature level of the first entry of MetadataVersions.
 	OldestLevel int16              `json:"oldestLevel"`
@@ -40,7 +40,7 @@ type Options struct {
 // its local repository (about 100 MB).
 func Read(ctx context.Context, version string) (Options, error) {
 	var options Options
-	data, err := run(ctx, version, "options", nil)
+	data, err := runJavaProgram(ctx, version, "options", nil)
 	if err != nil {
 		return Options{}, err
 	}
@@ -58,17 +58,17 @@ type Reading struct {
 	// Parsed reports whether the value has the config's type, and Accepted whether it also passes the config's validator.
 	Parsed   bool `json:"parsed"`
 	Accepted bool `json:"accepted"`
-	// Shown is the parsed value as Kafka shows it.
+	// Shown is the parsed value, converted back to a string by Kafka.
 	Shown string `json:"shown"`
 }
 
-// Try has a Kafka version parse and validate each value for every config, and returns the results.
+// Try passes each of the values to the parser and validator of every config in a Kafka version, and returns the results.
 func Try(ctx context.Context, version string, values []string) ([]Reading, error) {
 	input, err := json.Marshal(values)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the values to try: %w", err)
 	}
-	data, err := run(ctx, version, "try", input)
+	data, err := runJavaProgram(ctx, version, "try", input)
 	if err != nil {
 		return nil, err
 	}
@@ -79,21 +79,22 @@ func Try(ctx context.Context, version string, values []string) ([]Reading, error
 	return readings, nil
 }
 
-// run runs Options.java on the jars of a version and returns what it wrote.
-func run(ctx context.Context, version, mode string, input []byte) ([]byte, error) {
+// runJavaProgram runs Options.java with the jars of a Kafka version, and returns the program's JSON output. mode is "options"
+// to list the config definitions, or "try" to validate the values in input.
+func runJavaProgram(ctx context.Context, version, mode string, input []byte) ([]byte, error) {
 	dir, err := os.MkdirTemp("", "sluice-options-")
 	if err != nil {
 		return nil, fmt.Errorf("making a folder for the options of kafka %s: %w", version, err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	if err := os.CopyFS(dir, program); err != nil {
+	if err := os.CopyFS(dir, javaProject); err != nil {
 		return nil, fmt.Errorf("writing the program that reads kafka's options: %w", err)
 	}
 	classpath, in, out := filepath.Join(dir, "classpath"), filepath.Join(dir, "in.json"), filepath.Join(dir, "out.json")
 	if err := os.WriteFile(in, input, 0o600); err != nil {
 		return nil, fmt.Errorf("writing the values to try: %w", err)
 	}
-	if err := command(ctx, "mvn", "-q", "-B", "-f", filepath.Join(dir, "pom.xml"), "-Dkafka.version="+version,
+	if err := runCommand(ctx, "mvn", "-q", "-B", "-f", filepath.Join(dir, "pom.xml"), "-Dkafka.version="+version,
 		"dependency:build-classpath", "-Dmdep.outputFile="+classpath); err != nil {
 		return nil, fmt.Errorf("fetching kafka %s with maven (is Maven Central reachable?): %w", version, err)
 	}
@@ -101,7 +102,8 @@ func run(ctx context.Context, version, mode string, input []byte) ([]byte, error
 	if err != nil {
 		return nil, fmt.Errorf("reading the class path of kafka %s: %w", version, err)
 	}
-	if err := command(ctx, java(), "-cp", strings.TrimSpace(string(jars)), filepath.Join(dir, "Options.java"), mode, in, out); err != nil {
+	if err := runCommand(ctx, javaExecutable(), "-cp", strings.TrimSpace(string(jars)),
+		filepath.Join(dir, "Options.java"), mode, in, out); err != nil {
 		return nil, fmt.Errorf("asking the classes of kafka %s: %w", version, err)
 	}
 	data, err := os.ReadFile(out)
@@ -111,14 +113,14 @@ func run(ctx context.Context, version, mode string, input []byte) ([]byte, error
 	return data, nil
 }
 
-func java() string {
+func javaExecutable() string {
 	if home := os.Getenv("JAVA_HOME"); home != "" {
 		return filepath.Join(home, "bin", "java")
 	}
 	return "java"
 }
 
-func command(ctx context.Context, name string, args ...string) error {
+func runCommand(ctx context.Context, name string, args ...string) error {
 	var output bytes.Buffer
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Stdout, cmd.Stderr = &output, &output
@@ -138,8 +140,8 @@ func Table(ctx context.Context, out io.Writer) (configdef.Table, error) {
 			return configdef.Table{}, err
 		}
 		t.Releases = append(t.Releases, configdef.Release{Kafka: version, OldestLevel: options.OldestLevel, MetadataVersions: options.MetadataVersions})
-		t.Topic = join(t.Topic, version, options.Topic)
-		t.Broker = join(t.Broker, version, options.Broker)
+		t.Topic = mergeDefinitions(t.Topic, version, options.Topic)
+		t.Broker = mergeDefinitions(t.Broker, version, options.Broker)
 	}
 	return t, nil
 }

@@ -11,41 +11,42 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// join adds the configs of a version to the definitions from earlier versions. Identical definitions are stored once.
-func join(known []configdef.Definition, version string, options []configdef.Option) []configdef.Definition {
+// mergeDefinitions adds the configs of a Kafka version to the definitions from earlier versions. If an identical definition
+// exists already, only the version is added to its list of versions.
+func mergeDefinitions(definitions []configdef.Definition, version string, options []configdef.Option) []configdef.Definition {
 	for _, o := range options {
-		i := slices.IndexFunc(known, func(d configdef.Definition) bool { return reflect.DeepEqual(d.Option, o) })
+		i := slices.IndexFunc(definitions, func(d configdef.Definition) bool { return reflect.DeepEqual(d.Option, o) })
 		if i >= 0 {
-			known[i].In = append(known[i].In, version)
+			definitions[i].In = append(definitions[i].In, version)
 			continue
 		}
-		known = append(known, configdef.Definition{In: []string{version}, Option: o})
+		definitions = append(definitions, configdef.Definition{In: []string{version}, Option: o})
 	}
-	slices.SortStableFunc(known, func(a, b configdef.Definition) int { return cmp.Compare(a.Name, b.Name) })
-	return known
+	slices.SortStableFunc(definitions, func(a, b configdef.Definition) int { return cmp.Compare(a.Name, b.Name) })
+	return definitions
 }
 
-// Encode writes a table with one definition a line, so that a difference between
-// two tables can be read.
+// Encode returns the table as JSON with one definition per line, so that diffs of the generated file are readable.
 func Encode(t configdef.Table) ([]byte, error) {
 	var b bytes.Buffer
 	b.WriteString("{\n")
-	if err := lines(&b, "releases", t.Releases); err != nil {
+	if err := writeJSONArray(&b, "releases", t.Releases); err != nil {
 		return nil, err
 	}
 	b.WriteString(",\n")
-	if err := lines(&b, "topic", t.Topic); err != nil {
+	if err := writeJSONArray(&b, "topic", t.Topic); err != nil {
 		return nil, err
 	}
 	b.WriteString(",\n")
-	if err := lines(&b, "broker", t.Broker); err != nil {
+	if err := writeJSONArray(&b, "broker", t.Broker); err != nil {
 		return nil, err
 	}
 	b.WriteString("\n}\n")
 	return b.Bytes(), nil
 }
 
-func lines[T any](b *bytes.Buffer, name string, list []T) error {
+// writeJSONArray writes a JSON field whose value is the list, with one element per line.
+func writeJSONArray[T any](b *bytes.Buffer, name string, list []T) error {
 	fmt.Fprintf(b, "%q: [", name)
 	for i, element := range list {
 		if i > 0 {
