@@ -26,7 +26,7 @@ import (
 func (f File) Hash() string {
 	restartConfigs := make(map[string]string, len(f.Options))
 	for name, value := range f.Options {
-		if mode, _ := f.updateModeOf(name); mode == byRestart || !f.Node.Broker && mode != clusterWide {
+		if mode, _ := f.updateModeOf(name); f.needsRestart(mode) {
 			restartConfigs[name] = value
 		}
 	}
@@ -34,6 +34,11 @@ func (f File) Hash() string {
 	text, _ := json.Marshal(restartConfigs)
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:8])
+}
+
+// needsRestart reports whether the node applies a config with this update mode only when it starts. Hash explains the cases.
+func (f File) needsRestart(mode updateMode) bool {
+	return mode == byRestart || !f.Node.Broker && mode != clusterWide
 }
 
 // Change describes, for a message, why the node needs a restart. It compares the file with oldContent, the text of the node's
@@ -46,8 +51,7 @@ func (f File) Change(oldContent string) string {
 		oldValue, wasSet := oldOptions[name]
 		newValue, isSet := newOptions[name]
 		switch {
-		case wasSet == isSet && oldValue == newValue, mode != byRestart && f.Node.Broker:
-			// The config is unchanged, or the broker needs no restart for it.
+		case wasSet == isSet && oldValue == newValue, !f.needsRestart(mode):
 		case option.Name == "" || option.Type == configdef.Password:
 			return fmt.Sprintf("option %s changed", name)
 		case !wasSet:

@@ -37,6 +37,21 @@ func TestRestartReasonNamesTheChangedConfig(t *testing.T) {
 	}
 }
 
+func TestRestartReasonOfAControllerSkipsClusterWideDynamicConfigs(t *testing.T) {
+	t.Parallel()
+	render := func(retention, queued string) brokerconfig.File {
+		return brokerconfig.Render(brokerconfig.Input{
+			Kafka:   kafka("log.retention.ms", retention, "queued.max.requests", queued),
+			Pool:    pool(apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: apiv1.StorageEphemeral}}),
+			Node:    nodepool.Node{ID: 0, Pool: "disks", Pod: "orders-disks-0", Controller: true},
+			Version: newest,
+		})
+	}
+	if got, want := render("2", "600").Change(render("1", "500").Content()), "option queued.max.requests changed from 500 to 600"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestRestartReasonNamesTheChangedListenerConfig(t *testing.T) {
 	t.Parallel()
 	render := func(l apiv1.KafkaListener) brokerconfig.File {
