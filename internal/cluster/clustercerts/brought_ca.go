@@ -16,128 +16,137 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// A "brought" CA is a CA that the user provides in place of the CA that cert-manager would generate. It is stored in the two
-// Secrets that Strimzi reads: the Secret <name> has the key, and the "published" Secret <name>-cert has the certificate with
-// its chain. The user renews and replaces the CA in these Secrets, and the operator only reads them. A cert-manager Issuer
-// needs the key and the certificate in a single Secret, so the operator makes a copy for signing.
+// Users can bring their own CA in place of the CA that cert-manager would generate. Such a user-provided CA is stored in the
+// two Secrets that Strimzi reads: the Secret <name> has the key, and the "published" Secret <name>-cert has the certificate
+// with its chain. The user renews and replaces the CA in these Secrets, and the operator only reads them. A cert-manager
+// Issuer needs the key and the certificate in a single Secret, so the operator copies both into a third Secret, the signing
+// copy.
 
-// signingCopy returns the name of the Secret that holds the operator's copy of a user-provided CA.
-func signingCopy(ca string) string { return ca + "-signing" }
+// signingCopyName returns the name of the Secret that holds the operator's copy of a user-provided CA.
+func signingCopyName(ca string) string { return ca + "-signing" }
 
 // DeclaresCA reports whether a Kafka sets generateCertificateAuthority to false for the CA that a Secret belongs to. secret
 // is one of the names from NamesOfCAs.
 func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 	spec := k.Spec.ClusterCA
-	if name := clientsCAName(k.Name); secret == name || secret == publishedCA(name) {
+	if name := clientsCAName(k.Name); secret == name || secret == publishedSecretName(name) {
 		spec = k.Spec.ClientsCA
 	}
 	var ca struct{ GenerateCertificateAuthority *bool }
 	return spec != nil && json.Unmarshal(spec.Raw, &ca) == nil && ca.GenerateCertificateAuthority != nil && !*ca.GenerateCertificateAuthority
 }
 
-// isBrought reports whether the user provides a CA, in which case the operator must not write its Secrets. name is the name
-// of the CA, and file is its entry in the ConfigMap of trusted CAs. A Kafka "declares" a CA as the user's by setting
-// generateCertificateAuthority to false. A CA is the user's in any of these cases:
+// detectUserProvidedCA reports whether the user provides a CA, in which case the operator must not write its Secrets. name
+// is the name of the CA, and trustFile is its entry in the ConfigMap of trusted CAs. A Kafka "declares" a CA as user-provided
+// by setting generateCertificateAuthority to false. A CA is user-provided in any of these cases:
 //
-//   - The operator has made a signing copy of it before. So it stays the user's while its Secrets are missing or being
-//     edited.
-//   - The Kafka declares it, and somebody other than the operator wrote one of its Secrets, whatever that contains.
-//   - The Kafka declares it, and the cluster has no generated CA. The operator then waits for any missing Secrets.
-//   - Its Secrets have an intermediate CA, or a declared CA that cert-manager did not generate. This case also covers Secrets
+//   - Its signing copy exists. The CA thus stays user-provided while the user's Secrets are missing or being edited.
+//   - The CA is declared, and somebody other than the operator wrote one of its Secrets, whatever that Secret contains.
+//   - The CA is declared, and the cluster has no generated CA. The operator then waits for any missing Secrets.
+//   - Its Secrets contain a certificate that cert-manager cannot have generated (see the code). This case also covers Secrets
 //     that an older version of the operator has written.
-func (c *cluster) isBrought(name, file string) bool {
-	declared, published := DeclaresCA(c.Kafka, name), publishedCA(name)
-	if c.Secrets[signingCopy(name)] != nil || declared && (c.isWrittenByOthers(name) || c.isWrittenByOthers(published) || !c.hasGeneratedCA(name, file)) {
+func (c *cluster) detectUserProvidedCA(name, trustFile string) bool {
+	declared, published := DeclaresCA(c.Kafka, name), publishedSecretName(name)
+	if c.Secrets[signingCopyName(name)] != nil ||
+		declared && (c.isUserWrittenSecret(name) || c.isUserWrittenSecret(published) || !c.hasGeneratedCA(name, trustFile)) {
 		return true
 	}
-	all := slices.Concat(readCertificates(c.data(published, keyCA)), readCertificates(c.data(name, corev1.TLSCertKey)))
-	return slices.ContainsFunc(all, func(ca *x509.Certificate) bool {
-		if isRoot(ca) && (!declared || c.isGenerated(ca, name)) {
+	candidates := slices.Concat(readCertificates(c.secretData(published, entryCACert)),
+		readCertificates(c.secretData(name, corev1.TLSCertKey)))
+	return slices.ContainsFunc(candidates, func(ca *x509.Certificate) bool {
+		// A generated CA is always a root, so an intermediate CA comes from the user. A root counts only if the CA is
+		// declared and the root lacks the subject of a generated CA.
+		if isRoot(ca) && (!declared || c.isGeneratedCA(ca, name)) {
 			return false
 		}
-		needsNoKey := declared && file == brokerconfig.FileClientsCA
-		return c.isWrittenByOthers(published) || needsNoKey || c.withKey(ca, name) != nil
+		// If the operator wrote the published Secret, the certificate must also match the private key. A declared clients CA
+		// is exempt, because brokers need only its certificate.
+		needsNoKey := declared && trustFile == brokerconfig.FileClientsCA
+		return c.isUserWrittenSecret(published) || needsNoKey || c.pairWithUserKey(ca, name) != nil
 	})
 }
 
 // hasGeneratedCA reports whether the cluster publishes, or signs with, a CA that cert-manager generated for it.
-func (c *cluster) hasGeneratedCA(name, file string) bool {
-	current := c.liveCAs(file) // the signing CA comes first
+func (c *cluster) hasGeneratedCA(name, trustFile string) bool {
+	current := c.currentlyTrustedCAs(trustFile) // the signing CA comes first
 	if len(current) == 0 {
-		current = readCertificates(c.data(name, corev1.TLSCertKey))
+		current = readCertificates(c.secretData(name, corev1.TLSCertKey))
 	}
-	all := slices.Concat(current[:min(len(current), 1)], readCertificates(c.data(publishedCA(name), keyCA)))
-	return slices.ContainsFunc(all, func(ca *x509.Certificate) bool { return c.isGenerated(ca, name) })
+	candidates := slices.Concat(current[:min(len(current), 1)], readCertificates(c.secretData(publishedSecretName(name), entryCACert)))
+	return slices.ContainsFunc(candidates, func(ca *x509.Certificate) bool { return c.isGeneratedCA(ca, name) })
 }
 
-// isWrittenByOthers reports whether a Secret has the cluster's label but has never been written by the operator.
-func (c *cluster) isWrittenByOthers(secret string) bool {
+// isUserWrittenSecret reports whether a Secret has the cluster's label but has never been written by the operator.
+func (c *cluster) isUserWrittenSecret(secret string) bool {
 	s := c.Secrets[secret]
-	return s != nil && s.Labels[apiv1.LabelCluster] == c.Kafka.Name && !c.isOwn(s)
+	return s != nil && s.Labels[apiv1.LabelCluster] == c.Kafka.Name && !c.hasOperatorLabels(s)
 }
 
-// isGenerated reports whether a CA has the subject that the operator requests from cert-manager. The namespace in the
+// isGeneratedCA reports whether a CA has the subject that the operator requests from cert-manager. The namespace in the
 // subject is not compared, because the cluster may have been restored into another namespace.
-func (c *cluster) isGenerated(ca *x509.Certificate, name string) bool {
+func (c *cluster) isGeneratedCA(ca *x509.Certificate, name string) bool {
 	return ca.Subject.CommonName == strings.TrimPrefix(name, c.Kafka.Name+"-") && slices.Equal(ca.Subject.OrganizationalUnit, []string{c.Kafka.Name})
 }
 
-// withKey pairs a CA certificate, even an expired one, with the user's private key. It returns nil if they do not match.
-func (c *cluster) withKey(ca *x509.Certificate, name string) *keyPair {
-	return readCA(writeCertificates(ca), c.data(name, keyCAKey), time.Time{})
+// pairWithUserKey pairs a CA certificate, even an expired one, with the user's private key. It returns nil if they do not
+// match.
+func (c *cluster) pairWithUserKey(ca *x509.Certificate, name string) *keyPair {
+	return readCA(encodeCertificates(ca), c.secretData(name, entryCAKey), time.Time{})
 }
 
-// broughtPair returns the user's private key with the latest matching certificate and its chain, or nil if no certificate
-// matches. The bundle may also contain unrelated CAs, such as the CA that the user will switch to next.
-func (c *cluster) broughtPair(name string) *keyPair {
-	bundle := slices.DeleteFunc(readCertificates(c.data(publishedCA(name), keyCA)), func(ca *x509.Certificate) bool {
+// readUserKeyPair returns the user's private key with the matching certificate and its chain, or nil if no certificate
+// matches. If several certificates match, it takes the one that expires last. The published Secret may also contain
+// unrelated CAs, such as the CA that the user will switch to next.
+func (c *cluster) readUserKeyPair(name string) *keyPair {
+	bundle := slices.DeleteFunc(readCertificates(c.secretData(publishedSecretName(name), entryCACert)), func(ca *x509.Certificate) bool {
 		c.recheckAt(ca.NotBefore)
 		return c.Now.Before(ca.NotBefore)
 	})
-	for _, ca := range latestFirst(bundle) {
-		if pair := c.withKey(ca, name); pair != nil {
-			pair.above = chainAbove(ca, bundle)
+	for _, ca := range latestExpiryFirst(bundle) {
+		if pair := c.pairWithUserKey(ca, name); pair != nil {
+			pair.parents = chainAbove(ca, bundle)
 			return pair
 		}
 	}
 	return nil
 }
 
-// observeBrought reads a user-provided CA into a: the user's key pair (a.users), that same pair if it is fit to sign
-// (a.issued), and the pair that currently signs (a.signing).
-func (c *cluster) observeBrought(a *authority) {
-	if a.users = c.broughtPair(a.name); a.users != nil {
-		a.usersChain = a.users.chain()
-		a.forbiddenHosts = c.forbiddenByNewCA(a)
-		if a.users.ca.NotAfter.After(c.Now) && len(a.forbiddenHosts) == 0 {
-			a.issued = a.users
+// observeUserProvidedCA reads a user-provided CA into a. The user's key pair becomes a.userPair. It also becomes
+// a.newestPair, the candidate for signing, unless it has expired or its name constraints forbid the nodes' host names.
+// a.currentSigner is normally read from the signing copy.
+func (c *cluster) observeUserProvidedCA(a *authority) {
+	if a.userPair = c.readUserKeyPair(a.name); a.userPair != nil {
+		a.userChain = a.userPair.chain()
+		a.forbiddenHosts = c.hostsForbiddenByNewCA(a)
+		if a.userPair.ca.NotAfter.After(c.Now) && len(a.forbiddenHosts) == 0 {
+			a.newestPair = a.userPair
 		}
 	}
-	if a.signing = c.pairIn(signingCopy(a.name)); a.signing == nil && len(a.live) == 0 {
-		a.signing = a.issued // the nodes trust no CA yet, so there is nothing to wait for
+	if a.currentSigner = c.readKeyPair(signingCopyName(a.name)); a.currentSigner == nil && len(a.trustedNow) == 0 {
+		a.currentSigner = a.newestPair // the nodes trust no CA yet, so there is nothing to wait for
 	}
-	if a.signing == nil {
-		a.signing = c.pairIn(a.name) // the key pair that signed before the user provided a CA
+	if a.currentSigner == nil {
+		a.currentSigner = c.readKeyPair(a.name) // the key pair that signed before the user provided a CA
 	}
 }
 
-// released returns the Secrets of user-provided CAs that the operator once wrote, with the owner reference to the Kafka
-// removed. The Secrets keep the operator's labels, by which Argo CD could claim and prune them, so they also get annotations
-// that prevent that.
-func (c *cluster) released(authorities ...*authority) []*corev1.Secret {
-	var released []*corev1.Secret
+// secretsToDisown returns the Secrets of user-provided CAs that the operator once wrote, with the owner reference to the
+// Kafka removed. The Secrets keep the operator's labels. Because of these labels, Argo CD could consider the Secrets part of
+// an application and prune them, so they also get annotations that prevent pruning.
+func (c *cluster) secretsToDisown(authorities ...*authority) []*corev1.Secret {
+	var disowned []*corev1.Secret
 	for _, a := range authorities {
-		for _, live := range []*corev1.Secret{c.Secrets[a.name], c.Secrets[publishedCA(a.name)]} {
-			if !a.brought || live == nil || !c.isOwn(live) {
+		for _, live := range []*corev1.Secret{c.Secrets[a.name], c.Secrets[publishedSecretName(a.name)]} {
+			if !a.isUserProvided || live == nil || !c.hasOperatorLabels(live) {
 				continue
 			}
 			s := live.DeepCopy()
 			s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.Kind == apiv1.KindKafka })
 			s.Annotations = brokerpod.NotPruned(s.Annotations)
 			if len(s.OwnerReferences) != len(live.OwnerReferences) || !maps.Equal(s.Annotations, live.Annotations) {
-				released = append(released, s)
+				disowned = append(disowned, s)
 			}
 		}
 	}
-	return released
+	return disowned
 }

@@ -13,93 +13,102 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// awaitInterval is how often the Secrets of a user-provided CA are polled while the nodes wait for them. These Secrets are
+// This file has the warnings about a CA that the user brings in place of a generated CA. The user stores the private key in
+// the Secret <CA name>, and the certificate in the "published" Secret <CA name>-cert. The operator signs with its own copy
+// of both, so a damaged Secret does not stop the signing at once.
+
+// userCAPollInterval is how often the Secrets of a user-provided CA are polled while the nodes wait for them. These Secrets are
 // not watched.
-const awaitInterval = 15 * time.Second
+const userCAPollInterval = 15 * time.Second
 
 // LabelCommand returns the kubectl command that labels the Secrets of a user-provided CA so that the operator finds them.
 func LabelCommand(k *apiv1.Kafka, secrets []string) string {
 	return words.Kubectl("label", "secret", secrets, k.Namespace, apiv1.LabelKind+"="+apiv1.KindKafka, apiv1.LabelCluster+"="+k.Name)
 }
 
-// broughtWarnings returns the warnings that ask the user to provide, repair or renew their own CA.
-func (c *cluster) broughtWarnings(a *authority) []Warning {
-	published := publishedCA(a.name)
-	if !a.brought {
+// userCAWarnings returns the warnings that ask the user to provide, repair or renew their own CA.
+func (c *cluster) userCAWarnings(a *authority) []Warning {
+	published := publishedSecretName(a.name)
+	if !a.isUserProvided {
 		if !DeclaresCA(c.Kafka, a.name) {
 			return nil
 		}
 		return []Warning{{"GeneratedCAInUse", fmt.Sprintf("generateCertificateAuthority is false, but the cluster keeps the CA that Sluice generated, because clients may depend on it: "+
 			"remove that field, or put your own CA into Secrets %s and %s as docs/reference/certificates.md describes", a.name, published)}}
 	}
-	all := []Warning{{"CertificateMissing", c.unreadable(a)}, a.ignoredWarning()}
+	warnings := []Warning{{"CertificateMissing", c.describeUnreadableCA(a)}, a.ignoredRootWarning()}
 	if len(a.forbiddenHosts) > 0 {
-		all = append(all, Warning{reasonNamesForbidden, fmt.Sprintf("your own CA in Secret %s is not used, because its name constraints forbid %s: provide a CA that permits the domain %s.svc",
-			published, words.List(a.forbiddenHosts, words.Few), c.Kafka.Namespace)})
+		warnings = append(warnings, Warning{reasonNamesForbidden,
+			fmt.Sprintf("your own CA in Secret %s is not used, because its name constraints forbid %s: provide a CA that permits the domain %s.svc",
+				published, words.List(a.forbiddenHosts, words.Few), c.Kafka.Namespace)})
 	}
-	if ca := firstToExpire(a.usersChain); ca != nil && c.isDue(ca) {
-		all = append(all, c.expiryWarning("your own CA or its chain", ca.NotAfter, "renew it in Secret "+published))
+	if ca := firstToExpire(a.userChain); ca != nil && c.isDueForRenewal(ca) {
+		warnings = append(warnings, c.expiryWarning("your own CA or its chain", ca.NotAfter, "renew it in Secret "+published))
 	}
-	return all
+	return warnings
 }
 
-// unreadable returns a message that explains why a user-provided CA cannot sign, and with what consequence. The message is
-// empty if the CA can sign, or if the user has left out the key on purpose.
-func (c *cluster) unreadable(a *authority) string {
-	onlyVerifies := len(a.usersChain) > 0 && a.next == nil
-	if a.users != nil || onlyVerifies && c.isKeyOmitted(a) {
+// describeUnreadableCA returns a message that explains why a user-provided CA cannot be read, and with what consequence. The
+// message is empty if the user's key pair is readable. It is also empty if the user has left out the key of a clients CA on
+// purpose, because brokers need only the certificate to verify clients.
+func (c *cluster) describeUnreadableCA(a *authority) string {
+	isTrustedWithoutKey := len(a.userChain) > 0 && a.nextSigner == nil
+	if a.userPair != nil || isTrustedWithoutKey && c.isKeyOmitted(a) {
 		return ""
 	}
-	message := "your own CA cannot be read: " + c.whyUnreadable(a)
+	message := "your own CA cannot be read: " + c.explainWhyUnreadable(a)
 	switch {
-	case a.next != nil:
-		return message + ". A copy signs until " + format(a.next.ca.NotAfter)
-	case onlyVerifies:
-		return message + ". Brokers trust the CA without its key, so leave " + keyCAKey + " empty if you sign users' certificates yourself"
-	case len(a.live) == 0:
-		c.recheckAt(c.Now.Add(awaitInterval))
+	case a.nextSigner != nil:
+		return message + ". A copy signs until " + formatTime(a.nextSigner.ca.NotAfter)
+	case isTrustedWithoutKey:
+		return message + ". Brokers trust the CA without its key, so leave " + entryCAKey + " empty if you sign users' certificates yourself"
+	case len(a.trustedNow) == 0:
+		c.recheckAt(c.Now.Add(userCAPollInterval))
 		return message + ". The nodes wait for this CA"
 	}
 	return message
 }
 
-// hasKey reports whether the user has provided a private key. Strimzi requires the entry ca.key even from users who keep
+// hasPrivateKey reports whether the user has provided a private key. Strimzi requires the entry ca.key even from users who keep
 // their key elsewhere, so the entry may hold dummy text, which does not count.
-func (c *cluster) hasKey(a *authority) bool {
-	return bytes.Contains(c.data(a.name, keyCAKey), []byte("PRIVATE KEY-----"))
+func (c *cluster) hasPrivateKey(a *authority) bool {
+	return bytes.Contains(c.secretData(a.name, entryCAKey), []byte("PRIVATE KEY-----"))
 }
 
-func (c *cluster) whyUnreadable(a *authority) string {
-	published := publishedCA(a.name)
+// explainWhyUnreadable returns the first problem that it finds with the Secrets of a user-provided CA, and how to fix it.
+func (c *cluster) explainWhyUnreadable(a *authority) string {
+	published := publishedSecretName(a.name)
 	needed := []string{a.name, published}
 	unread := slices.DeleteFunc(slices.Clone(needed), func(name string) bool { return !slices.Contains(c.UnreadSecrets, name) })
-	if a.file == brokerconfig.FileClientsCA && a.next == nil {
-		needed = []string{published}
+	if a.trustFile == brokerconfig.FileClientsCA && a.nextSigner == nil {
+		needed = []string{published} // a clients CA works without a key
 	}
 	absent := slices.DeleteFunc(needed, func(name string) bool { return c.Secrets[name] != nil })
-	bundle := readCAs(c.data(published, keyCA))
-	key := c.data(a.name, keyCAKey)
-	theKey := "the key in " + keyCAKey + " of Secret " + a.name
+	bundle := readCAs(c.secretData(published, entryCACert))
+	key := c.secretData(a.name, entryCAKey)
+	keyDescription := "the key in " + entryCAKey + " of Secret " + a.name
 	switch {
 	case len(unread) > 0:
 		return "Sluice reads only Secrets that have this cluster's labels and that no other Kafka owns: run " + LabelCommand(c.Kafka, unread)
 	case len(absent) > 0:
-		return "Sluice cannot find " + secretNames(absent) + ": create what is missing, and then run " + LabelCommand(c.Kafka, absent)
+		return "Sluice cannot find " + formatSecretNames(absent) + ": create what is missing, and then run " + LabelCommand(c.Kafka, absent)
 	case len(bundle) == 0:
-		return fmt.Sprintf("Secret %s needs a CA certificate in %s, in PEM format and with the permission to sign certificates", published, keyCA)
-	case !c.hasKey(a):
-		return fmt.Sprintf("Secret %s needs the private key in %s, in PEM format", a.name, keyCAKey)
+		return fmt.Sprintf("Secret %s needs a CA certificate in %s, in PEM format and with the permission to sign certificates",
+			published, entryCACert)
+	case !c.hasPrivateKey(a):
+		return fmt.Sprintf("Secret %s needs the private key in %s, in PEM format", a.name, entryCAKey)
 	case bytes.Contains(key, []byte("BEGIN ENCRYPTED")) || bytes.Contains(key, []byte("Proc-Type: 4,ENCRYPTED")):
-		return theKey + " is protected by a password: decrypt it with openssl pkey"
+		return keyDescription + " is protected by a password: decrypt it with openssl pkey"
 	}
 	for _, ca := range bundle {
-		_, err := tlskeys.Read(writeCertificates(ca), key)
+		_, err := tlskeys.Read(encodeCertificates(ca), key)
 		if err == nil {
-			return fmt.Sprintf("the certificate in Secret %s is not valid before %s", published, format(ca.NotBefore))
+			return fmt.Sprintf("the certificate in Secret %s is not valid before %s", published, formatTime(ca.NotBefore))
 		}
 		if refused, ok := errors.AsType[tlskeys.RefusedError](err); ok {
 			return "in Secret " + a.name + ", " + refused.Error()
 		}
 	}
-	return fmt.Sprintf("%s does not belong to any CA certificate in %s of Secret %s: provide the matching key", theKey, keyCA, published)
+	return fmt.Sprintf("%s does not belong to any CA certificate in %s of Secret %s: provide the matching key",
+		keyDescription, entryCACert, published)
 }

@@ -15,54 +15,55 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// clusterCAName and clientsCAName return the names of a cluster's two CAs. The CA's Certificate, the Issuer that signs with
-// the CA, and the Secret with its key all have this name, as the Secret does in Strimzi. The names cannot collide with the
-// name of a node, which always ends in a number.
+// clusterCAName and clientsCAName return the names of a cluster's two CAs. Three objects have this name: the CA's
+// Certificate, the Issuer that signs with the CA, and, as in Strimzi, the Secret with the CA's key. The names cannot collide
+// with the name of a node, which always ends in a number.
 func clusterCAName(cluster string) string { return cluster + "-cluster-ca" }
 func clientsCAName(cluster string) string { return cluster + "-clients-ca" }
 
-// issuedCA returns the name of the Secret to which cert-manager writes a generated CA.
-func issuedCA(ca string) string { return ca + "-issued" }
+// issuedSecretName returns the name of the Secret to which cert-manager writes a generated CA.
+func issuedSecretName(ca string) string { return ca + "-issued" }
 
-// publishedCA returns the name of the Secret that has a CA's certificates but not its key, as in Strimzi.
-func publishedCA(ca string) string { return ca + "-cert" }
+// publishedSecretName returns the name of the Secret that has a CA's certificates but not its key, as in Strimzi.
+func publishedSecretName(ca string) string { return ca + "-cert" }
 
-func selfSigned(cluster string) string { return cluster + "-self-signed" }
+func selfSignedIssuerName(cluster string) string { return cluster + "-self-signed" }
 
 // certificate is the desired and the observed state of a certificate that cert-manager issues.
 type certificate struct {
 	desired *certmanagerv1.Certificate
 	// live is the observed Certificate; nil if there is none.
 	live *certmanagerv1.Certificate
-	// found is the certificate that is currently in the Secret, or nil if the Secret has no usable certificate.
-	found *issued
-	// ofNode is true if a node uses the certificate. ofClusterCA is true if the cluster CA signs it.
-	ofNode, ofClusterCA bool
-	// node is the node that uses the certificate. It is set only if ofNode is true.
+	// inSecret is the certificate that is currently in the Secret, or nil if the Secret has no usable certificate.
+	inSecret *certSummary
+	// isForNode is true if a Kafka node uses the certificate. isFromClusterCA is true if the cluster CA signs it.
+	isForNode, isFromClusterCA bool
+	// node is the node that uses the certificate. It is set only if isForNode is true.
 	node nodepool.Node
-	// chain lists the user's CAs through which a client verifies the certificate in the Secret.
+	// chain lists the CAs through which a client verifies the certificate in the Secret. It is empty if Sluice generated the
+	// CA.
 	chain []*x509.Certificate
 	// violatesConstraints is true if the certificate has or needs a host name that the X.509 name constraints of its CAs
 	// forbid.
 	violatesConstraints bool
 }
 
-// ofIssuer reports whether a certificate is signed by the cert-manager issuer that the user has named in the Kafka, instead
-// of by the cluster CA.
-func (cert *certificate) ofIssuer() bool { return cert.ofNode && !cert.ofClusterCA }
+// isFromCustomIssuer reports whether a certificate is signed by the custom issuer instead of by the cluster CA. The custom
+// issuer is a cert-manager issuer that the user has named in the Kafka.
+func (cert *certificate) isFromCustomIssuer() bool { return cert.isForNode && !cert.isFromClusterCA }
 
-// issuers returns the desired Issuers: a self-signed Issuer that signs the CAs, and one Issuer for each CA. A clients CA
+// desiredIssuers returns the desired Issuers: a self-signed Issuer that signs the CAs, and one Issuer for each CA. A clients CA
 // without a key gets no Issuer.
-func (c *cluster) issuers(clients *authority) []*certmanagerv1.Issuer {
-	own := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ClusterObject(c.Kafka, selfSigned(c.Kafka.Name))}
-	own.Spec.SelfSigned = &certmanagerv1.SelfSignedIssuer{}
-	issuers := []*certmanagerv1.Issuer{own}
+func (c *cluster) desiredIssuers(clientsCA *authority) []*certmanagerv1.Issuer {
+	selfSigned := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ClusterObject(c.Kafka, selfSignedIssuerName(c.Kafka.Name))}
+	selfSigned.Spec.SelfSigned = &certmanagerv1.SelfSignedIssuer{}
+	issuers := []*certmanagerv1.Issuer{selfSigned}
 	for _, name := range []string{clusterCAName(c.Kafka.Name), clientsCAName(c.Kafka.Name)} {
-		if name == clients.name && clients.cannotSign() {
+		if name == clientsCA.name && clientsCA.cannotSign() {
 			continue
 		}
 		i := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ClusterObject(c.Kafka, name)}
-		i.Spec.CA = &certmanagerv1.CAIssuer{SecretName: c.signingName(name)}
+		i.Spec.CA = &certmanagerv1.CAIssuer{SecretName: c.signingSecretName(name)}
 		issuers = append(issuers, i)
 	}
 	return issuers
@@ -71,44 +72,48 @@ func (c *cluster) issuers(clients *authority) []*certmanagerv1.Issuer {
 // desiredCertificates returns the certificates of the CAs, the operators and the nodes, each with its observed state.
 func (c *cluster) desiredCertificates() []*certificate {
 	name := c.Kafka.Name
-	ofCluster, ofClients := lifetimeOf(c.Kafka.Spec.ClusterCA), lifetimeOf(c.Kafka.Spec.ClientsCA)
+	clusterLifetime, clientsLifetime := lifetimeOf(c.Kafka.Spec.ClusterCA), lifetimeOf(c.Kafka.Spec.ClientsCA)
 	all := slices.DeleteFunc([]*certificate{
-		c.authority(clusterCAName(name), ofCluster.orTenYears()),
-		c.authority(clientsCAName(name), ofClients.orTenYears()),
-		c.observed(c.client(name+"-cluster-operator", "operator", brokerpod.OperatorCertificate(name), ofCluster), false),
-	}, func(cert *certificate) bool { return c.brought[cert.desired.Name] })
+		c.caCertificate(clusterCAName(name), clusterLifetime.orTenYears()),
+		c.caCertificate(clientsCAName(name), clientsLifetime.orTenYears()),
+		c.withObservedState(c.newClientCertificate(name+"-cluster-operator", "operator",
+			brokerpod.OperatorCertificate(name), clusterLifetime), false),
+	}, func(cert *certificate) bool { return c.isUserProvided[cert.desired.Name] })
 	if c.Kafka.Spec.HasUserOperator() {
 		// Strimzi's user operator reads its certificate only when it starts, so the certificate is long-lived by default.
-		all = append(all, c.observed(c.client(userOperatorCertificate(name), "user-operator", userOperatorSecrets(name)[0], ofCluster.orTenYears()), false))
+		all = append(all, c.withObservedState(c.newClientCertificate(userOperatorCertificateName(name), "user-operator",
+			userOperatorSecretNames(name)[0], clusterLifetime.orTenYears()), false))
 	}
 	for _, n := range c.Nodes {
-		names, public := c.serverNames(n)
-		node := c.request(brokerpod.NodeObject(c.Kafka, n, n.Pod), brokerpod.NodeCertificate(n.Pod), ofCluster)
-		c.identify(node, "node")
-		node.Spec.DNSNames = slices.Concat(names, []string{"localhost"})
-		node.Spec.Usages = append(node.Spec.Usages, certmanagerv1.UsageClientAuth, certmanagerv1.UsageServerAuth)
-		all = append(all, c.observedOfNode(node, n))
-		shown := node
-		if c.usesIssuer(n) {
-			shown = c.request(brokerpod.NodeObject(c.Kafka, n, n.Pod+"-listeners"), brokerpod.ListenerCertificate(n.Pod), lifetime{})
-			shown.Spec.IssuerRef = cmmeta.IssuerReference{Name: c.issuer.Name, Kind: c.issuer.Kind, Group: c.issuer.Group}
-			shown.Spec.DNSNames = public
-			shown.Spec.CommonName = commonName(shown.Spec.DNSNames)
-			shown.Spec.Usages = append(shown.Spec.Usages, certmanagerv1.UsageKeyEncipherment, certmanagerv1.UsageServerAuth)
+		names, qualifiedNames := c.serverNames(n)
+		nodeCert := c.newCertificate(brokerpod.NodeObject(c.Kafka, n, n.Pod), brokerpod.NodeCertificate(n.Pod), clusterLifetime)
+		c.setSubject(nodeCert, "node")
+		nodeCert.Spec.DNSNames = slices.Concat(names, []string{"localhost"})
+		nodeCert.Spec.Usages = append(nodeCert.Spec.Usages, certmanagerv1.UsageClientAuth, certmanagerv1.UsageServerAuth)
+		all = append(all, c.withObservedNodeState(nodeCert, n))
+		// Clients normally see the node's own certificate. With a custom issuer, a broker gets a second certificate for
+		// them.
+		clientFacing := nodeCert
+		if c.usesCustomIssuer(n) {
+			clientFacing = c.newCertificate(brokerpod.NodeObject(c.Kafka, n, n.Pod+"-listeners"), brokerpod.ListenerCertificate(n.Pod), lifetime{})
+			clientFacing.Spec.IssuerRef = cmmeta.IssuerReference{Name: c.customIssuer.Name, Kind: c.customIssuer.Kind, Group: c.customIssuer.Group}
+			clientFacing.Spec.DNSNames = qualifiedNames
+			clientFacing.Spec.CommonName = pickCommonName(clientFacing.Spec.DNSNames)
+			clientFacing.Spec.Usages = append(clientFacing.Spec.Usages, certmanagerv1.UsageKeyEncipherment, certmanagerv1.UsageServerAuth)
 			// Some issuers sign only RSA keys, so cert-manager's default of RSA applies. Users can set another algorithm.
-			shown.Spec.PrivateKey.Algorithm, shown.Spec.PrivateKey.Size = "", 0
-			all = append(all, c.observedOfNode(shown, n))
+			clientFacing.Spec.PrivateKey.Algorithm, clientFacing.Spec.PrivateKey.Size = "", 0
+			all = append(all, c.withObservedNodeState(clientFacing, n))
 		}
-		addHosts(shown, c.externalHosts(n))
+		addHosts(clientFacing, c.externalHosts(n))
 	}
 	return all
 }
 
-// request returns a Certificate that the cluster CA signs. Users may set the fields that are left empty here on the live
-// Certificate.
-func (c *cluster) request(meta metav1.ObjectMeta, secret string, l lifetime) *certmanagerv1.Certificate {
-	// The annotation changes with the lifetime. The Certificate is then applied again, which removes fields that are no
-	// longer set.
+// newCertificate returns a Certificate that the cluster CA signs. The operator does not manage the fields that are left
+// empty here, so users may set them on the Certificate in Kubernetes.
+func (c *cluster) newCertificate(meta metav1.ObjectMeta, secret string, l lifetime) *certmanagerv1.Certificate {
+	// The annotation changes whenever the lifetime does. That change makes the operator apply the Certificate again, which
+	// also removes a duration or renewBefore that the new lifetime leaves unset.
 	meta.Annotations = map[string]string{annotationPrefix + "lifetime": l.String()}
 	return &certmanagerv1.Certificate{ObjectMeta: meta, Spec: certmanagerv1.CertificateSpec{
 		SecretName:     secret,
@@ -125,57 +130,57 @@ func (c *cluster) request(meta metav1.ObjectMeta, secret string, l lifetime) *ce
 	}}
 }
 
-// identify sets the subject of a certificate: the common name is the holder's role, such as "node" or "operator", and the
+// setSubject sets the subject of a certificate: the common name is the holder's role, such as "node" or "operator", and the
 // other fields name the Kafka. The nodes recognize the holder by this subject.
-func (c *cluster) identify(to *certmanagerv1.Certificate, as string) {
-	to.Spec.CommonName = as
-	to.Spec.Subject = &certmanagerv1.X509Subject{OrganizationalUnits: []string{c.Kafka.Name}, Organizations: []string{c.Kafka.Namespace}}
+func (c *cluster) setSubject(cert *certmanagerv1.Certificate, role string) {
+	cert.Spec.CommonName = role
+	cert.Spec.Subject = &certmanagerv1.X509Subject{OrganizationalUnits: []string{c.Kafka.Name}, Organizations: []string{c.Kafka.Namespace}}
 }
 
-func (c *cluster) client(name, as, secret string, l lifetime) *certmanagerv1.Certificate {
-	client := c.request(brokerpod.ClusterObject(c.Kafka, name), secret, l)
-	c.identify(client, as)
+func (c *cluster) newClientCertificate(name, role, secret string, l lifetime) *certmanagerv1.Certificate {
+	client := c.newCertificate(brokerpod.ClusterObject(c.Kafka, name), secret, l)
+	c.setSubject(client, role)
 	client.Spec.Usages = append(client.Spec.Usages, certmanagerv1.UsageClientAuth)
 	return client
 }
 
-// authority returns the certificate of a generated CA. The CA keeps its key when it is renewed, so that clients can keep
+// caCertificate returns the certificate of a generated CA. The CA keeps its key when it is renewed, so that clients can keep
 // using the CA certificate that they already have.
-func (c *cluster) authority(name string, l lifetime) *certificate {
-	ca := c.request(brokerpod.ClusterObject(c.Kafka, name), issuedCA(name), l)
-	c.identify(ca, strings.TrimPrefix(name, c.Kafka.Name+"-"))
-	ca.Spec.IssuerRef.Name, ca.Spec.IsCA = selfSigned(c.Kafka.Name), true
+func (c *cluster) caCertificate(name string, l lifetime) *certificate {
+	ca := c.newCertificate(brokerpod.ClusterObject(c.Kafka, name), issuedSecretName(name), l)
+	c.setSubject(ca, strings.TrimPrefix(name, c.Kafka.Name+"-"))
+	ca.Spec.IssuerRef.Name, ca.Spec.IsCA = selfSignedIssuerName(c.Kafka.Name), true
 	ca.Spec.Usages = append(ca.Spec.Usages, certmanagerv1.UsageCertSign, certmanagerv1.UsageCRLSign)
 	ca.Spec.PrivateKey.RotationPolicy = certmanagerv1.RotationPolicyNever
-	return c.observed(ca, false)
+	return c.withObservedState(ca, false)
 }
 
-// observed combines a desired Certificate with the live Certificate and the contents of its Secret. For a node, the combined
-// PEM entry is read, because nodes read the key and the certificate from that one file.
-func (c *cluster) observed(desired *certmanagerv1.Certificate, ofNode bool) *certificate {
-	found := &certificate{
-		desired: desired, live: c.Certificates[desired.Name], ofNode: ofNode,
-		ofClusterCA: desired.Spec.IssuerRef.Name == clusterCAName(c.Kafka.Name) && desired.Spec.IssuerRef.Kind == certmanagerv1.IssuerKind,
+// withObservedState combines a desired Certificate with the live Certificate and the contents of its Secret. For a node, it
+// reads the combined PEM entry of the Secret, because nodes load both the key and the certificate from that file.
+func (c *cluster) withObservedState(desired *certmanagerv1.Certificate, isForNode bool) *certificate {
+	cert := &certificate{
+		desired: desired, live: c.Certificates[desired.Name], isForNode: isForNode,
+		isFromClusterCA: desired.Spec.IssuerRef.Name == clusterCAName(c.Kafka.Name) && desired.Spec.IssuerRef.Kind == certmanagerv1.IssuerKind,
 	}
-	certificate, key := corev1.TLSCertKey, corev1.TLSPrivateKeyKey
-	if ofNode {
-		certificate, key = certmanagerv1.CertificateOutputFormatCombinedPEMKey, certmanagerv1.CertificateOutputFormatCombinedPEMKey
+	certEntry, keyEntry := corev1.TLSCertKey, corev1.TLSPrivateKeyKey
+	if isForNode {
+		certEntry, keyEntry = certmanagerv1.CertificateOutputFormatCombinedPEMKey, certmanagerv1.CertificateOutputFormatCombinedPEMKey
 	}
-	found.found = readIssued(c.data(desired.Spec.SecretName, certificate), c.data(desired.Spec.SecretName, key))
-	return found
+	cert.inSecret = readCertSummary(c.secretData(desired.Spec.SecretName, certEntry), c.secretData(desired.Spec.SecretName, keyEntry))
+	return cert
 }
 
-func (c *cluster) observedOfNode(desired *certmanagerv1.Certificate, n nodepool.Node) *certificate {
-	cert := c.observed(desired, true)
+func (c *cluster) withObservedNodeState(desired *certmanagerv1.Certificate, n nodepool.Node) *certificate {
+	cert := c.withObservedState(desired, true)
 	cert.node = n
 	return cert
 }
 
-// commonName picks one of the server names as the common name. Some issuers require a common name, and X.509 limits it to 64
-// characters.
-func commonName(names []string) string {
-	const longest = 64
-	i := slices.IndexFunc(names, func(n string) bool { return len(n) <= longest && strings.Contains(n, ".") })
+// pickCommonName picks one of the server names as the common name. Some issuers require a common name, and X.509 limits it
+// to 64 characters.
+func pickCommonName(names []string) string {
+	const maxLength = 64
+	i := slices.IndexFunc(names, func(n string) bool { return len(n) <= maxLength && strings.Contains(n, ".") })
 	if i < 0 {
 		return ""
 	}

@@ -15,40 +15,40 @@ func signerOf(c *x509.Certificate) signer {
 	return signer{sha256.Sum256(c.RawIssuer), sha256.Sum256(c.AuthorityKeyId)}
 }
 
-// is reports whether a CA is the signer. The subjects must match. The key identifiers are compared only if both certificates
-// have one.
-func (s signer) is(ca *x509.Certificate) bool {
+// matches reports whether ca is the CA that s identifies. The subjects must be equal. The key identifiers are compared only
+// if both s and ca have a key identifier.
+func (s signer) matches(ca *x509.Certificate) bool {
 	return s.subject == sha256.Sum256(ca.RawSubject) &&
 		(len(ca.SubjectKeyId) == 0 || s.key == sha256.Sum256(ca.SubjectKeyId) || s.key == sha256.Sum256(nil))
 }
 
-func isRoot(c *x509.Certificate) bool { return signerOf(c).is(c) }
+func isRoot(c *x509.Certificate) bool { return signerOf(c).matches(c) }
 
-// chainAbove returns the CAs of a bundle that lead from a certificate towards its root, beginning with its issuer. Unrelated
-// certificates are left out, because cert-manager refuses to sign with a chain that contains any
+// chainAbove returns the CAs of a bundle that lead from a certificate toward its root, beginning with its issuer. Unrelated
+// certificates are left out, because cert-manager refuses to sign with a chain that contains an unrelated certificate
 // (ParseSingleCertificateChain).
 func chainAbove(c *x509.Certificate, bundle []*x509.Certificate) []*x509.Certificate {
 	if isRoot(c) {
 		return nil
 	}
-	return chainFrom(signerOf(c), latestFirst(bundle))
+	return chainFrom(signerOf(c), latestExpiryFirst(bundle))
 }
 
-// chainFrom returns the chain of CAs that begins with the given signer. If several candidates match a signer, the first is
-// used.
+// chainFrom returns the chain of CAs that begins with the given signer and ends at a root, or where no candidate matches. If
+// several candidates match a signer, the first is used.
 func chainFrom(next signer, candidates []*x509.Certificate) []*x509.Certificate {
 	var chain []*x509.Certificate
-	for left := slices.Clone(candidates); ; {
-		i := slices.IndexFunc(left, next.is)
+	for remaining := slices.Clone(candidates); ; {
+		i := slices.IndexFunc(remaining, next.matches)
 		if i < 0 {
 			return chain
 		}
-		chain = append(chain, left[i])
-		if isRoot(left[i]) {
+		chain = append(chain, remaining[i])
+		if isRoot(remaining[i]) {
 			return chain
 		}
-		next = signerOf(left[i])
-		left = slices.Delete(left, i, i+1)
+		next = signerOf(remaining[i])
+		remaining = slices.Delete(remaining, i, i+1)
 	}
 }
 
@@ -60,22 +60,22 @@ func firstToExpire(chain []*x509.Certificate) *x509.Certificate {
 	return slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 }
 
-// latestFirst returns a copy of a bundle sorted by descending expiry, so that a renewed certificate comes before its
+// latestExpiryFirst returns a copy of a bundle sorted by descending expiry, so that a renewed certificate comes before its
 // predecessor.
-func latestFirst(bundle []*x509.Certificate) []*x509.Certificate {
+func latestExpiryFirst(bundle []*x509.Certificate) []*x509.Certificate {
 	return slices.SortedStableFunc(slices.Values(bundle), func(a, b *x509.Certificate) int { return b.NotAfter.Compare(a.NotAfter) })
 }
 
-// endOf returns the earliest expiry in a chain, or the zero time if the chain is empty.
-func endOf(chain []*x509.Certificate) (end time.Time) {
+// earliestExpiry returns the earliest expiry in a chain, or the zero time if the chain is empty.
+func earliestExpiry(chain []*x509.Certificate) (end time.Time) {
 	for _, c := range chain {
 		end = earlier(end, c.NotAfter)
 	}
 	return end
 }
 
-// sentChain is the part of a chain that a server sends with its certificate: all but the root.
-func sentChain(chain []*x509.Certificate) []*x509.Certificate {
+// withoutRoot returns the part of a chain that a server sends with its certificate: all but the root.
+func withoutRoot(chain []*x509.Certificate) []*x509.Certificate {
 	return slices.DeleteFunc(slices.Clone(chain), isRoot)
 }
 

@@ -8,80 +8,87 @@ import (
 	"strings"
 )
 
-// readClientsBundle reads the CAs that sign users' certificates from the Secret <cluster>-clients-ca-cert into a.known. It
-// reads ca.crt first, and then every other *.crt entry. If an entry has no readable CA, the CAs that the nodes currently
-// trust are kept as well.
+// This file reads the clients CAs, which sign the certificates of Kafka users, from the Secret <cluster>-clients-ca-cert.
+// The Secret can hold several CAs with their chains: in its primary entry ca.crt, and in further entries such as ca-old.crt.
+// Brokers trust only the CA at the bottom of each chain.
+
+// readClientsBundle reads the clients CAs into a.knownCAs, the candidates for the brokers' trust store. It reads ca.crt
+// first, and then every other *.crt entry. If an entry has no readable CA, the CAs that the nodes currently trust are kept
+// as well.
 func (c *cluster) readClientsBundle(a *authority) {
-	s := c.Secrets[publishedCA(a.name)]
+	s := c.Secrets[publishedSecretName(a.name)]
 	if s == nil {
 		return
 	}
-	main := readCAs(s.Data[keyCA])
-	damaged := len(main) == 0
-	a.known, a.ignored = lowestCAs(main, nil)
+	primaryCAs := readCAs(s.Data[entryCACert])
+	damaged := len(primaryCAs) == 0
+	a.knownCAs, a.ignoredRoots = bottomCAs(primaryCAs, nil)
 	for _, key := range slices.Sorted(maps.Keys(s.Data)) {
-		if key == keyCA || !strings.HasSuffix(key, ".crt") || len(a.known) >= maxCertificatesInBundle {
+		if key == entryCACert || !strings.HasSuffix(key, ".crt") || len(a.knownCAs) >= maxCertificatesInBundle {
 			continue
 		}
 		entry := readCAs(s.Data[key])
 		damaged = damaged || len(entry) == 0
-		lowest, ignored := lowestCAs(entry, main)
-		a.known = append(a.known, lowest...)
-		a.ignored = append(a.ignored, ignored...)
+		bottom, ignored := bottomCAs(entry, primaryCAs)
+		a.knownCAs = append(a.knownCAs, bottom...)
+		a.ignoredRoots = append(a.ignoredRoots, ignored...)
 	}
-	a.known = a.known[:min(len(a.known), maxCertificatesInBundle)]
+	a.knownCAs = a.knownCAs[:min(len(a.knownCAs), maxCertificatesInBundle)]
 	if damaged {
-		a.known = append(a.known, a.live...)
+		a.knownCAs = append(a.knownCAs, a.trustedNow...)
 	}
 }
 
-// lowestCAs returns the CAs in a Secret entry that are at the bottom of their chain: they have not signed another CA in that
-// entry or in main, which has the CAs in ca.crt. A parent CA must not be trusted, because it also signs for parties other
-// than this cluster's users. If the issuer of some CA in the entry is missing, the entry's roots are returned as ignored
-// instead, because any of them may be the top of that incomplete chain.
-func lowestCAs(entry, main []*x509.Certificate) (lowest, ignored []*x509.Certificate) {
-	all := slices.Concat(entry, main)
-	incomplete := slices.ContainsFunc(entry, func(ca *x509.Certificate) bool { return !slices.ContainsFunc(all, signerOf(ca).is) })
-	for _, ca := range latestFirst(entry) {
+// bottomCAs returns the CAs in a Secret entry that have not signed another CA, either in that entry or in primaryCAs (the
+// CAs in ca.crt). For the chain root -> intermediate -> users-ca, it returns only users-ca. A parent CA must not be trusted,
+// because it also signs for parties other than this cluster's users.
+//
+// If the intermediate were missing from that entry, the root would look like a bottom CA too. So if the issuer of any CA in
+// the entry is missing, all roots that look like bottom CAs are returned as ignored instead.
+func bottomCAs(entry, primaryCAs []*x509.Certificate) (bottom, ignored []*x509.Certificate) {
+	all := slices.Concat(entry, primaryCAs)
+	incomplete := slices.ContainsFunc(entry, func(ca *x509.Certificate) bool { return !slices.ContainsFunc(all, signerOf(ca).matches) })
+	for _, ca := range latestExpiryFirst(entry) {
 		switch {
 		case slices.ContainsFunc(all, func(child *x509.Certificate) bool {
-			return !isSameCA(child, ca) && !isRoot(child) && signerOf(child).is(ca)
-		}):
+			return !isSameCA(child, ca) && !isRoot(child) && signerOf(child).matches(ca)
+		}): // ca is the parent of another CA
 		case incomplete && isRoot(ca):
 			ignored = append(ignored, ca)
 		default:
-			lowest = append(lowest, ca)
+			bottom = append(bottom, ca)
 		}
 	}
-	return lowest, ignored
+	return bottom, ignored
 }
 
 // observeWithoutKey fills in the state of a user-provided clients CA that has no usable key. Brokers need only the CA's
 // certificate.
 func (c *cluster) observeWithoutKey(a *authority) {
-	bundle := readCAs(c.data(publishedCA(a.name), keyCA))
-	lowest, _ := lowestCAs(bundle, nil)
-	if len(lowest) == 0 {
-		a.known = slices.Clone(a.live) // keep the trusted CAs until the user has repaired the Secret
+	bundle := readCAs(c.secretData(publishedSecretName(a.name), entryCACert))
+	bottom, _ := bottomCAs(bundle, nil)
+	if len(bottom) == 0 {
+		a.knownCAs = slices.Clone(a.trustedNow) // keep the trusted CAs until the user has repaired the Secret
 		return
 	}
-	a.usersChain = slices.Concat(lowest[:1], chainAbove(lowest[0], bundle))
-	if a.signing != nil && c.isKeyOmitted(a) && !contains(slices.Concat(a.known, bundle), a.signing.ca) {
-		a.signing = nil // the user has removed the CA, so the operator's copy of its key must stop signing
+	a.userChain = slices.Concat(bottom[:1], chainAbove(bottom[0], bundle))
+	if a.currentSigner != nil && c.isKeyOmitted(a) && !containsCA(slices.Concat(a.knownCAs, bundle), a.currentSigner.ca) {
+		a.currentSigner = nil // the user has removed the CA, so the operator's copy of its key must stop signing
 	}
 }
 
 // isKeyOmitted reports whether the user has provided no key at all, as opposed to a key that cannot be used.
 func (c *cluster) isKeyOmitted(a *authority) bool {
-	return !c.hasKey(a) && !slices.Contains(c.UnreadSecrets, a.name)
+	return !c.hasPrivateKey(a) && !slices.Contains(c.UnreadSecrets, a.name)
 }
 
-// ignoredWarning warns about a root CA in the user's bundle that the brokers do not trust. See lowestCAs.
-func (a *authority) ignoredWarning() Warning {
-	i := slices.IndexFunc(a.ignored, func(ca *x509.Certificate) bool { return !contains(a.trusted, ca) })
+// ignoredRootWarning warns about a root CA in the user's Secret that the brokers do not trust. See bottomCAs.
+func (a *authority) ignoredRootWarning() Warning {
+	i := slices.IndexFunc(a.ignoredRoots, func(ca *x509.Certificate) bool { return !containsCA(a.trustedNext, ca) })
 	if i < 0 {
 		return Warning{}
 	}
 	return Warning{"ClientsCAIgnored", fmt.Sprintf("brokers do not trust the root CA %s in Secret %s, because it may be the top of an incomplete chain in the same entry: "+
-		"complete that chain, or, if the root signs users' certificates, move it to an entry of its own, such as ca-old.crt", subjectOf(a.ignored[i]), publishedCA(a.name))}
+		"complete that chain, or, if the root signs users' certificates, move it to an entry of its own, such as ca-old.crt",
+		formatSubject(a.ignoredRoots[i]), publishedSecretName(a.name))}
 }

@@ -104,7 +104,7 @@ func TestEveryClientsCAOfABundleIsTrustedUntilItIsRemoved(t *testing.T) {
 	}
 }
 
-func TestRootCAInAClientsCAChainWithAMissingIntermediateIsNotTrusted(t *testing.T) {
+func TestRootOfAnIncompleteClientsCAChainIsNotTrusted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 4)
 	root := w.below(nil, "root", newKey(), 20)
@@ -117,7 +117,7 @@ func TestRootCAInAClientsCAChainWithAMissingIntermediateIsNotTrusted(t *testing.
 	w.wantReasons("ClientsCAIgnored")
 }
 
-func TestClientsCAStaysTrustedIfItsCertificateIsOverwrittenWithTheRoot(t *testing.T) {
+func TestIntermediateClientsCAStaysTrustedIfOverwrittenWithItsRootCertificate(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 5)
 	root := w.below(nil, "root", newKey(), 20)

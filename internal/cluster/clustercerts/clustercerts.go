@@ -33,7 +33,9 @@ type Input struct {
 	// UnreadSecrets lists the Secrets from NamesOfCAs that exist but were not read, because they lack the cluster's labels
 	// or have another owner.
 	UnreadSecrets []string
-	// IssuerCA is the Secret in which the user provides the CA of their own cert-manager issuer; nil if there is none.
+	// IssuerCA is the Secret in which the user provides the CA of the custom issuer, or nil if there is none. A custom
+	// issuer is a cert-manager issuer that the user names in the Kafka to sign the certificates that brokers present to
+	// clients.
 	IssuerCA *corev1.Secret
 	// Trust is the ConfigMap with the trusted CAs; nil if there is none.
 	Trust *corev1.ConfigMap
@@ -41,7 +43,7 @@ type Input struct {
 	NoCertManager bool
 	// ListenerCertificates lists the listeners for which the user provides a certificate.
 	ListenerCertificates []ListenerCertificate
-	// CanStartPlain is true if the cluster could start without TLS: it has never run, and its Kafka asks for nothing that
+	// CanStartPlain is true if the cluster could start without TLS: it has never run, and nothing in its Kafka resource
 	// needs certificates.
 	CanStartPlain bool
 	// NodesReady is true if all pods are ready, which implies that the kubelets keep the pods' volumes up to date.
@@ -60,7 +62,7 @@ type Object interface {
 // Decision lists the changes that a cluster's certificates need, and describes their state.
 type Decision struct {
 	// Objects are the objects to create or update, in the order in which they are needed: issuers, certificates, Secrets and
-	// the ConfigMap with the trusted CAs. The Kafka owns them.
+	// the ConfigMap with the trusted CAs. The Kafka resource is their owner.
 	Objects []Object
 	// Owned lists Secrets that cert-manager wrote, updated to have the Kafka as their owner. Without an owner they would be
 	// left behind, because cert-manager never deletes them.
@@ -74,12 +76,13 @@ type Decision struct {
 	Unused []Object
 	// ClientsTrust are the CA certificates, in PEM form, by which clients verify the brokers.
 	ClientsTrust string
-	// Unverified names the Secrets whose certificates a client would reject if it trusts ClientsTrust.
+	// Unverified names the Secrets with certificates of the custom issuer that a client would reject if it trusts
+	// ClientsTrust.
 	Unverified []string
 	// CoversExternalHosts reports, by node ID, whether the certificate in the node's Secret includes all of the node's
 	// ExternalHosts. The map is nil if Secrets cannot be read.
 	CoversExternalHosts map[int32]bool
-	// ForbiddenHosts lists hosts that clients need but that a CA's name constraints forbid.
+	// ForbiddenHosts lists hosts that clients need but that a CA's X.509 name constraints forbid.
 	ForbiddenHosts []string
 	// ListenerChains has, by listener name, the chains of user-provided listener certificates. For these listeners, clients
 	// use the chain instead of ClientsTrust.
@@ -103,53 +106,57 @@ type Warning struct {
 // Decide returns the changes that a cluster's certificates need. It only computes them, and writes nothing.
 func Decide(in Input) Decision {
 	if in.Secrets == nil {
-		return Decision{Warnings: []Warning{secretsUnreadable}}
+		return Decision{Warnings: []Warning{secretsUnreadableWarning}}
 	}
 	c := &cluster{Input: in}
-	c.issuer, c.invalidIssuer = brokerconfig.IssuerOf(in.Kafka)
-	c.brought = map[string]bool{}
-	for name, file := range map[string]string{clusterCAName(in.Kafka.Name): brokerconfig.FileClusterCA, clientsCAName(in.Kafka.Name): brokerconfig.FileClientsCA} {
-		c.brought[name] = c.isBrought(name, file)
+	c.customIssuer, c.customIssuerErr = brokerconfig.IssuerOf(in.Kafka)
+	c.isUserProvided = map[string]bool{}
+	for name, trustFile := range map[string]string{clusterCAName(in.Kafka.Name): brokerconfig.FileClusterCA,
+		clientsCAName(in.Kafka.Name): brokerconfig.FileClientsCA} {
+		c.isUserProvided[name] = c.detectUserProvidedCA(name, trustFile)
 	}
 	c.certificates = c.desiredCertificates()
-	nodes, clients := c.clusterCA(), c.clientsCA()
-	c.replace(nodes)
-	c.replace(clients)
-	c.observeChains(nodes)
-	forbiddenNames := c.applyNameConstraints(nodes)
-	trusted := c.clientsTrust(nodes)
-	expiring, issuerExpiry := c.issuerRenewal(trusted)
+	clusterCA, clientsCA := c.observeClusterCA(), c.observeClientsCA()
+	c.decideSignerAndTrust(clusterCA)
+	c.decideSignerAndTrust(clientsCA)
+	c.observeChains(clusterCA)
+	constraintWarnings := c.applyNameConstraints(clusterCA)
+	trustedByClients := c.casTrustedByClients(clusterCA)
+	reissueByIssuer, issuerWarning := c.checkIssuerCAExpiry(trustedByClients)
 
-	d := Decision{FirstExpiry: c.firstExpiry(nodes, clients), Released: c.released(nodes, clients), ForbiddenHosts: c.forbiddenHosts}
+	d := Decision{FirstExpiry: c.firstExpiry(clusterCA, clientsCA), Released: c.secretsToDisown(clusterCA, clientsCA),
+		ForbiddenHosts: c.forbiddenHosts}
 	if !in.NoCertManager {
-		for _, i := range c.issuers(clients) {
+		for _, i := range c.desiredIssuers(clientsCA) {
 			d.Objects = append(d.Objects, i)
 		}
 		for _, cert := range c.certificates {
 			d.Objects = append(d.Objects, cert.desired)
 		}
-		d.Reissue = slices.Concat(c.reissued(nodes), expiring)
+		d.Reissue = slices.Concat(c.certificatesToReissue(clusterCA), reissueByIssuer)
 	}
-	published := c.publishedClusterCA(nodes, trusted)
-	for _, s := range []*corev1.Secret{c.signingSecret(nodes), c.signingSecret(clients), published, c.publishedClientsCA(clients), c.userOperatorSecret()} {
+	published := c.publishedClusterCASecret(clusterCA, trustedByClients)
+	for _, s := range []*corev1.Secret{c.signingSecret(clusterCA), c.signingSecret(clientsCA),
+		published, c.publishedClientsCASecret(clientsCA), c.userOperatorSecret()} {
 		if s != nil {
 			d.Objects = append(d.Objects, s)
 		}
 	}
-	if trust := c.trust(nodes, clients); trust != nil {
+	if trust := c.trustConfigMap(clusterCA, clientsCA); trust != nil {
 		d.Objects = append(d.Objects, trust)
 	}
-	d.ClientsTrust = string(c.data(publishedCA(nodes.name), keyCA))
-	if len(trusted) > 0 {
-		d.ClientsTrust = string(writeCertificates(trusted...))
+	d.ClientsTrust = string(c.secretData(publishedSecretName(clusterCA.name), entryCACert))
+	if len(trustedByClients) > 0 {
+		d.ClientsTrust = string(encodeCertificates(trustedByClients...))
 	}
-	d.Owned, d.Unused, d.Unverified = c.ownedSecrets(), c.unused(clients), c.refused(trusted)
-	d.CoversExternalHosts = c.coversExternalHosts()
-	d.Warnings = slices.Concat(c.warnings(c.unverified(trusted), nodes, clients), forbiddenNames, []Warning{issuerExpiry})
+	d.Owned, d.Unused, d.Unverified = c.secretsToAdopt(), c.unusedObjects(clientsCA), c.secretsRejectedByClients(trustedByClients)
+	d.CoversExternalHosts = c.externalHostCoverage()
+	d.Warnings = slices.Concat(c.warnings(c.unverifiedSecrets(trustedByClients), clusterCA, clientsCA),
+		constraintWarnings, []Warning{issuerWarning})
 	d.Warnings = slices.DeleteFunc(d.Warnings, func(w Warning) bool { return w.Message == "" })
 	c.copyListenerCertificates(&d)
-	if !c.next.IsZero() {
-		d.RequeueAfter = max(c.next.Sub(in.Now), time.Second)
+	if !c.nextRecheck.IsZero() {
+		d.RequeueAfter = max(c.nextRecheck.Sub(in.Now), time.Second)
 	}
 	return d
 }
@@ -157,28 +164,29 @@ func Decide(in Input) Decision {
 // NamesOfCAs returns the names of the Secrets with the keys and certificates of a cluster's CAs. Strimzi uses the same
 // names.
 func NamesOfCAs(cluster string) []string {
-	nodes, clients := clusterCAName(cluster), clientsCAName(cluster)
-	return []string{nodes, publishedCA(nodes), clients, publishedCA(clients)}
+	clusterCA, clientsCA := clusterCAName(cluster), clientsCAName(cluster)
+	return []string{clusterCA, publishedSecretName(clusterCA), clientsCA, publishedSecretName(clientsCA)}
 }
 
 // cluster holds the Input and the values that Decide derives from it.
 type cluster struct {
 	Input
-	// issuer is the user's own issuer. It is nil if the Kafka names no issuer, or if the reference is invalid.
-	issuer        *brokerconfig.Issuer
-	invalidIssuer error
-	certificates  []*certificate
-	// brought reports, by the name of a CA, whether the user provides that CA.
-	brought map[string]bool
+	// customIssuer is the cert-manager issuer that the Kafka names. It is nil if the Kafka names no issuer, or if the
+	// reference is invalid. customIssuerErr says why the reference is invalid.
+	customIssuer    *brokerconfig.Issuer
+	customIssuerErr error
+	certificates    []*certificate
+	// isUserProvided reports, by the name of a CA, whether the user provides that CA.
+	isUserProvided map[string]bool
 	// forbiddenHosts becomes Decision.ForbiddenHosts.
 	forbiddenHosts []string
-	// next is when the decision may change without any event.
-	next time.Time
+	// nextRecheck is the earliest time at which the decision may change without any event. It sets Decision.RequeueAfter.
+	nextRecheck time.Time
 }
 
 // recheckAt asks for another decision no later than t. Times in the past are ignored.
 func (c *cluster) recheckAt(t time.Time) {
-	if t.After(c.Now) && (c.next.IsZero() || t.Before(c.next)) {
-		c.next = t
+	if t.After(c.Now) && (c.nextRecheck.IsZero() || t.Before(c.nextRecheck)) {
+		c.nextRecheck = t
 	}
 }

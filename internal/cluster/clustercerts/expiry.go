@@ -7,90 +7,92 @@ import (
 	cmmeta "github.com/cert-manager/cert-manager/pkg/apis/meta/v1"
 )
 
-// state classifies a certificate as valid, missing, overdue for renewal, or expired.
-type state int
+// certState classifies a certificate as valid, missing, overdue for renewal, or expired.
+type certState int
 
 const (
-	valid state = iota
-	missing
-	notRenewed
-	expired
+	certValid certState = iota
+	certMissing
+	certOverdue
+	certExpired
 )
 
-// affected summarizes the certificates that are in the same state, for use in a warning.
-type affected struct {
+// certGroup summarizes the certificates that are in the same state, for use in a warning.
+type certGroup struct {
 	secrets []string
-	// first is the earliest expiry among the certificates.
-	first time.Time
+	// firstExpiry is the earliest expiry among the certificates.
+	firstExpiry time.Time
 	// issuer names the issuer of the certificate in secrets[0].
 	issuer string
-	// reported is cert-manager's error message for one of the certificates.
-	reported string
-	// quoted is how many characters of cert-manager's message a warning keeps at least when it has to be shortened.
-	quoted int
+	// certManagerError is cert-manager's error message for one of the certificates.
+	certManagerError string
+	// minQuoteLength is the number of characters of certManagerError that are kept even if the warning gets too long.
+	minQuoteLength int
 }
 
-func (c *cluster) byState() map[state]*affected {
-	states := map[state]*affected{valid: {}, missing: {}, notRenewed: {}, expired: {}}
+func (c *cluster) groupByState() map[certState]*certGroup {
+	groups := map[certState]*certGroup{certValid: {}, certMissing: {}, certOverdue: {}, certExpired: {}}
 	for _, cert := range c.certificates {
 		state := c.stateOf(cert)
-		in := states[state]
-		if len(in.secrets) == 0 {
-			in.issuer = cert.desired.Spec.IssuerRef.Kind + " " + cert.desired.Spec.IssuerRef.Name
+		group := groups[state]
+		if len(group.secrets) == 0 {
+			group.issuer = cert.desired.Spec.IssuerRef.Kind + " " + cert.desired.Spec.IssuerRef.Name
 		}
-		in.secrets = append(in.secrets, cert.desired.Spec.SecretName)
-		if cert.found != nil && (in.first.IsZero() || cert.found.notAfter.Before(in.first)) {
-			in.first = cert.found.notAfter
+		group.secrets = append(group.secrets, cert.desired.Spec.SecretName)
+		if cert.inSecret != nil && (group.firstExpiry.IsZero() || cert.inSecret.notAfter.Before(group.firstExpiry)) {
+			group.firstExpiry = cert.inSecret.notAfter
 		}
-		if in.reported == "" && cert.live != nil && state != valid {
-			in.reported = reportedBy(cert.live)
+		if group.certManagerError == "" && cert.live != nil && state != certValid {
+			group.certManagerError = describeCertManagerError(cert.live)
 		}
 	}
-	return states
+	return groups
 }
 
+// firstExpiry returns the earliest expiry among the cluster's certificates and the chains of its user-provided CAs.
 func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
 	for _, cert := range c.certificates {
-		if cert.found != nil {
-			first = earlier(first, cert.end())
+		if cert.inSecret != nil {
+			first = earlier(first, cert.effectiveExpiry())
 		}
 	}
 	for _, a := range authorities {
-		first = earlier(first, endOf(a.usersChain))
-		if a.next != nil && a.brought {
-			first = earlier(first, endOf(a.next.chain()))
+		first = earlier(first, earliestExpiry(a.userChain))
+		if a.nextSigner != nil && a.isUserProvided {
+			first = earlier(first, earliestExpiry(a.nextSigner.chain()))
 		}
 	}
 	return first
 }
 
-// stateOf classifies a certificate, and schedules another decision for when the result will change.
-func (c *cluster) stateOf(cert *certificate) state {
-	if cert.found == nil {
+// stateOf classifies a certificate, and schedules a requeue for the time at which its state will change.
+func (c *cluster) stateOf(cert *certificate) certState {
+	if cert.inSecret == nil {
 		// cert-manager needs a few seconds to issue a certificate, so a recently requested one does not count as missing.
 		waitingSince := c.Now
 		if cert.live != nil {
 			waitingSince = requestedAt(cert.live)
 		}
-		const patience = time.Minute
-		if !c.NoCertManager && c.Now.Before(waitingSince.Add(patience)) {
-			c.recheckAt(waitingSince.Add(patience))
-			return valid
+		const gracePeriod = time.Minute
+		if !c.NoCertManager && c.Now.Before(waitingSince.Add(gracePeriod)) {
+			c.recheckAt(waitingSince.Add(gracePeriod))
+			return certValid
 		}
-		return missing
+		return certMissing
 	}
 	due := renewalTime(cert)
-	// A renewal may take a while. It counts as overdue after an hour, or sooner if the certificate is about to expire.
-	late := due.Add(min(time.Hour, cert.found.notAfter.Sub(due)/10))
-	c.recheckAt(late)
-	c.recheckAt(cert.found.notAfter)
+	// A renewal may take a while. It counts as overdue after an hour, or after a tenth of the time between the renewal time
+	// and the expiry if that is shorter.
+	overdueAt := due.Add(min(time.Hour, cert.inSecret.notAfter.Sub(due)/10))
+	c.recheckAt(overdueAt)
+	c.recheckAt(cert.inSecret.notAfter)
 	switch {
-	case !c.Now.Before(cert.found.notAfter):
-		return expired
-	case !c.Now.Before(late):
-		return notRenewed
+	case !c.Now.Before(cert.inSecret.notAfter):
+		return certExpired
+	case !c.Now.Before(overdueAt):
+		return certOverdue
 	}
-	return valid
+	return certValid
 }
 
 // requestedAt is when cert-manager last began to issue a certificate.
@@ -112,18 +114,19 @@ func issuingCondition(live *certmanagerv1.Certificate) *certmanagerv1.Certificat
 }
 
 // renewalTime returns when cert-manager will renew a certificate. The renewal time in the Certificate's status is used only
-// if that status describes the certificate that is in the Secret.
+// if that status describes the certificate that is in the Secret. Otherwise the time is computed from spec.renewBefore, or
+// from cert-manager's default of renewing when a third of the lifetime is left.
 func renewalTime(cert *certificate) time.Time {
-	lifetime := cert.found.notAfter.Sub(cert.found.notBefore)
+	lifetime := cert.inSecret.notAfter.Sub(cert.inSecret.notBefore)
 	if cert.live == nil {
-		return cert.found.notAfter.Add(-lifetime / 3)
+		return cert.inSecret.notAfter.Add(-lifetime / 3)
 	}
 	status := cert.live.Status
-	if status.RenewalTime != nil && status.NotAfter != nil && status.NotAfter.Time.Equal(cert.found.notAfter) {
+	if status.RenewalTime != nil && status.NotAfter != nil && status.NotAfter.Time.Equal(cert.inSecret.notAfter) {
 		return status.RenewalTime.Time
 	}
 	if before := cert.live.Spec.RenewBefore; before != nil && before.Duration > 0 && before.Duration < lifetime {
-		return cert.found.notAfter.Add(-before.Duration)
+		return cert.inSecret.notAfter.Add(-before.Duration)
 	}
-	return cert.found.notAfter.Add(-lifetime / 3)
+	return cert.inSecret.notAfter.Add(-lifetime / 3)
 }

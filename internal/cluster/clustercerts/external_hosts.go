@@ -36,39 +36,40 @@ func canonicalHost(host string) string {
 // Covers reports whether a node's Secret, which may be nil, has a certificate that was issued for a host.
 func Covers(s *corev1.Secret, host string) bool {
 	combined := cmp.Or(s, &corev1.Secret{}).Data[certmanagerv1.CertificateOutputFormatCombinedPEMKey]
-	found := readIssued(combined, combined)
-	return found != nil && found.hasHost(canonicalHost(host))
+	summary := readCertSummary(combined, combined)
+	return summary != nil && summary.hasHost(canonicalHost(host))
 }
 
 // addHosts adds DNS names and IP addresses to a Certificate.
-func addHosts(to *certmanagerv1.Certificate, hosts []string) {
+func addHosts(cert *certmanagerv1.Certificate, hosts []string) {
 	for _, host := range hosts {
 		switch {
 		case net.ParseIP(host) != nil:
-			to.Spec.IPAddresses = append(to.Spec.IPAddresses, host)
-		case !slices.Contains(to.Spec.DNSNames, host):
-			to.Spec.DNSNames = append(to.Spec.DNSNames, host)
+			cert.Spec.IPAddresses = append(cert.Spec.IPAddresses, host)
+		case !slices.Contains(cert.Spec.DNSNames, host):
+			cert.Spec.DNSNames = append(cert.Spec.DNSNames, host)
 		}
 	}
 }
 
-// usesIssuer reports whether a node serves clients with a certificate of the user's own issuer.
-func (c *cluster) usesIssuer(n nodepool.Node) bool { return c.issuer != nil && n.Broker }
+// usesCustomIssuer reports whether a node serves clients with a certificate from a cert-manager issuer that the user has
+// named in the Kafka, instead of from the cluster CA.
+func (c *cluster) usesCustomIssuer(n nodepool.Node) bool { return c.customIssuer != nil && n.Broker }
 
-// coversExternalHosts reports, by node ID, whether the certificate that the node presents to clients includes all of the
+// externalHostCoverage reports, by node ID, whether the certificate that the node presents to clients includes all of the
 // node's external hosts.
-func (c *cluster) coversExternalHosts() map[int32]bool {
-	bySecret := map[string]*issued{}
+func (c *cluster) externalHostCoverage() map[int32]bool {
+	bySecret := map[string]*certSummary{}
 	for _, cert := range c.certificates {
-		bySecret[cert.desired.Spec.SecretName] = cert.found
+		bySecret[cert.desired.Spec.SecretName] = cert.inSecret
 	}
 	covers := map[int32]bool{}
 	for _, n := range c.Nodes {
-		found := bySecret[brokerpod.NodeCertificate(n.Pod)]
-		if c.usesIssuer(n) {
-			found = bySecret[brokerpod.ListenerCertificate(n.Pod)]
+		summary := bySecret[brokerpod.NodeCertificate(n.Pod)]
+		if c.usesCustomIssuer(n) {
+			summary = bySecret[brokerpod.ListenerCertificate(n.Pod)]
 		}
-		covers[n.ID] = !slices.ContainsFunc(c.externalHosts(n), func(host string) bool { return found == nil || !found.hasHost(host) })
+		covers[n.ID] = !slices.ContainsFunc(c.externalHosts(n), func(host string) bool { return summary == nil || !summary.hasHost(host) })
 	}
 	return covers
 }

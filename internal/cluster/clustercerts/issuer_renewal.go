@@ -10,78 +10,88 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// The user can name their own cert-manager issuer for the certificates that brokers present to clients. The CA behind that
-// issuer may be in a vault or in another namespace, so the only way to learn that it was renewed is to request a new
-// certificate. While that CA is due for renewal, the operator requests one broker's certificate again from time to time. Once
-// a certificate arrives with a longer-lived chain, the certificates of the other brokers are requested again too.
+// The user can name a custom cert-manager issuer for the certificates that brokers present to clients. The CA behind that
+// issuer may be in a vault or in another namespace, so the only way to learn that the CA was renewed is to request a new
+// certificate. While the CA is due for renewal, the operator therefore requests one broker's certificate, the probe, again
+// from time to time. Once the probe arrives with a longer-lived chain, the certificates of the other brokers are requested
+// again too.
 
-// Limits of the time between two such requests. longestRetryExpired applies once the CA has expired.
+// Limits on the time between two requests for the probe.
 const (
-	shortestRetry       = time.Minute
-	longestRetry        = day
-	longestRetryExpired = 10 * time.Minute
+	minRetryInterval            = time.Minute
+	maxRetryInterval            = day
+	maxRetryIntervalAfterExpiry = 10 * time.Minute
 )
 
-// issuerRenewal returns the certificates to request again, and a warning, if a CA of the user's issuer is expiring.
-func (c *cluster) issuerRenewal(trusted []*x509.Certificate) ([]*certmanagerv1.Certificate, Warning) {
+// checkIssuerCAExpiry returns the certificates to request again, and a warning, if a CA of the custom issuer is expiring.
+// trusted lists the CAs that clients trust.
+func (c *cluster) checkIssuerCAExpiry(trusted []*x509.Certificate) ([]*certmanagerv1.Certificate, Warning) {
 	var expiring []*certificate
 	var longestLived *certificate
 	for _, cert := range c.certificates {
-		if !cert.ofIssuer() || cert.found == nil {
+		if !cert.isFromCustomIssuer() || cert.inSecret == nil {
 			continue
 		}
 		if c.isLimitedByExpiringCA(cert) {
 			expiring = append(expiring, cert)
 		}
-		if longestLived == nil || endOf(cert.chain).After(endOf(longestLived.chain)) {
+		if longestLived == nil || earliestExpiry(cert.chain).After(earliestExpiry(longestLived.chain)) {
 			longestLived = cert
 		}
 	}
 	if len(expiring) == 0 {
 		return nil, Warning{}
 	}
-	first := slices.MinFunc(expiring, func(a, b *certificate) int { return a.end().Compare(b.end()) })
-	ca := firstToExpire(first.chain)
-	subject := "the CA " + subjectOf(ca) + " of " + c.issuer.Kind + " " + c.issuer.Name
-	if first.isVerifiedBy(trusted) && len(c.unverified(trusted)) > 0 {
+	probe := slices.MinFunc(expiring, func(a, b *certificate) int { return a.effectiveExpiry().Compare(b.effectiveExpiry()) })
+	ca := firstToExpire(probe.chain)
+	subject := "the CA " + formatSubject(ca) + " of " + c.customIssuer.Kind + " " + c.customIssuer.Name
+	// If clients accept the probe but reject another broker's certificate, the issuer has switched to a CA that clients do
+	// not have. Requesting the probe again would make them reject the probe too.
+	if probe.isVerifiedBy(trusted) && len(c.unverifiedSecrets(trusted)) > 0 {
 		return nil, c.expiryWarning(subject, ca.NotAfter, "Sluice requests new certificates once clients get the issuer's new CA, as the warning InvalidIssuer describes")
 	}
 
-	retry := nextRetry(ca, c.lastRequest(first))
-	c.recheckAt(retry)
+	retryAt := nextRetry(ca, c.lastRequestTime(probe))
+	c.recheckAt(retryAt)
 	var reissue []*certmanagerv1.Certificate
 	for _, cert := range expiring {
-		isBehind := cert.end().Before(endOf(longestLived.chain)) && c.lastRequest(cert).Before(c.lastRequest(longestLived))
-		isRetried := cert == first && !c.Now.Before(retry)
-		if (isBehind || isRetried) && cert.live != nil && !c.isBeingIssued(cert.live) {
+		// The certificate has an older chain if another certificate was requested later and came with a longer-lived chain.
+		hasOlderChain := cert.effectiveExpiry().Before(earliestExpiry(longestLived.chain)) &&
+			c.lastRequestTime(cert).Before(c.lastRequestTime(longestLived))
+		isProbeDue := cert == probe && !c.Now.Before(retryAt)
+		if (hasOlderChain || isProbeDue) && cert.live != nil && !c.isBeingIssued(cert.live) {
 			reissue = append(reissue, cert.live)
 		}
 	}
-	return reissue, c.expiryWarning(subject, ca.NotAfter, c.renewalAdvice(first, ca, retry))
+	return reissue, c.expiryWarning(subject, ca.NotAfter, c.describeRenewalFix(probe, ca, retryAt))
 }
 
-func (c *cluster) renewalAdvice(first *certificate, ca *x509.Certificate, retry time.Time) string {
+func (c *cluster) describeRenewalFix(probe *certificate, ca *x509.Certificate, retryAt time.Time) string {
 	advice := "renew that CA"
-	if slices.ContainsFunc(c.givenCAs(), ca.Equal) {
-		advice += ", also in Secret " + c.issuer.CASecret
+	if slices.ContainsFunc(c.configuredIssuerCAs(), ca.Equal) {
+		advice += ", also in Secret " + c.customIssuer.CASecret
 	}
-	if first.live == nil || issuingCondition(first.live) != nil {
-		return advice + ". Sluice is waiting for cert-manager to issue Certificate " + first.desired.Name
+	if probe.live == nil || issuingCondition(probe.live) != nil {
+		return advice + ". Sluice is waiting for cert-manager to issue Certificate " + probe.desired.Name
 	}
-	return advice + ". Sluice checks for a renewed CA at " + format(retry) + "; to check now, run " +
-		words.Command("cmctl", "renew", first.desired.Name, "-n", c.Kafka.Namespace) + words.CutEnd(reportedBy(first.live), longest)
+	return advice + ". Sluice checks for a renewed CA at " + formatTime(retryAt) + "; to check now, run " +
+		words.Command("cmctl", "renew", probe.desired.Name, "-n", c.Kafka.Namespace) +
+		words.CutEnd(describeCertManagerError(probe.live), maxMessageLength)
 }
 
-// nextRetry returns when to request the certificate again, given the time of the last request. Requests are most frequent at
-// the two times when a renewal is most likely: just after the CA becomes due for renewal, which is when cert-manager renews a
-// CA by default, and around the CA's expiry.
-func nextRetry(ca *x509.Certificate, last time.Time) time.Time {
-	if last.Before(dueAt(ca)) {
-		return dueAt(ca)
+// nextRetry returns when to request the probe again. Requests are most frequent at the two times when a renewal of the CA is
+// most likely: just after the CA becomes due for renewal, which is when cert-manager renews a CA by default, and around the
+// CA's expiry.
+//
+// For example, once the CA is due, the waits double from one minute up to a day. They then shrink to a quarter of the time
+// until the expiry. After the expiry, they grow again up to ten minutes.
+func nextRetry(ca *x509.Certificate, lastRequest time.Time) time.Time {
+	if lastRequest.Before(renewalDueAt(ca)) {
+		return renewalDueAt(ca)
 	}
-	wait := min(last.Sub(dueAt(ca)), ca.NotAfter.Sub(last)/4, longestRetry)
-	if last.After(ca.NotAfter) {
-		wait = min(last.Sub(ca.NotAfter)/4, longestRetryExpired)
+	wait := min(lastRequest.Sub(renewalDueAt(ca)), ca.NotAfter.Sub(lastRequest)/4, maxRetryInterval)
+	if lastRequest.After(ca.NotAfter) {
+		wait = min(lastRequest.Sub(ca.NotAfter)/4, maxRetryIntervalAfterExpiry)
 	}
-	return last.Add(max(wait, shortestRetry))
+	return lastRequest.Add(max(wait, minRetryInterval))
 }

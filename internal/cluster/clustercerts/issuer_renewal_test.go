@@ -37,7 +37,7 @@ func (w *world) wantFirstExpiry(want time.Time) {
 	}
 }
 
-func TestAnIssuersExpiringCAIsReportedAndItsRenewalIsNoticed(t *testing.T) {
+func TestCustomIssuerCAExpiryWarningLastsUntilTheCAIsRenewed(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		rootYears, intermediateYears int

@@ -88,7 +88,7 @@ func TestClientsGetTheConfiguredCAOfACustomIssuer(t *testing.T) {
 	w.wantWarning("")
 }
 
-func TestIssuerThatReturnsNoCANeedsAChainOrAConfiguredCA(t *testing.T) {
+func TestCertificateIsUnverifiedIfItsIssuerReturnsNeitherCANorChain(t *testing.T) {
 	t.Parallel()
 	for name, intermediate := range map[string]bool{"it returns only the certificate": false, "it returns a chain": true} {
 		t.Run(name, func(t *testing.T) {
@@ -121,7 +121,7 @@ func TestIssuerThatReturnsNoCANeedsAChainOrAConfiguredCA(t *testing.T) {
 }
 
 // Applications that read the CAs before the issuer has signed anything would refuse the brokers.
-func TestCAsArePublishedOnlyOnceTheCustomIssuersCAIsKnown(t *testing.T) {
+func TestClientTrustBundleIsNotPublishedWithoutTheCAOfACustomIssuer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 15)
 	w.kafka.Annotations = map[string]string{apiv1.AnnotationClusterIssuer: "corporate"}

@@ -17,6 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/tlskeys"
 )
 
+// This file parses the PEM certificates and private keys in the cluster's Secrets: leaf certificates into a certSummary, and
+// CAs into a keyPair.
+
 // Users can write anything into Secrets and ConfigMaps, so the sizes of what is read are limited.
 const (
 	maxBundleBytes          = 256 << 10
@@ -24,29 +27,29 @@ const (
 	maxHosts                = 256
 )
 
-// issued summarizes an issued certificate whose private key is present. It is kept small, because every node has a
-// certificate.
-type issued struct {
+// certSummary holds the few properties of an issued certificate that this package needs. It exists only for a certificate
+// whose private key is present. It is kept small, because a summary is cached for every node.
+type certSummary struct {
 	notBefore, notAfter time.Time
-	// signer identifies the CA that signed the certificate. It equals the result of identityOf for that CA.
-	signer [sha256.Size]byte
-	// chainEnd is the earliest expiry among the intermediate CAs that are sent with the certificate, or zero if none are
-	// sent.
-	chainEnd time.Time
+	// signerID identifies the CA that signed the certificate. It equals the result of identityOf for that CA.
+	signerID [sha256.Size]byte
+	// intermediatesExpiry is the earliest expiry among the intermediate CAs that are sent with the certificate, or zero if
+	// none are sent.
+	intermediatesExpiry time.Time
 	// signers identifies the issuer of the certificate, followed by the issuers of the intermediate CAs that are sent with
 	// it. A client must trust one of these issuers.
 	signers []signer
-	// hosts are the hashes of the certificate's DNS names and IP addresses.
-	hosts []uint64
+	// hostHashes are the hashes of the certificate's DNS names and IP addresses.
+	hostHashes []uint64
 }
 
 var hostSeed = maphash.MakeSeed()
 
-func (i *issued) hasHost(host string) bool {
-	return slices.Contains(i.hosts, maphash.String(hostSeed, host))
+func (s *certSummary) hasHost(host string) bool {
+	return slices.Contains(s.hostHashes, maphash.String(hostSeed, host))
 }
 
-func hostsOf(c *x509.Certificate) []uint64 {
+func hostHashesOf(c *x509.Certificate) []uint64 {
 	var hosts []uint64
 	for _, name := range c.DNSNames[:min(len(c.DNSNames), maxHosts)] {
 		hosts = append(hosts, maphash.String(hostSeed, strings.ToLower(name)))
@@ -57,33 +60,34 @@ func hostsOf(c *x509.Certificate) []uint64 {
 	return hosts
 }
 
-// issuedCache caches the results of readIssued by the hashes of its arguments, because parsing takes most of the time of a
-// decision. The size of an entry is bounded, whatever users write into the Secrets.
-var issuedCache = lru.New(4096)
+// summaryCache caches the results of readCertSummary by the hashes of its arguments, because parsing takes most of the time
+// that Decide needs. The size of an entry is bounded, whatever users write into the Secrets.
+var summaryCache = lru.New(4096)
 
-// readIssued reads a certificate and its private key in PEM form. It returns nil if they are missing,
-// unreadable, too long or do not belong together.
-func readIssued(certificate, key []byte) *issued {
+// readCertSummary reads a certificate and its private key in PEM form. It returns nil if they are missing, unreadable, too
+// long or do not belong together.
+func readCertSummary(certificate, key []byte) *certSummary {
 	if len(certificate) == 0 || len(key) == 0 {
 		return nil
 	}
 	hashes := [2][sha256.Size]byte{sha256.Sum256(certificate), sha256.Sum256(key)}
-	if known, ok := issuedCache.Get(hashes); ok {
-		return known.(*issued)
+	if cached, ok := summaryCache.Get(hashes); ok {
+		return cached.(*certSummary)
 	}
-	var found *issued
+	var summary *certSummary
 	if pair, err := tlskeys.Read(certificate, key); err == nil {
 		c := pair.Leaf
-		found = &issued{notBefore: c.NotBefore, notAfter: c.NotAfter, signer: sha256.Sum256(slices.Concat(c.RawIssuer, c.AuthorityKeyId))}
-		found.hosts = hostsOf(c)
-		sent := sentChain(chainAbove(c, readCAs(certificate)))
-		found.chainEnd, found.signers = endOf(sent), []signer{signerOf(c)}
-		for _, ca := range sent {
-			found.signers = append(found.signers, signerOf(ca))
+		summary = &certSummary{notBefore: c.NotBefore, notAfter: c.NotAfter,
+			signerID: sha256.Sum256(slices.Concat(c.RawIssuer, c.AuthorityKeyId))}
+		summary.hostHashes = hostHashesOf(c)
+		intermediates := withoutRoot(chainAbove(c, readCAs(certificate)))
+		summary.intermediatesExpiry, summary.signers = earliestExpiry(intermediates), []signer{signerOf(c)}
+		for _, ca := range intermediates {
+			summary.signers = append(summary.signers, signerOf(ca))
 		}
 	}
-	issuedCache.Add(hashes, found)
-	return found
+	summaryCache.Add(hashes, summary)
+	return summary
 }
 
 // IsUsable reports whether a node can start, or the operator connect, with the certificate in a Secret.
@@ -92,20 +96,20 @@ func IsUsable(s *corev1.Secret, now time.Time) bool {
 		return false
 	}
 	combined := s.Data[certmanagerv1.CertificateOutputFormatCombinedPEMKey]
-	found := readIssued(combined, combined)
-	return found != nil && now.Before(found.notAfter)
+	summary := readCertSummary(combined, combined)
+	return summary != nil && now.Before(summary.notAfter)
 }
 
 // keyPair is the certificate of a CA with its private key in PEM form.
 type keyPair struct {
 	ca  *x509.Certificate
 	key []byte
-	// above is the chain from the issuer of ca up to and including the root. It is empty if ca is itself a root.
-	above []*x509.Certificate
+	// parents is the chain from the issuer of ca up to and including the root. It is empty if ca is itself a root.
+	parents []*x509.Certificate
 }
 
 func (p *keyPair) chain() []*x509.Certificate {
-	return slices.Concat([]*x509.Certificate{p.ca}, p.above)
+	return slices.Concat([]*x509.Certificate{p.ca}, p.parents)
 }
 
 // readCA parses the certificate and the key of a CA in PEM form. It returns nil if they are invalid, if the certificate may
@@ -119,11 +123,11 @@ func readCA(certificate, key []byte, now time.Time) *keyPair {
 	if err != nil {
 		return nil
 	}
-	found := &keyPair{ca: pair.Leaf, key: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})}
+	caPair := &keyPair{ca: pair.Leaf, key: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})}
 	if len(pair.Certificate) > 1 {
-		found.above = chainAbove(pair.Leaf, readCertificates(certificate))
+		caPair.parents = chainAbove(pair.Leaf, readCertificates(certificate))
 	}
-	return found
+	return caPair
 }
 
 // readCAs returns the CA certificates in a PEM bundle.
@@ -135,10 +139,12 @@ func canSign(c *x509.Certificate) bool {
 	return c.IsCA && (c.KeyUsage == 0 || c.KeyUsage&x509.KeyUsageCertSign != 0)
 }
 
-// identityOf returns a hash of the subject and the key identifier by which certificates refer to the CA that signed them.
-// Java and OpenSSL verify a certificate only against a CA with exactly this subject and key identifier; the same key is not
-// enough. A renewed CA can have the same key and another identifier, because key identifiers are not always computed in the
-// same way (Go 1.25 changed the method).
+// identityOf returns a hash of a CA's subject and key identifier, the two values by which a certificate refers to the CA
+// that signed it.
+//
+// The public key would not do as the identity, because Java and OpenSSL verify a certificate only against a CA with exactly
+// this subject and key identifier. A renewed CA can keep its key and still get another key identifier, because key
+// identifiers are not always computed in the same way (Go 1.25 changed the method).
 func identityOf(ca *x509.Certificate) [sha256.Size]byte {
 	return sha256.Sum256(slices.Concat(ca.RawSubject, ca.SubjectKeyId))
 }
@@ -149,7 +155,7 @@ func isSameCA(a, b *x509.Certificate) bool {
 	return identityOf(a) == identityOf(b) && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo)
 }
 
-// readCertificates reads certificates in PEM form, and leaves out what is unreadable.
+// readCertificates parses a PEM bundle, and skips the blocks that are not readable certificates.
 func readCertificates(bundle []byte) []*x509.Certificate {
 	if len(bundle) > maxBundleBytes {
 		return nil
@@ -167,7 +173,7 @@ func readCertificates(bundle []byte) []*x509.Certificate {
 	return certificates
 }
 
-func writeCertificates(certificates ...*x509.Certificate) []byte {
+func encodeCertificates(certificates ...*x509.Certificate) []byte {
 	var out bytes.Buffer
 	for _, c := range certificates {
 		// Writing to a buffer does not fail.

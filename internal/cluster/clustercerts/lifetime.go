@@ -29,16 +29,16 @@ func (l lifetime) String() string {
 	return strings.TrimSpace(s)
 }
 
-// lifetimeOf returns the lifetime in spec.clusterCa or spec.clientsCa, which is that of the CA and of the certificates that
-// it signs. If only one of validityDays and renewalDays is set, the other gets Strimzi's default.
+// lifetimeOf reads the lifetime from spec.clusterCa or spec.clientsCa. The lifetime applies both to the CA and to the
+// certificates that the CA signs. If only one of validityDays and renewalDays is set, the other gets Strimzi's default.
 func lifetimeOf(ca *apiextensionsv1.JSON) lifetime {
 	var days struct{ ValidityDays, RenewalDays int64 }
 	// The CRD's schema already rejects values that cannot be decoded.
 	if ca == nil || json.Unmarshal(ca.Raw, &days) != nil || days.ValidityDays <= 0 && days.RenewalDays <= 0 {
 		return lifetime{}
 	}
-	const longest = 36500
-	validity := min(max(cmp.Or(days.ValidityDays, apiv1.DefaultValidityDays), 1), longest)
+	const maxValidityDays = 36500
+	validity := min(max(cmp.Or(days.ValidityDays, apiv1.DefaultValidityDays), 1), maxValidityDays)
 	l := lifetime{duration: inDays(validity)}
 	// cert-manager rejects a renewBefore that is not shorter than the validity. Without renewBefore, it renews a certificate
 	// after two thirds of its lifetime.
@@ -52,9 +52,9 @@ func inDays(days int64) *metav1.Duration {
 	return &metav1.Duration{Duration: time.Duration(days) * day}
 }
 
-// orTenYears returns l if the user has set it, and otherwise a long default for certificates that are rarely reloaded, such
-// as those of CAs: valid for ten years, and renewed after five. Clients can thus keep using a CA certificate for at least
-// five years after they have read it.
+// orTenYears returns l if the user has set it. Otherwise it returns a long default for certificates that are rarely
+// reloaded, such as CA certificates: valid for ten years, and renewed after five. Clients can thus keep using a CA
+// certificate for at least five years after they have read it.
 func (l lifetime) orTenYears() lifetime {
 	if l.duration != nil {
 		return l

@@ -29,21 +29,23 @@ type ListenerCertificate struct {
 
 const reasonInvalidListenerCertificate = "InvalidListenerCertificate"
 
-// copyListenerCertificates adds to d a Secret with a copy of each certificate that the user provides for a listener. Brokers
-// mount the copy instead of the original for two reasons: Kafka reads only keys in PKCS #8, so the key has to be converted,
-// and the last good copy lets brokers start if the user's Secret is damaged or deleted. Copies that are no longer needed are
-// added to d.Unused.
+// copyListenerCertificates adds to d a Secret with a copy of each certificate that the user provides for a listener, and
+// adds obsolete copies to d.Unused. Brokers mount the copy instead of the original for two reasons:
+//
+//   - Kafka reads only keys in PKCS #8, so the key has to be converted.
+//   - The last good copy lets brokers start if the user's Secret is damaged or deleted.
 func (c *cluster) copyListenerCertificates(d *Decision) {
 	d.ListenerChains = map[string]string{}
 	unused := maps.Clone(c.Secrets)
 	for _, l := range c.ListenerCertificates {
 		name := brokerpod.CopiedCertificate(c.Kafka.Name, l.Listener.Port)
 		delete(unused, name)
-		combined, err := l.combined(c.Now)
+		combined, err := l.combinedPEM(c.Now)
 		if err != nil {
 			d.Warnings = append(d.Warnings, Warning{reasonInvalidListenerCertificate, fmt.Sprintf(
-				"brokerCertChainAndKey of listener %s: %s. Brokers keep the previous certificate, or wait", l.Listener.Name, words.CutEnd(err.Error(), longest))})
-			combined = c.data(name, certmanagerv1.CertificateOutputFormatCombinedPEMKey)
+				"brokerCertChainAndKey of listener %s: %s. Brokers keep the previous certificate, or wait",
+				l.Listener.Name, words.CutEnd(err.Error(), maxMessageLength))})
+			combined = c.secretData(name, certmanagerv1.CertificateOutputFormatCombinedPEMKey)
 		}
 		chain := readCertificates(combined)
 		if len(chain) == 0 {
@@ -52,19 +54,20 @@ func (c *cluster) copyListenerCertificates(d *Decision) {
 		d.Objects = append(d.Objects, &corev1.Secret{
 			ObjectMeta: brokerpod.ClusterObject(c.Kafka, name), Data: map[string][]byte{certmanagerv1.CertificateOutputFormatCombinedPEMKey: combined},
 		})
-		d.ListenerChains[l.Listener.Name] = string(writeCertificates(chain...))
-		d.FirstExpiry = earlier(d.FirstExpiry, endOf(chain))
+		d.ListenerChains[l.Listener.Name] = string(encodeCertificates(chain...))
+		d.FirstExpiry = earlier(d.FirstExpiry, earliestExpiry(chain))
 		d.Warnings = append(d.Warnings, c.listenerWarnings(l, chain)...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
-		if brokerpod.IsCopiedCertificate(c.Kafka.Name, name) && c.isOwn(unused[name]) && !c.Mounted[name] && c.NodesReady {
+		// A copy is deleted only while all pods are ready, because a missing pod may be recreated with its previous mounts.
+		if brokerpod.IsCopiedCertificate(c.Kafka.Name, name) && c.hasOperatorLabels(unused[name]) && !c.Mounted[name] && c.NodesReady {
 			d.Unused = append(d.Unused, unused[name])
 		}
 	}
 }
 
-// combined returns the key and the chain as one PEM file.
-func (l ListenerCertificate) combined(now time.Time) ([]byte, error) {
+// combinedPEM returns the key and the chain as one PEM file.
+func (l ListenerCertificate) combinedPEM(now time.Time) ([]byte, error) {
 	source := brokerconfig.ConfigurationOf(l.Listener).Certificate
 	if l.Secret == nil {
 		return nil, fmt.Errorf("create the Secret %q", source.SecretName)
@@ -74,24 +77,28 @@ func (l ListenerCertificate) combined(now time.Time) ([]byte, error) {
 		return nil, fmt.Errorf("the Secret %s needs a certificate in %q, and its key without a password in %q: %w", source.SecretName, source.Certificate, source.Key, err)
 	}
 	if now.Before(pair.Leaf.NotBefore) || !now.Before(pair.Leaf.NotAfter) {
-		return nil, fmt.Errorf("the certificate in Secret %s is valid only from %s to %s", source.SecretName, format(pair.Leaf.NotBefore), format(pair.Leaf.NotAfter))
+		return nil, fmt.Errorf("the certificate in Secret %s is valid only from %s to %s",
+			source.SecretName, formatTime(pair.Leaf.NotBefore), formatTime(pair.Leaf.NotAfter))
 	}
 	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
 	// Java refuses a chain that is out of order, or has other certificates in it.
-	above := slices.DeleteFunc(chainAbove(pair.Leaf, readCAs(l.Secret.Data[source.Certificate])), pair.Leaf.Equal)
-	return slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), writeCertificates(pair.Leaf), writeCertificates(above...)), err
+	parents := slices.DeleteFunc(chainAbove(pair.Leaf, readCAs(l.Secret.Data[source.Certificate])), pair.Leaf.Equal)
+	return slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
+		encodeCertificates(pair.Leaf), encodeCertificates(parents...)), err
 }
 
-func (c *cluster) listenerWarnings(l ListenerCertificate, chain []*x509.Certificate) (all []Warning) {
+func (c *cluster) listenerWarnings(l ListenerCertificate, chain []*x509.Certificate) (warnings []Warning) {
 	subject := "the certificate of listener " + l.Listener.Name
 	fix := "put a new one into the Secret " + brokerconfig.ConfigurationOf(l.Listener).Certificate.SecretName
-	if first := firstToExpire(chain); c.isDue(first) {
-		all = append(all, c.expiryWarning(subject, first.NotAfter, fix))
+	if first := firstToExpire(chain); c.isDueForRenewal(first) {
+		warnings = append(warnings, c.expiryWarning(subject, first.NotAfter, fix))
 	}
-	missing := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(l.Hosts))), func(host string) bool { return chain[0].VerifyHostname(host) == nil })
-	if len(missing) > 0 {
-		all = append(all, Warning{reasonInvalidListenerCertificate, fmt.Sprintf("%s is not valid for %s, so clients that verify host names refuse it: set advertisedHost, or %s",
-			subject, words.List(missing, words.Few), fix)})
+	uncoveredHosts := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(l.Hosts))),
+		func(host string) bool { return chain[0].VerifyHostname(host) == nil })
+	if len(uncoveredHosts) > 0 {
+		warnings = append(warnings, Warning{reasonInvalidListenerCertificate,
+			fmt.Sprintf("%s is not valid for %s, so clients that verify host names refuse it: set advertisedHost, or %s",
+				subject, words.List(uncoveredHosts, words.Few), fix)})
 	}
-	return all
+	return warnings
 }

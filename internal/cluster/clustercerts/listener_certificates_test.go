@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
-func TestAListenerKeepsItsLastGoodCertificate(t *testing.T) {
+func TestListenerKeepsItsCertificateIfTheUserProvidedSecretBecomesInvalid(t *testing.T) {
 	now, key := time.Now().Truncate(time.Second), newKey()
 	leaf := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{"*.example.com"}, NotBefore: now, NotAfter: now.AddDate(0, 0, 90)}
 	sec1, err := x509.MarshalECPrivateKey(key)

@@ -15,36 +15,41 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// A client refuses a whole certificate if the name constraints of any CA in its chain forbid one of its names
-// (RFC 5280, section 4.2.1.10). cert-manager signs such names anyway, so they are not requested.
+// A CA can have X.509 name constraints, which limit the host names that it may sign. A client rejects a whole certificate if
+// the constraints of any CA in its chain forbid one of its names (RFC 5280, section 4.2.1.10). cert-manager signs such names
+// anyway, so the operator leaves them out of its Certificates.
+//
+// Constraints can come from a cluster CA that the user provides, or from the CA of the custom issuer: a cert-manager issuer
+// that the user has named in the Kafka for the certificates that brokers present to clients.
 
 const reasonNamesForbidden = "CertificateNamesForbidden"
 
 // applyNameConstraints removes the hosts that name constraints forbid from the desired certificates, and returns warnings
 // about forbidden hosts that clients need.
-func (c *cluster) applyNameConstraints(nodes *authority) []Warning {
-	var ofClusterCA, ofIssuer []*certificate
+func (c *cluster) applyNameConstraints(clusterCA *authority) []Warning {
+	var fromClusterCA, fromIssuer []*certificate
 	var issuerChains []*x509.Certificate
 	for _, cert := range c.certificates {
-		if cert.ofNode && cert.ofClusterCA {
-			ofClusterCA = append(ofClusterCA, cert)
+		if cert.isForNode && cert.isFromClusterCA {
+			fromClusterCA = append(fromClusterCA, cert)
 		}
-		if cert.ofIssuer() {
-			ofIssuer = append(ofIssuer, cert)
+		if cert.isFromCustomIssuer() {
+			fromIssuer = append(fromIssuer, cert)
 			issuerChains = append(issuerChains, slices.DeleteFunc(slices.Clone(cert.chain), func(ca *x509.Certificate) bool {
 				return slices.ContainsFunc(issuerChains, ca.Equal)
 			})...)
 		}
 	}
-	if !c.hasIssued() {
-		c.keepRequestedHosts(ofIssuer)
+	if !c.hasCustomIssuerSigned() {
+		c.keepRequestedHosts(fromIssuer)
 	}
-	return []Warning{c.constrain(ofClusterCA, nodes.chains(), "your own CA"), c.constrain(ofIssuer, issuerChains, "your issuer's CA")}
+	return []Warning{c.removeForbiddenHosts(fromClusterCA, clusterCA.signerChains(), "your own CA"),
+		c.removeForbiddenHosts(fromIssuer, issuerChains, "your issuer's CA")}
 }
 
-// keepRequestedHosts limits the certificates of running brokers to the hosts that are already requested. It is called while
-// no Secret has a certificate from the user's own cert-manager issuer. That issuer's name constraints are only known from
-// such Secrets, so any additional host might be forbidden.
+// keepRequestedHosts keeps new hosts out of the Certificates of running brokers. It is called while no Secret has a
+// certificate from the custom issuer. The issuer's name constraints are known only from such Secrets, so any new host might
+// be forbidden.
 func (c *cluster) keepRequestedHosts(group []*certificate) {
 	for _, cert := range group {
 		if cert.live != nil && c.Mounted[cert.desired.Spec.SecretName] {
@@ -54,38 +59,40 @@ func (c *cluster) keepRequestedHosts(group []*certificate) {
 	}
 }
 
-// constrain removes the hosts that the name constraints of a chain forbid from a group of certificates that the chain signs.
-// The parameter whose is the name of the CA for the warning, such as "your own CA".
-func (c *cluster) constrain(group []*certificate, chain []*x509.Certificate, whose string) Warning {
-	subject := "the name constraints of " + whose + " forbid "
-	if cert := c.servedDespiteConstraints(group); cert != nil {
-		return Warning{reasonNamesForbidden, subject + words.List(forbidden(cert.chain, hostsIn(cert.live)), words.Few) +
+// removeForbiddenHosts removes the hosts that the name constraints of a chain forbid from a group of certificates that the
+// chain signs. It returns a warning if clients need any of these hosts. caDescription names the CA in the warning, as in
+// "your own CA".
+func (c *cluster) removeForbiddenHosts(group []*certificate, chain []*x509.Certificate, caDescription string) Warning {
+	subject := "the name constraints of " + caDescription + " forbid "
+	if cert := c.findServedViolation(group); cert != nil {
+		return Warning{reasonNamesForbidden, subject + words.List(hostsForbiddenBy(cert.chain, hostsIn(cert.live)), words.Few) +
 			", so clients that check them refuse the nodes' certificates. When no client uses these names, have all nodes' certificates issued without them: " +
 			words.Kubectl("delete", "certificate", []string{cert.live.Name}, c.Kafka.Namespace)}
 	}
-	var needed []string
+	var neededByClients []string
 	for _, cert := range group {
-		hosts := forbidden(chain, hostsIn(cert.desired))
-		if len(hosts) == 0 {
+		forbiddenHosts := hostsForbiddenBy(chain, hostsIn(cert.desired))
+		if len(forbiddenHosts) == 0 {
 			continue
 		}
-		internal := forbidden(chain, c.neededInternalHosts(cert))
-		cert.violatesConstraints = len(internal) > 0 || cert.found != nil && slices.ContainsFunc(hosts, cert.found.hasHost)
-		for _, host := range hosts {
-			if slices.Contains(internal, host) || slices.Contains(c.externalHosts(cert.node), host) {
-				needed = append(needed, host)
+		forbiddenInternal := hostsForbiddenBy(chain, c.neededInternalHosts(cert))
+		cert.violatesConstraints = len(forbiddenInternal) > 0 ||
+			cert.inSecret != nil && slices.ContainsFunc(forbiddenHosts, cert.inSecret.hasHost)
+		for _, host := range forbiddenHosts {
+			if slices.Contains(forbiddenInternal, host) || slices.Contains(c.externalHosts(cert.node), host) {
+				neededByClients = append(neededByClients, host)
 			}
 		}
-		// The needed internal hosts stay even if they are forbidden. Without them, even clients that ignore name constraints
-		// could not connect.
-		cert.removeHosts(slices.DeleteFunc(hosts, func(host string) bool { return slices.Contains(internal, host) }))
+		// The needed internal hosts stay in the certificate even if they are forbidden. Without them, even clients that
+		// ignore name constraints could not connect.
+		cert.removeHosts(slices.DeleteFunc(forbiddenHosts, func(host string) bool { return slices.Contains(forbiddenInternal, host) }))
 	}
-	if len(needed) == 0 {
+	if len(neededByClients) == 0 {
 		return Warning{}
 	}
-	slices.Sort(needed)
-	c.forbiddenHosts = append(c.forbiddenHosts, needed...)
-	return Warning{reasonNamesForbidden, subject + words.List(slices.Compact(needed), words.Few) +
+	slices.Sort(neededByClients)
+	c.forbiddenHosts = append(c.forbiddenHosts, neededByClients...)
+	return Warning{reasonNamesForbidden, subject + words.List(slices.Compact(neededByClients), words.Few) +
 		", so clients cannot verify the nodes at these addresses: use a CA that permits them, or choose other addresses " +
 		"with the listener's preferredNodePortAddressType or advertisedHostTemplate"}
 }
@@ -95,20 +102,23 @@ func (d Decision) Forbids(host string) bool {
 	return slices.Contains(d.ForbiddenHosts, canonicalHost(host))
 }
 
-// servedDespiteConstraints detects a cluster whose running nodes all already serve certificates with forbidden names. It then
-// returns the first of these certificates, and otherwise nil. Such names are kept until the user removes them, because they
-// may work for some clients: a client does not check the constraints of CAs above the CA that it trusts.
-func (c *cluster) servedDespiteConstraints(group []*certificate) *certificate {
+// findServedViolation checks whether every running node already serves a certificate with a forbidden host, not counting the
+// needed internal hosts. If so, it returns the first of these certificates, and otherwise nil.
+//
+// Such hosts are kept until the user removes them, because some clients may be using them: a client does not check the
+// constraints of CAs above the CA that it trusts.
+func (c *cluster) findServedViolation(group []*certificate) *certificate {
 	var first *certificate
 	for _, cert := range group {
-		if cert.found == nil || !c.Mounted[cert.desired.Spec.SecretName] {
+		if cert.inSecret == nil || !c.Mounted[cert.desired.Spec.SecretName] {
 			continue
 		}
 		if cert.live == nil {
 			return nil
 		}
 		needed := c.neededInternalHosts(cert)
-		if !slices.ContainsFunc(forbidden(cert.chain, hostsIn(cert.live)), func(host string) bool { return !slices.Contains(needed, host) }) {
+		if !slices.ContainsFunc(hostsForbiddenBy(cert.chain, hostsIn(cert.live)),
+			func(host string) bool { return !slices.Contains(needed, host) }) {
 			return nil
 		}
 		if first == nil {
@@ -118,14 +128,15 @@ func (c *cluster) servedDespiteConstraints(group []*certificate) *certificate {
 	return first
 }
 
-// forbiddenByNewCA returns internal hosts of a node that the name constraints of the user's cluster CA forbid. It returns
-// nil if that CA has already signed a certificate of the cluster.
-func (c *cluster) forbiddenByNewCA(a *authority) []string {
-	if a.file != brokerconfig.FileClusterCA || c.isInUse(a.users.ca) {
+// hostsForbiddenByNewCA checks whether a cluster CA that the user has just provided forbids a node's internal hosts. It
+// returns the forbidden hosts of the first such node. It returns nil for a CA that has already signed a certificate of the
+// cluster.
+func (c *cluster) hostsForbiddenByNewCA(a *authority) []string {
+	if a.trustFile != brokerconfig.FileClusterCA || c.isInUse(a.userPair.ca) {
 		return nil
 	}
 	for _, n := range c.Nodes {
-		if hosts := forbidden(a.usersChain, c.internalHosts(n)); len(hosts) > 0 {
+		if hosts := hostsForbiddenBy(a.userChain, c.internalHosts(n)); len(hosts) > 0 {
 			return hosts
 		}
 	}
@@ -135,14 +146,15 @@ func (c *cluster) forbiddenByNewCA(a *authority) []string {
 // isInUse reports whether a CA has signed one of the cluster's certificates.
 func (c *cluster) isInUse(ca *x509.Certificate) bool {
 	return slices.ContainsFunc(c.certificates, func(cert *certificate) bool {
-		return cert.ofClusterCA && cert.found != nil && cert.found.signer == identityOf(ca)
+		return cert.isFromClusterCA && cert.inSecret != nil && cert.inSecret.signerID == identityOf(ca)
 	})
 }
 
-// neededInternalHosts are the addresses within Kubernetes at which a certificate has to be valid.
+// neededInternalHosts returns the addresses within Kubernetes for which a certificate has to be valid. A certificate of the
+// custom issuer needs none if only external clients see it.
 func (c *cluster) neededInternalHosts(cert *certificate) []string {
 	hasInternalTLS := slices.ContainsFunc(brokerconfig.Listeners(c.Kafka), func(l apiv1.KafkaListener) bool { return l.TLS && l.Type == apiv1.ListenerInternal })
-	if cert.ofIssuer() && !hasInternalTLS && len(c.externalHosts(cert.node)) > 0 {
+	if cert.isFromCustomIssuer() && !hasInternalTLS && len(c.externalHosts(cert.node)) > 0 {
 		return nil
 	}
 	return c.internalHosts(cert.node)
@@ -170,24 +182,25 @@ func (cert *certificate) removeHosts(hosts []string) {
 	spec := &cert.desired.Spec
 	spec.DNSNames = slices.DeleteFunc(spec.DNSNames, isRemoved)
 	spec.IPAddresses = slices.DeleteFunc(spec.IPAddresses, isRemoved)
-	if cert.ofIssuer() && isRemoved(spec.CommonName) {
-		spec.CommonName = commonName(spec.DNSNames)
+	if cert.isFromCustomIssuer() && isRemoved(spec.CommonName) {
+		spec.CommonName = pickCommonName(spec.DNSNames)
 	}
 }
 
-// forbidden returns the hosts that the name constraints of any CA in the chain forbid.
-func forbidden(chain []*x509.Certificate, hosts []string) []string {
+// hostsForbiddenBy returns the hosts that the name constraints of any CA in the chain forbid.
+func hostsForbiddenBy(chain []*x509.Certificate, hosts []string) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
-		return !slices.ContainsFunc(chain, func(ca *x509.Certificate) bool { return !permits(ca, host) })
+		return !slices.ContainsFunc(chain, func(ca *x509.Certificate) bool { return !permitsHost(ca, host) })
 	})
 }
 
-func permits(ca *x509.Certificate, host string) bool {
+func permitsHost(ca *x509.Certificate, host string) bool {
 	if ip := net.ParseIP(host); ip != nil {
 		covers := func(r *net.IPNet) bool { return r.Contains(ip) }
 		return (len(ca.PermittedIPRanges) == 0 || slices.ContainsFunc(ca.PermittedIPRanges, covers)) && !slices.ContainsFunc(ca.ExcludedIPRanges, covers)
 	}
 	covers := func(domain string) bool { return isInDomain(host, domain) }
+	// An excluded domain also forbids a wildcard that would match it: excluding a.example.com forbids *.example.com.
 	overlaps := func(domain string) bool {
 		_, parent, _ := strings.Cut(domain, ".")
 		return covers(domain) || strings.EqualFold(host, "*."+parent)

@@ -49,7 +49,7 @@ func TestHostsForbiddenByNameConstraintsAreLeftOutOfCertificates(t *testing.T) {
 	}
 }
 
-func TestOldCAStaysInUseIfTheNewCAsNameConstraintsForbidTheNodesHostnames(t *testing.T) {
+func TestNewCAIsNotUsedIfItsNameConstraintsForbidNodeHostnames(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 61)
 	w.kafka.Spec.ClusterCA = declared()
@@ -63,7 +63,7 @@ func TestOldCAStaysInUseIfTheNewCAsNameConstraintsForbidTheNodesHostnames(t *tes
 	w.wantReasons("CertificateNamesForbidden")
 }
 
-func TestListenerCertificatesRespectTheNameConstraintsOfACustomIssuersCA(t *testing.T) {
+func TestCertificatesFromACustomIssuerRespectTheNameConstraintsOfItsCA(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 62)
 	root := w.below(nil, "root", newKey(), 20)

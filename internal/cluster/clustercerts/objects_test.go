@@ -99,7 +99,7 @@ func TestCertificateLifetimesFollowValidityDaysAndRenewalDays(t *testing.T) {
 
 // The longest possible cluster name must fit into certificates. It is limited by the name of the bootstrap Service, because
 // a host name has at most 63 characters.
-func TestLongestClusterNameFitsIntoCertificates(t *testing.T) {
+func TestCertificatesAreValidForTheLongestAllowedClusterName(t *testing.T) {
 	t.Parallel()
 	name := strings.Repeat("c", 63-len("-kafka-bootstrap"))
 	k := kafka(name)

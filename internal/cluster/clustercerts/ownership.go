@@ -12,47 +12,53 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// ownedSecrets returns the Secrets that cert-manager wrote for this cluster and that have no owner yet, with the Kafka added
+// This file decides which Secrets get the Kafka as their owner, and which Certificates, Issuers and Secrets are deleted.
+
+// secretsToAdopt returns the Secrets that cert-manager wrote for this cluster and that have no owner yet, with the Kafka added
 // as their owner. A Secret that the user created must not be included, because it would be deleted with the Kafka.
-func (c *cluster) ownedSecrets() []*corev1.Secret {
-	var owned []*corev1.Secret
+func (c *cluster) secretsToAdopt() []*corev1.Secret {
+	var adopted []*corev1.Secret
 	for _, cert := range c.certificates {
 		s := c.Secrets[cert.desired.Spec.SecretName]
-		if s == nil || !c.isOwn(s) || s.Annotations[certmanagerv1.CertificateNameKey] != cert.desired.Name || slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool {
-			// cert-manager makes the Certificate the owner if it runs with --enable-certificate-owner-ref.
-			return o.UID == c.Kafka.UID || o.Kind == certmanagerv1.CertificateKind
-		}) {
+		if s == nil || !c.hasOperatorLabels(s) || s.Annotations[certmanagerv1.CertificateNameKey] != cert.desired.Name ||
+			slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool {
+				// cert-manager makes the Certificate the owner if it runs with --enable-certificate-owner-ref.
+				return o.UID == c.Kafka.UID || o.Kind == certmanagerv1.CertificateKind
+			}) {
 			continue
 		}
 		s = s.DeepCopy()
 		owner := brokerpod.ClusterObject(c.Kafka, s.Name).OwnerReferences[0]
-		// An object can have only one owner that is its controller, and cert-manager may add the Certificate.
+		// An object can have only one controller, and cert-manager may later add the Certificate as the controller.
 		owner.Controller = nil
 		s.OwnerReferences = append(s.OwnerReferences, owner)
-		owned = append(owned, s)
+		adopted = append(adopted, s)
 	}
-	return owned
+	return adopted
 }
 
-// unused returns the objects to delete: the Certificates and Secrets of a removed node or of a removed Strimzi user operator,
-// and those for a custom issuer that the Kafka no longer names. It also returns the Issuer of a clients CA that has no key,
-// because that Issuer would sign with a CA that the brokers no longer trust.
-func (c *cluster) unused(clients *authority) []Object {
+// unusedObjects returns the objects to delete:
+//
+//   - The Certificates and Secrets of a removed node, or of a removed Strimzi user operator.
+//   - The listener Certificates and Secrets from the user's own cert-manager issuer, once the Kafka stops naming that
+//     issuer.
+//   - The Issuer of a clients CA that has no key, because that Issuer would sign with a CA that the brokers do not trust.
+func (c *cluster) unusedObjects(clientsCA *authority) []Object {
 	var unused []Object
-	if issuer := c.Issuers[clients.name]; issuer != nil && c.isOwn(issuer) && clients.cannotSign() {
+	if issuer := c.Issuers[clientsCA.name]; issuer != nil && c.hasOperatorLabels(issuer) && clientsCA.cannotSign() {
 		unused = append(unused, issuer)
 	}
-	needed, written := c.neededSecrets(), map[string]bool{}
+	needed, hasCertificate := c.neededSecrets(), map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(c.Certificates)) {
 		certificate := c.Certificates[name]
-		written[certificate.Spec.SecretName] = true
-		if c.canBeUnused(certificate) && !needed[certificate.Spec.SecretName] {
+		hasCertificate[certificate.Spec.SecretName] = true
+		if c.isDeletableIfUnused(certificate) && !needed[certificate.Spec.SecretName] {
 			unused = append(unused, certificate)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Secrets)) {
 		// A Secret is deleted only after its Certificate is gone, because cert-manager would otherwise create it again.
-		if c.canBeUnused(c.Secrets[name]) && !needed[name] && !written[name] {
+		if c.isDeletableIfUnused(c.Secrets[name]) && !needed[name] && !hasCertificate[name] {
 			unused = append(unused, c.Secrets[name])
 		}
 	}
@@ -64,28 +70,29 @@ func (c *cluster) unused(clients *authority) []Object {
 func (c *cluster) neededSecrets() map[string]bool {
 	needed := map[string]bool{}
 	if c.Kafka.Spec.HasUserOperator() {
-		for _, name := range userOperatorSecrets(c.Kafka.Name) {
+		for _, name := range userOperatorSecretNames(c.Kafka.Name) {
 			needed[name] = true
 		}
 	}
 	for _, n := range c.Nodes {
-		shown := brokerpod.ListenerCertificate(n.Pod)
+		listenerSecret := brokerpod.ListenerCertificate(n.Pod)
 		needed[brokerpod.NodeCertificate(n.Pod)] = true
-		needed[shown] = c.issuer != nil || c.invalidIssuer != nil || c.Mounted[shown] || !c.NodesReady
+		needed[listenerSecret] = c.customIssuer != nil || c.customIssuerErr != nil || c.Mounted[listenerSecret] || !c.NodesReady
 	}
 	return needed
 }
 
-// canBeUnused reports whether the operator created an object for a node or for the user operator, so that it may be deleted
-// once it is not needed. While no node is known at all, the objects of nodes are never deleted.
-func (c *cluster) canBeUnused(o metav1.Object) bool {
-	ofNode := len(c.Nodes) > 0 && o.GetLabels()[apiv1.LabelPodName] != ""
-	ofUserOperator := o.GetName() == userOperatorCertificate(c.Kafka.Name) || slices.Contains(userOperatorSecrets(c.Kafka.Name), o.GetName())
-	return c.isOwn(o) && (ofNode || ofUserOperator)
+// isDeletableIfUnused reports whether the operator created an object for a node or for the user operator. Only such objects
+// are deleted when they become unused. As a precaution, the objects of nodes are kept while the list of nodes is empty.
+func (c *cluster) isDeletableIfUnused(o metav1.Object) bool {
+	isForNode := len(c.Nodes) > 0 && o.GetLabels()[apiv1.LabelPodName] != ""
+	isForUserOperator := o.GetName() == userOperatorCertificateName(c.Kafka.Name) ||
+		slices.Contains(userOperatorSecretNames(c.Kafka.Name), o.GetName())
+	return c.hasOperatorLabels(o) && (isForNode || isForUserOperator)
 }
 
-// isOwn reports whether an object has the labels that the operator puts on the objects of this cluster.
-func (c *cluster) isOwn(o metav1.Object) bool {
+// hasOperatorLabels reports whether an object has the labels that the operator puts on the objects of this cluster.
+func (c *cluster) hasOperatorLabels(o metav1.Object) bool {
 	labels := o.GetLabels()
 	return labels[apiv1.LabelCluster] == c.Kafka.Name && labels[apiv1.LabelManagedBy] == apiv1.FieldManager
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
-func TestRemovedNodesCertificateIsDeletedBeforeItsSecret(t *testing.T) {
+func TestCertificateOfARemovedNodeIsDeletedBeforeItsSecret(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 13)
 	w.pass(10 * time.Minute)
@@ -52,7 +52,7 @@ func TestRemovingTheUserOperatorDeletesItsCertificate(t *testing.T) {
 	w.checkConverged()
 }
 
-func TestKafkaBecomesTheOwnerOnlyOfSecretsThatCertManagerWroteForIt(t *testing.T) {
+func TestOnlySecretsWrittenByCertManagerGetTheKafkaAsOwner(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 14)
 	w.pass(10 * time.Minute)

@@ -10,111 +10,122 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// clusterCA returns the observed state of the CA that signs the nodes' certificates. An old CA stays trusted until none of
-// its certificates is left. The list of trusted CAs is read from the Secret with the CA's signing key. The copy in the
-// ConfigMap that the nodes mount is used only if that Secret is lost, because more people can write ConfigMaps than Secrets.
-func (c *cluster) clusterCA() *authority {
-	a := c.observedAuthority(clusterCAName(c.Kafka.Name), brokerconfig.FileClusterCA)
-	a.known = readCertificates(c.data(c.signingName(a.name), keyTrusted))
-	if len(a.known) == 0 {
-		a.known = a.live
+// This file reads the state of the cluster CA and of the clients CA. The sources are each CA's Secrets, and the trust
+// ConfigMap, from which the nodes load the CAs that they trust.
+
+// observeClusterCA returns the observed state of the CA that signs the nodes' certificates. An old CA stays trusted until
+// all certificates that it signed have been replaced.
+//
+// The list of trusted CAs is read from the Secret with the CA's signing key. The copy in the trust ConfigMap is used only if
+// that Secret is lost, because more people can write ConfigMaps than Secrets.
+func (c *cluster) observeClusterCA() *authority {
+	a := c.observeAuthority(clusterCAName(c.Kafka.Name), brokerconfig.FileClusterCA)
+	a.knownCAs = readCertificates(c.secretData(c.signingSecretName(a.name), entryTrustedCAs))
+	if len(a.knownCAs) == 0 {
+		a.knownCAs = a.trustedNow
 	}
-	if len(a.known) == 0 {
-		a.known = c.issuingCAs()
+	if len(a.knownCAs) == 0 {
+		a.knownCAs = c.recoverIssuingCAs()
 	}
-	a.needed = func(*x509.Certificate) bool {
-		return !c.hasHeldLongEnough(&a.oldUnused, c.nodesReceiveUpdates() && a.signs() && !slices.ContainsFunc(c.certificates, a.isOutdated))
+	a.isStillNeeded = func(*x509.Certificate) bool {
+		// Old CAs are needed until every certificate is from the current CA and has had time to reach its node.
+		return !c.hasPropagated(&a.oldCAUnusedSince,
+			c.nodesReceiveUpdates() && a.keepsCurrentSigner() && !slices.ContainsFunc(c.certificates, a.needsReissue))
 	}
 	return a
 }
 
-// issuingCAs recovers the CAs that signed the cluster's certificates from the Secrets of those certificates. The root above
-// such a CA is left out, because it also signs for other parties.
-func (c *cluster) issuingCAs() []*x509.Certificate {
+// recoverIssuingCAs searches the Secrets of the cluster's certificates for the CAs that signed them. It is the last resort
+// if both lists of trusted CAs are lost. The root above such a CA is left out, because it also signs for other parties.
+func (c *cluster) recoverIssuingCAs() []*x509.Certificate {
 	var found []*x509.Certificate
 	for _, cert := range c.certificates {
-		if !cert.ofClusterCA || cert.found == nil || slices.ContainsFunc(found, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.found.signer }) {
+		if !cert.isFromClusterCA || cert.inSecret == nil ||
+			slices.ContainsFunc(found, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.inSecret.signerID }) {
 			continue
 		}
 		secret := cert.desired.Spec.SecretName
-		beside := slices.Concat(readCAs(c.data(secret, keyCA)), readCAs(c.data(secret, corev1.TLSCertKey)))
-		if i := slices.IndexFunc(beside, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.found.signer }); i >= 0 {
-			found = append(found, beside[i])
+		candidates := slices.Concat(readCAs(c.secretData(secret, entryCACert)), readCAs(c.secretData(secret, corev1.TLSCertKey)))
+		if i := slices.IndexFunc(candidates, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.inSecret.signerID }); i >= 0 {
+			found = append(found, candidates[i])
 		}
 	}
 	return found
 }
 
-// clientsCA returns the observed state of the CA that signs users' certificates. An old CA stays trusted until it expires,
-// because users still hold certificates from it. To make the brokers reject those certificates at once, an administrator
-// deletes the Secret CLUSTER-clients-ca-cert, which stores the old CAs. The Secret is then recreated without them.
-func (c *cluster) clientsCA() *authority {
-	a := c.observedAuthority(clientsCAName(c.Kafka.Name), brokerconfig.FileClientsCA)
+// observeClientsCA returns the observed state of the CA that signs users' certificates. An old CA stays trusted until it
+// expires, because users still hold certificates from it. To make the brokers reject those certificates at once, an
+// administrator deletes the Secret <cluster>-clients-ca-cert, which stores the old CAs. The Secret is then recreated without
+// them.
+func (c *cluster) observeClientsCA() *authority {
+	a := c.observeAuthority(clientsCAName(c.Kafka.Name), brokerconfig.FileClientsCA)
 	c.readClientsBundle(a)
-	if a.brought && a.users == nil {
+	if a.isUserProvided && a.userPair == nil {
 		c.observeWithoutKey(a)
 	}
-	for _, pair := range []*keyPair{a.users, a.signing} {
+	for _, pair := range []*keyPair{a.userPair, a.currentSigner} {
 		// Do not trust the parent CAs, which also sign for parties other than this cluster's users.
-		a.known = slices.DeleteFunc(a.known, func(ca *x509.Certificate) bool { return pair != nil && contains(pair.above, ca) })
+		a.knownCAs = slices.DeleteFunc(a.knownCAs, func(ca *x509.Certificate) bool { return pair != nil && containsCA(pair.parents, ca) })
 	}
-	a.needed = func(ca *x509.Certificate) bool {
+	a.isStillNeeded = func(ca *x509.Certificate) bool {
 		c.recheckAt(ca.NotAfter)
 		if !ca.NotAfter.After(c.Now) {
 			return false
 		}
-		if !contains(a.usersChain, ca) {
-			a.clientsUntil = earlier(a.clientsUntil, ca.NotAfter)
+		if !containsCA(a.userChain, ca) {
+			a.clientDeadline = earlier(a.clientDeadline, ca.NotAfter)
 		}
 		return true
 	}
 	return a
 }
 
-func (c *cluster) observedAuthority(name, file string) *authority {
-	a := &authority{name: name, file: file, brought: c.brought[name], live: c.liveCAs(file)}
+// observeAuthority reads the state that both CAs have in common. trustFile is the CA's entry in the trust ConfigMap.
+func (c *cluster) observeAuthority(name, trustFile string) *authority {
+	a := &authority{name: name, trustFile: trustFile, isUserProvided: c.isUserProvided[name], trustedNow: c.currentlyTrustedCAs(trustFile)}
 	if c.Trust != nil {
-		a.newTrusted, a.oldUnused = c.Trust.Annotations[annotationNewTrusted+file], c.Trust.Annotations[annotationOldUnused+file]
+		a.newCATrustedSince, a.oldCAUnusedSince = c.Trust.Annotations[annotationNewCATrustedSince+trustFile],
+			c.Trust.Annotations[annotationOldCAUnusedSince+trustFile]
 	}
-	if a.brought {
-		c.observeBrought(a)
-	} else if a.issued, a.signing = c.pairIn(issuedCA(name)), c.pairIn(name); a.signing == nil {
-		// A CA that Strimzi created has its key in the entry ca.key of this Secret, and its certificate in the Secret
-		// <name>-cert.
-		a.signing = readCA(c.data(publishedCA(name), keyCA), c.data(name, keyCAKey), c.Now)
+	if a.isUserProvided {
+		c.observeUserProvidedCA(a)
+	} else if a.newestPair, a.currentSigner = c.readKeyPair(issuedSecretName(name)), c.readKeyPair(name); a.currentSigner == nil {
+		// Strimzi may have created the CA. It stores the key in ca.key of the Secret <name>, and the certificate in the
+		// Secret <name>-cert.
+		a.currentSigner = readCA(c.secretData(publishedSecretName(name), entryCACert), c.secretData(name, entryCAKey), c.Now)
 	}
-	// The operator lets a CA sign only after the nodes trust it. Someone else must have written an untrusted CA into the
-	// Secret, so that CA is ignored.
-	if a.signing != nil && len(a.live) > 0 && !contains(a.live, a.signing.ca) {
-		a.signing = nil
+	// The operator lets a CA sign only after the nodes trust it. So if the signing Secret has a CA that the nodes do not
+	// trust, someone else must have written it there, and it is ignored.
+	if a.currentSigner != nil && len(a.trustedNow) > 0 && !containsCA(a.trustedNow, a.currentSigner.ca) {
+		a.currentSigner = nil
 	}
 	return a
 }
 
-// liveCAs returns the CAs that the nodes currently trust, from the given entry of the ConfigMap that they mount.
-func (c *cluster) liveCAs(file string) []*x509.Certificate {
+// currentlyTrustedCAs returns the CAs that the nodes currently trust, from the given entry of the trust ConfigMap.
+func (c *cluster) currentlyTrustedCAs(trustFile string) []*x509.Certificate {
 	if c.Trust == nil {
 		return nil
 	}
-	return readCertificates([]byte(c.Trust.Data[file]))
+	return readCertificates([]byte(c.Trust.Data[trustFile]))
 }
 
-// pairIn returns the CA in the tls.crt and tls.key entries of a Secret, or nil if that CA cannot sign.
-func (c *cluster) pairIn(secret string) *keyPair {
-	return readCA(c.data(secret, corev1.TLSCertKey), c.data(secret, corev1.TLSPrivateKeyKey), c.Now)
+// readKeyPair returns the CA in the tls.crt and tls.key entries of a Secret, or nil if that CA cannot sign.
+func (c *cluster) readKeyPair(secret string) *keyPair {
+	return readCA(c.secretData(secret, corev1.TLSCertKey), c.secretData(secret, corev1.TLSPrivateKeyKey), c.Now)
 }
 
-// signingName is the name of the Secret from which the Issuer of a CA takes its key pair.
-func (c *cluster) signingName(ca string) string {
-	if c.brought[ca] {
-		return signingCopy(ca)
+// signingSecretName is the name of the Secret from which the Issuer of a CA takes its key pair.
+func (c *cluster) signingSecretName(ca string) string {
+	if c.isUserProvided[ca] {
+		return signingCopyName(ca)
 	}
 	return ca
 }
 
-// data returns an entry of one of the cluster's Secrets. A Secret that has the name but lacks the cluster's label is
-// ignored.
-func (c *cluster) data(secret, key string) []byte {
+// secretData returns an entry of one of the cluster's Secrets. It returns nil if the Secret is missing or lacks the
+// cluster's label.
+func (c *cluster) secretData(secret, key string) []byte {
 	if s := c.Secrets[secret]; s != nil && s.Labels[apiv1.LabelCluster] == c.Kafka.Name {
 		return s.Data[key]
 	}

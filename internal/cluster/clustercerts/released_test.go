@@ -14,7 +14,7 @@ import (
 
 // An earlier release wrote its own entries into the Secrets of user-provided CAs, and made the Kafka the owner of two of
 // them.
-func TestKafkaStopsOwningUserCASecretsThatAnEarlierReleaseAdopted(t *testing.T) {
+func TestOwnerReferencesFromOlderOperatorsAreRemovedFromUserProvidedCASecrets(t *testing.T) {
 	t.Parallel()
 	const file = "brought-ca.jsonl"
 	w := newWorld(t, 45)
@@ -44,7 +44,7 @@ func TestKafkaStopsOwningUserCASecretsThatAnEarlierReleaseAdopted(t *testing.T) 
 }
 
 // The entries that the release added stay in the Secret when its owner replaces the key.
-func TestNewClusterUsesTheUsersCAKeyRatherThanOneLeftByAnOlderOperator(t *testing.T) {
+func TestUserProvidedCAKeyIsPreferredOverAStaleKeyInTheSameSecret(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 46)
 	w.now = w.now.Add(time.Hour)

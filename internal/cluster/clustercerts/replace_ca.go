@@ -17,108 +17,114 @@ import (
 //
 // A CA that is renewed with the same key needs no phases, because the old and the new CA certificate are interchangeable.
 
-// updateTime is how long a change needs to reach the nodes. Kubelets update volumes within about two minutes, because they
-// sync once a minute and cache objects for up to a minute
+// propagationDelay is how long a change needs to reach the nodes. Kubelets update volumes within about two minutes, because
+// they sync once a minute and cache objects for up to a minute
 // (https://kubernetes.io/docs/concepts/configuration/configmap/#mounted-configmaps-are-updated-automatically).
-const updateTime = 5 * time.Minute
+const propagationDelay = 5 * time.Minute
 
 // authority is the state of one of a cluster's two CAs: the cluster CA or the clients CA.
 type authority struct {
 	// name is the name of the CA's Certificate, of its Issuer, and of the Secret with its key.
 	name string
-	// brought is true if the user provides the CA. users is then the user's key pair, even if it has expired, or nil if it
-	// cannot be read.
-	brought bool
-	users   *keyPair
-	// usersChain is the user's current CA certificate, followed by its chain. For a clients CA it is set even if there is no
+	// isUserProvided is true if the user provides the CA. userPair is then the user's key pair, even if it has expired, or nil
+	// if it cannot be read.
+	isUserProvided bool
+	userPair       *keyPair
+	// userChain is the user's current CA certificate, followed by its chain. For a clients CA it is set even if there is no
 	// key.
-	usersChain []*x509.Certificate
+	userChain []*x509.Certificate
 	// forbiddenHosts lists hosts that the nodes need and that the name constraints of the user's CA forbid. If there are
 	// any, the user's key pair does not sign.
 	forbiddenHosts []string
-	// ignored lists the roots in the user's bundle that are not trusted, because they may only be the top of an incomplete
-	// chain.
-	ignored []*x509.Certificate
-	// file is the key, in the trust ConfigMap that all nodes mount, that holds the trusted certificates of this CA.
-	file string
-	// issued is the newest key pair, from cert-manager or the user, and signing is the key pair that currently signs. They
-	// differ while a replacement is pending. Each is nil if it is missing or unusable.
-	issued, signing *keyPair
-	// live lists the CAs that the nodes currently trust, and known lists the CAs that they may still need.
-	live, known []*x509.Certificate
-	// needed decides which of the known CAs stay trusted.
-	needed func(*x509.Certificate) bool
+	// ignoredRoots lists the root CAs in the user's Secret that the brokers do not trust, because each may be only the top of
+	// an incomplete chain.
+	ignoredRoots []*x509.Certificate
+	// trustFile is the entry, such as cluster-ca.crt, in which the trust ConfigMap lists the trusted certificates of this CA.
+	// All nodes mount that ConfigMap.
+	trustFile string
+	// newestPair is the newest key pair, from cert-manager or the user, and currentSigner is the key pair that currently
+	// signs. They differ while a replacement is pending. Each is nil if it is missing or unusable.
+	newestPair, currentSigner *keyPair
+	// trustedNow lists the CAs that the nodes currently trust, and knownCAs lists the CAs that they may still need.
+	trustedNow, knownCAs []*x509.Certificate
+	// isStillNeeded reports whether an old CA in knownCAs has to stay trusted.
+	isStillNeeded func(*x509.Certificate) bool
 
-	// next is the key pair that signs from now on; nil if none can yet.
-	next *keyPair
-	// waits is true if the issued key pair is waiting for all nodes to trust it. latest is the deadline after which it no
-	// longer waits for nodes that are not ready.
-	waits  bool
-	latest time.Time
-	// keepsOld is true if an old CA that no longer signs is still trusted.
-	keepsOld bool
-	// clientsUntil is the time until which clients can keep using certificates of the old CA. It is zero if no CA is being
-	// replaced.
-	clientsUntil time.Time
-	// trusted lists the CAs that the nodes trust from now on, beginning with the CA of next.
-	trusted []*x509.Certificate
-	// newTrusted is the time since which all nodes have been able to receive the new CA. oldUnused is the time since which
-	// no certificate of an old CA has been left. Both are stored in annotations of the trust ConfigMap.
-	newTrusted, oldUnused string
+	// nextSigner is the key pair that signs from now on, or nil if no key pair can sign yet.
+	nextSigner *keyPair
+	// awaitsTrust is true if newestPair may not sign until all nodes trust it. After trustDeadline, the operator stops waiting
+	// for nodes that are not ready.
+	awaitsTrust   bool
+	trustDeadline time.Time
+	// trustsOldCA is true if the nodes still trust an old CA that has stopped signing.
+	trustsOldCA bool
+	// clientDeadline is the time by which clients must have switched from the old CA to the new CA. It is zero if no CA is
+	// being replaced.
+	clientDeadline time.Time
+	// trustedNext lists the CAs that the nodes trust from now on, beginning with the CA of nextSigner.
+	trustedNext []*x509.Certificate
+	// newCATrustedSince is the time since which all nodes have been able to receive the new CA. oldCAUnusedSince is the time
+	// since which no certificate of an old CA has been left. Both are stored in annotations of the trust ConfigMap.
+	newCATrustedSince, oldCAUnusedSince string
 }
 
-// nodesReceiveUpdates reports whether the kubelets are able to update the certificate volume of every node. A kubelet
-// updates no part of that volume while one of its Secrets is missing. A node outage that ended just before the operator
-// started goes unnoticed.
+// nodesReceiveUpdates reports whether the kubelets are able to update the certificate volume of every node. That requires
+// ready pods, and a certificate for every node, because a kubelet updates no part of a volume while one of its Secrets is
+// missing. Only the present state is checked, so a node outage that ended just before the operator started goes unnoticed.
 func (c *cluster) nodesReceiveUpdates() bool {
-	return c.NodesReady && !slices.ContainsFunc(c.certificates, func(cert *certificate) bool { return cert.ofNode && cert.found == nil })
+	return c.NodesReady &&
+		!slices.ContainsFunc(c.certificates, func(cert *certificate) bool { return cert.isForNode && cert.inSecret == nil })
 }
 
-// replace decides which key pair of a CA signs, and which CAs are trusted.
-func (c *cluster) replace(a *authority) {
-	a.next = a.signing
-	if a.issued != nil && c.isReplaceable(a) {
-		a.next = a.issued
+// decideSignerAndTrust decides which key pair of a CA signs, and which CAs are trusted.
+func (c *cluster) decideSignerAndTrust(a *authority) {
+	a.nextSigner = a.currentSigner
+	if a.newestPair != nil && c.canNewestPairSign(a) {
+		a.nextSigner = a.newestPair
 	}
-	for _, p := range []*keyPair{a.next, a.signing, a.issued} {
-		if p != nil && !contains(a.trusted, p.ca) {
-			a.trusted = append(a.trusted, p.ca)
+	for _, p := range []*keyPair{a.nextSigner, a.currentSigner, a.newestPair} {
+		if p != nil && !containsCA(a.trustedNext, p.ca) {
+			a.trustedNext = append(a.trustedNext, p.ca)
 		}
 	}
-	old := slices.DeleteFunc(a.known, func(ca *x509.Certificate) bool { return contains(a.trusted, ca) })
-	if len(old) == 0 {
-		a.oldUnused = ""
+	oldCAs := slices.DeleteFunc(a.knownCAs, func(ca *x509.Certificate) bool { return containsCA(a.trustedNext, ca) })
+	if len(oldCAs) == 0 {
+		a.oldCAUnusedSince = ""
 	}
-	for _, ca := range old {
-		if !contains(a.trusted, ca) && a.needed(ca) {
-			a.trusted, a.keepsOld = append(a.trusted, ca), true
+	for _, ca := range oldCAs {
+		if !containsCA(a.trustedNext, ca) && a.isStillNeeded(ca) {
+			a.trustedNext, a.trustsOldCA = append(a.trustedNext, ca), true
 		}
 	}
 }
 
-// isReplaceable reports whether the issued key pair can sign from now on.
-func (c *cluster) isReplaceable(a *authority) bool {
-	trusted := contains(a.live, a.issued.ca)
+// canNewestPairSign reports whether a.newestPair can sign from now on. A new key normally has to wait until all nodes trust
+// it. The function also records the progress of that wait in the authority.
+func (c *cluster) canNewestPairSign(a *authority) bool {
+	isTrusted := containsCA(a.trustedNow, a.newestPair.ca)
 	switch {
-	case a.signing == nil:
-		// If the nodes know no other CA, the issued CA can sign without waiting.
-		others := slices.ContainsFunc(a.known, func(ca *x509.Certificate) bool { return !isSameCA(ca, a.issued.ca) })
-		a.waits = !c.hasHeldLongEnough(&a.newTrusted, trusted && (c.nodesReceiveUpdates() || c.isUrgent(a))) && others
-		return !a.waits
-	case isSameCA(a.signing.ca, a.issued.ca):
-		c.hasHeldLongEnough(&a.newTrusted, trusted)
+	case a.currentSigner == nil:
+		// The cluster is new, or the signing key was lost. If the nodes know no other CA, the newest pair signs at once.
+		knowsOtherCAs := slices.ContainsFunc(a.knownCAs, func(ca *x509.Certificate) bool { return !isSameCA(ca, a.newestPair.ca) })
+		a.awaitsTrust = !c.hasPropagated(&a.newCATrustedSince,
+			isTrusted && (c.nodesReceiveUpdates() || c.isReplacementUrgent(a))) && knowsOtherCAs
+		return !a.awaitsTrust
+	case isSameCA(a.currentSigner.ca, a.newestPair.ca):
+		// The CA is unchanged, or was renewed with the same key. The call only keeps the timestamp up to date.
+		c.hasPropagated(&a.newCATrustedSince, isTrusted)
 		return true
-	case !a.brought && c.keepsSigning(a):
-		a.newTrusted = ""
+	case !a.isUserProvided && c.shouldPostponeKeySwitch(a):
+		a.newCATrustedSince = ""
 		return false
 	}
-	a.latest = replacementDeadline(a.signing.ca)
-	a.waits = !c.hasHeldLongEnough(&a.newTrusted, trusted && (c.nodesReceiveUpdates() || c.isAboutToExpire(a.signing.ca)))
-	return !a.waits
+	a.trustDeadline = replacementDeadline(a.currentSigner.ca)
+	a.awaitsTrust = !c.hasPropagated(&a.newCATrustedSince, isTrusted && (c.nodesReceiveUpdates() || c.isAboutToExpire(a.currentSigner.ca)))
+	return !a.awaitsTrust
 }
 
 // replacementDeadline returns the time from which all certificates of a CA must be issued again, even if some node never
-// becomes ready. Once the CA has expired, nobody accepts its certificates.
+// becomes ready, because nobody accepts them once the CA has expired. That time is seven days before the expiry, or less for
+// a short-lived CA: one day for a CA that is valid for 24 days.
 func replacementDeadline(ca *x509.Certificate) time.Time {
 	return ca.NotAfter.Add(-min(7*day, ca.NotAfter.Sub(ca.NotBefore)/24))
 }
@@ -128,37 +134,40 @@ func (c *cluster) isAboutToExpire(ca *x509.Certificate) bool {
 	return !c.Now.Before(replacementDeadline(ca))
 }
 
-// keepsSigning reports whether the current CA keeps signing although cert-manager has issued a CA with another key. This
-// happens if Strimzi created the current CA, or if the Secret <CA name>-issued, which cert-manager writes, was lost and
-// cert-manager generated a new key. The next CA is already published, and clients have time to read it until the current CA
-// is due for renewal. To switch to a new key at once, an administrator also deletes the Secret with the old key.
-func (c *cluster) keepsSigning(a *authority) bool {
+// shouldPostponeKeySwitch reports whether the current CA keeps signing although cert-manager has issued a CA with another
+// key. The new CA is already published, and the delay gives clients time to load it. The keys differ in two cases:
+//
+//   - Strimzi created the current CA.
+//   - cert-manager's Secret <CA name>-issued was lost, so cert-manager generated a new key.
+//
+// To switch to the new key at once, an administrator also deletes the Secret with the old key.
+func (c *cluster) shouldPostponeKeySwitch(a *authority) bool {
 	// Switch when a twelfth of the validity is left, which matches Strimzi's default of 30 days for a one-year CA.
-	signing := a.signing.ca
-	until := signing.NotAfter.Add(-signing.NotAfter.Sub(signing.NotBefore) / 12)
-	c.recheckAt(until)
-	if !c.Now.Before(until) {
+	currentCA := a.currentSigner.ca
+	switchAt := currentCA.NotAfter.Add(-currentCA.NotAfter.Sub(currentCA.NotBefore) / 12)
+	c.recheckAt(switchAt)
+	if !c.Now.Before(switchAt) {
 		return false
 	}
-	if a.file == brokerconfig.FileClusterCA {
-		a.clientsUntil = until
+	if a.trustFile == brokerconfig.FileClusterCA {
+		a.clientDeadline = switchAt
 	}
 	return true
 }
 
-// isUrgent reports whether the replacement for a lost CA must sign although some node may not trust it yet. That is so if a
-// certificate is missing or overdue for renewal. The clients CA is always urgent, because nodes do not need it to reach each
-// other.
-func (c *cluster) isUrgent(a *authority) bool {
-	return a.file == brokerconfig.FileClientsCA || slices.ContainsFunc(c.certificates, func(cert *certificate) bool {
-		return cert.ofClusterCA && c.stateOf(cert) != valid
+// isReplacementUrgent reports whether the replacement for a lost CA must sign although some node may not trust it yet. For
+// the cluster CA, that is so if a certificate is missing, overdue for renewal or expired. For the clients CA it is always
+// so, because nodes do not need that CA to reach each other.
+func (c *cluster) isReplacementUrgent(a *authority) bool {
+	return a.trustFile == brokerconfig.FileClientsCA || slices.ContainsFunc(c.certificates, func(cert *certificate) bool {
+		return cert.isFromClusterCA && c.stateOf(cert) != certValid
 	})
 }
 
-// hasHeldLongEnough reports whether a condition has been true for updateTime, so that all nodes have received the
-// corresponding change. It keeps the time at which the condition became true in since, and clears since while the condition
-// is false.
-func (c *cluster) hasHeldLongEnough(since *string, condition bool) bool {
+// hasPropagated reports whether a condition has been true for propagationDelay, so that all nodes have received the
+// corresponding change. It stores the time at which the condition became true in *since, and clears *since while the
+// condition is false.
+func (c *cluster) hasPropagated(since *string, condition bool) bool {
 	if !condition {
 		*since = ""
 		return false
@@ -167,18 +176,20 @@ func (c *cluster) hasHeldLongEnough(since *string, condition bool) bool {
 	if err != nil || began.After(c.Now) {
 		began = c.Now
 	}
-	*since = format(began)
-	c.recheckAt(began.Add(updateTime))
-	return !c.Now.Before(began.Add(updateTime))
+	*since = formatTime(began)
+	c.recheckAt(began.Add(propagationDelay))
+	return !c.Now.Before(began.Add(propagationDelay))
 }
 
-// signs reports whether the CA has a signing key pair, and this decision keeps it.
-func (a *authority) signs() bool { return a.signing != nil && isSameCA(a.next.ca, a.signing.ca) }
+// keepsCurrentSigner reports whether a key pair currently signs, and the same CA goes on signing after this reconciliation.
+func (a *authority) keepsCurrentSigner() bool {
+	return a.currentSigner != nil && isSameCA(a.nextSigner.ca, a.currentSigner.ca)
+}
 
-// chains returns the CAs that sign now or will sign soon, together with their chains.
-func (a *authority) chains() []*x509.Certificate {
+// signerChains returns the CAs that sign now or will sign soon, together with their chains.
+func (a *authority) signerChains() []*x509.Certificate {
 	var all []*x509.Certificate
-	for _, pair := range []*keyPair{a.signing, a.issued} {
+	for _, pair := range []*keyPair{a.currentSigner, a.newestPair} {
 		if pair != nil {
 			all = append(all, pair.chain()...)
 		}
@@ -187,8 +198,8 @@ func (a *authority) chains() []*x509.Certificate {
 }
 
 // cannotSign reports whether the user provides the CA and no key pair is available for signing.
-func (a *authority) cannotSign() bool { return a.brought && a.next == nil }
+func (a *authority) cannotSign() bool { return a.isUserProvided && a.nextSigner == nil }
 
-func contains(all []*x509.Certificate, ca *x509.Certificate) bool {
-	return slices.ContainsFunc(all, func(cert *x509.Certificate) bool { return isSameCA(cert, ca) })
+func containsCA(cas []*x509.Certificate, ca *x509.Certificate) bool {
+	return slices.ContainsFunc(cas, func(cert *x509.Certificate) bool { return isSameCA(cert, ca) })
 }

@@ -25,7 +25,7 @@ func replacing(d clustercerts.Decision) string {
 
 // Clients that know only Strimzi's cluster CA get 60 days to read the next CA. Users with a certificate from Strimzi's
 // clients CA have until that CA expires.
-func TestClientsAreWarnedOfANewCA(t *testing.T) {
+func TestWarningSaysWhenClientsMustSwitchToANewCA(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 31)
 	begun := w.now

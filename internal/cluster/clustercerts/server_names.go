@@ -14,13 +14,15 @@ import (
 const defaultDomain = "cluster.local"
 
 // serverNames returns the DNS names by which clients connect to a node: the names of its pod and, for a broker, of the
-// Services. Strimzi's certificates have the same names (KafkaCluster.generateCertificatesSecret). public is the subset to
-// request if the user has named their own cert-manager issuer. It has only the names that include ".svc". A shorter name
-// could also refer to a cluster in another namespace, whose clients may trust the same issuer.
-func (c *cluster) serverNames(n nodepool.Node) (all, public []string) {
+// Services. Strimzi's certificates have the same names (KafkaCluster.generateCertificatesSecret).
+//
+// qualified has only the names that include ".svc". These are the names to request from a cert-manager issuer that the user
+// has named in the Kafka. A short name, such as shop-kafka-bootstrap, could also refer to a cluster in another namespace,
+// whose clients may trust the same issuer.
+func (c *cluster) serverNames(n nodepool.Node) (all, qualified []string) {
 	add := func(host string, short ...string) {
 		full := slices.Compact([]string{host, host + "." + defaultDomain, host + "." + cmp.Or(c.Domain, defaultDomain)})
-		all, public = slices.Concat(all, full, short), append(public, full...)
+		all, qualified = slices.Concat(all, full, short), append(qualified, full...)
 	}
 	add(brokerconfig.PodHost(c.Kafka.Name, c.Kafka.Namespace, n.Pod))
 	if n.Broker {
@@ -29,5 +31,5 @@ func (c *cluster) serverNames(n nodepool.Node) (all, public []string) {
 			add(inNamespace+".svc", inNamespace, service)
 		}
 	}
-	return all, public
+	return all, qualified
 }

@@ -7,42 +7,44 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// clientOptions is the client config for Kafka's command-line tools inside a node's pod. The tools connect with the node's
+// cliClientConfig is the client config for Kafka's command-line tools inside a node's pod. The tools connect with the node's
 // certificate.
-const clientOptions = `security.protocol=SSL
+const cliClientConfig = `security.protocol=SSL
 ssl.truststore.type=PEM
 ssl.truststore.location=` + brokerconfig.TLSDir + "/" + brokerconfig.FileClusterCA + `
 ssl.keystore.type=PEM
 ssl.keystore.location=` + brokerconfig.TLSDir + "/" + brokerconfig.FileNode + `
 `
 
-// Prefixes of the annotations that record when each phase of a CA replacement began. The CA's key in the ConfigMap, such as
+// Prefixes of two annotations that time the replacement of a CA: since when the nodes have been able to load the new CA, and
+// since when no certificate of the old CA has been in use. The name of the CA's entry in the ConfigMap, such as
 // cluster-ca.crt, is appended.
 const (
-	annotationNewTrusted = annotationPrefix + "new-ca-trusted-since."
-	annotationOldUnused  = annotationPrefix + "old-ca-unused-since."
+	annotationNewCATrustedSince = annotationPrefix + "new-ca-trusted-since."
+	annotationOldCAUnusedSince  = annotationPrefix + "old-ca-unused-since."
 )
 
-// trust returns the ConfigMap with the CAs that the nodes trust. Pods do not start without this ConfigMap. While one of the
-// CAs is not known, trust returns nil, which leaves an existing ConfigMap unchanged.
-func (c *cluster) trust(authorities ...*authority) *corev1.ConfigMap {
+// trustConfigMap returns the ConfigMap with the CAs that the nodes trust. Pods do not start without this ConfigMap. While
+// the cluster CA or the clients CA is not known, the result is nil, which leaves an existing ConfigMap unchanged.
+func (c *cluster) trustConfigMap(authorities ...*authority) *corev1.ConfigMap {
 	trust := &corev1.ConfigMap{
 		ObjectMeta: brokerpod.ClusterObject(c.Kafka, brokerpod.TrustConfigMapName(c.Kafka.Name)),
-		Data:       map[string]string{brokerconfig.FileClient: clientOptions},
+		Data:       map[string]string{brokerconfig.FileClient: cliClientConfig},
 		BinaryData: map[string][]byte{brokerconfig.EngineFactory + ".class": brokerpod.EngineFactoryClass},
 	}
 	trust.Annotations = map[string]string{}
 	for _, a := range authorities {
-		trusted := a.trusted
+		trusted := a.trustedNext
 		if len(trusted) == 0 {
-			trusted = a.live
+			trusted = a.trustedNow
 		}
 		if len(trusted) == 0 {
 			return nil
 		}
-		trust.Data[a.file] = string(writeCertificates(trusted...))
+		trust.Data[a.trustFile] = string(encodeCertificates(trusted...))
 		// Empty values are written too, so that they overwrite earlier times.
-		trust.Annotations[annotationNewTrusted+a.file], trust.Annotations[annotationOldUnused+a.file] = a.newTrusted, a.oldUnused
+		trust.Annotations[annotationNewCATrustedSince+a.trustFile], trust.Annotations[annotationOldCAUnusedSince+a.trustFile] =
+			a.newCATrustedSince, a.oldCAUnusedSince
 	}
 	return trust
 }

@@ -6,25 +6,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// userOperatorCertificate is the name of the Certificate of Strimzi's standalone user operator.
-func userOperatorCertificate(cluster string) string { return cluster + "-entity-user-operator" }
+// userOperatorCertificateName is the name of the Certificate of Strimzi's standalone user operator.
+func userOperatorCertificateName(cluster string) string { return cluster + "-entity-user-operator" }
 
-// userOperatorSecrets returns the names of two Secrets: the Secret that cert-manager writes, and the copy that the user
+// userOperatorSecretNames returns the names of two Secrets: the Secret that cert-manager writes, and the copy that the user
 // operator reads.
-func userOperatorSecrets(cluster string) []string {
-	return []string{userOperatorCertificate(cluster) + "-tls", userOperatorCertificate(cluster) + "-certs"}
+func userOperatorSecretNames(cluster string) []string {
+	return []string{userOperatorCertificateName(cluster) + "-tls", userOperatorCertificateName(cluster) + "-certs"}
 }
 
 // userOperatorSecret returns a copy of the certificate of Strimzi's standalone user operator, under the keys that the user
 // operator expects (UserOperatorConfig in Strimzi). It returns nil if no such certificate has been issued.
 func (c *cluster) userOperatorSecret() *corev1.Secret {
-	name := userOperatorCertificate(c.Kafka.Name)
+	name := userOperatorCertificateName(c.Kafka.Name)
 	for _, cert := range c.certificates {
-		if cert.desired.Name == name && cert.found != nil {
-			issued := cert.desired.Spec.SecretName
-			return &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, userOperatorSecrets(c.Kafka.Name)[1]), Data: map[string][]byte{
-				"entity-operator.crt": c.data(issued, corev1.TLSCertKey),
-				"entity-operator.key": c.data(issued, corev1.TLSPrivateKeyKey),
+		if cert.desired.Name == name && cert.inSecret != nil {
+			source := cert.desired.Spec.SecretName
+			return &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, userOperatorSecretNames(c.Kafka.Name)[1]), Data: map[string][]byte{
+				"entity-operator.crt": c.secretData(source, corev1.TLSCertKey),
+				"entity-operator.key": c.secretData(source, corev1.TLSPrivateKeyKey),
 			}}
 		}
 	}

@@ -11,38 +11,42 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-var secretsUnreadable = Warning{"CertificatesUnknown",
+var secretsUnreadableWarning = Warning{"CertificatesUnknown",
 	"the operator may not read Secrets, so it cannot connect to this cluster or restart its nodes: set the chart value clusters.certificates to true"}
 
-// warnings returns the warnings about the cluster's certificates and CAs. They are derived from the contents of the Secrets,
-// because the status of a Certificate is no longer updated once cert-manager has stopped.
-func (c *cluster) warnings(unverified []string, nodes, clients *authority) []Warning {
-	found := c.byState()
-	if nodes.cannotSign() && nodes.issued == nil {
-		found[missing] = &affected{} // no certificate can be issued, and the warning about the CA says why
+// warnings returns the warnings about the cluster's certificates and CAs. A warning that does not apply has an empty
+// message, and the caller drops it. The warnings are derived from the contents of the Secrets, because the status of a
+// Certificate goes stale if cert-manager stops.
+func (c *cluster) warnings(unverifiedSecrets []string, clusterCA, clientsCA *authority) []Warning {
+	groups := c.groupByState()
+	if clusterCA.cannotSign() && clusterCA.newestPair == nil {
+		groups[certMissing] = &certGroup{} // no certificate can be issued, and the warning about the CA says why
 	}
 	all := []Warning{
-		{"CertManagerMissing", c.certManagerMissing(found)},
-		{"CertificateMissing", c.certificateMissing(found[missing])},
-		{"CertificateExpired", found[expired].message("a certificate in %s expired at " + format(found[expired].first) +
+		{"CertManagerMissing", c.describeMissingCertManager(groups)},
+		{"CertificateMissing", c.describeMissingCertificates(groups[certMissing])},
+		{"CertificateExpired", groups[certExpired].formatMessage("a certificate in %s expired at " +
+			formatTime(groups[certExpired].firstExpiry) +
 			", and connections with it are refused: check that cert-manager runs")},
-		{"InvalidIssuer", c.issuerProblem()},
-		{"InvalidIssuer", (&affected{secrets: unverified}).message("no CA that clients get verifies the certificate of your issuer in %s, and no broker begins to show it: " +
-			"put the CA into a Secret, and name that in the annotation " + apiv1.AnnotationClusterIssuerCA)},
+		{"InvalidIssuer", c.describeIssuerProblem()},
+		{"InvalidIssuer", (&certGroup{secrets: unverifiedSecrets}).formatMessage(
+			"no CA that clients get verifies the certificate of your issuer in %s, and no broker begins to show it: " +
+				"put the CA into a Secret, and name that in the annotation " + apiv1.AnnotationClusterIssuerCA)},
 	}
 	if !c.NoCertManager {
-		all = append(all, Warning{"CertificateNotRenewed", found[notRenewed].message("a certificate in %s was not renewed: check that cert-manager runs. The cluster works until " +
-			format(found[notRenewed].first))})
+		all = append(all, Warning{"CertificateNotRenewed", groups[certOverdue].formatMessage(
+			"a certificate in %s was not renewed: check that cert-manager runs. The cluster works until " +
+				formatTime(groups[certOverdue].firstExpiry))})
 	}
-	for _, a := range []*authority{nodes, clients} {
-		all = append(all, Warning{"ReplacingCA", c.replacement(a)}, Warning{"ReplacingCA", a.retirement()})
-		all = append(all, c.broughtWarnings(a)...)
+	for _, a := range []*authority{clusterCA, clientsCA} {
+		all = append(all, Warning{"ReplacingCA", c.describeReplacement(a)}, Warning{"ReplacingCA", a.describeOldCATrust()})
+		all = append(all, c.userCAWarnings(a)...)
 	}
-	return append(all, c.staleChainWarning(nodes), c.ignoredAnnotation())
+	return append(all, c.staleChainWarning(clusterCA), c.ignoredAnnotationWarning())
 }
 
-// ignoredAnnotation warns if the Secret of a CA has an annotation that only Strimzi acts on.
-func (c *cluster) ignoredAnnotation() Warning {
+// ignoredAnnotationWarning warns if the Secret of a CA has an annotation that only Strimzi acts on.
+func (c *cluster) ignoredAnnotationWarning() Warning {
 	for _, name := range NamesOfCAs(c.Kafka.Name) {
 		for _, annotation := range []string{"strimzi.io/force-renew", "strimzi.io/force-replace"} {
 			if s := c.Secrets[name]; s != nil && s.Annotations[annotation] == "true" {
@@ -54,67 +58,69 @@ func (c *cluster) ignoredAnnotation() Warning {
 	return Warning{}
 }
 
-func (c *cluster) certManagerMissing(found map[state]*affected) string {
+func (c *cluster) describeMissingCertManager(groups map[certState]*certGroup) string {
 	if !c.NoCertManager {
 		return ""
 	}
-	message, first := "cert-manager is not installed, so certificates are not renewed: install it", found[valid].first
-	if late := found[notRenewed].first; first.IsZero() || !late.IsZero() && late.Before(first) {
-		first = late
+	message, firstExpiry := "cert-manager is not installed, so certificates are not renewed: install it", groups[certValid].firstExpiry
+	if overdueExpiry := groups[certOverdue].firstExpiry; firstExpiry.IsZero() ||
+		!overdueExpiry.IsZero() && overdueExpiry.Before(firstExpiry) {
+		firstExpiry = overdueExpiry
 	}
-	if !first.IsZero() {
-		message += fmt.Sprintf(" before %s, when the first one expires", format(first))
+	if !firstExpiry.IsZero() {
+		message += fmt.Sprintf(" before %s, when the first one expires", formatTime(firstExpiry))
 	}
 	return message
 }
 
-func (c *cluster) issuerProblem() string {
+func (c *cluster) describeIssuerProblem() string {
 	switch {
-	case c.invalidIssuer != nil:
+	case c.customIssuerErr != nil:
 		return words.CutEnd("the reference to your own issuer is invalid: brokers keep the certificates that they have until you correct "+
-			words.Printable(c.invalidIssuer.Error()), longest)
-	case c.issuer != nil && c.issuer.CASecret != "" && len(c.givenCAs()) == 0:
-		return fmt.Sprintf("Secret %s has no CA certificate in %s: clients get the one in the issued certificates, if there is one", c.issuer.CASecret, c.issuer.CAKey)
+			words.Printable(c.customIssuerErr.Error()), maxMessageLength)
+	case c.customIssuer != nil && c.customIssuer.CASecret != "" && len(c.configuredIssuerCAs()) == 0:
+		return fmt.Sprintf("Secret %s has no CA certificate in %s: clients get the one in the issued certificates, if there is one",
+			c.customIssuer.CASecret, c.customIssuer.CAKey)
 	}
 	return ""
 }
 
-func (c *cluster) certificateMissing(a *affected) string {
+func (c *cluster) describeMissingCertificates(group *certGroup) string {
 	message := "there is no valid certificate in %s: no node that needs it can start or be restarted. Check that cert-manager runs and that " +
-		a.issuer + " is ready: " + words.Kubectl("describe", "certificaterequest", nil, c.Kafka.Namespace)
+		group.issuer + " is ready: " + words.Kubectl("describe", "certificaterequest", nil, c.Kafka.Namespace)
 	if c.CanStartPlain {
 		message += ". To start without encryption, annotate this Kafka with " + apiv1.AnnotationEncryption + "=false"
 	}
-	a.quoted = longest // cert-manager gives the cause, such as a denied request, only at the end of a long message
-	return a.message(message)
+	group.minQuoteLength = maxMessageLength // cert-manager gives the cause, such as a denied request, only at the end of a long message
+	return group.formatMessage(message)
 }
 
-// message fills the names of the affected Secrets into format, and appends cert-manager's error. It returns an empty string
-// if no Secret is affected.
-func (a *affected) message(format string) string {
-	if len(a.secrets) == 0 {
+// formatMessage inserts the names of the group's Secrets at the %s in format, and appends cert-manager's error. It returns
+// an empty string if the group has no Secrets.
+func (g *certGroup) formatMessage(format string) string {
+	if len(g.secrets) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf(format, secretNames(a.secrets))
-	return text + words.CutEnd(a.reported, max(longest-len(text), a.quoted, longest/3))
+	text := fmt.Sprintf(format, formatSecretNames(g.secrets))
+	return text + words.CutEnd(g.certManagerError, max(maxMessageLength-len(text), g.minQuoteLength, maxMessageLength/3))
 }
 
-func secretNames(names []string) string {
+func formatSecretNames(names []string) string {
 	if len(names) == 1 {
 		return "Secret " + names[0]
 	}
 	return "Secrets " + words.List(names, words.Few)
 }
 
-func format(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// longest is the length, in characters, to which a message is cut if it quotes text from elsewhere.
-const longest = 300
+// maxMessageLength is the length, in characters, to which a message is cut if it quotes text from elsewhere.
+const maxMessageLength = 300
 
-// reportedBy returns cert-manager's error for a certificate that it failed to issue. It returns nothing while cert-manager
-// is still waiting, because the conditions then say only why a new certificate is needed, and not what is wrong with the
-// issuer.
-func reportedBy(live *certmanagerv1.Certificate) string {
+// describeCertManagerError returns a sentence, to be appended to a message, with cert-manager's error for a certificate that
+// it failed to issue. The result is empty while cert-manager is still waiting, because the conditions then say only why a
+// new certificate is needed, and not what is wrong with the issuer.
+func describeCertManagerError(live *certmanagerv1.Certificate) string {
 	for _, condition := range live.Status.Conditions {
 		if condition.Type == certmanagerv1.CertificateConditionIssuing && condition.Status == cmmeta.ConditionFalse && condition.Message != "" {
 			return ". cert-manager reports: " + words.Printable(condition.Message)

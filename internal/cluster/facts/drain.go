@@ -5,13 +5,16 @@ import (
 	"slices"
 )
 
+// This file estimates whether the remaining brokers have enough disk space for a scale-down. It uses only the broker and
+// disk sizes that the operator has published in a ConfigMap, and does not ask Kafka.
+
 // Drain describes a planned scale-down, in which all replicas move off the brokers in Leaving.
 type Drain struct {
 	Leaving map[int32]bool
-	// NewDisks has, by broker ID, the disk capacity in bytes of each broker that is being added and is not yet registered;
-	// zero if it is not known.
+	// NewDisks has the disk capacity in bytes of each broker that is being added and is not yet registered, by broker ID. A
+	// capacity is zero if it is not known.
 	NewDisks map[int32]int64
-	// DiskLimit is the share of a disk up to which it may be filled.
+	// DiskLimit is the fraction up to which a disk may be filled, such as 0.8.
 	DiskLimit float64
 }
 
@@ -21,26 +24,26 @@ type Destination struct {
 	// Rack is empty for the whole cluster.
 	Rack    string
 	Brokers int
-	// Incoming is the number of bytes that must move to these brokers. For a rack, Estimated is true if some of the replicas
-	// could also move to another rack.
+	// Incoming is the number of bytes that must move to these brokers. Estimated is true if Incoming is an estimate, which
+	// happens for a rack if only some of the leaving replicas have to stay in that rack.
 	Incoming  int64
 	Estimated bool
 	// Unmeasured lists the brokers whose disk capacity is not known.
 	Unmeasured []int32
 
 	capacity, used int64
-	// mostRoom is an upper bound for the bytes that still fit below the disk limit. It includes a margin, because the
+	// maxFreeBytes is an upper bound for the bytes that still fit below the disk limit. It includes a margin, because the
 	// published disk sizes may be slightly out of date.
-	mostRoom float64
+	maxFreeBytes float64
 	// hasNewBrokers means that capacity includes the requested size of new PVCs, whose volumes may turn out to be larger.
 	hasNewBrokers bool
 }
 
-// Destinations sums up the data that a drain must move, and the room for it. The first entry is the whole cluster. It is
-// followed, in order of their names, by the racks within which data must stay. The result is nil if the size of a leaving
-// broker is unknown, or if no broker can take replicas.
+// Destinations sums up the data that a drain must move, and the free space for it. The first entry is the whole cluster. It
+// is followed by one entry for each rack that has to take over data from its own leaving brokers, sorted by name. The result
+// is nil if the size of a leaving broker is unknown, or if no broker can take replicas.
 //
-// Sums can prove that data does not fit, but not that it fits: large partitions may leave gaps.
+// Sums can prove that data does not fit, but not that it fits: a large partition may be too big for any single disk.
 func (c Cluster) Destinations(drain Drain) []Destination {
 	var cluster Destination
 	racks := map[string]*Destination{}
@@ -50,14 +53,16 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 			rack = &Destination{Rack: b.Rack}
 			racks[b.Rack] = rack
 		}
-		bytes, sized := b.Bytes()
+		bytes, sizeKnown := b.Bytes()
 		switch {
-		case drain.Leaving[b.ID] && !sized:
+		case drain.Leaving[b.ID] && !sizeKnown:
 			return nil
 		case drain.Leaving[b.ID]:
 			cluster.Incoming += bytes
-			rack.addRackBound(b, bytes)
-		case b.Cordoned != nil && *b.Cordoned && !b.Draining: // gets no replicas, unless only a drain has cordoned it
+			rack.addRackBoundData(b, bytes)
+		case b.Cordoned != nil && *b.Cordoned && !b.Draining:
+			// A cordoned broker gets no replicas, so it is no destination. The exception is a broker that is cordoned only
+			// because it is Draining: if this drain does not include it, it counts as a destination.
 		default:
 			cluster.addBroker(b, drain.DiskLimit)
 			rack.addBroker(b, drain.DiskLimit)
@@ -83,10 +88,10 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 	return all
 }
 
-// addRackBound adds the data of a leaving broker that has to stay in its rack, because its partitions would otherwise lose
-// that rack. If that is so for only some of the broker's replicas, their bytes are estimated from their share of all its
-// replicas.
-func (d *Destination) addRackBound(leaving Broker, bytes int64) {
+// addRackBoundData adds the data of a leaving broker that has to stay in its rack, because the partitions would otherwise
+// have no replica in that rack. If only some of the broker's replicas have to stay, their size is estimated in proportion:
+// 30 of 100 replicas count as 30% of the broker's bytes.
+func (d *Destination) addRackBoundData(leaving Broker, bytes int64) {
 	if replicas, _ := leaving.ReplicaCount(); replicas > leaving.RackBoundReplicas {
 		d.Estimated = true
 		bytes = int64(float64(bytes) * float64(leaving.RackBoundReplicas) / float64(replicas))
@@ -102,20 +107,23 @@ func (d *Destination) addBroker(b Broker, diskLimit float64) {
 	var capacity, used int64
 	for _, v := range b.Volumes {
 		capacity, used = cappedSum(capacity, v.Capacity), cappedSum(used, v.Used)
-		d.mostRoom += max(0, (diskLimit+2*diskTolerance)*float64(v.Capacity)-float64(v.Used))
+		// The published capacity and the published usage may each be off by diskTolerance, a small fraction of the capacity.
+		d.maxFreeBytes += max(0, (diskLimit+2*diskTolerance)*float64(v.Capacity)-float64(v.Used))
 	}
 	d.capacity += capacity
 	d.used += used
 }
 
-// Usage returns the share of the disks that would be in use after the drain. It has no meaning if a broker is Unmeasured.
+// Usage returns the fraction of the disk capacity that would be in use after the drain. It has no meaning if a broker is
+// Unmeasured.
 func (d Destination) Usage() float64 {
 	return (float64(d.used) + float64(d.Incoming)) / float64(max(1, d.capacity))
 }
 
-// Overflows reports whether the data certainly cannot fit below the disk limit. It allows for the published sizes being as
-// outdated as they can be, and is false if any size is unknown or estimated.
+// Overflows reports whether the data certainly cannot fit below the disk limit. The published sizes may be slightly out of
+// date, so it assumes the least data and the most free space that they allow. It returns false if any size is unknown or
+// estimated.
 func (d Destination) Overflows() bool {
-	leastIncoming := float64(d.Incoming) - max(minBytesChange, bytesTolerance*float64(d.Incoming))
-	return !d.Estimated && !d.hasNewBrokers && len(d.Unmeasured) == 0 && leastIncoming > d.mostRoom
+	minIncoming := float64(d.Incoming) - max(minBytesChange, bytesTolerance*float64(d.Incoming))
+	return !d.Estimated && !d.hasNewBrokers && len(d.Unmeasured) == 0 && minIncoming > d.maxFreeBytes
 }

@@ -40,8 +40,8 @@ type Cluster struct {
 	Brokers []Broker `json:"brokers"`
 	// HighestFactor is the highest replication factor of any topic. It is nil if it is not known, or if there are no topics.
 	HighestFactor *TopicFactor `json:"highestReplicationFactor,omitempty"`
-	// MetadataVolumes are the IDs of the JBOD volumes on which the nodes of a pool have their
-	// metadata logs, by the pool's name.
+	// MetadataVolumes has, by node pool name, the IDs of the JBOD volumes on which the pool's nodes keep their metadata
+	// logs.
 	MetadataVolumes map[string][]int64 `json:"metadataVolumes,omitempty"`
 }
 
@@ -54,8 +54,8 @@ type Broker struct {
 	// Replicas is the number of replicas that the broker holds or is about to receive, according to the cluster's metadata.
 	// It is nil if that is not known.
 	Replicas *int64 `json:"replicas,omitempty"`
-	// RackBoundReplicas is how many of Replicas can move only within the broker's rack, because their partition already has
-	// a replica in every other rack and no second replica in this rack.
+	// RackBoundReplicas is how many of Replicas can move only within the broker's rack. A replica is bound to its rack if
+	// its partition has replicas in all racks, and it is the partition's only replica in this rack.
 	RackBoundReplicas int64 `json:"rackBoundReplicas,omitempty"`
 	// Volumes lists the log directories that the broker reports. It is nil if the broker did not answer.
 	Volumes []Volume `json:"volumes,omitempty"`
@@ -94,11 +94,11 @@ func Labels(cluster string) map[string]string {
 	return map[string]string{apiv1.LabelFacts: "true", apiv1.LabelCluster: cluster}
 }
 
-// Encode returns the ConfigMap of a cluster. Equal facts give equal text: lists are
-// sorted, and bytes are rounded.
+// Encode returns the ConfigMap with a cluster's facts. Lists are sorted and sizes are rounded, so that equal facts give
+// equal text.
 func Encode(namespace, cluster string, f Cluster) (*corev1.ConfigMap, error) {
-	f = normalized(f)
-	if err := f.check(); err != nil {
+	f = normalize(f)
+	if err := f.validate(); err != nil {
 		return nil, fmt.Errorf("encoding the facts of Kafka %s/%s: %w", namespace, cluster, err)
 	}
 	text, err := json.Marshal(f)
@@ -111,7 +111,7 @@ func Encode(namespace, cluster string, f Cluster) (*corev1.ConfigMap, error) {
 	}, nil
 }
 
-// Decode reads a ConfigMap that Encode made, of this or another version of the operator. Any error wraps ErrUnreadable.
+// Decode reads a ConfigMap that Encode made, in this or another version of the operator. Any error wraps ErrUnreadable.
 func Decode(cm *corev1.ConfigMap) (Cluster, error) {
 	text, ok := cm.Data[Key]
 	if !ok {
@@ -120,7 +120,7 @@ func Decode(cm *corev1.ConfigMap) (Cluster, error) {
 	var f Cluster
 	err := json.Unmarshal([]byte(text), &f)
 	if err == nil {
-		err = f.check()
+		err = f.validate()
 	}
 	if err != nil {
 		return Cluster{}, fmt.Errorf("%w: %s in ConfigMap %s/%s: %w", ErrUnreadable, Key, cm.Namespace, cm.Name, err)
@@ -131,21 +131,21 @@ func Decode(cm *corev1.ConfigMap) (Cluster, error) {
 // Limits on the facts that Decode accepts. Anyone who may write ConfigMaps in a namespace can forge the facts of its
 // clusters, and must not be able to slow down the operator for everyone else.
 const (
-	maxBrokers = 5000
-	maxVolumes = 100     // per broker
-	maxTopic   = 249     // characters of a topic's name
-	maxAmount  = 1 << 50 // for replica counts and bytes, so that sums over all brokers fit into 63 bits
+	maxBrokers     = 5000
+	maxVolumes     = 100     // per broker
+	maxTopicLength = 249     // characters of a topic's name
+	maxAmount      = 1 << 50 // for replica counts and bytes, so that sums over all brokers fit into 63 bits
 )
 
-// check refuses impossible values.
-func (c Cluster) check() error {
+// validate returns an error for impossible values, and for values above the limits.
+func (c Cluster) validate() error {
 	if c.Brokers == nil {
 		return errors.New("brokers are not given")
 	}
 	if c.ObservedAt.IsZero() {
 		return errors.New("observedAt is not given")
 	}
-	if err := c.HighestFactor.check(); err != nil {
+	if err := c.HighestFactor.validate(); err != nil {
 		return err
 	}
 	if len(c.MetadataVolumes) > maxBrokers {
@@ -153,7 +153,7 @@ func (c Cluster) check() error {
 	}
 	for pool, volumes := range c.MetadataVolumes {
 		if len(volumes) > maxVolumes {
-			return fmt.Errorf("node pool %.*q: %d volumes are more than %d", maxTopic, pool, len(volumes), maxVolumes)
+			return fmt.Errorf("node pool %.*q: %d volumes are more than %d", maxTopicLength, pool, len(volumes), maxVolumes)
 		}
 	}
 	if len(c.Brokers) > maxBrokers {
@@ -165,21 +165,21 @@ func (c Cluster) check() error {
 			return fmt.Errorf("broker %d is negative or given twice", b.ID)
 		}
 		seen[b.ID] = true
-		if err := b.check(); err != nil {
+		if err := b.validate(); err != nil {
 			return fmt.Errorf("broker %d: %w", b.ID, err)
 		}
 	}
 	return nil
 }
 
-func (t *TopicFactor) check() error {
-	if t != nil && (t.Factor < 1 || t.Factor > math.MaxInt16 || t.Topic == "" || len(t.Topic) > maxTopic) {
-		return fmt.Errorf("the highest replication factor is %d of topic %.*q", t.Factor, maxTopic, t.Topic)
+func (t *TopicFactor) validate() error {
+	if t != nil && (t.Factor < 1 || t.Factor > math.MaxInt16 || t.Topic == "" || len(t.Topic) > maxTopicLength) {
+		return fmt.Errorf("the highest replication factor is %d of topic %.*q", t.Factor, maxTopicLength, t.Topic)
 	}
 	return nil
 }
 
-func (b Broker) check() error {
+func (b Broker) validate() error {
 	if b.Replicas != nil && !isValidAmount(*b.Replicas) {
 		return fmt.Errorf("%d replicas", *b.Replicas)
 	}
@@ -201,9 +201,10 @@ func (b Broker) check() error {
 
 func isValidAmount(amount int64) bool { return amount >= 0 && amount <= maxAmount }
 
-func normalized(f Cluster) Cluster {
+// normalize returns a copy of the facts with sorted lists, rounded sizes, and times in whole seconds of UTC.
+func normalize(f Cluster) Cluster {
 	f.ObservedAt = f.ObservedAt.UTC().Truncate(time.Second)
-	f.UnobservedSince, f.ExpiresAt = inSeconds(f.UnobservedSince), inSeconds(f.ExpiresAt)
+	f.UnobservedSince, f.ExpiresAt = truncateToSeconds(f.UnobservedSince), truncateToSeconds(f.ExpiresAt)
 	if f.Brokers != nil {
 		f.Brokers = append([]Broker{}, f.Brokers...)
 	}
@@ -217,22 +218,23 @@ func normalized(f Cluster) Cluster {
 		slices.SortFunc(volumes, func(a, b Volume) int { return cmp.Compare(a.ID, b.ID) })
 		for j := range volumes {
 			v := &volumes[j]
-			v.Bytes, v.Capacity, v.Used = rounded(v.Bytes), rounded(v.Capacity), rounded(v.Used)
+			v.Bytes, v.Capacity, v.Used = roundToThreeDigits(v.Bytes), roundToThreeDigits(v.Capacity), roundToThreeDigits(v.Used)
 		}
 		f.Brokers[i].Volumes = volumes
 	}
 	return f
 }
 
-func inSeconds(t *time.Time) *time.Time {
+func truncateToSeconds(t *time.Time) *time.Time {
 	if t == nil {
 		return nil
 	}
 	return new(t.UTC().Truncate(time.Second))
 }
 
-// rounded keeps three significant digits, because sizes change all the time and readers only estimate.
-func rounded(bytes int64) int64 {
+// roundToThreeDigits keeps three significant digits, because sizes change all the time and are used only for estimates. It
+// never rounds a valid size up beyond maxAmount.
+func roundToThreeDigits(bytes int64) int64 {
 	unit := int64(1)
 	for bytes/unit >= 1000 {
 		unit *= 10
@@ -274,8 +276,8 @@ func (b Broker) Bytes() (int64, bool) {
 	return sum, true
 }
 
-// ReplicaCount is how many replicas the broker holds, by the metadata or by its own report,
-// whichever is higher; false if neither is known.
+// ReplicaCount returns how many replicas the broker holds, according to the cluster's metadata or to the broker's log
+// directories, whichever number is higher. It returns false if neither is known.
 func (b Broker) ReplicaCount() (int64, bool) {
 	if b.Replicas == nil && b.Volumes == nil {
 		return 0, false

@@ -158,7 +158,7 @@ func TestEncodingClusterStateWithANilBrokerListFails(t *testing.T) {
 	}
 }
 
-func TestBrokerReportsItsBytesAndReplicasOnlyIfKnown(t *testing.T) {
+func TestBrokerSizeAndReplicaCountAreUnknownIfKafkaDidNotReportThem(t *testing.T) {
 	t.Parallel()
 	f := example()
 	three := int64(3)

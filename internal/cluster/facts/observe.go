@@ -7,21 +7,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Of converts an observation of Kafka to the summary that is published in the facts ConfigMap, whether Sluice or Strimzi runs
-// the cluster. It returns nil if Kafka did not list its brokers. Parts that were not observed are left out.
+// Of converts an observation of Kafka to the summary of its brokers that the operator publishes in a ConfigMap. It is used
+// whether Sluice or Strimzi runs the cluster. It returns nil if Kafka did not list its brokers. Parts that were not observed
+// are left out.
 func Of(observation observed.Cluster) *Cluster {
 	registration, answered := observation.Registration.Get()
 	if !answered {
 		return nil
 	}
-	partitions, listed := observation.Partitions.Get()
+	partitions, partitionsKnown := observation.Partitions.Get()
 	c := &Cluster{ObservedAt: observation.At, Brokers: []Broker{}, HighestFactor: highestFactor(partitions)}
-	all, rackBound := countReplicas(registration.Brokers, partitions)
+	replicaCounts, rackBound := countReplicas(registration.Brokers, partitions)
 	for _, b := range registration.Brokers {
 		dirs, _ := observation.LogDirs[b.ID].Get()
 		broker := Broker{ID: b.ID, Rack: b.Rack, RackBoundReplicas: rackBound[b.ID], Volumes: volumesOf(b.ID, dirs)}
-		if listed {
-			broker.Replicas = new(all[b.ID])
+		if partitionsKnown {
+			broker.Replicas = new(replicaCounts[b.ID])
 		}
 		c.Brokers = append(c.Brokers, broker)
 	}
@@ -39,9 +40,11 @@ func highestFactor(partitions []observed.Partition) (highest *TopicFactor) {
 	return highest
 }
 
-// countReplicas returns Broker.Replicas and Broker.RackBoundReplicas by broker.
-func countReplicas(brokers []observed.Broker, partitions []observed.Partition) (all, rackBound map[int32]int64) {
-	all, rackBound = map[int32]int64{}, map[int32]int64{}
+// countReplicas returns, by broker ID, the number of replicas and the number of rack-bound replicas. A replica is rack-bound
+// if its partition has replicas in all racks, and it is the partition's only replica in its rack. Moving it to another rack
+// would leave the partition in fewer racks.
+func countReplicas(brokers []observed.Broker, partitions []observed.Partition) (replicaCounts, rackBound map[int32]int64) {
+	replicaCounts, rackBound = map[int32]int64{}, map[int32]int64{}
 	var racks []string
 	rackIndex := map[int32]int{}
 	for _, b := range brokers {
@@ -53,25 +56,25 @@ func countReplicas(brokers []observed.Broker, partitions []observed.Partition) (
 		}
 		rackIndex[b.ID] = slices.Index(racks, b.Rack)
 	}
-	inRack := make([]int, len(racks))
+	replicasPerRack := make([]int, len(racks))
 	for i := range partitions {
-		clear(inRack)
+		clear(replicasPerRack)
 		for _, id := range partitions[i].Replicas {
-			all[id]++
+			replicaCounts[id]++
 			if r, hasRack := rackIndex[id]; hasRack {
-				inRack[r]++
+				replicasPerRack[r]++
 			}
 		}
-		if slices.Contains(inRack, 0) {
+		if slices.Contains(replicasPerRack, 0) {
 			continue
 		}
 		for _, id := range partitions[i].Replicas {
-			if r, hasRack := rackIndex[id]; hasRack && inRack[r] == 1 {
+			if r, hasRack := rackIndex[id]; hasRack && replicasPerRack[r] == 1 {
 				rackBound[id]++
 			}
 		}
 	}
-	return all, rackBound
+	return replicaCounts, rackBound
 }
 
 // volumesOf converts a broker's log directories to volumes. It skips directories that are offline, or that are not on a

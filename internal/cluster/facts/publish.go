@@ -11,6 +11,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// This file decides when to rewrite the ConfigMap with a cluster's "facts": the summary of its brokers and their disks,
+// which webhooks and other controllers read instead of asking Kafka.
+
 const (
 	// refreshInterval is how often the facts are rewritten if only small size changes have occurred, or to keep them from
 	// expiring. Writes are kept rare because each causes an event for all watchers.
@@ -18,20 +21,22 @@ const (
 	// Lifetime is how long the facts of a cluster that Strimzi runs are valid.
 	Lifetime = refreshInterval + 5*time.Minute
 
-	// A size change is written immediately in two cases: the bytes of a volume's replicas have changed by more than both
-	// minBytesChange and the fraction bytesTolerance, or the usage or capacity of its file system has changed by more than
-	// the fraction diskTolerance of its capacity.
+	// A size change is written immediately in two cases:
+	//
+	//   - The size of a volume's replicas has changed by more than minBytesChange, and also by more than bytesTolerance
+	//     (5%).
+	//   - The usage or capacity of a volume's file system has changed by more than diskTolerance (1%) of its capacity.
 	minBytesChange = 20_000_000
 	bytesTolerance = 0.05
 	diskTolerance  = 0.01
 )
 
-// Next returns the ConfigMap that should replace stored, which may be nil. current is nil if Kafka did not answer at the
-// given time. The stored facts are then kept, and marked with the time since which they may be outdated. Next returns nil if
-// there is nothing to write.
+// Next returns the ConfigMap that should replace stored, or nil if there is nothing to write. stored is nil if no ConfigMap
+// exists yet. Normally the result holds the current facts. If Kafka did not answer, current is nil, and the result holds the
+// stored facts with UnobservedSince set to at.
 func Next(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Cluster, at time.Time) (*corev1.ConfigMap, error) {
 	if current == nil {
-		if current = markedUnobserved(stored, at); current == nil {
+		if current = withUnobservedSince(stored, at); current == nil {
 			return nil, nil
 		}
 	}
@@ -47,9 +52,9 @@ func Next(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Cluster, at tim
 	return cm, nil
 }
 
-// markedUnobserved returns the stored facts with UnobservedSince set. It returns nil if there are no readable facts, or if
+// withUnobservedSince returns the stored facts with UnobservedSince set. It returns nil if there are no readable facts, or if
 // the field is already set.
-func markedUnobserved(stored *corev1.ConfigMap, since time.Time) *Cluster {
+func withUnobservedSince(stored *corev1.ConfigMap, since time.Time) *Cluster {
 	if stored == nil {
 		return nil
 	}
@@ -61,26 +66,26 @@ func markedUnobserved(stored *corev1.ConfigMap, since time.Time) *Cluster {
 	return &last
 }
 
-// WorthWriting reports whether the next ConfigMap should replace the stored one. That is so at once if anything but sizes and
-// times has changed, or if a size has changed much. Small size changes and a later ExpiresAt are written only after
-// refreshInterval.
+// WorthWriting reports whether the next ConfigMap should replace the stored ConfigMap. A large size change is written at
+// once, and so is a change to anything other than sizes and times. Small size changes and a later ExpiresAt are written only
+// after refreshInterval.
 func WorthWriting(next, stored *corev1.ConfigMap) bool {
-	was, err := Decode(stored)
+	storedFacts, err := Decode(stored)
 	if err != nil {
 		return true
 	}
-	is, err := Decode(next)
+	nextFacts, err := Decode(next)
 	if err != nil {
 		return true
 	}
-	was, is = normalized(was), normalized(is)
-	isDue := is.ObservedAt.Sub(was.ObservedAt) >= refreshInterval
-	if isDue && is.ExpiresAt != nil || !reflect.DeepEqual(structureOf(is), structureOf(was)) {
+	storedFacts, nextFacts = normalize(storedFacts), normalize(nextFacts)
+	isRefreshDue := nextFacts.ObservedAt.Sub(storedFacts.ObservedAt) >= refreshInterval
+	if isRefreshDue && nextFacts.ExpiresAt != nil || !reflect.DeepEqual(withoutSizesAndTimes(nextFacts), withoutSizesAndTimes(storedFacts)) {
 		return true
 	}
-	for i, b := range is.Brokers {
-		for j, now := range b.Volumes {
-			if before := was.Brokers[i].Volumes[j]; now.differsMuchFrom(before) || isDue && now.Bytes != before.Bytes {
+	for i, b := range nextFacts.Brokers {
+		for j, volume := range b.Volumes {
+			if before := storedFacts.Brokers[i].Volumes[j]; volume.differsMuchFrom(before) || isRefreshDue && volume.Bytes != before.Bytes {
 				return true
 			}
 		}
@@ -88,8 +93,8 @@ func WorthWriting(next, stored *corev1.ConfigMap) bool {
 	return false
 }
 
-// structureOf returns the facts without the sizes and times that change with every observation.
-func structureOf(c Cluster) Cluster {
+// withoutSizesAndTimes returns the facts without the sizes and times that change with every observation.
+func withoutSizesAndTimes(c Cluster) Cluster {
 	c.ObservedAt = time.Time{}
 	if c.ExpiresAt != nil {
 		c.ExpiresAt = &time.Time{}

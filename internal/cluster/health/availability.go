@@ -16,8 +16,9 @@ const (
 	Writable Availability = iota
 	// BelowMinISR partitions have a leader, which refuses writes with acks=all.
 	BelowMinISR
-	// Offline partitions have no in-sync replica that could lead. Kafka may still elect an eligible leader replica (KIP-966),
-	// but the partition then stays below min.insync.replicas. Or it may elect an unclean leader, which loses records.
+	// Offline partitions have no in-sync replica that could lead. Kafka may still elect an eligible leader replica
+	// (KIP-966), but the partition then stays below min.insync.replicas. Kafka may also elect an unclean leader, which loses
+	// records.
 	Offline
 )
 
@@ -41,8 +42,8 @@ func AvailabilityWithout(p *observed.Partition, minISR int, stopped ...int32) Av
 	return Writable
 }
 
-// Lags reports whether the replica of a broker should be in the ISR and is not. A replica that a reassignment adds is
-// expected to be behind.
+// Lags reports whether a broker's replica of a partition should be in the ISR and is not. A replica that a reassignment is
+// adding does not count, because it is expected to be out of sync.
 func Lags(p *observed.Partition, broker int32) bool {
 	return !slices.Contains(p.InSync, broker) && !slices.Contains(p.Adding, broker)
 }

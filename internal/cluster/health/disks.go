@@ -16,7 +16,7 @@ const NearlyFullPercent = 85
 
 type diskProblems struct{ offline, nearlyFull, unknownUsage []Disk }
 
-func (c *Cluster) disks() (found diskProblems) {
+func (c *Cluster) findDiskProblems() (found diskProblems) {
 	for _, b := range c.Registration.Brokers {
 		dirs, _ := c.LogDirs[b.ID].Get()
 		for _, d := range dirs {
@@ -54,13 +54,15 @@ func (c *Cluster) FullestDisk(broker int32) (used float64, known bool) {
 	return used, known
 }
 
-// keepLargestTopics saves memory by replacing the list of logs in each directory with the totals of its largest topics.
+// keepLargestTopics saves memory. In each directory, it replaces Held, the list of all partition logs, with one entry for
+// each of the few largest topics.
 func keepLargestTopics(dirs []observed.LogDir) {
 	for i := range dirs {
 		dirs[i].Held = largestTopics(dirs[i].Held)
 	}
 }
 
+// largestTopics sums up logs by topic, and returns the totals of the few largest topics, largest first.
 func largestTopics(logs []observed.Replica) (totals []observed.Replica) {
 	bytes := map[string]int64{}
 	for _, log := range logs {
@@ -69,16 +71,16 @@ func largestTopics(logs []observed.Replica) (totals []observed.Replica) {
 		}
 	}
 	topics := slices.SortedFunc(maps.Keys(bytes), func(a, b string) int { return cmp.Or(cmp.Compare(bytes[b], bytes[a]), cmp.Compare(a, b)) })
-	for _, topic := range topics[:min(len(topics), maxNamed)] {
+	for _, topic := range topics[:min(len(topics), maxListedItems)] {
 		totals = append(totals, observed.Replica{TopicPartition: observed.TopicPartition{Topic: topic}, Bytes: bytes[topic]})
 	}
 	return totals
 }
 
-// fullDisks returns the finding about nearly full disks. It names the largest topics alphabetically and without their sizes,
-// so that the message does not change as they grow.
-func (c *Cluster) fullDisks() (found findings) {
-	full := c.disks().nearlyFull
+// fullDiskFindings returns the finding about nearly full disks. It names the largest topics alphabetically and without their
+// sizes, so that the message does not change as they grow.
+func (c *Cluster) fullDiskFindings() (found findings) {
+	full := c.findDiskProblems().nearlyFull
 	found.addDisks(DisksNearlyFull, "Nearly full: %s", full)
 	var logs []observed.Replica
 	for _, disk := range full {
@@ -91,7 +93,7 @@ func (c *Cluster) fullDisks() (found findings) {
 			f.Topics = append(f.Topics, total.Topic)
 		}
 		slices.Sort(f.Topics)
-		f.Message += ". The largest there: " + words.Named("topic", f.Topics, maxNamed)
+		f.Message += ". The largest there: " + words.Named("topic", f.Topics, maxListedItems)
 	}
 	return found
 }

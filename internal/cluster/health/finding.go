@@ -25,46 +25,47 @@ type Finding struct {
 	Throttles  []Throttle `json:"throttles,omitempty"`
 }
 
-// maxNamed is how many items a message names.
-const maxNamed = 3
+// maxListedItems is how many items a message names.
+const maxListedItems = 3
 
-// findings collects problems. Its add methods do nothing if no item is affected, and otherwise insert the affected items at
-// the %s in sentence.
+// findings collects problems. Each add method appends one Finding, or does nothing if no item is affected. Its parameter
+// format has one %s, which is replaced with the names of the affected items.
 type findings []Finding
 
-func (f *findings) addPartitions(kind Kind, sentence string, partitions Partitions) {
+func (f *findings) addPartitions(kind Kind, format string, partitions Partitions) {
 	if len(partitions) > 0 {
-		*f = append(*f, Finding{Kind: kind, Message: fmt.Sprintf(sentence, partitions), Partitions: partitions})
+		*f = append(*f, Finding{Kind: kind, Message: fmt.Sprintf(format, partitions), Partitions: partitions})
 	}
 }
 
-func (f *findings) addBroken(kind Kind, sentence string, broken brokenPartitions) {
-	if f.addPartitions(kind, sentence, broken.partitions); len(broken.partitions) > 0 {
-		(*f)[len(*f)-1].Brokers = brokerids.Union(broken.missing)
+func (f *findings) addBrokenPartitions(kind Kind, format string, broken brokenPartitions) {
+	if f.addPartitions(kind, format, broken.partitions); len(broken.partitions) > 0 {
+		(*f)[len(*f)-1].Brokers = brokerids.Union(broken.missingBrokers)
 	}
 }
 
-func (f *findings) addTopics(kind Kind, sentence string, topics []string, cause error) {
+func (f *findings) addTopics(kind Kind, format string, topics []string, cause error) {
 	if len(topics) > 0 {
-		message := fmt.Sprintf(sentence, words.Named("topic", topics, maxNamed))
+		message := fmt.Sprintf(format, words.Named("topic", topics, maxListedItems))
 		*f = append(*f, Finding{Kind: kind, Message: withCause(message, cause), Topics: topics})
 	}
 }
 
-func (f *findings) addBrokers(kind Kind, sentence string, brokers []int32, cause error) {
+func (f *findings) addBrokers(kind Kind, format string, brokers []int32, cause error) {
 	if len(brokers) > 0 {
-		message := fmt.Sprintf(sentence, words.Brokers(brokers, maxNamed))
+		message := fmt.Sprintf(format, words.Brokers(brokers, maxListedItems))
 		*f = append(*f, Finding{Kind: kind, Message: withCause(message, cause), Brokers: brokers})
 	}
 }
 
-func (f *findings) addDisks(kind Kind, sentence string, disks []Disk) {
+func (f *findings) addDisks(kind Kind, format string, disks []Disk) {
 	var brokers []int32
 	for _, d := range disks {
 		brokers = append(brokers, d.Broker)
 	}
 	if len(disks) > 0 {
-		*f = append(*f, Finding{Kind: kind, Message: fmt.Sprintf(sentence, words.List(disks, maxNamed)), Brokers: brokerids.Union(brokers), Disks: disks})
+		*f = append(*f, Finding{Kind: kind, Message: fmt.Sprintf(format, words.List(disks, maxListedItems)),
+			Brokers: brokerids.Union(brokers), Disks: disks})
 	}
 }
 
@@ -139,8 +140,8 @@ func (s Partitions) Names(limit int) (names []string) {
 
 // String gives the number of partitions, and names the first few.
 func (s Partitions) String() string {
-	names := s.Names(maxNamed)
-	if s.Count() > maxNamed {
+	names := s.Names(maxListedItems)
+	if s.Count() > maxListedItems {
 		names = append(names, "…")
 	}
 	return words.Count(s.Count(), "partition") + " (" + strings.Join(names, ", ") + ")"

@@ -14,7 +14,7 @@ type Report struct {
 	Broken []Finding
 	// Risks lists weaknesses that do no harm until something else fails.
 	Risks []Finding
-	// Unknown is what could not be observed, and may hide further problems.
+	// Unknown lists the parts of the cluster that could not be observed, and that may hide further problems.
 	Unknown []Finding
 	// Notices lists states that are not problems, but that explain other findings or are easy to forget.
 	Notices []Finding
@@ -22,43 +22,46 @@ type Report struct {
 
 // Judge returns the health of the cluster.
 func (c *Cluster) Judge() Report {
-	return Report{Broken: c.broken(), Risks: c.risks(), Unknown: c.unknown(), Notices: c.notices()}
+	return Report{Broken: c.brokenFindings(), Risks: c.riskFindings(), Unknown: c.unknownFindings(), Notices: c.notices()}
 }
 
 // availability returns what clients could do with a partition without the brokers in stopped. stopped must include the
-// brokers that are already down, because the ISR may be older than the list of brokers. If the topic's min.insync.replicas is
-// not known, the result is never BelowMinISR; Report.Unknown then lists the topic.
+// brokers that are already down, because the ISR may have been read before they went down. If the topic's
+// min.insync.replicas is not known, the result is never BelowMinISR; Report.Unknown then lists the topic.
 func (c *Cluster) availability(p *observed.Partition, stopped []int32) Availability {
 	if p.Leader < 0 {
-		return Offline // whatever the ISR says: without eligible leader replicas, Kafka keeps its last member even if it is down
+		// The ISR is ignored here. Without eligible leader replicas (KIP-966), Kafka keeps the last member of the ISR even
+		// if that broker is down.
+		return Offline
 	}
 	return AvailabilityWithout(p, c.MinISR[p.Topic], stopped...)
 }
 
-// brokenPartitions collects partitions with the same problem. missing lists the broker of each replica that they lack.
+// brokenPartitions collects partitions with the same problem. missingBrokers has the broker ID of each of their replicas
+// that is down or out of sync.
 type brokenPartitions struct {
-	partitions Partitions
-	missing    []int32
+	partitions     Partitions
+	missingBrokers []int32
 }
 
 func (b *brokenPartitions) add(p *observed.Partition, down []int32) {
 	b.partitions.add(p)
 	for _, id := range p.Replicas {
 		if p.Leader < 0 || !slices.Contains(p.InSync, id) || slices.Contains(down, id) {
-			b.missing = append(b.missing, id)
+			b.missingBrokers = append(b.missingBrokers, id)
 		}
 	}
 }
 
-// broken returns the findings about current problems. Each partition is listed once, under its worst problem.
-func (c *Cluster) broken() findings {
+// brokenFindings returns the findings about current problems. Each partition is listed once, under its worst problem.
+func (c *Cluster) brokenFindings() findings {
 	var offline, belowMinISR, underReplicated brokenPartitions
 	var lastInSync []int32
 	down := c.BrokersDown()
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		switch availability := c.availability(p, down); {
-		case p.Unlisted:
+		case p.Unlisted: // known only from its reassignment, so its leader and ISR are unknown
 		case availability == Offline:
 			offline.add(p, down)
 			lastInSync = append(lastInSync, c.LastInSync(p)...)
@@ -68,19 +71,19 @@ func (c *Cluster) broken() findings {
 			underReplicated.add(p, down)
 		}
 	}
-	found := c.missingController()
-	if found.addBroken(OfflinePartitions, "Offline, without a leader: %s", offline); len(lastInSync) > 0 {
+	found := c.noControllerFindings()
+	if found.addBrokenPartitions(OfflinePartitions, "Offline, without a leader: %s", offline); len(lastInSync) > 0 {
 		f := &found[len(found)-1]
 		f.LastInSync = brokerids.Union(lastInSync)
-		f.Message += ", last in sync on " + words.Brokers(f.LastInSync, maxNamed)
+		f.Message += ", last in sync on " + words.Brokers(f.LastInSync, maxListedItems)
 	}
-	found.addBroken(UnderMinISR, "Below min.insync.replicas, so that writes with acks=all fail: %s", belowMinISR)
-	found.addBroken(UnderReplicated, "Under-replicated: %s", underReplicated)
-	found = append(found, c.throttledFollowers()...)
+	found.addBrokenPartitions(UnderMinISR, "Below min.insync.replicas, so that writes with acks=all fail: %s", belowMinISR)
+	found.addBrokenPartitions(UnderReplicated, "Under-replicated: %s", underReplicated)
+	found = append(found, c.throttledFollowerFindings()...)
 	found.addBrokers(BrokersDown, "Down, with replicas assigned: %s", down, nil)
-	stuck, _ := c.reassignments()
-	found = slices.Concat(found, stuck, c.controllersBehind())
-	found.addDisks(DisksOffline, "Offline log directory: %s", c.disks().offline)
+	stuck, _ := c.reassignmentFindings()
+	found = slices.Concat(found, stuck, c.laggingControllerFindings())
+	found.addDisks(DisksOffline, "Offline log directory: %s", c.findDiskProblems().offline)
 	return found
 }
 
@@ -99,14 +102,14 @@ func (c *Cluster) LastInSync(p *observed.Partition) []int32 {
 // BrokersDown returns the sorted IDs of the brokers that have replicas but are fenced or not registered. Stopped brokers
 // without replicas are left out, because Kafka keeps the registration of a removed broker.
 func (c *Cluster) BrokersDown() (down []int32) {
-	skip := map[int32]bool{}
+	isRunningOrListed := map[int32]bool{}
 	for _, b := range c.Registration.Brokers {
-		skip[b.ID] = !b.Fenced
+		isRunningOrListed[b.ID] = !b.Fenced
 	}
 	for i := range c.Partitions {
 		for _, id := range c.Partitions[i].Replicas {
-			if !skip[id] {
-				skip[id] = true
+			if !isRunningOrListed[id] {
+				isRunningOrListed[id] = true
 				down = append(down, id)
 			}
 		}
@@ -123,33 +126,34 @@ func targetAssignment(p *observed.Partition) []int32 {
 	return slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(p.Removing, id) })
 }
 
-// risks returns the findings about risks. A partition that is being reassigned is judged by its target assignment.
-func (c *Cluster) risks() findings {
-	var single, noSpare, tooFewRacks, dependsOnOneRack Partitions
-	racks := c.racks()
+// riskFindings returns the findings about risks. A partition that is being reassigned is judged by its target assignment.
+func (c *Cluster) riskFindings() findings {
+	var singleReplica, noSpareReplica, tooFewRacks, dependsOnOneRack Partitions
+	racks := c.indexRacks()
 	reassigning := false
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		target := targetAssignment(p)
 		reassigning = reassigning || p.Reassigning()
-		spare := len(target) - c.MinISR[p.Topic]
+		// spareReplicas is how many replicas can fail before the partition falls below min.insync.replicas.
+		spareReplicas := len(target) - c.MinISR[p.Topic]
 		switch {
 		case len(target) == 1:
-			single.add(p)
-		case spare <= 0:
-			noSpare.add(p)
+			singleReplica.add(p)
+		case spareReplicas <= 0:
+			noSpareReplica.add(p)
 		}
-		switch used, mostInOne, known := racks.spread(target); {
+		switch racksUsed, maxPerRack, known := racks.spread(target); {
 		case !known:
-		case used < min(len(target), racks.count):
+		case racksUsed < min(len(target), racks.rackCount):
 			tooFewRacks.add(p)
-		case spare > 0 && mostInOne > spare:
+		case spareReplicas > 0 && maxPerRack > spareReplicas:
 			dependsOnOneRack.add(p)
 		}
 	}
-	found := c.fullDisks()
-	found.addTopics(SingleReplica, "Only one replica: %s", single.topics(), nil)
-	found.addTopics(NoSpareReplica, "Every replica is needed for min.insync.replicas: %s", noSpare.topics(), nil)
+	found := c.fullDiskFindings()
+	found.addTopics(SingleReplica, "Only one replica: %s", singleReplica.topics(), nil)
+	found.addTopics(NoSpareReplica, "Every replica is needed for min.insync.replicas: %s", noSpareReplica.topics(), nil)
 	found.addPartitions(TooFewRacks, "In fewer racks than possible: %s", tooFewRacks)
 	found.addPartitions(DependsOnOneRack, "In all racks, but below min.insync.replicas if one of them fails: %s", dependsOnOneRack)
 	// Throttles count as leftovers only if no partition at all is being reassigned, because a running rebalance also

@@ -75,7 +75,7 @@ func kinds(found []Finding) (out []Kind) {
 	return out
 }
 
-func TestPartitionBrokerAndDiskProblemsAreClassifiedAsBrokenRiskyOrUnknown(t *testing.T) {
+func TestHealthReportClassifiesProblemsAsBrokenRiskyOrUnknown(t *testing.T) {
 	failed := observed.Unknown[[]string](errors.New("timeout"))
 	for _, test := range []struct {
 		name    string

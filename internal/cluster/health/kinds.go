@@ -33,16 +33,18 @@ const (
 
 // Kinds of gaps in the observation.
 const (
-	StaleMetadata       Kind = "StaleMetadata"
-	UnknownQuorum       Kind = "UnknownQuorum"
-	HiddenTopics        Kind = "HiddenTopics"
-	UnknownMinISR       Kind = "UnknownMinISR"
+	StaleMetadata Kind = "StaleMetadata"
+	UnknownQuorum Kind = "UnknownQuorum"
+	HiddenTopics  Kind = "HiddenTopics"
+	UnknownMinISR Kind = "UnknownMinISR"
+	// UncappedMinISR means that min.insync.replicas is above the replication factor, on a Kafka 3 that may not cap it.
 	UncappedMinISR      Kind = "UncappedMinISR"
 	BrokersNotAnswering Kind = "BrokersNotAnswering"
-	BrokersCutOff       Kind = "BrokersCutOff"
-	UnknownRacks        Kind = "UnknownRacks"
-	UnknownDiskUsage    Kind = "UnknownDiskUsage"
-	UnknownThrottles    Kind = "UnknownThrottles"
+	// BrokersCutOff means that brokers lag behind the controllers' metadata log, but are not fenced yet.
+	BrokersCutOff    Kind = "BrokersCutOff"
+	UnknownRacks     Kind = "UnknownRacks"
+	UnknownDiskUsage Kind = "UnknownDiskUsage"
+	UnknownThrottles Kind = "UnknownThrottles"
 	// NotObserved means that the operator could not list the brokers or the partitions. Only the operator reports it.
 	NotObserved Kind = "NotObserved"
 	// UnknownMachines means that the operator could not list the pods. Only the operator reports it.
@@ -55,18 +57,18 @@ const (
 	BrokersDemoted        Kind = "BrokersDemoted"
 )
 
-// meaning holds the cluster state that a kind of finding causes, and the advice for fixing it.
-type meaning struct {
+// kindInfo holds the cluster state that a kind of finding causes, and the advice for fixing the problem.
+type kindInfo struct {
 	state State
-	// partOfARestart is set if an ordinary rolling restart can cause the finding.
-	partOfARestart bool
-	remedy         string
+	// expectedInRestart is set if an ordinary rolling restart can cause the finding.
+	expectedInRestart bool
+	remedy            string
 }
 
-const raiseFactor = "Raise the replication factor. If the topic has a KafkaTopic, set spec.replicas there."
+const raiseReplicationFactor = "Raise the replication factor. If the topic has a KafkaTopic, set spec.replicas there."
 
-// meanings has every Kind. `sluice check` and `sluice status` add the commands that carry out a remedy.
-var meanings = map[Kind]meaning{
+// kindInfos has an entry for every Kind. `sluice check` and `sluice status` add the commands that carry out a remedy.
+var kindInfos = map[Kind]kindInfo{
 	NoActiveController: {Unavailable, false, "Start the controllers that are down, or repair their network. " +
 		"Do not restart a broker, because it cannot start without an active controller."},
 	OfflinePartitions:  {Unavailable, false, "Start the brokers that were last in sync, with the same disks."},
@@ -79,8 +81,8 @@ var meanings = map[Kind]meaning{
 	DisksOffline:       {Degraded, false, "Repair or replace the disk, and then restart the broker."},
 
 	DisksNearlyFull:   {Degraded, false, "Enlarge the disks, shorten the retention, or move replicas to disks that have room."},
-	SingleReplica:     {Healthy, false, raiseFactor},
-	NoSpareReplica:    {Healthy, false, raiseFactor},
+	SingleReplica:     {Healthy, false, raiseReplicationFactor},
+	NoSpareReplica:    {Healthy, false, raiseReplicationFactor},
 	TooFewRacks:       {Healthy, false, "A rebalance spreads them over the racks."},
 	DependsOnOneRack:  {Healthy, false, "Add brokers in another rack and rebalance, or change the replication factor or min.insync.replicas so that enough replicas are left without any one rack."},
 	LeftoverThrottles: {Healthy, false, "Unless a rebalance is still running, remove the throttles."},
@@ -91,7 +93,7 @@ var meanings = map[Kind]meaning{
 	UnknownQuorum:       {Unknown, true, "Check again. An election takes some seconds."},
 	HiddenTopics:        {Unknown, false, "Grant the user DESCRIBE and DESCRIBE_CONFIGS on all topics."},
 	UnknownMinISR:       {Unknown, false, "Grant the user DESCRIBE_CONFIGS on all topics. If a topic was just created or deleted, check again."},
-	UncappedMinISR:      {Unknown, false, raiseFactor},
+	UncappedMinISR:      {Unknown, false, raiseReplicationFactor},
 	BrokersNotAnswering: {Unknown, true, "Make sure that these brokers run and that their advertised addresses can be reached, and check again."},
 	BrokersCutOff:       {Unknown, true, "Check again in ten seconds, when Kafka has fenced a broker that has lost the controllers. If this lasts, read the broker's log."},
 	UnknownRacks:        {Unknown, false, "Set broker.rack on every broker."},
@@ -104,12 +106,12 @@ var meanings = map[Kind]meaning{
 	BrokersDemoted:        {Healthy, false, "When the maintenance is over, promote these brokers."},
 }
 
-// State returns the state of a cluster that has only this kind of problem. It returns Unknown for a kind that a later
-// release introduced.
-func (k Kind) State() State { return cmp.Or(meanings[k].state, Unknown) }
+// State returns the state of a cluster that has only this kind of problem. It returns Unknown for an unrecognized kind,
+// which a later release of Sluice may have written.
+func (k Kind) State() State { return cmp.Or(kindInfos[k].state, Unknown) }
 
 // IsPartOfARestart reports whether an ordinary rolling restart can cause this kind of problem.
-func (k Kind) IsPartOfARestart() bool { return meanings[k].partOfARestart }
+func (k Kind) IsPartOfARestart() bool { return kindInfos[k].expectedInRestart }
 
 // Remedy says what to do about this kind of problem. The advice applies whether or not Kafka runs on Kubernetes.
-func (k Kind) Remedy() string { return meanings[k].remedy }
+func (k Kind) Remedy() string { return kindInfos[k].remedy }

@@ -24,7 +24,7 @@ func TestEveryKindOfHealthProblemHasASeverityARemedyAndDocumentation(t *testing.
 		for _, match := range regexp.MustCompile(`\bKind\s*(?:=\s*|\()"(\w+)"`).FindAllSubmatch(source, -1) {
 			declared++
 			kind := Kind(match[1])
-			if m := meanings[kind]; !slices.Contains(states, m.state) || !strings.HasSuffix(m.remedy, ".") {
+			if m := kindInfos[kind]; !slices.Contains(statesWorstFirst, m.state) || !strings.HasSuffix(m.remedy, ".") {
 				t.Errorf("%s lacks a state or a remedy", kind)
 			}
 			if kind != NotObserved && !strings.Contains(string(manual), "| `"+string(kind)+"` |") {
@@ -32,7 +32,7 @@ func TestEveryKindOfHealthProblemHasASeverityARemedyAndDocumentation(t *testing.
 			}
 		}
 	}
-	if declared != len(meanings) {
-		t.Errorf("found %d declarations for %d kinds", declared, len(meanings))
+	if declared != len(kindInfos) {
+		t.Errorf("found %d declarations for %d kinds", declared, len(kindInfos))
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file finds Kubernetes nodes whose failure would take partitions or the controller quorum down. It calls a Kubernetes
+// node a "machine", to distinguish it from a Kafka node.
+
 // Machines maps the ID of each broker and controller to the name of its Kubernetes node. Kafka does not know this mapping,
 // so only the operator can assess the placement.
 type Machines map[int32]string
@@ -17,23 +20,22 @@ type Machines map[int32]string
 // machineLoss is what would happen if one machine (Kubernetes node) failed, with the Kafka nodes that run on it.
 type machineLoss struct {
 	machine              string
-	nodes                []int32
+	kafkaNodes           []int32
 	losesQuorum          bool
 	offline, belowMinISR Partitions
 }
 
-// JudgeMachines returns a finding of kind DependsOnOneMachine if losing one Kubernetes node would cause an outage.
-// isComplete is false if the machine of a replica or a voter is not known, in which case the risk may be greater than
-// reported.
+// JudgeMachines returns a finding of kind DependsOnOneMachine if losing one machine would cause an outage. isComplete is
+// false if the machine of a replica or a voter is not known, in which case the risk may be greater than reported.
 //
-// It looks only at where replicas and voters are placed, and not at whether they are in sync, so a restart creates no new
-// risk. It ignores risks that no placement could avoid: a single replica, a min.insync.replicas that requires every replica,
-// and a quorum of one or two voters.
+// It looks only at where replicas and voters are placed, and not at whether they are in sync, so the result does not change
+// during a rolling restart. It ignores risks that no placement could avoid: a single replica, a min.insync.replicas that
+// requires every replica, and a quorum of one or two voters.
 func (c *Cluster) JudgeMachines(machines Machines) (found []Finding, isComplete bool) {
 	isComplete = true
 	losses := map[string]*machineLoss{}
-	// shared calls f for each machine that hosts more than one of the given Kafka nodes.
-	shared := func(nodes []int32, f func(loss *machineLoss, count int)) {
+	// forEachSharedMachine calls f for each machine that hosts more than one of the given Kafka nodes. count says how many.
+	forEachSharedMachine := func(nodes []int32, f func(loss *machineLoss, count int)) {
 		counts := map[string]int{}
 		for _, id := range nodes {
 			counts[machines[id]]++
@@ -44,7 +46,7 @@ func (c *Cluster) JudgeMachines(machines Machines) (found []Finding, isComplete 
 				isComplete = false
 			case count > 1:
 				if losses[machine] == nil {
-					losses[machine] = &machineLoss{machine: machine, nodes: machines.nodesOn(machine)}
+					losses[machine] = &machineLoss{machine: machine, kafkaNodes: machines.nodesOn(machine)}
 				}
 				f(losses[machine], count)
 			}
@@ -55,47 +57,47 @@ func (c *Cluster) JudgeMachines(machines Machines) (found []Finding, isComplete 
 	for _, v := range quorum.Voters {
 		voters = append(voters, v.ID)
 	}
-	if spare := len(voters) - quorum.Majority(); spare > 0 {
-		shared(voters, func(loss *machineLoss, count int) { loss.losesQuorum = count > spare })
+	if tolerableLosses := len(voters) - quorum.Majority(); tolerableLosses > 0 {
+		forEachSharedMachine(voters, func(loss *machineLoss, count int) { loss.losesQuorum = count > tolerableLosses })
 	}
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		target := targetAssignment(p)
-		spare := len(target) - c.MinISR[p.Topic]
-		shared(target, func(loss *machineLoss, count int) {
+		tolerableLosses := len(target) - c.MinISR[p.Topic]
+		forEachSharedMachine(target, func(loss *machineLoss, count int) {
 			switch {
 			case count == len(target):
 				loss.offline.add(p)
-			case spare > 0 && count > spare:
+			case tolerableLosses > 0 && count > tolerableLosses:
 				loss.belowMinISR.add(p)
 			}
 		})
 	}
-	return describeLosses(slices.Collect(maps.Values(losses))), isComplete
+	return lossFindings(slices.Collect(maps.Values(losses))), isComplete
 }
 
 func (m Machines) nodesOn(machine string) []int32 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(m)), func(id int32) bool { return m[id] != machine })
 }
 
-// describeLosses returns a single finding that details the worst loss and names the other machines, because the published
-// health (Record) holds only one problem of each kind.
-func describeLosses(losses []*machineLoss) []Finding {
-	losses = slices.DeleteFunc(losses, func(l *machineLoss) bool { return len(l.effects()) == 0 })
+// lossFindings returns a single finding that details the worst loss and only names the other machines, because the health
+// ConfigMap holds only one problem of each kind.
+func lossFindings(losses []*machineLoss) []Finding {
+	losses = slices.DeleteFunc(losses, func(l *machineLoss) bool { return len(l.describeEffects()) == 0 })
 	if len(losses) == 0 {
 		return nil
 	}
 	slices.SortFunc(losses, worstFirst)
 	worst := losses[0]
-	f := Finding{Kind: DependsOnOneMachine, Brokers: worst.nodes, Message: "Without machine " + worst.machine + " (" +
-		words.Named("Kafka node", worst.nodes, words.Few) + "), " + strings.Join(worst.effects(), ", and ")}
-	var others []string
+	f := Finding{Kind: DependsOnOneMachine, Brokers: worst.kafkaNodes, Message: "Without machine " + worst.machine + " (" +
+		words.Named("Kafka node", worst.kafkaNodes, words.Few) + "), " + strings.Join(worst.describeEffects(), ", and ")}
+	var otherMachines []string
 	for _, l := range losses[1:] {
-		others = append(others, l.machine)
-		f.Brokers = brokerids.Union(f.Brokers, l.nodes)
+		otherMachines = append(otherMachines, l.machine)
+		f.Brokers = brokerids.Union(f.Brokers, l.kafkaNodes)
 	}
-	if len(others) > 0 {
-		f.Message += ". The cluster also depends on " + words.Named("machine", others, words.Few)
+	if len(otherMachines) > 0 {
+		f.Message += ". The cluster also depends on " + words.Named("machine", otherMachines, words.Few)
 	}
 	return []Finding{f}
 }
@@ -110,15 +112,15 @@ func worstFirst(a, b *machineLoss) int {
 	return cmp.Or(b.offline.Count()-a.offline.Count(), b.belowMinISR.Count()-a.belowMinISR.Count(), cmp.Compare(a.machine, b.machine))
 }
 
-func (l *machineLoss) effects() (all []string) {
+func (l *machineLoss) describeEffects() (effects []string) {
 	if l.losesQuorum {
-		all = append(all, "the controllers would lose their quorum")
+		effects = append(effects, "the controllers would lose their quorum")
 	}
 	if len(l.offline) > 0 {
-		all = append(all, l.offline.String()+" would be offline")
+		effects = append(effects, l.offline.String()+" would be offline")
 	}
 	if len(l.belowMinISR) > 0 {
-		all = append(all, l.belowMinISR.String()+" would refuse writes with acks=all")
+		effects = append(effects, l.belowMinISR.String()+" would refuse writes with acks=all")
 	}
-	return all
+	return effects
 }

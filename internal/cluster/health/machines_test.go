@@ -17,7 +17,7 @@ func votersAre(voters ...int32) change {
 	}
 }
 
-func TestDependenceOnOneMachineIsReportedOnlyIfAnotherPlacementAvoidsIt(t *testing.T) {
+func TestKubernetesNodeIsReportedAsASinglePointOfFailureOnlyIfAvoidable(t *testing.T) {
 	const (
 		offline  = "1 partition (t-0) would be offline"
 		noWrites = "1 partition (t-0) would refuse writes with acks=all"

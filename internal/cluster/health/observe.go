@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Kafka has the calls that Observe makes. They only read, and each has its own timeout.
+// Kafka has the admin calls that Observe makes. They only read, and each has its own timeout.
 type Kafka interface {
 	metadata.Kafka
 	metadata.LogReader
@@ -47,24 +47,25 @@ type Cluster struct {
 	// not a risk.
 	DiskLimit float64
 
-	// The remaining fields only add detail to findings, and are empty if they could not be read. demotionMarks are the
-	// cluster-wide dynamic configs, in which Sluice marks the brokers that it has demoted. Reading these and the throttle
-	// rates requires DESCRIBE_CONFIGS on the cluster.
-	eligibleLeaders   map[observed.TopicPartition][]int32
-	throttledReplicas map[string]observed.Value[observed.ThrottledReplicas]
-	throttleRates     map[int32]observed.ThrottleRates
-	demotionMarks     observed.Config
+	// The remaining fields only add detail to findings, and are empty if they could not be read. defaultBrokerConfig has the
+	// cluster-wide dynamic broker configs, in which Sluice records the brokers that it keeps from leading partitions.
+	// Reading these configs and the throttle rates requires DESCRIBE_CONFIGS on the cluster.
+	eligibleLeaders     map[observed.TopicPartition][]int32
+	throttledReplicas   map[string]observed.Value[observed.ThrottledReplicas]
+	throttleRates       map[int32]observed.ThrottleRates
+	defaultBrokerConfig observed.Config
 }
 
-// Observe reads a cluster. It fails only if the brokers or the partitions cannot be listed; other errors are part of
-// the result. It makes at most two calls for each running broker, and a number of others that does not depend on the
-// size of the cluster.
+// Observe reads the state of a cluster from Kafka. It fails only if the brokers or the partitions cannot be listed; other
+// errors are part of the result. It makes at most two calls for each running broker, plus a fixed number of calls for the
+// whole cluster.
 func Observe(ctx context.Context, kafka Kafka) (*Cluster, error) {
 	view, err := metadata.ReadConfirmed(ctx, kafka)
 	if err != nil {
 		return nil, err
 	}
 	if errors.Is(view.Partitions.Err(), observed.ErrNoActiveController) {
+		// Without an active controller, fall back to listing the partitions without their reassignments.
 		view.Partitions = observed.From(kafka.ListedPartitions(ctx))
 	}
 	partitions, known := view.Partitions.Get()
@@ -74,16 +75,17 @@ func Observe(ctx context.Context, kafka Kafka) (*Cluster, error) {
 	c := &Cluster{Registration: view.Registration.WithStopped(partitions), Partitions: partitions, Quorum: view.Quorum, Stale: view.Stale}
 	logs := view.ReadLogs(ctx, kafka, metadata.LogOptions{Reduce: keepLargestTopics})
 	c.LogDirs = logs.Dirs
+	// AtSource sends the remaining reads to the same broker that supplied the metadata.
 	c.readTopics(view.AtSource(ctx), kafka, logs)
 	c.readThrottles(view.AtSource(ctx), kafka)
-	c.demotionMarks, _ = kafka.DefaultConfig(view.AtSource(ctx))
+	c.defaultBrokerConfig, _ = kafka.DefaultConfig(view.AtSource(ctx))
 	return c, ctx.Err()
 }
 
-// topics returns the sorted names of the listed topics that have a partition for which has returns true.
-func (c *Cluster) topics(has func(*observed.Partition) bool) (names []string) {
+// topicsWhere returns the sorted names of the topics in Kafka's metadata that have a matching partition.
+func (c *Cluster) topicsWhere(matches func(*observed.Partition) bool) (names []string) {
 	for i := range c.Partitions {
-		if p := &c.Partitions[i]; !p.Unlisted && (len(names) == 0 || names[len(names)-1] != p.Topic) && has(p) {
+		if p := &c.Partitions[i]; !p.Unlisted && (len(names) == 0 || names[len(names)-1] != p.Topic) && matches(p) {
 			names = append(names, p.Topic)
 		}
 	}
@@ -93,14 +95,14 @@ func (c *Cluster) topics(has func(*observed.Partition) bool) (names []string) {
 func anyPartition(*observed.Partition) bool { return true }
 
 func (c *Cluster) readTopics(ctx context.Context, kafka Kafka, logs metadata.Logs) {
-	c.MinISR, c.MinISRErr = kafka.MinInSyncReplicas(ctx, c.topics(anyPartition))
-	if offline := c.topics(func(p *observed.Partition) bool { return p.Leader < 0 && len(p.InSync) == 0 }); len(offline) > 0 {
+	c.MinISR, c.MinISRErr = kafka.MinInSyncReplicas(ctx, c.topicsWhere(anyPartition))
+	if offline := c.topicsWhere(func(p *observed.Partition) bool { return p.Leader < 0 && len(p.InSync) == 0 }); len(offline) > 0 {
 		c.eligibleLeaders, _ = kafka.EligibleLeaders(ctx, offline)
 	}
 	// Topics that ACLs hide from this user are missing from the metadata, but show up in the brokers' log directories. If
 	// some logs could not be listed, only the ACLs can reveal more hidden topics.
 	c.HiddenTopics = logs.Hidden
-	if hidden, known := logs.Hidden.Get(); known && len(hidden) == 0 && !c.sawEveryLog() {
+	if hidden, known := logs.Hidden.Get(); known && len(hidden) == 0 && !c.wereAllLogsListed() {
 		pattern, err := kafka.HiddenPattern(ctx)
 		if pattern != "" {
 			hidden = []string{pattern}
@@ -110,30 +112,33 @@ func (c *Cluster) readTopics(ctx context.Context, kafka Kafka, logs metadata.Log
 }
 
 func (c *Cluster) readThrottles(ctx context.Context, kafka Kafka) {
-	answers, err := kafka.ThrottledReplicas(ctx, c.topics(anyPartition))
-	var ofCopies []string
-	for _, topic := range slices.Sorted(maps.Keys(answers)) {
-		err = cmp.Or(err, answers[topic].Err())
-		replicas, _ := answers[topic].Get()
+	throttlesByTopic, err := kafka.ThrottledReplicas(ctx, c.topicsWhere(anyPartition))
+	var throttledForMoves []string
+	for _, topic := range slices.Sorted(maps.Keys(throttlesByTopic)) {
+		err = cmp.Or(err, throttlesByTopic[topic].Err())
+		replicas, _ := throttlesByTopic[topic].Get()
+		// OfCopies keeps the throttles that were set for a reassignment, and drops permanent throttles such as wildcards.
 		if len(replicas.OfCopies().Followers) > 0 {
-			ofCopies = append(ofCopies, topic)
+			throttledForMoves = append(throttledForMoves, topic)
 		}
 		if len(replicas.Leaders)+len(replicas.Followers) == 0 {
-			delete(answers, topic)
+			delete(throttlesByTopic, topic)
 		}
 	}
-	c.ThrottledTopics, c.throttledReplicas = observed.From(ofCopies, err), answers
-	if len(answers) == 0 {
+	c.ThrottledTopics, c.throttledReplicas = observed.From(throttledForMoves, err), throttlesByTopic
+	if len(throttlesByTopic) == 0 {
 		return
 	}
-	answering := slices.DeleteFunc(slices.Collect(maps.Keys(c.LogDirs)), func(id int32) bool { return !c.LogDirs[id].Known() })
-	c.throttleRates = observed.AskEach(answering, func(id int32) observed.ThrottleRates {
+	reachableBrokers := slices.DeleteFunc(slices.Collect(maps.Keys(c.LogDirs)), func(id int32) bool { return !c.LogDirs[id].Known() })
+	c.throttleRates = observed.AskEach(reachableBrokers, func(id int32) observed.ThrottleRates {
 		rates, _ := kafka.ThrottleRates(ctx, id)
 		return rates
 	})
 }
 
-func (c *Cluster) sawEveryLog() bool {
+// wereAllLogsListed reports whether every broker has listed the logs in all of its directories. It is false before Kafka
+// 4.0, which leaves stopped brokers out of the list of brokers.
+func (c *Cluster) wereAllLogsListed() bool {
 	for _, b := range c.Registration.Brokers {
 		dirs, known := c.LogDirs[b.ID].Get()
 		if !known || slices.ContainsFunc(dirs, func(d observed.LogDir) bool { return d.Offline }) {
@@ -145,24 +150,24 @@ func (c *Cluster) sawEveryLog() bool {
 
 // Excluding returns a copy of the cluster without the excluded topics, and the sorted names of the topics that were removed.
 func (c *Cluster) Excluding(isExcluded func(topic string) bool) (*Cluster, []string) {
-	rest, names := *c, []string{}
+	filtered, excluded := *c, []string{}
 	drop := func(topic string) bool {
 		// An ACL pattern in HiddenTopics is never excluded, because it stands for topics whose names are not known.
 		if strings.HasSuffix(topic, "*") || !isExcluded(topic) {
 			return false
 		}
-		names = append(names, topic)
+		excluded = append(excluded, topic)
 		return true
 	}
-	rest.Partitions = slices.DeleteFunc(slices.Clone(c.Partitions), func(p observed.Partition) bool { return drop(p.Topic) })
+	filtered.Partitions = slices.DeleteFunc(slices.Clone(c.Partitions), func(p observed.Partition) bool { return drop(p.Topic) })
 	if throttled, known := c.ThrottledTopics.Get(); known {
-		rest.ThrottledTopics = observed.Known(slices.DeleteFunc(slices.Clone(throttled), drop))
+		filtered.ThrottledTopics = observed.Known(slices.DeleteFunc(slices.Clone(throttled), drop))
 	}
-	// A broker that did not list its logs may have further hidden topics. The known hidden topics are then the only sign of
-	// that, so they are kept.
-	if hidden, known := c.HiddenTopics.Get(); known && c.sawEveryLog() {
-		rest.HiddenTopics = observed.Known(slices.DeleteFunc(slices.Clone(hidden), drop))
+	// Hidden topics are excluded only if all brokers have listed their logs. Otherwise there may be more hidden topics, and
+	// removing the known ones would also remove the only warning about them.
+	if hidden, known := c.HiddenTopics.Get(); known && c.wereAllLogsListed() {
+		filtered.HiddenTopics = observed.Known(slices.DeleteFunc(slices.Clone(hidden), drop))
 	}
-	slices.Sort(names)
-	return &rest, slices.Compact(names)
+	slices.Sort(excluded)
+	return &filtered, slices.Compact(excluded)
 }

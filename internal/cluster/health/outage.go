@@ -10,7 +10,7 @@ import (
 // Outage predicts what happens to partitions if a set of brokers stops at the same time. It includes partitions that are
 // already broken, because stopping one of their replicas can only delay their recovery.
 type Outage struct {
-	// Rack is set if all brokers of that rack are among Brokers.
+	// Rack is set if the outage is that of a whole rack. Brokers then includes all brokers of the rack.
 	Rack    string  `json:"rack,omitempty"`
 	Brokers []int32 `json:"brokers"`
 	// Offline partitions would have no in-sync replica.
@@ -25,7 +25,8 @@ type Outage struct {
 // quorum.
 func (o Outage) Harmless() bool { return len(o.Offline)+len(o.BelowMinISR) == 0 && !o.LosesQuorum }
 
-// Without predicts the outage of all brokers in a rack, together with the given brokers or controllers. rack may be empty.
+// Without predicts what happens if all brokers in a rack stop, together with the given brokers or controllers. rack may be
+// empty.
 func (c *Cluster) Without(rack string, brokers ...int32) Outage {
 	all := slices.Concat(c.Racks()[rack], brokers)
 	slices.Sort(all)
@@ -34,7 +35,7 @@ func (c *Cluster) Without(rack string, brokers ...int32) Outage {
 	return outage
 }
 
-// WithoutEach predicts the outage of each running broker, and then of each rack if there are several.
+// WithoutEach predicts one outage for each running broker, followed by one outage for each rack if there are several racks.
 func (c *Cluster) WithoutEach() []Outage {
 	outages := []Outage{}
 	for _, b := range c.Registration.Brokers {
@@ -50,9 +51,9 @@ func (c *Cluster) WithoutEach() []Outage {
 	return c.predict(outages)
 }
 
-// predict fills in the partitions of all outages in one pass.
+// predict fills in Offline, BelowMinISR and LosesQuorum of all outages, in one pass over the partitions.
 func (c *Cluster) predict(outages []Outage) []Outage {
-	byBroker := map[int32][]*Outage{}
+	outagesByBroker := map[int32][]*Outage{}
 	stopped, down := map[*Outage][]int32{}, c.BrokersDown()
 	for i := range outages {
 		o := &outages[i]
@@ -61,18 +62,20 @@ func (c *Cluster) predict(outages []Outage) []Outage {
 		o.LosesQuorum = c.losesQuorum(o.Brokers)
 		stopped[o] = slices.Concat(o.Brokers, down)
 		for _, id := range o.Brokers {
-			byBroker[id] = append(byBroker[id], o)
+			outagesByBroker[id] = append(outagesByBroker[id], o)
 		}
 	}
-	var affecting []*Outage
+	var relevantOutages []*Outage
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
-		affecting = affecting[:0]
+		relevantOutages = relevantOutages[:0]
 		for _, id := range p.Replicas {
-			affecting = append(affecting, byBroker[id]...)
+			relevantOutages = append(relevantOutages, outagesByBroker[id]...)
 		}
-		for j, o := range affecting {
-			if p.Unlisted || slices.Contains(affecting[:j], o) {
+		for j, o := range relevantOutages {
+			// Skip a partition whose ISR is unknown. Also skip an outage that appears again because it stops several of the
+			// partition's replicas.
+			if p.Unlisted || slices.Contains(relevantOutages[:j], o) {
 				continue
 			}
 			switch c.availability(p, stopped[o]) {
@@ -87,8 +90,8 @@ func (c *Cluster) predict(outages []Outage) []Outage {
 	return outages
 }
 
-// LostWith returns the partitions whose data would be lost with a broker. onlyCopy lists those whose only replica is on that
-// broker. othersBehind lists those that have other replicas, none of which is in sync.
+// LostWith returns the partitions that would lose data if a broker's disks were lost. onlyCopy lists the partitions whose
+// only replica is on that broker. othersBehind lists the partitions that have other replicas, none of which is in sync.
 func LostWith(broker int32, partitions []observed.Partition) (onlyCopy, othersBehind Partitions) {
 	for i := range partitions {
 		switch p := &partitions[i]; {

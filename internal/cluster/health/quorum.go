@@ -14,7 +14,7 @@ func (c *Cluster) LacksController() bool {
 	return errors.Is(c.Quorum.Err(), observed.ErrNoActiveController)
 }
 
-// VotersBehind returns the controllers that are down, or not caught up with the active one.
+// VotersBehind returns the controllers that are down, or not caught up with the active controller.
 func (c *Cluster) VotersBehind() (ids []int32) {
 	quorum, _ := c.Quorum.Get()
 	for _, v := range quorum.Voters {
@@ -32,7 +32,7 @@ func (c *Cluster) losesQuorum(stopped []int32) bool {
 	return known && quorum.CaughtUpWithout(stopped...) < quorum.Majority()
 }
 
-func (c *Cluster) missingController() findings {
+func (c *Cluster) noControllerFindings() findings {
 	if !c.LacksController() {
 		return nil
 	}
@@ -40,18 +40,19 @@ func (c *Cluster) missingController() findings {
 		"No leader can be elected, so the partitions of a broker that fails stay unavailable"}}
 }
 
-func (c *Cluster) controllersBehind() findings {
+func (c *Cluster) laggingControllerFindings() findings {
 	behind := c.VotersBehind()
 	if len(behind) == 0 {
 		return nil
 	}
 	quorum, _ := c.Quorum.Get()
 	return findings{{Kind: ControllersBehind, Brokers: behind, Message: fmt.Sprintf("Down or behind the active controller: %s. The quorum needs %d of its %d voters",
-		words.Named("controller", behind, maxNamed), quorum.Majority(), len(quorum.Voters))}}
+		words.Named("controller", behind, maxListedItems), quorum.Majority(), len(quorum.Voters))}}
 }
 
-// unknownMetadata returns the findings that explain why the ISRs may be outdated, or may be about to shrink.
-func (c *Cluster) unknownMetadata(stopped []int32) (found findings) {
+// uncertainMetadataFindings returns the findings that explain why the ISRs may be outdated, or may be about to shrink. The
+// brokers in stopped are assumed to stop anyway, so they are not reported.
+func (c *Cluster) uncertainMetadataFindings(stopped []int32) (found findings) {
 	if c.Stale != nil {
 		found = append(found, Finding{Kind: StaleMetadata, Message: "The ISRs are uncertain, because " + c.Stale.Error()})
 	}
@@ -60,7 +61,7 @@ func (c *Cluster) unknownMetadata(stopped []int32) (found findings) {
 		found.addError(UnknownQuorum, "The controller quorum could not be read", err)
 	}
 	// A broker that has lost its connection to the controllers stays in every ISR until it is fenced after
-	// broker.session.timeout.ms. Until then, it only shows by lagging behind the metadata log.
+	// broker.session.timeout.ms. Until then, the only symptom is that the broker lags behind the metadata log.
 	var cutOff []int32
 	for _, b := range c.Registration.Brokers {
 		if known && !b.Fenced && quorum.IsBehind(b.ID) && c.LogDirs[b.ID].Known() && !slices.Contains(stopped, b.ID) {

@@ -16,37 +16,37 @@ func (c *Cluster) Racks() map[string][]int32 {
 }
 
 type rackIndex struct {
-	ofBroker map[int32]string
-	count    int
+	rackByBroker map[int32]string
+	rackCount    int
 }
 
-// racks returns an index of the brokers' racks. The index is empty for a cluster in a single rack, because such a cluster
+// indexRacks returns an index of the brokers' racks. The index is empty for a cluster in a single rack, because such a cluster
 // was not built to survive the loss of that rack.
-func (c *Cluster) racks() rackIndex {
+func (c *Cluster) indexRacks() rackIndex {
 	racks := c.Racks()
 	if len(racks) < 2 {
 		return rackIndex{}
 	}
-	index := rackIndex{ofBroker: map[int32]string{}, count: len(racks)}
+	index := rackIndex{rackByBroker: map[int32]string{}, rackCount: len(racks)}
 	for rack, brokers := range racks {
 		for _, id := range brokers {
-			index.ofBroker[id] = rack
+			index.rackByBroker[id] = rack
 		}
 	}
 	return index
 }
 
-// spread returns the number of racks that the replicas are in, and the largest number of them in one rack. known is false if
-// the rack of a replica is not known.
-func (r rackIndex) spread(replicas []int32) (used, mostInOne int, known bool) {
-	inRack := map[string]int{}
+// spread returns the number of racks that the replicas are in, and the largest number of replicas in one rack. known is
+// false if the rack of a replica is not known.
+func (r rackIndex) spread(replicas []int32) (racksUsed, maxPerRack int, known bool) {
+	replicasPerRack := map[string]int{}
 	for _, id := range replicas {
-		rack, hasRack := r.ofBroker[id]
+		rack, hasRack := r.rackByBroker[id]
 		if !hasRack {
 			return 0, 0, false
 		}
-		inRack[rack]++
-		mostInOne = max(mostInOne, inRack[rack])
+		replicasPerRack[rack]++
+		maxPerRack = max(maxPerRack, replicasPerRack[rack])
 	}
-	return len(inRack), mostInOne, true
+	return len(replicasPerRack), maxPerRack, true
 }

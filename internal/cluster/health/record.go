@@ -23,11 +23,11 @@ const (
 	Healthy State = "Healthy"
 )
 
-var states = []State{Unavailable, Degraded, Unknown, Healthy}
+var statesWorstFirst = []State{Unavailable, Degraded, Unknown, Healthy}
 
 // IsWorseThan reports whether s is a worse state than other.
 func (s State) IsWorseThan(other State) bool {
-	return slices.Index(states, s) < slices.Index(states, other)
+	return slices.Index(statesWorstFirst, s) < slices.Index(statesWorstFirst, other)
 }
 
 // Record is the health of a cluster as the operator publishes it in a ConfigMap. It has no time of observation, so that
@@ -72,7 +72,7 @@ func (r Record) Next(found []Finding, now time.Time) Record {
 		next.Problems = append(next.Problems, p)
 	}
 	slices.SortStableFunc(next.Problems, func(a, b Problem) int {
-		return slices.Index(states, a.Kind.State()) - slices.Index(states, b.Kind.State())
+		return slices.Index(statesWorstFirst, a.Kind.State()) - slices.Index(statesWorstFirst, b.Kind.State())
 	})
 	if len(next.Problems) > 0 {
 		next.State = next.Problems[0].Kind.State()
@@ -83,14 +83,14 @@ func (r Record) Next(found []Finding, now time.Time) Record {
 	return next
 }
 
-// Data returns the data of the ConfigMap. Any other keys in before are kept.
-func (r Record) Data(before map[string]string) map[string]string {
+// Data returns the ConfigMap data that stores the record. Unrelated keys in the existing data are kept.
+func (r Record) Data(existing map[string]string) map[string]string {
 	problems, err := json.MarshalIndent(r.Problems, "", "  ")
 	if err != nil {
 		panic(err) // marshaling fails only for a time after the year 9999
 	}
 	data := map[string]string{}
-	maps.Copy(data, before)
+	maps.Copy(data, existing)
 	data[keyState] = string(r.State)
 	data[keySince] = r.Since.Format(time.RFC3339)
 	data[keyProblems] = string(problems)
@@ -102,7 +102,7 @@ func ParseRecord(data map[string]string) (r Record, err error) {
 	invalid := func(key string) (Record, error) {
 		return Record{}, fmt.Errorf("data.%s has the unknown value %.80q", key, data[key])
 	}
-	if r.State = State(data[keyState]); !slices.Contains(states, r.State) {
+	if r.State = State(data[keyState]); !slices.Contains(statesWorstFirst, r.State) {
 		return invalid(keyState)
 	}
 	if r.Since, err = time.Parse(time.RFC3339, data[keySince]); err != nil {
@@ -112,7 +112,8 @@ func ParseRecord(data map[string]string) (r Record, err error) {
 		return invalid(keyProblems)
 	}
 	for i := range r.Problems {
-		if _, err := r.Problems[i].Since.MarshalJSON(); err != nil { // Go parses time zone offsets that it cannot marshal; Data would panic
+		// Go parses some time zone offsets that it cannot marshal again. Data would panic on such a time.
+		if _, err := r.Problems[i].Since.MarshalJSON(); err != nil {
 			return invalid(keyProblems)
 		}
 	}

@@ -5,60 +5,63 @@ import (
 	"slices"
 )
 
-func (c *Cluster) unknown() findings {
-	found := slices.Concat(c.unknownAvailability(nil), c.unknownRacks())
-	found.addDisks(UnknownDiskUsage, "Kafka does not report the size of %s", c.disks().unknownUsage)
+// This file reports what could not be observed in Kafka. Such gaps may hide problems, so they keep a cluster from counting
+// as healthy.
+
+func (c *Cluster) unknownFindings() findings {
+	found := slices.Concat(c.uncertainAvailabilityFindings(nil), c.missingRackFindings())
+	found.addDisks(UnknownDiskUsage, "Kafka does not report the size of %s", c.findDiskProblems().unknownUsage)
 	found.addError(UnknownThrottles, "The replication throttles could not be read", c.ThrottledTopics.Err())
 	return found
 }
 
 // UnknownFor returns the reasons why an outage could be worse than predicted.
 func (c *Cluster) UnknownFor(outage Outage) []Finding {
-	found := c.unknownAvailability(outage.Brokers)
+	found := c.uncertainAvailabilityFindings(outage.Brokers)
 	if outage.Rack != "" {
-		found = append(found, c.unknownRacks()...)
+		found = append(found, c.missingRackFindings()...)
 	}
 	return found
 }
 
-// unknownAvailability returns the findings that make the availability of partitions uncertain. Brokers in stopped are
+// uncertainAvailabilityFindings returns the reasons why the availability of partitions is uncertain. Brokers in stopped are
 // assumed to stop, so they are not reported for failing to answer.
-func (c *Cluster) unknownAvailability(stopped []int32) findings {
-	found := c.unknownMetadata(stopped)
+func (c *Cluster) uncertainAvailabilityFindings(stopped []int32) findings {
+	found := c.uncertainMetadataFindings(stopped)
 	hidden, _ := c.HiddenTopics.Get()
 	found.addTopics(HiddenTopics, "This user may not describe %s", hidden, nil)
 	found.addError(HiddenTopics, "Topics may be hidden from this user", c.HiddenTopics.Err())
 
-	var unread, aboveFactor Partitions
+	var minISRUnknown, minISRAboveFactor Partitions
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		switch minISR, known := c.MinISR[p.Topic]; {
-		case p.Unlisted && slices.Contains(hidden, p.Topic):
+		case p.Unlisted && slices.Contains(hidden, p.Topic): // already reported as a hidden topic
 		case !known:
-			unread.add(p)
-		case minISR > len(p.Replicas) && c.Registration.OnlyRunning:
-			aboveFactor.add(p)
+			minISRUnknown.add(p)
+		case minISR > len(p.Replicas) && c.Registration.OnlyRunning: // OnlyRunning identifies Kafka before 4.0
+			minISRAboveFactor.add(p)
 		}
 	}
-	found.addTopics(UnknownMinISR, "Kafka did not report min.insync.replicas of %s", unread.topics(), c.MinISRErr)
+	found.addTopics(UnknownMinISR, "Kafka did not report min.insync.replicas of %s", minISRUnknown.topics(), c.MinISRErr)
 	found.addTopics(UncappedMinISR, "Some releases of Kafka 3 refuse every write with acks=all if min.insync.replicas is above the "+
-		"replication factor, as it is for %s", aboveFactor.topics(), nil)
+		"replication factor, as it is for %s", minISRAboveFactor.topics(), nil)
 
 	// A broker that has died stays in every ISR until it is fenced after broker.session.timeout.ms. So a broker that counts
 	// as running but does not answer makes the ISRs doubtful.
-	var silent []int32
+	var notAnswering []int32
 	var cause error
 	for _, b := range c.Registration.Brokers {
 		if err := c.LogDirs[b.ID].Err(); err != nil && !b.Fenced && !slices.Contains(stopped, b.ID) {
-			silent = append(silent, b.ID)
+			notAnswering = append(notAnswering, b.ID)
 			cause = cmp.Or(cause, err)
 		}
 	}
-	found.addBrokers(BrokersNotAnswering, "No answer from %s, which Kafka lists as running", silent, cause)
+	found.addBrokers(BrokersNotAnswering, "No answer from %s, which Kafka lists as running", notAnswering, cause)
 	return found
 }
 
-func (c *Cluster) unknownRacks() (found findings) {
+func (c *Cluster) missingRackFindings() (found findings) {
 	if len(c.Racks()) == 0 {
 		return nil
 	}

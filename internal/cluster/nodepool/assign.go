@@ -7,10 +7,12 @@ import (
 	"slices"
 )
 
-// Assign returns the node IDs of every pool, by pool name. Existing nodes keep their IDs. A new node gets the first free ID
-// in the pool's Next, or else the lowest ID that no pool uses. The IDs in taken, such as those still registered with Kafka,
-// are not free. When a pool shrinks, the nodes in Remove are removed first, then the nodes with the highest IDs. Pools are
-// handled in the order of their names.
+// Assign returns the node IDs of every pool, by pool name. Pools are handled in the order of their names.
+//
+//   - Existing nodes keep their IDs.
+//   - A new node gets the first free ID in Pool.Next, or else the lowest free ID. An ID is free if no pool uses it and it is
+//     not in taken, which lists, for example, the IDs that are still registered with Kafka.
+//   - When a pool shrinks, the nodes in Pool.Remove are removed first, and then the nodes with the highest IDs.
 //
 // The result has one ID for each replica, so the caller must limit replica counts that come from a user.
 func Assign(pools []Pool, taken []int32) map[string]Assignment {
@@ -27,7 +29,7 @@ func Assign(pools []Pool, taken []int32) map[string]Assignment {
 	free := allocator{used: used}
 	all := make(map[string]Assignment, len(sorted))
 	for _, p := range sorted {
-		all[p.Name] = assign(p, &free)
+		all[p.Name] = assignPool(p, &free)
 	}
 	return all
 }
@@ -44,8 +46,7 @@ type Pool struct {
 	Next IDs
 	// Remove lists the nodes to remove first, from the annotation strimzi.io/remove-node-ids.
 	Remove IDs
-	// Broker reports whether the nodes should be brokers, WasBroker whether the existing
-	// ones are.
+	// Broker reports whether the nodes should be brokers. WasBroker reports whether the existing nodes are brokers.
 	Broker, WasBroker bool
 }
 
@@ -53,7 +54,7 @@ type Pool struct {
 type Assignment struct {
 	// Current are the existing nodes.
 	Current []int32
-	// Desired are the node IDs that there should be.
+	// Desired are the nodes that the pool should have.
 	Desired []int32
 	// Added are the nodes to create: those in Desired but not in Current.
 	Added []int32
@@ -63,17 +64,17 @@ type Assignment struct {
 	UsedToBeBroker []int32
 }
 
-func assign(p Pool, free *allocator) Assignment {
+func assignPool(p Pool, free *allocator) Assignment {
 	a := Assignment{Current: slices.Compact(slices.Sorted(slices.Values(p.Current)))}
 	replicas := max(p.Replicas, 0)
-	switch have := int64(len(a.Current)); {
-	case replicas < have:
-		a.Removed = pickRemoved(a.Current, p.Remove, int(have-replicas))
-	case replicas > have:
-		a.Added = free.take(p.Next, replicas-have)
+	switch currentCount := int64(len(a.Current)); {
+	case replicas < currentCount:
+		a.Removed = pickRemoved(a.Current, p.Remove, int(currentCount-replicas))
+	case replicas > currentCount:
+		a.Added = free.allocate(p.Next, replicas-currentCount)
 	}
 	for _, id := range a.Current {
-		if _, gone := slices.BinarySearch(a.Removed, id); !gone {
+		if _, isRemoved := slices.BinarySearch(a.Removed, id); !isRemoved {
 			a.Desired = append(a.Desired, id)
 		}
 	}
@@ -90,9 +91,11 @@ type allocator struct {
 	next int32 // all lower IDs are in use
 }
 
-func (a *allocator) take(first IDs, count int64) []int32 {
+// allocate returns count free IDs, sorted, and marks them as used. It takes the preferred IDs first, and then the lowest
+// IDs.
+func (a *allocator) allocate(preferred IDs, count int64) []int32 {
 	var ids []int32
-	for id := range first.All() {
+	for id := range preferred.All() {
 		if int64(len(ids)) >= count {
 			break
 		}
@@ -111,11 +114,11 @@ func (a *allocator) take(first IDs, count int64) []int32 {
 	return slices.Sorted(slices.Values(ids))
 }
 
-// pickRemoved picks count nodes to remove from current, which must be sorted: those listed in the parameter first, in its
-// order, and then the highest IDs. It iterates over current rather than over the listed ranges, which can be very long.
-func pickRemoved(current []int32, first IDs, count int) []int32 {
-	gone := map[int32]bool{}
-	for _, s := range first.spans {
+// pickRemoved picks count nodes to remove from current, which must be sorted. It takes the preferred IDs first, in their
+// order, and then the highest IDs. It iterates over current rather than over the preferred ranges, which can be very long.
+func pickRemoved(current []int32, preferred IDs, count int) []int32 {
+	isRemoved := map[int32]bool{}
+	for _, s := range preferred.spans {
 		low, high := s.bounds()
 		var within []int32
 		for _, id := range current {
@@ -127,15 +130,15 @@ func pickRemoved(current []int32, first IDs, count int) []int32 {
 			slices.Reverse(within)
 		}
 		for _, id := range within {
-			if len(gone) < count {
-				gone[id] = true
+			if len(isRemoved) < count {
+				isRemoved[id] = true
 			}
 		}
 	}
 	for _, id := range slices.Backward(current) {
-		if len(gone) < count {
-			gone[id] = true
+		if len(isRemoved) < count {
+			isRemoved[id] = true
 		}
 	}
-	return slices.Sorted(maps.Keys(gone))
+	return slices.Sorted(maps.Keys(isRemoved))
 }

@@ -106,7 +106,7 @@ func TestAssignPicksTheNodeIDsToAddAndRemove(t *testing.T) {
 }
 
 // Passing the result of Assign back to it adds and removes no node.
-func TestAssigningNodeIDsAgainChangesNothing(t *testing.T) {
+func TestNodeIDAssignmentIsIdempotent(t *testing.T) {
 	t.Parallel()
 	pools := []nodepool.Pool{
 		{Name: "a", Replicas: 3, Current: []int32{7}, Next: ids(t, "[20-30]")},

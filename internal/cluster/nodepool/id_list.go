@@ -52,8 +52,8 @@ func ParseIDs(text string) (IDs, error) {
 	return parseSpans(inner)
 }
 
-// ParseCordon reads the list of the annotation sluice.dev/cordon: plain IDs with commas (3,4) or the form of ParseIDs. Any
-// error wraps ErrIDs.
+// ParseCordon reads the list in the annotation sluice.dev/cordon. It accepts the same form as ParseIDs, and also a list
+// without brackets, such as 3,4. Any error wraps ErrIDs.
 func ParseCordon(text string) (IDs, error) {
 	trimmed := strings.TrimSpace(text)
 	if trimmed == "" || strings.HasPrefix(trimmed, "[") {
@@ -65,17 +65,18 @@ func ParseCordon(text string) (IDs, error) {
 // maxSpans is the maximum number of items in a list. It bounds the work that a user's annotation can cause.
 const maxSpans = 1000
 
+// parseSpans reads comma-separated IDs and ranges. An ID that is listed more than once keeps its first position.
 func parseSpans(text string) (IDs, error) {
 	if n := strings.Count(text, ",") + 1; n > maxSpans {
 		return IDs{}, fmt.Errorf("%w: it has %d items, more than %d; use ranges", ErrIDs, n, maxSpans)
 	}
 	var ids IDs
-	var listed ranges
+	var seen idSet
 	for item := range strings.SplitSeq(text, ",") {
 		item = strings.TrimSpace(item)
 		m := idOrRange.FindStringSubmatch(item)
 		if m == nil {
-			return IDs{}, fmt.Errorf("%w: %q is neither an ID such as 3 nor a range such as 10-20", ErrIDs, words.CutAfter(item, maxShown))
+			return IDs{}, fmt.Errorf("%w: %q is neither an ID such as 3 nor a range such as 10-20", ErrIDs, words.CutAfter(item, maxQuotedLength))
 		}
 		if m[2] == "" {
 			m[2] = m[1]
@@ -83,44 +84,45 @@ func parseSpans(text string) (IDs, error) {
 		first, err1 := strconv.ParseInt(m[1], 10, 32)
 		last, err2 := strconv.ParseInt(m[2], 10, 32)
 		if err1 != nil || err2 != nil {
-			return IDs{}, fmt.Errorf("%w: %q exceeds the largest node ID, 2147483647", ErrIDs, words.CutAfter(item, maxShown))
+			return IDs{}, fmt.Errorf("%w: %q exceeds the largest node ID, 2147483647", ErrIDs, words.CutAfter(item, maxQuotedLength))
 		}
-		fresh := listed.add(int32(min(first, last)), int32(max(first, last)))
+		newSpans := seen.add(int32(min(first, last)), int32(max(first, last)))
 		if first > last {
-			slices.Reverse(fresh)
-			for i, s := range fresh {
-				fresh[i] = span{first: s.last, last: s.first}
+			slices.Reverse(newSpans)
+			for i, s := range newSpans {
+				newSpans[i] = span{first: s.last, last: s.first}
 			}
 		}
-		ids.spans = append(ids.spans, fresh...)
+		ids.spans = append(ids.spans, newSpans...)
 	}
 	return ids, nil
 }
 
-// ranges is a set of IDs, stored as ascending spans that are sorted and do not overlap.
-type ranges []span
+// idSet is a set of IDs, stored as ascending spans that are sorted and do not overlap.
+type idSet []span
 
-// add inserts a range, and returns the parts of it that were not yet covered.
-func (r *ranges) add(low, high int32) (fresh []span) {
-	all := *r
-	from, _ := slices.BinarySearchFunc(all, low, func(s span, low int32) int { return cmp.Compare(s.last, low) })
-	next, to, joined := int64(low), from, span{first: low, last: high}
-	for ; to < len(all) && all[to].first <= high; to++ {
-		if next < int64(all[to].first) {
-			fresh = append(fresh, span{first: int32(next), last: all[to].first - 1})
+// add inserts the range from low to high, and returns the parts of it that were not yet in the set. For example, adding 1-9
+// to a set that has 4-5 returns 1-3 and 6-9.
+func (r *idSet) add(low, high int32) (newSpans []span) {
+	spans := *r
+	from, _ := slices.BinarySearchFunc(spans, low, func(s span, low int32) int { return cmp.Compare(s.last, low) })
+	nextUncovered, to, merged := int64(low), from, span{first: low, last: high}
+	for ; to < len(spans) && spans[to].first <= high; to++ {
+		if nextUncovered < int64(spans[to].first) {
+			newSpans = append(newSpans, span{first: int32(nextUncovered), last: spans[to].first - 1})
 		}
-		next = int64(all[to].last) + 1
-		joined = span{first: min(joined.first, all[to].first), last: max(joined.last, all[to].last)}
+		nextUncovered = int64(spans[to].last) + 1
+		merged = span{first: min(merged.first, spans[to].first), last: max(merged.last, spans[to].last)}
 	}
-	if next <= int64(high) {
-		fresh = append(fresh, span{first: int32(next), last: high})
+	if nextUncovered <= int64(high) {
+		newSpans = append(newSpans, span{first: int32(nextUncovered), last: high})
 	}
-	*r = slices.Replace(all, from, to, joined)
-	return fresh
+	*r = slices.Replace(spans, from, to, merged)
+	return newSpans
 }
 
-// maxShown is how many characters of an invalid item an error quotes.
-const maxShown = 40
+// maxQuotedLength is how many characters of an invalid item an error quotes.
+const maxQuotedLength = 40
 
 // All yields the IDs in order, each once. A list can have billions of IDs, so callers must stop early.
 func (ids IDs) All() iter.Seq[int32] {
@@ -155,8 +157,7 @@ func (ids IDs) Contains(id int32) bool {
 // Empty reports whether nothing is listed.
 func (ids IDs) Empty() bool { return len(ids.spans) == 0 }
 
-// Without returns up to limit IDs of the list that are not in known, in
-// the order of the list.
+// Without returns up to limit IDs of the list that are not in known, in the order of the list.
 func (ids IDs) Without(known map[int32]bool, limit int) []int32 {
 	var found []int32
 	for id := range ids.All() {

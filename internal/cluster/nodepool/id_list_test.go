@@ -79,7 +79,7 @@ func TestParseIDsAcceptsListsAndRangesAndRejectsInvalidText(t *testing.T) {
 	}
 }
 
-func TestParseCordonAcceptsIDsWithOrWithoutBrackets(t *testing.T) {
+func TestCordonAnnotationAcceptsBrokerIDsWithOrWithoutBrackets(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string][]int32{
 		"": nil, "3,4": {3, 4}, " 3 , 4 ": {3, 4}, "[3, 4-6]": {3, 4, 5, 6}, "7": {7}, "[]": nil,
@@ -108,7 +108,7 @@ func TestExpandingNodeIDRangesSkipsUsedIDsAndStopsAtTheRequestedCount(t *testing
 }
 
 // A list that repeats the same large range many times must yield each ID only once.
-func TestOverlappingRangesYieldEachIDOnce(t *testing.T) {
+func TestOverlappingNodeIDRangesYieldEachIDOnce(t *testing.T) {
 	t.Parallel()
 	many := ids(t, "["+strings.Repeat("0-19999,", 999)+"0]")
 	visited := 0

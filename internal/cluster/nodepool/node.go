@@ -13,7 +13,7 @@ type Node struct {
 	ID int32
 	// Pool is the name of its KafkaNodePool.
 	Pool string
-	// Pod is the name of the node's pod, which is also used for its ConfigMap and its other objects.
+	// Pod is the name of the node's pod. The node's ConfigMap and its other objects use this name too.
 	Pod string
 	// Broker and Controller are its roles.
 	Broker, Controller bool
@@ -27,17 +27,17 @@ func PodName(cluster, pool string, id int32) string {
 	return cluster + "-" + pool + "-" + strconv.Itoa(int(id))
 }
 
-// IsBroker reports whether a pool asks for brokers.
+// IsBroker reports whether a pool's spec.roles includes broker.
 func IsBroker(pool *apiv1.KafkaNodePool) bool {
 	return slices.Contains(pool.Spec.Roles, apiv1.RoleBroker)
 }
 
-// IsController reports whether a pool asks for controllers.
+// IsController reports whether a pool's spec.roles includes controller.
 func IsController(pool *apiv1.KafkaNodePool) bool {
 	return slices.Contains(pool.Spec.Roles, apiv1.RoleController)
 }
 
-// MaxControllersNamed is how many controllers a message names. It is above the size of any usual quorum.
+// MaxControllersNamed is the maximum number of controllers that a message lists. It is above the size of any usual quorum.
 const MaxControllersNamed = 9
 
 // ControllerPods returns the pod names of a cluster's controllers, based on status.nodeIds of its controller pools.

@@ -6,7 +6,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// HasControllers reports whether the nodes of a pool are controllers, or are meant to be.
+// HasControllers reports whether a pool has the controller role in its spec or in its status.
 func HasControllers(pool *apiv1.KafkaNodePool) bool {
 	return IsController(pool) || slices.Contains(pool.Status.Roles, apiv1.RoleController)
 }

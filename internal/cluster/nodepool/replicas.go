@@ -2,11 +2,11 @@ package nodepool
 
 import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 
-// Desired converts a KafkaNodePool to the input of Assign. current lists the IDs of the pool's existing nodes, and wasBroker
-// reports whether they are brokers. A pool that is being deleted needs no nodes, and a pool without spec.replicas keeps its
-// current nodes.
+// Desired converts a KafkaNodePool to a Pool, from which Assign computes the node IDs. current lists the IDs of the pool's
+// existing nodes, and wasBroker reports whether they are brokers. A pool that is being deleted needs no nodes, and a pool
+// without spec.replicas keeps its current nodes.
 func Desired(pool *apiv1.KafkaNodePool, current []int32, wasBroker bool) Pool {
-	// Admission refuses lists that cannot be parsed; here they count as empty.
+	// The admission webhook rejects annotations that cannot be parsed. If one gets through, it counts as an empty list.
 	next, _ := ParseIDs(pool.Annotations[apiv1.AnnotationNextNodeIDs])
 	remove, _ := ParseIDs(pool.Annotations[apiv1.AnnotationRemoveNodeIDs])
 	replicas := int64(len(current))
@@ -14,6 +14,7 @@ func Desired(pool *apiv1.KafkaNodePool, current []int32, wasBroker bool) Pool {
 	case pool.DeletionTimestamp != nil:
 		replicas = 0
 	case pool.Spec.Replicas != nil:
+		// A pool cannot grow beyond MaxNodes, but a pool that is already larger is not forced to shrink.
 		replicas = min(*pool.Spec.Replicas, max(MaxNodes, replicas))
 	}
 	return Pool{
@@ -25,8 +26,7 @@ func Desired(pool *apiv1.KafkaNodePool, current []int32, wasBroker bool) Pool {
 // MaxNodes is the maximum number of nodes in one pool, so that a typo in spec.replicas cannot create a million pods.
 const MaxNodes = 1000
 
-// DesiredReplicas returns how many nodes a pool asks for, and false if it does not
-// specify that.
+// DesiredReplicas returns how many nodes a pool asks for, and false if it has no spec.replicas.
 func DesiredReplicas(pool *apiv1.KafkaNodePool) (int64, bool) {
 	if pool.Spec.Replicas == nil {
 		return 0, false

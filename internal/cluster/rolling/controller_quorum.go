@@ -8,21 +8,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// checkController returns nil if controller n may be restarted, and otherwise why it has to wait. A majority of the voters
-// must stay caught up without n. A quorum of one or two voters cannot keep a majority during any restart, so there it is
-// enough that all other voters are caught up.
+// checkController returns nil if controller n may be restarted, and otherwise why it has to wait. Normally a majority of the
+// voters must stay caught up without n. A quorum of one or two voters loses its majority during any restart, so such a
+// quorum requires only that all other voters are caught up.
 func (c *cluster) checkController(n Node) *Wait {
 	if !c.quorum.known {
-		if c.controllers == 1 {
+		if c.controllerCount == 1 {
 			return nil
 		}
-		return c.unobservedWait(n, "the quorum of the controllers", c.in.Quorum.Err())
+		return c.blockedByFailedRead(n, "the quorum of the controllers", c.in.Quorum.Err())
 	}
-	others := len(c.quorum.Voters)
+	otherVoters := len(c.quorum.Voters)
 	if c.quorum.isVoter(n.ID) {
-		others--
+		otherVoters--
 	}
-	if have, need := c.quorum.CaughtUpWithout(n.ID), min(c.quorum.Majority(), others); have < need {
+	if have, need := c.quorum.CaughtUpWithout(n.ID), min(c.quorum.Majority(), otherVoters); have < need {
 		return &Wait{n.ID, CauseQuorum, fmt.Sprintf("without node %d only %s would be caught up where %d have to be; "+
 			"bring the others back, or, %s", n.ID, words.Count(have, "controller"), need, manualRestartAdvice(n.Pod))}
 	}
@@ -53,4 +53,4 @@ func (c *cluster) lacksController() bool {
 }
 
 // majority returns the smallest majority of the given number of voters.
-func majority(of int) int { return of/2 + 1 }
+func majority(voters int) int { return voters/2 + 1 }

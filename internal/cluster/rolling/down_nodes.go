@@ -6,70 +6,74 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// serving is whether a node serves the cluster, as a broker or as a controller.
-type serving int
+// This file determines whether a node currently serves as a broker or as a controller. A node that serves in neither role
+// can be restarted without the checks for min.insync.replicas and the quorum.
+
+// servingState says whether a node serves the cluster in one role: as a broker or as a controller.
+type servingState int
 
 const (
-	// down means that the node does not serve in this role, so a restart disrupts nothing.
-	down serving = iota
-	// up means that the node serves in this role.
-	up
-	// unclear means that the node's state could not be observed.
-	unclear
+	// roleDown means that the node does not serve in this role, so a restart disrupts nothing.
+	roleDown servingState = iota
+	// roleUp means that the node serves in this role.
+	roleUp
+	// roleUnknown means that the node's state could not be observed.
+	roleUnknown
 )
 
 // isDown reports whether a node serves neither as broker nor as controller.
 func (c *cluster) isDown(n Node) bool {
-	return c.asBroker(n) == down && c.asController(n) == down
+	return c.brokerState(n) == roleDown && c.controllerState(n) == roleDown
 }
 
-// asBroker reports whether a node serves as a broker. Kafka's view takes precedence over the pod's readiness, because a pod
-// may be unready while its broker works, or ready while its broker is fenced. If Kafka cannot be observed, an unready broker
-// counts as down only if no broker is ready or the quorum is lost; otherwise its state is unclear.
-func (c *cluster) asBroker(n Node) serving {
+// brokerState returns whether a node serves as a broker. Kafka's metadata takes precedence over the pod's readiness, because
+// a pod may be unready while its broker works, or ready while its broker is fenced. If Kafka cannot be observed, the state
+// of an unready broker is normally unknown. Such a broker counts as down only if no broker is ready or the quorum is lost.
+func (c *cluster) brokerState(n Node) servingState {
 	switch {
 	case !n.Broker, n.State == Unschedulable:
-		return down
-	case c.quorumLost():
-		return fromPod(n)
+		return roleDown
+	case c.isQuorumLost():
+		return stateFromReadiness(n)
 	case c.impacts[n.ID].inLiveISR:
-		return up
+		return roleUp
 	case n.State == Ready && errors.Is(c.in.Partitions.Err(), observed.ErrStaleMetadata):
-		return up // stale metadata may show the broker as fenced although it is back
-	case c.fenced(n):
-		return down
+		return roleUp // stale metadata may show the broker as fenced although it is back
+	case c.isFenced(n):
+		return roleDown
 	case c.in.Registration.Known(), n.State == Ready:
-		return up
+		return roleUp
 	case c.in.Partitions.Known(), c.readyBrokers == 0:
-		return down
+		// The pod is not ready. In addition, the broker is in no ISR with a leader, or no other broker is ready either.
+		return roleDown
 	}
-	return unclear
+	return roleUnknown
 }
 
-// asController reports whether a node serves as a controller. If the quorum cannot be observed and too few controller pods
+// controllerState returns whether a node serves as a controller. If the quorum cannot be observed and too few controller pods
 // are ready to form a majority, an unready controller counts as down, because there is no quorum left to lose.
-func (c *cluster) asController(n Node) serving {
+func (c *cluster) controllerState(n Node) servingState {
 	switch {
 	case !n.Controller, n.State == Unschedulable:
-		return down
+		return roleDown
 	case n.State == Ready, c.quorum.isVoter(n.ID) && !c.quorum.IsBehind(n.ID):
-		return up
-	case c.quorum.known, c.readyControllers < majority(c.controllers):
-		return down
+		return roleUp
+	case c.quorum.known, c.readyControllers < majority(c.controllerCount):
+		return roleDown
 	}
-	return unclear
+	return roleUnknown
 }
 
-// quorumLost reports whether the quorum appears to be lost: neither it nor the partitions can be observed, and no majority
-// of the controller pods is ready. What brokers report about each other is then outdated.
-func (c *cluster) quorumLost() bool {
-	return !c.quorum.known && !c.in.Partitions.Known() && c.readyControllers < majority(c.controllers)
+// isQuorumLost reports whether the controller quorum appears to be lost: neither the quorum nor the partitions can be
+// observed, and no majority of the controller pods is ready. The brokers' metadata about each other is then outdated.
+func (c *cluster) isQuorumLost() bool {
+	return !c.quorum.known && !c.in.Partitions.Known() && c.readyControllers < majority(c.controllerCount)
 }
 
-// fromPod judges whether a node serves by the readiness of its pod alone.
-func fromPod(n Node) serving {
+// stateFromReadiness judges whether a node serves by the readiness of its pod alone.
+func stateFromReadiness(n Node) servingState {
 	if n.State == Ready {
-		return up
+		return roleUp
 	}
-	return down
+	return roleDown
 }

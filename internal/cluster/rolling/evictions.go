@@ -13,11 +13,11 @@ import (
 // Evictions says which pods may be evicted, in terms that a single PodDisruptionBudget can express. The zero value allows no
 // eviction.
 type Evictions struct {
-	// Open is true if any pod may be evicted, one at a time.
+	// Open is true if every pod may be evicted, one at a time.
 	Open bool
 	// Unready is true if pods may be evicted while they are not ready.
 	Unready bool
-	// Exempt is a pod that may be evicted although the others may not; empty if there is none.
+	// Exempt names the one pod that may be evicted although the PDB blocks the others. It is empty if there is no such pod.
 	Exempt string
 	// ExemptIsHealthy is true if the exempt pod has no problem, and is exempt so that the drain of its Kubernetes node can
 	// finish.
@@ -30,68 +30,80 @@ type Evictions struct {
 func (e Evictions) AllowsAny() bool { return e.Open || e.Unready || e.Exempt != "" }
 
 // Evictable decides which pods may be evicted, by applying the safety check for restarts to each node. A PDB cannot choose
-// which pod is evicted, so it is open only if all nodes are healthy and pass the check. Otherwise, a node that passes may be
-// evicted only if it is unhealthy itself, since the eviction may repair it, or if a drain is waiting for it (see
-// nextToDrain).
+// which pod is evicted, so the result is Open only if all nodes are healthy and pass the check. Otherwise, a node that
+// passes the check may be evicted in two cases:
 //
-// The PDB stays in effect if the operator stops. Therefore at most one pod is exempt: several exempt pods could recover and
-// then be evicted together.
+//   - The node is unhealthy itself, so the eviction may repair it.
+//   - The drain of its Kubernetes node is waiting for it (see nextToDrain).
+//
+// At most one pod is exempt from the PDB, because the exemption stays in effect if the operator stops. Several exempt pods
+// could then recover and be evicted together.
 func Evictable(in Input) Evictions {
 	c := newCluster(in.forEvictions())
-	if len(c.unfinished) > 0 {
-		return c.evictableOfUnfinished()
+	if len(c.recovering) > 0 {
+		return c.evictableWhileRecovering()
 	}
 	for _, n := range c.nodes {
-		if wait := c.check(n); wait != nil {
-			return Evictions{Message: evictionsWait + wait.Message}
+		if wait := c.checkRestart(n); wait != nil {
+			return Evictions{Message: evictionsBlockedPrefix + wait.Message}
 		}
 	}
 	return Evictions{Open: true}
 }
 
-const evictionsWait = "pods cannot be evicted, so a drain of their Kubernetes nodes waits: "
+const evictionsBlockedPrefix = "pods cannot be evicted, so a drain of their Kubernetes nodes waits: "
 
-// evictableOfUnfinished decides on evictions while some nodes are "unfinished": not ready, or not in sync. Pods that are not
-// ready may all be evicted only if every one of them is known to be down. Beyond that, at most one pod is exempt.
-func (c *cluster) evictableOfUnfinished() Evictions {
+// evictableWhileRecovering decides on evictions while some nodes are recovering, which means not ready or not in sync. A PDB
+// treats all unready pods alike, so they may be evicted only if each of them is known to be down and passes the safety
+// check. Beyond that, at most one pod is exempt.
+func (c *cluster) evictableWhileRecovering() Evictions {
 	var (
 		e       Evictions
 		reasons []string
 	)
-	mayServe := func(n Node) bool { return n.State == Unready && (!c.isDown(n) || c.check(n) != nil) }
-	e.Unready = !slices.ContainsFunc(c.unfinished, mayServe) && slices.ContainsFunc(c.unfinished, func(n Node) bool { return n.State == Unready })
-	for _, n := range c.unfinished {
-		if e.Exempt == "" && (n.State == Ready || n.State == Unready && !e.Unready) && c.check(n) == nil {
+	isProtectedUnready := func(n Node) bool { return n.State == Unready && (!c.isDown(n) || c.checkRestart(n) != nil) }
+	e.Unready = !slices.ContainsFunc(c.recovering, isProtectedUnready) &&
+		slices.ContainsFunc(c.recovering, func(n Node) bool { return n.State == Unready })
+	for _, n := range c.recovering {
+		// Exempt the first ready or unready pod that passes the safety check and that e.Unready does not already cover.
+		if e.Exempt == "" && (n.State == Ready || n.State == Unready && !e.Unready) && c.checkRestart(n) == nil {
 			e.Exempt = n.Pod
 		}
-		if len(reasons) < maxReasons {
+		if len(reasons) < maxListedReasons {
 			reasons = append(reasons, fmt.Sprintf("for node %d: %s", n.ID, c.describeProblem(n)))
 		}
 	}
 	if n, found := c.nextToDrain(); found {
 		e.Exempt, e.ExemptIsHealthy = n.Pod, true
 	}
-	if left := len(c.unfinished) - len(reasons); left > 0 {
-		reasons = append(reasons, "and for "+words.Count(left, "more node"))
+	if omitted := len(c.recovering) - len(reasons); omitted > 0 {
+		reasons = append(reasons, "and for "+words.Count(omitted, "more node"))
 	}
-	e.Message = evictionsWait + strings.Join(reasons, "; ") + e.exceptions()
+	e.Message = evictionsBlockedPrefix + strings.Join(reasons, "; ") + e.describeExceptions()
 	return e
 }
 
-// nextToDrain returns a healthy node on a cordoned Kubernetes node that may be evicted although other pods are unschedulable.
-// An evicted pod whose volume is bound to the drained Kubernetes node can return only after the drain, so the drain would
-// never end if it waited for that pod. The returned node shares no partition with an unschedulable node, and they are not
-// both controllers. So no partition loses a second replica, and the quorum no second voter.
+// nextToDrain returns a healthy Kafka node on a cordoned Kubernetes node that may be evicted although other pods are
+// unschedulable.
+//
+// This avoids a deadlock when several Kafka pods run on the drained Kubernetes node. If the first evicted pod has a local
+// volume, it stays unschedulable until the drain is over. The drain would never end if the second pod waited for it.
+//
+// The returned node shares no partition with an unschedulable node, and they are not both controllers. So no partition loses
+// a second replica, and the quorum does not lose a second voter.
 func (c *cluster) nextToDrain() (Node, bool) {
-	unschedulable := func(n Node) bool { return n.State == Unschedulable }
+	isUnschedulable := func(n Node) bool { return n.State == Unschedulable }
 	in := c.in
-	in.Nodes = slices.DeleteFunc(slices.Clone(in.Nodes), unschedulable)
-	if len(c.unfinished) != len(c.nodes)-len(in.Nodes) || !c.quorum.known || !slices.ContainsFunc(in.Nodes, func(n Node) bool { return n.Draining }) {
+	in.Nodes = slices.DeleteFunc(slices.Clone(in.Nodes), isUnschedulable)
+	// Go on only if the unschedulable nodes are the only unhealthy nodes, the quorum is known, and a drain is under way.
+	if len(c.recovering) != len(c.nodes)-len(in.Nodes) || !c.quorum.known ||
+		!slices.ContainsFunc(in.Nodes, func(n Node) bool { return n.Draining }) {
 		return Node{}, false
 	}
-	rest := newCluster(in)
-	for _, n := range rest.nodes {
-		if n.Draining && rest.check(n) == nil && !slices.ContainsFunc(c.unfinished, func(down Node) bool { return c.sharesRedundancyWith(n, down) }) {
+	schedulable := newCluster(in)
+	for _, n := range schedulable.nodes {
+		if n.Draining && schedulable.checkRestart(n) == nil &&
+			!slices.ContainsFunc(c.recovering, func(down Node) bool { return c.sharesRedundancyWith(n, down) }) {
 			return n, true
 		}
 	}
@@ -106,7 +118,7 @@ func (c *cluster) sharesRedundancyWith(n, other Node) bool {
 	})
 }
 
-func (e Evictions) exceptions() string {
+func (e Evictions) describeExceptions() string {
 	var pods []string
 	if e.Exempt != "" {
 		pods = append(pods, "pod "+e.Exempt)
@@ -123,7 +135,7 @@ func (e Evictions) exceptions() string {
 // forEvictions returns a copy of the input in which no node is due for a restart. Pending updates do not matter for
 // evictions, because an evicted pod is recreated as it was.
 func (in Input) forEvictions() Input {
-	in.evicting, in.Nodes = true, slices.Clone(in.Nodes)
+	in.isForEviction, in.Nodes = true, slices.Clone(in.Nodes)
 	for i := range in.Nodes {
 		n := &in.Nodes[i]
 		n.DesiredRevision, n.Requested = n.Revision, false
@@ -131,18 +143,18 @@ func (in Input) forEvictions() Input {
 	return in
 }
 
-// EvictionTopics returns the sorted topics whose min.insync.replicas Evictable needs. The list is empty for a healthy
-// cluster, which makes frequent checks cheap.
+// EvictionTopics returns the sorted topics whose min.insync.replicas the caller has to read before it calls Evictable. The
+// list is empty for a healthy cluster, which makes frequent checks cheap.
 func EvictionTopics(in Input) []string {
 	c := newCluster(in.forEvictions())
-	nodes := map[int32]bool{}
+	needsISRCheck := map[int32]bool{}
 	for _, n := range c.nodes {
-		nodes[n.ID] = c.asBroker(n) == up && c.checkOrder(n) == nil
+		needsISRCheck[n.ID] = c.brokerState(n) == roleUp && c.checkPreconditions(n) == nil
 	}
 	partitions, _ := in.Partitions.Get()
 	topics := map[string]bool{}
 	for _, p := range partitions {
-		if !isFullyInSync(p) && slices.ContainsFunc(p.InSync, func(id int32) bool { return nodes[id] }) {
+		if !isFullyInSync(p) && slices.ContainsFunc(p.InSync, func(id int32) bool { return needsISRCheck[id] }) {
 			topics[p.Topic] = true
 		}
 	}

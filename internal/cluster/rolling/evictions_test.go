@@ -51,7 +51,7 @@ func TestEvictionIsAllowedOnlyIfARestartWouldBeSafe(t *testing.T) {
 	}
 }
 
-func TestKubernetesNodeDrainMayEvictAnotherPodIfSafeWhileTheFirstIsUnschedulable(t *testing.T) {
+func TestUnschedulablePodDoesNotBlockSafeEvictionsDuringANodeDrain(t *testing.T) {
 	t.Parallel()
 	draining := func(ids ...int32) change { return edit(ids, func(n *rolling.Node) { n.Draining = true }) }
 	evicted := func(id int32) change {

@@ -6,9 +6,10 @@ import (
 	"slices"
 )
 
-// candidates returns the nodes that need a restart, in the order in which they are tried. They are sorted by rank. Within a
-// rank, controllers come before brokers, the active controller is the last controller, and ties are broken by node ID.
-func (c *cluster) candidates() []Node {
+// restartCandidates returns the nodes that need a restart, in the order in which they are tried. They are sorted by rank
+// (see below). Within a rank, controllers come before brokers, the active controller is the last controller, and ties are
+// broken by node ID.
+func (c *cluster) restartCandidates() []Node {
 	var list []Node
 	for _, n := range c.nodes {
 		if n.needsRestart() {
@@ -25,22 +26,23 @@ func (c *cluster) candidates() []Node {
 	return list
 }
 
-// rank is the priority of a restart. Lower ranks are restarted first.
+// rank is the priority of a restart. Lower ranks are restarted first. If a healthy node has to wait, all nodes of higher
+// ranks wait too. If an unhealthy node (rankUnready or rankOutOfSync) has to wait, the next rank is still considered.
 type rank int
 
 const (
 	// rankUnready is for nodes that are not ready or do not serve. They come first, because restarting them is the least
 	// disruptive.
 	rankUnready rank = iota
-	// rankBehind is for nodes that are out of sync, and may never catch up without a restart, for example after a disk
-	// failure. If a node of this rank or of rankUnready cannot be restarted, the nodes of the next rank are still considered.
-	// A node of a higher rank that has to wait holds up all later ranks.
-	rankBehind
-	// rankController is for standby controllers. They come before the brokers, so that upgraded brokers talk to upgraded
+	// rankOutOfSync is for nodes that are out of sync, and may never catch up without a restart, for example after a disk
+	// failure.
+	rankOutOfSync
+	// rankStandbyController is for standby controllers. They come before the brokers, so that upgraded brokers talk to upgraded
 	// controllers.
-	rankController
-	// rankActive is for the active controller. Restarting it causes an election, so it comes after all other controllers.
-	rankActive
+	rankStandbyController
+	// rankActiveController is for the active controller. Restarting it causes an election, so it comes after all other
+	// controllers.
+	rankActiveController
 	// rankBroker is for healthy nodes that are only brokers.
 	rankBroker
 )
@@ -49,12 +51,12 @@ func (c *cluster) rank(n Node) rank {
 	switch {
 	case n.State != Ready, c.isDown(n):
 		return rankUnready
-	case !c.complete(n):
-		return rankBehind
+	case !c.isHealthy(n):
+		return rankOutOfSync
 	case n.Controller && c.quorum.Leader == n.ID:
-		return rankActive
+		return rankActiveController
 	case n.Controller:
-		return rankController
+		return rankStandbyController
 	}
 	return rankBroker
 }
@@ -70,6 +72,6 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-func turnWait(n Node, after int32) Wait {
-	return Wait{n.ID, CauseTurn, fmt.Sprintf("node %d comes after node %d", n.ID, after)}
+func blockedByRestartOrder(n Node, predecessor int32) Wait {
+	return Wait{n.ID, CauseTurn, fmt.Sprintf("node %d comes after node %d", n.ID, predecessor)}
 }

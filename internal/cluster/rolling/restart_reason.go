@@ -5,16 +5,17 @@ import (
 	"fmt"
 )
 
-// reason says why a node is restarted, and what the restart disrupts.
-func (c *cluster) reason(n Node) string {
+// describeRestart says why a node is restarted, and what the restart disrupts.
+func (c *cluster) describeRestart(n Node) string {
 	reason := cmp.Or(n.Reason, fmt.Sprintf("pod %s has revision %q, and %q is desired", n.Pod, n.Revision, n.DesiredRevision))
 	if c.isDown(n) {
 		return reason + "; the node is down anyway"
 	}
-	if s := c.impacts[n.ID].unavoidable; c.asBroker(n) == up && s.count > 0 {
-		reason += fmt.Sprintf("; meanwhile %s will be below min.insync.replicas, because they do not have more replicas than that", s.text())
+	if partitions := c.impacts[n.ID].noSpareReplica; c.brokerState(n) == roleUp && partitions.count > 0 {
+		reason += fmt.Sprintf("; meanwhile %s will be below min.insync.replicas, because they do not have more replicas than that",
+			partitions.format())
 	}
-	if c.asController(n) == up && c.controllers == 1 {
+	if c.controllerState(n) == roleUp && c.controllerCount == 1 {
 		reason += "; it is the only controller, so metadata cannot change until it is back"
 	}
 	return reason

@@ -8,6 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file has the checks that make the restart of a node wait, and the messages that explain each wait. Several checks use
+// c.recovering: the nodes that are not ready or not in sync, and whose restart has already begun or is not due.
+
 // Message returns the condition message that explains why no node is being restarted. It is empty if a node is being
 // restarted, or if no node needs a restart.
 func (d Decision) Message() string {
@@ -15,108 +18,110 @@ func (d Decision) Message() string {
 		return ""
 	}
 	var texts []string
-	left := 0
+	omitted := 0
 	for _, w := range d.Waits {
 		switch {
 		case w.Cause == CauseTurn:
-		case len(texts) < maxReasons:
+		case len(texts) < maxListedReasons:
 			texts = append(texts, w.Message)
 		default:
-			left++
+			omitted++
 		}
 	}
 	message := words.Count(len(d.Need), "node") + " must be restarted, but none can be now: " + strings.Join(texts, "; ")
-	if left > 0 {
-		message += "; and " + words.Count(left, "more node")
+	if omitted > 0 {
+		message += "; and " + words.Count(omitted, "more node")
 	}
 	return message + "."
 }
 
-// maxReasons is how many different reasons a condition gives.
-const maxReasons = 3
+// maxListedReasons is the maximum number of waiting nodes that a condition message describes.
+const maxListedReasons = 3
 
-// check returns why a node may not be restarted now, or nil if the restart is safe.
-func (c *cluster) check(n Node) *Wait {
-	if wait := c.checkOrder(n); wait != nil {
+// checkRestart returns why a node may not be restarted now, or nil if the restart is safe.
+func (c *cluster) checkRestart(n Node) *Wait {
+	if wait := c.checkPreconditions(n); wait != nil {
 		return wait
 	}
-	if c.asBroker(n) == up {
+	if c.brokerState(n) == roleUp {
 		if wait := c.checkBroker(n); wait != nil {
 			return wait
 		}
 	}
-	if c.asController(n) == up {
+	if c.controllerState(n) == roleUp {
 		return c.checkController(n)
 	}
 	return nil
 }
 
-// checkOrder returns a Wait if n must wait for another node, or if the state of the cluster is too uncertain for a restart.
-func (c *cluster) checkOrder(n Node) *Wait {
-	// A pod on an unreachable Kubernetes node looks down but keeps running. If several such pods were deleted, they would
-	// all stop at once when their Kubernetes nodes return.
-	if i := slices.IndexFunc(c.unfinished, func(o Node) bool { return o.State == Terminating }); i >= 0 {
-		return c.nodeWait(n, c.unfinished[i])
+// checkPreconditions returns a Wait if n must wait for another node, or if the state of the cluster is too uncertain for a
+// restart.
+func (c *cluster) checkPreconditions(n Node) *Wait {
+	// Wait while any pod is terminating. A pod on an unreachable Kubernetes node looks down but keeps running. If several
+	// such pods were deleted, they would all stop at once when their Kubernetes nodes return.
+	if i := slices.IndexFunc(c.recovering, func(o Node) bool { return o.State == Terminating }); i >= 0 {
+		return c.blockedByNode(n, c.recovering[i])
 	}
-	if other, waits := c.failingRolloutNode(n); waits {
-		return c.nodeWait(n, other)
+	if other, found := c.findUnreadyUpdatedNode(n); found {
+		return c.blockedByNode(n, other)
 	}
-	asBroker, asController := c.asBroker(n), c.asController(n)
-	if asBroker == unclear || asController == unclear {
-		return c.unclearWait(n)
+	brokerState, controllerState := c.brokerState(n), c.controllerState(n)
+	if brokerState == roleUnknown || controllerState == roleUnknown {
+		return c.blockedByUnknownNodeState(n)
 	}
 	if c.isDown(n) {
 		return nil
 	}
-	if other, waits := c.waitsFor(n); waits {
-		return c.nodeWait(n, other)
+	if other, found := c.findNodeToWaitFor(n); found {
+		return c.blockedByNode(n, other)
 	}
 	if !c.in.Partitions.Known() && c.readyBrokers > 0 {
 		// Without the partitions, it is unknown whether the brokers are back in sync.
-		return c.unobservedWait(n, "the partitions", c.in.Partitions.Err())
+		return c.blockedByFailedRead(n, "the partitions", c.in.Partitions.Err())
 	}
 	// Wait while another node has only just come back with a new IP address. Restarting n would move leadership to that node,
 	// and clients may still have its old address cached.
 	if i := slices.IndexFunc(c.nodes, func(o Node) bool { return o.ID != n.ID && c.isSettling(o) }); i >= 0 {
-		return c.nodeWait(n, c.nodes[i])
+		return c.blockedByNode(n, c.nodes[i])
 	}
 	return nil
 }
 
-// isSettling reports whether a node's restart is complete, except that clients may not find it yet.
-func (c *cluster) isSettling(n Node) bool { return n.Settling && c.complete(n) }
+// isSettling reports whether a node is healthy, but has an IP address so new that clients may not find it yet.
+func (c *cluster) isSettling(n Node) bool { return n.Settling && c.isHealthy(n) }
 
-// failingRolloutNode protects a node n that is not ready from a new pod revision that may be broken. If another node already
-// has the desired revision and is not ready, that node is returned, and n has to wait for it: n might still recover with its
-// old revision, whereas the new one could keep it down for good. n does not wait in these cases:
+// findUnreadyUpdatedNode protects an unready node n from a new pod revision that may be broken. If another node already has
+// the desired revision and is not ready, that node is returned, and n has to wait for it. The reason is that n might still
+// recover with its old revision, whereas the new revision could keep it down for good. n does not wait in these cases:
 //
 //   - n is ready, or its container keeps crashing.
-//   - The quorum is not known, and n is not just starting.
+//   - The quorum is not known, and n is not just starting up.
 //   - The decision is about an eviction, which does not change a pod's revision.
-func (c *cluster) failingRolloutNode(n Node) (Node, bool) {
-	if c.in.evicting || n.State == Ready || n.Failed || !n.Starting && !c.quorum.known {
+func (c *cluster) findUnreadyUpdatedNode(n Node) (Node, bool) {
+	if c.in.isForEviction || n.State == Ready || n.Failed || !n.Starting && !c.quorum.known {
 		return Node{}, false
 	}
-	i := slices.IndexFunc(c.unfinished, func(o Node) bool { return o.State != Ready })
+	i := slices.IndexFunc(c.recovering, func(o Node) bool { return o.State != Ready })
 	if i < 0 {
 		return Node{}, false
 	}
-	return c.unfinished[i], true
+	return c.recovering[i], true
 }
 
-// waitsFor returns a node that must be ready and in sync before n is restarted. An unhealthy node does not wait for other
-// unhealthy nodes that also need a restart, because they would all wait for each other and none could be repaired.
-func (c *cluster) waitsFor(n Node) (Node, bool) {
-	lists := [][]Node{c.unfinished}
-	if c.complete(n) {
-		lists = append(lists, c.outdated)
+// findNodeToWaitFor returns an unhealthy node that must be ready and in sync before n is restarted. A healthy n waits for
+// every unhealthy node. An unhealthy n does not wait for other unhealthy nodes that also need a restart, because they would
+// all wait for each other and none could be repaired.
+func (c *cluster) findNodeToWaitFor(n Node) (Node, bool) {
+	lists := [][]Node{c.recovering}
+	if c.isHealthy(n) {
+		lists = append(lists, c.unhealthyOutdated)
 	}
 	for _, list := range lists {
 		for _, other := range list {
-			// Exception: while the quorum is not known, a controller does not wait for brokers, because no broker can start
-			// without a quorum. A later check still holds that controller back, with a message that says how to restart it by
-			// hand.
-			if other.ID != n.ID && (c.quorum.known || c.controllers == 1 || !n.Controller || other.Controller) {
+			// Exception: if there are several controllers and the quorum is not known, a controller does not wait for
+			// brokers, because no broker can start without a quorum. A later check still holds that controller back, with a
+			// message that says how to restart it by hand.
+			if other.ID != n.ID && (c.quorum.known || c.controllerCount == 1 || !n.Controller || other.Controller) {
 				return other, true
 			}
 		}
@@ -124,32 +129,32 @@ func (c *cluster) waitsFor(n Node) (Node, bool) {
 	return Node{}, false
 }
 
-// complete reports whether a node has fully recovered from its last restart: its pod is ready, all of its replicas are in
-// sync, and it is not known to be fenced or to lag behind the active controller.
-func (c *cluster) complete(n Node) bool {
-	return n.State == Ready && !c.fenced(n) && c.impacts[n.ID].behind.count == 0 && !c.lags(n)
+// isHealthy reports whether a node's pod is ready, all of its replicas are in sync, and the node is not known to be fenced
+// or to lag behind the active controller. A restart is complete once this is true.
+func (c *cluster) isHealthy(n Node) bool {
+	return n.State == Ready && !c.isFenced(n) && c.impacts[n.ID].outOfSync.count == 0 && !c.lagsBehindController(n)
 }
 
-// fenced reports whether a broker is known to be fenced or unregistered. Its pod may still be ready, because a broker opens
+// isFenced reports whether a broker is known to be fenced or unregistered. Its pod may still be ready, because a broker opens
 // its listener before it registers.
-func (c *cluster) fenced(n Node) bool {
+func (c *cluster) isFenced(n Node) bool {
 	broker, registered := c.registered[n.ID]
 	return n.Broker && c.in.Registration.Known() && (!registered || broker.Fenced)
 }
 
-// lags reports whether a voter or a broker is behind the active controller. This detects a broker that has lost its
-// connection to the controllers, which stays in every ISR until it is fenced.
-func (c *cluster) lags(n Node) bool {
+// lagsBehindController reports whether a voter or a broker is behind the active controller. This detects a broker that has
+// lost its connection to the controllers, which stays in every ISR until it is fenced.
+func (c *cluster) lagsBehindController(n Node) bool {
 	return (n.Broker || c.quorum.isVoter(n.ID)) && c.quorum.IsBehind(n.ID)
 }
 
-// needsRestart reports whether a node's pod is outdated, or its restart was requested, and
-// the restart has not begun.
+// needsRestart reports whether a node's pod is outdated or its restart was requested. It is false once the restart has
+// begun, that is, while the pod is terminating or missing.
 func (n Node) needsRestart() bool {
 	return (n.Revision != n.DesiredRevision || n.Requested) && n.State != Missing && n.State != Terminating
 }
 
-func (c *cluster) nodeWait(n, other Node) *Wait {
+func (c *cluster) blockedByNode(n, other Node) *Wait {
 	return &Wait{n.ID, CauseNode, fmt.Sprintf("node %d waits for node %d: %s", n.ID, other.ID, c.describeProblem(other))}
 }
 
@@ -168,29 +173,30 @@ func (c *cluster) describeProblem(n Node) string {
 	case Unready:
 		return "its pod " + n.Pod + " is not ready; if it stays so, see the pod's events and log"
 	}
-	if c.fenced(n) {
+	if c.isFenced(n) {
 		return "its pod " + n.Pod + " is ready, but its broker is fenced or not registered; if it stays so, see the pod's log"
 	}
-	if behind := c.impacts[n.ID].behind; behind.count > 0 {
-		return "it is not in sync for " + behind.text() + "; if it stays so, see the log of pod " + n.Pod
+	if outOfSync := c.impacts[n.ID].outOfSync; outOfSync.count > 0 {
+		return "it is not in sync for " + outOfSync.format() + "; if it stays so, see the log of pod " + n.Pod
 	}
-	if c.lags(n) {
+	if c.lagsBehindController(n) {
 		return "it lags behind the active controller; if it stays so, see the log of pod " + n.Pod
 	}
 	return "its pod " + n.Pod + " has a new address, which clients may not know yet; this ends after the operator's --settle-time"
 }
 
-func (c *cluster) unclearWait(n Node) *Wait {
-	what, err := "its registration", c.in.Registration.Err()
-	if c.asBroker(n) != unclear {
-		what, err = "the quorum of the controllers", c.in.Quorum.Err()
+func (c *cluster) blockedByUnknownNodeState(n Node) *Wait {
+	subject, err := "its registration", c.in.Registration.Err()
+	if c.brokerState(n) != roleUnknown {
+		subject, err = "the quorum of the controllers", c.in.Quorum.Err()
 	}
 	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("the pod of node %d is not ready, but Kafka may still run on it: %s could not be read (%v); "+
-		"%s", n.ID, what, err, c.restartAdvice(n))}
+		"%s", n.ID, subject, err, c.restartAdvice(n))}
 }
 
-func (c *cluster) unobservedWait(n Node, what string, err error) *Wait {
-	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in use, and %s could not be read (%v); %s", n.ID, what, err, c.restartAdvice(n))}
+func (c *cluster) blockedByFailedRead(n Node, subject string, err error) *Wait {
+	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in use, and %s could not be read (%v); %s",
+		n.ID, subject, err, c.restartAdvice(n))}
 }
 
 // restartAdvice returns the advice for a restart that is blocked. It never advises restarting a broker that could not start

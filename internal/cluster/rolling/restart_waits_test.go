@@ -83,7 +83,7 @@ func TestDelayedRestartSaysWhatItIsWaitingFor(t *testing.T) {
 	}
 }
 
-func TestRestartHasAMessageWithItsReason(t *testing.T) {
+func TestRestartMessageSaysWhyTheNodeRestartsAndWhatIsDisrupted(t *testing.T) {
 	t.Parallel()
 	const revision = `pod c-pool-0 has revision "r0", and "r1" is desired`
 	for name, tc := range map[string]struct {
@@ -158,7 +158,7 @@ func TestMinISRIsLookedUpOnlyForTopicsOnBrokersDueForARestart(t *testing.T) {
 	}
 }
 
-func TestNewPodIPDelaysNeitherThatPodsRestartNorThatOfADownNode(t *testing.T) {
+func TestPodWithANewIPDoesNotDelayRestartingItselfOrADownNode(t *testing.T) {
 	t.Parallel()
 	for name, in := range map[string]rolling.Input{
 		"its own restart":     separate(old(3), settling(3)),

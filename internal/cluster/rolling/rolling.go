@@ -1,5 +1,5 @@
-// Package rolling decides which node of a Kafka cluster is restarted next, and which may be
-// evicted: one at a time, and only where neither a partition nor the metadata quorum suffers.
+// Package rolling decides which node of a Kafka cluster is restarted next, and which pods may be evicted. Nodes go down one
+// at a time, and only if that endangers neither a partition nor the controller quorum.
 package rolling
 
 import (
@@ -9,35 +9,35 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Next picks the node to restart now. At most one node is restarted at a time: the next node waits until the previous node
-// is ready, in sync and reachable for clients. A node that is already down waits only while some pod is terminating, or
-// while it may still start by itself. This way, a cluster that a bad configuration has taken down can be repaired.
+// Next picks the node to restart now. Normally that is the first node in restart order whose absence takes no partition
+// below min.insync.replicas and leaves a majority of the controllers caught up. At most one node is restarted at a time: the
+// next node waits until the previous node is ready, in sync and reachable for clients.
 //
-// Among the nodes that are up, Next picks the first in restart order whose absence takes no partition below
-// min.insync.replicas and leaves a majority of the controllers caught up.
+// A node that is already down skips these checks, so that a cluster that a bad configuration has taken down can be repaired.
+// Such a node waits only while some pod is terminating, or while it may still start by itself.
 func Next(in Input) Decision {
 	c := newCluster(in)
 	var d Decision
-	// turn is the first healthy node in the restart order. If it has to wait, only other nodes of the same rank (standby
-	// controllers, the active controller, or brokers) may go before it.
-	var turn *Node
-	for _, n := range c.candidates() {
+	// The restart order groups nodes by rank: unhealthy nodes, standby controllers, the active controller, and brokers.
+	// firstHealthy is the first healthy node in that order. If it has to wait, only nodes of the same rank may go before it.
+	var firstHealthy *Node
+	for _, n := range c.restartCandidates() {
 		d.Need = append(d.Need, n.ID)
 		switch {
 		case d.Restart != nil:
-			d.Waits = append(d.Waits, turnWait(n, d.Restart.Node))
+			d.Waits = append(d.Waits, blockedByRestartOrder(n, d.Restart.Node))
 			continue
-		case turn != nil && c.rank(*turn) != c.rank(n):
-			d.Waits = append(d.Waits, turnWait(n, turn.ID))
+		case firstHealthy != nil && c.rank(*firstHealthy) != c.rank(n):
+			d.Waits = append(d.Waits, blockedByRestartOrder(n, firstHealthy.ID))
 			continue
-		case turn == nil && c.rank(n) > rankBehind:
-			turn = &n
+		case firstHealthy == nil && c.rank(n) > rankOutOfSync:
+			firstHealthy = &n
 		}
-		if wait := c.check(n); wait != nil {
+		if wait := c.checkRestart(n); wait != nil {
 			d.Waits = append(d.Waits, *wait)
 			continue
 		}
-		d.Restart = &Restart{Node: n.ID, Disrupts: c.rank(n) > rankUnready, Reason: c.reason(n)}
+		d.Restart = &Restart{Node: n.ID, Disrupts: c.rank(n) > rankUnready, Reason: c.describeRestart(n)}
 	}
 	slices.Sort(d.Need)
 	slices.SortFunc(d.Waits, func(a, b Wait) int { return cmp.Compare(a.Node, b.Node) })
@@ -48,22 +48,23 @@ func Next(in Input) Decision {
 type Input struct {
 	// Nodes lists all nodes of the cluster, in any order.
 	Nodes []Node
-	// Registration and Partitions as they were observed. Stale partitions count as not observed.
+	// Registration lists the registered brokers, and Partitions the partitions with their ISRs. Partitions is unknown if
+	// Kafka's metadata is stale.
 	Registration observed.Value[observed.Registration]
 	Partitions   observed.Value[[]observed.Partition]
 	// MinInSync is min.insync.replicas by topic. It must cover the topics that the function Topics returns.
 	MinInSync observed.Value[map[string]int]
-	// Quorum as it was observed.
+	// Quorum is the state of the controller quorum.
 	Quorum observed.Value[observed.Quorum]
 
-	// evicting is true if the decision is about evictions rather than restarts.
-	evicting bool
+	// isForEviction is true if the decision is about evictions rather than restarts.
+	isForEviction bool
 }
 
 // Decision says which node to restart now, and why the other nodes wait. Its lists are sorted by node ID.
 type Decision struct {
-	// Need are the nodes that need a restart. While it is not empty, check again soon: no
-	// event is sent when a replica is back in sync.
+	// Need lists the nodes that need a restart. While it is not empty, the caller must requeue soon, because no Kubernetes
+	// event signals that a replica is back in sync.
 	Need []int32
 	// Restart is the restart to perform now, or nil if no node may be restarted.
 	Restart *Restart
@@ -76,7 +77,7 @@ type Restart struct {
 	Node int32
 	// Disrupts is true if the node is ready and serving, so that the restart affects the cluster.
 	Disrupts bool
-	// Reason says why it is restarted, and what the restart disrupts.
+	// Reason says why the node is restarted, and what the restart disrupts.
 	Reason string
 }
 
@@ -153,20 +154,20 @@ const (
 type cluster struct {
 	in         Input
 	nodes      []Node // ascending by ID
-	impacts    map[int32]*impact
+	impacts    map[int32]*restartImpact
 	registered map[int32]observed.Broker
 	quorum     quorum
 
-	readyBrokers, readyControllers, controllers int
+	readyBrokers, readyControllers, controllerCount int
 
-	// Both lists hold nodes that are not ready or not in sync. The outdated nodes still need a restart, and the unfinished
-	// nodes do not, because their restart has already begun or none is due.
-	unfinished, outdated []Node
+	// Both lists hold unhealthy nodes: nodes that are not ready or not in sync. The nodes in unhealthyOutdated still need a
+	// restart. The nodes in recovering do not, because their restart has already begun or no restart is due.
+	recovering, unhealthyOutdated []Node
 }
 
 func newCluster(in Input) *cluster {
 	c := &cluster{
-		in: in, impacts: in.impacts(), quorum: in.readQuorum(),
+		in: in, impacts: in.restartImpacts(), quorum: in.readQuorum(),
 		nodes: slices.SortedFunc(slices.Values(in.Nodes), func(a, b Node) int { return cmp.Compare(a.ID, b.ID) }),
 	}
 	registration, _ := in.Registration.Get()
@@ -176,7 +177,7 @@ func newCluster(in Input) *cluster {
 	}
 	for _, n := range c.nodes {
 		if n.Controller {
-			c.controllers++
+			c.controllerCount++
 		}
 		if n.State == Ready && n.Broker {
 			c.readyBrokers++
@@ -185,11 +186,11 @@ func newCluster(in Input) *cluster {
 			c.readyControllers++
 		}
 		switch {
-		case c.complete(n):
+		case c.isHealthy(n):
 		case n.needsRestart():
-			c.outdated = append(c.outdated, n)
+			c.unhealthyOutdated = append(c.unhealthyOutdated, n)
 		default:
-			c.unfinished = append(c.unfinished, n)
+			c.recovering = append(c.recovering, n)
 		}
 	}
 	return c

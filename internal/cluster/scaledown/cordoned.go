@@ -2,90 +2,94 @@ package scaledown
 
 import "github.com/sluice-kafka/sluice/internal/kafka/observed"
 
-// mode is a broker's state with regard to getting new replicas. A broker is removed only after two observations have found it
-// empty, and its mode decides how far apart they must be. Both observations, and all between them, must show the same mode.
-type mode int
+// A cordoned broker accepts no new replicas (KIP-1066). Before a broker is removed, it must be found empty in two
+// observations of Kafka. This file determines whether the broker could still get a replica in between.
+
+// brokerMode says whether a broker can get new replicas. It decides how far apart the two observations must be. Both
+// observations, and all between them, must show the same mode.
+type brokerMode int
 
 const (
-	// inconclusive observations prove nothing.
-	inconclusive mode = iota
-	// cordoned means that the broker is registered and not fenced, and reports all of its online log directories as
+	// modeInconclusive means that the observation does not count: data is missing, or the cordon has not taken effect yet.
+	modeInconclusive brokerMode = iota
+	// modeCordoned means that the broker is registered and not fenced, and reports all of its online log directories as
 	// cordoned.
-	cordoned
-	// open means that the broker is registered and not fenced, but cannot be cordoned, because Kafka or its metadata version
-	// is older than 4.3.
-	open
-	// fenced means that the broker is fenced or not registered, so its own answers cannot be trusted. The controller places
+	modeCordoned
+	// modeCordonUnsupported means that the broker is registered and not fenced, but cannot be cordoned, because Kafka or its
+	// metadata version is older than 4.3.
+	modeCordonUnsupported
+	// modeFenced means that the broker is fenced or not registered, so its own answers cannot be trusted. The controller places
 	// a replica on a fenced broker only if there are too few other brokers.
-	fenced
+	modeFenced
 )
 
-// view holds the broker registrations, log directories and cordons of one observation of Kafka.
-type view struct {
-	registered   map[int32]observed.Broker
-	known        bool // the registrations could be observed
-	logDirs      map[int32]observed.Value[[]observed.LogDir]
-	cordoned     func(int32) (yes, known bool)
-	cordons      bool // the cluster supports cordons
-	cordonsKnown bool // it is known whether the cluster supports cordons
+// brokerIndex holds the registrations, log directories and cordons of one observation of Kafka, for lookups by broker ID.
+type brokerIndex struct {
+	registered         map[int32]observed.Broker
+	registrationKnown  bool
+	logDirs            map[int32]observed.Value[[]observed.LogDir]
+	isCordoned         func(int32) (yes, known bool)
+	supportsCordons    bool
+	cordonSupportKnown bool
 }
 
-func (in Input) view() view {
-	v := view{logDirs: in.Observed.LogDirs, cordoned: in.Observed.Cordoned, cordonsKnown: true}
+func (in Input) indexBrokers() brokerIndex {
+	index := brokerIndex{logDirs: in.Observed.LogDirs, isCordoned: in.Observed.Cordoned, cordonSupportKnown: true}
 	registration, known := in.Observed.Registration.Get()
-	v.known = known
-	v.registered = make(map[int32]observed.Broker, len(registration.Brokers))
+	index.registrationKnown = known
+	index.registered = make(map[int32]observed.Broker, len(registration.Brokers))
 	for _, b := range registration.Brokers {
-		v.registered[b.ID] = b
+		index.registered[b.ID] = b
 	}
 	if in.VersionCordons {
 		features, known := in.Observed.Features.Get()
-		v.cordonsKnown = known
-		v.cordons = known && features.Cordons()
+		index.cordonSupportKnown = known
+		index.supportsCordons = known && features.Cordons()
 	}
-	return v
+	return index
 }
 
-// of returns the mode of a broker. If the mode is inconclusive, it also returns what the removal is waiting for.
-func (v view) of(id int32) (mode, Awaits) {
-	if !v.known {
-		return inconclusive, AwaitsRegistration
+// modeOf returns the mode of a broker. If the mode is inconclusive, it also returns what the removal is waiting for.
+func (index brokerIndex) modeOf(id int32) (brokerMode, Awaits) {
+	if !index.registrationKnown {
+		return modeInconclusive, AwaitsRegistration
 	}
-	if b, ok := v.registered[id]; !ok || b.Fenced {
-		return fenced, ""
+	if b, ok := index.registered[id]; !ok || b.Fenced {
+		return modeFenced, ""
 	}
-	_, answered := v.logDirs[id].Get()
-	yes, _ := v.cordoned(id)
+	_, answered := index.logDirs[id].Get()
+	isCordoned, _ := index.isCordoned(id)
 	switch {
-	case yes:
+	case isCordoned:
 		// A broker reports a cordon only if the metadata version supports cordons, so the report is enough even if the
 		// features could not be observed.
-		return cordoned, ""
-	case !v.cordonsKnown:
-		return inconclusive, AwaitsFeatures
-	case !v.cordons:
-		return open, ""
+		return modeCordoned, ""
+	case !index.cordonSupportKnown:
+		return modeInconclusive, AwaitsFeatures
+	case !index.supportsCordons:
+		return modeCordonUnsupported, ""
 	case answered:
-		return inconclusive, AwaitsCordon
+		return modeInconclusive, AwaitsCordon
 	}
-	return inconclusive, AwaitsAnswer
+	return modeInconclusive, AwaitsAnswer
 }
 
-// logs returns the number of logs that a broker reports, including future logs. The logs reveal topics that an authorizer
-// hides from the metadata. An offline directory reports no logs, and must not block the removal of its broker.
-func (v view) logs(id int32) (n int) {
-	dirs, _ := v.logDirs[id].Get()
+// logCount returns the number of partition logs that a broker reports, including future logs (copies that are moving between
+// its disks). The logs reveal topics that an authorizer hides from the metadata. An offline directory counts as having no
+// logs, because it must not block the removal of its broker.
+func (index brokerIndex) logCount(id int32) (n int) {
+	dirs, _ := index.logDirs[id].Get()
 	for _, d := range dirs {
 		n += int(d.Replicas)
 	}
 	return n
 }
 
-// bytes returns the total size of the logs that a broker reports.
-func (v view) bytes(id int32) observed.Value[int64] {
-	dirs, answered := v.logDirs[id].Get()
+// logBytes returns the total size of the logs that a broker reports.
+func (index brokerIndex) logBytes(id int32) observed.Value[int64] {
+	dirs, answered := index.logDirs[id].Get()
 	if !answered {
-		return observed.Unknown[int64](v.logDirs[id].Err())
+		return observed.Unknown[int64](index.logDirs[id].Err())
 	}
 	var sum int64
 	for _, d := range dirs {

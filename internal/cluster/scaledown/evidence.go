@@ -2,6 +2,9 @@ package scaledown
 
 import "time"
 
+// A broker is removed only after two observations of Kafka, some time apart, have both found it empty. This file keeps the
+// history of these observations, and defines the time between them.
+
 // Default intervals between observations of Kafka.
 const (
 	// DefaultInterval is the minimum time between the two observations that prove a cordoned broker empty. A broker reports
@@ -13,13 +16,13 @@ const (
 	DefaultUncordonedInterval = 30 * time.Second
 )
 
-// interval returns the time that must pass between the two observations that prove a broker empty. It depends on the broker's
-// mode, that is, on whether the broker is cordoned, cannot be cordoned, or is fenced.
-func (in Input) interval(m mode) time.Duration {
+// confirmationInterval returns the time that must pass between the two observations that prove a broker empty. By default,
+// it is shorter for a cordoned broker, which cannot get new replicas.
+func (in Input) confirmationInterval(mode brokerMode) time.Duration {
 	switch {
-	case m == cordoned && in.Interval > 0:
+	case mode == modeCordoned && in.Interval > 0:
 		return in.Interval
-	case m == cordoned:
+	case mode == modeCordoned:
 		return DefaultInterval
 	case in.UncordonedInterval > 0:
 		return in.UncordonedInterval
@@ -27,30 +30,33 @@ func (in Input) interval(m mode) time.Duration {
 	return DefaultUncordonedInterval
 }
 
-// record summarizes the earlier observations of one broker.
-type record struct {
-	at      time.Time // when the broker was last observed
-	mode    mode      // the broker's mode at that time
-	since   time.Time // when the broker was first observed in its current mode
-	empty   time.Time // when the broker was first found empty with countsAsEvidence true, or zero
-	holding bool      // the broker had replicas when the partitions were last observed
+// brokerHistory summarizes the earlier observations of one broker.
+type brokerHistory struct {
+	observedAt  time.Time  // when the broker was last observed
+	mode        brokerMode // whether the broker was then cordoned, unable to be cordoned, or fenced
+	modeSince   time.Time  // when the broker was first observed in its current mode
+	emptySince  time.Time  // the first observation that found the broker empty and counts as evidence, or zero
+	hasReplicas bool       // the broker had replicas when the partitions were last observed
 }
 
-// next returns the record after a new observation, with the field empty left for the caller to set. unbroken reports whether
-// the earlier observations still count toward proving the broker empty. They do not if the mode has changed or is
-// inconclusive. Nor do they if the observation is older than the previous one, because the clock has then jumped and no
-// interval can be trusted.
-func (r record) next(at time.Time, m mode) (n record, unbroken bool) {
-	unbroken = r.mode == m && m != inconclusive && !at.Before(r.at)
-	n = record{at: at, mode: m, since: at, holding: r.holding}
-	if unbroken {
-		n.since = r.since
+// afterObservation returns the history after a new observation. The caller sets emptySince and updates hasReplicas.
+//
+// isContinuous reports whether the earlier observations still count toward proving the broker empty. It is false in two
+// cases:
+//
+//   - The mode has changed, or is inconclusive.
+//   - The new observation is older than the previous observation. The clock has then jumped, and no interval can be trusted.
+func (h brokerHistory) afterObservation(at time.Time, mode brokerMode) (updated brokerHistory, isContinuous bool) {
+	isContinuous = h.mode == mode && mode != modeInconclusive && !at.Before(h.observedAt)
+	updated = brokerHistory{observedAt: at, mode: mode, modeSince: at, hasReplicas: h.hasReplicas}
+	if isContinuous {
+		updated.modeSince = h.modeSince
 	}
-	return n, unbroken
+	return updated, isContinuous
 }
 
 // countsAsEvidence reports whether finding the broker empty in the latest observation counts as evidence. The first
 // observation that shows the cordon does not count, because its partitions may have been read before the cordon took effect.
-func (r record) countsAsEvidence() bool {
-	return r.mode != inconclusive && (r.mode != cordoned || r.at.After(r.since))
+func (h brokerHistory) countsAsEvidence() bool {
+	return h.mode != modeInconclusive && (h.mode != modeCordoned || h.observedAt.After(h.modeSince))
 }

@@ -29,46 +29,49 @@ type BrokerReason struct {
 	Reason string
 }
 
-// FinishRemoval checks the brokers in in.Leaving once more. It takes the same Input as Decide, so in.Memory comes from the
-// previous observation. Once a broker's pod is gone, or runs without the broker role, any replica found on the broker causes
-// it to be restored, whether or not it is fenced, because restoring is always safe. A broker is unregistered only if an
-// earlier observation already showed it as fenced, which ensures that the current partitions were read after the fencing.
+// FinishRemoval checks the brokers in in.Leaving, whose removal is committed, once more after they have stopped. A broker
+// has stopped if its pod is gone, or runs without the broker role. FinishRemoval takes the same Input as Decide, so
+// in.Memory describes the previous observation of Kafka.
+//
+//   - A broker that is still empty is unregistered, but only if the previous observation already showed it as fenced. That
+//     ensures that the current partitions were read after the fencing.
+//   - A broker that has received a replica is restored, whether or not it is fenced, because restoring is always safe.
 //
 // If the user has turned the check off (in.Skip), a broker is removed even if it has replicas.
 func FinishRemoval(in Input) Removal {
-	var d Removal
+	var removal Removal
 	leaving := brokerids.Union(in.Leaving)
 	if len(leaving) == 0 {
-		return d
+		return removal
 	}
 	partitions, _ := in.Observed.Partitions.Get()
-	held := holdings(slices.Values(partitions), leaving)
-	v := in.view()
+	counts := countReplicas(slices.Values(partitions), leaving)
+	index := in.indexBrokers()
 	for _, id := range leaving {
 		pod, exists := in.Pods[id]
-		_, registered := v.registered[id]
-		switch wait := in.reasonToWait(v, id); {
+		_, registered := index.registered[id]
+		switch wait := in.reasonToWait(index, id); {
 		case exists && pod.Broker:
-			d.Wait = append(d.Wait, BrokerReason{id, "its pod is still there"})
-		case !in.Skip && !held[id].empty():
-			d.Restore = append(d.Restore, BrokerReason{id, arrivedLateText(held[id])})
+			removal.Wait = append(removal.Wait, BrokerReason{id, "its pod is still there"})
+		case !in.Skip && !counts[id].isEmpty():
+			removal.Restore = append(removal.Restore, BrokerReason{id, describeLateReplicas(counts[id])})
 		case wait != "":
-			d.Wait = append(d.Wait, BrokerReason{id, wait})
+			removal.Wait = append(removal.Wait, BrokerReason{id, wait})
 		case registered:
-			d.Unregister = append(d.Unregister, id)
+			removal.Unregister = append(removal.Unregister, id)
 		default:
-			d.Gone = append(d.Gone, id)
+			removal.Gone = append(removal.Gone, id)
 		}
 	}
-	return d
+	return removal
 }
 
 // reasonToWait returns why a stopped broker cannot be confirmed as removable yet, or an empty string if it can.
-func (in Input) reasonToWait(v view, id int32) string {
-	broker, registered := v.registered[id]
-	was := in.Memory.brokers[id]
+func (in Input) reasonToWait(index brokerIndex, id int32) string {
+	broker, registered := index.registered[id]
+	previous := in.Memory.brokers[id]
 	switch {
-	case !v.known:
+	case !index.registrationKnown:
 		return fmt.Sprintf("its registration could not be read (%v)", in.Observed.Registration.Err())
 	case registered && !broker.Fenced:
 		return "it has stopped, but is not fenced yet"
@@ -76,13 +79,13 @@ func (in Input) reasonToWait(v view, id int32) string {
 		return ""
 	case !in.Observed.Partitions.Known():
 		return fmt.Sprintf("the partitions could not be read (%v)", in.Observed.Partitions.Err())
-	case was.mode != fenced || !was.at.Before(in.Observed.At):
+	case previous.mode != modeFenced || !previous.observedAt.Before(in.Observed.At):
 		return "it has just been fenced; its partitions are checked again"
 	}
 	return ""
 }
 
-func arrivedLateText(h holding) string {
-	what := words.Count(h.replicas+h.targets, "replica")
-	return fmt.Sprintf("%s arrived after it was last found empty, among them %s", what, h.example)
+func describeLateReplicas(count replicaCount) string {
+	replicas := words.Count(count.replicas+count.incoming, "replica")
+	return fmt.Sprintf("%s arrived after it was last found empty, among them %s", replicas, count.example)
 }

@@ -13,7 +13,7 @@ import (
 
 type verdict = scaledown.BrokerReason
 
-func TestStoppedBrokerIsUnregisteredIfStillEmptyAndStartedAgainIfItGotAReplica(t *testing.T) {
+func TestStoppedBrokerIsUnregisteredOnlyIfItIsStillEmpty(t *testing.T) {
 	t.Parallel()
 	const justFenced = "it has just been fenced; its partitions are checked again"
 	const notFenced = "it has stopped, but is not fenced yet"

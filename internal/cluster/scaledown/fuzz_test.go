@@ -180,7 +180,7 @@ func FuzzDecide(f *testing.F) {
 }
 
 // The evidence about a broker does not depend on the other brokers that are being removed.
-func TestConfirmingThatABrokerIsEmptyDoesNotDependOnOtherBrokersBeingRemoved(t *testing.T) {
+func TestEachBrokerIsConfirmedEmptyIndependentlyOfOtherBrokers(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	var alone, together scaledown.Evidence
@@ -197,7 +197,7 @@ func TestConfirmingThatABrokerIsEmptyDoesNotDependOnOtherBrokersBeingRemoved(t *
 	}
 }
 
-func TestBrokerCountsAsCordonedIfAllItsOnlineDirectoriesAre(t *testing.T) {
+func TestBrokerCountsAsCordonedIfAllOnlineLogDirsAreCordoned(t *testing.T) {
 	t.Parallel()
 	type dir = observed.LogDir
 	for name, tc := range map[string]struct {

@@ -9,8 +9,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// named is the maximum number of brokers that a condition message describes.
-const named = 10
+// This file builds the condition message of a scale-down that has to wait. The removal of a broker is held back (Held) until
+// the broker is known to be empty.
+
+// maxListedBrokers is the maximum number of brokers that a condition message describes.
+const maxListedBrokers = 10
 
 // Moves is the sentence of a condition message that says who moves the replicas off the brokers that are being removed.
 type Moves string
@@ -29,11 +32,11 @@ func (d Decision) Message(moves Moves) string {
 	if len(d.Held) == 0 {
 		return ""
 	}
-	texts := make([]string, 0, named)
+	texts := make([]string, 0, maxListedBrokers)
 	awaited := map[Awaits]bool{}
 	for i, h := range d.Held {
 		awaited[h.Awaits] = true
-		if i < named {
+		if i < maxListedBrokers {
 			texts = append(texts, h.Message)
 		}
 	}
@@ -44,7 +47,7 @@ func (d Decision) Message(moves Moves) string {
 	if awaited[AwaitsDrain] {
 		message += " " + string(moves)
 	}
-	for _, a := range fixes {
+	for _, a := range adviceByCause {
 		if awaited[a.awaits] {
 			message += " " + a.fix
 		}
@@ -52,8 +55,8 @@ func (d Decision) Message(moves Moves) string {
 	return message
 }
 
-// fixes lists the advice for each reason to wait, in the order in which the message gives it.
-var fixes = []struct {
+// adviceByCause lists the advice for each reason to wait, in the order in which the message gives it.
+var adviceByCause = []struct {
 	awaits Awaits
 	fix    string
 }{
@@ -64,23 +67,23 @@ var fixes = []struct {
 	{AwaitsCordon, "If a cordon does not take effect, an event of the Kafka shows the broker's answer."},
 }
 
-// message explains why the removal of one broker is held back.
-func (in Input) message(h Held, l observation, m mode) string {
+// describeHeldBroker explains why the removal of one broker is held back.
+func (in Input) describeHeldBroker(h Held, obs brokerObservation, mode brokerMode) string {
 	subject := "broker " + strconv.Itoa(int(h.ID))
 	if h.LosesRole {
 		subject += " (which becomes a controller only)"
 	}
-	return subject + " " + in.why(h, l, m)
+	return subject + " " + in.explainWait(h, obs, mode)
 }
 
-func (in Input) why(h Held, l observation, m mode) string {
+func (in Input) explainWait(h Held, obs brokerObservation, mode brokerMode) string {
 	switch h.Awaits {
 	case AwaitsDrain:
-		return describeReplicas(h, l.holding.example)
+		return describeReplicas(h, obs.count.example)
 	case AwaitsPartitions:
 		return fmt.Sprintf("may hold replicas: the partitions could not be listed (%v)", in.Observed.Partitions.Err())
 	case AwaitsLogs:
-		return "is in no list of replicas, but reports " + words.Count(l.view.logs(l.id), "log")
+		return "is in no list of replicas, but reports " + words.Count(obs.index.logCount(obs.id), "log")
 	case AwaitsRegistration:
 		return fmt.Sprintf("is empty, but its registration could not be read (%v)", in.Observed.Registration.Err())
 	case AwaitsFeatures:
@@ -88,14 +91,14 @@ func (in Input) why(h Held, l observation, m mode) string {
 	case AwaitsCordon:
 		return "is empty, but does not report all its log directories as cordoned yet"
 	case AwaitsAnswer:
-		return in.describeNoAnswer(l)
+		return in.describeNoAnswer(obs)
 	case AwaitsConfirmation:
-		return fmt.Sprintf("is empty%s, which is checked again at %s", modeNote(m), clockText(h.Until))
+		return fmt.Sprintf("is empty%s, which is checked again at %s", explainMissingCordon(mode), formatTime(h.Until))
 	}
 	return string(h.Awaits)
 }
 
-// describeReplicas describes the replicas that a broker holds or is about to receive.
+// describeReplicas describes the replicas that a broker holds or is about to receive. example names one of their partitions.
 func describeReplicas(h Held, example string) string {
 	var parts []string
 	if h.Replicas > 0 {
@@ -111,8 +114,8 @@ func describeReplicas(h Held, example string) string {
 	return strings.Join(parts, " and ") + ", among them " + example
 }
 
-func (in Input) describeNoAnswer(l observation) string {
-	pod, exists := in.Pods[l.id]
+func (in Input) describeNoAnswer(obs brokerObservation) string {
+	pod, exists := in.Pods[obs.id]
 	state := "its pod is ready"
 	switch {
 	case !exists:
@@ -120,21 +123,21 @@ func (in Input) describeNoAnswer(l observation) string {
 	case !pod.Ready:
 		state = "its pod is not ready"
 	}
-	return fmt.Sprintf("is empty and not fenced, but did not report whether it is cordoned (%v); %s", l.view.logDirs[l.id].Err(), state)
+	return fmt.Sprintf("is empty and not fenced, but did not report whether it is cordoned (%v); %s", obs.index.logDirs[obs.id].Err(), state)
 }
 
-// modeNote explains why a broker counts as empty without a cordon. It is empty for a cordoned broker.
-func modeNote(m mode) string {
-	switch m {
-	case open:
+// explainMissingCordon explains why a broker counts as empty without a cordon. It returns "" for a cordoned broker.
+func explainMissingCordon(mode brokerMode) string {
+	switch mode {
+	case modeCordonUnsupported:
 		return " (this Kafka, or its metadata version, cannot cordon it)"
-	case fenced:
+	case modeFenced:
 		return " (it is fenced or not registered)"
 	}
 	return ""
 }
 
-func clockText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // formatSize formats a number of bytes with two significant digits, so that the message does not change with every record
 // that is produced.

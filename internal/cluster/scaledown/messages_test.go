@@ -90,7 +90,7 @@ func TestBlockedScaleDownMessageGivesOnlyTheAdviceThatFitsTheCause(t *testing.T)
 	}
 }
 
-func TestMessageDoesNotAskForARebalanceIfSluiceMovesTheReplicas(t *testing.T) {
+func TestScaleDownMessageDoesNotSuggestARebalanceIfReplicasMoveAutomatically(t *testing.T) {
 	t.Parallel()
 	message := scaledown.Decide(input(holds(3), cordoned(3, 4))).Message(scaledown.MovesSluice)
 	if strings.Contains(message, "remove-brokers") || !strings.Contains(message, "Sluice moves the replicas") || !strings.Contains(message, "set the replicas or roles of the pool back") {

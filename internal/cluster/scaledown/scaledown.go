@@ -1,6 +1,6 @@
-// Package scaledown decides when brokers can be removed: it holds a removal back until
-// all of its brokers are known to be empty, says which brokers to cordon and to drain
-// meanwhile, and checks them again after they have stopped.
+// Package scaledown decides when brokers can be removed. It holds a scale-down back until all affected brokers are known to
+// be empty, and says which brokers to cordon and to drain meanwhile. It checks the brokers again after they have stopped.
+// A cordoned broker accepts no new replicas (KIP-1066).
 //
 // The package performs no I/O. A broker that could not be observed never counts as empty.
 package scaledown
@@ -17,13 +17,15 @@ import (
 // Decide determines which brokers may be removed. Call it once for each observation of Kafka, in order.
 //
 // A broker is known to be empty after two observations in which it holds no replica, is not the target of a reassignment,
-// and reports no log. One of these cases must apply to both observations, and to all observations between them:
-//   - The broker is cordoned, and an earlier observation already showed the cordon. They are at least Interval apart.
-//   - The cluster does not support cordons. They are at least UncordonedInterval apart.
-//   - The broker is fenced or not registered. They are at least UncordonedInterval apart.
+// and reports no log. The minimum time between the two observations depends on the broker's state, which must stay the same
+// throughout:
 //
-// The evidence starts over if an observation shows a replica. It also starts over after an incomplete observation, because a
-// replica could have arrived, or the cordon could have been lifted, unnoticed.
+//   - Interval, if the broker is cordoned, and an earlier observation already showed the cordon.
+//   - UncordonedInterval, if the cluster does not support cordons.
+//   - UncordonedInterval, if the broker is fenced or not registered.
+//
+// Earlier observations are discarded if an observation shows a replica. They are also discarded after an incomplete
+// observation, because a new replica or a lifted cordon could have gone unnoticed.
 func Decide(in Input) Decision {
 	partitions, known := in.Observed.Partitions.Get()
 	if !known {
@@ -38,34 +40,34 @@ func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 	if in.Skip {
 		return d
 	}
-	guarded := brokerids.Union(in.Removing, in.LosingRole)
-	d.Cordon = brokerids.Union(guarded, in.Leaving)
+	uncommitted := brokerids.Union(in.Removing, in.LosingRole)
+	d.Cordon = brokerids.Union(uncommitted, in.Leaving)
 	if len(d.Cordon) == 0 {
 		return d
 	}
-	var held map[int32]holding
+	var counts map[int32]replicaCount
 	if d.Observed {
-		held = holdings(partitions, d.Cordon)
+		counts = countReplicas(partitions, d.Cordon)
 	}
-	v := in.view()
-	d.Memory.brokers = make(map[int32]record, len(d.Cordon))
-	d.RequeueAfter = in.interval(cordoned)
-	drain := false
+	index := in.indexBrokers()
+	d.Memory.brokers = make(map[int32]brokerHistory, len(d.Cordon))
+	d.RequeueAfter = in.confirmationInterval(modeCordoned)
+	needsDrain := false
 	for _, id := range d.Cordon {
-		o := observation{id: id, at: in.Observed.At, observed: d.Observed, holding: held[id], view: v}
-		_, guard := slices.BinarySearch(guarded, id)
-		now, h := in.assess(o, guard)
-		d.Memory.brokers[id] = now
-		drain = drain || now.holding
-		if h == nil {
+		obs := brokerObservation{id: id, at: in.Observed.At, partitionsKnown: d.Observed, count: counts[id], index: index}
+		_, isUncommitted := slices.BinarySearch(uncommitted, id)
+		history, held := in.assess(obs, isUncommitted)
+		d.Memory.brokers[id] = history
+		needsDrain = needsDrain || history.hasReplicas
+		if held == nil {
 			continue
 		}
-		if left := h.Until.Sub(in.Observed.At); h.Awaits == AwaitsConfirmation && left < d.RequeueAfter {
-			d.RequeueAfter = left
+		if remaining := held.Until.Sub(in.Observed.At); held.Awaits == AwaitsConfirmation && remaining < d.RequeueAfter {
+			d.RequeueAfter = remaining
 		}
-		d.Held = append(d.Held, *h)
+		d.Held = append(d.Held, *held)
 	}
-	if drain {
+	if needsDrain {
 		d.Drain = slices.Clone(d.Cordon)
 	}
 	return d
@@ -76,7 +78,8 @@ type Input struct {
 	// Removing lists the brokers whose removal is requested but not committed. A removal is committed, once the brokers are
 	// known to be empty, by taking their IDs out of the pool's status.nodeIds.
 	Removing []int32
-	// LosingRole lists the nodes that stay in the cluster but are to lose the broker role, until that change is committed.
+	// LosingRole lists the nodes that stay in the cluster but are to lose the broker role, if that change is not committed
+	// yet.
 	LosingRole []int32
 	// Leaving lists the brokers whose removal or loss of the broker role is committed in the pool's status, but that are
 	// still registered or still have a terminating pod.
@@ -87,18 +90,19 @@ type Input struct {
 	Observed observed.Cluster
 	// VersionCordons reports whether the running version of Kafka supports cordons, which requires 4.3.0 or later.
 	VersionCordons bool
-	// Skip turns the check off (annotation strimzi.io/skip-broker-scaledown-check).
+	// Skip turns off the check that brokers are empty (annotation strimzi.io/skip-broker-scaledown-check).
 	Skip bool
 	// Interval and UncordonedInterval are the minimum times between the two observations that prove a broker empty, with and
 	// without a cordon. If they are zero, DefaultInterval and DefaultUncordonedInterval apply.
 	Interval, UncordonedInterval time.Duration
-	// Memory is Decision.Memory of the previous decision, or the zero value after the operator has started.
+	// Memory is what earlier observations have shown: Decision.Memory of the previous decision, or the zero value after the
+	// operator has started.
 	Memory Evidence
 }
 
 // Decision says what to do about the brokers that are being removed. All lists are sorted by broker ID.
 type Decision struct {
-	// Cordon are the brokers to cordon: all that are being removed, until they are gone.
+	// Cordon lists the brokers to cordon: every broker that is being removed, until it is gone.
 	Cordon []int32
 	// Held lists the brokers that are not yet known to be empty. No broker is removed until this list is empty.
 	Held []Held
@@ -106,7 +110,7 @@ type Decision struct {
 	// target of a reassignment in flight, and is empty otherwise.
 	Drain []int32
 	// Observed reports whether the partitions could be observed. If not, Drain is based on the last observation that
-	// included them.
+	// included the partitions.
 	Observed bool
 	// Memory must be passed to the next decision as Input.Memory.
 	Memory Evidence
@@ -135,7 +139,7 @@ type Held struct {
 	Message string
 }
 
-// Awaits is what a held broker waits for.
+// Awaits is what the removal of a broker is waiting for.
 type Awaits string
 
 // Reasons for which the removal of a broker waits.
@@ -158,9 +162,9 @@ const (
 	AwaitsConfirmation Awaits = "Confirmation"
 )
 
-// Evidence is what earlier observations have shown of each broker. If it is lost, it is gathered again.
+// Evidence is what earlier observations have shown of each broker. Losing it is safe: the observations are then repeated.
 type Evidence struct {
-	brokers map[int32]record
+	brokers map[int32]brokerHistory
 }
 
 // Pod is the state of a node's pod.
@@ -172,52 +176,53 @@ type Pod struct {
 	Broker bool
 }
 
-// observation is the observed state of one broker.
-type observation struct {
-	id       int32
-	at       time.Time
-	observed bool // the partitions could be observed
-	holding  holding
-	view     view
+// brokerObservation is the observed state of one broker.
+type brokerObservation struct {
+	id              int32
+	at              time.Time
+	partitionsKnown bool // the partitions could be observed
+	count           replicaCount
+	index           brokerIndex
 }
 
-// assess combines an observation of a broker with the earlier ones, and returns the new record. The Held result is nil if
-// the broker may be removed. If guard is false, the removal is already committed, and only the record is updated.
-func (in Input) assess(l observation, guard bool) (record, *Held) {
-	m, awaits := l.view.of(l.id)
-	before := in.Memory.brokers[l.id]
-	now, unbroken := before.next(l.at, m)
-	if l.observed {
-		now.holding = !l.holding.empty()
+// assess adds an observation to a broker's history, and returns the new history. It also returns why the removal has to
+// wait, or nil if the broker may be removed. If the removal is already committed (isUncommitted is false), only the history
+// is updated.
+func (in Input) assess(obs brokerObservation, isUncommitted bool) (brokerHistory, *Held) {
+	mode, awaits := obs.index.modeOf(obs.id)
+	previous := in.Memory.brokers[obs.id]
+	history, isContinuous := previous.afterObservation(obs.at, mode)
+	if obs.partitionsKnown {
+		history.hasReplicas = !obs.count.isEmpty()
 	}
-	if !guard {
-		return now, nil
+	if !isUncommitted {
+		return history, nil
 	}
-	h := &Held{
-		ID: l.id, LosesRole: slices.Contains(in.LosingRole, l.id), Awaits: awaits,
-		Replicas: l.holding.replicas, Targets: l.holding.targets, Bytes: l.view.bytes(l.id),
+	held := &Held{
+		ID: obs.id, LosesRole: slices.Contains(in.LosingRole, obs.id), Awaits: awaits,
+		Replicas: obs.count.replicas, Targets: obs.count.incoming, Bytes: obs.index.logBytes(obs.id),
 	}
 	switch {
-	case !l.observed:
-		h.Awaits = AwaitsPartitions
-	case now.holding:
-		h.Awaits = AwaitsDrain
-	case l.view.logs(l.id) > 0:
-		h.Awaits = AwaitsLogs
-	case m == inconclusive:
-	case now.countsAsEvidence():
-		now.empty = l.at
-		if unbroken && !before.empty.IsZero() {
-			now.empty = before.empty
+	case !obs.partitionsKnown:
+		held.Awaits = AwaitsPartitions
+	case history.hasReplicas:
+		held.Awaits = AwaitsDrain
+	case obs.index.logCount(obs.id) > 0:
+		held.Awaits = AwaitsLogs
+	case mode == modeInconclusive: // held.Awaits already says why
+	case history.countsAsEvidence():
+		history.emptySince = obs.at
+		if isContinuous && !previous.emptySince.IsZero() {
+			history.emptySince = previous.emptySince
 		}
-		h.Until = now.empty.Add(in.interval(m))
-		if !l.at.Before(h.Until) {
-			return now, nil
+		held.Until = history.emptySince.Add(in.confirmationInterval(mode))
+		if !obs.at.Before(held.Until) {
+			return history, nil
 		}
-		h.Awaits = AwaitsConfirmation
-	default:
-		h.Awaits, h.Until = AwaitsConfirmation, l.at.Add(in.interval(m))
+		held.Awaits = AwaitsConfirmation
+	default: // the cordon has only just appeared, so this observation does not count
+		held.Awaits, held.Until = AwaitsConfirmation, obs.at.Add(in.confirmationInterval(mode))
 	}
-	h.Message = in.message(*h, l, m)
-	return now, h
+	held.Message = in.describeHeldBroker(*held, obs, mode)
+	return history, held
 }

@@ -306,7 +306,7 @@ func TestScaleDownOfSeveralBrokersWaitsUntilAllAreEmpty(t *testing.T) {
 	}
 }
 
-func TestScaleDownDecidesWhichBrokersToCordonKeepRunningAndDrain(t *testing.T) {
+func TestBrokersBeingRemovedAreCordonedAndDrainedIfAnyHasReplicas(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		in         scaledown.Input
@@ -355,7 +355,7 @@ func TestScaleDownIsRequeuedWhenAnEmptyBrokerIsDueForItsSecondCheck(t *testing.T
 	}
 }
 
-func TestWaitBetweenChecksThatABrokerIsEmptyIsConfigurable(t *testing.T) {
+func TestIntervalForConfirmingThatABrokerIsEmptyIsConfigurable(t *testing.T) {
 	t.Parallel()
 	short := func(in *scaledown.Input) { in.Interval, in.UncordonedInterval = time.Second, 3*time.Second }
 	confirm := awaits{3: scaledown.AwaitsConfirmation}
