@@ -18,12 +18,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-// Interval is the time between two calls of Turn. By default, Cruise Control accepts five requests within five seconds
-// from all clients together, and a turn makes two or three.
+// Interval is the time between two calls of Execution.Turn. By default, Cruise Control accepts five requests within five
+// seconds from all clients together, and each call makes two or three.
 const Interval = 10 * time.Second
 
 const (
-	// stopTimeout is how long a stop waits for the task, and for reassignments that may be left from it.
+	// stopTimeout is how long to wait for a stopped task to end, and for any reassignments that it has left behind.
 	stopTimeout = 10 * time.Minute
 	// taskRetention is how long Cruise Control remembers a finished task by default, counted from the start of the task.
 	taskRetention = 24 * time.Hour
@@ -48,7 +48,8 @@ type Kafka interface {
 	EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 }
 
-// Execution carries out one Order, which may take several tasks of Cruise Control. It is not safe for concurrent use.
+// Execution has Cruise Control carry out one rebalance, which an Order describes. That may take several tasks, because a task
+// is stopped and started anew when the Order changes. An Execution is not safe for concurrent use.
 type Execution struct {
 	CruiseControl CruiseControl
 	Kafka         Kafka
@@ -92,7 +93,7 @@ func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error
 	} else if e.stopOrderedAt.IsZero() {
 		e.stopOrderedAt = e.Clock.Now()
 	}
-	p, err := e.turn(ctx, o)
+	p, err := e.advance(ctx, o)
 	if err == nil && p.State == executor.Running && o.Stop && e.Clock.Since(e.stopOrderedAt) > stopTimeout {
 		p = e.giveUpStop(p)
 	}
@@ -105,39 +106,41 @@ func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error
 // giveUpStop ends a stop that has exceeded stopTimeout. Cruise Control may hang, and the remaining reassignments may
 // belong to somebody else or need a broker that is gone.
 func (e *Execution) giveUpStop(last executor.Progress) executor.Progress {
-	left := last.Note + ", and may still move replicas; if its log shows no progress, restart it"
+	warning := last.Note + ", and may still move replicas; if its log shows no progress, restart it"
 	if len(last.Waits) > 0 {
-		left = last.Waits[0].Message + "; they go on, and the next rebalance removes their throttles"
+		warning = last.Waits[0].Message + "; they go on, and the next rebalance removes their throttles"
 	}
-	p := e.progress.ended(executor.Stopped, fmt.Sprintf("the stop was not complete after %.0f minutes", stopTimeout.Minutes()))
-	p.Warnings = []string{left}
+	p := e.progress.finalProgress(executor.Stopped, fmt.Sprintf("the stop was not complete after %.0f minutes", stopTimeout.Minutes()))
+	p.Warnings = []string{warning}
 	return p
 }
 
-func (e *Execution) turn(ctx context.Context, o Order) (executor.Progress, error) {
+func (e *Execution) advance(ctx context.Context, o Order) (executor.Progress, error) {
 	if !e.Begun && (o.Stop || o.Withdrawn) {
-		return e.progress.ended(executor.Stopped, "Cruise Control had not started"), nil
+		return e.progress.finalProgress(executor.Stopped, "Cruise Control had not started"), nil
 	}
-	// The tasks are read before the executor's state, because a task can appear completed between the calculation
-	// of its proposal and its execution.
+	// The tasks are read before the state of Cruise Control's executor. A task can appear completed between the calculation
+	// of its proposal and its execution, and the later reading then shows that it is still running.
 	tasks, err := e.CruiseControl.Tasks(ctx)
 	if err != nil {
 		return executor.Progress{}, err
 	}
-	current, err := e.CruiseControl.Executor(ctx)
+	executorState, err := e.CruiseControl.Executor(ctx)
 	if err != nil {
 		return executor.Progress{}, err
 	}
-	task := ownTask(tasks, current, e.ID)
-	if isRunning(task, current) {
-		return e.turnWithTask(ctx, o, task, current)
+	task := findOwnTask(tasks, executorState, e.ID)
+	if isRunning(task, executorState) {
+		return e.superviseRunningTask(ctx, o, task, executorState)
 	}
-	return e.turnWithoutTask(ctx, o, task, current)
+	return e.continueWithoutTask(ctx, o, task, executorState)
 }
 
-// turnWithoutTask is a turn during which no task of the execution is running. task is the latest task of the execution,
-// or the zero value if Cruise Control knows of none.
-func (e *Execution) turnWithoutTask(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
+// continueWithoutTask decides and acts while no task of the execution is running: it starts a task, waits, or ends the
+// execution. task is the latest task of the execution, or the zero value if Cruise Control knows of none.
+func (e *Execution) continueWithoutTask(ctx context.Context, o Order, task cruisecontrol.Task,
+	executorState cruisecontrol.Executor,
+) (executor.Progress, error) {
 	cluster, err := Observe(ctx, e.Kafka)
 	if err != nil {
 		return executor.Progress{}, err
@@ -153,11 +156,12 @@ func (e *Execution) turnWithoutTask(ctx context.Context, o Order, task cruisecon
 			return executor.Progress{}, err
 		}
 	}
-	return e.apply(ctx, o, cluster, decide(o, o.reason(e.ID), task, current.Busy, cluster))
+	return e.apply(ctx, o, cluster, decide(o, o.reasonParameter(e.ID), task, executorState.Busy, cluster))
 }
 
-// expiredTask reconstructs the result of a task that ran for longer than taskRetention, which Cruise Control forgets as
-// soon as it ends. Such a missing task does not mean that Cruise Control restarted, and must not be started again.
+// expiredTask reconstructs the result of a task that ran for longer than taskRetention, or returns the zero value if there is
+// no such task. Cruise Control forgets such a task as soon as it ends. Without this function it would look as if Cruise
+// Control had restarted, and the task would be started again.
 func (e *Execution) expiredTask() cruisecontrol.Task {
 	task := e.lastExecutingTask
 	if task.ID == "" || e.Clock.Since(time.UnixMilli(task.Started)) < taskRetention {
@@ -170,31 +174,33 @@ func (e *Execution) expiredTask() cruisecontrol.Task {
 	return task
 }
 
-// turnWithTask reports the progress of a running task. It stops the task if the Order has changed, because Cruise
+// superviseRunningTask reports the progress of a running task. It stops the task if the Order has changed, because Cruise
 // Control cannot change the throttle or the destination brokers of a running task.
-func (e *Execution) turnWithTask(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
-	if current.Task != task.ID {
+func (e *Execution) superviseRunningTask(ctx context.Context, o Order, task cruisecontrol.Task,
+	executorState cruisecontrol.Executor,
+) (executor.Progress, error) {
+	if executorState.Task != task.ID {
 		var err error
 		if o.Stop { // a task that is still planning cannot be stopped, and Stop could hit somebody else's task
 			err = e.checkStopping(ctx, o, task.ID)
 		}
-		return e.progress.running("Cruise Control is preparing task " + task.ID), err
+		return e.progress.runningProgress("Cruise Control is preparing task " + task.ID), err
 	}
 	e.Begun = true
 	e.throttlesRestored = false
 	e.lastExecutingTask = task
-	e.progress.measure(current, o.Throttle, e.Clock.Now())
-	if !o.Stop && task.Reason == o.reason(e.ID) {
-		_ = e.fetchMoves(ctx, o, task) // a later turn tries again, at the latest when the task has ended
-		p := e.progress.running("Cruise Control is executing task " + task.ID)
-		p.Stalled, p.Waits = e.copies.stalled(ctx, e.Kafka, e.Clock.Now())
+	e.progress.measure(executorState, o.Throttle, e.Clock.Now())
+	if !o.Stop && task.Reason == o.reasonParameter(e.ID) {
+		_ = e.fetchMoves(ctx, o, task) // a later call tries again, at the latest when the task has ended
+		p := e.progress.runningProgress("Cruise Control is executing task " + task.ID)
+		p.Stalled, p.Waits = e.copies.findStalledCopies(ctx, e.Kafka, e.Clock.Now())
 		return p, nil
 	}
 	note := "Cruise Control is stopping task " + task.ID
 	if !o.Stop {
 		note += ", to continue with other limits or cordons"
 	}
-	return e.progress.running(note), cmp.Or(e.CruiseControl.Stop(ctx), e.checkStopping(ctx, o, task.ID))
+	return e.progress.runningProgress(note), cmp.Or(e.CruiseControl.Stop(ctx), e.checkStopping(ctx, o, task.ID))
 }
 
 // checkStopping records that a task is being stopped, and returns an error if the task cannot be expected to end.
@@ -213,18 +219,18 @@ func (e *Execution) checkStopping(ctx context.Context, o Order, task string) err
 func (e *Execution) apply(ctx context.Context, o Order, cluster Cluster, d decision) (executor.Progress, error) {
 	if d.restoreThrottles && !e.throttlesRestored {
 		if err := e.tryRestoreThrottles(ctx, o, cluster); err != nil {
-			return e.progress.waiting(executor.Refused, err.Error()), nil
+			return e.progress.waitingProgress(executor.Refused, err.Error()), nil
 		}
 	}
 	switch d.action {
 	case actionWait:
-		return e.progress.waiting(executor.OtherReassignment, d.message), nil
+		return e.progress.waitingProgress(executor.OtherReassignment, d.message), nil
 	case actionStart:
 		return e.startTask(ctx, d.request, cluster)
 	case actionDiagnose:
 		return e.diagnoseFailure(ctx, d, cluster)
 	}
-	return e.progress.ended(d.state, d.message), nil
+	return e.progress.finalProgress(d.state, d.message), nil
 }
 
 func (e *Execution) startTask(ctx context.Context, request cruisecontrol.Request, cluster Cluster) (executor.Progress, error) {
@@ -245,15 +251,15 @@ func (e *Execution) startTask(ctx context.Context, request cruisecontrol.Request
 		if err == nil {
 			e.moves.record(result.Task, result.Moves)
 		}
-		return e.progress.running("Cruise Control is preparing task " + result.Task), nil
+		return e.progress.runningProgress("Cruise Control is preparing task " + result.Task), nil
 	case cluster.Final(request, err):
-		return e.progress.ended(executor.Failed, err.Error()), nil
+		return e.progress.finalProgress(executor.Failed, err.Error()), nil
 	}
 	return executor.Progress{}, err
 }
 
-// diagnoseFailure finds out why a task ended with an error. Only the result of the task shows whether its execution
-// ever began.
+// diagnoseFailure finds out why a task ended with an error. It fetches the task's result by repeating the request with the
+// task's ID, because only that result shows whether Cruise Control ever began to execute the task.
 func (e *Execution) diagnoseFailure(ctx context.Context, d decision, cluster Cluster) (executor.Progress, error) {
 	if e.lastRequest != nil {
 		d.request = *e.lastRequest
@@ -261,9 +267,9 @@ func (e *Execution) diagnoseFailure(ctx context.Context, d decision, cluster Clu
 	result, err := e.CruiseControl.Submit(ctx, d.request, d.task)
 	switch {
 	case err == nil:
-		return e.progress.ended(executor.Failed, fmt.Sprintf("task %s of Cruise Control failed, or somebody stopped it there; its log says why", d.task)), nil
+		return e.progress.finalProgress(executor.Failed, fmt.Sprintf("task %s of Cruise Control failed, or somebody stopped it there; its log says why", d.task)), nil
 	case cluster.Final(d.request, err):
-		return e.progress.ended(executor.Failed, err.Error()), nil
+		return e.progress.finalProgress(executor.Failed, err.Error()), nil
 	case result.Task == d.task || errors.Is(err, cruisecontrol.ErrForgotten):
 		e.ignoredTask = d.task
 	}

@@ -9,24 +9,27 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// ownTask returns the task of Cruise Control that the execution with this ID has started: the running task, or else the
+// An Execution has Cruise Control carry out one rebalance, which an Order describes. This file decides what the Execution
+// does next while none of its tasks is running in Cruise Control.
+
+// findOwnTask returns the task of Cruise Control that the execution with this ID has started: the running task, or else the
 // latest one. It recognizes them by their reason parameter, and returns the zero value if there is none.
-func ownTask(tasks []cruisecontrol.Task, current cruisecontrol.Executor, id string) (own cruisecontrol.Task) {
+func findOwnTask(tasks []cruisecontrol.Task, executorState cruisecontrol.Executor, id string) (latestTask cruisecontrol.Task) {
 	prefix := reasonPrefix(id)
 	for _, t := range tasks {
 		switch {
 		case !strings.HasPrefix(t.Reason, prefix):
-		case isRunning(t, current):
+		case isRunning(t, executorState):
 			return t
-		case t.Started >= own.Started:
-			own = t
+		case t.Started >= latestTask.Started:
+			latestTask = t
 		}
 	}
-	return own
+	return latestTask
 }
 
-func isRunning(t cruisecontrol.Task, current cruisecontrol.Executor) bool {
-	return t.ID != "" && (!t.Ended() || current.Busy && current.Task == t.ID)
+func isRunning(t cruisecontrol.Task, executorState cruisecontrol.Executor) bool {
+	return t.ID != "" && (!t.Ended() || executorState.Busy && executorState.Task == t.ID)
 }
 
 // statusUnknown is the status of a task that has ended with a result that Cruise Control no longer knows.
@@ -56,9 +59,12 @@ type decision struct {
 	task    string
 }
 
-// decide chooses the next action. reason is the reason parameter that a request for this Order has, so a task with another
-// reason was started with other settings. task is the latest task of the execution, if there is one. busy reports that Cruise
-// Control is executing somebody else's task.
+// decide chooses the next action.
+//
+//   - reason is the value of Cruise Control's reason parameter for this Order. It includes a hash of the settings, so a task
+//     with another reason was started with other settings.
+//   - task is the latest task of the execution, if there is one.
+//   - busy reports that Cruise Control is executing somebody else's task.
 func decide(o Order, reason string, task cruisecontrol.Task, busy bool, c Cluster) decision {
 	d := decideIgnoringOthers(o, reason, task, c)
 	switch {
@@ -67,8 +73,8 @@ func decide(o Order, reason string, task cruisecontrol.Task, busy bool, c Cluste
 	case busy:
 		return d // the reassignments and throttles belong to the other execution
 	case len(c.reassigning) > 0 && task.Status != cruisecontrol.Completed:
-		// The reassignments may be left from a task that Cruise Control forgot. If they are somebody else's, a new
-		// execution would cancel them (auto.stop.external.agent).
+		// Wait for the reassignments to end. They may be left from a task that Cruise Control forgot, or be somebody else's,
+		// and a new task would cancel them (auto.stop.external.agent).
 		return decision{action: actionWait, message: fmt.Sprintf("Kafka is reassigning %s that Cruise Control does not know of, such as %s-%d",
 			words.Count(len(c.reassigning), "partition"), c.reassigning[0].Topic, c.reassigning[0].ID)}
 	}

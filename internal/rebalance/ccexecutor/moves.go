@@ -17,13 +17,14 @@ const maxFetchAttempts = 6
 // taskMoves are the reassignments that Cruise Control has reported for a task.
 type taskMoves struct {
 	task string
-	// steps is nil if Cruise Control has not reported the reassignments.
+	// steps has one entry for each reassigned partition. It is nil if Cruise Control has not reported the reassignments.
 	steps         []proposal.Step
 	fetchAttempts int
 }
 
-// Steps returns the sorted moves of the latest task of a Rebalance request, and whether they are known. Cruise Control
-// plans again when it starts a task, so the moves can differ from those of a dry run.
+// Steps returns the reassignments of the latest task, sorted by partition, and whether they are known. Only tasks of the
+// Rebalance endpoint report them. Cruise Control plans again when it starts a task, so they can differ from those of a dry
+// run.
 func (e *Execution) Steps() ([]proposal.Step, bool) { return e.moves.steps, e.moves.steps != nil }
 
 func (m *taskMoves) record(task string, reported []cruisecontrol.Move) {
@@ -33,7 +34,8 @@ func (m *taskMoves) record(task string, reported []cruisecontrol.Move) {
 	}
 	m.steps = make([]proposal.Step, len(reported))
 	for i, move := range reported {
-		m.steps[i] = proposal.Step{Topic: move.TopicPartition.Topic, Partition: move.TopicPartition.Partition, From: move.OldReplicas, To: move.NewReplicas}
+		m.steps[i] = proposal.Step{Topic: move.TopicPartition.Topic,
+			Partition: move.TopicPartition.Partition, From: move.OldReplicas, To: move.NewReplicas}
 	}
 	slices.SortFunc(m.steps, func(a, b proposal.Step) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Order is what an Execution should have Cruise Control do. It may change between two calls of Turn.
+// Order describes the rebalance that an Execution asks of Cruise Control. It may change between two calls of Execution.Turn.
 type Order struct {
 	cruisecontrol.Request
 	// Cordons are the brokers that must get no replicas.
@@ -23,10 +23,10 @@ type Order struct {
 
 func reasonPrefix(id string) string { return fmt.Sprintf("sluice-%.8x-", sha256.Sum256([]byte(id))) }
 
-// reason returns the value for the reason parameter of the request, a free text that Cruise Control stores with the task. It
-// has a hash of the execution's ID, by which the task is found again, and a hash of all settings that cannot change without a
-// restart of the task.
-func (o Order) reason(id string) string {
+// reasonParameter returns the value for the reason parameter of the request, a free text that Cruise Control stores with the
+// task. The value consists of two hashes. The hash of the execution's ID identifies the task after a restart. The hash of the
+// settings shows whether the Order has changed, so that the task has to be started anew.
+func (o Order) reasonParameter(id string) string {
 	return fmt.Sprintf("%s%.4x", reasonPrefix(id), sha256.Sum256(fmt.Append(nil, o.Query().Encode(), o.cordonedDestinations())))
 }
 
@@ -82,7 +82,7 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 // unrelated replicas.
 func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err error) {
 	r = o.Request
-	avoided := o.cordonedDestinations()
+	brokersToAvoid := o.cordonedDestinations()
 	switch r.Endpoint {
 	case cruisecontrol.AddBroker:
 		r.Brokers = slices.DeleteFunc(slices.Clone(r.Brokers), func(id int32) bool { return o.Cordons[id] })
@@ -100,23 +100,27 @@ func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err err
 		return r, true, err
 	}
 	// A list of destination brokers restricts Cruise Control's goals, so it is sent only if some broker has to be avoided.
-	if len(avoided) == 0 && len(r.Brokers) == len(o.Brokers) {
+	if len(brokersToAvoid) == 0 && len(r.Brokers) == len(o.Brokers) {
 		return r, true, nil
 	}
-	r.Destinations = c.destinations(slices.Concat(avoided, o.Brokers))
+	r.Destinations = c.runningBrokersExcept(slices.Concat(brokersToAvoid, o.Brokers))
 	if len(r.Destinations) == 0 {
 		err = errors.New("no broker can take replicas: all are cordoned, being removed or down")
 	}
 	return r, true, err
 }
 
-// checkCordons refuses moves between brokers while a cordoned broker keeps replicas. Kafka refuses every target
-// assignment that includes a cordoned broker (ReplicationControlManager.validateManualPartitionAssignment), and Cruise
-// Control then stops the whole task (Executor.handleDeadInterBrokerReplicaTasks). With a version of Kafka that has no
-// cordons, Cruise Control could move replicas to that broker, because it ignores the destination brokers when it swaps
-// two replicas.
+// checkCordons returns an error if the Order moves replicas between brokers while a cordoned broker has replicas and is not
+// being emptied. Cruise Control cannot handle that case:
+//
+//   - Kafka refuses every target assignment that includes a cordoned broker
+//     (ReplicationControlManager.validateManualPartitionAssignment). Cruise Control then stops the whole task
+//     (Executor.handleDeadInterBrokerReplicaTasks).
+//   - A Kafka version without cordons refuses nothing. Cruise Control could then move replicas to the cordoned broker,
+//     because it ignores the destination brokers when it swaps two replicas.
 func (c Cluster) checkCordons(o Order) error {
-	if o.RebalanceDisk && o.Endpoint == cruisecontrol.Rebalance || o.Endpoint == cruisecontrol.RemoveDisks || o.Endpoint == cruisecontrol.TopicConfiguration {
+	if o.RebalanceDisk && o.Endpoint == cruisecontrol.Rebalance ||
+		o.Endpoint == cruisecontrol.RemoveDisks || o.Endpoint == cruisecontrol.TopicConfiguration {
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(o.Cordons)) {
@@ -141,18 +145,19 @@ func (c Cluster) taskRequest(o Order, reason string, task cruisecontrol.Task) (r
 	return r, needed, err
 }
 
-func (c Cluster) destinations(closed []int32) []int32 {
-	var open []int32
+func (c Cluster) runningBrokersExcept(excluded []int32) []int32 {
+	var ids []int32
 	for _, b := range c.brokers {
-		if !b.Fenced && !slices.Contains(closed, b.ID) {
-			open = append(open, b.ID)
+		if !b.Fenced && !slices.Contains(excluded, b.ID) {
+			ids = append(ids, b.ID)
 		}
 	}
-	return open
+	return ids
 }
 
-// Final reports whether the error of a request is permanent. An unknown broker is a temporary error if Kafka knows the
-// broker, because Cruise Control learns of new brokers minutes later.
+// Final reports whether the error of a request is permanent, so that retrying is useless. Normally that is so if Cruise
+// Control has refused the request. An "unknown broker" error is permanent only if Kafka does not know the broker either,
+// because Cruise Control learns of new brokers minutes later.
 func (c Cluster) Final(r cruisecontrol.Request, err error) bool {
 	if !errors.Is(err, cruisecontrol.ErrUnknownBroker) {
 		return errors.Is(err, cruisecontrol.ErrRefused)

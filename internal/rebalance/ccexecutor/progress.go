@@ -15,27 +15,28 @@ type progressTracker struct {
 	initiallyCopied int64
 }
 
-// measure updates the progress. The rate is averaged over the whole task, because Cruise Control counts the bytes of a
-// replica only when its copy is complete.
-func (m *progressTracker) measure(current cruisecontrol.Executor, throttle int64, now time.Time) {
-	if current.Movements == 0 {
+// measure updates the progress. The rate is averaged over all the time since the task was first observed. A shorter time
+// would make it jump, because Cruise Control counts the bytes of a replica only when its copy is complete.
+func (m *progressTracker) measure(executorState cruisecontrol.Executor, throttle int64, now time.Time) {
+	if executorState.Movements == 0 {
 		return
 	}
 	if m.firstObservedAt.IsZero() {
 		m.firstObservedAt = now
-		m.initiallyCopied = current.Copied
+		m.initiallyCopied = executorState.Copied
 	}
 	m.last = executor.Progress{
-		Partitions: current.Movements, Finished: current.Finished, InFlight: current.InProgress, Bytes: current.Bytes, Copied: current.Copied, Throttle: throttle,
+		Partitions: executorState.Movements, Finished: executorState.Finished, InFlight: executorState.InProgress,
+		Bytes: executorState.Bytes, Copied: executorState.Copied, Throttle: throttle,
 	}
-	if took := now.Sub(m.firstObservedAt); took > 0 && current.Copied > m.initiallyCopied {
-		rate := float64(current.Copied-m.initiallyCopied) / took.Seconds()
+	if elapsed := now.Sub(m.firstObservedAt); elapsed > 0 && executorState.Copied > m.initiallyCopied {
+		rate := float64(executorState.Copied-m.initiallyCopied) / elapsed.Seconds()
 		m.last.Rate = int64(rate)
-		m.last.Left = time.Duration(float64(current.Bytes-current.Copied)/rate) * time.Second
+		m.last.Left = time.Duration(float64(executorState.Bytes-executorState.Copied)/rate) * time.Second
 	}
 }
 
-func (m *progressTracker) running(note string) executor.Progress {
+func (m *progressTracker) runningProgress(note string) executor.Progress {
 	p := m.last
 	p.State = executor.Running
 	p.Again = Interval
@@ -43,8 +44,8 @@ func (m *progressTracker) running(note string) executor.Progress {
 	return p
 }
 
-func (m *progressTracker) waiting(reason executor.Reason, why string) executor.Progress {
-	p := m.running("Cruise Control is not executing it now")
+func (m *progressTracker) waitingProgress(reason executor.Reason, why string) executor.Progress {
+	p := m.runningProgress("Cruise Control is not executing it now")
 	p.InFlight = 0
 	p.Rate = 0
 	p.Left = 0
@@ -52,6 +53,7 @@ func (m *progressTracker) waiting(reason executor.Reason, why string) executor.P
 	return p
 }
 
-func (m *progressTracker) ended(state executor.State, note string) executor.Progress {
-	return executor.Progress{State: state, Note: note, Partitions: m.last.Partitions, Finished: m.last.Finished, Bytes: m.last.Bytes, Copied: m.last.Copied}
+func (m *progressTracker) finalProgress(state executor.State, note string) executor.Progress {
+	return executor.Progress{State: state, Note: note, Partitions: m.last.Partitions,
+		Finished: m.last.Finished, Bytes: m.last.Bytes, Copied: m.last.Copied}
 }

@@ -20,12 +20,13 @@ type copyTracker struct {
 	replicas   []replicaCopy
 }
 
+// replicaCopy is a new replica that is being copied from its leader.
 type replicaCopy struct {
 	replica
 	leader int32
 	// lag is how many offsets the replica is behind its leader.
-	lag  observed.Value[int64]
-	gain executor.Gain
+	lag     observed.Value[int64]
+	catchUp executor.Gain
 }
 
 type replica struct {
@@ -33,17 +34,17 @@ type replica struct {
 	broker int32
 }
 
-// stalled returns the number of new replicas that are not catching up, and one Wait for each cause.
-func (c *copyTracker) stalled(ctx context.Context, kafka Kafka, now time.Time) (n int, waits []executor.Wait) {
+// findStalledCopies returns the number of new replicas that are not catching up, and one Wait for each cause.
+func (c *copyTracker) findStalledCopies(ctx context.Context, kafka Kafka, now time.Time) (n int, waits []executor.Wait) {
 	if now.Sub(c.measuredAt) >= lagInterval {
 		c.measure(ctx, kafka, now)
 	}
-	for _, adding := range c.replicas {
-		if !adding.gain.Stalled(c.measuredAt) {
+	for _, newReplica := range c.replicas {
+		if !newReplica.catchUp.Stalled(c.measuredAt) {
 			continue
 		}
 		n++
-		wait := adding.wait()
+		wait := newReplica.explainStall()
 		if i := slices.IndexFunc(waits, func(w executor.Wait) bool { return w.Reason == wait.Reason }); i >= 0 {
 			waits[i].Partitions++
 		} else {
@@ -53,7 +54,7 @@ func (c *copyTracker) stalled(ctx context.Context, kafka Kafka, now time.Time) (
 	return n, waits
 }
 
-func (c replicaCopy) wait() executor.Wait {
+func (c replicaCopy) explainStall() executor.Wait {
 	reason := executor.Stalled
 	why := "the partition may be written faster than it is copied; raise the throttle, or move fewer partitions at a time"
 	switch {
@@ -74,37 +75,37 @@ func (c *copyTracker) measure(ctx context.Context, kafka Kafka, now time.Time) {
 	if err != nil {
 		return
 	}
-	before := make(map[replica]replicaCopy, len(c.replicas))
-	for _, adding := range c.replicas {
-		before[adding.replica] = adding
+	previous := make(map[replica]replicaCopy, len(c.replicas))
+	for _, newReplica := range c.replicas {
+		previous[newReplica.replica] = newReplica
 	}
 	c.measuredAt = now
 	c.replicas = cluster.addingReplicas()
 	ends := cluster.endOffsets(ctx, kafka, c.replicas)
 	for i := range c.replicas {
-		adding := &c.replicas[i]
-		adding.lag = ends.lag(adding)
-		adding.gain = executor.NewGain(now)
-		if last, seen := before[adding.replica]; seen {
-			adding.gain = last.gain
+		newReplica := &c.replicas[i]
+		newReplica.lag = ends.lag(newReplica)
+		newReplica.catchUp = executor.NewGain(now)
+		if last, seen := previous[newReplica.replica]; seen {
+			newReplica.catchUp = last.catchUp
 		}
-		if lag, known := adding.lag.Get(); known {
-			adding.gain = adding.gain.After(now, lag, ends[adding.broker][adding.TopicPartition])
+		if lag, known := newReplica.lag.Get(); known {
+			newReplica.catchUp = newReplica.catchUp.After(now, lag, ends[newReplica.broker][newReplica.TopicPartition])
 		}
 	}
 }
 
 // addingReplicas returns the replicas that reassignments are adding and that are not in the ISR yet.
-func (c Cluster) addingReplicas() (all []replicaCopy) {
+func (c Cluster) addingReplicas() (copies []replicaCopy) {
 	for i := range c.reassigning {
 		p := &c.reassigning[i]
 		for _, id := range p.Adding {
 			if !slices.Contains(p.InSync, id) {
-				all = append(all, replicaCopy{replica: replica{p.Key(), id}, leader: p.Leader})
+				copies = append(copies, replicaCopy{replica: replica{p.Key(), id}, leader: p.Leader})
 			}
 		}
 	}
-	return all
+	return copies
 }
 
 // endOffsets are the log end offsets of replicas, by broker.
@@ -112,10 +113,10 @@ type endOffsets map[int32]map[observed.TopicPartition]int64
 
 func (c Cluster) endOffsets(ctx context.Context, kafka Kafka, replicas []replicaCopy) endOffsets {
 	byBroker := map[int32][]observed.TopicPartition{}
-	for _, adding := range replicas {
-		byBroker[adding.broker] = append(byBroker[adding.broker], adding.TopicPartition)
-		if !slices.Contains(byBroker[adding.leader], adding.TopicPartition) {
-			byBroker[adding.leader] = append(byBroker[adding.leader], adding.TopicPartition)
+	for _, newReplica := range replicas {
+		byBroker[newReplica.broker] = append(byBroker[newReplica.broker], newReplica.TopicPartition)
+		if !slices.Contains(byBroker[newReplica.leader], newReplica.TopicPartition) {
+			byBroker[newReplica.leader] = append(byBroker[newReplica.leader], newReplica.TopicPartition)
 		}
 	}
 	ends := endOffsets{}

@@ -17,8 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// RatesBefore returns the throttle rates to restore after an execution. It leaves out brokers with replicas that are
-// throttled for a reassignment, because their rates are left over from an earlier execution.
+// RatesBefore returns the brokers' throttle rates from a snapshot taken before a rebalance, so that they can be restored
+// afterward. It leaves out brokers with replicas that are throttled for a reassignment, because their rates are left over
+// from an earlier rebalance.
 func RatesBefore(s *proposal.Snapshot) map[int32]observed.ThrottleRates {
 	throttled := throttledBrokers(s.Throttles.Replicas)
 	rates := map[int32]observed.ThrottleRates{}
@@ -51,9 +52,11 @@ func (e *Execution) tryRestoreThrottles(ctx context.Context, o Order, c Cluster)
 	return nil
 }
 
-// restoreThrottles undoes Cruise Control's changes to the replication throttles. No reassignment may be in progress.
-// Cruise Control leaves its throttles behind if it is killed, and otherwise also deletes rates that were set before its
-// task. restoreThrottles restores as much as it can, and returns the first error.
+// restoreThrottles undoes Cruise Control's changes to the replication throttles. It restores as much as it can, and returns
+// the first error. Call it only while no reassignment is in progress.
+//
+// There are two things to repair. If Cruise Control is killed, it leaves its throttles behind. If it ends a task normally, it
+// also deletes the rates that were set before the task.
 func (e *Execution) restoreThrottles(ctx context.Context, o Order, c Cluster, isLastAttempt bool) error {
 	topics := c.topics
 	if o.Endpoint == cruisecontrol.TopicConfiguration {
@@ -81,7 +84,7 @@ func (e *Execution) leftoverThrottledReplicas(ctx context.Context, topics []stri
 		return nil, nil
 	}
 	answers, err := e.Kafka.ThrottledReplicas(ctx, topics)
-	left := map[string]observed.ThrottledReplicas{}
+	leftovers := map[string]observed.ThrottledReplicas{}
 	for _, topic := range slices.Sorted(maps.Keys(answers)) {
 		list, known := answers[topic].Get()
 		if !known && err == nil {
@@ -89,10 +92,10 @@ func (e *Execution) leftoverThrottledReplicas(ctx context.Context, topics []stri
 		}
 		list = list.OfCopies()
 		if len(list.Followers) > 0 {
-			left[topic] = list
+			leftovers[topic] = list
 		}
 	}
-	return left, err
+	return leftovers, err
 }
 
 // throttledBrokers returns the brokers with a replica that is throttled for a reassignment.
@@ -112,15 +115,15 @@ func throttledBrokers(replicas map[string]observed.ThrottledReplicas) map[int32]
 
 func (e *Execution) restoreRates(ctx context.Context, o Order, c Cluster, throttled map[int32]bool) (firstErr error) {
 	for _, b := range c.brokers {
-		before, wasRecorded := e.Rates[b.ID]
+		originalRates, wasRecorded := e.Rates[b.ID]
 		switch {
 		case b.Fenced && throttled[b.ID]:
 			// For a fenced broker, this works only if the addresses of the controllers are known. A failure is
 			// harmless, because a rate limits nothing without throttled replicas.
-			_ = e.Kafka.SetThrottleRates(ctx, b.ID, before)
+			_ = e.Kafka.SetThrottleRates(ctx, b.ID, originalRates)
 		case b.Fenced:
 		case throttled[b.ID] || e.Begun && (wasRecorded || o.Throttle > 0):
-			if err := e.restoreRate(ctx, b.ID, o.Throttle, throttled[b.ID]); err != nil {
+			if err := e.restoreBrokerRates(ctx, b.ID, o.Throttle, throttled[b.ID]); err != nil {
 				firstErr = cmp.Or(firstErr, fmt.Errorf("broker %d: %w", b.ID, err))
 			}
 		}
@@ -128,18 +131,20 @@ func (e *Execution) restoreRates(ctx context.Context, o Order, c Cluster, thrott
 	return firstErr
 }
 
-// restoreRate restores the throttle rates of one broker, unless somebody else has changed them in the meantime. throttle is
-// the rate that Cruise Control was told to set, and throttled reports that the broker has leftover throttled replicas.
-func (e *Execution) restoreRate(ctx context.Context, broker int32, throttle int64, throttled bool) error {
+// restoreBrokerRates restores the throttle rates of one broker, unless somebody else has changed them in the meantime.
+// throttle is the rate that Cruise Control was told to set. hasLeftovers reports that the broker has leftover throttled
+// replicas, in which case its rates are taken to be Cruise Control's.
+func (e *Execution) restoreBrokerRates(ctx context.Context, broker int32, throttle int64, hasLeftovers bool) error {
 	current, err := e.Kafka.ThrottleRates(ctx, broker)
 	if err != nil {
 		return err
 	}
-	before := e.Rates[broker]
-	setByOthers := !throttled && (ptr.Deref(current.Leader, throttle) != throttle || ptr.Deref(current.Follower, throttle) != throttle)
-	if setByOthers || ptr.Equal(current.Leader, before.Leader) && ptr.Equal(current.Follower, before.Follower) {
+	originalRates := e.Rates[broker]
+	setByOthers := !hasLeftovers &&
+		(ptr.Deref(current.Leader, throttle) != throttle || ptr.Deref(current.Follower, throttle) != throttle)
+	if setByOthers || ptr.Equal(current.Leader, originalRates.Leader) && ptr.Equal(current.Follower, originalRates.Follower) {
 		return nil
 	}
-	before.WithinBroker = current.WithinBroker
-	return e.Kafka.SetThrottleRates(ctx, broker, before)
+	originalRates.WithinBroker = current.WithinBroker
+	return e.Kafka.SetThrottleRates(ctx, broker, originalRates)
 }

@@ -9,13 +9,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Adopt lets the executor cancel reassignments that somebody else has started. It returns a proposal whose steps are
-// p.Replaces, the reassignments in flight that p is going to replace. An Executor of that proposal treats them as its own, so
-// running it with Settings.Stop cancels them.
+// Adopt builds a proposal with which an Executor can cancel reassignments that somebody else has started. These reassignments
+// are p.Replaces: they are in flight, and the plan p is going to replace them. Each becomes a step (the planned change of one
+// partition) of the returned proposal. An Executor treats them as its own, so running it with Settings.Stop cancels them.
 //
-// A stop restores the throttles that the proposal lists as the original ones. Adopt therefore leaves the throttled replicas
-// of the adopted partitions out of that list, so that they are removed. It also leaves out the rates between brokers, unless
-// other throttled replicas remain, which the rates may be meant for.
+// A stop also resets the throttles to Proposal.Throttles. Adopt fills that field with the current throttles, except for those
+// that should be removed together with the reassignments:
+//
+//   - the throttled replicas of the adopted partitions;
+//   - the leader and follower rates, unless other throttled replicas remain, which may need these rates.
 func Adopt(s *proposal.Snapshot, p *proposal.Proposal) *proposal.Proposal {
 	out := &proposal.Proposal{
 		MadeAt: p.MadeAt, ClusterID: p.ClusterID, Operation: p.Operation, Brokers: p.Brokers, Steps: slices.Clone(p.Replaces),
@@ -26,7 +28,7 @@ func Adopt(s *proposal.Snapshot, p *proposal.Proposal) *proposal.Proposal {
 		step := &out.Steps[i]
 		adopted[observed.TopicPartition{Topic: step.Topic, Partition: step.Partition}] = true
 		// After an attempt to overwrite a reassignment, Kafka may list a replica as both being added and being removed.
-		// isOwnReassignment accepts that only if the replica is in From.
+		// isOwnReassignment recognizes such a reassignment only if that replica is in the step's original assignment, From.
 		if current := s.Partition(step.Topic, step.Partition); current != nil {
 			step.From = slices.Concat(step.From, brokerids.Both(current.Adding, current.Removing))
 		}
@@ -36,11 +38,12 @@ func Adopt(s *proposal.Snapshot, p *proposal.Proposal) *proposal.Proposal {
 			id, _, ok := observed.ParseThrottledReplica(entry)
 			return ok && adopted[observed.TopicPartition{Topic: topic, Partition: id}]
 		}
-		rest := observed.ThrottledReplicas{
-			Leaders: slices.DeleteFunc(slices.Clone(lists.Leaders), isAdopted), Followers: slices.DeleteFunc(slices.Clone(lists.Followers), isAdopted),
+		remaining := observed.ThrottledReplicas{
+			Leaders:   slices.DeleteFunc(slices.Clone(lists.Leaders), isAdopted),
+			Followers: slices.DeleteFunc(slices.Clone(lists.Followers), isAdopted),
 		}
-		if len(rest.Leaders)+len(rest.Followers) > 0 {
-			out.Throttles.Replicas[topic] = rest
+		if len(remaining.Leaders)+len(remaining.Followers) > 0 {
+			out.Throttles.Replicas[topic] = remaining
 		}
 	}
 	if len(out.Throttles.Replicas) == 0 && len(s.Throttles.Replicas) > 0 {

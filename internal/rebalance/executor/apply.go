@@ -10,12 +10,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file sends the writes that one call of Executor.Turn has decided on, and records Kafka's answers in the executor's
+// history. A step is the planned change of one partition. A permanent error is one that retrying cannot fix, such as a
+// missing ACL.
+
 var errNotAnswered = errors.New("kafka did not answer for it")
 
 // apply sends the writes of a decision to Kafka. It is safe to fail after any of them, because the next call of Turn decides
 // again from the state that it observes.
 func (e *Executor) apply(ctx context.Context, d *decision) error {
-	for _, write := range []func(context.Context, *decision) error{e.cancel, e.addThrottledReplicas, e.setRates, e.assignDirs, e.dropChangedPartitions, e.reassign, e.elect, e.removeThrottledReplicas} {
+	for _, write := range []func(context.Context, *decision) error{e.sendCancellations, e.addThrottledReplicas,
+		e.setRates, e.assignDirs, e.dropChangedPartitions, e.sendReassignments, e.sendElections, e.removeThrottledReplicas} {
 		if err := write(ctx, d); err != nil {
 			return err
 		}
@@ -23,21 +28,22 @@ func (e *Executor) apply(ctx context.Context, d *decision) error {
 	return nil
 }
 
-func (e *Executor) cancel(ctx context.Context, d *decision) error {
-	if len(d.cancels) == 0 {
+func (e *Executor) sendCancellations(ctx context.Context, d *decision) error {
+	if len(d.cancellations) == 0 {
 		return nil
 	}
-	answers, err := e.kafka.CancelReassignments(ctx, d.cancels)
+	answers, err := e.kafka.CancelReassignments(ctx, d.cancellations)
 	if err != nil {
 		return err
 	}
-	for _, tp := range d.cancels {
+	for _, tp := range d.cancellations {
 		if err := answers[tp]; err != nil {
-			e.history.refusedCancels[tp] = e.history.refusedCancels[tp].repeated(d.now.at, err)
+			e.history.refusedCancels[tp] = e.history.refusedCancels[tp].withError(d.observation.at, err)
 			continue
 		}
 		delete(e.history.refusedCancels, tp)
-		e.history.accepted[tp] = acceptedAssignment{acceptedAt: d.now.at, lastSeenAt: d.now.at, replicas: d.step(tp.Topic, tp.Partition).existing, cancelled: true}
+		e.history.acceptedAssignments[tp] = acceptedAssignment{acceptedAt: d.observation.at,
+			lastSeenAt: d.observation.at, replicas: d.findStep(tp.Topic, tp.Partition).existingReplicas, cancelled: true}
 	}
 	return nil
 }
@@ -45,22 +51,22 @@ func (e *Executor) cancel(ctx context.Context, d *decision) error {
 // addThrottledReplicas adds entries to the throttled replicas configs of topics. If Kafka refuses that for a topic, the new
 // copies of that topic are postponed.
 func (e *Executor) addThrottledReplicas(ctx context.Context, d *decision) error {
-	if len(d.throttle) == 0 {
+	if len(d.throttledReplicasToAdd) == 0 {
 		return nil
 	}
-	answers, err := e.kafka.AddThrottledReplicas(ctx, d.throttle)
-	for _, topic := range slices.Sorted(maps.Keys(d.throttle)) {
-		refused, answered := answers[topic]
-		if !isPermanent(err) && !isPermanent(refused) { // after a permanent error, the write surely had no effect
-			e.history.recordThrottleEntries(topic, d.throttle[topic], true)
+	answers, err := e.kafka.AddThrottledReplicas(ctx, d.throttledReplicasToAdd)
+	for _, topic := range slices.Sorted(maps.Keys(d.throttledReplicasToAdd)) {
+		topicErr, answered := answers[topic]
+		if !isPermanent(err) && !isPermanent(topicErr) { // after a permanent error, the write surely had no effect
+			e.history.recordThrottleEntries(topic, d.throttledReplicasToAdd[topic], true)
 		}
 		if !answered {
-			refused = errNotAnswered
+			topicErr = errNotAnswered
 		}
 		switch {
 		case err != nil:
-		case refused != nil:
-			e.history.recordRefusal(topicKey(topic), d.now.at, fmt.Errorf("throttle topic %s: %w", topic, refused))
+		case topicErr != nil:
+			e.history.recordRefusal(topicKey(topic), d.observation.at, fmt.Errorf("throttle topic %s: %w", topic, topicErr))
 			d.postponeCopies(func(s *step) bool { return s.Topic == topic })
 		default:
 			delete(e.history.refusals, topicKey(topic))
@@ -70,25 +76,25 @@ func (e *Executor) addThrottledReplicas(ctx context.Context, d *decision) error 
 }
 
 func (e *Executor) removeThrottledReplicas(ctx context.Context, d *decision) error {
-	if len(d.unthrottle) == 0 {
+	if len(d.throttledReplicasToRemove) == 0 {
 		return nil
 	}
-	answers, err := e.kafka.RemoveThrottledReplicas(ctx, d.unthrottle)
+	answers, err := e.kafka.RemoveThrottledReplicas(ctx, d.throttledReplicasToRemove)
 	if err != nil {
 		return err
 	}
-	for topic, entries := range d.unthrottle {
+	for topic, entries := range d.throttledReplicasToRemove {
 		err := answers[topic]
-		before := e.history.refusedRemovals[topic]
+		previousRefusal := e.history.refusedRemovals[topic]
 		if !isPermanent(err) {
 			// After an error such as a timeout the entries may be gone. The next observation shows whether they are.
-			before = refusal{}
+			previousRefusal = refusal{}
 			e.history.recordThrottleEntries(topic, entries, false)
 		}
 		delete(e.history.refusedRemovals, topic)
 		if err != nil {
-			before.backoff = min(before.backoff, restoreTimeout/12) // so that several retries fit into restoreTimeout
-			e.history.refusedRemovals[topic] = before.repeated(d.now.at, err)
+			previousRefusal.backoff = min(previousRefusal.backoff, restoreTimeout/12) // so that several retries fit into restoreTimeout
+			e.history.refusedRemovals[topic] = previousRefusal.withError(d.observation.at, err)
 		}
 	}
 	return nil
@@ -114,82 +120,86 @@ func (e *Executor) setRates(ctx context.Context, d *decision) error {
 	return nil
 }
 
+// postponeUnthrottledMoves handles a broker whose throttle rates could not be set. It removes from the decision the new
+// copies to, from and within that broker, so that they do not run unthrottled. They are tried again after a backoff.
 func (e *Executor) postponeUnthrottledMoves(d *decision, id int32, err error) {
 	if !d.isUp(id) {
 		e.history.failedRestores[id]++
 	}
-	e.history.recordDenial(d.now.at, err)
-	held := d.postponeCopies(func(s *step) bool { return slices.Contains(s.existing, id) || slices.Contains(s.nextAssignment, id) })
-	for tp := range d.dirs[id] {
-		begins := func(p dirMove) bool { return p.broker.ID == id && p.isAltered && p.copiedBytes < 0 }
-		if slices.ContainsFunc(d.step(tp.Topic, tp.Partition).dirMoves, begins) {
-			delete(d.dirs[id], tp)
-			held = append(held, tp)
+	e.history.recordDenial(d.observation.at, err)
+	postponed := d.postponeCopies(func(s *step) bool {
+		return slices.Contains(s.existingReplicas, id) || slices.Contains(s.nextAssignment, id)
+	})
+	for tp := range d.targetLogDirs[id] {
+		isStarting := func(p dirMove) bool { return p.broker.ID == id && p.startsOrIsCancelled && p.copiedBytes < 0 }
+		if slices.ContainsFunc(d.findStep(tp.Topic, tp.Partition).dirMoves, isStarting) {
+			delete(d.targetLogDirs[id], tp)
+			postponed = append(postponed, tp)
 		}
 	}
-	for _, tp := range held {
-		e.history.recordRefusal(tp, d.now.at, err)
+	for _, tp := range postponed {
+		e.history.recordRefusal(tp, d.observation.at, err)
 	}
 }
 
-// postponeCopies takes back the reassignments of this decision that would start to copy replicas, for the steps that the
-// function which selects. It returns their partitions.
-func (d *decision) postponeCopies(which func(*step) bool) (held []observed.TopicPartition) {
-	for topic, partitions := range d.reassign {
+// postponeCopies removes from the decision the reassignments that would start to copy replicas, if shouldPostpone returns
+// true for their step. It returns their partitions.
+func (d *decision) postponeCopies(shouldPostpone func(*step) bool) (postponed []observed.TopicPartition) {
+	for topic, partitions := range d.reassignments {
 		for id := range partitions {
-			if s := d.step(topic, id); len(s.adding) > 0 && which(s) {
+			if s := d.findStep(topic, id); len(s.addingReplicas) > 0 && shouldPostpone(s) {
 				delete(partitions, id)
-				held = append(held, s.key())
+				postponed = append(postponed, s.key())
 			}
 		}
 		if len(partitions) == 0 {
-			delete(d.reassign, topic)
+			delete(d.reassignments, topic)
 		}
 	}
-	return held
+	return postponed
 }
 
 // assignDirs tells brokers which log directories replicas have to go to. If a broker refuses, the step is tried again later.
 func (e *Executor) assignDirs(ctx context.Context, d *decision) error {
-	for _, id := range slices.Sorted(maps.Keys(d.dirs)) {
-		answers, err := e.kafka.AlterReplicaLogDirs(ctx, id, d.dirs[id])
+	for _, id := range slices.Sorted(maps.Keys(d.targetLogDirs)) {
+		answers, err := e.kafka.AlterReplicaLogDirs(ctx, id, d.targetLogDirs[id])
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		for tp, path := range d.dirs[id] {
-			refused := answers[tp]
-			s := d.step(tp.Topic, tp.Partition)
+		for tp, path := range d.targetLogDirs[id] {
+			partitionErr := answers[tp]
+			s := d.findStep(tp.Topic, tp.Partition)
 			if err != nil {
-				refused = err
+				partitionErr = err
 			}
 			switch {
-			case refused == nil && s.phase == movingDirs:
+			case partitionErr == nil && s.phase == movingDirs:
 				delete(e.history.refusals, tp)
 			// For a new replica, ErrInvalidTopic is ignored. It means that the topic's name is too long for the directory
 			// name of a future log (ReplicaManager.alterReplicaLogDirs). The copy starts anyway, and Kafka chooses the log
 			// directory.
-			case refused == nil, s.phase != movingDirs && errors.Is(refused, observed.ErrInvalidTopic):
+			case partitionErr == nil, s.phase != movingDirs && errors.Is(partitionErr, observed.ErrInvalidTopic):
 			case s.phase == movingDirs || len(d.postponeCopies(func(other *step) bool { return other == s })) > 0:
-				e.history.recordRefusal(tp, d.now.at, fmt.Errorf("choose log directory %s of broker %d: %w", path, id, refused))
+				e.history.recordRefusal(tp, d.observation.at, fmt.Errorf("choose log directory %s of broker %d: %w", path, id, partitionErr))
 			}
 		}
 	}
 	return nil
 }
 
-func (e *Executor) reassign(ctx context.Context, d *decision) error {
-	if len(d.reassign) == 0 {
+func (e *Executor) sendReassignments(ctx context.Context, d *decision) error {
+	if len(d.reassignments) == 0 {
 		return nil
 	}
 	send := e.kafka.Reassign
-	if e.history.onlyLeaders {
+	if e.history.onlyChangesLeaders {
 		send = e.kafka.Reorder
 	}
-	answers, err := send(ctx, d.reassign)
+	answers, err := send(ctx, d.reassignments)
 	if err != nil {
 		return err
 	}
-	for topic, partitions := range d.reassign {
+	for topic, partitions := range d.reassignments {
 		for id, replicas := range partitions {
 			tp := observed.TopicPartition{Topic: topic, Partition: id}
 			err, answered := answers[topic][id]
@@ -197,37 +207,38 @@ func (e *Executor) reassign(ctx context.Context, d *decision) error {
 				err = errNotAnswered
 			}
 			if err != nil {
-				e.history.recordRefusal(tp, d.now.at, err)
+				e.history.recordRefusal(tp, d.observation.at, err)
 				continue
 			}
 			delete(e.history.refusals, tp)
 			delete(e.history.refusedCancels, tp)
-			e.history.accepted[tp] = acceptedAssignment{acceptedAt: d.now.at, lastSeenAt: d.now.at, replicas: replicas}
-			s := d.step(topic, id)
+			e.history.acceptedAssignments[tp] = acceptedAssignment{acceptedAt: d.observation.at,
+				lastSeenAt: d.observation.at, replicas: replicas}
+			s := d.findStep(topic, id)
 			if d.movesCoordinator(s) {
-				e.history.coordinatorMovedAt = d.now.at
+				e.history.coordinatorMovedAt = d.observation.at
 			}
-			for _, broker := range s.adding {
-				e.history.arrivals[replica{tp, broker}] = pendingArrival{bytes: s.Bytes}
+			for _, broker := range s.addingReplicas {
+				e.history.recentCopies[replica{tp, broker}] = recentCopy{bytes: s.Bytes}
 			}
 		}
 	}
 	return nil
 }
 
-func (e *Executor) elect(ctx context.Context, d *decision) error {
-	if len(d.elect) == 0 {
+func (e *Executor) sendElections(ctx context.Context, d *decision) error {
+	if len(d.elections) == 0 {
 		return nil
 	}
-	answers, err := e.kafka.ElectLeaders(ctx, d.elect)
+	answers, err := e.kafka.ElectLeaders(ctx, d.elections)
 	if err != nil {
 		return err
 	}
-	for _, tp := range d.elect {
-		e.history.elections[tp]++
-		e.history.recordDenial(d.now.at, answers[tp])
+	for _, tp := range d.elections {
+		e.history.electionAttempts[tp]++
+		e.history.recordDenial(d.observation.at, answers[tp])
 		if isCoordinatorTopic(tp.Topic) {
-			e.history.coordinatorMovedAt = d.now.at
+			e.history.coordinatorMovedAt = d.observation.at
 		}
 	}
 	return nil

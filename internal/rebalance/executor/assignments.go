@@ -8,30 +8,36 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// nextAssignment returns the assignment to send next, and the replicas that it adds. A step goes from its From to its To
-// through intermediate assignments that add one replica each: Kafka copies all added replicas at once, and they would only
-// compete for the leader's network. The leader is replaced last, so that the partition changes its leader only once.
+// A step is the planned change of one partition, from the assignment From to the assignment To. This file works out the
+// intermediate assignments on the way, and recognizes them when Kafka shows them.
+
+// nextAssignment returns the assignment to send next, and the replicas that it adds. Normally it adds only one replica:
+// [1,2,3] becomes [1,4,5] by way of [1,4,3]. Kafka copies all added replicas at once, and they would only compete for the
+// leader's network. The leader is replaced last, so that the partition changes its leader only once.
 //
 // The target assignment is sent directly in these cases:
 //
 //   - At most one replica is missing.
-//   - Kafka has refused the last attempt, or would refuse the intermediate assignment because it names a broker that is
-//     unregistered or may be cordoned.
+//   - Kafka has refused the last attempt.
+//   - Kafka would refuse the intermediate assignment, because it names a broker that is unregistered or may be cordoned.
 //   - The metadata may be stale, so that an intermediate assignment could delete a replica that was already copied.
-func (d *decision) nextAssignment(s *step) (list, adding []int32) {
-	missing := brokerids.Without(s.To, s.existing)
-	leaving := brokerids.Without(s.existing, s.To)
+func (d *decision) nextAssignment(s *step) (assignment, adding []int32) {
+	missing := brokerids.Without(s.To, s.existingReplicas)
+	leaving := brokerids.Without(s.existingReplicas, s.To)
 	_, refused := d.history.refusals[s.key()]
-	if len(missing) <= 1 || refused || d.mayBeFurther(s) {
+	if len(missing) <= 1 || refused || d.mayHaveUnseenReplicas(s) {
 		return s.To, missing
 	}
 	if len(missing) > len(leaving) {
-		return d.intermediateOrTarget(s, append(slices.Clone(s.existing), missing[0]), missing)
+		return d.intermediateOrTarget(s, append(slices.Clone(s.existingReplicas), missing[0]), missing)
 	}
 	leaving = slices.DeleteFunc(leaving, func(id int32) bool { return id == s.current.Leader })
+	// Replace first a replica whose broker Kafka may not accept in an assignment, or else a replica that is out of sync.
 	outgoing := leaving[0]
 	for _, id := range leaving {
-		if !d.brokers[id].isAssignable() || d.brokers[outgoing].isAssignable() && !slices.Contains(s.current.InSync, id) && slices.Contains(s.current.InSync, outgoing) {
+		if !d.brokers[id].isAssignable() ||
+			d.brokers[outgoing].isAssignable() && !slices.Contains(s.current.InSync, id) &&
+				slices.Contains(s.current.InSync, outgoing) {
 			outgoing = id
 		}
 	}
@@ -39,47 +45,51 @@ func (d *decision) nextAssignment(s *step) (list, adding []int32) {
 		return d.brokers[outgoing] != nil && d.brokers[outgoing].Rack == d.brokers[id].Rack
 	})
 	incoming := missing[max(0, sameRack)]
-	list = slices.Clone(s.existing)
-	list[slices.Index(list, outgoing)] = incoming
-	return d.intermediateOrTarget(s, list, missing)
+	assignment = slices.Clone(s.existingReplicas)
+	assignment[slices.Index(assignment, outgoing)] = incoming
+	return d.intermediateOrTarget(s, assignment, missing)
 }
 
-// intermediateOrTarget returns the intermediate assignment list if Kafka accepts all its brokers, and otherwise the target
+// intermediateOrTarget returns the given intermediate assignment if Kafka accepts all its brokers, and otherwise the target
 // assignment. adding are the replicas that the returned assignment adds.
-func (d *decision) intermediateOrTarget(s *step, list, missing []int32) (next, adding []int32) {
-	for _, id := range list {
+func (d *decision) intermediateOrTarget(s *step, assignment, missing []int32) (next, adding []int32) {
+	for _, id := range assignment {
 		if !d.brokers[id].isAssignable() {
 			return s.To, missing
 		}
 	}
-	return list, brokerids.Without(list, s.existing)
+	return assignment, brokerids.Without(assignment, s.existingReplicas)
 }
 
-// containsAll reports whether ids contains every element of some.
-func containsAll(ids, some []int32) bool {
-	return !slices.ContainsFunc(some, func(id int32) bool { return !slices.Contains(ids, id) })
+// containsAll reports whether ids contains every element of others.
+func containsAll(ids, others []int32) bool {
+	return !slices.ContainsFunc(others, func(id int32) bool { return !slices.Contains(ids, id) })
 }
 
-// containsAny reports whether ids contains at least one element of some.
-func containsAny(ids, some []int32) bool {
-	return slices.ContainsFunc(some, func(id int32) bool { return slices.Contains(ids, id) })
+// containsAny reports whether ids contains at least one element of others.
+func containsAny(ids, others []int32) bool {
+	return slices.ContainsFunc(others, func(id int32) bool { return slices.Contains(ids, id) })
 }
 
-// isOnPath reports whether an assignment is From, To, or one of the intermediate assignments of nextAssignment: a
-// partition first gets its additional replicas, and then each new replica replaces an old one.
-func isOnPath(s *proposal.Step, replicas []int32) bool {
+// isAssignmentOfStep reports whether an assignment has the brokers of From, of To, or of an intermediate assignment that
+// nextAssignment could return. From [1,2,3] to [1,4,5], that is true of [1,4,3], but not of [1,2,3,4].
+func isAssignmentOfStep(s *proposal.Step, replicas []int32) bool {
 	missing := len(brokerids.Without(s.To, replicas))
 	leaving := len(brokerids.Without(replicas, s.To))
-	if !isWithinStep(s, replicas) || missing+leaving == 0 {
+	if !isBetweenFromAndTo(s, replicas) || missing+leaving == 0 {
 		return missing+leaving == 0
 	}
 	added := len(brokerids.Without(s.To, s.From))
 	removed := len(brokerids.Without(s.From, s.To))
+	// Normally each new replica replaces an old one, so leaving equals missing. If the replication factor shrinks, the
+	// surplus replicas (removed-added) stay until the end. If it grows, the additional replicas come first, while all old
+	// ones stay.
 	return leaving == min(removed, missing+max(0, removed-added))
 }
 
-// isWithinStep reports whether an assignment has every broker that is in both From and To, and no broker that is in neither.
-func isWithinStep(s *proposal.Step, replicas []int32) bool {
+// isBetweenFromAndTo reports whether an assignment has every broker that is in both From and To, and no broker that is in
+// neither.
+func isBetweenFromAndTo(s *proposal.Step, replicas []int32) bool {
 	for _, id := range s.From {
 		if slices.Contains(s.To, id) && !slices.Contains(replicas, id) {
 			return false
@@ -97,12 +107,14 @@ func isWithinStep(s *proposal.Step, replicas []int32) bool {
 // that the step removes as being added, too, if an earlier reassignment to its broker was overwritten.
 func isOwnReassignment(s *proposal.Step, p *observed.Partition) bool {
 	adding := brokerids.Without(p.Adding, brokerids.Both(p.Removing, s.From))
-	return containsAll(s.To, adding) && !containsAny(s.To, p.Removing) && isOnPath(s, brokerids.Without(p.Replicas, p.Removing))
+	return containsAll(s.To, adding) && !containsAny(s.To, p.Removing) &&
+		isAssignmentOfStep(s, brokerids.Without(p.Replicas, p.Removing))
 }
 
 // originalOrder returns the replicas in the order that they had before a reassignment was canceled. When Kafka cancels a
 // reassignment, it leaves the replicas that would have been removed at the end of the assignment. originalOrder puts the
-// replicas back into the order of From, and gives each replica that was added since the position of the one that it replaced.
+// replicas back into the order of From. A new replica takes the position of the replica that it has replaced: with From
+// [1,2,3], the assignment [4,3,1] becomes [1,4,3].
 func originalOrder(s *proposal.Step, replicas []int32) []int32 {
 	added := brokerids.Without(replicas, s.From)
 	out := make([]int32, 0, len(replicas))

@@ -6,6 +6,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file sums up, for each broker, the replica copies that it sends and receives, and the disk space that they will take.
+// The limits on concurrent copies, the throttle rates and the free space checks use these sums. A step is the planned change
+// of one partition.
+
 // broker is a registered broker, together with the copies that go to and from it.
 type broker struct {
 	observed.Broker
@@ -18,49 +22,51 @@ type broker struct {
 	dirs         []dir
 	reportedDirs []observed.LogDir
 	dirsErr      error
-	// in are the copies to the broker, out are the copies of partitions that it leads, and within are the copies between its
-	// log directories.
-	in, out, within flow
+	// inbound are the copies to the broker, outbound are the copies of partitions that it leads, and betweenDirs are the
+	// copies between its log directories.
+	inbound, outbound, betweenDirs copyTraffic
 }
 
-// dir is a log directory with the expected changes of its free space. incoming is the number of bytes that copies will still
+// dir is a log directory with the expected changes of its free space. incomingBytes is the number of bytes that copies will still
 // write to it. pendingDeletion is the size of canceled copies, which Kafka deletes after a minute (file.delete.delay.ms).
 type dir struct {
 	observed.LogDir
-	incoming, pendingDeletion int64
-	// lateBytes is the part of incoming that canceled copies may still fetch before the broker learns of the cancellation.
-	lateBytes int64
+	incomingBytes, pendingDeletion int64
+	// bytesAfterCancel is the part of incomingBytes that canceled copies may still fetch before the broker learns of the
+	// cancellation.
+	bytesAfterCancel int64
 }
 
-// flow sums up the copies of one broker in one direction.
-type flow struct {
-	// moves counts the copies in flight, and bytes is what they still have to copy.
-	moves int
-	bytes int64
-	// total is the number of bytes of all unfinished copies, including those that have not started.
-	total int64
+// copyTraffic sums up the copies of one broker in one direction.
+type copyTraffic struct {
+	// copiesInFlight counts the running copies, and inFlightBytes is how much they still have to copy.
+	copiesInFlight int
+	inFlightBytes  int64
+	// unfinishedBytes is the number of bytes of all unfinished copies, including those that have not started.
+	unfinishedBytes int64
 	// produceRate is the bytes per second that producers write to the throttled partitions.
 	produceRate float64
 	// hasForeignCatchUp reports that a follower which somebody else has throttled is out of sync. The broker's throttle rate
-	// also applies to that follower, so it must not be lower than before the rebalance. paused reports that the copies have
-	// to be throttled to a standstill, because a disk would become too full.
+	// also applies to that follower, so the rate must not be lower than before the rebalance.
+	//
+	// paused reports that the copies have to be throttled to a standstill, because a disk would become too full.
 	hasForeignCatchUp, paused bool
 }
 
 func (d *decision) indexBrokers() {
-	d.brokers = make(map[int32]*broker, len(d.now.registration.Brokers))
-	cluster := observed.Cluster{LogDirs: d.now.dirs}
-	for _, r := range d.now.registration.Brokers {
-		b := &broker{Broker: r, dirsErr: d.now.dirs[r.ID].Err()}
+	d.brokers = make(map[int32]*broker, len(d.observation.registration.Brokers))
+	cluster := observed.Cluster{LogDirs: d.observation.dirs}
+	for _, r := range d.observation.registration.Brokers {
+		b := &broker{Broker: r, dirsErr: d.observation.dirs[r.ID].Err()}
 		b.cordoned, b.cordonKnown = cluster.Cordoned(r.ID)
-		b.reportedDirs, _ = d.now.dirs[r.ID].Get()
-		for _, in := range b.reportedDirs {
-			b.dirs = append(b.dirs, d.history.withCancelled(r.ID, in, d.now.dirsAt))
+		b.reportedDirs, _ = d.observation.dirs[r.ID].Get()
+		for _, logDir := range b.reportedDirs {
+			b.dirs = append(b.dirs, d.history.dirWithCancelledCopies(r.ID, logDir, d.observation.polledAt))
 		}
 		d.brokers[r.ID] = b
 	}
-	for i := range d.now.partitions {
-		p := &d.now.partitions[i]
+	for i := range d.observation.partitions {
+		p := &d.observation.partitions[i]
 		if len(p.InSync) == len(p.Replicas) {
 			continue
 		}
@@ -78,21 +84,21 @@ func (d *decision) isUp(id int32) bool { return d.brokers[id] != nil && !d.broke
 // isAssignable reports whether Kafka is known to accept assignments that name the broker.
 func (b *broker) isAssignable() bool { return b != nil && b.cordonKnown && !b.cordoned }
 
-// findLog returns the broker's log of a partition, and the index of its log directory, or -1 if it has none. With
-// future it looks for the future log of a move between log directories.
+// findLog returns the broker's log of a partition, and the index of its log directory. The index is -1 if there is no such
+// log. If future is set, it looks for the future log, which is the new copy during a move between log directories.
 func (b *broker) findLog(tp observed.TopicPartition, future bool) (observed.Replica, int) {
 	return observed.FindReplica(b.reportedDirs, tp, future)
 }
 
-// destination returns the log directory that a new replica goes to, or nil if none is online. That is the planned directory
+// destinationDir returns the log directory that a new replica goes to, or nil if none is online. That is the planned directory
 // if it is online. Otherwise Kafka chooses the directory with the fewest replicas (LogManager.nextLogDirs).
-func (b *broker) destination(planned string) *dir {
+func (b *broker) destinationDir(plannedPath string) *dir {
 	var best *dir
 	for i := range b.dirs {
 		d := &b.dirs[i]
 		switch {
 		case d.Offline:
-		case planned != "" && d.Path == planned:
+		case plannedPath != "" && d.Path == plannedPath:
 			return d
 		case best == nil || d.Replicas < best.Replicas:
 			best = d
@@ -101,18 +107,18 @@ func (b *broker) destination(planned string) *dir {
 	return best
 }
 
-func (f *flow) add(bytes int64) {
-	f.moves++
-	f.bytes += bytes
+func (f *copyTraffic) addCopy(bytes int64) {
+	f.copiesInFlight++
+	f.inFlightBytes += bytes
 }
 
-// addFlows adds the copies in flight, and those that have yet to start, to the flows of their brokers.
-func (d *decision) addFlows() {
+// addCopyTraffic adds the copies in flight, and those that have yet to start, to the traffic of their brokers.
+func (d *decision) addCopyTraffic() {
 	for i := range d.steps {
 		s := &d.steps[i]
 		switch s.phase {
 		case copying:
-			d.addInFlight(s)
+			d.addCopiesInFlight(s)
 		case waiting, ready:
 		default:
 			continue
@@ -122,59 +128,59 @@ func (d *decision) addFlows() {
 		}
 		leader := d.brokers[s.current.Leader]
 		for _, id := range s.To {
-			if slices.Contains(s.existing, id) {
+			if slices.Contains(s.existingReplicas, id) {
 				continue
 			}
 			if b := d.brokers[id]; b != nil {
-				b.in.total += s.Bytes
+				b.inbound.unfinishedBytes += s.Bytes
 			}
 			if leader != nil {
-				leader.out.total += s.Bytes
+				leader.outbound.unfinishedBytes += s.Bytes
 			}
 		}
 	}
 }
 
-// addInFlight counts what a reassignment in flight still has to copy. A new replica costs the leader nothing while its
-// broker is down, or when it is in the ISR and only waits for other replicas.
-func (d *decision) addInFlight(s *step) {
+// addCopiesInFlight adds the bytes that a reassignment still has to copy to its brokers and log directories. A new replica
+// counts as traffic only while it is catching up: not while its broker is down, and not once it is in the ISR.
+func (d *decision) addCopiesInFlight(s *step) {
 	size := d.replicaSize(s)
 	if isCoordinatorTopic(s.Topic) && slices.Contains(s.current.Removing, s.current.Leader) {
-		d.coordinators++
+		d.coordinatorMoves++
 	}
-	for _, id := range s.adding {
+	for _, id := range s.addingReplicas {
 		b := d.brokers[id]
 		if b == nil {
 			continue
 		}
 		c := replicaCopy{step: s, broker: b}
-		replica, at := b.findLog(s.key(), false)
-		if at >= 0 {
-			c.dir = &b.dirs[at]
+		replica, dirIndex := b.findLog(s.key(), false)
+		if dirIndex >= 0 {
+			c.dir = &b.dirs[dirIndex]
 		} else {
-			c.dir = b.destination(s.LogDirs[id])
+			c.dir = b.destinationDir(s.LogDirs[id])
 		}
-		c.bytes = replica.Bytes
+		c.copiedBytes = replica.Bytes
 		c.remainingBytes = max(0, size-replica.Bytes)
 		if c.dir != nil {
-			c.dir.incoming += c.remainingBytes
+			c.dir.incomingBytes += c.remainingBytes
 		}
 		s.copies = append(s.copies, c)
 		if !b.Fenced && !slices.Contains(s.current.InSync, id) {
-			b.in.add(c.remainingBytes)
+			b.inbound.addCopy(c.remainingBytes)
 			if leader := d.brokers[s.current.Leader]; leader != nil {
-				leader.out.add(c.remainingBytes)
+				leader.outbound.addCopy(c.remainingBytes)
 			}
 		}
 	}
 }
 
-// replicaCopy is a new replica that is being copied. bytes have arrived in dir, and remainingBytes are left.
+// replicaCopy is a new replica that is being copied into the log directory dir.
 type replicaCopy struct {
-	step                  *step
-	broker                *broker
-	dir                   *dir
-	bytes, remainingBytes int64
+	step                        *step
+	broker                      *broker
+	dir                         *dir
+	copiedBytes, remainingBytes int64
 }
 
 // replicaSize is the current size of the leader's log, or else the size in the proposal.

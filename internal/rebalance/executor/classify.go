@@ -10,6 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
+// A step is the planned change of one partition, from the assignment From to the assignment To. This file compares each step
+// with what Kafka shows, to find its phase: finished, copying, ready to start, and so on. Every call of Executor.Turn does
+// that anew.
+
 // classify builds d.steps: it pairs each step of the proposal with its observed partition, and finds the step's phase. Steps
 // and partitions are both sorted by topic and partition, so one pass is enough.
 func (d *decision) classify() {
@@ -18,12 +22,12 @@ func (d *decision) classify() {
 	for i := range d.steps {
 		s := &d.steps[i]
 		s.Step = &d.proposal.Steps[i]
-		s.previous = d.history.steps[i]
-		for next < len(d.now.partitions) && observed.Compare(d.now.partitions[next].Key(), s.key()) < 0 {
+		s.previousTurn = d.history.steps[i]
+		for next < len(d.observation.partitions) && observed.Compare(d.observation.partitions[next].Key(), s.key()) < 0 {
 			next++
 		}
-		if next < len(d.now.partitions) && d.now.partitions[next].Key() == s.key() {
-			s.current = &d.now.partitions[next]
+		if next < len(d.observation.partitions) && d.observation.partitions[next].Key() == s.key() {
+			s.current = &d.observation.partitions[next]
 		}
 		d.classifyStep(s)
 	}
@@ -32,24 +36,24 @@ func (d *decision) classify() {
 func (d *decision) classifyStep(s *step) {
 	switch {
 	case s.current == nil || s.current.Unlisted:
-		if d.waitForMetadata(s) || s.current != nil {
-			s.wait(NotShown, "Kafka does not show the partition at the moment")
+		if d.shouldWaitForMetadata(s) || s.current != nil {
+			s.markWaiting(NotShown, "Kafka does not show the partition at the moment")
 		} else {
-			s.skip("Kafka no longer shows the partition: it was deleted, or the user may no longer describe the topic")
+			s.markSkipped("Kafka no longer shows the partition: it was deleted, or the user may no longer describe the topic")
 		}
 	case s.current.TopicID != s.TopicID:
-		s.skip("the topic was deleted and created again after the proposal was made")
-	case d.history.onlyLeaders && skipIfMoved(s):
+		s.markSkipped("the topic was deleted and created again after the proposal was made")
+	case d.history.onlyChangesLeaders && skipIfReassigned(s):
 	case s.current.Reassigning():
 		d.classifyInFlight(s)
 	default:
 		planned := s.Step
-		d.adaptOrder(s, planned)
-		if newest := d.furthestAssignment(s); newest != s.current {
-			s.current = newest
-			d.adaptOrder(s, planned)
+		d.adaptTargetOrder(s, planned)
+		if furthest := d.furthestAssignment(s); furthest != s.current {
+			s.current = furthest
+			d.adaptTargetOrder(s, planned)
 		}
-		d.classifyAtRest(s)
+		d.classifyNotReassigning(s)
 	}
 }
 
@@ -65,15 +69,15 @@ const (
 	waiting
 	// ready steps can begin, as far as limits allow.
 	ready
-	// copying steps have a reassignment in flight, or had one just now.
+	// copying steps have a reassignment in flight, or one whose result the brokers do not show yet.
 	copying
 	// electing steps have their target assignment, but the preferred leader does not lead yet.
 	electing
 	// movingDirs steps have their target assignment, but a replica is in the wrong log directory.
 	movingDirs
-	// failed steps were refused in a way that retrying cannot change.
+	// failed steps were refused by Kafka with an error that retrying cannot fix.
 	failed
-	// abandoned steps are those that a stop no longer waits for.
+	// abandoned steps were still unfinished when the time for stopping the rebalance ran out.
 	abandoned
 )
 
@@ -83,19 +87,19 @@ type step struct {
 	// current is the partition as Kafka shows it, or nil if it is missing from the metadata.
 	current *observed.Partition
 	phase   phase
-	// previous is what the previous call of Turn has found out.
-	previous stepHistory
+	// previousTurn is what the previous call of Turn has found out.
+	previousTurn stepHistory
 	// hasForeignLeader reports that To was adapted to a preferred leader that somebody else has chosen.
 	hasForeignLeader bool
 	// copiedBytes is what the step contributes to Progress.Copied.
 	copiedBytes int64
-	// existing are the replicas without those that are being added.
-	existing []int32
-	// adding are the replicas that are being copied, or that nextAssignment would add.
-	adding []int32
+	// existingReplicas are the replicas without those that are being added.
+	existingReplicas []int32
+	// addingReplicas are the replicas that are being copied, or that nextAssignment would add.
+	addingReplicas []int32
 	// nextAssignment is what a ready step sends to Kafka.
 	nextAssignment []int32
-	// reason and message say what a step waits for, or why it is skipped.
+	// reason and message say why the step waits, or why it is skipped.
 	reason, message string
 	// copies are the replicas in flight.
 	copies []replicaCopy
@@ -103,8 +107,9 @@ type step struct {
 	dirMoves []dirMove
 	// started and cancelled report that the current call of Turn starts or cancels a reassignment of the partition.
 	started, cancelled bool
-	// mayBeInFlight reports that a move between log directories is running, or may be running unobserved.
-	mayBeInFlight bool
+	// mayBeMovingDirs reports that a move between log directories is running, or that it may be running because the broker
+	// does not report the replica.
+	mayBeMovingDirs bool
 }
 
 // maxMetadataLag is how long a broker's metadata may be behind the controller's. It has a wide margin: after the creation of
@@ -115,41 +120,41 @@ func (s *step) key() observed.TopicPartition {
 	return observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}
 }
 
-func (s *step) skip(format string, args ...any) {
+func (s *step) markSkipped(format string, args ...any) {
 	s.phase = skipped
 	s.reason = ""
 	s.message = fmt.Sprintf(format, args...)
 }
 
-func (s *step) wait(reason Reason, format string, args ...any) {
+func (s *step) markWaiting(reason Reason, format string, args ...any) {
 	s.phase = waiting
 	s.setReason(reason, format, args...)
 }
 
-// setReason gives a step a reason, whatever its phase.
+// setReason records why a step does not advance, without changing its phase.
 func (s *step) setReason(reason Reason, format string, args ...any) {
 	s.reason = reason
 	s.message = fmt.Sprintf(format, args...)
 }
 
-// waitForMetadata records that the metadata of a partition looks stale, and reports whether to keep waiting for newer
+// shouldWaitForMetadata records that the metadata of a partition looks stale, and reports whether to keep waiting for newer
 // metadata. It returns false once the metadata has looked stale for maxMetadataLag.
-func (d *decision) waitForMetadata(s *step) bool {
-	d.maybeStale = append(d.maybeStale, s.key())
+func (d *decision) shouldWaitForMetadata(s *step) bool {
+	d.possiblyStalePartitions = append(d.possiblyStalePartitions, s.key())
 	since, known := d.history.staleSince[s.key()]
-	return !known || d.now.at.Sub(since) < maxMetadataLag
+	return !known || d.observation.at.Sub(since) < maxMetadataLag
 }
 
 // classifyInFlight sets the phase of a step whose partition is being reassigned, by this step or by somebody else.
 func (d *decision) classifyInFlight(s *step) {
 	if !isOwnReassignment(s.Step, s.current) {
-		s.wait(OtherReassignment, "another reassignment is in flight; it continues when that has ended or is cancelled")
+		s.markWaiting(OtherReassignment, "another reassignment is in flight; it continues when that has ended or is cancelled")
 		return
 	}
 	s.phase = copying
-	s.existing = brokerids.Without(s.current.Replicas, s.current.Adding)
-	s.adding = s.current.Adding
-	for _, id := range s.adding {
+	s.existingReplicas = brokerids.Without(s.current.Replicas, s.current.Adding)
+	s.addingReplicas = s.current.Adding
+	for _, id := range s.addingReplicas {
 		if !d.isUp(id) {
 			s.reason = BrokerDown
 			s.message = fmt.Sprintf("broker %d is down, and a replica is being copied to it; the copy continues when it runs again", id)
@@ -158,12 +163,12 @@ func (d *decision) classifyInFlight(s *step) {
 	switch {
 	case s.current.Leader < 0:
 		s.reason = NoLeader
-		s.message = noLeader
-	case s.reason == "" && containsAll(s.current.InSync, s.adding):
+		s.message = noLeaderMessage
+	case s.reason == "" && containsAll(s.current.InSync, s.addingReplicas):
 		// Before Kafka 4.3 a reassignment completes only when all target replicas are in the ISR. Later versions still require
 		// that if the replication factor shrinks.
 		for _, id := range s.To {
-			if !slices.Contains(s.current.InSync, id) && slices.Contains(s.existing, id) {
+			if !slices.Contains(s.current.InSync, id) && slices.Contains(s.existingReplicas, id) {
 				s.reason = OutOfSync
 				s.message = fmt.Sprintf("the reassignment ends when the replica on broker %d is in sync, for which that broker has to run", id)
 			}
@@ -171,96 +176,99 @@ func (d *decision) classifyInFlight(s *step) {
 	}
 }
 
-const replicasChanged = "its replicas are %v now: they were changed after the proposal was made"
+const replicasChangedMessage = "its replicas are %v now: they were changed after the proposal was made"
 
-const noLeader = "the partition has no leader to copy from; start a broker that has a replica in sync"
+const noLeaderMessage = "the partition has no leader to copy from; start a broker that has a replica in sync"
 
-// classifyAtRest sets the phase of a step whose partition Kafka does not show as being reassigned.
-func (d *decision) classifyAtRest(s *step) {
+// classifyNotReassigning sets the phase of a step whose partition Kafka does not show as being reassigned.
+func (d *decision) classifyNotReassigning(s *step) {
 	replicas := s.current.Replicas
-	s.existing = replicas
-	sent, known := d.history.accepted[s.key()]
-	if known && d.awaitsMetadata(s, sent) {
+	s.existingReplicas = replicas
+	sent, hasSentAssignment := d.history.acceptedAssignments[s.key()]
+	if hasSentAssignment && d.awaitsMetadata(s, sent) {
 		s.phase = copying
-		s.adding = brokerids.Without(sent.replicas, replicas)
-		if d.now.at.Sub(sent.lastSeenAt) > 2*maxTurnInterval {
+		s.addingReplicas = brokerids.Without(sent.replicas, replicas)
+		if d.observation.at.Sub(sent.lastSeenAt) > 2*maxTurnInterval {
 			s.setReason(NotShown, "Kafka has taken its new replicas, but the broker that answers does not show them; look for a broker whose metadata is behind")
 		}
 		return
 	}
 	switch {
 	case slices.Equal(replicas, s.To):
-		d.classifyMoved(s)
-	case (mayBeStale(s.Step, replicas, known) || !isOnPath(s.Step, replicas)) && d.waitForMetadata(s):
-		s.wait(NotShown, "Kafka does not show yet how a reassignment ended")
-	case isOnPath(s.Step, replicas):
-		d.classifyUnmoved(s)
+		d.classifyAtTarget(s)
+	case (mayBeStale(s.Step, replicas, hasSentAssignment) || !isAssignmentOfStep(s.Step, replicas)) && d.shouldWaitForMetadata(s):
+		s.markWaiting(NotShown, "Kafka does not show yet how a reassignment ended")
+	case isAssignmentOfStep(s.Step, replicas):
+		d.classifyBeforeTarget(s)
 	default:
-		s.skip(replicasChanged, replicas)
+		s.markSkipped(replicasChangedMessage, replicas)
 	}
 }
 
 // awaitsMetadata reports whether the brokers may not yet show the result of an assignment that Kafka has accepted.
 func (d *decision) awaitsMetadata(s *step, sent acceptedAssignment) bool {
-	return !sent.isVisible && !slices.Equal(sent.replicas, s.current.Replicas) && isWithinStep(s.Step, s.current.Replicas) && d.now.at.Sub(sent.lastSeenAt) < maxMetadataLag
+	return !sent.isVisible && !slices.Equal(sent.replicas, s.current.Replicas) &&
+		isBetweenFromAndTo(s.Step, s.current.Replicas) && d.observation.at.Sub(sent.lastSeenAt) < maxMetadataLag
 }
 
 // mayBeStale reports whether an assignment may come from a broker that has not yet learned of the end of a reassignment. Such
-// a broker shows the old and the new replicas together, so the sign is that there are too many replicas.
+// a broker shows the old and the new replicas together, for example [1,2,3] for a step from [1,2] to [1,3]. So the sign is
+// that there are too many replicas.
 //
-// If the step raises the replication factor, a real intermediate assignment can look the same. It is then trusted only if
-// known is set, which says that this process has itself sent an assignment for the partition.
-func mayBeStale(s *proposal.Step, replicas []int32, known bool) bool {
-	return len(replicas) > min(len(s.From), len(s.To)) && isWithinStep(s, replicas) && (!isOnPath(s, replicas) || !known && len(replicas) > len(s.From))
+// If the step raises the replication factor, a real intermediate assignment also has more replicas than From. It is trusted
+// only if this process has itself sent an assignment for the partition (hasSentAssignment).
+func mayBeStale(s *proposal.Step, replicas []int32, hasSentAssignment bool) bool {
+	return len(replicas) > min(len(s.From), len(s.To)) && isBetweenFromAndTo(s, replicas) &&
+		(!isAssignmentOfStep(s, replicas) || !hasSentAssignment && len(replicas) > len(s.From))
 }
 
-// classifyMoved sets the phase of a step whose partition has its target assignment. Moves between log directories or a leader
+// classifyAtTarget sets the phase of a step whose partition has its target assignment. Moves between log directories or a leader
 // election may be left.
-func (d *decision) classifyMoved(s *step) {
+func (d *decision) classifyAtTarget(s *step) {
 	preferred := s.To[0]
 	switch {
 	case len(s.LogDirs) > 0 && d.needsDirMoves(s):
 	case s.current.Leader != preferred && s.Elects() && d.isNewlyDemoted(preferred):
-		s.skip(leaderWasDemoted, preferred)
-	case s.current.Leader >= 0 && s.current.Leader != preferred && d.mayElect(s):
+		s.markSkipped(leaderWasDemotedMessage, preferred)
+	case s.current.Leader >= 0 && s.current.Leader != preferred && d.shouldElect(s):
 		s.phase = electing
 	default:
 		s.phase = finished
 	}
 }
 
-// classifyUnmoved sets the phase of a step whose partition does not have its target assignment yet.
-func (d *decision) classifyUnmoved(s *step) {
-	if why := d.whyObsolete(s); why != "" {
-		s.skip("%s", why)
+// classifyBeforeTarget sets the phase of a step whose partition does not have its target assignment yet.
+func (d *decision) classifyBeforeTarget(s *step) {
+	if why := d.explainObsoleteStep(s); why != "" {
+		s.markSkipped("%s", why)
 		return
 	}
 	s.phase = ready
 	if d.waitsAfterRefusal(s, s.key()) {
 		return
 	}
-	s.nextAssignment, s.adding = d.nextAssignment(s)
-	switch leaving := brokerids.Without(s.existing, s.nextAssignment); {
-	case d.history.onlyLeaders && d.mayHaveJustMoved(s) && d.waitForMetadata(s):
-		s.wait(NotShown, "it may just have been reassigned; its leader changes when Kafka has shown the same replicas for %s", maxMetadataLag)
-	case len(s.adding) > 0:
+	s.nextAssignment, s.addingReplicas = d.nextAssignment(s)
+	switch leaving := brokerids.Without(s.existingReplicas, s.nextAssignment); {
+	case d.history.onlyChangesLeaders && d.mayHaveJustBeenReassigned(s) && d.shouldWaitForMetadata(s):
+		s.markWaiting(NotShown, "it may just have been reassigned; its leader changes when Kafka has shown the same replicas for %s", maxMetadataLag)
+	case len(s.addingReplicas) > 0:
 		d.classifyCopy(s)
-	case len(leaving) > 0 && !d.settings.Stop && !d.mayDelete(s, s.nextAssignment, leaving):
+	case len(leaving) > 0 && !d.settings.Stop && !d.canDeleteReplicas(s, s.nextAssignment, leaving):
 		s.phase = waiting
 	}
 }
 
-// whyObsolete says why a step has to be skipped because one of its target brokers has been demoted, unregistered or cordoned.
-// It returns "" if the step still applies.
-func (d *decision) whyObsolete(s *step) string {
-	if slices.Index(s.existing, s.To[0]) != 0 && d.isNewlyDemoted(s.To[0]) {
-		return fmt.Sprintf(leaderWasDemoted, s.To[0])
+// explainObsoleteStep says why a step has to be skipped because one of its target brokers has been demoted, unregistered or
+// cordoned. It returns "" if the step still applies.
+func (d *decision) explainObsoleteStep(s *step) string {
+	if slices.Index(s.existingReplicas, s.To[0]) != 0 && d.isNewlyDemoted(s.To[0]) {
+		return fmt.Sprintf(leaderWasDemotedMessage, s.To[0])
 	}
 	for _, id := range s.To {
 		switch b := d.brokers[id]; {
 		case b == nil:
 			return fmt.Sprintf("broker %d, which would have a replica, is no longer registered", id)
-		case d.settings.Cordons[id] && !slices.Contains(s.existing, id):
+		case d.settings.Cordons[id] && !slices.Contains(s.existingReplicas, id):
 			return fmt.Sprintf("broker %d, which would get a replica, is being removed or cordoned", id)
 		case b.cordoned:
 			// From 4.3.2 on, Kafka refuses every assignment that names a cordoned broker.
@@ -276,12 +284,12 @@ func (d *decision) classifyCopy(s *step) {
 		return
 	}
 	if s.current.Leader < 0 {
-		s.wait(NoLeader, noLeader)
+		s.markWaiting(NoLeader, noLeaderMessage)
 		return
 	}
-	for _, id := range s.adding {
+	for _, id := range s.addingReplicas {
 		if !d.isUp(id) {
-			s.wait(BrokerDown, "broker %d, which gets a replica, is down; the copy begins when it runs again", id)
+			s.markWaiting(BrokerDown, "broker %d, which gets a replica, is down; the copy begins when it runs again", id)
 			return
 		}
 	}

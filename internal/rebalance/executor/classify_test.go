@@ -85,7 +85,7 @@ func TestStoppingARebalanceCancelsRunningCopiesAndRestoresTheirAssignments(t *te
 }
 
 // Without an old replica in sync, a cancelled reassignment would lose records.
-func TestStopDoesNotCancelACopyWhileNoOldReplicaIsInSync(t *testing.T) {
+func TestStoppingARebalanceKeepsAReassignmentWhileNoOldReplicaIsInSync(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(4, 1000*gb)})
 	w.Create("t", [][]int32{{0, 3}}, gb)
@@ -159,7 +159,7 @@ func TestPartitionThatChangedSinceTheProposalIsSkippedOrWaitsWithAReason(t *test
 
 // A partition that is not shown may have been deleted, or the broker that was asked is
 // behind: only time tells.
-func TestMissingTopicCountsAsDeletedOnlyAfterAWait(t *testing.T) {
+func TestTopicMissingFromMetadataIsSkippedOnlyAfterAGracePeriod(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
 	w.Create("t", [][]int32{{0, 1}}, gb)

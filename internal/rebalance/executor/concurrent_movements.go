@@ -8,53 +8,56 @@ import (
 
 // The limits that apply if spec.concurrentPartitionMovementsPerBroker is not set.
 const (
-	// A broker may always have minConcurrentMoves copies in each direction, whatever their size. It gets more, up to
-	// maxConcurrentMoves, only if it can finish all within batchWindow. So large partitions do not compete, and small ones
-	// do not wait for one another.
+	// A broker may always have minConcurrentMoves copies in each direction, whatever their size. It may have more, up to
+	// maxConcurrentMoves, only if all its copies would finish within batchWindow. So only a few large partitions share the
+	// bandwidth, while many small partitions are copied at once.
 	minConcurrentMoves = 5
 	maxConcurrentMoves = 100
 	batchWindow        = 30 * time.Second
 )
 
-// canStartCopy reports whether a broker may start one more copy of the given size. f has the broker's copies in flight in
+// canStartCopy reports whether a broker may start one more copy of the given size. traffic has the broker's copies in flight in
 // that direction.
-func (d *decision) canStartCopy(f *flow, bytes int64) bool {
+func (d *decision) canStartCopy(traffic *copyTraffic, bytes int64) bool {
 	limit := d.settings.MovesPerBroker
 	if limit <= 0 {
 		limit = maxConcurrentMoves
 	}
-	return f.moves < min(limit, minConcurrentMoves) || f.moves < limit && d.withinWindow(f, bytes)
+	return traffic.copiesInFlight < min(limit, minConcurrentMoves) ||
+		traffic.copiesInFlight < limit && d.fitsInBatchWindow(traffic, bytes)
 }
 
-// hasCopySlots reports whether the leader, and each broker that gets a new replica, may start one more copy.
+// hasCopySlots reports whether all brokers involved in the next reassignment of a partition may start one more copy. These
+// are the leader, and each broker that gets a new replica.
 func (d *decision) hasCopySlots(s *step, leader *broker) bool {
-	if leader == nil || !d.canStartCopy(&leader.out, s.Bytes) {
+	if leader == nil || !d.canStartCopy(&leader.outbound, s.Bytes) {
 		return false
 	}
-	return !slices.ContainsFunc(s.adding, func(id int32) bool { return !d.canStartCopy(&d.brokers[id].in, s.Bytes) })
+	return !slices.ContainsFunc(s.addingReplicas, func(id int32) bool { return !d.canStartCopy(&d.brokers[id].inbound, s.Bytes) })
 }
 
-// defaultDirMoves is how many large replicas move within a broker at a time if
-// spec.concurrentIntraBrokerPartitionMovements is not set. Small ones start together: Kafka queues them.
+// defaultDirMoves is how many replicas may always move between the log directories of a broker at a time, if
+// spec.concurrentIntraBrokerPartitionMovements is not set. More may start if they are small, and Kafka then queues them.
 const defaultDirMoves = 2
 
 // canStartDirMove reports whether one more move between the log directories of a broker may begin.
-func (d *decision) canStartDirMove(f *flow, bytes int64) bool {
+func (d *decision) canStartDirMove(traffic *copyTraffic, bytes int64) bool {
 	if limit := d.settings.MovesWithinBroker; limit > 0 {
-		return f.moves < limit
+		return traffic.copiesInFlight < limit
 	}
-	return f.moves < defaultDirMoves || f.moves < maxConcurrentMoves && d.withinWindow(f, bytes)
+	return traffic.copiesInFlight < defaultDirMoves ||
+		traffic.copiesInFlight < maxConcurrentMoves && d.fitsInBatchWindow(traffic, bytes)
 }
 
-// withinWindow reports whether the copies in flight, and one more of the given size, would finish within batchWindow at the
+// fitsInBatchWindow reports whether the copies in flight, and one more of the given size, would finish within batchWindow at the
 // current throttle rate.
-func (d *decision) withinWindow(f *flow, bytes int64) bool {
-	return f.bytes+bytes <= int64(batchWindow.Seconds()*float64(d.rate))
+func (d *decision) fitsInBatchWindow(traffic *copyTraffic, bytes int64) bool {
+	return traffic.inFlightBytes+bytes <= int64(batchWindow.Seconds()*float64(d.rate))
 }
 
 // defaultLeaderMoves is how many leaders are changed at a time if spec.concurrentLeaderMovements is not set.
 const defaultLeaderMoves = 1000
 
-func (d *decision) leaderMoves() int {
+func (d *decision) maxLeaderMoves() int {
 	return cmp.Or(max(0, d.settings.LeaderMoves), defaultLeaderMoves)
 }

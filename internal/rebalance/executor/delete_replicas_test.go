@@ -26,7 +26,7 @@ func halfRepaired(t *testing.T) (*world, *executor.Executor) {
 	return w, e
 }
 
-func TestStopDoesNotCancelACopyWhoseNewReplicaIsNeededInTheISR(t *testing.T) {
+func TestStoppingARebalanceKeepsANewReplicaThatIsNeededInTheISR(t *testing.T) {
 	t.Parallel()
 	for name, kill := range map[string]bool{"for min.insync.replicas": false, "as the old one has just died": true} {
 		t.Run(name, func(t *testing.T) {

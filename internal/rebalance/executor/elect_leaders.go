@@ -12,11 +12,11 @@ import (
 func (d *decision) electLeaders() {
 	for i := range d.steps {
 		s := &d.steps[i]
-		if s.phase != electing || len(d.elect) >= d.leaderMoves() {
+		if s.phase != electing || len(d.elections) >= d.maxLeaderMoves() {
 			continue
 		}
 		if !isCoordinatorTopic(s.Topic) || d.tryMoveCoordinator() {
-			d.elect = append(d.elect, s.key())
+			d.elections = append(d.elections, s.key())
 		}
 	}
 }
@@ -37,22 +37,27 @@ func isCoordinatorTopic(topic string) bool {
 	return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state"
 }
 
-// tryMoveCoordinator reports whether one more coordinator may move now, and counts it.
+// tryMoveCoordinator reports whether the leader of one more partition of a coordinator topic may change now. If so, it counts
+// the change against maxCoordinatorMoves.
 func (d *decision) tryMoveCoordinator() bool {
-	if d.coordinators >= maxCoordinatorMoves || d.now.at.Sub(d.history.coordinatorMovedAt) < coordinatorReloadInterval {
+	if d.coordinatorMoves >= maxCoordinatorMoves || d.observation.at.Sub(d.history.coordinatorMovedAt) < coordinatorReloadInterval {
 		return false
 	}
-	d.coordinators++
+	d.coordinatorMoves++
 	return true
 }
 
-const leaderWasDemoted = "broker %d, which would lead it, was demoted after the proposal was made"
+const leaderWasDemotedMessage = "broker %d, which would lead it, was demoted after the proposal was made"
 
-// mayElect reports whether to request the election of a step's preferred leader. A broker that is down or outside the ISR is
-// left to Kafka, which elects it when it is back (auto.leader.rebalance.enable). A demoted broker is elected only in the mode
-// Assigned, where the user has specified the assignment, and only if it was demoted before the proposal was made.
-func (d *decision) mayElect(s *step) bool {
+// shouldElect reports whether to request the election of a partition's preferred leader. It returns false in these cases:
+//
+//   - The broker is down or outside the ISR. Kafka elects it when it is back (auto.leader.rebalance.enable).
+//   - The election has already been requested maxElections times.
+//   - The broker was demoted after the proposal was made.
+//   - The broker was demoted earlier, unless the user has specified this very assignment (the mode Assigned).
+func (d *decision) shouldElect(s *step) bool {
 	preferred := s.To[0]
-	return d.isUp(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.elections[s.key()] < maxElections &&
-		!d.isNewlyDemoted(preferred) && (d.proposal.Operation.Mode == placement.Assigned || !slices.Contains(d.proposal.Demoted(), preferred))
+	return d.isUp(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.electionAttempts[s.key()] < maxElections &&
+		!d.isNewlyDemoted(preferred) &&
+		(d.proposal.Operation.Mode == placement.Assigned || !slices.Contains(d.proposal.Demoted(), preferred))
 }

@@ -10,8 +10,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file decides when the execution of a proposal is over, and warns about the throttles that it leaves behind. A step is
+// the planned change of one partition. A denial is an error that affects all steps and that retrying cannot fix, such as a
+// missing ACL.
+
 const (
-	// cancelTimeout is how long a stop keeps trying to cancel reassignments. Those still in flight then are left to Kafka.
+	// cancelTimeout is how long the executor tries to cancel reassignments after it was told to stop. Kafka is left to
+	// complete the reassignments that are still in flight then.
 	cancelTimeout = 2 * time.Minute
 	// restoreTimeout is how long the executor keeps trying to restore the throttles after all steps have ended.
 	restoreTimeout = 3 * time.Minute
@@ -20,76 +25,76 @@ const (
 // stopwatch measures how long a condition has been true. Time in which Kafka could not be observed does not count,
 // because nothing was tried in it.
 type stopwatch struct {
-	last time.Time
-	ran  time.Duration
+	lastTick time.Time
+	elapsed  time.Duration
 }
 
-// tick updates the stopwatch with an observation, and resets it if the condition is false. A long gap between two
-// observations counts only as maxMetadataLag.
-func (w *stopwatch) tick(now time.Time, running bool) {
-	if !running {
+// tick updates the stopwatch with an observation, and resets it if the condition is false. A gap between two observations
+// adds at most maxMetadataLag, because a longer gap means that Kafka could not be observed.
+func (w *stopwatch) tick(now time.Time, conditionHolds bool) {
+	if !conditionHolds {
 		*w = stopwatch{}
 		return
 	}
-	if !w.last.IsZero() {
-		w.ran += min(now.Sub(w.last), maxMetadataLag)
+	if !w.lastTick.IsZero() {
+		w.elapsed += min(now.Sub(w.lastTick), maxMetadataLag)
 	}
-	w.last = now
+	w.lastTick = now
 }
 
-// end sets the final state in d.progress if the execution is over. It is over when nothing is left to do, or when all steps
-// have ended and the time for restoring the throttles has run out.
-func (d *decision) end() {
+// setFinalStateIfOver sets the final state in d.progress if the execution is over. It is over when nothing is left to do, or
+// when all steps have ended and the time for restoring the throttles has run out.
+func (d *decision) setFinalStateIfOver() {
 	p := &d.progress
-	bound := restoreTimeout
+	timeout := restoreTimeout
 	if d.history.denial.isFinal {
-		bound = refusalGracePeriod
+		timeout = refusalGracePeriod
 	}
 	switch {
-	case d.isIdle && d.now.hasAllTopics:
-	case d.stepsEnded && d.history.restoring.ran >= bound:
-		d.leaveThrottles()
+	case d.isIdle && d.observation.hasAllTopics:
+	case d.stepsEnded && d.history.restoreTimer.elapsed >= timeout:
+		d.giveUpRestoringThrottles()
 	default:
 		return
 	}
-	d.warnOfBrokersDown()
+	d.warnAboutRatesOfDownBrokers()
 	p.State = Done
 	p.Again = 0
 	p.Throttle = 0
 	p.Rate = 0
 	p.Warnings = d.warnings
-	refused := slices.IndexFunc(p.Waits, func(w Wait) bool { return w.Reason == Refused })
+	refusalIndex := slices.IndexFunc(p.Waits, func(w Wait) bool { return w.Reason == Refused })
 	switch {
 	case d.history.denial.isFinal:
 		p.State = Failed
 		p.Note = d.history.denial.err.Error()
 	case d.settings.Stop && p.Finished+p.Skipped < p.Partitions:
 		p.State = Stopped
-	case d.failures > 0 && refused >= 0:
+	case d.failedSteps > 0 && refusalIndex >= 0:
 		p.State = Failed
-		p.Note = p.Waits[refused].Message
+		p.Note = p.Waits[refusalIndex].Message
 	}
 }
 
 const removeThrottlesHint = "remove them with `sluice rebalance --stop` or kafka-configs.sh"
 
-// leaveThrottles gives up on the throttles that could not be restored. It warns of them, and drops the pending writes.
-func (d *decision) leaveThrottles() {
+// giveUpRestoringThrottles warns about the throttles that could not be restored, and drops the pending writes.
+func (d *decision) giveUpRestoringThrottles() {
 	if brokers := slices.Sorted(maps.Keys(d.rates)); len(brokers) > 0 {
-		d.warn("the throttle rates of %s could not be restored; %s", words.Brokers(brokers, maxNamed), removeThrottlesHint)
+		d.warn("the throttle rates of %s could not be restored; %s", words.Brokers(brokers, maxListedItems), removeThrottlesHint)
 	}
-	if topics := slices.Sorted(maps.Keys(d.unthrottle)); len(topics) > 0 {
-		d.warn("the throttled replicas of %s may still be listed; %s", words.Named("topic", topics, maxNamed), removeThrottlesHint)
+	if topics := slices.Sorted(maps.Keys(d.throttledReplicasToRemove)); len(topics) > 0 {
+		d.warn("the throttled replicas of %s may still be listed; %s", words.Named("topic", topics, maxListedItems), removeThrottlesHint)
 	}
-	for _, w := range d.throttleWaits[:min(len(d.throttleWaits), maxNamed)] {
+	for _, w := range d.throttleWaits[:min(len(d.throttleWaits), maxListedItems)] {
 		d.warn("throttles may be left, because %s; %s", w.Message, removeThrottlesHint)
 	}
 	d.actions = actions{}
 }
 
-// warnOfBrokersDown warns of brokers that are down and may still have the throttle rates of this rebalance. It leaves out
-// brokers that are being removed, because they are expected to go down.
-func (d *decision) warnOfBrokersDown() {
+// warnAboutRatesOfDownBrokers warns of brokers that are down and may still have the throttle rates of this rebalance. It
+// leaves out brokers that are being removed, because they are expected to go down.
+func (d *decision) warnAboutRatesOfDownBrokers() {
 	var brokers []int32
 	for _, id := range slices.Sorted(maps.Keys(d.history.writtenRates)) {
 		rates, known := d.history.writtenRates[id].Get()
@@ -100,7 +105,7 @@ func (d *decision) warnOfBrokersDown() {
 		}
 	}
 	if len(brokers) > 0 {
-		d.warn("the throttle rates of %s cannot be restored while it is down; they slow nothing down until replicas are throttled again; remove them with kafka-configs.sh", words.Brokers(brokers, maxNamed))
+		d.warn("the throttle rates of %s cannot be restored while it is down; they slow nothing down until replicas are throttled again; remove them with kafka-configs.sh", words.Brokers(brokers, maxListedItems))
 	}
 }
 
@@ -108,9 +113,9 @@ func (d *decision) warn(format string, args ...any) {
 	d.warnings = append(d.warnings, fmt.Sprintf(format, args...))
 }
 
-// deniedProgress returns the final progress, with the state Failed, for when Sluice's Kafka user has lost the permission to
+// progressAfterDenial returns the final progress, with the state Failed, for when Sluice's Kafka user has lost the permission to
 // read the cluster.
-func (h *history) deniedProgress() Progress {
+func (h *history) progressAfterDenial() Progress {
 	p := h.progress
 	p.State = Failed
 	p.Again = 0

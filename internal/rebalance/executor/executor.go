@@ -21,10 +21,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Executor executes one proposal. It is not safe for concurrent use.
+// Executor executes one proposal, which is a plan of partition reassignments. It is not safe for concurrent use.
 //
-// What it remembers between turns only makes it faster: another process can continue from the proposal and
-// the observed state.
+// The state that it keeps in memory between turns only makes it faster: another process can continue from the proposal and
+// the state of Kafka.
 type Executor struct {
 	kafka    Kafka
 	proposal *proposal.Proposal
@@ -41,113 +41,119 @@ func New(kafka Kafka, p *proposal.Proposal, clock clock.PassiveClock) *Executor 
 // as long as the run is Running. After an error call it again with a backoff.
 func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
 	s.Stop = s.Stop || e.history.denial.isFinal
-	now, err := e.observe(ctx, s)
+	observedState, err := e.observe(ctx, s)
 	if err != nil {
 		e.history.recordDenial(e.clock.Now(), err)
 		if isPermanent(err) && e.history.denial.isFinal {
-			return e.history.deniedProgress(), nil
+			return e.history.progressAfterDenial(), nil
 		}
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
-	e.history.observe(now, s)
-	d := decide(e.proposal, now, s, &e.history)
+	e.history.recordObservation(observedState, s)
+	d := decide(e.proposal, observedState, s, &e.history)
 	err = e.apply(ctx, d)
 	e.history.remember(d)
 	if err != nil {
-		e.history.recordDenial(now.at, err)
+		e.history.recordDenial(observedState.at, err)
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
 	return d.progress, nil
 }
 
-// decide works out what a turn writes to Kafka. It is pure: the same input yields the same decision. Its stages
-// depend on each other in this order:
+// decide works out what a turn writes to Kafka. It is pure: the same input yields the same decision. Its stages depend on
+// each other in this order:
 //
-//  1. The brokers, the demotions and the rate come first, because the phase of each step and all limits depend on them.
-//  2. Everything in flight is counted before anything starts: bandwidth, produce rates, the throttles of others and disk
-//     space. Each start then uses up a part of what is left.
+//  1. The brokers, the demoted brokers and the throttle rate come first, because the phase of each step and all limits depend
+//     on them.
+//  2. Everything in flight is counted before anything starts: bandwidth, produce rates, the throttles that others have set,
+//     and disk space. Each copy that starts then uses up a part of the remaining capacity.
 //  3. Copies that would fill a disk are cancelled before new ones are chosen.
-//  4. Reassignments start before elections, which share the limit on coordinators with them, and before moves between log
-//     directories, which get the remaining disk space. The order of replicas is restored only where nothing else starts.
-//     A stop cancels instead, and after cancelTimeout leaves the rest to Kafka.
-//  5. Stalls are found after that, because they only explain copies for which no other reason is known.
+//  4. Reassignments come before leader elections, because both count against the limit on moving group and transaction
+//     coordinators. They also come before moves between log directories, which get the remaining disk space. The order of
+//     replicas that a cancellation has changed is restored only for partitions on which nothing else starts. During a stop,
+//     reassignments are cancelled instead of started. After cancelTimeout the rest is left to Kafka.
+//  5. Stalled copies are looked for after that, because Stalled is the reason only if no other reason to wait is known.
 //  6. The throttles are derived from what will be in flight after this turn. They are still written to Kafka before the
 //     reassignments: see the type actions.
-//  7. The report comes last, because a run has ended only when a turn has nothing to write.
-func decide(p *proposal.Proposal, now *observation, s Settings, h *history) *decision {
+//  7. The progress report comes last, because a run has ended only when a turn has nothing to write.
+func decide(p *proposal.Proposal, observedState *observation, s Settings, h *history) *decision {
 	d := &decision{
-		proposal: p, now: now, settings: s, history: h, listBytes: map[string]int{},
+		proposal: p, observation: observedState, settings: s, history: h, throttleListBytes: map[string]int{},
 		actions: actions{
-			throttle: map[string]observed.ThrottledReplicas{}, unthrottle: map[string]observed.ThrottledReplicas{},
-			rates: map[int32]observed.ThrottleRates{}, dirs: map[int32]map[observed.TopicPartition]string{}, reassign: map[string]map[int32][]int32{},
+			throttledReplicasToAdd:    map[string]observed.ThrottledReplicas{},
+			throttledReplicasToRemove: map[string]observed.ThrottledReplicas{},
+			rates:                     map[int32]observed.ThrottleRates{},
+			targetLogDirs:             map[int32]map[observed.TopicPartition]string{},
+			reassignments:             map[string]map[int32][]int32{},
 		},
 	}
 	d.indexBrokers()
 	d.findDemotions()
 	d.chooseRate()
 	d.classify()
-	d.addFlows()
+	d.addCopyTraffic()
 	d.addProduceRates()
 	d.addThrottledByOthers()
-	d.addArrivals()
+	d.reserveSpaceForRecentCopies()
 	switch {
 	case !s.Stop:
-		d.protectDisks()
+		d.cancelCopiesThatFillDisks()
 		d.resendLogDirs()
 		d.startReadySteps()
 		d.electLeaders()
-		d.restoreOrder()
+		d.restoreReplicaOrder()
 		d.planDirMoves()
-	case h.stopping.ran < cancelTimeout:
+	case h.stopTimer.elapsed < cancelTimeout:
 		d.cancelReassignments()
-		d.restoreOrder()
+		d.restoreReplicaOrder()
 		d.planDirMoves()
 	default:
-		d.leaveInFlight()
+		d.abandonUnfinishedSteps()
 	}
 	d.findStalls()
-	if !h.onlyLeaders {
+	if !h.onlyChangesLeaders {
 		d.planThrottledReplicas()
 		d.planThrottleRates()
 	}
-	d.report()
+	d.reportProgress()
 	return d
 }
 
-// decision is what one turn does, with its input.
+// decision has the input of one turn, its intermediate results, and the writes to Kafka that the turn has decided on.
 type decision struct {
-	proposal *proposal.Proposal
-	now      *observation
-	settings Settings
-	history  *history
+	proposal    *proposal.Proposal
+	observation *observation
+	settings    Settings
+	history     *history
 
 	steps   []step
 	brokers map[int32]*broker
-	// demoted are the brokers that must not lead now. newlyDemoted are those that were demoted after the proposal was made.
+	// demoted are the brokers that must not lead partitions. newlyDemoted are the subset that was demoted after the proposal
+	// was made.
 	demoted, newlyDemoted []int32
 	// rate is the replication throttle for each broker and direction, in bytes per second.
 	rate int64
-	// coordinators counts the partitions of __consumer_offsets and similar topics whose leader is changing. reorders counts
-	// the assignments of this turn that copy nothing.
-	coordinators, reorders int
-	// listBytes is the length of each topic's throttled replicas config, including the steps that start in this turn.
-	listBytes map[string]int
-	// maybeStale are the partitions whose metadata may be stale.
-	maybeStale []observed.TopicPartition
-	// needsFreshDisks reports that a step waits for a new reading of the brokers' log directories and offsets.
-	needsFreshDisks bool
+	// coordinatorMoves counts the partitions of __consumer_offsets and similar topics whose leader is changing. reorderCount
+	// counts the reassignments of this turn that only reorder or remove replicas.
+	coordinatorMoves, reorderCount int
+	// throttleListBytes is the length of each topic's throttled replicas config, including the steps that start in this turn.
+	throttleListBytes map[string]int
+	// possiblyStalePartitions are the partitions whose metadata may be stale.
+	possiblyStalePartitions []observed.TopicPartition
+	// needsBrokerPoll reports that a step waits for a new reading of the brokers' log directories and offsets.
+	needsBrokerPoll bool
 	// cancelledCopies are copies that this turn cancels.
 	cancelledCopies []cancelledCopy
-	// gains has the progress of each copy in flight, and stalls counts the copies that make none.
-	gains  map[replica]Gain
-	stalls int
-	// slowedBy describes what last caused the adaptive rate to be lowered.
-	slowedBy string
-	// throttleWaits are throttles that cannot be read or removed, which the run waits for.
+	// copyProgress tracks whether each copy in flight catches up. stalledCopies counts the copies that make no progress.
+	copyProgress  map[replica]Gain
+	stalledCopies int
+	// slowdownCause describes what last caused the adaptive rate to be lowered.
+	slowdownCause string
+	// throttleWaits describe the throttles that cannot be read or removed. The run waits for them before it ends.
 	throttleWaits []Wait
 	warnings      []string
-	// failures counts the steps that were given up.
-	failures int
+	// failedSteps counts the steps that were given up.
+	failedSteps int
 
 	// stepsEnded reports that no step needs more work, although throttles may be left. isIdle reports that this turn also has
 	// no throttle to restore. The run ends when a turn is idle after it has read the throttles of all topics of the proposal.
@@ -157,12 +163,12 @@ type decision struct {
 	progress Progress
 }
 
-// countForeignReassignments counts the reassignments of others. Those of offline partitions copy nothing, and do not
-// count.
+// countForeignReassignments counts the reassignments that somebody else has started. It leaves out offline partitions,
+// because their reassignments copy nothing.
 func (d *decision) countForeignReassignments() (n int) {
-	for i := range d.now.partitions {
-		if p := &d.now.partitions[i]; p.Reassigning() && p.Leader >= 0 {
-			if s := d.step(p.Topic, p.ID); s == nil || s.reason == OtherReassignment {
+	for i := range d.observation.partitions {
+		if p := &d.observation.partitions[i]; p.Reassigning() && p.Leader >= 0 {
+			if s := d.findStep(p.Topic, p.ID); s == nil || s.reason == OtherReassignment {
 				n++
 			}
 		}
@@ -175,16 +181,16 @@ type Settings struct {
 	// Throttle is the replication throttle for each broker and direction, in bytes per second. With zero, the executor adapts
 	// the rate to what the cluster can bear.
 	Throttle int64
-	// MovesPerBroker bounds the replicas that are copied to a broker, and those that are
-	// copied from partitions that it leads, at a time.
+	// MovesPerBroker limits the concurrent copies of each broker. It applies separately to the copies that the broker
+	// receives, and to the copies that it sends as a leader.
 	MovesPerBroker int
 	// MovesWithinBroker bounds the replicas that move between the log directories of a
 	// broker at a time.
 	MovesWithinBroker int
 	// LeaderMoves bounds the leaders that are elected at a time.
 	LeaderMoves int
-	// Cordons are brokers that get no replicas, besides those that report a cordon: steps that
-	// would give them one are skipped.
+	// Cordons are brokers that must get no new replicas, in addition to the brokers that Kafka reports as cordoned. A step
+	// that would give such a broker a replica is skipped.
 	Cordons map[int32]bool
 	// Demoted are brokers that must not lead, in addition to those whose demotion the sluice CLI has recorded in Kafka.
 	Demoted map[int32]bool
@@ -213,7 +219,7 @@ type State string
 // Progress of a run.
 type Progress struct {
 	State State
-	// Again is when the next turn is due.
+	// Again is how long to wait before the next call of Turn.
 	Again time.Duration
 	// Partitions of the proposal, and those of them that are done, in flight or skipped.
 	Partitions, Finished, InFlight, Skipped int
@@ -224,9 +230,9 @@ type Progress struct {
 	Rate, Throttle int64
 	// Left is how long the rest is expected to take; zero where nothing is known.
 	Left time.Duration
-	// Waits say what steps wait for, those with the most partitions first.
+	// Waits are the reasons why steps cannot continue. The reasons that affect the most partitions come first.
 	Waits []Wait
-	// TopicWaits has, for each topic with steps that wait, what most of them wait for.
+	// TopicWaits has the most common reason to wait for each topic with waiting steps.
 	TopicWaits map[string]Wait
 	// Stalled counts the copies that have not reduced their lag for two minutes. Waits say why.
 	Stalled int
@@ -240,7 +246,8 @@ type Progress struct {
 	// OutOfDate reports that a tenth of the proposal or more no longer applies: it should
 	// be planned again.
 	OutOfDate bool
-	// Note says why the run has Failed, or what Cruise Control does.
+	// Note says why the run has Failed. If Cruise Control executes the rebalance (package ccexecutor), Note describes the
+	// state of its task.
 	Note string
 }
 
@@ -257,7 +264,7 @@ func (p Progress) Moved() float64 {
 	return 1
 }
 
-// Wait is something that steps wait for.
+// Wait is a reason why some steps cannot continue.
 type Wait struct {
 	Reason Reason
 	// Message says what the steps wait for, and what to do.
@@ -268,7 +275,7 @@ type Wait struct {
 
 // Kafka has the calls that the executor makes.
 type Kafka interface {
-	// DescribeCluster reads who is registered, fenced brokers included.
+	// DescribeCluster reads the registered brokers, including the fenced ones.
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	// Partitions reads the partitions of all topics with the reassignments in flight.
 	Partitions(ctx context.Context) ([]observed.Partition, error)
@@ -287,16 +294,16 @@ type Kafka interface {
 
 	// Replicas asks a broker for its log directories with each replica in them.
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
-	// AlterReplicaLogDirs tells a broker which log directory a replica goes to, also one
-	// that it does not hold yet, and answers for each.
+	// AlterReplicaLogDirs tells a broker which log directory each replica goes to, and returns a result for each partition.
+	// It also works for a replica that the broker does not hold yet.
 	AlterReplicaLogDirs(ctx context.Context, broker int32, dirs map[observed.TopicPartition]string) (map[observed.TopicPartition]error, error)
 
 	// ThrottledReplicas reads the lists in leader.replication.throttled.replicas and
 	// follower.replication.throttled.replicas. A topic that does not exist is not in the answer.
 	ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error)
-	// AddThrottledReplicas and RemoveThrottledReplicas change the lists of topics and
-	// answer for each. Where a list has no room for all entries those that fit are added,
-	// and the answer is an error. A list that becomes empty is deleted.
+	// AddThrottledReplicas and RemoveThrottledReplicas change these two lists, and return a result for each topic. If a list
+	// has no room for all new entries, the entries that fit are added, and the result is an error. A list that becomes empty
+	// is deleted.
 	AddThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error)
 	RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error)
 	// ThrottleRates reads the throttle rates of a broker. Only the broker itself can report them, so this fails if it is
@@ -305,36 +312,36 @@ type Kafka interface {
 	ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error)
 	SetThrottleRates(ctx context.Context, broker int32, rates observed.ThrottleRates) error
 
-	// StartOffsets and EndOffsets ask a broker where the logs on its disks begin and end, leader or
-	// not.
+	// StartOffsets and EndOffsets ask a broker where its own logs begin and end, whether it is the leader or a follower.
 	StartOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 	EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 	// Quorum reads how far the controllers are behind.
 	Quorum(ctx context.Context) (observed.Quorum, error)
 }
 
-// actions are what is written to Kafka, in this order.
+// actions are the writes of one turn. They are sent to Kafka in the order of these fields.
 type actions struct {
-	cancels []observed.TopicPartition
-	// throttle has the throttled replicas to add, and rates the throttle rates to set. Both apply before a reassignment
-	// starts, because brokers read all three from the metadata log, in order. With ZooKeeper configs arrive separately, so
-	// a copy may start a moment before its throttle.
-	throttle map[string]observed.ThrottledReplicas
-	rates    map[int32]observed.ThrottleRates
-	dirs     map[int32]map[observed.TopicPartition]string
-	reassign map[string]map[int32][]int32
-	elect    []observed.TopicPartition
-	// unthrottle has the throttled replicas to remove. They are removed after the rates: if the process crashes in between,
-	// the remaining throttled replicas show that a rebalance has not finished its cleanup.
-	unthrottle map[string]observed.ThrottledReplicas
+	cancellations []observed.TopicPartition
+	// throttledReplicasToAdd and the throttle rates take effect before a reassignment starts, because brokers read all three
+	// from the metadata log, in order. With ZooKeeper, configs arrive separately, so a copy may start a moment before its
+	// throttle.
+	throttledReplicasToAdd map[string]observed.ThrottledReplicas
+	rates                  map[int32]observed.ThrottleRates
+	targetLogDirs          map[int32]map[observed.TopicPartition]string
+	reassignments          map[string]map[int32][]int32
+	elections              []observed.TopicPartition
+	// throttledReplicasToRemove are removed after the rates: if the process crashes in between, the remaining throttled
+	// replicas show that a rebalance has not finished its cleanup.
+	throttledReplicasToRemove map[string]observed.ThrottledReplicas
 }
 
 func (a *actions) isEmpty() bool {
-	return len(a.cancels)+len(a.throttle)+len(a.rates)+len(a.dirs)+len(a.reassign)+len(a.elect)+len(a.unthrottle) == 0
+	return len(a.cancellations)+len(a.throttledReplicasToAdd)+len(a.rates)+len(a.targetLogDirs)+
+		len(a.reassignments)+len(a.elections)+len(a.throttledReplicasToRemove) == 0
 }
 
-// step returns the step of a partition; nil without one.
-func (d *decision) step(topic string, partition int32) *step {
+// findStep returns the step of a partition; nil without one.
+func (d *decision) findStep(topic string, partition int32) *step {
 	i, found := slices.BinarySearchFunc(d.steps, partition, func(s step, id int32) int {
 		return cmp.Or(strings.Compare(s.Topic, topic), cmp.Compare(s.Partition, id))
 	})

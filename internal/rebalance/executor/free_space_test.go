@@ -147,7 +147,7 @@ func TestFreeSpaceAccountsForCanceledCopies(t *testing.T) {
 }
 
 // Whatever the next turn is due for, disks are read in time: others write to them too.
-func TestDisksAreReadEvery10Seconds(t *testing.T) {
+func TestExecutorReadsLogDirsEvery10SecondsWhileReplicasAreCopied(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
 	to := lists{}

@@ -10,27 +10,27 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-var errDown = errors.New("the broker is down")
+var errBrokerDown = errors.New("the broker is down")
 
 // history is what an Executor has observed and written in earlier turns (calls of Turn). It is kept only in memory. If it is
 // lost, a new Executor can still continue the run, which is the execution of the proposal.
 type history struct {
-	// onlyLeaders is set if the proposal only changes leaders. Such a run neither reads nor writes throttles, so it cannot
-	// undo the throttles of somebody else, and does not wait for a broker that is too slow to report its rates.
-	onlyLeaders bool
+	// onlyChangesLeaders is set if the proposal only changes leaders. Such a run neither reads nor writes throttles, so it
+	// cannot undo the throttles of somebody else, and does not wait for a broker that is too slow to report its rates.
+	onlyChangesLeaders bool
 
 	// The assignments. They are remembered because the metadata of the brokers may be behind.
 
-	// steps has an entry for each step of the proposal.
+	// steps has an entry for each step of the proposal. A step is the planned change of one partition.
 	steps []stepHistory
-	// accepted has the last assignment of each partition that the controller has accepted from this Executor.
-	accepted map[observed.TopicPartition]acceptedAssignment
-	// confirmed has the assignment closest to its target that Kafka has shown for each partition.
-	confirmed map[observed.TopicPartition]*confirmedAssignment
-	// staleSince is since when the metadata of a partition has looked stale.
+	// acceptedAssignments has the last assignment of each partition that the controller has accepted from this Executor.
+	acceptedAssignments map[observed.TopicPartition]acceptedAssignment
+	// confirmedAssignments has the assignment closest to its target that Kafka has shown for each partition.
+	confirmedAssignments map[observed.TopicPartition]*confirmedAssignment
+	// staleSince is the time at which the metadata of each partition began to look stale.
 	staleSince map[observed.TopicPartition]time.Time
-	// elections counts the requests to elect each preferred leader.
-	elections map[observed.TopicPartition]int
+	// electionAttempts counts the requests to elect each preferred leader.
+	electionAttempts map[observed.TopicPartition]int
 	// coordinatorMovedAt is when the leader of a partition of __consumer_offsets or a similar topic was last changed.
 	coordinatorMovedAt time.Time
 
@@ -46,7 +46,7 @@ type history struct {
 
 	// The throttles: what the run has set, and what it has to restore.
 
-	// ownership tells the throttled replicas that this run has added from those of others.
+	// ownership distinguishes the throttled replicas that this run has added from the ones that somebody else has added.
 	ownership ownership
 	// throttledTopics are the topics that may have throttled replicas. Each turn reads their configs. If readsAllTopics is
 	// set, as in the first and the last turn, it reads the configs of all proposalTopics instead.
@@ -68,39 +68,40 @@ type history struct {
 
 	// The adaptive throttle rate.
 
-	// rate is the throttle rate of the last turn, or zero before the first turn. It is adjusted by comparing lag, the last
-	// reading of follower lag, with the next reading. slowedBy says what has last lowered the rate.
-	rate     int64
-	lag      *lag
-	slowedBy string
+	// rate is the throttle rate of the last turn, or zero before the first turn. lag is the last reading of follower lag. The
+	// rate is raised or lowered depending on how the next reading compares with it. slowdownCause says why the rate was last
+	// lowered.
+	rate          int64
+	lag           *lagReading
+	slowdownCause string
 	// wasCopying reports that something was in flight after the last turn.
 	wasCopying bool
-	// meters measure how fast producers write to each watched replica.
-	meters map[replica]meter
+	// produceMeters measure how fast producers write to each watched replica.
+	produceMeters map[replica]produceMeter
 
-	// The disks: the last answers of the brokers, which are reused for brokerPollAfter, and the copies that have completed or
-	// were canceled since.
+	// The disks. brokers has the last answers of the brokers, which are reused until they are brokerPollAfter old.
+	// recentCopies and cancelledCopies change the free space in ways that these answers may not show yet.
 
 	brokers         brokerObservations
 	brokerPollAfter time.Duration
-	arrivals        map[replica]pendingArrival
+	recentCopies    map[replica]recentCopy
 	cancelledCopies []cancelledCopy
 
 	// The progress of the run.
 
-	progress Progress
-	gains    map[replica]Gain
+	progress     Progress
+	copyProgress map[replica]Gain
 	// samples have the copied bytes of the last rateWindow, the oldest first.
-	samples []sample
-	// stopping measures the time since the run was asked to stop, and restoring the time since only throttles are left to
-	// restore.
-	stopping, restoring stopwatch
+	samples []progressSample
+	// stopTimer measures the time since the run was asked to stop. restoreTimer measures the time since all steps ended,
+	// while the throttles are being restored.
+	stopTimer, restoreTimer stopwatch
 }
 
 // stepHistory is what the last turn has found for a step.
 type stepHistory struct {
-	// isUntouched reports that this process has observed the partition, and found no sign of a reassignment.
-	isUntouched bool
+	// wasNeverReassigned reports that this process has observed the partition, and found no sign of a reassignment.
+	wasNeverReassigned bool
 	// isObserved is false before the first turn that has shown the partition.
 	isObserved bool
 	// hasForeignLeader reports that somebody else has chosen another preferred leader. It stays set for the rest of the step.
@@ -123,15 +124,15 @@ type acceptedAssignment struct {
 	isVisible bool
 }
 
-// pendingArrival is a copy that the last reading of the disks may not include. endedAt is when it was first observed to
+// recentCopy is a copy that the last reading of the disks may not include. endedAt is when it was first observed to
 // have ended.
-type pendingArrival struct {
+type recentCopy struct {
 	bytes   int64
 	endedAt time.Time
 }
 
-// sample is how much had been copied at a time.
-type sample struct {
+// progressSample is how much had been copied at a time.
+type progressSample struct {
 	at     time.Time
 	copied int64
 }
@@ -153,13 +154,13 @@ func newHistory(p *proposal.Proposal) history {
 		topics[topic] = true
 	}
 	onlyLeaders := p.OnlyChangesLeaders()
-	if onlyLeaders { // mayHaveJustMoved needs the log directories of all brokers
+	if onlyLeaders { // mayHaveJustBeenReassigned needs the log directories of all brokers
 		for i := range p.Brokers {
 			brokers[p.Brokers[i].ID] = true
 		}
 	}
 	ownership := newOwnership(p)
-	if ownership.inherits {
+	if ownership.ownsEntriesWithoutStep {
 		for id := range p.Throttles.Rates {
 			brokers[id] = true
 		}
@@ -169,16 +170,19 @@ func newHistory(p *proposal.Proposal) history {
 		original[id] = observed.Known(p.Throttles.Rates[id])
 	}
 	for _, id := range p.Unread() {
-		original[id] = observed.Unknown[observed.ThrottleRates](errDown)
+		original[id] = observed.Unknown[observed.ThrottleRates](errBrokerDown)
 	}
 	return history{
-		onlyLeaders: onlyLeaders, originalRates: original, steps: make([]stepHistory, len(p.Steps)),
-		failedRestores: map[int32]int{}, ownership: ownership, confirmed: map[observed.TopicPartition]*confirmedAssignment{},
-		addedEntries: map[throttleEntry]bool{}, writtenRates: map[int32]observed.Value[observed.ThrottleRates]{}, throttledBrokers: map[int32]bool{},
+		onlyChangesLeaders: onlyLeaders, originalRates: original, steps: make([]stepHistory, len(p.Steps)),
+		failedRestores: map[int32]int{}, ownership: ownership,
+		confirmedAssignments: map[observed.TopicPartition]*confirmedAssignment{},
+		addedEntries:         map[throttleEntry]bool{},
+		writtenRates:         map[int32]observed.Value[observed.ThrottleRates]{}, throttledBrokers: map[int32]bool{},
 		refusedCancels: map[observed.TopicPartition]refusal{}, refusedRemovals: map[string]refusal{},
-		accepted: map[observed.TopicPartition]acceptedAssignment{}, refusals: map[observed.TopicPartition]refusal{},
-		staleSince: map[observed.TopicPartition]time.Time{}, elections: map[observed.TopicPartition]int{},
-		arrivals: map[replica]pendingArrival{}, throttledTopics: map[string]bool{}, proposalTopics: slices.Sorted(maps.Keys(topics)), readsAllTopics: true,
+		acceptedAssignments: map[observed.TopicPartition]acceptedAssignment{}, refusals: map[observed.TopicPartition]refusal{},
+		staleSince: map[observed.TopicPartition]time.Time{}, electionAttempts: map[observed.TopicPartition]int{},
+		recentCopies: map[replica]recentCopy{}, throttledTopics: map[string]bool{},
+		proposalTopics: slices.Sorted(maps.Keys(topics)), readsAllTopics: true,
 		brokers: brokerObservations{brokerIDs: slices.Sorted(maps.Keys(brokers))},
 	}
 }
@@ -190,18 +194,18 @@ func (h *history) topicsToRead() []string {
 	return slices.Sorted(maps.Keys(h.throttledTopics))
 }
 
-// begunAfter reports whether the reassignment of a partition began after a time.
-func (h *history) begunAfter(tp observed.TopicPartition, at time.Time) bool {
-	sent, known := h.accepted[tp]
+// reassignmentBeganAfter reports whether the reassignment of a partition began after a time.
+func (h *history) reassignmentBeganAfter(tp observed.TopicPartition, at time.Time) bool {
+	sent, known := h.acceptedAssignments[tp]
 	return known && sent.acceptedAt.After(at)
 }
 
-// observe remembers what an observation showed.
-func (h *history) observe(v *observation, s Settings) {
-	h.stopping.tick(v.at, s.Stop)
-	if v.dirsAt.Equal(v.at) {
-		h.observeWrites(v)
-		h.observeDenials(v)
+// recordObservation updates the history with a new observation of the cluster, before the turn decides anything.
+func (h *history) recordObservation(v *observation, s Settings) {
+	h.stopTimer.tick(v.at, s.Stop)
+	if v.polledAt.Equal(v.at) {
+		h.updateProduceMeters(v)
+		h.recordDeniedReads(v)
 	}
 	h.brokers = v.brokerObservations
 	if v.hasAllTopics {
@@ -215,14 +219,14 @@ func (h *history) observe(v *observation, s Settings) {
 			delete(h.throttledTopics, topic)
 		}
 	}
-	for l := range h.addedEntries {
-		h.throttledTopics[l.topic] = true
+	for key := range h.addedEntries {
+		h.throttledTopics[key.topic] = true
 	}
-	h.observeRates(v, s)
+	h.learnOriginalRates(v, s)
 }
 
-// observeDenials records the reads that Kafka has denied for lack of a permission, in the same way as denied writes.
-func (h *history) observeDenials(v *observation) {
+// recordDeniedReads records the reads that Kafka has denied for lack of a permission, in the same way as denied writes.
+func (h *history) recordDeniedReads(v *observation) {
 	for _, id := range v.brokerIDs {
 		h.recordDenial(v.at, v.rates[id].Err())
 		h.recordDenial(v.at, v.dirs[id].Err())
@@ -237,12 +241,12 @@ func (h *history) observeDenials(v *observation) {
 // recordThrottleEntries notes that entries were added to the throttled replicas configs of a topic, or removed from them.
 func (h *history) recordThrottleEntries(topic string, lists observed.ThrottledReplicas, added bool) {
 	h.throttledTopics[topic] = true
-	for _, side := range []side{leaders, followers} {
-		for _, entry := range side.of(lists) {
-			if l := (throttleEntry{topic, side, entry}); added && h.ownership.owns(l) {
-				h.addedEntries[l] = true
+	for _, side := range []side{leaderSide, followerSide} {
+		for _, entry := range side.entriesIn(lists) {
+			if key := (throttleEntry{topic, side, entry}); added && h.ownership.owns(key) {
+				h.addedEntries[key] = true
 			} else {
-				delete(h.addedEntries, l)
+				delete(h.addedEntries, key)
 			}
 		}
 	}
@@ -250,30 +254,32 @@ func (h *history) recordThrottleEntries(topic string, lists observed.ThrottledRe
 
 // remember keeps the parts of an applied decision that the next turn needs.
 func (h *history) remember(d *decision) {
-	maybeStale := make(map[observed.TopicPartition]time.Time, len(d.maybeStale))
-	for _, key := range d.maybeStale {
+	staleSince := make(map[observed.TopicPartition]time.Time, len(d.possiblyStalePartitions))
+	for _, key := range d.possiblyStalePartitions {
 		since, known := h.staleSince[key]
 		if !known {
-			since = d.now.at
+			since = d.observation.at
 		}
-		maybeStale[key] = since
+		staleSince[key] = since
 	}
-	h.staleSince = maybeStale
-	h.cancelledCopies = slices.DeleteFunc(append(h.cancelledCopies, d.cancelledCopies...), func(f cancelledCopy) bool { return !d.now.dirsAt.Before(f.at.Add(logDeletionDelay)) })
+	h.staleSince = staleSince
+	h.cancelledCopies = slices.DeleteFunc(append(h.cancelledCopies, d.cancelledCopies...), func(c cancelledCopy) bool {
+		return !d.observation.polledAt.Before(c.cancelledAt.Add(logDeletionDelay))
+	})
 	h.rememberSteps(d)
-	h.rememberAccepted(d)
-	h.rememberArrivals(d)
-	h.rememberConfirmed(d)
-	h.rememberCopied(d)
-	h.restoring.tick(d.now.at, d.stepsEnded && d.progress.State == Running)
+	h.rememberAcceptedAssignments(d)
+	h.rememberRecentCopies(d)
+	h.rememberConfirmedAssignments(d)
+	h.rememberCopiedBytes(d)
+	h.restoreTimer.tick(d.observation.at, d.stepsEnded && d.progress.State == Running)
 	h.progress = d.progress
-	h.gains = d.gains
-	h.slowedBy = d.slowedBy
+	h.copyProgress = d.copyProgress
+	h.slowdownCause = d.slowdownCause
 	h.readsAllTopics = d.isIdle
 	h.wasCopying = d.progress.InFlight > 0
-	h.brokerPollAfter = d.nextBrokerPoll()
+	h.brokerPollAfter = d.brokerPollDelay()
 	h.rate = min(d.rate, MaxRate)
-	h.lag = d.now.lag
+	h.lag = d.observation.lag
 }
 
 func (h *history) rememberSteps(d *decision) {
@@ -282,59 +288,62 @@ func (h *history) rememberSteps(d *decision) {
 		if s.current == nil {
 			continue
 		}
-		isAtRest := !s.inFlight() && !s.current.Reassigning() && len(s.current.Replicas) == len(s.From) && (s.hasForeignLeader || !s.mayBeCancelled())
+		showsNoReassignment := !s.isInFlight() && !s.current.Reassigning() &&
+			len(s.current.Replicas) == len(s.From) && (s.hasForeignLeader || !s.orderMayComeFromCancellation())
 		h.steps[i] = stepHistory{
-			isObserved: true, isUntouched: isAtRest && (s.previous.isUntouched || !s.previous.isObserved),
-			hasForeignLeader: s.hasForeignLeader || s.previous.hasForeignLeader,
-			isFinished:       s.countsAsFinished(), copiedBytes: s.copiedBytes,
+			isObserved:         true,
+			wasNeverReassigned: showsNoReassignment && (s.previousTurn.wasNeverReassigned || !s.previousTurn.isObserved),
+			hasForeignLeader:   s.hasForeignLeader || s.previousTurn.hasForeignLeader,
+			isFinished:         s.countsAsFinished(), copiedBytes: s.copiedBytes,
 		}
 	}
 }
 
-// rememberAccepted updates h.accepted. It notes which assignments are still in flight and which the brokers have shown, and
-// forgets those of finished and skipped steps.
-func (h *history) rememberAccepted(d *decision) {
-	for key, sent := range h.accepted {
-		s := d.step(key.Topic, key.Partition)
+// rememberAcceptedAssignments updates h.acceptedAssignments. It notes which assignments are still in flight and which the brokers have
+// shown, and forgets the assignments of finished and skipped steps.
+func (h *history) rememberAcceptedAssignments(d *decision) {
+	for key, sent := range h.acceptedAssignments {
+		s := d.findStep(key.Topic, key.Partition)
 		switch {
-		case sent.acceptedAt.Equal(d.now.at):
+		case sent.acceptedAt.Equal(d.observation.at):
 		case s.phase == copying && s.current.Reassigning():
-			sent.lastSeenAt = d.now.at
-			h.accepted[key] = sent
+			sent.lastSeenAt = d.observation.at
+			h.acceptedAssignments[key] = sent
 		case s.phase == finished || s.phase == skipped:
-			delete(h.accepted, key)
-		case d.now.at.Sub(sent.lastSeenAt) >= maxMetadataLag || !sent.cancelled && s.current != nil && slices.Equal(s.current.Replicas, sent.replicas):
+			delete(h.acceptedAssignments, key)
+		case d.observation.at.Sub(sent.lastSeenAt) >= maxMetadataLag ||
+			!sent.cancelled && s.current != nil && slices.Equal(s.current.Replicas, sent.replicas):
 			sent.isVisible = true
-			h.accepted[key] = sent
+			h.acceptedAssignments[key] = sent
 		}
 	}
 }
 
-// rememberArrivals updates h.arrivals. It keeps each copy until the disks have been read after the end of that copy.
-func (h *history) rememberArrivals(d *decision) {
+// rememberRecentCopies updates h.recentCopies. It keeps each copy until the disks have been read after the end of that copy.
+func (h *history) rememberRecentCopies(d *decision) {
 	// All copies in flight are recorded anew, because an earlier process may have started them, and because partitions grow.
 	for i := range d.steps {
 		for _, c := range d.steps[i].copies {
-			h.arrivals[replica{c.step.key(), c.broker.ID}] = pendingArrival{bytes: c.bytes + c.remainingBytes}
+			h.recentCopies[replica{c.step.key(), c.broker.ID}] = recentCopy{bytes: c.copiedBytes + c.remainingBytes}
 		}
 	}
-	for key, a := range h.arrivals {
-		if d.step(key.partition.Topic, key.partition.Partition).phase == copying {
+	for key, a := range h.recentCopies {
+		if d.findStep(key.partition.Topic, key.partition.Partition).phase == copying {
 			continue
 		}
-		if a.endedAt.IsZero() && !d.step(key.partition.Topic, key.partition.Partition).started {
-			a.endedAt = d.now.at
-			h.arrivals[key] = a
+		if a.endedAt.IsZero() && !d.findStep(key.partition.Topic, key.partition.Partition).started {
+			a.endedAt = d.observation.at
+			h.recentCopies[key] = a
 		}
-		if !a.endedAt.IsZero() && !d.now.dirsAt.Before(a.endedAt) {
-			delete(h.arrivals, key)
+		if !a.endedAt.IsZero() && !d.observation.polledAt.Before(a.endedAt) {
+			delete(h.recentCopies, key)
 		}
 	}
 }
 
-func (h *history) rememberCopied(d *decision) {
-	if len(h.samples) == 0 || d.now.dirsAt.After(h.samples[len(h.samples)-1].at) {
-		h.samples = append(h.samples, sample{d.now.dirsAt, d.progress.Copied})
-		h.samples = slices.DeleteFunc(h.samples, func(s sample) bool { return d.now.dirsAt.Sub(s.at) > rateWindow })
+func (h *history) rememberCopiedBytes(d *decision) {
+	if len(h.samples) == 0 || d.observation.polledAt.After(h.samples[len(h.samples)-1].at) {
+		h.samples = append(h.samples, progressSample{d.observation.polledAt, d.progress.Copied})
+		h.samples = slices.DeleteFunc(h.samples, func(s progressSample) bool { return d.observation.polledAt.Sub(s.at) > rateWindow })
 	}
 }

@@ -33,7 +33,7 @@ func TestReassignmentWaitsForAnEmptyBrokerThatKafka3DoesNotList(t *testing.T) {
 	})
 }
 
-func TestCopyOutlastsARestartOfItsBrokerInKafka3(t *testing.T) {
+func TestReassignmentOnKafka3FinishesAfterItsTargetBrokerRestarts(t *testing.T) {
 	onKafka3(t, func(w *world) {
 		w.Create("orders", [][]int32{{0, 1}, {1, 0}}, 10*gb)
 		e := w.executor(w.propose(map[string]lists{"orders": {0: {0, 3}, 1: {3, 0}}}))
@@ -64,7 +64,7 @@ func TestResumedRebalanceWarnsThatItCannotRemoveTheThrottleOfADownKafka3Broker(t
 }
 
 // With ZooKeeper, Kafka would accept the cancellation, and delete the only replica in sync.
-func TestStopKeepsTheOnlyReplicaInSyncInKafka3(t *testing.T) {
+func TestStoppingARebalanceOnKafka3DoesNotDeleteTheOnlyInSyncReplica(t *testing.T) {
 	onKafka3(t, func(w *world) {
 		w.Create("orders", [][]int32{{0, 1}}, gb)
 		e := w.executor(w.propose(map[string]lists{"orders": {0: {3, 1}}}))

@@ -8,6 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file measures whether normal replication keeps up during a rebalance. The adaptive throttle lowers its rate if
+// followers or KRaft controllers fall behind.
+
 const (
 	// maxControllerLag is how far behind a controller may be. It fetches at least every half a second, and starts an
 	// election after two seconds without an answer (controller.quorum.fetch.timeout.ms).
@@ -23,8 +26,8 @@ type lagProbe struct {
 	leader, follower int32
 }
 
-// lag has the end offsets of the probes, and the state of the quorum, at one time.
-type lag struct {
+// lagReading has the end offsets of the probes, and the state of the quorum, at one time.
+type lagReading struct {
 	at time.Time
 	// probes are kept from chosenAt for lagResampleInterval.
 	probes   []lagProbe
@@ -33,47 +36,47 @@ type lag struct {
 	quorum   observed.Quorum
 }
 
-// pressure is what lag means for the rate.
-type pressure int
+// lagTrend says how the follower lag has developed between two readings.
+type lagTrend int
 
 const (
-	keepingUp pressure = iota
+	keepingUp lagTrend = iota
 	recovering
 	fallingBehind
 )
 
-// pressureSince compares two observations, and returns the probe that falls behind, if any. A follower falls behind if
-// it still lacks records that its leader had at the previous observation. The ISR would show that only after
-// replica.lag.time.max.ms.
-func (l *lag) pressureSince(before *lag, now *observation) (pressure, lagProbe) {
-	out := keepingUp
+// trendSince compares this reading with an earlier one. It returns the trend, and the probe that falls behind, if any. A
+// follower lags if it still lacks records that its leader had at the earlier reading. It is recovering if its lag has shrunk,
+// and otherwise falling behind. The ISR would show that only after replica.lag.time.max.ms.
+func (l *lagReading) trendSince(before *lagReading, now *observation) (lagTrend, lagProbe) {
+	trend := keepingUp
 	for _, p := range l.probes {
-		leader, leaderKnown := l.ends[replica{p.partition, p.leader}]
-		follower, followerKnown := l.ends[replica{p.partition, p.follower}]
-		oldLeader, oldKnown := before.ends[replica{p.partition, p.leader}]
-		if !leaderKnown || !followerKnown || !oldKnown || follower >= oldLeader {
+		leaderEnd, leaderKnown := l.ends[replica{p.partition, p.leader}]
+		followerEnd, followerKnown := l.ends[replica{p.partition, p.follower}]
+		previousLeaderEnd, previousLeaderKnown := before.ends[replica{p.partition, p.leader}]
+		if !leaderKnown || !followerKnown || !previousLeaderKnown || followerEnd >= previousLeaderEnd {
 			continue
 		}
-		old, known := before.ends[replica{p.partition, p.follower}]
+		previousFollowerEnd, known := before.ends[replica{p.partition, p.follower}]
 		switch {
-		// It has stopped fetching (AbstractFetcherThread.markPartitionFailed): a lower rate does not help it.
-		case known && follower == old && !now.inSync(p.partition, p.follower):
-		case known && leader-follower < oldLeader-old:
-			out = recovering
+		// The follower has stopped fetching (AbstractFetcherThread.markPartitionFailed), so a lower rate would not help it.
+		case known && followerEnd == previousFollowerEnd && !now.isInSync(p.partition, p.follower):
+		case known && leaderEnd-followerEnd < previousLeaderEnd-previousFollowerEnd:
+			trend = recovering
 		default:
 			return fallingBehind, p
 		}
 	}
-	return out, lagProbe{}
+	return trend, lagProbe{}
 }
 
-func (v *observation) inSync(tp observed.TopicPartition, broker int32) bool {
+func (v *observation) isInSync(tp observed.TopicPartition, broker int32) bool {
 	p := observed.FindPartition(v.partitions, tp)
 	return p != nil && slices.Contains(p.InSync, broker)
 }
 
-// controllersLag reports whether a controller is behind that shares its node with a broker.
-func (l *lag) controllersLag(brokers map[int32]*broker) bool {
+// isControllerBehind reports whether a controller that shares its node with a running broker lags behind the quorum leader.
+func (l *lagReading) isControllerBehind(brokers map[int32]*broker) bool {
 	i := slices.IndexFunc(l.quorum.Voters, func(v observed.Voter) bool { return v.ID == l.quorum.Leader })
 	if i < 0 {
 		return false
@@ -97,9 +100,9 @@ func chooseLagProbes(partitions []observed.Partition, dirs map[int32]observed.Va
 			continue
 		}
 		tp := p.Key()
-		held, _ := dirs[p.Leader].Get()
-		replica, at := observed.FindReplica(held, tp, false)
-		if at < 0 {
+		leaderDirs, _ := dirs[p.Leader].Get()
+		replica, dirIndex := observed.FindReplica(leaderDirs, tp, false)
+		if dirIndex < 0 {
 			continue
 		}
 		for _, id := range p.Replicas {

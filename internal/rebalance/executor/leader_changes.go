@@ -12,15 +12,18 @@ import (
 )
 
 // A rebalance that only changes leaders may run at the same time as one that copies replicas. The first half of this file
-// keeps any plan from undoing a change of leaders. The second half, from skipIfMoved on, keeps a change of leaders from
-// moving a replica.
+// keeps any rebalance from undoing a change of leaders. The second half, from skipIfReassigned on, keeps a change of leaders
+// from moving a replica.
+//
+// A step is the planned change of one partition, from the assignment From to the assignment To. Demoting a broker takes
+// the leadership of its partitions away from it.
 
 // findDemotions sets d.demoted and d.newlyDemoted. For the brokers that this proposal itself demotes or promotes, the
 // proposal overrides the demotions in Kafka and in the settings.
 func (d *decision) findDemotions() {
 	op := d.proposal.Operation
-	for _, b := range d.now.registration.Brokers {
-		isDemoted := d.now.demotionMarks.Demotes(b.ID) || d.settings.Demoted[b.ID]
+	for _, b := range d.observation.registration.Brokers {
+		isDemoted := d.observation.defaultBrokerConfig.Demotes(b.ID) || d.settings.Demoted[b.ID]
 		if op.Mode.OnlyReorders() && slices.Contains(op.Brokers, b.ID) {
 			isDemoted = op.Mode == placement.DemoteBrokers
 		}
@@ -33,15 +36,15 @@ func (d *decision) findDemotions() {
 
 func (d *decision) isNewlyDemoted(id int32) bool { return slices.Contains(d.newlyDemoted, id) }
 
-// demotedLast moves the demoted brokers to the end of an assignment, where Kafka elects them last.
-func (d *decision) demotedLast(replicas []int32) []int32 {
+// withDemotedLast moves the demoted brokers to the end of an assignment, where Kafka elects them last.
+func (d *decision) withDemotedLast(replicas []int32) []int32 {
 	others := brokerids.Without(replicas, d.demoted)
 	return append(others, brokerids.Without(replicas, others)...)
 }
 
-// adaptOrder changes the order of a step's target assignment, so that the step does not undo a leader change or a demotion
+// adaptTargetOrder changes the order of a step's target assignment, so that the step does not undo a leader change or a demotion
 // that happened after the proposal was made. The brokers of the target assignment stay the same.
-func (d *decision) adaptOrder(s *step, planned *proposal.Step) {
+func (d *decision) adaptTargetOrder(s *step, planned *proposal.Step) {
 	s.Step = planned
 	current := s.current.Replicas
 	target := planned.To
@@ -56,7 +59,7 @@ func (d *decision) adaptOrder(s *step, planned *proposal.Step) {
 	}
 	if !slices.Equal(target, planned.To) || containsAny(target, d.newlyDemoted) {
 		adapted := *planned
-		adapted.To = d.demotedLast(target)
+		adapted.To = d.withDemotedLast(target)
 		s.Step = &adapted
 	}
 }
@@ -66,45 +69,50 @@ func (d *decision) adaptOrder(s *step, planned *proposal.Step) {
 func (s *step) showsForeignLeader() bool {
 	current := s.current.Replicas
 	return len(current) == len(s.From) && current[0] != s.From[0] && slices.Contains(current, s.From[0]) &&
-		slices.Contains(s.From, current[0]) && slices.Contains(s.To, current[0]) && (s.previous.hasForeignLeader || !s.mayBeCancelled())
+		slices.Contains(s.From, current[0]) && slices.Contains(s.To, current[0]) &&
+		(s.previousTurn.hasForeignLeader || !s.orderMayComeFromCancellation())
 }
 
-// mayBeCancelled reports whether the current order of the replicas may be the result of a canceled reassignment, which leaves
-// the staying replicas in their target order. A change of leaders can produce the same order. So the result is false if this
-// process has watched the partition and has seen no sign of a reassignment.
-func (s *step) mayBeCancelled() bool {
+// orderMayComeFromCancellation reports whether the current order of the replicas may be the result of a canceled
+// reassignment. A cancellation leaves the replicas in their target order, followed by the ones that would have been removed.
+// For example, canceling a move from [1,2,3] to [2,3,4] leaves [2,3,1].
+//
+// A change of leaders can produce the same order. The two can be told apart only if this process has watched the partition
+// and has seen no sign of a reassignment. The result is then false.
+func (s *step) orderMayComeFromCancellation() bool {
 	current := s.current.Replicas
-	if s.previous.isUntouched || len(current) == 0 || slices.Equal(current, s.From) {
+	if s.previousTurn.wasNeverReassigned || len(current) == 0 || slices.Equal(current, s.From) {
 		return false
 	}
 	return s.hasCancelledOrder() || slices.Index(brokerids.Both(s.To, current), current[0]) == 0
 }
 
-// skipIfMoved leaves a partition out of a change of leaders if somebody else has reassigned it, or is doing so.
-func skipIfMoved(s *step) bool {
+// skipIfReassigned skips the leader change of a partition that somebody else has reassigned, or is reassigning. It reports
+// whether the step is skipped.
+func skipIfReassigned(s *step) bool {
 	switch {
 	case s.current.Reassigning():
-		s.skip("it is being reassigned")
+		s.markSkipped("it is being reassigned")
 	case !brokerids.Same(s.current.Replicas, s.To):
-		s.skip(replicasChanged, s.current.Replicas)
+		s.markSkipped(replicasChangedMessage, s.current.Replicas)
 	}
 	return s.phase == skipped
 }
 
-// mayHaveJustMoved reports whether somebody may just have reassigned a partition, so that the assignment in the metadata is
-// stale. Sending that stale assignment in a new order would copy the removed replica back. There are two signs:
+// mayHaveJustBeenReassigned reports whether somebody may just have reassigned a partition, so that the assignment in the
+// metadata is stale. Sending that stale assignment in a new order would copy the removed replica back. There are two signs:
 //
 //   - A broker has a log of the partition without being in the assignment, or the other way around.
 //   - A running broker of the assignment is not in the ISR. A broker with stale metadata shows the old and the new replicas
 //     together, with the new replica outside the ISR. This sign is ignored if the controller can refuse a change of the
 //     replication factor, because it would refuse the overlong assignment.
-func (d *decision) mayHaveJustMoved(s *step) bool {
+func (d *decision) mayHaveJustBeenReassigned(s *step) bool {
 	for id, b := range d.brokers {
-		isAssigned := slices.Contains(s.existing, id)
+		isAssigned := slices.Contains(s.existingReplicas, id)
 		if b.dirsErr == nil && isAssigned == d.lacksLog(s, id) {
 			return true
 		}
-		if isAssigned && !b.Fenced && !slices.Contains(s.current.InSync, id) && !d.now.features.GuardsReplicationFactor() {
+		if isAssigned && !b.Fenced && !slices.Contains(s.current.InSync, id) && !d.observation.features.GuardsReplicationFactor() {
 			return true
 		}
 	}
@@ -115,21 +123,21 @@ func (d *decision) mayHaveJustMoved(s *step) bool {
 // that have changed. A slow broker can make the earlier observation many seconds old, and Kafka has no conditional write: the
 // new order would overwrite a reassignment that has begun meanwhile.
 func (e *Executor) dropChangedPartitions(ctx context.Context, d *decision) error {
-	if !e.history.onlyLeaders || len(d.reassign) == 0 {
+	if !e.history.onlyChangesLeaders || len(d.reassignments) == 0 {
 		return nil
 	}
 	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
 		return err
 	}
-	for topic, assignments := range d.reassign {
+	for topic, assignments := range d.reassignments {
 		maps.DeleteFunc(assignments, func(id int32, _ []int32) bool {
-			s := d.step(topic, id)
+			s := d.findStep(topic, id)
 			p := observed.FindPartition(partitions, s.key())
 			return p == nil || p.TopicID != s.TopicID || p.Reassigning() || !slices.Equal(p.Replicas, s.current.Replicas)
 		})
 		if len(assignments) == 0 {
-			delete(d.reassign, topic)
+			delete(d.reassignments, topic)
 		}
 	}
 	return nil

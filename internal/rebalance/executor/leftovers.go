@@ -22,40 +22,42 @@ type Leftovers struct {
 // FindLeftovers returns the throttled replicas of partitions that are not being reassigned. If no reassignment at all is in
 // flight, it also returns the rates that were set with them.
 func FindLeftovers(s *proposal.Snapshot) Leftovers {
-	moving := map[observed.TopicPartition]bool{}
+	reassigning := map[observed.TopicPartition]bool{}
 	for i := range s.Partitions {
 		if p := &s.Partitions[i]; p.Reassigning() {
-			moving[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}] = true
+			reassigning[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}] = true
 		}
 	}
 	out := Leftovers{Replicas: map[string]observed.ThrottledReplicas{}, Rates: map[int32]observed.ThrottleRates{}}
-	named := map[int32]bool{}
+	throttledBrokers := map[int32]bool{}
 	for topic, lists := range s.Throttles.Replicas {
-		left := lists.OfCopies().OfPartitions(func(id int32) bool { return !moving[observed.TopicPartition{Topic: topic, Partition: id}] })
-		for _, entry := range slices.Concat(left.Leaders, left.Followers) {
+		leftover := lists.OfCopies().OfPartitions(func(id int32) bool {
+			return !reassigning[observed.TopicPartition{Topic: topic, Partition: id}]
+		})
+		for _, entry := range slices.Concat(leftover.Leaders, leftover.Followers) {
 			_, broker, _ := observed.ParseThrottledReplica(entry)
-			out.Replicas[topic] = left
-			named[broker] = true
+			out.Replicas[topic] = leftover
+			throttledBrokers[broker] = true
 		}
 	}
-	if len(moving) == 0 {
-		out.findRates(s.Throttles.Rates, named)
+	if len(reassigning) == 0 {
+		out.findRates(s.Throttles.Rates, throttledBrokers)
 	}
 	return out
 }
 
-// findRates collects the rates of the named brokers, which have leftover throttled replicas, and of other brokers with the
-// same rates. A rebalance sets its rate also on brokers whose copies have not started. It always sets both the leader and the
-// follower rate, so a broker with only one of them does not count.
-func (l *Leftovers) findRates(rates map[int32]observed.ThrottleRates, named map[int32]bool) {
-	values := map[int64]bool{}
+// findRates collects the rates of throttledBrokers, which have leftover throttled replicas. It also collects the rates of
+// other brokers with the same values, because a rebalance sets its rate on brokers whose copies have not started yet, too. A
+// rebalance always sets both the leader and the follower rate, so a broker with only one of them does not count.
+func (l *Leftovers) findRates(rates map[int32]observed.ThrottleRates, throttledBrokers map[int32]bool) {
+	leftoverRates := map[int64]bool{}
 	for id, r := range rates {
-		if named[id] && r.Leader != nil && r.Follower != nil {
-			values[*r.Leader], values[*r.Follower] = true, true
+		if throttledBrokers[id] && r.Leader != nil && r.Follower != nil {
+			leftoverRates[*r.Leader], leftoverRates[*r.Follower] = true, true
 		}
 	}
 	for id, r := range rates {
-		if r.Leader != nil && r.Follower != nil && (values[*r.Leader] || values[*r.Follower]) {
+		if r.Leader != nil && r.Follower != nil && (leftoverRates[*r.Leader] || leftoverRates[*r.Follower]) {
 			l.Rates[id] = observed.ThrottleRates{Leader: r.Leader, Follower: r.Follower}
 		}
 	}
@@ -70,27 +72,27 @@ func (l *Leftovers) String() string {
 	brokers := slices.Sorted(maps.Keys(l.Rates))
 	switch {
 	case len(brokers) == 0:
-		return "the throttled replicas of " + words.Named("topic", topics, maxNamed)
+		return "the throttled replicas of " + words.Named("topic", topics, maxListedItems)
 	case len(topics) == 0:
-		return "the rates of " + words.Brokers(brokers, maxNamed)
+		return "the rates of " + words.Brokers(brokers, maxListedItems)
 	}
-	return "the throttled replicas of " + words.Named("topic", topics, maxNamed) + ", and the rates of " + words.Brokers(brokers, maxNamed)
+	return "the throttled replicas of " + words.Named("topic", topics, maxListedItems) + ", and the rates of " + words.Brokers(brokers, maxListedItems)
 }
 
-// Remove removes the leftovers from Kafka. The parameter set has the current rates of all brokers, so that rates that are no
-// leftovers can be kept. The rates are removed first, because FindLeftovers could not find them again without the throttled
+// Remove removes the leftovers from Kafka. currentRates has the rates of all brokers, so that their other rates can be kept.
+// The rates are removed before the throttled replicas, because FindLeftovers could not find them again without the throttled
 // replicas.
-func (l *Leftovers) Remove(ctx context.Context, kafka Kafka, set map[int32]observed.ThrottleRates) error {
+func (l *Leftovers) Remove(ctx context.Context, kafka Kafka, currentRates map[int32]observed.ThrottleRates) error {
 	for _, id := range slices.Sorted(maps.Keys(l.Rates)) {
-		rest := set[id]
+		keptRates := currentRates[id]
 		if l.Rates[id].Leader != nil {
-			rest.Leader = nil
-			rest.Follower = nil
+			keptRates.Leader = nil
+			keptRates.Follower = nil
 		}
 		if l.Rates[id].WithinBroker != nil {
-			rest.WithinBroker = nil
+			keptRates.WithinBroker = nil
 		}
-		if err := kafka.SetThrottleRates(ctx, id, rest); err != nil {
+		if err := kafka.SetThrottleRates(ctx, id, keptRates); err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ func (w *world) fromAToB(topic string, partitions int, bytes int64) *proposal.Pr
 	return p
 }
 
-func TestRefusedMoveBetweenLogDirsIsReportedAsAWait(t *testing.T) {
+func TestProgressSaysWhyKafkaRefusedAMoveBetweenLogDirs(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	e := w.executor(w.fromAToB("t", 3, 100*gb))
@@ -43,7 +43,7 @@ func TestRefusedMoveBetweenLogDirsIsReportedAsAWait(t *testing.T) {
 	}
 }
 
-func TestMovesWithinABrokerHandleVeryLongTopicNames(t *testing.T) {
+func TestVeryLongTopicNameFailsALogDirMoveButNotAMoveBetweenBrokers(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	if p := w.runFor(w.executor(w.fromAToB(longName, 1, gb)), settings{}, 5*time.Minute); p.State != executor.Failed || !containsAll(p.Note, []string{"/b of broker 0"}) {
@@ -60,7 +60,7 @@ func TestMovesWithinABrokerHandleVeryLongTopicNames(t *testing.T) {
 	w.wantDone(w.executor(p), settings{}, 5*time.Minute)
 }
 
-func TestBusyPartitionMovesWithinABroker(t *testing.T) {
+func TestLogDirMoveFinishesEvenIfProducersWriteFasterThanTheThrottle(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	e := w.executor(w.fromAToB("t", 1, gb))
@@ -107,7 +107,7 @@ func TestRunningMoveCompletesAfterItsTargetLogDirIsCordoned(t *testing.T) {
 	w.wantDone(e, settings{Throttle: 100 * mb}, 5*time.Minute)
 }
 
-func TestMoveOutOfACordonedLogDirPausesBeforeTheTargetLogDirFillsUp(t *testing.T) {
+func TestEmptyingACordonedLogDirPausesBeforeTheTargetDiskFillsUp(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	e := w.executor(w.fromAToB("t", 1, 2000*gb))

@@ -25,12 +25,12 @@ type observation struct {
 	throttledReplicas map[string]observed.Value[observed.ThrottledReplicas]
 	hasAllTopics      bool
 	// lag shows whether normal replication keeps up; nil if it was not read.
-	lag *lag
-	// foreignThrottled are the replicas that somebody else has throttled.
-	foreignThrottled []throttledByOthers
-	// demotionMarks is the cluster-wide default broker config, in which the sluice CLI records the brokers that it has
+	lag *lagReading
+	// foreignThrottledReplicas are the replicas that somebody else has throttled.
+	foreignThrottledReplicas []foreignThrottledReplica
+	// defaultBrokerConfig is the cluster-wide default broker config, in which the sluice CLI records the brokers that it has
 	// demoted.
-	demotionMarks observed.Config
+	defaultBrokerConfig observed.Config
 	// features say what the cluster supports. They are read only for a proposal that just changes leaders.
 	features observed.Features
 
@@ -41,16 +41,18 @@ type observation struct {
 type brokerObservations struct {
 	// brokerIDs are the brokers to ask, sorted.
 	brokerIDs []int32
-	// dirsAt is when the brokers were last asked. Their answers are reused in between, so it can be before observation.at.
-	dirsAt time.Time
-	dirs   map[int32]observed.Value[[]observed.LogDir]
-	rates  map[int32]observed.Value[observed.ThrottleRates]
-	logs   logOffsets
+	// polledAt is when the brokers were last asked. Their answers are reused in between, so it can be before observation.at.
+	polledAt time.Time
+	dirs     map[int32]observed.Value[[]observed.LogDir]
+	rates    map[int32]observed.Value[observed.ThrottleRates]
+	logs     logOffsets
 }
 
-// observe reads everything that one call of Turn needs. The number of requests does not depend on the number of partitions.
+// observe reads the state of the cluster for one call of Executor.Turn. The number of requests does not depend on the number
+// of partitions.
 func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error) {
-	v := &observation{at: e.clock.Now(), brokerObservations: e.history.brokers, hasAllTopics: e.history.readsAllTopics, lag: e.history.lag}
+	v := &observation{at: e.clock.Now(), brokerObservations: e.history.brokers,
+		hasAllTopics: e.history.readsAllTopics, lag: e.history.lag}
 	view, err := metadata.Read(ctx, e.kafka)
 	if err != nil {
 		return nil, err
@@ -68,11 +70,11 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 	if err := e.readConfigs(ctx, v, s); err != nil {
 		return nil, err
 	}
-	v.foreignThrottled = v.findThrottledByOthers(e.history.ownership)
+	v.foreignThrottledReplicas = v.findThrottledByOthers(e.history.ownership)
 	if s.Stop || v.needsBrokerPoll(e.history.brokerPollAfter) {
-		now := e.readBrokers(ctx, v)
-		now.logs = e.readOffsets(ctx, v, &now)
-		v.brokerObservations = now
+		fresh := e.readBrokers(ctx, v)
+		fresh.logs = e.readOffsets(ctx, v, &fresh)
+		v.brokerObservations = fresh
 		if e.history.wasCopying && s.Throttle <= 0 && !s.Stop {
 			v.lag = e.readLag(ctx, v)
 			v.lag.quorum, _ = view.Quorum.Get()
@@ -84,14 +86,16 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 	return v, nil
 }
 
-// readConfigs reads which brokers are demoted, and the throttled replicas of topics. Two errors in reading the demotions are
-// ignored. One is any error during a stop, which elects no leaders. The other is a missing permission: reading the throttles
-// needs the same permission, so it is reported there.
+// readConfigs reads the default broker config, which says which brokers are demoted, and the throttled replicas of topics. An
+// error in reading the default broker config is ignored in two cases:
+//
+//   - The rebalance is being stopped. It then elects no leaders, so demotions do not matter.
+//   - A permission is missing. Reading the throttles needs the same permission, so the error is reported there.
 func (e *Executor) readConfigs(ctx context.Context, v *observation, s Settings) (err error) {
-	if v.demotionMarks, err = e.kafka.DefaultConfig(ctx); err != nil && !s.Stop && !errors.Is(err, observed.ErrAuthorization) {
+	if v.defaultBrokerConfig, err = e.kafka.DefaultConfig(ctx); err != nil && !s.Stop && !errors.Is(err, observed.ErrAuthorization) {
 		return err
 	}
-	if e.history.onlyLeaders {
+	if e.history.onlyChangesLeaders {
 		v.features, _ = e.kafka.Features(ctx) // after an error no feature is assumed, which is the careful choice
 		return nil
 	}
@@ -107,19 +111,20 @@ func (e *Executor) readConfigs(ctx context.Context, v *observation, s Settings) 
 //
 //   - after the given interval;
 //   - when a broker has come back, because its rates must be read before the executor changes them;
-//   - at the start and before the end of the execution (hasAllTopics). It must not end while a broker still shows its
-//     throttle rate, because the next plan would mistake that rate for one that the user has set.
-func (v *observation) needsBrokerPoll(after time.Duration) bool {
-	return v.dirs == nil || v.hasAllTopics || v.at.Sub(v.dirsAt) >= after || slices.ContainsFunc(v.registration.Brokers, func(b observed.Broker) bool {
-		return !b.Fenced && errors.Is(v.dirs[b.ID].Err(), errDown)
-	})
+//   - at the start and just before the end of the rebalance, which is when hasAllTopics is set. The rebalance must not end
+//     while a broker still shows its throttle rate, because the next plan would mistake that rate for the user's.
+func (v *observation) needsBrokerPoll(interval time.Duration) bool {
+	return v.dirs == nil || v.hasAllTopics || v.at.Sub(v.polledAt) >= interval ||
+		slices.ContainsFunc(v.registration.Brokers, func(b observed.Broker) bool {
+			return !b.Fenced && errors.Is(v.dirs[b.ID].Err(), errBrokerDown)
+		})
 }
 
 // readBrokers asks each broker of the proposal for its log directories and throttle rates. The values of a broker that does
 // not answer are unknown.
 func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObservations {
 	out := brokerObservations{
-		brokerIDs: v.brokerIDs, dirsAt: v.at,
+		brokerIDs: v.brokerIDs, polledAt: v.at,
 		dirs: map[int32]observed.Value[[]observed.LogDir]{}, rates: map[int32]observed.Value[observed.ThrottleRates]{},
 	}
 	brokers := slices.DeleteFunc(slices.Clone(v.registration.Brokers), func(b observed.Broker) bool { return !slices.Contains(v.brokerIDs, b.ID) })
@@ -130,10 +135,10 @@ func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObserv
 	answers := observed.AskEach(brokers, func(b observed.Broker) answer {
 		if b.Fenced {
 			// Only the broker itself can report its rates. While it is down, keep the rates that were last read or set.
-			return answer{v.rates[b.ID], observed.Unknown[[]observed.LogDir](errDown)}
+			return answer{v.rates[b.ID], observed.Unknown[[]observed.LogDir](errBrokerDown)}
 		}
 		var rates observed.Value[observed.ThrottleRates]
-		if !e.history.onlyLeaders {
+		if !e.history.onlyChangesLeaders {
 			rates = observed.From(e.kafka.ThrottleRates(ctx, b.ID))
 		}
 		return answer{rates, observed.From(e.kafka.Replicas(ctx, b.ID))}
@@ -147,22 +152,22 @@ func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObserv
 
 // readLag reads the end offsets of the lag probes, a sample of partitions that shows whether normal replication keeps up.
 // Brokers that do not answer are left out.
-func (e *Executor) readLag(ctx context.Context, v *observation) *lag {
-	out := &lag{at: v.at, chosenAt: v.at}
-	if old := e.history.lag; old != nil && v.at.Sub(old.chosenAt) < lagResampleInterval {
-		out.probes = old.probes
-		out.chosenAt = old.chosenAt
+func (e *Executor) readLag(ctx context.Context, v *observation) *lagReading {
+	reading := &lagReading{at: v.at, chosenAt: v.at}
+	if previous := e.history.lag; previous != nil && v.at.Sub(previous.chosenAt) < lagResampleInterval {
+		reading.probes = previous.probes
+		reading.chosenAt = previous.chosenAt
 	} else {
-		out.probes = chooseLagProbes(v.partitions, v.dirs)
+		reading.probes = chooseLagProbes(v.partitions, v.dirs)
 	}
-	asked := map[int32][]observed.TopicPartition{}
-	for _, p := range out.probes {
+	partitionsByBroker := map[int32][]observed.TopicPartition{}
+	for _, p := range reading.probes {
 		for _, id := range []int32{p.leader, p.follower} {
 			if b, registered := v.registration.Broker(id); registered && !b.Fenced {
-				asked[id] = append(asked[id], p.partition)
+				partitionsByBroker[id] = append(partitionsByBroker[id], p.partition)
 			}
 		}
 	}
-	out.ends = listOffsets(ctx, asked, e.kafka.EndOffsets)
-	return out
+	reading.ends = listOffsets(ctx, partitionsByBroker, e.kafka.EndOffsets)
+	return reading
 }

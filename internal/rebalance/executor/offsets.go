@@ -25,33 +25,35 @@ type logOffsets struct {
 	previousEnds map[observed.TopicPartition]int64
 }
 
-// readOffsets reads the offsets of the watched replicas. now has the log directories that were just read, and v still has the
-// previous reading. To tell whether a replica keeps up, its end offset is compared with an earlier one, so a partition
-// without a recent previous reading is read twice.
-func (e *Executor) readOffsets(ctx context.Context, v *observation, now *brokerObservations) logOffsets {
+// readOffsets reads the offsets of the replicas that replicasToWatch selects. fresh has the log directories that were just
+// read, while v still has the previous reading.
+//
+// A replica counts as caught up if it has reached the partition's end offset of an earlier reading. So the end offsets of a
+// partition without a recent reading are read twice.
+func (e *Executor) readOffsets(ctx context.Context, v *observation, fresh *brokerObservations) logOffsets {
 	out := logOffsets{previousEnds: map[observed.TopicPartition]int64{}}
-	if v.at.Sub(v.dirsAt) <= maxMetadataLag {
-		v.logs.ends.furthest(out.previousEnds)
+	if v.at.Sub(v.polledAt) <= maxMetadataLag {
+		v.logs.ends.mergeHighestInto(out.previousEnds)
 	}
-	watched := e.replicasToWatch(v, now)
-	first := map[int32][]observed.TopicPartition{}
+	watched := e.replicasToWatch(v, fresh)
+	withoutPreviousEnd := map[int32][]observed.TopicPartition{}
 	for id, partitions := range watched {
 		for _, tp := range partitions {
 			if _, known := out.previousEnds[tp]; !known {
-				first[id] = append(first[id], tp)
+				withoutPreviousEnd[id] = append(withoutPreviousEnd[id], tp)
 			}
 		}
 	}
-	listOffsets(ctx, first, e.kafka.EndOffsets).furthest(out.previousEnds)
+	listOffsets(ctx, withoutPreviousEnd, e.kafka.EndOffsets).mergeHighestInto(out.previousEnds)
 	out.starts = listOffsets(ctx, watched, e.kafka.StartOffsets)
 	out.ends = listOffsets(ctx, watched, e.kafka.EndOffsets)
 	return out
 }
 
-// furthest raises the value of each partition in into to the highest offset of the partition's replicas.
-func (o offsets) furthest(into map[observed.TopicPartition]int64) {
+// mergeHighestInto updates a map of the highest known offset of each partition with the offsets in o.
+func (o offsets) mergeHighestInto(highest map[observed.TopicPartition]int64) {
 	for r, end := range o {
-		into[r.partition] = max(into[r.partition], end)
+		highest[r.partition] = max(highest[r.partition], end)
 	}
 }
 
@@ -61,13 +63,13 @@ func (o offsets) furthest(into map[observed.TopicPartition]int64) {
 //   - partitions of the proposal that are being reassigned, or have more replicas than planned;
 //   - replicas that are moving between log directories;
 //   - replicas that somebody else has throttled, because their traffic counts against the same throttle rate.
-func (e *Executor) replicasToWatch(v *observation, now *brokerObservations) map[int32][]observed.TopicPartition {
+func (e *Executor) replicasToWatch(v *observation, fresh *brokerObservations) map[int32][]observed.TopicPartition {
 	out := map[int32][]observed.TopicPartition{}
-	taken := map[replica]bool{}
+	isWatched := map[replica]bool{}
 	watch := func(tp observed.TopicPartition, ids ...int32) {
 		for _, id := range ids {
-			if r := (replica{tp, id}); now.dirs[id].Known() && !taken[r] {
-				taken[r] = true
+			if r := (replica{tp, id}); fresh.dirs[id].Known() && !isWatched[r] {
+				isWatched[r] = true
 				out[id] = append(out[id], tp)
 			}
 		}
@@ -79,24 +81,24 @@ func (e *Executor) replicasToWatch(v *observation, now *brokerObservations) map[
 			watch(tp, p.Replicas...)
 		}
 		for id := range s.LogDirs {
-			dirs, _ := now.dirs[id].Get()
-			if _, at := observed.FindReplica(dirs, tp, true); at >= 0 {
+			dirs, _ := fresh.dirs[id].Get()
+			if _, dirIndex := observed.FindReplica(dirs, tp, true); dirIndex >= 0 {
 				watch(tp, id)
 			}
 		}
 	}
-	for _, other := range v.foreignThrottled {
+	for _, other := range v.foreignThrottledReplicas {
 		watch(other.partition.Key(), other.broker)
 	}
 	return out
 }
 
-// listOffsets asks the brokers concurrently. Those that do not answer are left out.
-func listOffsets(ctx context.Context, asked map[int32][]observed.TopicPartition,
-	ask func(context.Context, int32, []observed.TopicPartition) (map[observed.TopicPartition]int64, error),
+// listOffsets asks the brokers concurrently. Brokers that do not answer are left out.
+func listOffsets(ctx context.Context, partitionsByBroker map[int32][]observed.TopicPartition,
+	readFromBroker func(context.Context, int32, []observed.TopicPartition) (map[observed.TopicPartition]int64, error),
 ) offsets {
-	answers := observed.AskEach(slices.Collect(maps.Keys(asked)), func(id int32) map[observed.TopicPartition]int64 {
-		answer, _ := ask(ctx, id, asked[id])
+	answers := observed.AskEach(slices.Collect(maps.Keys(partitionsByBroker)), func(id int32) map[observed.TopicPartition]int64 {
+		answer, _ := readFromBroker(ctx, id, partitionsByBroker[id])
 		return answer
 	})
 	out := offsets{}

@@ -8,16 +8,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
+// The user or another tool may have throttled replicas, too. This file distinguishes their entries in the topic configs from
+// the entries of this rebalance, and keeps the two throttles from slowing each other down.
+
 // side selects leader.replication.throttled.replicas or follower.replication.throttled.replicas.
 type side bool
 
 const (
-	leaders   side = true
-	followers side = false
+	leaderSide   side = true
+	followerSide side = false
 )
 
-func (s side) of(lists observed.ThrottledReplicas) []string {
-	if s == leaders {
+func (s side) entriesIn(lists observed.ThrottledReplicas) []string {
+	if s == leaderSide {
 		return lists.Leaders
 	}
 	return lists.Followers
@@ -30,22 +33,24 @@ type throttleEntry struct {
 	entry string
 }
 
-// ownership tells the throttle entries that this rebalance has added from those of others, which it leaves alone.
+// ownership decides which throttle entries this rebalance has added, and so has to remove. Normally these are the new entries
+// of the partitions for which the proposal has a step (a planned change). All other entries are left alone.
 type ownership struct {
 	// preexisting are the entries that the proposal lists as being there before the rebalance.
 	preexisting map[throttleEntry]bool
 	steps       map[observed.TopicPartition]*proposal.Step
-	// inherits is set for a change of replication factors, whose proposal is replaced while it is being executed. The new
-	// proposal has to clean up after steps that only the old one had, and lists their topics and brokers in its Throttles. So
-	// it also owns the entries of partitions for which it has no step.
-	inherits bool
+	// ownsEntriesWithoutStep is set for a change of replication factors. Its proposal can be replaced during the execution,
+	// and the new proposal has to remove the entries of steps that only the old proposal had. For that purpose, the new
+	// proposal lists the topics and brokers of these steps in its Throttles.
+	ownsEntriesWithoutStep bool
 }
 
 func newOwnership(p *proposal.Proposal) ownership {
-	o := ownership{preexisting: map[throttleEntry]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)), inherits: p.Operation.Mode == placement.ChangeReplicas}
+	o := ownership{preexisting: map[throttleEntry]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)),
+		ownsEntriesWithoutStep: p.Operation.Mode == placement.ChangeReplicas}
 	for topic, lists := range p.Throttles.Replicas {
-		for _, side := range []side{leaders, followers} {
-			for _, entry := range side.of(lists) {
+		for _, side := range []side{leaderSide, followerSide} {
+			for _, entry := range side.entriesIn(lists) {
 				o.preexisting[throttleEntry{topic, side, entry}] = true
 			}
 		}
@@ -57,28 +62,29 @@ func newOwnership(p *proposal.Proposal) ownership {
 }
 
 // owns reports whether an entry counts as added by this rebalance, which then has to remove it.
-func (o ownership) owns(l throttleEntry) bool {
-	partition, _, ok := observed.ParseThrottledReplica(l.entry)
-	return ok && !o.preexisting[l] && (o.inherits || o.steps[observed.TopicPartition{Topic: l.topic, Partition: partition}] != nil)
+func (o ownership) owns(key throttleEntry) bool {
+	partition, _, ok := observed.ParseThrottledReplica(key.entry)
+	return ok && !o.preexisting[key] &&
+		(o.ownsEntriesWithoutStep || o.steps[observed.TopicPartition{Topic: key.topic, Partition: partition}] != nil)
 }
 
-// throttledByOthers is a replica that somebody else has throttled. A broker has one rate for each direction, so the rate that
-// this rebalance sets applies to that replica, too.
-type throttledByOthers struct {
+// foreignThrottledReplica is a replica that somebody else has throttled. A broker has one rate for each direction, so the
+// rate that this rebalance sets applies to that replica, too.
+type foreignThrottledReplica struct {
 	partition *observed.Partition
 	broker    int32
 }
 
 // findThrottledByOthers returns the replicas to which a throttle entry of somebody else applies. An entry in the leaders'
 // config applies only while its replica leads, and an entry in the followers' config only while it follows.
-func (v *observation) findThrottledByOthers(o ownership) (out []throttledByOthers) {
+func (v *observation) findThrottledByOthers(o ownership) (out []foreignThrottledReplica) {
 	for topic, answer := range v.throttledReplicas {
 		lists, _ := answer.Get()
 		foreign := map[throttleEntry]bool{}
-		for _, side := range []side{leaders, followers} {
-			for _, entry := range side.of(lists) {
-				if l := (throttleEntry{topic, side, entry}); !o.owns(l) {
-					foreign[l] = true
+		for _, side := range []side{leaderSide, followerSide} {
+			for _, entry := range side.entriesIn(lists) {
+				if key := (throttleEntry{topic, side, entry}); !o.owns(key) {
+					foreign[key] = true
 				}
 			}
 		}
@@ -86,8 +92,9 @@ func (v *observation) findThrottledByOthers(o ownership) (out []throttledByOther
 		for i := first; len(foreign) > 0 && i < len(v.partitions) && v.partitions[i].Topic == topic; i++ {
 			p := &v.partitions[i]
 			for _, id := range p.Replicas {
-				if side := side(id == p.Leader); foreign[throttleEntry{topic, side, allReplicas}] || foreign[throttleEntry{topic, side, formatEntry(p.ID, id)}] {
-					out = append(out, throttledByOthers{p, id})
+				if side := side(id == p.Leader); foreign[throttleEntry{topic, side, allReplicas}] ||
+					foreign[throttleEntry{topic, side, formatEntry(p.ID, id)}] {
+					out = append(out, foreignThrottledReplica{p, id})
 				}
 			}
 		}
@@ -95,36 +102,37 @@ func (v *observation) findThrottledByOthers(o ownership) (out []throttledByOther
 	return out
 }
 
-// addThrottledByOthers makes room in the throttle rates for the replicas that somebody else has throttled
-// (ReplicaManager.shouldLeaderThrottle):
+// addThrottledByOthers records, for each broker, what the replicas that somebody else has throttled need from its throttle
+// rate (ReplicaManager.shouldLeaderThrottle):
 //
-//   - A replica in the ISR is never slowed down, but its traffic uses up the rate. So that traffic is added to the produce
-//     rate of its broker.
-//   - A replica outside the ISR is slowed down. So hasForeignCatchUp is set, which keeps the broker's rate from being
+//   - Kafka never slows down a replica in the ISR, but counts its traffic against the rate. That traffic is added to the
+//     broker's produceRate, by which the throttle rate is raised.
+//   - Kafka does slow down a replica outside the ISR. So hasForeignCatchUp is set, which keeps the broker's rate from being
 //     lowered.
 func (d *decision) addThrottledByOthers() {
-	for _, other := range d.now.foreignThrottled {
+	for _, other := range d.observation.foreignThrottledReplicas {
 		p := other.partition
 		b := d.brokers[other.broker]
 		if b == nil {
 			continue
 		}
-		catchesUp := func(id int32) bool {
+		isCatchingUp := func(id int32) bool {
 			return d.isUp(id) && !slices.Contains(p.InSync, id) && !slices.Contains(p.Adding, id)
 		}
 		rate := d.produceRate(p, b.ID)
-		s := d.step(p.Topic, p.ID)
-		counted := s != nil && s.phase == copying
+		s := d.findStep(p.Topic, p.ID)
+		// addProduceRates has already counted the leader's traffic for a partition that this rebalance is copying.
+		isAlreadyCounted := s != nil && s.phase == copying
 		switch {
 		case b.ID == p.Leader:
-			b.out.hasForeignCatchUp = b.out.hasForeignCatchUp || slices.ContainsFunc(p.Replicas, catchesUp)
-			if !counted {
-				b.out.produceRate += rate * float64(len(p.InSync)-1)
+			b.outbound.hasForeignCatchUp = b.outbound.hasForeignCatchUp || slices.ContainsFunc(p.Replicas, isCatchingUp)
+			if !isAlreadyCounted {
+				b.outbound.produceRate += rate * float64(len(p.InSync)-1)
 			}
-		case catchesUp(b.ID):
-			b.in.hasForeignCatchUp = true
+		case isCatchingUp(b.ID):
+			b.inbound.hasForeignCatchUp = true
 		case slices.Contains(p.InSync, b.ID):
-			b.in.produceRate += rate
+			b.inbound.produceRate += rate
 		}
 	}
 }

@@ -7,13 +7,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file estimates how fast producers write to the partitions that are being copied. The throttle is raised by that rate,
+// because a new replica has to fetch the new records as well as the old ones.
+
 // minMeterInterval is the shortest time over which a produce rate is measured. The size and the offsets of a log come from
 // separate requests, so a shorter time would be too inexact.
 const minMeterInterval = 5 * time.Second
 
-// meter measures the produce rate of a log by its end offset. The size would not do, because retention, compaction and
-// tiered storage keep it constant.
-type meter struct {
+// produceMeter measures the produce rate of a log: the growth of its end offset, multiplied by the mean record size. The
+// growth of the log's size would be misleading, because retention, compaction and tiered storage can keep the size constant.
+type produceMeter struct {
 	at time.Time
 	// start, end and bytes are the start offset, the end offset and the size of the log at that time.
 	start, end, bytes int64
@@ -21,46 +24,47 @@ type meter struct {
 	recordSize, rate float64
 }
 
-// after returns the meter updated with a new reading, which has only the time, the offsets and the size.
-func (m meter) after(now meter) meter {
-	if now.end > now.start {
-		now.recordSize = float64(now.bytes) / float64(now.end-now.start)
+// withReading returns the meter updated with a new reading, in which only at, start, end and bytes have to be set.
+func (m produceMeter) withReading(reading produceMeter) produceMeter {
+	if reading.end > reading.start {
+		reading.recordSize = float64(reading.bytes) / float64(reading.end-reading.start)
 	}
 	if m.at.IsZero() {
-		return now
+		return reading
 	}
-	if now.at.Sub(m.at) < minMeterInterval {
+	if reading.at.Sub(m.at) < minMeterInterval {
 		return m
 	}
-	records := float64(max(0, now.end-m.end))
-	if grown := now.bytes - m.bytes; records > 0 && grown > 0 && now.start == m.start {
-		now.recordSize = float64(grown) / records
+	records := float64(max(0, reading.end-m.end))
+	if addedBytes := reading.bytes - m.bytes; records > 0 && addedBytes > 0 && reading.start == m.start {
+		reading.recordSize = float64(addedBytes) / records
 	} else {
 		// The growth of the log does not show the record size. The mean over the whole log and the previous estimate can both
 		// be too small after a compaction, so the larger one is used.
-		now.recordSize = max(now.recordSize, m.recordSize)
+		reading.recordSize = max(reading.recordSize, m.recordSize)
 	}
 	// The rate rises at once but falls slowly, because producers write in bursts.
-	measured := records * now.recordSize / now.at.Sub(m.at).Seconds()
-	now.rate = max(measured, (3*m.rate+measured)/4)
-	return now
+	measured := records * reading.recordSize / reading.at.Sub(m.at).Seconds()
+	reading.rate = max(measured, (3*m.rate+measured)/4)
+	return reading
 }
 
-// observeWrites updates the meter of each replica whose offsets and size are in the observation.
-func (h *history) observeWrites(v *observation) {
-	meters := make(map[replica]meter, len(v.logs.ends))
+// updateProduceMeters updates the meter of each replica whose offsets and size are in the observation.
+func (h *history) updateProduceMeters(v *observation) {
+	meters := make(map[replica]produceMeter, len(v.logs.ends))
 	for r, end := range v.logs.ends {
 		dirs, _ := v.dirs[r.broker].Get()
-		if log, at := observed.FindReplica(dirs, r.partition, false); at >= 0 {
-			meters[r] = h.meters[r].after(meter{at: v.dirsAt, start: v.logs.starts[r], end: end, bytes: log.Bytes})
+		if log, dirIndex := observed.FindReplica(dirs, r.partition, false); dirIndex >= 0 {
+			meters[r] = h.produceMeters[r].withReading(produceMeter{at: v.polledAt,
+				start: v.logs.starts[r], end: end, bytes: log.Bytes})
 		}
 	}
-	h.meters = meters
+	h.produceMeters = meters
 }
 
-// produceRate is what producers write to a partition in bytes a second, as a broker's log shows it.
+// produceRate returns the bytes per second that producers write to a partition, measured on its replica on the given broker.
 func (d *decision) produceRate(p *observed.Partition, broker int32) float64 {
-	return d.history.meters[replica{p.Key(), broker}].rate
+	return d.history.produceMeters[replica{p.Key(), broker}].rate
 }
 
 // addProduceRates adds the produce rate of each partition that is being copied to its leader and to the brokers of its new
@@ -75,17 +79,18 @@ func (d *decision) addProduceRates() {
 		}
 		rate := d.produceRate(s.current, s.current.Leader)
 		if leader := d.brokers[s.current.Leader]; leader != nil {
-			leader.out.produceRate += rate * float64(len(s.current.Replicas)-1)
+			leader.outbound.produceRate += rate * float64(len(s.current.Replicas)-1)
 		}
 		for _, c := range s.copies {
-			c.broker.in.produceRate += rate
+			c.broker.inbound.produceRate += rate
 		}
 	}
 }
 
-// withProduceRate returns a throttle rate plus the flow's produce rate. The addition is rounded up to tenths of the throttle
-// rate, so that the broker config seldom has to be rewritten.
-func (f *flow) withProduceRate(rate int64) int64 {
+// withProduceRate returns a throttle rate plus the produce rate. The produce rate is rounded up, so that the broker config
+// seldom has to be rewritten. The unit of rounding is a tenth of the throttle rate, but at least minRate. With a throttle of
+// 50 MB/s, for example, a produce rate of 7 MB/s counts as 10 MB/s. A tiny produce rate is ignored.
+func (f *copyTraffic) withProduceRate(rate int64) int64 {
 	unit := max(rate/10, minRate)
 	if f.produceRate < float64(unit)/10 {
 		return rate

@@ -7,23 +7,27 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
+// This file builds the Progress that Executor.Turn returns, and chooses the pause before the next turn, which is the next
+// call of Turn. A step is the planned change of one partition.
+
 const (
-	// minTurnInterval and maxTurnInterval bound the pause between two turns, which are the calls of Executor.Turn.
+	// minTurnInterval and maxTurnInterval bound the pause between two turns.
 	minTurnInterval = time.Second
 	maxTurnInterval = 10 * time.Second
-	// partitionsReadPerSecond slows the turns down in a large cluster. Each turn reads all partitions, so the pause between
-	// turns is at least one second for this many partitions.
+	// partitionsReadPerSecond slows the turns down in a large cluster, because each turn reads all partitions. With 50,000
+	// partitions, for example, the pause between turns is at least five seconds.
 	partitionsReadPerSecond = 10_000
-	// maxNamed bounds how many waits and skipped steps are reported.
-	maxNamed = 10
+	// maxListedItems limits the length of lists in reports and messages, such as waits, skipped steps, topics and brokers.
+	maxListedItems = 10
 	// outOfDatePercent is the share of skipped steps at which a proposal is out of date.
 	outOfDatePercent = 10
 )
 
-// report fills in d.progress. Reassignments that this turn is about to start already count as in flight. report also decides
-// when the next turn is due, and whether the execution has ended.
-func (d *decision) report() {
-	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.rate, Stalled: d.stalls, OthersMoving: d.countForeignReassignments()}
+// reportProgress fills in d.progress, and decides when the next turn is due and whether the execution has ended.
+// Reassignments that this turn is about to start already count as in flight.
+func (d *decision) reportProgress() {
+	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.rate,
+		Stalled: d.stalledCopies, OthersMoving: d.countForeignReassignments()}
 	p := &d.progress
 	d.stepsEnded = true
 	for i := range d.steps {
@@ -33,15 +37,16 @@ func (d *decision) report() {
 			d.stepsEnded = false
 		}
 	}
-	// A change of leaders copies nothing, so its other steps are worth doing however many are skipped.
-	p.OutOfDate = !d.history.onlyLeaders && isOutOfDate(p.Skipped, p.Partitions)
+	// A proposal that only changes leaders is never out of date. It copies nothing, so its remaining steps are worth
+	// executing even if many were skipped.
+	p.OutOfDate = !d.history.onlyChangesLeaders && isOutOfDate(p.Skipped, p.Partitions)
 	p.Waits = d.waits()
 	p.TopicWaits = d.topicWaits()
-	p.Rate = d.history.copyRate(d.now.dirsAt, p.Copied)
+	p.Rate = d.history.copyRate(d.observation.polledAt, p.Copied)
 	p.Left = d.timeLeft()
 	d.isIdle = d.stepsEnded && len(d.throttleWaits) == 0 && d.isEmpty()
-	p.Again = d.nextTurn()
-	d.end()
+	p.Again = d.pauseBeforeNextTurn()
+	d.setFinalStateIfOver()
 }
 
 // countStep adds a step to the count of finished, skipped, failed or in-flight steps. It reports whether the execution still
@@ -55,47 +60,48 @@ func (d *decision) countStep(s *step) bool {
 	case s.phase == finished:
 		return false
 	case s.phase == skipped:
-		p.skip(s)
+		p.countSkipped(s)
 		return false
 	case s.phase == failed:
-		d.failures++
+		d.failedSteps++
 		return false
 	case s.phase == abandoned:
 		return false
-	case s.inFlight():
+	case s.isInFlight():
 		p.InFlight++
 		return true
 	default:
-		// The step is not known to be in flight. A normal execution waits for it. A stop waits only if something may be in
-		// flight after all, as for a partition that is missing from the metadata at the moment.
-		return !d.settings.Stop || s.mayBeInFlight || s.current != nil && s.current.Reassigning() && isOwnReassignment(s.Step, s.current)
+		// The step is not known to be in flight. Normally the execution waits for it. During a stop it waits only if a move
+		// between log directories or the step's own reassignment may still be running.
+		return !d.settings.Stop || s.mayBeMovingDirs ||
+			s.current != nil && s.current.Reassigning() && isOwnReassignment(s.Step, s.current)
 	}
 }
 
 // keepsProgress reports whether the progress that was reported for a step earlier still holds, even if Kafka shows less now.
-// This keeps the progress from going backward when a broker restarts: the broker reports no logs for a while, and has to be
-// elected again, but its data is still there. A canceled copy, in contrast, really starts from zero.
+// This keeps the progress from going backward when a broker restarts: for a while the broker reports no logs and leads no
+// partitions, but its data is still there. A canceled copy, in contrast, really starts from zero.
 func (s *step) keepsProgress() bool {
-	onlyReorders := s.phase == ready && len(s.adding) == 0
+	onlyReorders := s.phase == ready && len(s.addingReplicas) == 0
 	return s.phase == copying || s.phase == electing || onlyReorders || s.reason == NotShown || s.reason == DiskUnknown
 }
 
 // countsAsFinished reports whether a step is finished, or was finished before and only looks unfinished for the moment.
 func (s *step) countsAsFinished() bool {
-	return s.phase == finished || s.previous.isFinished && s.keepsProgress()
+	return s.phase == finished || s.previousTurn.isFinished && s.keepsProgress()
 }
 
-// skip counts a step that no longer applies, and reports the first ones with their reasons.
-func (p *Progress) skip(s *step) {
+// countSkipped counts a step that no longer applies, and reports the first ones with their reasons.
+func (p *Progress) countSkipped(s *step) {
 	p.Skipped++
-	if len(p.SkippedSteps) < maxNamed {
+	if len(p.SkippedSteps) < maxListedItems {
 		p.SkippedSteps = append(p.SkippedSteps, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: s.message})
 	}
 }
 
-// inFlight reports whether a replica of the step is being copied, or starts to be copied in this turn.
-func (s *step) inFlight() bool {
-	return s.phase == copying || s.started || s.phase == movingDirs && s.mayBeInFlight
+// isInFlight reports whether a replica of the step is being copied, or starts to be copied in this turn.
+func (s *step) isInFlight() bool {
+	return s.phase == copying || s.started || s.phase == movingDirs && s.mayBeMovingDirs
 }
 
 // addBytes adds to d.progress the bytes that a step has to copy in total, and the bytes that it has copied so far.
@@ -103,86 +109,87 @@ func (d *decision) addBytes(s *step) {
 	if s.phase == skipped {
 		return
 	}
-	n := int64(0)
+	copyCount := int64(0)
 	for _, id := range s.To {
 		if !slices.Contains(s.From, id) {
-			n++
-			if s.phase == finished || s.phase == electing || s.phase == movingDirs || slices.Contains(s.existing, id) {
+			copyCount++
+			if s.phase == finished || s.phase == electing || s.phase == movingDirs || slices.Contains(s.existingReplicas, id) {
 				s.copiedBytes += s.Bytes
 			}
 		}
 	}
 	if len(s.LogDirs) > 0 {
-		n += d.addDirMoveBytes(s)
+		copyCount += d.addDirMoveBytes(s)
 	}
-	d.progress.Bytes += n * s.Bytes
+	d.progress.Bytes += copyCount * s.Bytes
 	for _, c := range s.copies {
-		s.copiedBytes += min(c.bytes, s.Bytes)
+		s.copiedBytes += min(c.copiedBytes, s.Bytes)
 	}
 	if s.keepsProgress() {
-		s.copiedBytes = max(s.copiedBytes, s.previous.copiedBytes)
+		s.copiedBytes = max(s.copiedBytes, s.previousTurn.copiedBytes)
 	}
 	d.progress.Copied += s.copiedBytes
 }
 
 // addDirMoveBytes adds to s.copiedBytes what has been copied between the log directories of brokers. It returns the number of
 // replicas that the step moves in this way.
-func (d *decision) addDirMoveBytes(s *step) (n int64) {
+func (d *decision) addDirMoveBytes(s *step) (moveCount int64) {
 	for id := range s.LogDirs {
 		if slices.Contains(s.From, id) && slices.Contains(s.To, id) {
-			n++
+			moveCount++
 		}
 	}
 	if s.phase == finished || s.phase == movingDirs {
-		s.copiedBytes += (n - int64(len(s.dirMoves))) * s.Bytes
+		s.copiedBytes += (moveCount - int64(len(s.dirMoves))) * s.Bytes
 	}
 	for _, p := range s.dirMoves {
 		s.copiedBytes += min(max(0, p.copiedBytes), s.Bytes)
 	}
-	return n
+	return moveCount
 }
 
 // timeLeft estimates how long the remaining copies take. It returns the longer of two estimates: the time that the busiest
 // broker needs at the throttle rate, and the time that all remaining bytes need at the measured rate.
 func (d *decision) timeLeft() time.Duration {
-	var most int64
+	var busiestBrokerBytes int64
 	for _, b := range d.brokers {
-		most = max(most, b.in.total, b.out.total, b.within.total)
+		busiestBrokerBytes = max(busiestBrokerBytes, b.inbound.unfinishedBytes,
+			b.outbound.unfinishedBytes, b.betweenDirs.unfinishedBytes)
 	}
-	seconds := float64(most) / float64(d.rate)
+	seconds := float64(busiestBrokerBytes) / float64(d.rate)
 	if p := &d.progress; p.Rate > 0 {
 		seconds = max(seconds, float64(p.Bytes-p.Copied)/float64(p.Rate))
 	}
 	return time.Duration(seconds) * time.Second
 }
 
-// nextTurn returns the pause before the next turn. The pause is as short as allowed if this turn writes something or has
-// nothing left to do. Otherwise it lasts until a copy may have ended, a step may be able to start, or the brokers have to be
-// polled again.
-func (d *decision) nextTurn() time.Duration {
+// pauseBeforeNextTurn returns the pause before the next turn. The pause is as short as allowed if this turn writes something
+// or has nothing left to do. Otherwise it lasts until a copy may have ended, a step may be able to start, or the brokers have
+// to be polled again.
+func (d *decision) pauseBeforeNextTurn() time.Duration {
 	if d.isIdle {
 		return minTurnInterval
 	}
-	pace := d.turnInterval()
+	shortestPause := d.turnInterval()
 	if !d.isEmpty() {
-		return pace
+		return shortestPause
 	}
-	next := min(maxTurnInterval, d.nextBrokerPoll()-d.now.at.Sub(d.now.dirsAt))
+	pause := min(maxTurnInterval, d.brokerPollDelay()-d.observation.at.Sub(d.observation.polledAt))
 	for i := range d.steps {
 		s := &d.steps[i]
 		if s.phase == ready || s.phase == electing {
-			next = min(next, coordinatorReloadInterval)
+			pause = min(pause, coordinatorReloadInterval)
 		}
 		if s.phase != copying {
 			continue
 		}
-		var left int64
+		var remainingBytes int64
 		for _, c := range s.copies {
-			left = max(left, c.remainingBytes)
+			remainingBytes = max(remainingBytes, c.remainingBytes)
 		}
-		next = min(next, d.copyTime(left))
+		pause = min(pause, d.copyTime(remainingBytes))
 	}
-	return max(next, pace)
+	return max(pause, shortestPause)
 }
 
 // copyTime is how long it takes at best to copy so many bytes.
@@ -192,7 +199,8 @@ func (d *decision) copyTime(bytes int64) time.Duration {
 
 // turnInterval is the least time between two turns, each of which reads all partitions.
 func (d *decision) turnInterval() time.Duration {
-	return min(max(minTurnInterval, time.Duration(len(d.now.partitions)/partitionsReadPerSecond)*time.Second), maxTurnInterval)
+	return min(max(minTurnInterval, time.Duration(len(d.observation.partitions)/partitionsReadPerSecond)*time.Second),
+		maxTurnInterval)
 }
 
 // rateWindow is the time over which Progress.Rate is averaged.

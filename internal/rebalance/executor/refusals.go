@@ -7,49 +7,53 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file remembers the changes that Kafka has refused, and decides when to retry them and when to give up. A step is the
+// planned change of one partition. A refusal concerns one partition or topic, and a denial concerns the whole rebalance.
+
 const (
-	// firstRetry and lastRetry are the shortest and the longest delay before a change that Kafka refused is tried again.
-	firstRetry = 5 * time.Second
-	lastRetry  = 5 * time.Minute
-	// refusalGracePeriod is how long Kafka has to repeat a permanent error before the executor gives up. A tool that replaces
-	// ACLs leaves a user without any permissions for a moment.
+	// minRetryDelay and maxRetryDelay bound the delay before a change that Kafka refused is tried again.
+	minRetryDelay = 5 * time.Second
+	maxRetryDelay = 5 * time.Minute
+	// refusalGracePeriod is how long Kafka has to repeat a permanent error before the executor gives up. The executor does
+	// not give up at once, because a tool that replaces ACLs leaves a user without any permissions for a moment.
 	refusalGracePeriod = 15 * time.Second
 	// denialExpiry is how long a denial (see recordDenial) is remembered if Kafka does not repeat it.
 	denialExpiry = 2 * time.Minute
-	// wholeTopic stands for the partition in a refusal that concerns the config of a topic.
+	// wholeTopic is the partition number under which a refused change of a topic config is stored.
 	wholeTopic = -1
 )
 
 // refusal is Kafka's last answer to a change that it did not make.
 type refusal struct {
 	err error
-	// since is when Kafka first returned a permanent error. retryAt is when to try again.
-	since, retryAt time.Time
-	backoff        time.Duration
+	// permanentSince is when Kafka first returned a permanent error. retryAt is when to try again.
+	permanentSince, retryAt time.Time
+	backoff                 time.Duration
 	// isFinal reports that Kafka has returned a permanent error for refusalGracePeriod, so the change is given up.
 	isFinal bool
 }
 
-// isPermanent reports whether retrying cannot change an answer.
+// isPermanent reports whether an error is one that retrying cannot fix.
 func isPermanent(err error) bool {
-	return errors.Is(err, observed.ErrAuthorization) || errors.Is(err, observed.ErrPolicyViolation) || errors.Is(err, observed.ErrInvalidTopic)
+	return errors.Is(err, observed.ErrAuthorization) ||
+		errors.Is(err, observed.ErrPolicyViolation) || errors.Is(err, observed.ErrInvalidTopic)
 }
 
-// repeated returns the refusal updated with one more error from Kafka. It doubles the delay before the next retry.
-func (r refusal) repeated(at time.Time, err error) refusal {
+// withError returns the refusal updated with one more error from Kafka. It doubles the delay before the next retry.
+func (r refusal) withError(at time.Time, err error) refusal {
 	if !isPermanent(r.err) {
-		r.since = at
+		r.permanentSince = at
 	}
 	r.err = err
-	r.backoff = min(max(firstRetry, 2*r.backoff), lastRetry)
+	r.backoff = min(max(minRetryDelay, 2*r.backoff), maxRetryDelay)
 	r.retryAt = at.Add(r.backoff)
-	r.isFinal = isPermanent(err) && at.Sub(r.since) >= refusalGracePeriod
+	r.isFinal = isPermanent(err) && at.Sub(r.permanentSince) >= refusalGracePeriod
 	return r
 }
 
 // recordRefusal records that Kafka refused to change a partition, or the config of a topic.
 func (h *history) recordRefusal(tp observed.TopicPartition, at time.Time, err error) {
-	h.refusals[tp] = h.refusals[tp].repeated(at, err)
+	h.refusals[tp] = h.refusals[tp].withError(at, err)
 	if tp.Partition != wholeTopic && errors.Is(err, observed.ErrAuthorization) {
 		h.recordDenial(at, err) // reassignments need a permission on the cluster, so all partitions are affected
 	}
@@ -64,7 +68,7 @@ func (h *history) recordDenial(at time.Time, err error) {
 	if at.Sub(h.deniedAt) > denialExpiry {
 		h.denial = refusal{}
 	}
-	h.denial = h.denial.repeated(at, err)
+	h.denial = h.denial.withError(at, err)
 	h.deniedAt = at
 }
 
@@ -81,7 +85,7 @@ func (d *decision) waitsAfterRefusal(s *step, key observed.TopicPartition) bool 
 	case !refused:
 		return false
 	case r.isFinal:
-		s.wait(Refused, "Kafka refused it: %v", r.err)
+		s.markWaiting(Refused, "Kafka refused it: %v", r.err)
 		s.phase = failed
 		return true
 	}
@@ -94,5 +98,5 @@ func (d *decision) waitsAfterRefusal(s *step, key observed.TopicPartition) bool 
 
 // isBackingOff reports whether it is too early to ask again for what Kafka refused.
 func (d *decision) isBackingOff(key observed.TopicPartition) bool {
-	return d.now.at.Before(d.history.refusals[key].retryAt)
+	return d.observation.at.Before(d.history.refusals[key].retryAt)
 }

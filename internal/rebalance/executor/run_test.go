@@ -29,7 +29,7 @@ func TestDrainMovesAllReplicasAndReportsFullProgress(t *testing.T) {
 }
 
 // A broker that is down cannot tell its throttle, and needs none.
-func TestDeadBrokersAreDrained(t *testing.T) {
+func TestReplicasAreMovedOffABrokerEvenIfItIsDead(t *testing.T) {
 	t.Parallel()
 	for name, turns := range map[string]int{"dead before the proposal": 0, "dead on the way": 3} {
 		t.Run(name, func(t *testing.T) {

@@ -10,39 +10,43 @@ import (
 )
 
 // This file guards against stale metadata. Each broker answers from its own copy of the metadata, and Kafka does not fence a
-// broker for being behind (BrokerHeartbeatManager.calculateNextBrokerState). If the executor derived its next assignment from
-// a stale answer, it would delete the replicas that were added since.
+// broker for being behind (BrokerHeartbeatManager.calculateNextBrokerState).
+//
+// A step, the planned change of one partition from the assignment From to the assignment To, can take several reassignments.
+// If the executor derived the next one from a stale answer, it would delete the replicas that were added since.
 
-// confirmedAssignment is a partition after a completed reassignment of its step, with the time at which Kafka first
-// showed it.
+// confirmedAssignment is the state of a partition after one of its reassignments has completed.
 type confirmedAssignment struct {
 	observed.Partition
-	at time.Time
+	firstSeenAt time.Time
 }
 
-// distance measures how far an assignment is from the target assignment of a step. It is zero if they are equal, one if only
-// the order differs, and grows by one for each replica to add or remove.
-func distance(s *proposal.Step, replicas []int32) int {
+// distanceToTarget measures how far an assignment is from the target assignment of a step. It is zero if they are equal, one
+// if only the order differs, and grows by one for each replica to add or remove.
+func distanceToTarget(s *proposal.Step, replicas []int32) int {
 	if slices.Equal(replicas, s.To) {
 		return 0
 	}
 	return 1 + len(brokerids.Without(s.To, replicas)) + len(brokerids.Without(replicas, s.To))
 }
 
-// furthestAssignment returns the more advanced of two views of a partition: the current metadata, and the assignment that was
-// confirmed earlier. Metadata that has moved away from the target is taken to be stale. It is believed only if it has left
-// the step altogether, or if a broker has since reported that it really lacks a confirmed replica.
+// furthestAssignment returns the view of a partition that is closer to the target: the current metadata, or the assignment
+// that was confirmed earlier. Metadata that has moved away from the target is normally stale. It is believed in two cases:
+//
+//   - It shows an assignment that the step cannot have produced, so somebody else has reassigned the partition.
+//   - A broker of the confirmed assignment has since reported that it has no log of the partition.
 func (d *decision) furthestAssignment(s *step) *observed.Partition {
-	r := d.history.confirmed[s.key()]
-	if r == nil || !isWithinStep(s.Step, s.current.Replicas) || distance(s.Step, s.current.Replicas) <= distance(s.Step, r.Replicas) {
+	confirmed := d.history.confirmedAssignments[s.key()]
+	if confirmed == nil || !isBetweenFromAndTo(s.Step, s.current.Replicas) ||
+		distanceToTarget(s.Step, s.current.Replicas) <= distanceToTarget(s.Step, confirmed.Replicas) {
 		return s.current
 	}
-	for _, id := range brokerids.Without(r.Replicas, s.current.Replicas) {
-		if d.now.dirsAt.After(r.at) && d.lacksLog(s, id) {
+	for _, id := range brokerids.Without(confirmed.Replicas, s.current.Replicas) {
+		if d.observation.polledAt.After(confirmed.firstSeenAt) && d.lacksLog(s, id) {
 			return s.current
 		}
 	}
-	return &r.Partition
+	return &confirmed.Partition
 }
 
 // lacksLog reports whether a broker is known to have no log of a partition.
@@ -55,10 +59,10 @@ func (d *decision) lacksLog(s *step, id int32) bool {
 	return at < 0
 }
 
-// mayBeFurther reports whether a partition may already have new replicas that the metadata does not show. Then only
+// mayHaveUnseenReplicas reports whether a partition may already have new replicas that the metadata does not show. Then only
 // the target assignment is safe to send, because it deletes none of them.
-func (d *decision) mayBeFurther(s *step) bool {
-	if sent, known := d.history.accepted[s.key()]; known {
+func (d *decision) mayHaveUnseenReplicas(s *step) bool {
+	if sent, known := d.history.acceptedAssignments[s.key()]; known {
 		return len(brokerids.Without(sent.replicas, s.current.Replicas)) > 0
 	}
 	return slices.ContainsFunc(brokerids.Without(s.To, s.current.Replicas), func(id int32) bool { return d.isUp(id) && !d.lacksLog(s, id) })
@@ -67,30 +71,31 @@ func (d *decision) mayBeFurther(s *step) bool {
 // hasAdvanced reports whether a partition is closer to its target than at the start, with all new replicas in the ISR. The
 // ISR is checked because a reassignment that was just canceled can still show its new replicas, but not as in sync.
 func (s *step) hasAdvanced() bool {
-	return distance(s.Step, s.current.Replicas) < distance(s.Step, s.From) && containsAll(s.current.InSync, brokerids.Without(s.current.Replicas, s.From))
+	return distanceToTarget(s.Step, s.current.Replicas) < distanceToTarget(s.Step, s.From) &&
+		containsAll(s.current.InSync, brokerids.Without(s.current.Replicas, s.From))
 }
 
-// rememberConfirmed stores in h.confirmed the assignment of each partition that has advanced toward its target, and forgets
-// assignments that no longer apply.
-func (h *history) rememberConfirmed(d *decision) {
+// rememberConfirmedAssignments stores in h.confirmedAssignments the assignment of each partition that has advanced toward its target,
+// and forgets assignments that no longer apply.
+func (h *history) rememberConfirmedAssignments(d *decision) {
 	for i := range d.steps {
 		s := &d.steps[i]
-		r := h.confirmed[s.key()]
+		confirmed := h.confirmedAssignments[s.key()]
 		switch {
 		case s.phase == skipped || s.reason == OtherReassignment:
-			delete(h.confirmed, s.key())
-		case s.phase == copying || s.reason == NotShown || r != nil && s.current == &r.Partition:
-		case r != nil && slices.Equal(r.Replicas, s.current.Replicas):
-			r.Leader = s.current.Leader
-			r.InSync = append(r.InSync[:0], s.current.InSync...)
+			delete(h.confirmedAssignments, s.key())
+		case s.phase == copying || s.reason == NotShown || confirmed != nil && s.current == &confirmed.Partition:
+		case confirmed != nil && slices.Equal(confirmed.Replicas, s.current.Replicas):
+			confirmed.Leader = s.current.Leader
+			confirmed.InSync = append(confirmed.InSync[:0], s.current.InSync...)
 		case s.hasAdvanced():
-			r = &confirmedAssignment{Partition: *s.current, at: d.now.at}
+			confirmed = &confirmedAssignment{Partition: *s.current, firstSeenAt: d.observation.at}
 			// The slices of all partitions in a metadata response share one large array. Clone them, so that it can be freed.
-			r.Replicas = slices.Clone(r.Replicas)
-			r.InSync = slices.Clone(r.InSync)
-			h.confirmed[s.key()] = r
+			confirmed.Replicas = slices.Clone(confirmed.Replicas)
+			confirmed.InSync = slices.Clone(confirmed.InSync)
+			h.confirmedAssignments[s.key()] = confirmed
 		default:
-			delete(h.confirmed, s.key())
+			delete(h.confirmedAssignments, s.key())
 		}
 	}
 }

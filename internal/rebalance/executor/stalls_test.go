@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestCopiesOfBusyPartitionsAtTheirRetentionLimitFinish(t *testing.T) {
+func TestReassignmentFinishesWhileRetentionKeepsABusyPartitionFromGrowing(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		check    time.Duration
@@ -72,7 +72,7 @@ func TestStalledCopyIsReportedWithItsCause(t *testing.T) {
 	}
 }
 
-func TestWaitReasonsAreReportedPerTopic(t *testing.T) {
+func TestProgressSaysForEachTopicWhyItsPartitionsWait(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(2, 1000*gb)})
 	w.Create("a", [][]int32{{0}}, gb)

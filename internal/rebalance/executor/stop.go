@@ -7,6 +7,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file stops a rebalance (Settings.Stop): it cancels the reassignments in flight, and repairs the order of replicas that
+// a cancellation leaves behind. A step is the planned change of one partition.
+
 // cancelReassignments cancels the reassignments in flight for which that is safe.
 func (d *decision) cancelReassignments() {
 	for i := range d.steps {
@@ -16,78 +19,79 @@ func (d *decision) cancelReassignments() {
 	}
 }
 
-// leaveInFlight ends a stop that has run out of time. It abandons the unfinished steps, and warns of the moves that could not
-// be canceled. Kafka completes the reassignments without a throttle. Waiting longer would do harm: these partitions are short
+// abandonUnfinishedSteps gives up on canceling once cancelTimeout has passed. It warns of the moves that are still in flight,
+// and leaves Kafka to complete the reassignments without a throttle. Waiting longer would do harm: these partitions are short
 // of in-sync replicas, and every other rebalance of the cluster waits for this one.
-func (d *decision) leaveInFlight() {
-	var reassigned, moved []string
+func (d *decision) abandonUnfinishedSteps() {
+	var stillReassigning, stillMovingDirs []string
 	for i := range d.steps {
 		s := &d.steps[i]
 		if s.phase == finished || s.phase == skipped || s.phase == failed {
 			continue
 		}
 		if s.phase == copying && s.current.Reassigning() {
-			reassigned = append(reassigned, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
-			d.warnOfFullDisks(s)
+			stillReassigning = append(stillReassigning, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
+			d.warnAboutFullDisks(s)
 		}
 		for j := range s.dirMoves {
-			if p := &s.dirMoves[j]; p.copiedBytes >= 0 {
-				moved = append(moved, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
-				p.to.incoming += p.remainingBytes
-				d.keepPaused(p)
+			if move := &s.dirMoves[j]; move.copiedBytes >= 0 {
+				stillMovingDirs = append(stillMovingDirs, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
+				move.to.incomingBytes += move.remainingBytes
+				d.keepDirMovesPaused(move)
 			}
 		}
 		s.phase = abandoned
-		s.mayBeInFlight = false
+		s.mayBeMovingDirs = false
 	}
-	if len(reassigned) > 0 {
-		d.warn("the reassignment of %s could not be cancelled safely, and is still in flight; Kafka completes it, without a throttle, when the brokers of its replicas run", words.Named("partition", reassigned, maxNamed))
+	if len(stillReassigning) > 0 {
+		d.warn("the reassignment of %s could not be cancelled safely, and is still in flight; Kafka completes it, without a throttle, when the brokers of its replicas run", words.Named("partition", stillReassigning, maxListedItems))
 	}
-	if len(moved) > 0 {
-		d.warn("the move of %s to another log directory could not be cancelled, and is still in flight", words.Named("partition", moved, maxNamed))
+	if len(stillMovingDirs) > 0 {
+		d.warn("the move of %s to another log directory could not be cancelled, and is still in flight", words.Named("partition", stillMovingDirs, maxListedItems))
 	}
 }
 
-// warnOfFullDisks warns of the disks that an abandoned copy would fill. The copy cannot stay throttled to protect them,
+// warnAboutFullDisks warns of the disks that an abandoned copy would fill. The copy cannot stay throttled to protect them,
 // because the throttle would slow down the next rebalance, and also the replica itself once it is complete.
-func (d *decision) warnOfFullDisks(s *step) {
+func (d *decision) warnAboutFullDisks(s *step) {
 	for _, c := range s.copies {
-		if c.dir.tooFull(d.rate) && len(d.warnings) < maxNamed {
+		if c.dir.wouldBeTooFull(d.rate) && len(d.warnings) < maxListedItems {
 			d.warn("%s of broker %d has too little space for the rest of %s-%d; make room there at once", c.dir.Path, c.broker.ID, s.Topic, s.Partition)
 		}
 	}
 }
 
-// keepPaused keeps the moves between a broker's log directories throttled to a standstill if an abandoned move would fill its
-// target disk. It is the only throttle that a stop leaves behind on purpose.
-func (d *decision) keepPaused(p *dirMove) {
-	if p.to.tooFull(d.rate) && !p.broker.within.paused {
-		p.broker.within.paused = true
-		d.warn("moves between the log directories of broker %d stay paused, because %s would become too full; make room there, then delete the broker's replica.alter.log.dirs.io.max.bytes.per.second", p.broker.ID, p.to.Path)
+// keepDirMovesPaused keeps the moves between a broker's log directories throttled to a standstill if an abandoned move would
+// fill its target disk. It is the only throttle that a stop leaves behind on purpose.
+func (d *decision) keepDirMovesPaused(move *dirMove) {
+	if move.to.wouldBeTooFull(d.rate) && !move.broker.betweenDirs.paused {
+		move.broker.betweenDirs.paused = true
+		d.warn("moves between the log directories of broker %d stay paused, because %s would become too full; make room there, then delete the broker's replica.alter.log.dirs.io.max.bytes.per.second", move.broker.ID, move.to.Path)
 	}
 }
 
-// restoreOrder gives partitions back the order of replicas that they had before a
-// reassignment was cancelled: Kafka leaves the replica that would have been removed
-// last in the assignment, and it is often the preferred leader.
-func (d *decision) restoreOrder() {
+// restoreReplicaOrder gives partitions back the order of replicas that they had before a reassignment was cancelled. Kafka
+// moves the replica that would have been removed to the end of the assignment, and that replica is often the preferred
+// leader. For example, canceling a move from [1,2,3] to [4,2,3] leaves [2,3,1].
+func (d *decision) restoreReplicaOrder() {
 	for i := range d.steps {
 		s := &d.steps[i]
-		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || s.previous.isUntouched || s.hasForeignLeader || !s.hasCancelledOrder() || d.isBackingOff(s.key()) || d.mayBeFurther(s) {
+		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || s.previousTurn.wasNeverReassigned ||
+			s.hasForeignLeader || !s.hasCancelledOrder() || d.isBackingOff(s.key()) || d.mayHaveUnseenReplicas(s) {
 			continue
 		}
-		before := originalOrder(s.Step, s.current.Replicas)
-		if containsAny(before, d.newlyDemoted) {
-			before = d.demotedLast(before)
-			if !d.isNewlyDemoted(s.current.Replicas[0]) || slices.Equal(before, s.current.Replicas) {
+		original := originalOrder(s.Step, s.current.Replicas)
+		if containsAny(original, d.newlyDemoted) {
+			original = d.withDemotedLast(original)
+			if !d.isNewlyDemoted(s.current.Replicas[0]) || slices.Equal(original, s.current.Replicas) {
 				continue // the current order may be the result of the demotion, so keep it
 			}
 		}
 		// Kafka would refuse an assignment that names a cordoned or unregistered broker.
-		if !slices.ContainsFunc(before, func(id int32) bool { return !d.brokers[id].isAssignable() }) {
-			s.nextAssignment = before
-			s.adding = nil
-			d.start(s)
+		if !slices.ContainsFunc(original, func(id int32) bool { return !d.brokers[id].isAssignable() }) {
+			s.nextAssignment = original
+			s.addingReplicas = nil
+			d.startReassignment(s)
 		}
 	}
 }
@@ -95,7 +99,8 @@ func (d *decision) restoreOrder() {
 // hasCancelledOrder reports whether the order of the replicas looks like the result of a canceled reassignment: the last
 // replica is one that the step removes, and the order is not the original one.
 func (s *step) hasCancelledOrder() bool {
-	if s.current == nil || s.current.TopicID != s.TopicID || s.current.Reassigning() || len(s.current.Replicas) != len(s.From) || !isOnPath(s.Step, s.current.Replicas) {
+	if s.current == nil || s.current.TopicID != s.TopicID || s.current.Reassigning() ||
+		len(s.current.Replicas) != len(s.From) || !isAssignmentOfStep(s.Step, s.current.Replicas) {
 		return false
 	}
 	replicas := s.current.Replicas

@@ -45,7 +45,7 @@ func TestPreviousThrottleIsRestoredAfterTheRebalance(t *testing.T) {
 }
 
 // Nobody knows the throttle of a broker that is down when the proposal is made.
-func TestUsersThrottleIsKeptOnABrokerThatWasDownDuringPlanning(t *testing.T) {
+func TestBrokerThatWasDownDuringPlanningKeepsItsOriginalThrottleRate(t *testing.T) {
 	t.Parallel()
 	for back := range 12 {
 		t.Run(fmt.Sprintf("back after %d turns", back), func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestUsersThrottleIsKeptOnABrokerThatWasDownDuringPlanning(t *testing.T) {
 
 // A broker did not answer when the proposal was made, and nothing is copied from it yet: a
 // process that follows must not take the throttle of the run for one that somebody had set.
-func TestRestartedExecutorDoesNotMistakeItsOwnThrottleForTheUsers(t *testing.T) {
+func TestRestartedExecutorDoesNotMistakeItsOwnThrottleForOneSetByTheUser(t *testing.T) {
 	t.Parallel()
 	for silent := range 2 {
 		w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})

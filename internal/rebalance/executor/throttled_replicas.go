@@ -9,10 +9,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// Kafka throttles only the replicas that are listed in a topic's leader.replication.throttled.replicas and
+// follower.replication.throttled.replicas. This file adds entries to these two lists while replicas are copied, and removes
+// them afterward. A step is the planned change of one partition.
+
 const (
-	// maxThrottleListBytes limits the length of a list, which in this file is the value of a topic's
-	// leader.replication.throttled.replicas or follower.replication.throttled.replicas. Kafka accepts 32,767 characters in a
-	// topic config.
+	// maxThrottleListBytes limits the length of each list. Kafka accepts 32,767 characters in a topic config.
 	maxThrottleListBytes = 32_000
 	// allReplicas is the entry that stands for all replicas of a topic. Sluice never writes it, and never removes it.
 	allReplicas = "*"
@@ -23,51 +25,53 @@ func formatEntry(partition, broker int32) string {
 	return strconv.Itoa(int(partition)) + ":" + strconv.Itoa(int(broker))
 }
 
-// throttleEntries are the throttled replicas of a step in flight: the added replicas as followers, and the existing
-// ones as leaders. A throttled leader slows down every follower outside the ISR (ReplicaManager.shouldLeaderThrottle),
-// so the leaders are left out while an existing replica has to catch up.
+// throttleEntries returns the entries that a step in flight needs. The new replicas go into the follower list. The existing
+// replicas go into the leader list, because any of them may lead.
+//
+// The leader list gets no entries while an existing replica is out of sync. A throttled leader slows down every follower
+// outside the ISR (ReplicaManager.shouldLeaderThrottle), so it would delay the recovery of that replica.
 func (s *step) throttleEntries() (t observed.ThrottledReplicas) {
-	for _, id := range s.adding {
+	for _, id := range s.addingReplicas {
 		t.Followers = append(t.Followers, formatEntry(s.Partition, id))
 	}
-	if len(s.adding) > 0 && containsAll(s.current.InSync, s.existing) {
-		for _, id := range s.existing {
+	if len(s.addingReplicas) > 0 && containsAll(s.current.InSync, s.existingReplicas) {
+		for _, id := range s.existingReplicas {
 			t.Leaders = append(t.Leaders, formatEntry(s.Partition, id))
 		}
 	}
 	return t
 }
 
-// throttleKnown reports whether the current throttles of a step's topic and running brokers could be read. A copy must not
+// areThrottlesKnown reports whether the current throttles of a step's topic and running brokers could be read. A copy must not
 // start otherwise, because the throttles could not be restored afterward.
-func (d *decision) throttleKnown(s *step) bool {
-	for _, ids := range [][]int32{s.existing, s.adding} {
+func (d *decision) areThrottlesKnown(s *step) bool {
+	for _, ids := range [][]int32{s.existingReplicas, s.addingReplicas} {
 		for _, id := range ids {
-			if b := d.brokers[id]; b != nil && !b.Fenced && !d.now.rates[id].Known() {
+			if b := d.brokers[id]; b != nil && !b.Fenced && !d.observation.rates[id].Known() {
 				return false
 			}
 		}
 	}
-	list, asked := d.now.throttledReplicas[s.Topic]
-	return !asked || list.Known()
+	list, wasRead := d.observation.throttledReplicas[s.Topic]
+	return !wasRead || list.Known()
 }
 
-// hasListRoom reports whether the lists of a topic have room for the entries of one more step. If so, it reserves that room
-// in d.listBytes.
-func (d *decision) hasListRoom(s *step) bool {
-	used, counted := d.listBytes[s.Topic]
+// tryReserveListRoom reports whether the lists of a topic have room for the entries of one more step. If so, it reserves that
+// room in d.throttleListBytes.
+func (d *decision) tryReserveListRoom(s *step) bool {
+	usedBytes, counted := d.throttleListBytes[s.Topic]
 	if !counted {
-		present, _ := d.now.throttledReplicas[s.Topic].Get()
-		used = max(listLength(present.Leaders), listLength(present.Followers))
+		current, _ := d.observation.throttledReplicas[s.Topic].Get()
+		usedBytes = max(listLength(current.Leaders), listLength(current.Followers))
 	}
 	e := s.throttleEntries()
-	more := max(listLength(e.Leaders), listLength(e.Followers))
-	if used+more <= maxThrottleListBytes {
-		d.listBytes[s.Topic] = used + more
+	addedBytes := max(listLength(e.Leaders), listLength(e.Followers))
+	if usedBytes+addedBytes <= maxThrottleListBytes {
+		d.throttleListBytes[s.Topic] = usedBytes + addedBytes
 		return true
 	}
-	if before := d.proposal.Throttles.Replicas[s.Topic]; max(listLength(before.Leaders), listLength(before.Followers))+more > maxThrottleListBytes {
-		s.wait(Refused, "the topic's lists of throttled replicas are full of other entries; %s", removeThrottlesHint)
+	if original := d.proposal.Throttles.Replicas[s.Topic]; max(listLength(original.Leaders), listLength(original.Followers))+addedBytes > maxThrottleListBytes {
+		s.markWaiting(Refused, "the topic's lists of throttled replicas are full of other entries; %s", removeThrottlesHint)
 	}
 	return false
 }
@@ -83,52 +87,52 @@ func listLength(list []string) int {
 // planThrottledReplicas decides which entries to add to the lists of topics, and which to remove. Replicas that are being
 // copied need an entry. The other entries that this rebalance has added are removed.
 func (d *decision) planThrottledReplicas() {
-	shown := d.observedEntries()
+	existing := d.observedEntries()
 	wanted := map[throttleEntry]bool{}
 	for i := range d.steps {
 		s := &d.steps[i]
-		if s.phase != copying && !s.started || len(s.adding) == 0 {
+		if s.phase != copying && !s.started || len(s.addingReplicas) == 0 {
 			continue
 		}
 		entries := s.throttleEntries()
-		for _, side := range []side{leaders, followers} {
-			for _, entry := range side.of(entries) {
-				l := throttleEntry{s.Topic, side, entry}
-				wanted[l] = true
-				if d.needsEntry(s, l, shown) {
-					l.addTo(d.throttle)
+		for _, side := range []side{leaderSide, followerSide} {
+			for _, entry := range side.entriesIn(entries) {
+				key := throttleEntry{s.Topic, side, entry}
+				wanted[key] = true
+				if d.needsEntry(s, key, existing) {
+					key.addTo(d.throttledReplicasToAdd)
 				}
 			}
 		}
 	}
-	maps.Copy(shown, d.history.addedEntries)
-	d.planThrottleRemovals(shown, wanted)
+	maps.Copy(existing, d.history.addedEntries)
+	d.planThrottleRemovals(existing, wanted)
 }
 
-// needsEntry reports whether an entry of a step has to be added. shown has the entries that Kafka reports. A step that starts
-// adds its entries even if they are in shown, because the executor may just have removed them, and brokers report config
-// changes with a delay.
-func (d *decision) needsEntry(s *step, l throttleEntry, shown map[throttleEntry]bool) bool {
+// needsEntry reports whether an entry of a step has to be added. existing has the entries that Kafka reports. A step that is
+// just starting adds its entries even if Kafka reports them, because the executor may just have removed them, and brokers
+// report config changes with a delay.
+func (d *decision) needsEntry(s *step, key throttleEntry, existing map[throttleEntry]bool) bool {
 	switch {
-	case shown[throttleEntry{l.topic, l.side, allReplicas}]:
+	case existing[throttleEntry{key.topic, key.side, allReplicas}]:
 		return false
-	case shown[l]:
-		return s.started && d.history.ownership.owns(l)
+	case existing[key]:
+		return s.started && d.history.ownership.owns(key)
 	}
-	return s.started || !d.isBackingOff(topicKey(l.topic))
+	return s.started || !d.isBackingOff(topicKey(key.topic))
 }
 
 // observedEntries returns the entries of all topics whose configs were just read. The other topics had no entries when they
 // were last read.
 func (d *decision) observedEntries() map[throttleEntry]bool {
 	out := map[throttleEntry]bool{}
-	for _, topic := range slices.Sorted(maps.Keys(d.now.throttledReplicas)) {
-		lists, known := d.now.throttledReplicas[topic].Get()
+	for _, topic := range slices.Sorted(maps.Keys(d.observation.throttledReplicas)) {
+		lists, known := d.observation.throttledReplicas[topic].Get()
 		if !known {
-			d.throttleWaits = append(d.throttleWaits, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be read: %v", topic, d.now.throttledReplicas[topic].Err())})
+			d.throttleWaits = append(d.throttleWaits, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be read: %v", topic, d.observation.throttledReplicas[topic].Err())})
 		}
-		for _, side := range []side{leaders, followers} {
-			for _, entry := range side.of(lists) {
+		for _, side := range []side{leaderSide, followerSide} {
+			for _, entry := range side.entriesIn(lists) {
 				out[throttleEntry{topic, side, entry}] = true
 			}
 		}
@@ -136,41 +140,42 @@ func (d *decision) observedEntries() map[throttleEntry]bool {
 	return out
 }
 
-func (d *decision) planThrottleRemovals(present, wanted map[throttleEntry]bool) {
-	for l := range present {
+func (d *decision) planThrottleRemovals(existing, wanted map[throttleEntry]bool) {
+	for key := range existing {
 		// Topics whose lists were not read are skipped. That includes deleted topics, whose lists are gone.
-		if d.now.throttledReplicas[l.topic].Known() && !wanted[l] && d.history.ownership.owns(l) && !d.isOfForeignReassignment(l) {
-			l.addTo(d.unthrottle)
+		if d.observation.throttledReplicas[key.topic].Known() && !wanted[key] &&
+			d.history.ownership.owns(key) && !d.belongsToForeignReassignment(key) {
+			key.addTo(d.throttledReplicasToRemove)
 		}
 	}
-	for _, topic := range slices.Sorted(maps.Keys(d.unthrottle)) {
-		slices.Sort(d.unthrottle[topic].Leaders)
-		slices.Sort(d.unthrottle[topic].Followers)
+	for _, topic := range slices.Sorted(maps.Keys(d.throttledReplicasToRemove)) {
+		slices.Sort(d.throttledReplicasToRemove[topic].Leaders)
+		slices.Sort(d.throttledReplicasToRemove[topic].Followers)
 		r, refused := d.history.refusedRemovals[topic]
 		if refused {
 			d.throttleWaits = append(d.throttleWaits, Wait{Reason: Refused, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be removed: %v", topic, r.err)})
 		}
-		if d.now.at.Before(r.retryAt) {
-			delete(d.unthrottle, topic)
+		if d.observation.at.Before(r.retryAt) {
+			delete(d.throttledReplicasToRemove, topic)
 		}
 	}
 }
 
-func (l throttleEntry) addTo(topics map[string]observed.ThrottledReplicas) {
-	lists := topics[l.topic]
-	if l.side == leaders {
-		lists.Leaders = append(lists.Leaders, l.entry)
+func (key throttleEntry) addTo(topics map[string]observed.ThrottledReplicas) {
+	lists := topics[key.topic]
+	if key.side == leaderSide {
+		lists.Leaders = append(lists.Leaders, key.entry)
 	} else {
-		lists.Followers = append(lists.Followers, l.entry)
+		lists.Followers = append(lists.Followers, key.entry)
 	}
-	topics[l.topic] = lists
+	topics[key.topic] = lists
 }
 
-// isOfForeignReassignment reports whether an entry probably belongs to a reassignment of somebody else: its partition is
+// belongsToForeignReassignment reports whether an entry probably belongs to a reassignment of somebody else: its partition is
 // being reassigned, but not by this rebalance, and this process has not added the entry.
-func (d *decision) isOfForeignReassignment(l throttleEntry) bool {
-	id, _, _ := observed.ParseThrottledReplica(l.entry)
-	p := observed.FindPartition(d.now.partitions, observed.TopicPartition{Topic: l.topic, Partition: id})
-	s := d.step(l.topic, id)
-	return p != nil && p.Reassigning() && !d.history.addedEntries[l] && (s == nil || !isOwnReassignment(s.Step, p))
+func (d *decision) belongsToForeignReassignment(key throttleEntry) bool {
+	id, _, _ := observed.ParseThrottledReplica(key.entry)
+	p := observed.FindPartition(d.observation.partitions, observed.TopicPartition{Topic: key.topic, Partition: id})
+	s := d.findStep(key.topic, id)
+	return p != nil && p.Reassigning() && !d.history.addedEntries[key] && (s == nil || !isOwnReassignment(s.Step, p))
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Reason is why steps wait. It is the label of a metric, too.
+// Reason says why a step, which is the planned change of one partition, cannot continue. It is also used as a metric label.
 type Reason = string
 
 // Reasons to wait.
@@ -29,12 +29,12 @@ const (
 	ThrottleUnknown Reason = "ThrottleUnknown"
 )
 
-// waits returns what the steps and the throttles wait for. Waits that affect the most partitions come first, and at most
-// maxNamed are returned.
+// waits returns the reasons why steps cannot continue, or throttles cannot be read or removed. The reasons that affect the
+// most partitions come first, and at most maxListedItems are returned.
 func (d *decision) waits() []Wait {
-	out := slices.Concat(waitsOf(d.steps), d.slowdownWaits(), d.throttleWaits)
-	slices.SortStableFunc(out, mostFirst)
-	return out[:min(len(out), maxNamed)]
+	out := slices.Concat(groupWaits(d.steps), d.slowdownWaits(), d.throttleWaits)
+	slices.SortStableFunc(out, compareMostPartitionsFirst)
+	return out[:min(len(out), maxListedItems)]
 }
 
 // topicWaits returns, for each topic with waiting steps, the Wait that affects most of its partitions.
@@ -44,29 +44,29 @@ func (d *decision) topicWaits() map[string]Wait {
 		for end < len(d.steps) && d.steps[end].Topic == d.steps[first].Topic {
 			end++
 		}
-		if waits := waitsOf(d.steps[first:end]); len(waits) > 0 {
-			out[d.steps[first].Topic] = slices.MinFunc(waits, mostFirst)
+		if waits := groupWaits(d.steps[first:end]); len(waits) > 0 {
+			out[d.steps[first].Topic] = slices.MinFunc(waits, compareMostPartitionsFirst)
 		}
 	}
 	return out
 }
 
-// waitsOf returns one Wait for each group of steps with the same reason and message. The Wait names the first partition of
+// groupWaits returns one Wait for each group of steps with the same reason and message. The Wait names the first partition of
 // its group as an example.
-func waitsOf(steps []step) []Wait {
+func groupWaits(steps []step) []Wait {
 	var out []Wait
-	at := map[Wait]int{}
+	indexByWait := map[Wait]int{}
 	for i := range steps {
 		s := &steps[i]
 		if s.reason == "" {
 			continue
 		}
 		key := Wait{Reason: s.reason, Message: s.message}
-		if _, known := at[key]; !known {
-			at[key] = len(out)
+		if _, known := indexByWait[key]; !known {
+			indexByWait[key] = len(out)
 			out = append(out, Wait{Reason: s.reason, Message: fmt.Sprintf("%s-%d: %s", s.Topic, s.Partition, s.message)})
 		}
-		out[at[key]].Partitions++
+		out[indexByWait[key]].Partitions++
 	}
 	for i, w := range out {
 		if w.Partitions > 1 {
@@ -76,6 +76,6 @@ func waitsOf(steps []step) []Wait {
 	return out
 }
 
-func mostFirst(a, b Wait) int {
+func compareMostPartitionsFirst(a, b Wait) int {
 	return cmp.Or(cmp.Compare(b.Partitions, a.Partitions), cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Message, b.Message))
 }

@@ -10,10 +10,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// grantDescribe is the remedy for hidden topics, which are topics that Sluice's Kafka user may not describe. Kafka leaves
+// This file checks that brokers or log directories are empty, so that they can be removed. Each reason why that is not so, or
+// not known, is recorded as a finding. "The user" is the Kafka user that Sluice connects as.
+
+// grantDescribeAdvice is the remedy for hidden topics, which are topics that Sluice's Kafka user may not describe. Kafka leaves
 // them out of the metadata without an error (KafkaApis.handleTopicMetadataRequest), but lists their logs
 // (handleDescribeLogDirsRequest).
-const grantDescribe = "grant this user DESCRIBE on all topics"
+const grantDescribeAdvice = "grant this user DESCRIBE on all topics"
 
 func (c *cluster) checkBrokersEmpty(f *findings, brokers []int32) {
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(brokers))) {
@@ -24,7 +27,7 @@ func (c *cluster) checkBrokersEmpty(f *findings, brokers []int32) {
 		noReplicaFindings := c.checkNoLogs(f, id, fmt.Sprintf("broker %d", id), dirs)
 		// The metadata is checked too, because a broker creates a log only a moment after the controller has given it the
 		// replica.
-		if assigned := c.assignedTo(id); assigned.count > 0 && noReplicaFindings {
+		if assigned := c.countAssignedPartitions(id); assigned.count > 0 && noReplicaFindings {
 			f.notMet(transient, "broker %d is still a replica of %s", id, assigned.describe("partition"))
 		}
 	}
@@ -39,7 +42,7 @@ func (c *cluster) ignoreOfflineDirs(ctx context.Context, kafka Kafka, f *finding
 		if !slices.ContainsFunc(dirs, isOffline) {
 			continue
 		}
-		hidden, known := c.hidden.Get()
+		hidden, known := c.hiddenTopics.Get()
 		if pattern, err := kafka.HiddenPattern(ctx); err != nil || pattern != "" || !known || len(hidden) > 0 {
 			return
 		}
@@ -55,7 +58,7 @@ func (c *cluster) ignoreOfflineDirs(ctx context.Context, kafka Kafka, f *finding
 func (c *cluster) checkDisksEmpty(f *findings, disks map[int32][]string) {
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
 		// The metadata does not say in which directory a replica is.
-		if !c.isRunning(id) && c.assignedTo(id).count > 0 {
+		if !c.isRunning(id) && c.countAssignedPartitions(id).count > 0 {
 			f.unknown(needsUser, "broker %d is down, so it is not known which of its log directories hold its replicas; start the broker", id)
 			continue
 		}
@@ -94,34 +97,34 @@ func (c *cluster) logDirs(f *findings, id int32) ([]observed.LogDir, bool) {
 // checkStoppedBrokerEmpty checks a broker that cannot be asked for its logs. The metadata proves that the broker
 // is empty only if no topic can be hidden from the user.
 func (c *cluster) checkStoppedBrokerEmpty(f *findings, id int32) {
-	down := "is down"
+	brokerState := "is down"
 	if _, registered := c.registration.Broker(id); !registered {
-		down = "is not registered"
+		brokerState = "is not registered"
 	}
 	pattern, known := c.hiddenPattern.Get()
-	hidden, _ := c.hidden.Get()
+	hidden, _ := c.hiddenTopics.Get()
 	if len(hidden) > 0 {
 		pattern = hidden[0]
 	}
-	reportExcluded(f, fmt.Sprintf("broker %d", id), c.excludedOn(id))
-	assigned := c.assignedTo(id)
+	reportExcluded(f, fmt.Sprintf("broker %d", id), c.countExcludedReplicas(id))
+	assigned := c.countAssignedPartitions(id)
 	if assigned.count > 0 {
-		f.notMet(needsMoves, "broker %d %s, and is a replica of %s", id, down, assigned.describe("partition"))
+		f.notMet(needsMoves, "broker %d %s, and is a replica of %s", id, brokerState, assigned.describe("partition"))
 	}
 	switch {
 	case pattern != "":
-		f.unknown(needsUser, "broker %d %s, and may hold topics that this user may not describe (%s); %s, or start the broker", id, down, pattern, grantDescribe)
+		f.unknown(needsUser, "broker %d %s, and may hold topics that this user may not describe (%s); %s, or start the broker", id, brokerState, pattern, grantDescribeAdvice)
 	case !known:
-		f.unknown(mayNeedUser, "broker %d %s, and it is not known whether it holds topics that are hidden from this user: %v; start the broker", id, down, c.hiddenPattern.Err())
-	case len(c.unlisted) > 0:
-		f.unknown(mayNeedUser, "broker %d %s, and may hold topic %s, which other brokers have and Kafka does not show; %s, or start the broker", id, down, c.unlisted[0], grantDescribe)
+		f.unknown(mayNeedUser, "broker %d %s, and it is not known whether it holds topics that are hidden from this user: %v; start the broker", id, brokerState, c.hiddenPattern.Err())
+	case len(c.unlistedTopics) > 0:
+		f.unknown(mayNeedUser, "broker %d %s, and may hold topic %s, which other brokers have and Kafka does not show; %s, or start the broker", id, brokerState, c.unlistedTopics[0], grantDescribeAdvice)
 	case assigned.count == 0:
-		f.warn("broker %d %s, so its disks were not read; no partition names it", id, down)
+		f.warn("broker %d %s, so its disks were not read; no partition names it", id, brokerState)
 	}
 }
 
-// assignedTo counts the partitions that have a replica on a broker.
-func (c *cluster) assignedTo(id int32) (assigned tally) {
+// countAssignedPartitions counts the partitions that have a replica on a broker.
+func (c *cluster) countAssignedPartitions(id int32) (assigned countWithExample) {
 	for i := range c.partitions {
 		if p := &c.partitions[i]; slices.Contains(p.Replicas, id) {
 			assigned.add(p.Topic, p.ID)
@@ -130,10 +133,11 @@ func (c *cluster) assignedTo(id int32) (assigned tally) {
 	return assigned
 }
 
-// checkNoLogs records a finding for each kind of log in the directories, and for each offline directory. It returns false if
-// a finding is about ordinary replicas, in or outside the scope, so that the caller does not report those replicas again.
-func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []observed.LogDir) (noReplicas bool) {
-	var l logsByKind
+// checkNoLogs records a finding for each kind of log in the directories (see logsByKind), and for each offline directory.
+// location names the broker or the directory in the messages. It returns false if it has reported ordinary or excluded
+// replicas, so that the caller does not report them again.
+func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []observed.LogDir) (noReplicaFindings bool) {
+	var logs logsByKind
 	for i := range dirs {
 		if dirs[i].Offline {
 			// ReplicaManager.describeLogDirs lists no logs for an offline directory.
@@ -141,23 +145,23 @@ func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []obs
 				dirs[i].Path, id, stopBrokerAdvice(len(dirs) > 1))
 		}
 		for _, log := range dirs[i].Held {
-			c.tallyFor(&l, id, log).add(log.Topic, log.Partition)
+			c.counterForLog(&logs, id, log).add(log.Topic, log.Partition)
 		}
 	}
-	reportExcluded(f, location, l.excluded)
-	if l.hidden.count > 0 {
-		f.notMet(needsUser, "%s holds %s of topics that this user may not describe; %s", location, l.hidden.describe("replica"), grantDescribe)
+	reportExcluded(f, location, logs.excluded)
+	if logs.hidden.count > 0 {
+		f.notMet(needsUser, "%s holds %s of topics that this user may not describe; %s", location, logs.hidden.describe("replica"), grantDescribeAdvice)
 	}
-	if l.future.count > 0 {
-		f.notMet(needsMoves, "%s is receiving %s from another log directory; wait until that is done", location, l.future.describe("replica"))
+	if logs.future.count > 0 {
+		f.notMet(needsMoves, "%s is receiving %s from another log directory; wait until that is done", location, logs.future.describe("replica"))
 	}
-	if l.stray.count > 0 {
-		f.notMet(mayNeedUser, "%s still has %s for which Kafka shows no replica there; wait until it is deleted, or %s%s", location, l.stray.describe("log"), grantDescribe, observed.StrayLogs(c.registration.OnlyRunning))
+	if logs.stray.count > 0 {
+		f.notMet(mayNeedUser, "%s still has %s for which Kafka shows no replica there; wait until it is deleted, or %s%s", location, logs.stray.describe("log"), grantDescribeAdvice, observed.StrayLogs(c.registration.OnlyRunning))
 	}
-	if l.replicas.count > 0 {
-		f.notMet(needsMoves, "%s still holds %s", location, l.replicas.describe("replica"))
+	if logs.replicas.count > 0 {
+		f.notMet(needsMoves, "%s still holds %s", location, logs.replicas.describe("replica"))
 	}
-	return l.replicas.count+l.excluded.count == 0
+	return logs.replicas.count+logs.excluded.count == 0
 }
 
 // logsByKind groups the logs of a broker by the reason why they exist:
@@ -166,21 +170,21 @@ func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []obs
 //   - hidden logs belong to topics that the user may not describe.
 //   - future logs are being copied from another log directory of the broker.
 //   - stray logs belong to no replica that the metadata assigns to the broker.
-//   - excluded logs belong to topics outside the scope of the rebalance.
-type logsByKind struct{ replicas, hidden, future, stray, excluded tally }
+//   - excluded logs belong to topics that the rebalance was told to leave out.
+type logsByKind struct{ replicas, hidden, future, stray, excluded countWithExample }
 
-func (c *cluster) tallyFor(l *logsByKind, broker int32, log observed.Replica) *tally {
+func (c *cluster) counterForLog(logs *logsByKind, broker int32, log observed.Replica) *countWithExample {
 	switch {
 	case c.isHidden(log.Topic):
-		return &l.hidden
+		return &logs.hidden
 	case !c.isAssigned(log.TopicPartition, broker):
-		return &l.stray
+		return &logs.stray
 	case log.Future:
-		return &l.future
-	case !c.includes(log.Topic):
-		return &l.excluded
+		return &logs.future
+	case !c.isInScope(log.Topic):
+		return &logs.excluded
 	}
-	return &l.replicas
+	return &logs.replicas
 }
 
 // stopBrokerAdvice returns the second remedy for an offline log directory, which applies if the whole broker is
@@ -192,9 +196,9 @@ func stopBrokerAdvice(wholeBroker bool) string {
 	return ""
 }
 
-func (c *cluster) warnOfHidden(f *findings) {
-	if hidden, _ := c.hidden.Get(); len(hidden) > 0 {
-		topics := tally{count: len(hidden), example: hidden[0]}
-		f.warn("this user may not describe %s, which the rebalance left out; %s", topics.describe("topic"), grantDescribe)
+func (c *cluster) warnAboutHiddenTopics(f *findings) {
+	if hidden, _ := c.hiddenTopics.Get(); len(hidden) > 0 {
+		topics := countWithExample{count: len(hidden), example: hidden[0]}
+		f.warn("this user may not describe %s, which the rebalance left out; %s", topics.describe("topic"), grantDescribeAdvice)
 	}
 }

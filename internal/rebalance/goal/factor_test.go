@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestFactorGoalIsMetOnlyIfTheTopicHasItsReplicationFactor(t *testing.T) {
+func TestReplicationFactorGoalIsMetOnlyIfTheTopicHasTheRequestedFactor(t *testing.T) {
 	raised := func(w world) { w.reassign("orders", 0, 1, 2); w.Step(time.Minute) }
 	missing := want{answer: goal.Unknown, why: "Kafka does not show topic orders", settling: true}
 	for name, c := range map[string]struct {
@@ -54,7 +54,7 @@ func TestFactorGoalIsMetOnlyIfTheTopicHasItsReplicationFactor(t *testing.T) {
 	}
 }
 
-func TestCanceledCopyInStaleMetadataDoesNotMeetTheReplicationFactor(t *testing.T) {
+func TestCanceledReplicaInStaleMetadataDoesNotCountTowardTheReplicationFactor(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, 100*gb, 0, 1)
 	g := goal.Goal{

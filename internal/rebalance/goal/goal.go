@@ -1,5 +1,5 @@
-// Package goal checks whether a rebalance has reached what it was for. Only this check may declare a rebalance
-// successful. An empty plan or a finished execution says that nothing is left to do, not that the goal is met.
+// Package goal checks whether a rebalance has achieved its purpose, such as emptying a broker. Only this check may declare a
+// rebalance successful. An empty plan or a finished execution says that nothing is left to do, not that the goal is met.
 package goal
 
 import (
@@ -14,10 +14,10 @@ import (
 // Goal describes the state that a rebalance should reach.
 type Goal struct {
 	Operation placement.Operation
-	// Steps are the approved steps. They are the goal of the modes Full and Relieve. A step without a TopicID applies
-	// to any topic with its name.
+	// Steps are the partition changes of the approved plan. In the modes Full (balance the cluster) and Relieve (free up full
+	// disks), carrying them out is the goal. A step without a TopicID applies to any topic with its name.
 	Steps []proposal.Step
-	// Unmet are the disks that the plan leaves above the limit. They make the mode Relieve fail.
+	// Unmet are the disks that stay above the usage limit even after the plan. In the mode Relieve, they make the goal fail.
 	Unmet []placement.Unmet
 	// Cordons are brokers that must get no replicas, in addition to the brokers that Kafka reports as cordoned.
 	Cordons map[int32]bool
@@ -26,12 +26,12 @@ type Goal struct {
 	// DemotedNow are the brokers that the annotation sluice.dev/demote lists at the time of the check. They may have been
 	// demoted after the plan was made.
 	DemotedNow map[int32]bool
-	// WithTrafficShare are the promoted brokers that get their share of the traffic from the steps. They need not also lead
-	// their share of the partitions, because a few busy partitions can make up that traffic.
+	// WithTrafficShare are the promoted brokers to which the plan gives a fair share of the leader traffic. They need not
+	// also lead a fair share of the partitions, because a few busy partitions can make up that traffic.
 	WithTrafficShare []int32
-	// PossiblyCordoned are brokers that may have been cordoned when the plan was made, which keeps a plan from reordering
-	// their partitions. Check cannot find them all itself: it reads cordons from the log directories, which do not always
-	// show a cordon that is set in the broker's config file.
+	// PossiblyCordoned are brokers that may have been cordoned when the plan was made. A plan cannot reorder the replicas of
+	// a partition on such a broker. Check cannot find all these brokers itself: it reads cordons from the log directories,
+	// which do not always show a cordon that is set in the broker's config file.
 	PossiblyCordoned []int32
 	// AllowsOfflineDirs lets a removed broker count as empty although one of its log directories is offline. The metadata
 	// then has to prove that the broker has no replicas, as it has to for a broker that is down.
@@ -52,7 +52,7 @@ func Of(p *proposal.Proposal) Goal {
 //   - Brokers or log directories are empty if the brokers report no log in them, and no partition is assigned to a removed
 //     broker. A broker that is down cannot be asked: it is empty if no partition is assigned to it, provided that Sluice
 //     is sure that no topic is hidden.
-//   - Brokers are filled if they run, accept replicas, and hold at least half of their share.
+//   - Added brokers are filled if they run, accept replicas, and hold at least half as much as in a balanced cluster.
 //   - Topics have their replication factor if each partition has that many replicas, its newest replica is in sync, and it is
 //     not being reassigned.
 //   - Topics are moved if the approved steps have been carried out, and all their replicas are on the chosen brokers.
@@ -77,7 +77,7 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 		c.checkDisksEmpty(&f, g.Operation.Disks)
 	case placement.AddBrokers:
 		c.checkBrokersFilled(&f, g)
-		c.warnOfHidden(&f)
+		c.warnAboutHiddenTopics(&f)
 	case placement.MoveTopics:
 		c.checkSteps(&f, g)
 		c.checkTopicsMoved(&f, g.Operation.Scope)
@@ -86,15 +86,15 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	case placement.Relieve:
 		c.checkSteps(&f, g)
 		reportFullDisks(&f, g.Unmet)
-		c.warnOfHidden(&f)
+		c.warnAboutHiddenTopics(&f)
 	case placement.Leaders, placement.DemoteBrokers, placement.PromoteBrokers:
 		c.checkLeaders(&f, g)
 	case placement.Assigned:
 		c.checkSteps(&f, g)
 	case placement.Full:
 		c.checkSteps(&f, g)
-		c.warnOfImbalance(&f, g)
-		c.warnOfHidden(&f)
+		c.warnAboutImbalance(&f, g)
+		c.warnAboutHiddenTopics(&f)
 	default:
 		f.unknown(needsMoves, "mode %q has no goal that can be checked", g.Operation.Mode)
 	}
@@ -107,13 +107,13 @@ func reportFullDisks(f *findings, unmet []placement.Unmet) {
 	}
 }
 
-// tally counts partitions or topics, and keeps the first as an example.
-type tally struct {
+// countWithExample counts partitions or topics, and keeps the first as an example.
+type countWithExample struct {
 	count   int
 	example string
 }
 
-func (s *tally) add(topic string, partition int32) {
+func (s *countWithExample) add(topic string, partition int32) {
 	s.count++
 	if s.count == 1 {
 		s.example = fmt.Sprintf("%s-%d", topic, partition)
@@ -121,7 +121,7 @@ func (s *tally) add(topic string, partition int32) {
 }
 
 // describe returns the count with its noun and the example.
-func (s *tally) describe(noun string) string {
+func (s *countWithExample) describe(noun string) string {
 	if s.count == 1 {
 		return fmt.Sprintf("1 %s (%s)", noun, s.example)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestBrokerThatKafka3DoesNotListIsDown(t *testing.T) {
+func TestBrokerMissingFromKafka3MetadataIsTreatedAsDown(t *testing.T) {
 	filled := goal.Goal{Operation: placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{2}}}
 	for name, c := range map[string]struct {
 		given func(world)
@@ -40,7 +40,7 @@ func TestBrokerThatKafka3DoesNotListIsDown(t *testing.T) {
 	}
 }
 
-func TestBrokerRemovalGoalExplainsAStrayLogThatAZooKeeperBrokerNeverDeletes(t *testing.T) {
+func TestBrokerRemovalCheckExplainsThatZooKeeperBrokersKeepStrayLogs(t *testing.T) {
 	w := kafka3World(t, simulated.ZooKeeper3)
 	w.create("payments", 1, gb, 0, 2)
 	w.fence(2)

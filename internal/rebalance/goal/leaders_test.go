@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestLeaderGoalIsNotMetByReorderingWithoutAnElection(t *testing.T) {
+func TestLeaderChangeIsIncompleteIfReplicasAreReorderedButNoLeaderIsElected(t *testing.T) {
 	of := func(mode placement.Mode, brokers ...int32) goal.Goal {
 		return goal.Goal{Operation: placement.Operation{Mode: mode, Brokers: brokers}}
 	}

@@ -22,31 +22,31 @@ type Kafka interface {
 	HiddenPattern(ctx context.Context) (string, error)
 }
 
-// cluster is the state of Kafka against which a goal is checked.
+// cluster is the state of Kafka against which Check verifies the result of a rebalance.
 type cluster struct {
 	registration observed.Registration
 	partitions   []observed.Partition
 	// dirs has the log directories of each running broker.
 	dirs map[int32]observed.Value[[]observed.LogDir]
-	// unlisted are the topics, sorted, that have logs on a broker or steps in the goal, but are missing from partitions. They
-	// are hidden from the user, or were just deleted or created.
-	unlisted []string
-	// hidden are the topics, sorted, that are known to exist but that the user may not describe.
-	hidden observed.Value[[]string]
+	// unlistedTopics are missing from partitions, although a broker has logs of them or the plan changes them. They are
+	// hidden from the Kafka user, or were just deleted or created. They are sorted.
+	unlistedTopics []string
+	// hiddenTopics are the topics, sorted, that are known to exist but that the user may not describe.
+	hiddenTopics observed.Value[[]string]
 	// hiddenPattern is the result of Kafka.HiddenPattern. It is only read if reliesOnMetadata is true.
 	hiddenPattern observed.Value[string]
-	// marks is the result of Kafka.DefaultConfig, which says which brokers the sluice CLI has demoted.
-	marks observed.Config
-	// includes reports whether a topic is in the scope of the operation.
-	includes func(topic string) bool
+	// defaultBrokerConfig is the result of Kafka.DefaultConfig, which says which brokers the sluice CLI has demoted.
+	defaultBrokerConfig observed.Config
+	// isInScope reports whether a topic is in the scope of the operation.
+	isInScope func(topic string) bool
 }
 
 func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
-	includes, err := g.Operation.Scope.TopicFilter()
+	isInScope, err := g.Operation.Scope.TopicFilter()
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{hidden: observed.Known[[]string](nil), includes: includes}
+	c := &cluster{hiddenTopics: observed.Known[[]string](nil), isInScope: isInScope}
 	view, err := metadata.Read(ctx, kafka)
 	if err != nil {
 		return nil, err
@@ -54,15 +54,17 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 	if c.partitions, err = view.Current(); err != nil || g.Operation.Mode == placement.ChangeReplicas {
 		return c, err
 	}
-	c.registration = view.Registration.WithStopped(c.partitions, slices.AppendSeq(slices.Clone(g.Operation.Brokers), maps.Keys(g.Operation.Disks))...)
-	var expected []string
+	c.registration = view.Registration.WithStopped(c.partitions,
+		slices.AppendSeq(slices.Clone(g.Operation.Brokers), maps.Keys(g.Operation.Disks))...)
+	var plannedTopics []string
 	for i := range g.Steps {
-		expected = append(expected, g.Steps[i].Topic)
+		plannedTopics = append(plannedTopics, g.Steps[i].Topic)
 	}
-	logs := view.ReadLogs(ctx, kafka, metadata.LogOptions{Expected: expected})
-	c.dirs, c.unlisted, c.hidden = logs.Dirs, logs.Unlisted, logs.Hidden
+	logs := view.ReadLogs(ctx, kafka, metadata.LogOptions{Expected: plannedTopics})
+	c.dirs, c.unlistedTopics, c.hiddenTopics = logs.Dirs, logs.Unlisted, logs.Hidden
 	if len(g.Steps) > 0 {
-		c.marks, _ = kafka.DefaultConfig(ctx) // after an error no broker counts as demoted, which makes the check stricter
+		// After an error no broker counts as demoted, which makes the check stricter.
+		c.defaultBrokerConfig, _ = kafka.DefaultConfig(ctx)
 	}
 	if c.reliesOnMetadata(g.Operation) {
 		c.hiddenPattern = observed.From(kafka.HiddenPattern(ctx))
@@ -76,29 +78,29 @@ func (c *cluster) reliesOnMetadata(op placement.Operation) bool {
 	if op.Mode == placement.DemoteBrokers {
 		return slices.ContainsFunc(op.Brokers, func(id int32) bool { return !c.dirs[id].Known() })
 	}
-	emptied := slices.Collect(maps.Keys(op.Disks))
+	brokersToEmpty := slices.Collect(maps.Keys(op.Disks))
 	if op.Mode == placement.RemoveBrokers {
-		emptied = op.Brokers
+		brokersToEmpty = op.Brokers
 	}
-	return slices.ContainsFunc(emptied, func(id int32) bool { return !c.isRunning(id) })
+	return slices.ContainsFunc(brokersToEmpty, func(id int32) bool { return !c.isRunning(id) })
 }
 
 // isRunning reports whether a broker is registered and not fenced.
 func (c *cluster) isRunning(id int32) bool {
-	_, asked := c.dirs[id]
-	return asked
+	_, hasEntry := c.dirs[id]
+	return hasEntry
 }
 
 func (c *cluster) isHidden(topic string) bool {
-	hidden, _ := c.hidden.Get()
+	hidden, _ := c.hiddenTopics.Get()
 	_, found := slices.BinarySearch(hidden, topic)
 	return found
 }
 
-func (c *cluster) mayBeHidden(topic string) bool { return !c.hidden.Known() || c.isHidden(topic) }
+func (c *cluster) mayBeHidden(topic string) bool { return !c.hiddenTopics.Known() || c.isHidden(topic) }
 
 // isAssigned reports whether Kafka shows a replica of a partition on a broker.
-func (c *cluster) isAssigned(of observed.TopicPartition, broker int32) bool {
-	p := observed.FindPartition(c.partitions, of)
+func (c *cluster) isAssigned(partition observed.TopicPartition, broker int32) bool {
+	p := observed.FindPartition(c.partitions, partition)
 	return p != nil && slices.Contains(p.Replicas, broker)
 }

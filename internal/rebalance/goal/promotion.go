@@ -8,15 +8,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// checkPromoted checks that each promoted broker runs, is in sync, and leads its share.
+// checkPromoted checks that each promoted broker runs, is in sync, and leads its fair share of the partitions (see
+// proposal.LeaderShare). Promoting a broker gives it back the leadership that a demotion has taken away. Each problem is
+// added to f.
 func (c *cluster) checkPromoted(f *findings, g Goal) {
 	cordoned := brokerids.Union(c.cordonedBrokers(), g.PossiblyCordoned)
 	s := c.leaderSnapshot(cordoned, g.Demoted)
-	shares := proposal.LeaderShares(s, g.Operation, c.includes)
+	shares := proposal.LeaderShares(s, g.Operation, c.isInScope)
 	for _, id := range brokerids.Union(g.Operation.Brokers) {
 		replicas := c.promotedReplicas(s, g, id)
 		share := shares[id]
-		leads := words.Count(replicas.leading, "partition")
+		ledPartitions := words.Count(replicas.leaderCount, "partition")
 		switch {
 		case !c.isRunning(id):
 			f.notMet(needsUser, "broker %d is down; start it", id)
@@ -27,13 +29,15 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 		case slices.Contains(g.WithTrafficShare, id):
 			// The broker has its share of the traffic, so the number of partitions that it leads does not matter.
 		case share.FallsShortOf(share.Reachable):
-			f.notMet(transient, "broker %d leads %s, and its share is %d", id, leads, share.Reachable)
+			f.notMet(transient, "broker %d leads %s, and its share is %d", id, ledPartitions, share.Reachable)
 		case share.FallsShortOf(share.AfterReassignments):
-			f.notMet(needsMoves, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, leads, share.AfterReassignments)
-		case !replicas.leadsReplicated && share.WithoutCordons > share.Current+1 && len(cordoned) > 0:
-			f.notMet(needsUser, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(cordoned, maxNamed))
+			f.notMet(needsMoves, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, ledPartitions, share.AfterReassignments)
+		// The promotion had no effect at all, and cordons are the cause. If cordons only reduce the effect, the next case
+		// warns.
+		case !replicas.leadsReplicatedPartition && share.WithoutCordons > share.Current+1 && len(cordoned) > 0:
+			f.notMet(needsUser, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(cordoned, maxListedItems))
 		case share.FallsShortOf(share.WithoutCordons):
-			f.warn("broker %d leads %s instead of %d, because partitions with a replica on a cordoned or unregistered broker cannot change", id, leads, share.WithoutCordons)
+			f.warn("broker %d leads %s instead of %d, because partitions with a replica on a cordoned or unregistered broker cannot change", id, ledPartitions, share.WithoutCordons)
 		}
 	}
 }
@@ -41,23 +45,23 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 // promotedReplicas describes the replicas of a promoted broker, for the topics that the operation covers.
 type promotedReplicas struct {
 	// lagging are the replicas that are out of sync. notElected are those that are the preferred leader, but do not lead.
-	lagging, notElected tally
-	// leading counts the partitions that the broker leads.
-	leading int
-	// leadsReplicated reports that the broker leads a partition with several replicas. Only that is a sign of a promotion,
-	// because even a demoted broker keeps leading the partitions that have a single replica.
-	leadsReplicated bool
+	lagging, notElected countWithExample
+	// leaderCount counts the partitions that the broker leads.
+	leaderCount int
+	// leadsReplicatedPartition reports that the broker leads a partition with several replicas. Only that is a sign of a
+	// promotion, because even a demoted broker keeps leading the partitions that have a single replica.
+	leadsReplicatedPartition bool
 }
 
 func (c *cluster) promotedReplicas(s *proposal.Snapshot, g Goal, id int32) (r promotedReplicas) {
 	for i := range s.Partitions {
 		switch p := &s.Partitions[i]; {
-		case !slices.Contains(p.Replicas, id) || !c.includes(p.Topic) || slices.Contains(g.Operation.ExcludedTopics, p.Topic):
+		case !slices.Contains(p.Replicas, id) || !c.isInScope(p.Topic) || slices.Contains(g.Operation.ExcludedTopics, p.Topic):
 		case p.Lags(id):
 			r.lagging.add(p.Topic, p.ID)
 		case p.Leader == id:
-			r.leading++
-			r.leadsReplicated = r.leadsReplicated || len(p.Replicas) > 1
+			r.leaderCount++
+			r.leadsReplicatedPartition = r.leadsReplicatedPartition || len(p.Replicas) > 1
 		case p.Replicas[0] == id && !p.Reassigning() && !g.Operation.Scope.ExcludesBroker(id):
 			r.notElected.add(p.Topic, p.ID)
 		}
@@ -65,7 +69,8 @@ func (c *cluster) promotedReplicas(s *proposal.Snapshot, g Goal, id int32) (r pr
 	return r
 }
 
-// leaderSnapshot returns the part of a snapshot that decides which broker can lead which partition.
+// leaderSnapshot converts the cluster state into the input of proposal.LeaderShares. It fills in only the fields that decide
+// which broker can lead which partition.
 func (c *cluster) leaderSnapshot(cordoned, demoted []int32) *proposal.Snapshot {
 	s := &proposal.Snapshot{Partitions: make([]proposal.PartitionSnapshot, len(c.partitions))}
 	for _, b := range c.registration.Brokers {

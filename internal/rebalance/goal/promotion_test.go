@@ -109,7 +109,7 @@ func TestBrokerPromotionGoalReportsLeaderChangesThatACordonedBrokerBlocks(t *tes
 	w.check(goal.Of(w.reorder(promote(1), nil, nil)), want{answer: goal.Met, warning: "1 partition instead of 4"})
 }
 
-func TestDemotionAndPromotionGoalsFailOnlyForRunningReassignmentsThatAffectTheBroker(t *testing.T) {
+func TestReassignmentBlocksADemotionOrPromotionOnlyIfItAffectsThatBroker(t *testing.T) {
 	demote := placement.Operation{Mode: placement.DemoteBrokers, Brokers: []int32{1}}
 	met := want{answer: goal.Met}
 	type ids = []int32
@@ -223,7 +223,7 @@ func (c *randomPromotion) mayBeBlocked() bool {
 var promotionSeeds = flag.Uint64("promotion-seeds", 500, "how many random clusters are promoted")
 
 // If the goal asked for more than a plan gives, the operator would repeat the promotion forever.
-func TestBrokerPromotionInRandomClustersMeetsItsGoalWithOnePlanOrSaysWhyNot(t *testing.T) {
+func TestBrokerPromotionInRandomClustersSucceedsOrExplainsWhyNot(t *testing.T) {
 	for seed := range *promotionSeeds {
 		for _, withTraffic := range []bool{false, true} {
 			c := newRandomPromotion(t, rand.New(rand.NewPCG(seed, 1)))

@@ -6,34 +6,35 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// checkTopicsMoved records a finding if a topic in the scope still has a replica on a broker outside the scope.
+// checkTopicsMoved checks a rebalance that moves chosen topics to chosen brokers. scope selects both. It reports in f if one
+// of these topics still has a replica on another broker, or may be hidden from Sluice's Kafka user.
 func (c *cluster) checkTopicsMoved(f *findings, scope placement.Scope) {
-	var outside tally
+	var onOtherBrokers countWithExample
 	for i := range c.partitions {
-		if p := &c.partitions[i]; c.includes(p.Topic) && slices.ContainsFunc(p.Replicas, scope.ExcludesBroker) {
-			outside.add(p.Topic, p.ID)
+		if p := &c.partitions[i]; c.isInScope(p.Topic) && slices.ContainsFunc(p.Replicas, scope.ExcludesBroker) {
+			onOtherBrokers.add(p.Topic, p.ID)
 		}
 	}
-	if outside.count > 0 {
-		f.notMet(transient, "other brokers than the chosen ones still hold replicas of %s", outside.describe("partition"))
+	if onOtherBrokers.count > 0 {
+		f.notMet(transient, "other brokers than the chosen ones still hold replicas of %s", onOtherBrokers.describe("partition"))
 	}
-	if i := slices.IndexFunc(c.unlisted, func(topic string) bool { return c.includes(topic) && c.mayBeHidden(topic) }); i >= 0 {
-		f.unknown(mayNeedUser, "topic %s is among the chosen ones, and Kafka does not show it; %s", c.unlisted[i], grantDescribe)
+	if i := slices.IndexFunc(c.unlistedTopics, func(topic string) bool { return c.isInScope(topic) && c.mayBeHidden(topic) }); i >= 0 {
+		f.unknown(mayNeedUser, "topic %s is among the chosen ones, and Kafka does not show it; %s", c.unlistedTopics[i], grantDescribeAdvice)
 	}
 }
 
-// reportExcluded records a finding if a broker or a log directory that has to be empty keeps replicas because their topics
+// reportExcluded reports in f that a broker or a log directory cannot become empty, because it has replicas of topics that
 // are excluded from the rebalance. location names the broker or the directory.
-func reportExcluded(f *findings, location string, excluded tally) {
+func reportExcluded(f *findings, location string, excluded countWithExample) {
 	if excluded.count > 0 {
 		f.notMet(needsUser, "%s keeps %s of topics that are excluded from this rebalance; to empty it, include them", location, excluded.describe("replica"))
 	}
 }
 
-// excludedOn counts the partitions of excluded topics that have a replica on a broker.
-func (c *cluster) excludedOn(id int32) (excluded tally) {
+// countExcludedReplicas counts the partitions of excluded topics that have a replica on a broker.
+func (c *cluster) countExcludedReplicas(id int32) (excluded countWithExample) {
 	for i := range c.partitions {
-		if p := &c.partitions[i]; !c.includes(p.Topic) && slices.Contains(p.Replicas, id) {
+		if p := &c.partitions[i]; !c.isInScope(p.Topic) && slices.Contains(p.Replicas, id) {
 			excluded.add(p.Topic, p.ID)
 		}
 	}

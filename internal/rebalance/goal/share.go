@@ -8,10 +8,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file checks whether brokers hold a fair part of the data after a rebalance. A broker's share is the number of
+// replicas, and of bytes, that it would hold in a balanced cluster.
+
 const (
-	// minShareRatio is the fraction of its share that a broker has to hold to count as filled. Its share is what it would
-	// hold in a balanced cluster. Plans give it far more than this fraction if they can. The threshold only has to tell a
-	// broker that Sluice or Cruise Control has filled from a broker that merely got some new topics.
+	// minShareRatio is the fraction of its share that an added broker has to hold to count as filled. Plans give it far more
+	// if they can. The threshold only has to distinguish a broker that Sluice or Cruise Control has filled from a broker that
+	// merely got some new topics.
 	minShareRatio = 0.5
 	// negligibleDiskFraction is the fraction of a disk below which differences in bytes are ignored.
 	negligibleDiskFraction = 0.01
@@ -36,7 +39,7 @@ func (c *cluster) checkBrokersFilled(f *findings, g Goal) {
 	}
 }
 
-func (c *cluster) warnOfImbalance(f *findings, g Goal) {
+func (c *cluster) warnAboutImbalance(f *findings, g Goal) {
 	shares := c.shares(g)
 	for _, b := range c.registration.Brokers {
 		if c.acceptsReplicas(b.ID, g) && shares[b.ID].describeDeficit() != "" {
@@ -57,24 +60,25 @@ type load struct{ replicas, bytes float64 }
 // replicaShare compares what a broker holds with what it would hold in a balanced cluster.
 type replicaShare struct {
 	held, expected load
-	// capacity is the size of the broker's disks, or zero if that is unknown. largest is the size of the largest partition in
-	// the cluster.
-	capacity, largest float64
+	// capacity is the size of the broker's disks, or zero if that is unknown. largestPartitionBytes is the size of the
+	// largest partition in the cluster.
+	capacity, largestPartitionBytes float64
 	// unweightedReplicas is the number of replicas that the broker should hold if its disks had the mean size.
 	unweightedReplicas float64
 }
 
-// describeDeficit compares what a broker holds with its share. It returns "" if the broker holds enough.
+// describeDeficit describes how far a broker is below its share, or returns "" if the broker holds enough. Replicas cannot be
+// split, so the comparisons allow for one more replica, or for the bytes of the largest partition.
 func (s replicaShare) describeDeficit() string {
-	noise := negligibleDiskFraction * s.capacity
+	negligibleBytes := negligibleDiskFraction * s.capacity
 	// A broker with few replicas still has its share if these are large enough.
-	fullByBytes := s.expected.bytes > noise && s.held.bytes >= 0.9*s.expected.bytes
+	hasEnoughBytes := s.expected.bytes > negligibleBytes && s.held.bytes >= 0.9*s.expected.bytes
 	switch {
-	case s.held.replicas+1 <= minShareRatio*s.expected.replicas && !fullByBytes:
+	case s.held.replicas+1 <= minShareRatio*s.expected.replicas && !hasEnoughBytes:
 		return fmt.Sprintf("%s, and its share is about %.0f", words.Count(int(s.held.replicas), "replica"), s.expected.replicas)
 	case s.held.replicas == 0 && 1 <= minShareRatio*s.unweightedReplicas:
 		return "0 replicas, and its disks are far smaller than those of the others"
-	case s.held.bytes+s.largest+noise < minShareRatio*s.expected.bytes:
+	case s.held.bytes+s.largestPartitionBytes+negligibleBytes < minShareRatio*s.expected.bytes:
 		return fmt.Sprintf("%s, and its share is about %s", words.Size(int64(s.held.bytes)), words.Size(int64(s.expected.bytes)))
 	}
 	return ""
@@ -83,29 +87,32 @@ func (s replicaShare) describeDeficit() string {
 // shares returns the share of each broker that accepts or holds replicas. A broker's share is below the mean if its disks are
 // smaller, or if its rack has more brokers than other racks, because each rack gets an equal part of every partition.
 func (c *cluster) shares(g Goal) map[int32]replicaShare {
-	held, byFactor, largest := c.loads(g)
+	held, byFactor, largestPartitionBytes := c.loads(g)
 	var brokers []observed.Broker
-	inRack := map[string]float64{}
+	brokersInRack := map[string]float64{}
 	for _, b := range c.registration.Brokers {
 		if c.acceptsReplicas(b.ID, g) || held[b.ID].replicas > 0 {
 			brokers = append(brokers, b)
-			inRack[b.Rack]++
+			brokersInRack[b.Rack]++
 		}
 	}
-	capacities, mean := c.capacities(brokers)
+	capacities, meanCapacity := c.capacities(brokers)
 	out := map[int32]replicaShare{}
 	for _, b := range brokers {
-		s := replicaShare{held: held[b.ID], capacity: capacities[b.ID], largest: largest}
-		size := 1.0
+		s := replicaShare{held: held[b.ID], capacity: capacities[b.ID], largestPartitionBytes: largestPartitionBytes}
+		diskWeight := 1.0
 		if s.capacity > 0 {
-			size = min(1, s.capacity/mean)
+			diskWeight = min(1, s.capacity/meanCapacity)
 		}
 		for factor, partitions := range byFactor {
-			perRack := float64((factor + len(inRack) - 1) / len(inRack))
-			part := min(1, float64(factor)/float64(len(brokers)), perRack/inRack[b.Rack])
-			s.unweightedReplicas += part * partitions.replicas
-			s.expected.replicas += size * part * partitions.replicas
-			s.expected.bytes += size * part * partitions.bytes
+			// fraction is the part of these partitions that should have a replica on the broker. With replication factor 3
+			// and 8 brokers, that is 3/8. But if there are 3 racks, and the broker's rack has 6 of the brokers, it is only
+			// 1/6, because the rack gets one replica of each partition.
+			maxReplicasPerRack := float64((factor + len(brokersInRack) - 1) / len(brokersInRack))
+			fraction := min(1, float64(factor)/float64(len(brokers)), maxReplicasPerRack/brokersInRack[b.Rack])
+			s.unweightedReplicas += fraction * partitions.replicas
+			s.expected.replicas += diskWeight * fraction * partitions.replicas
+			s.expected.bytes += diskWeight * fraction * partitions.bytes
 		}
 		out[b.ID] = s
 	}
@@ -114,8 +121,8 @@ func (c *cluster) shares(g Goal) map[int32]replicaShare {
 
 // loads returns what each broker holds, the number and size of the partitions for each replication factor, and the
 // size of the largest partition.
-func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largest float64) {
-	sizes := c.sizes()
+func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largestPartitionBytes float64) {
+	sizes := c.partitionSizes()
 	excluded := map[string]bool{}
 	for _, topic := range g.Operation.ExcludedTopics {
 		excluded[topic] = true
@@ -123,7 +130,7 @@ func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largest f
 	held = map[int32]load{}
 	for i := range c.partitions {
 		p := &c.partitions[i]
-		if excluded[p.Topic] || !c.includes(p.Topic) {
+		if excluded[p.Topic] || !c.isInScope(p.Topic) {
 			continue
 		}
 		bytes := sizes[p.Key()]
@@ -137,13 +144,13 @@ func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largest f
 			byFactor = append(byFactor, load{})
 		}
 		byFactor[factor] = load{byFactor[factor].replicas + 1, byFactor[factor].bytes + bytes}
-		largest = max(largest, bytes)
+		largestPartitionBytes = max(largestPartitionBytes, bytes)
 	}
-	return held, byFactor, largest
+	return held, byFactor, largestPartitionBytes
 }
 
-// sizes returns the size of the largest log of each partition.
-func (c *cluster) sizes() map[observed.TopicPartition]float64 {
+// partitionSizes returns the size of the largest log of each partition.
+func (c *cluster) partitionSizes() map[observed.TopicPartition]float64 {
 	out := make(map[observed.TopicPartition]float64, len(c.partitions))
 	for _, answer := range c.dirs {
 		dirs, _ := answer.Get()
@@ -157,16 +164,16 @@ func (c *cluster) sizes() map[observed.TopicPartition]float64 {
 }
 
 // capacities returns the known disk sizes by broker, and their mean.
-func (c *cluster) capacities(brokers []observed.Broker) (of map[int32]float64, mean float64) {
-	of = map[int32]float64{}
+func (c *cluster) capacities(brokers []observed.Broker) (byBroker map[int32]float64, mean float64) {
+	byBroker = map[int32]float64{}
 	for _, b := range brokers {
 		dirs, _ := c.dirs[b.ID].Get()
 		for i := range dirs {
 			if dirs[i].Total > 0 {
-				of[b.ID] += float64(dirs[i].Total)
+				byBroker[b.ID] += float64(dirs[i].Total)
 				mean += float64(dirs[i].Total)
 			}
 		}
 	}
-	return of, mean / float64(max(1, len(of)))
+	return byBroker, mean / float64(max(1, len(byBroker)))
 }

@@ -9,6 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
+// This file checks that Kafka has carried out the steps of a plan. A step is the planned change of one partition, from the
+// assignment From to the assignment To. Each deviation is recorded as a finding.
+
 // isReassignedByOthers reports whether somebody else is moving a partition, or has moved it to other brokers. It can tell
 // that only for a step that just reorders replicas, and is false for all other steps.
 func isReassignedByOthers(s *proposal.Step, p *observed.Partition) bool {
@@ -18,32 +21,32 @@ func isReassignedByOthers(s *proposal.Step, p *observed.Partition) bool {
 // checkSteps records findings for the approved steps that Kafka has not carried out. It ignores the steps of topics that were
 // deleted or recreated.
 func (c *cluster) checkSteps(f *findings, g Goal) {
-	var hidden, moving, other, unread, notElected, reassigned, reordered tally
+	var hidden, reassigning, notAsPlanned, unknownLogDirs, notElected, reassignedByOthers, reordered countWithExample
 	for i := range g.Steps {
 		s := &g.Steps[i]
 		p := observed.FindPartition(c.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
 		switch {
 		case p != nil && g.Operation.Mode.OnlyReorders() && isReassignedByOthers(s, p):
-			reassigned.add(s.Topic, s.Partition)
+			reassignedByOthers.add(s.Topic, s.Partition)
 		case p != nil && p.Reassigning():
-			moving.add(s.Topic, s.Partition)
+			reassigning.add(s.Topic, s.Partition)
 		case p == nil && c.mayBeHidden(s.Topic):
 			hidden.add(s.Topic, s.Partition)
 		case p == nil || s.TopicID != "" && p.TopicID != s.TopicID:
 		case !c.logDirsAreKnown(s):
-			unread.add(s.Topic, s.Partition)
-		case c.wasReordered(s, p, g) && c.inPlannedDirs(s):
+			unknownLogDirs.add(s.Topic, s.Partition)
+		case c.wasReordered(s, p, g) && c.isInPlannedDirs(s):
 			reordered.add(s.Topic, s.Partition)
 		case !c.matchesStep(s, p):
-			other.add(s.Topic, s.Partition)
+			notAsPlanned.add(s.Topic, s.Partition)
 		case p.Leader != s.To[0]:
 			notElected.add(s.Topic, s.Partition)
 		}
 	}
-	reportSteps(f, hidden, moving, other, unread)
+	reportUnfinishedSteps(f, hidden, reassigning, notAsPlanned, unknownLogDirs)
 	reportNotElected(f, notElected, g)
-	if reassigned.count > 0 {
-		f.warn("the plan no longer applies to %s that somebody else has reassigned meanwhile", reassigned.describe("partition"))
+	if reassignedByOthers.count > 0 {
+		f.warn("the plan no longer applies to %s that somebody else has reassigned meanwhile", reassignedByOthers.describe("partition"))
 	}
 	if reordered.count > 0 {
 		f.warn("a later change of leaders has replaced the planned order of the replicas of %s", reordered.describe("partition"))
@@ -67,30 +70,30 @@ func (c *cluster) wasReordered(s *proposal.Step, p *observed.Partition, g Goal) 
 	}
 	isDemoted := func(id int32) bool {
 		isPromoted := op.Mode == placement.PromoteBrokers && slices.Contains(op.Brokers, id)
-		return (c.marks.Demotes(id) || g.DemotedNow[id]) && !isPromoted
+		return (c.defaultBrokerConfig.Demotes(id) || g.DemotedNow[id]) && !isPromoted
 	}
 	eligible := slices.DeleteFunc(slices.Clone(s.To), isDemoted)
 	return slices.ContainsFunc(brokerids.Without(s.To, g.Demoted), isDemoted) && len(eligible) > 0 && p.Replicas[0] == eligible[0]
 }
 
-// reportSteps records the findings for steps whose topic is hidden from the user, that are still being reassigned, whose
-// partition is in some other state than planned, or whose log directories could not be read.
-func reportSteps(f *findings, hidden, moving, other, unread tally) {
-	if moving.count > 0 {
-		f.notMet(needsMoves, "a reassignment is still in flight for %s", moving.describe("partition"))
+// reportUnfinishedSteps records one finding for each group of steps that are not known to be done. hidden counts the steps of
+// topics that Sluice's Kafka user may not be allowed to describe.
+func reportUnfinishedSteps(f *findings, hidden, reassigning, notAsPlanned, unknownLogDirs countWithExample) {
+	if reassigning.count > 0 {
+		f.notMet(needsMoves, "a reassignment is still in flight for %s", reassigning.describe("partition"))
 	}
-	if other.count > 0 {
-		f.notMet(transient, "the plan does not show for %s", other.describe("partition"))
+	if notAsPlanned.count > 0 {
+		f.notMet(transient, "the plan does not show for %s", notAsPlanned.describe("partition"))
 	}
 	if hidden.count > 0 {
-		f.unknown(mayNeedUser, "Kafka does not show %s of the plan; %s", hidden.describe("partition"), grantDescribe)
+		f.unknown(mayNeedUser, "Kafka does not show %s of the plan; %s", hidden.describe("partition"), grantDescribeAdvice)
 	}
-	if unread.count > 0 {
-		f.unknown(transient, "the log directories of %s are not known, because a broker does not answer", unread.describe("partition"))
+	if unknownLogDirs.count > 0 {
+		f.unknown(transient, "the log directories of %s are not known, because a broker does not answer", unknownLogDirs.describe("partition"))
 	}
 }
 
-func reportNotElected(f *findings, notElected tally, g Goal) {
+func reportNotElected(f *findings, notElected countWithExample, g Goal) {
 	switch {
 	case notElected.count == 0:
 	case g.Operation.Mode.OnlyReorders():
@@ -118,14 +121,14 @@ func (c *cluster) matchesStep(s *proposal.Step, p *observed.Partition) bool {
 	if slices.Equal(s.From, s.To) && len(s.LogDirs) == 0 {
 		return p.Leader == s.To[0]
 	}
-	return c.inPlannedDirs(s)
+	return c.isInPlannedDirs(s)
 }
 
-// inPlannedDirs reports whether each replica that a step moves within its broker is in its planned log directory.
-func (c *cluster) inPlannedDirs(s *proposal.Step) bool {
+// isInPlannedDirs reports whether each replica that a step moves within its broker is in its planned log directory.
+func (c *cluster) isInPlannedDirs(s *proposal.Step) bool {
 	return !slices.ContainsFunc(s.To, func(id int32) bool {
 		dirs, _ := c.dirs[id].Get()
-		_, at := observed.FindReplica(dirs, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, false)
-		return changesLogDir(s, id) && (at < 0 || dirs[at].Path != s.LogDirs[id])
+		_, dirIndex := observed.FindReplica(dirs, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, false)
+		return changesLogDir(s, id) && (dirIndex < 0 || dirs[dirIndex].Path != s.LogDirs[id])
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Answer says whether a goal is met. Only Met is a success.
+// Answer says whether a rebalance has met its goal, such as emptying a broker. Only Met is a success.
 type Answer string
 
 // Answers.
@@ -25,7 +25,7 @@ type Verdict struct {
 	// Why says what is unmet or unknown, with the remedy if another plan would not help. It is empty if the goal is
 	// met.
 	Why string
-	// Obstacles are the parts of Why that no plan can change, such as a hidden topic.
+	// Obstacles are the parts of Why that no plan can change, such as a topic that Sluice's Kafka user may not describe.
 	Obstacles []string
 	// Warnings do not change the answer.
 	Warnings []string
@@ -41,19 +41,19 @@ const (
 	RecheckInterval = 2 * time.Second
 )
 
-// Watch limits how long a caller repeats a check whose verdict is Settling. The zero value is ready for use.
-type Watch struct{ since time.Time }
+// Watch is a timer that limits how long a caller repeats a check whose verdict is Settling. The zero value is ready for use.
+type Watch struct{ firstCheckAt time.Time }
 
 // Final reports whether the caller has to accept a verdict, because it is not Settling or SettleTimeout has passed. If Final
 // returns false, check again after RecheckInterval.
 func (w *Watch) Final(v Verdict, now time.Time) bool {
-	if w.since.IsZero() {
-		w.since = now
+	if w.firstCheckAt.IsZero() {
+		w.firstCheckAt = now
 	}
-	if v.Settling && now.Sub(w.since) < SettleTimeout {
+	if v.Settling && now.Sub(w.firstCheckAt) < SettleTimeout {
 		return false
 	}
-	w.since = time.Time{}
+	w.firstCheckAt = time.Time{}
 	return true
 }
 
@@ -74,22 +74,22 @@ const (
 // findings collects the reasons why a goal is not met, or cannot be verified.
 type findings struct {
 	unmet, unverified, obstacles, warnings []string
-	// final reports that some finding will not go away by itself, so the verdict is not Settling.
-	final bool
+	// hasLastingFinding reports that some finding will not go away by itself, so the verdict is not Settling.
+	hasLastingFinding bool
 }
 
-func (f *findings) notMet(d persistence, format string, args ...any) {
-	f.unmet = append(f.unmet, f.classify(d, fmt.Sprintf(format, args...)))
+func (f *findings) notMet(kind persistence, format string, args ...any) {
+	f.unmet = append(f.unmet, f.recordPersistence(kind, fmt.Sprintf(format, args...)))
 }
 
-func (f *findings) unknown(d persistence, format string, args ...any) {
-	f.unverified = append(f.unverified, f.classify(d, fmt.Sprintf(format, args...)))
+func (f *findings) unknown(kind persistence, format string, args ...any) {
+	f.unverified = append(f.unverified, f.recordPersistence(kind, fmt.Sprintf(format, args...)))
 }
 
-// classify updates final and obstacles for a new finding, and returns the finding's text unchanged.
-func (f *findings) classify(d persistence, text string) string {
-	f.final = f.final || d == needsMoves || d == needsUser
-	if d == needsUser || d == mayNeedUser {
+// recordPersistence updates hasLastingFinding and obstacles for a new finding, and returns the finding's text unchanged.
+func (f *findings) recordPersistence(kind persistence, text string) string {
+	f.hasLastingFinding = f.hasLastingFinding || kind == needsMoves || kind == needsUser
+	if kind == needsUser || kind == mayNeedUser {
 		f.obstacles = append(f.obstacles, text)
 	}
 	return text
@@ -99,11 +99,12 @@ func (f *findings) warn(format string, args ...any) {
 	f.warnings = append(f.warnings, fmt.Sprintf(format, args...))
 }
 
-// maxNamed limits the reasons in a verdict, which has to fit into a condition.
-const maxNamed = 5
+// maxListedItems limits the lists in a verdict, whose text has to fit into a Kubernetes status condition.
+const maxListedItems = 5
 
 func (f *findings) verdict() Verdict {
-	v := Verdict{Answer: Met, Obstacles: words.AtMost(f.obstacles, maxNamed), Warnings: words.AtMost(f.warnings, maxNamed)}
+	v := Verdict{Answer: Met, Obstacles: words.AtMost(f.obstacles, maxListedItems),
+		Warnings: words.AtMost(f.warnings, maxListedItems)}
 	switch {
 	case len(f.unmet) > 0:
 		v.Answer = NotMet
@@ -113,7 +114,7 @@ func (f *findings) verdict() Verdict {
 		return v
 	}
 	others := slices.DeleteFunc(slices.Concat(f.unmet, f.unverified), func(why string) bool { return slices.Contains(f.obstacles, why) })
-	v.Why = strings.Join(words.AtMost(slices.Concat(f.obstacles, others), maxNamed), "; ")
-	v.Settling = !f.final
+	v.Why = strings.Join(words.AtMost(slices.Concat(f.obstacles, others), maxListedItems), "; ")
+	v.Settling = !f.hasLastingFinding
 	return v
 }

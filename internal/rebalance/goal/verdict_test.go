@@ -34,7 +34,7 @@ func TestBrokerRemovalGoalIsNotMetIfOneBrokerHasReplicasAndAnotherDoesNotAnswer(
 	w.check(removal(0, 3), want{answer: goal.NotMet, why: "broker 3 does not say", obstacle: true})
 }
 
-func TestUnmetGoalListsOnlyAFewReasonsStartingWithThoseThatNeedTheUser(t *testing.T) {
+func TestUnmetGoalListsProblemsThatTheUserMustFixFirst(t *testing.T) {
 	w := worldOf(t)
 	brokers := []int32{0, 1, 2, 3, 4, 5, 6, 7}
 	for _, id := range brokers {
@@ -49,7 +49,7 @@ func TestUnmetGoalListsOnlyAFewReasonsStartingWithThoseThatNeedTheUser(t *testin
 	}
 }
 
-func TestGoalResultThatMayStillChangeBecomesFinalOnlyAfterATimeout(t *testing.T) {
+func TestGoalCheckIsRepeatedUntilATimeoutWhileItsResultMayStillChange(t *testing.T) {
 	settling, lasting, met := goal.Verdict{Answer: goal.Unknown, Settling: true}, goal.Verdict{Answer: goal.NotMet}, goal.Verdict{Answer: goal.Met}
 	var watch goal.Watch
 	now := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
