@@ -7,47 +7,50 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// brokerLoads holds, by broker ID, what each broker holds before and after the steps of a proposal, and how much it has to
-// copy.
+// This file computes the "before" and "after" figures that a proposal shows for each broker: its load, which is the bytes,
+// replicas, leaders and traffic on the broker. A step of a proposal is the reassignment of one partition.
+
+// brokerLoads maps each broker ID to the broker's load before and after the steps, and to the bytes that it has to copy.
 type brokerLoads map[int32]*Broker
 
 // initialLoads returns the loads before any step. It includes unregistered brokers that still appear in
 // assignments.
 func initialLoads(s *Snapshot, disks *diskUsage, op placement.Operation) brokerLoads {
-	all := partitionLoads(s)
-	for _, b := range all {
+	loads := partitionLoads(s)
+	for _, b := range loads {
 		b.Closed = closedUnregistered
 	}
 	for i := range s.Brokers {
-		b := all.broker(s.Brokers[i].ID)
+		b := loads.broker(s.Brokers[i].ID)
 		b.Rack = s.Brokers[i].Rack
-		b.Closed = s.Brokers[i].closedReason()
-		b.Demoted = s.Brokers[i].demotedAfter(op)
-		// If brokers share a disk, its usage says nothing about one broker, and moves between these brokers do not change
-		// it. Such a broker keeps the size of its replicas as its bytes.
-		if total, used, known := s.Brokers[i].Capacity(); known && !disks.isShared(&s.Brokers[i]) {
+		b.Closed = s.Brokers[i].explainNoNewReplicas()
+		b.Demoted = s.Brokers[i].isDemotedAfter(op)
+		// The used disk space normally replaces the sum of the replica sizes. A broker on a shared disk keeps that sum,
+		// because the disk's usage says nothing about one broker, and moves between the sharing brokers do not change it.
+		if total, used, known := s.Brokers[i].Capacity(); known && !disks.sharesDisk(&s.Brokers[i]) {
 			b.Capacity = total
 			b.Before.Bytes = used
 		}
 	}
-	for _, b := range all {
+	for _, b := range loads {
 		b.After = b.Before
 	}
-	return all
+	return loads
 }
 
+// partitionLoads adds up the replicas of all partitions in Broker.Before, without looking at the disks.
 func partitionLoads(s *Snapshot) brokerLoads {
-	all := make(brokerLoads, len(s.Brokers))
+	loads := make(brokerLoads, len(s.Brokers))
 	for i := range s.Brokers {
-		all.broker(s.Brokers[i].ID)
+		loads.broker(s.Brokers[i].ID)
 	}
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		for _, id := range p.Replicas {
-			all.broker(id).Before.add(1, p, len(p.Replicas), id == p.Leader)
+			loads.broker(id).Before.add(1, p, len(p.Replicas), id == p.Leader)
 		}
 	}
-	return all
+	return loads
 }
 
 // Empty returns a proposal without steps. It only shows, in Broker.Before, what each broker holds and leads now.
@@ -55,6 +58,7 @@ func Empty(s *Snapshot) *Proposal {
 	return &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Brokers: partitionLoads(s).sorted()}
 }
 
+// broker returns the entry of a broker, and creates it if it is missing.
 func (l brokerLoads) broker(id int32) *Broker {
 	b := l[id]
 	if b == nil {
@@ -67,16 +71,16 @@ func (l brokerLoads) broker(id int32) *Broker {
 // apply updates the loads for a step. New replicas are copied from the partition's current leader.
 func (l brokerLoads) apply(step *Step, p *PartitionSnapshot) {
 	leader := p.Leader
-	next := step.To[0]
-	if slices.Contains(p.OutOfSync, next) && slices.Contains(step.To, leader) {
-		next = leader // Kafka elects only a replica that is in sync
+	nextLeader := step.To[0]
+	if slices.Contains(p.OutOfSync, nextLeader) && slices.Contains(step.To, leader) {
+		nextLeader = leader // Kafka elects only a replica that is in sync
 	}
 	for _, id := range step.From {
 		l.broker(id).After.add(-1, p, len(step.From), id == leader)
 	}
 	for _, id := range step.To {
 		b := l.broker(id)
-		b.After.add(1, p, len(step.To), id == next)
+		b.After.add(1, p, len(step.To), id == nextLeader)
 		if slices.Contains(step.From, id) {
 			continue
 		}
@@ -99,12 +103,12 @@ func (l brokerLoads) sorted() []Broker {
 	return out
 }
 
-// add counts one replica of a partition, or subtracts it if sign is -1.
-func (l *Load) add(sign int64, p *PartitionSnapshot, replicas int, leads bool) {
+// add adds one replica of a partition to the load if sign is 1, and subtracts the replica if sign is -1.
+func (l *Load) add(sign int64, p *PartitionSnapshot, replicaCount int, isLeader bool) {
 	l.Replicas += sign
 	l.Bytes += sign * max(0, p.Bytes)
-	l.Traffic.Add(p.replicaTraffic(replicas, leads), float64(sign))
-	if leads {
+	l.Traffic.Add(p.replicaTraffic(replicaCount, isLeader), float64(sign))
+	if isLeader {
 		l.Leaders += sign
 	}
 }

@@ -14,6 +14,9 @@ import (
 	"time"
 )
 
+// This file has the building blocks of the binary format in which proposals are stored: numbers, strings, slices and maps.
+// stored_proposal.go uses them to list the fields of a proposal.
+
 // codec either encodes or decodes values, so that one list of fields defines the format for both directions. It encodes if
 // w is set, and decodes if r is set. Its methods take a pointer to the value, which they read when encoding and fill when
 // decoding. The first error is kept in err.
@@ -22,14 +25,15 @@ type codec struct {
 	r *bufio.Reader
 	// memoryLeft is how many bytes decoded values may still allocate.
 	memoryLeft int64
-	// index and texts are the string tables of the encoder and the decoder. Each string is stored once.
-	index map[string]uint64
-	texts []string
-	err   error
+	// Each string is stored once, and later referred to by its index in a string table. The encoder keeps that table in
+	// stringIndexes, and the decoder in stringTable.
+	stringIndexes map[string]uint64
+	stringTable   []string
+	err           error
 }
 
 func newEncoder(w io.Writer) *codec {
-	return &codec{w: bufio.NewWriter(w), index: map[string]uint64{}}
+	return &codec{w: bufio.NewWriter(w), stringIndexes: map[string]uint64{}}
 }
 
 func newDecoder(r io.Reader, memory int64) *codec {
@@ -49,7 +53,7 @@ func (c *codec) fail(err error) {
 // reports false if the memory is used up or an error has occurred.
 func (c *codec) reserve(count uint64, size uintptr) bool {
 	if c.err == nil && count > uint64(c.memoryLeft)/uint64(size) {
-		c.fail(fmt.Errorf("it takes more than %d MiB of memory", maxMemory>>20))
+		c.fail(fmt.Errorf("it takes more than %d MiB of memory", maxDecodedBytes>>20))
 	}
 	if c.err != nil {
 		return false
@@ -76,8 +80,8 @@ func (c *codec) uvarint(n uint64) uint64 {
 	return n
 }
 
-// number encodes or decodes a signed integer.
-func number[T int16 | int32 | int64](c *codec, n *T) {
+// codeInt encodes or decodes a signed integer.
+func codeInt[T int16 | int32 | int64](c *codec, n *T) {
 	// Use zigzag encoding, so that small negative numbers such as -1 take one byte too.
 	u := c.uvarint(uint64(int64(*n)<<1 ^ int64(*n)>>63))
 	if c.w != nil {
@@ -90,20 +94,20 @@ func number[T int16 | int32 | int64](c *codec, n *T) {
 	}
 }
 
-// optional encodes or decodes a number that may be nil.
-func (c *codec) optional(n **int64) {
+// optionalInt encodes or decodes a number that may be nil.
+func (c *codec) optionalInt(n **int64) {
 	if c.w != nil {
 		if *n == nil {
 			c.uvarint(0)
 			return
 		}
 		c.uvarint(1)
-		number(c, *n)
+		codeInt(c, *n)
 		return
 	}
 	if c.uvarint(0) > 0 && c.reserve(1, reflect.TypeFor[int64]().Size()) {
 		*n = new(int64)
-		number(c, *n)
+		codeInt(c, *n)
 	}
 }
 
@@ -132,7 +136,7 @@ func (c *codec) flag(b *bool) {
 // time encodes or decodes a time with millisecond precision.
 func (c *codec) time(t *time.Time) {
 	at := t.UnixMilli()
-	number(c, &at)
+	codeInt(c, &at)
 	if c.r != nil {
 		*t = time.UnixMilli(at).UTC()
 	}
@@ -142,10 +146,10 @@ func (c *codec) time(t *time.Time) {
 // yet is written as a 0, followed by its length and its bytes.
 func (c *codec) text(s *string) {
 	if c.w != nil {
-		known := c.index[*s]
-		c.uvarint(known)
-		if known == 0 {
-			c.index[*s] = uint64(len(c.index) + 1)
+		index := c.stringIndexes[*s]
+		c.uvarint(index)
+		if index == 0 {
+			c.stringIndexes[*s] = uint64(len(c.stringIndexes) + 1)
 			c.uvarint(uint64(len(*s)))
 			if _, err := c.w.WriteString(*s); err != nil {
 				c.fail(err)
@@ -153,27 +157,28 @@ func (c *codec) text(s *string) {
 		}
 		return
 	}
-	known := c.uvarint(0)
+	index := c.uvarint(0)
 	switch {
 	case c.err != nil:
-	case known > uint64(len(c.texts)):
+	case index > uint64(len(c.stringTable)):
 		c.fail(errors.New("it refers to a string that is not there"))
-	case known > 0:
-		*s = c.texts[known-1]
+	case index > 0:
+		*s = c.stringTable[index-1]
 	default:
 		if length := c.uvarint(0); c.reserve(length, 1) && c.reserve(1, reflect.TypeFor[string]().Size()) {
-			read := make([]byte, length)
-			if _, err := io.ReadFull(c.r, read); err != nil {
+			decoded := make([]byte, length)
+			if _, err := io.ReadFull(c.r, decoded); err != nil {
 				c.fail(err)
 				return
 			}
-			*s = string(read)
-			c.texts = append(c.texts, *s)
+			*s = string(decoded)
+			c.stringTable = append(c.stringTable, *s)
 		}
 	}
 }
 
-func slice[T any](c *codec, items *[]T, item func(*T)) {
+// codeSlice encodes or decodes a slice as its length, followed by the elements. item encodes or decodes one element.
+func codeSlice[T any](c *codec, items *[]T, item func(*T)) {
 	n := c.uvarint(uint64(len(*items)))
 	if c.w != nil {
 		for i := range *items {
@@ -184,20 +189,22 @@ func slice[T any](c *codec, items *[]T, item func(*T)) {
 	if !c.reserve(n, reflect.TypeFor[T]().Size()) || n == 0 {
 		return
 	}
-	read := make([]T, n)
-	for i := range read {
-		item(&read[i])
+	decoded := make([]T, n)
+	for i := range decoded {
+		item(&decoded[i])
 		if c.err != nil {
 			return
 		}
 	}
-	*items = read
+	*items = decoded
 }
 
-// entryOverhead is roughly how many bytes a map needs for each entry, in addition to the key and the value.
-const entryOverhead = 16
+// mapEntryOverhead is roughly how many bytes a map needs for each entry, in addition to the key and the value.
+const mapEntryOverhead = 16
 
-func dictionary[K cmp.Ordered, V any](c *codec, entries *map[K]V, key func(*K), value func(*V)) {
+// codeMap encodes or decodes a map as its length, followed by the entries sorted by key. key and value encode or decode the
+// two parts of an entry.
+func codeMap[K cmp.Ordered, V any](c *codec, entries *map[K]V, key func(*K), value func(*V)) {
 	n := c.uvarint(uint64(len(*entries)))
 	if c.w != nil {
 		for _, k := range slices.Sorted(maps.Keys(*entries)) {
@@ -207,10 +214,10 @@ func dictionary[K cmp.Ordered, V any](c *codec, entries *map[K]V, key func(*K), 
 		}
 		return
 	}
-	if !c.reserve(n, reflect.TypeFor[K]().Size()+reflect.TypeFor[V]().Size()+entryOverhead) || n == 0 {
+	if !c.reserve(n, reflect.TypeFor[K]().Size()+reflect.TypeFor[V]().Size()+mapEntryOverhead) || n == 0 {
 		return
 	}
-	read := map[K]V{}
+	decoded := map[K]V{}
 	for range n {
 		var k K
 		var v V
@@ -219,7 +226,7 @@ func dictionary[K cmp.Ordered, V any](c *codec, entries *map[K]V, key func(*K), 
 		if c.err != nil {
 			return
 		}
-		read[k] = v
+		decoded[k] = v
 	}
-	*entries = read
+	*entries = decoded
 }

@@ -7,15 +7,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
+// This file converts the disks in a cluster snapshot to the input of the planner, the package placement. It works out how
+// much of each disk is taken by replicas that the planner can move, and how much by other data.
+
 // diskUsage describes the disks of all brokers.
 type diskUsage struct {
-	// dirs holds the log directories of each broker that has several.
+	// dirs holds the log directories of each broker that has more than one.
 	dirs map[int32][]LogDir
-	// replicaBytes holds the size of the replicas on each disk, without those that a reassignment is adding or removing.
+	// replicaBytes holds the total size of the replicas on each disk. Replicas that a reassignment is adding or removing do
+	// not count.
 	replicaBytes map[diskID]int64
-	// sharing has an entry for each log directory on a disk that several brokers use. The value is the number of log
+	// sharedDirCounts has an entry for each log directory on a disk that several brokers use. The value is the number of log
 	// directories on that disk.
-	sharing map[diskID]int
+	sharedDirCounts map[diskID]int
 }
 
 // diskID identifies a whole broker, or one log directory of a broker that has several.
@@ -37,22 +41,23 @@ func newDiskUsage(s *Snapshot) *diskUsage {
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		for j, id := range p.Replicas {
-			// The progress of a reassignment is unknown, so adding replicas count as empty. Removing replicas do not count
-			// either, because they are deleted soon.
+			// A replica that is being added counts as empty, because the progress of its copy is unknown. A replica that is
+			// being removed does not count either, because it is deleted soon.
 			if !slices.Contains(p.Adding, id) && !slices.Contains(p.Removing, id) {
-				d.add(d.replicaBytes, p, j)
+				d.countReplicaBytes(d.replicaBytes, p, j)
 			}
 		}
 	}
-	d.findShared(s)
+	d.findSharedDisks(s)
 	return d
 }
 
-// add counts the bytes of a replica for its broker and its log directory.
-func (d *diskUsage) add(to map[diskID]int64, p *PartitionSnapshot, replica int) {
-	to[diskID{p.Replicas[replica], wholeBroker}] += max(0, p.Bytes)
+// countReplicaBytes adds the size of a replica to the totals of its broker and of its log directory. replica is an index
+// into p.Replicas.
+func (d *diskUsage) countReplicaBytes(totals map[diskID]int64, p *PartitionSnapshot, replica int) {
+	totals[diskID{p.Replicas[replica], wholeBroker}] += max(0, p.Bytes)
 	if at := d.dirIndex(p, replica); at >= 0 {
-		to[diskID{p.Replicas[replica], at}] += max(0, p.Bytes)
+		totals[diskID{p.Replicas[replica], at}] += max(0, p.Bytes)
 	}
 }
 
@@ -64,7 +69,7 @@ func (d *diskUsage) dirIndex(p *PartitionSnapshot, replica int) int {
 	return int(p.LogDirs[replica])
 }
 
-// dirPaths returns the log directory of each replica, or nil if no broker has several.
+// dirPaths returns the log directory of each replica, or nil if no broker has several log directories.
 func (d *diskUsage) dirPaths(p *PartitionSnapshot) []string {
 	if len(d.dirs) == 0 {
 		return nil
@@ -96,18 +101,18 @@ func plannerBrokers(s *Snapshot, disks *diskUsage, op placement.Operation) []pla
 		if !known || b.Unread != "" {
 			continue
 		}
-		all := diskID{b.ID, wholeBroker}
+		brokerDisk := diskID{b.ID, wholeBroker}
 		out[i].Capacity = total
-		out[i].Reassigned = reassigned[all]
-		out[i].Other = max(0, used-disks.replicaBytes[all])
-		out[i].Sharing = disks.sharing[all]
+		out[i].Reassigned = reassigned[brokerDisk]
+		out[i].Other = max(0, used-disks.replicaBytes[brokerDisk])
+		out[i].Sharing = disks.sharedDirCounts[brokerDisk]
 		for j, d := range disks.dirs[b.ID] {
 			dir := placement.LogDir{Path: d.Path, Cordoned: d.Cordoned, Offline: d.Offline}
 			if at := (diskID{b.ID, j}); !d.Offline {
 				dir.Capacity = d.Total
 				dir.Reassigned = reassigned[at]
 				dir.Other = max(0, d.Total-d.Usable-disks.replicaBytes[at])
-				dir.Sharing = disks.sharing[at]
+				dir.Sharing = disks.sharedDirCounts[at]
 			}
 			out[i].LogDirs = append(out[i].LogDirs, dir)
 		}
@@ -125,12 +130,12 @@ func unplannedLoad(s *Snapshot, disks *diskUsage, op placement.Operation) (map[d
 		if p.unplannableReason(op) == "" {
 			continue
 		}
-		staying := brokerids.Without(p.Replicas, p.Removing)
-		leader := max(0, slices.Index(staying, p.Leader))
-		for j, id := range staying {
-			disks.add(bytes, p, slices.Index(p.Replicas, id))
+		finalReplicas := brokerids.Without(p.Replicas, p.Removing)
+		leaderIndex := max(0, slices.Index(finalReplicas, p.Leader))
+		for j, id := range finalReplicas {
+			disks.countReplicaBytes(bytes, p, slices.Index(p.Replicas, id))
 			sum := traffic[id]
-			sum.Add(p.replicaTraffic(len(staying), j == leader), 1)
+			sum.Add(p.replicaTraffic(len(finalReplicas), j == leaderIndex), 1)
 			traffic[id] = sum
 		}
 	}

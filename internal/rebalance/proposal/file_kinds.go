@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
-// FileKind is what a file seems to be, even if it has mistakes. The sluice CLI uses it to tell a user who passed a file to
-// the wrong flag which flag to use.
+// FileKind is the kind of a file, as guessed from its content even if the content has mistakes. If a user passes a file to
+// the wrong flag, the sluice CLI uses the kind to name the right flag.
 type FileKind int
 
 // Kinds of files.
@@ -26,7 +26,8 @@ const (
 	StreamFile
 )
 
-// Advice says what a file is, and which flag reads it.
+// Advice returns the message for a user who passed this kind of file to the wrong flag: what the file is, and what to do
+// instead.
 func (k FileKind) Advice() string {
 	switch k {
 	case SnapshotFile:
@@ -49,32 +50,32 @@ func KindOf(data []byte) FileKind {
 		return StoredPlanFile
 	}
 	text := textfile.Plain(data)
-	keys := topKeys(text)
-	has := func(names ...string) bool {
+	keys := topLevelKeys(text)
+	hasAnyKey := func(names ...string) bool {
 		return slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(names, key) })
 	}
 	switch {
-	case has("steps", "madeat", "operation"):
+	case hasAnyKey("steps", "madeat", "operation"):
 		return PlanFile
-	case has("brokers") && has("clusterid"):
+	case hasAnyKey("brokers") && hasAnyKey("clusterid"):
 		return SnapshotFile
-	case has("partitions"), len(keys) == 0 && bytes.Contains(text, []byte(proposedHeading)):
+	case hasAnyKey("partitions"), len(keys) == 0 && bytes.Contains(text, []byte(proposedHeading)):
 		return PlanFile
-	case has("type") && has("plan", "outcome"):
+	case hasAnyKey("type") && hasAnyKey("plan", "outcome"):
 		return StreamFile
 	}
 	return UnknownFile
 }
 
-// topKeys returns the first keys of the JSON object at the start of the text, in lower case. At a syntax error, it returns
+// topLevelKeys returns the first keys of the JSON object at the start of the text, in lower case. At a syntax error, it returns
 // the keys that it has read so far.
-func topKeys(text []byte) (keys []string) {
-	const enough = 20
+func topLevelKeys(text []byte) (keys []string) {
+	const maxKeys = 20
 	in := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
 	if first, err := in.ReadToken(); err != nil || first.Kind() != '{' {
 		return nil
 	}
-	for len(keys) < enough && in.PeekKind() == '"' {
+	for len(keys) < maxKeys && in.PeekKind() == '"' {
 		key, err := in.ReadToken()
 		if err != nil {
 			break

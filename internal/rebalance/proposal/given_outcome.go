@@ -10,51 +10,55 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// This file checks whether a reviewed plan still reaches the goal of its operation. A reviewed plan is one that Sluice
-// printed as JSON, and that the user passes back for execution, possibly after editing it.
+// This file checks whether a reviewed plan still achieves its operation, such as emptying a broker. A reviewed plan is one
+// that Sluice printed as JSON, and that the user passes back for execution, possibly after editing it. A step of a plan is
+// the reassignment of one partition.
 
-// leftOut returns the partitions for which a reviewed plan misses its goal. It checks the final assignments, because the
-// file may have been edited and the cluster may have new partitions. That applies to the modes that remove brokers or
-// disks, move topics or demote brokers. For the other modes, it returns the list LeftOut from the file unchanged.
-func (f *planCheck) leftOut(steps []Step, includes func(topic string) bool) (out []placement.LeftOut) {
-	op := f.Operation()
+// leftOutPartitions returns the partitions that the operation needs to change, but that the reviewed plan does not change
+// as needed.
+//
+// If the operation removes brokers or disks, moves topics or demotes brokers, the final assignment of every partition is
+// checked, because the file may have been edited and the cluster may have new partitions. For other operations, the result
+// is the list LeftOut from the file.
+func (c *planCheck) leftOutPartitions(steps []Step, includesTopic func(topic string) bool) (out []placement.LeftOut) {
+	op := c.Operation()
 	if !slices.Contains([]placement.Mode{placement.RemoveBrokers, placement.RemoveDisks, placement.MoveTopics, placement.DemoteBrokers}, op.Mode) {
-		return f.Reviewed.LeftOut
+		return c.Reviewed.LeftOut
 	}
-	planned := map[observed.TopicPartition]bool{}
-	for _, t := range f.Targets {
-		planned[observed.TopicPartition{Topic: t.Topic, Partition: t.Partition}] = true
+	inPlan := map[observed.TopicPartition]bool{}
+	for _, t := range c.Targets {
+		inPlan[observed.TopicPartition{Topic: t.Topic, Partition: t.Partition}] = true
 	}
-	reviewed := map[observed.TopicPartition]string{}
-	for _, l := range f.Reviewed.LeftOut {
-		reviewed[observed.TopicPartition{Topic: l.Topic, Partition: l.Partition}] = l.Why
+	reviewedReasons := map[observed.TopicPartition]string{}
+	for _, l := range c.Reviewed.LeftOut {
+		reviewedReasons[observed.TopicPartition{Topic: l.Topic, Partition: l.Partition}] = l.Why
 	}
-	for i := range f.cluster.Partitions {
-		p := &f.cluster.Partitions[i]
+	for i := range c.cluster.Partitions {
+		p := &c.cluster.Partitions[i]
 		var step *Step
 		// Both slices are sorted by topic and partition.
 		if len(steps) > 0 && steps[0].Topic == p.Topic && steps[0].Partition == p.ID {
 			step = &steps[0]
 			steps = steps[1:]
 		}
-		remains := f.remainsAfter(p, step, includes)
-		if remains == "" {
+		leftover := c.describeLeftover(p, step, includesTopic)
+		if leftover == "" {
 			continue
 		}
 		key := observed.TopicPartition{Topic: p.Topic, Partition: p.ID}
 		why := "it is not in the reviewed plan; create another plan afterwards"
-		if planned[key] {
-			why = "the plan leaves " + remains + "; correct its step, or create the plan again"
+		if inPlan[key] {
+			why = "the plan leaves " + leftover + "; correct its step, or create the plan again"
 		}
-		out = append(out, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: cmp.Or(reviewed[key], why)})
+		out = append(out, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: cmp.Or(reviewedReasons[key], why)})
 	}
 	return out
 }
 
-// remainsAfter describes the replica or the leadership that stays where the operation forbids it, or returns "".
-// The step is nil if the partition does not change.
-func (f *planCheck) remainsAfter(p *PartitionSnapshot, step *Step, includes func(string) bool) string {
-	op := f.Operation()
+// describeLeftover describes a replica or a leadership that the operation should move, but that is still in place after the
+// step: for example "a replica on broker 3". It returns "" if there is none. step is nil if the partition does not change.
+func (c *planCheck) describeLeftover(p *PartitionSnapshot, step *Step, includesTopic func(string) bool) string {
+	op := c.Operation()
 	replicas := p.Replicas
 	leader := p.Leader
 	if step != nil {
@@ -62,20 +66,21 @@ func (f *planCheck) remainsAfter(p *PartitionSnapshot, step *Step, includes func
 		leader = step.To[0]
 	}
 	for i, id := range replicas {
-		switch named := slices.Contains(op.Brokers, id); {
-		case op.Mode == placement.RemoveBrokers && named, op.Mode == placement.MoveTopics && includes(p.Topic) && op.Scope.ExcludesBroker(id):
+		switch inOperation := slices.Contains(op.Brokers, id); {
+		case op.Mode == placement.RemoveBrokers && inOperation,
+			op.Mode == placement.MoveTopics && includesTopic(p.Topic) && op.Scope.ExcludesBroker(id):
 			return fmt.Sprintf("a replica on broker %d", id)
-		case op.Mode == placement.DemoteBrokers && named && (i == 0 || id == leader):
+		case op.Mode == placement.DemoteBrokers && inOperation && (i == 0 || id == leader):
 			return fmt.Sprintf("broker %d as its leader or preferred leader", id)
-		case op.Mode == placement.RemoveDisks && f.mayEndIn(op.Disks[id], p, step, id):
+		case op.Mode == placement.RemoveDisks && c.mayEndUpInLogDirs(op.Disks[id], p, step, id):
 			return fmt.Sprintf("its replica on broker %d without another log directory", id)
 		}
 	}
 	return ""
 }
 
-// mayEndIn reports whether the replica on a broker may be in one of the given log directories after the step.
-func (f *planCheck) mayEndIn(paths []string, p *PartitionSnapshot, step *Step, broker int32) bool {
+// mayEndUpInLogDirs reports whether the replica on a broker may be in one of the given log directories after the step.
+func (c *planCheck) mayEndUpInLogDirs(paths []string, p *PartitionSnapshot, step *Step, broker int32) bool {
 	if step != nil && step.LogDirs[broker] != "" {
 		return slices.Contains(paths, step.LogDirs[broker])
 	}
@@ -83,25 +88,28 @@ func (f *planCheck) mayEndIn(paths []string, p *PartitionSnapshot, step *Step, b
 	if i < 0 {
 		return len(paths) > 0 // The step names no directory for this new replica, so the broker may choose any.
 	}
-	at := f.disks.dirIndex(p, i)
-	return at >= 0 && slices.Contains(paths, f.disks.dirs[broker][at].Path)
+	at := c.disks.dirIndex(p, i)
+	return at >= 0 && slices.Contains(paths, c.disks.dirs[broker][at].Path)
 }
 
-// shortOfShare returns the added brokers that end up with less than half of the replicas that the reviewed plan shows for
-// them, and likewise the promoted brokers with less than half of the leaders. Such a plan would not meet its goal.
-func (f *planCheck) shortOfShare(after brokerLoads) (out []placement.Unmet) {
-	op := f.Operation()
-	for _, planned := range f.Reviewed.Brokers {
-		current := after[planned.ID]
+// brokersFarBelowPlan returns the brokers that end up with less than half of what the reviewed plan shows for them. It
+// compares replicas if the operation adds brokers, and leaders if the operation promotes brokers (gives leadership back to
+// them).
+func (c *planCheck) brokersFarBelowPlan(loads brokerLoads) (out []placement.Unmet) {
+	op := c.Operation()
+	for _, planned := range c.Reviewed.Brokers {
+		current := loads[planned.ID]
 		if current == nil || !slices.Contains(op.Brokers, planned.ID) {
 			continue
 		}
-		const why = "it ends with %d of the %d %s that the plan shows for it; create the plan again"
+		const reasonFormat = "it ends with %d of the %d %s that the plan shows for it; create the plan again"
 		switch {
 		case op.Mode == placement.AddBrokers && 2*current.After.Replicas < planned.After.Replicas:
-			out = append(out, placement.Unmet{Broker: planned.ID, Why: fmt.Sprintf(why, current.After.Replicas, planned.After.Replicas, "replicas")})
+			out = append(out, placement.Unmet{Broker: planned.ID,
+				Why: fmt.Sprintf(reasonFormat, current.After.Replicas, planned.After.Replicas, "replicas")})
 		case op.Mode == placement.PromoteBrokers && 2*current.After.Leaders < planned.After.Leaders:
-			out = append(out, placement.Unmet{Broker: planned.ID, Why: fmt.Sprintf(why, current.After.Leaders, planned.After.Leaders, "leaders")})
+			out = append(out, placement.Unmet{Broker: planned.ID,
+				Why: fmt.Sprintf(reasonFormat, current.After.Leaders, planned.After.Leaders, "leaders")})
 		}
 	}
 	return out
@@ -122,5 +130,6 @@ func (p *Proposal) lostReplicasWarning() string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("This plan lowers the replication factor of %s. If that is not intended, create the plan again.", words.Named("partition", names, maxExamples))
+	return fmt.Sprintf("This plan lowers the replication factor of %s. If that is not intended, create the plan again.",
+		words.Named("partition", names, maxListedPartitions))
 }

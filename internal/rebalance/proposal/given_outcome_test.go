@@ -92,7 +92,7 @@ func TestHandEditedPlanThatNoLongerAchievesItsOperationIsReportedAsIncomplete(t 
 	}
 }
 
-func TestPartitionMovedByAnEditedPlanIsNoLongerReportedAsLeftOut(t *testing.T) {
+func TestPartitionListedAsSkippedIsNotReportedIfTheEditedPlanMovesIt(t *testing.T) {
 	p := afterEdit(t, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}, func(p *proposal.Proposal) {
 		p.LeftOut = []placement.LeftOut{{Topic: "t", Partition: 0, Why: "no broker had room"}}
 	})

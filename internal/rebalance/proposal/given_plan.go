@@ -21,18 +21,19 @@ import (
 // These constants limit the size of a plan file. They are chosen so that the resulting proposal can be stored, and is not
 // too large for Decode to read back.
 const (
-	maxGivenBytes   = 128 << 20
-	maxEntries      = 200_000
-	maxTrafficBytes = 512 << 10
-	maxReplicas     = 100
+	maxPlanFileBytes = 128 << 20
+	maxEntries       = 200_000
+	maxTrafficBytes  = 512 << 10
+	maxReplicas      = 100
 )
 
-// Given is a plan from a file: one that Sluice printed as JSON, or an assignment in Kafka's format.
+// Given is a plan that the user has given in a file: either a plan that Sluice printed as JSON, or a reassignment in the
+// format of kafka-reassign-partitions.
 type Given struct {
 	// Targets are the target assignments in the order of the file.
 	Targets []Target
-	// Reviewed is set if the file is a plan that Sluice printed for review. It has a step for each entry of Targets. It is
-	// nil for a file in Kafka's format.
+	// Reviewed is set if the file is a plan that Sluice printed for review, and is nil for a file in Kafka's format.
+	// Reviewed.Steps[i] is the reassignment that leads to Targets[i].
 	Reviewed *Proposal
 	// Generated reports that the file is the output of kafka-reassign-partitions --generate. That output has the current
 	// and the proposed assignment, and Targets holds the proposed one.
@@ -55,6 +56,7 @@ const (
 	proposedHeading = "Proposed partition reassignment configuration"
 )
 
+// planRules says which keys a plan file must have, and where it may have null.
 var planRules = &jsonRules{
 	required: map[string][]string{
 		".partitions[]": {"topic", "partition", "replicas"},
@@ -71,7 +73,7 @@ var planRules = &jsonRules{
 
 // ReadGiven reads a plan file, and refuses it if it has mistakes that can be found without looking at a cluster.
 func ReadGiven(r io.Reader) (*Given, error) {
-	text, err := readText(r, maxGivenBytes)
+	text, err := readText(r, maxPlanFileBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -83,14 +85,14 @@ func ReadGiven(r io.Reader) (*Given, error) {
 		return nil, err
 	}
 	file := newJSONFile(text)
-	o, err := file.next(planRules)
+	o, err := file.nextObject(planRules)
 	switch {
 	case err != nil:
-	case file.more():
-		err = fmt.Errorf("line %d: more follows the JSON object; keep only one plan", file.line(file.nextOffset(jsonSpace)))
-	case o.has("steps"):
+	case file.hasMore():
+		err = fmt.Errorf("line %d: more follows the JSON object; keep only one plan", file.lineAt(file.nextOffset(jsonSpace)))
+	case o.hasKey("steps"):
 		err = g.readReviewed(o)
-	case o.has("partitions"):
+	case o.hasKey("partitions"):
 		err = g.readAssignment(o)
 	default:
 		err = errors.New(`it has neither "steps" nor "partitions"; ` + formatAdvice)
@@ -121,6 +123,7 @@ func findJSON(text []byte) (plan []byte, generated bool, err error) {
 	return nil, false, fmt.Errorf("it is not a JSON object, but begins with %s; %s", words.Quote(words.CutAfter(string(start[:min(len(start), 100)]), 10)), formatAdvice)
 }
 
+// readAssignment fills g from a file in Kafka's format.
 func (g *Given) readAssignment(o *jsonObject) error {
 	// Like Kafka's own tool, accept a file without a version, and ignore unknown keys.
 	file := struct {
@@ -138,7 +141,7 @@ func (g *Given) readAssignment(o *jsonObject) error {
 	}
 	g.Lines = o.entryLines(".partitions")
 	for i := range file.Partitions {
-		t, err := file.Partitions[i].target()
+		t, err := file.Partitions[i].toTarget()
 		g.Targets = append(g.Targets, t)
 		if err != nil {
 			return fmt.Errorf("%s: %w", g.describeEntry(i), err)
@@ -147,9 +150,10 @@ func (g *Given) readAssignment(o *jsonObject) error {
 	return g.checkTargets()
 }
 
+// readReviewed fills g from a plan that Sluice printed for review.
 func (g *Given) readReviewed(o *jsonObject) error {
 	p := &Proposal{}
-	if err := cmp.Or(o.require("clusterID", "operation"), o.decode(p)); err != nil {
+	if err := cmp.Or(o.requireKeys("clusterID", "operation"), o.decode(p)); err != nil {
 		return err
 	}
 	if err := cmp.Or(checkOperation(p.Operation), p.checkTraffic()); err != nil {
@@ -187,53 +191,55 @@ func (p *Proposal) checkTraffic() error {
 // checkOperation rejects operations that the sluice CLI never prints, and that can only come from editing the file. For
 // example, a removal without brokers would always count as complete.
 func checkOperation(op placement.Operation) error {
-	var complete bool
+	var hasValidArguments bool
 	switch op.Mode {
 	case placement.AddBrokers, placement.RemoveBrokers, placement.DemoteBrokers, placement.PromoteBrokers:
-		complete = len(op.Brokers) > 0
+		hasValidArguments = len(op.Brokers) > 0
 	case placement.RemoveDisks:
-		complete = len(op.Disks) > 0
+		hasValidArguments = len(op.Disks) > 0
 	case placement.MoveTopics:
-		complete = len(op.Scope.Topics) > 0 && len(op.Scope.Brokers) > 0
+		hasValidArguments = len(op.Scope.Topics) > 0 && len(op.Scope.Brokers) > 0
 	case placement.ChangeReplicas:
-		complete = len(op.Factors) > 0
+		hasValidArguments = len(op.Factors) > 0
 	case placement.Leaders:
-		complete = len(op.Brokers) == 0
+		hasValidArguments = len(op.Brokers) == 0
 	case placement.Full, placement.Relieve, placement.Assigned:
-		complete = true
+		hasValidArguments = true
 	default:
 	}
-	if title := Title(op); !complete || op.DiskLimit < 0 || op.DiskLimit > 1 || words.Printable(title) != title {
+	if title := Title(op); !hasValidArguments || op.DiskLimit < 0 || op.DiskLimit > 1 || words.Printable(title) != title {
 		return errors.New(`"operation" is not one that this version of Sluice prints; create the plan again`)
 	}
 	return nil
 }
 
+// checkTargets refuses target assignments that are invalid, or that name a partition twice.
 func (g *Given) checkTargets() error {
-	var found problems
-	first := make(map[observed.TopicPartition]int, len(g.Targets))
+	var refusals problemList
+	firstEntryOf := make(map[observed.TopicPartition]int, len(g.Targets))
 	for i := range g.Targets {
 		t := &g.Targets[i]
 		key := observed.TopicPartition{Topic: t.Topic, Partition: t.Partition}
-		if earlier, twice := first[key]; twice {
-			found.add("%s: entry %d has the same partition; remove one of them", g.describeEntry(i), earlier+1)
+		if earlier, isDuplicate := firstEntryOf[key]; isDuplicate {
+			refusals.add("%s: entry %d has the same partition; remove one of them", g.describeEntry(i), earlier+1)
 			continue
 		}
-		first[key] = i
-		why := t.problem()
+		firstEntryOf[key] = i
+		why := t.describeProblem()
 		if g.Reviewed != nil {
 			step := &g.Reviewed.Steps[i]
-			why = cmp.Or(replicasProblem("from", step.From), replicasProblem("to", step.To), why)
+			why = cmp.Or(describeInvalidReplicas("from", step.From), describeInvalidReplicas("to", step.To), why)
 		}
 		if why != "" {
-			found.add("%s: %s", g.describeEntry(i), why)
+			refusals.add("%s: %s", g.describeEntry(i), why)
 		}
 	}
-	return found.err()
+	return refusals.err()
 }
 
-// replicasProblem explains why a list of brokers is not a valid assignment. It returns "" if it is valid.
-func replicasProblem(key string, replicas []int32) string {
+// describeInvalidReplicas explains why a list of brokers is not a valid assignment, or returns "" if it is valid. key is
+// the JSON key of the list, for the message.
+func describeInvalidReplicas(key string, replicas []int32) string {
 	switch {
 	case len(replicas) == 0:
 		return fmt.Sprintf("%q is empty; name at least one broker", key)
@@ -251,8 +257,9 @@ func replicasProblem(key string, replicas []int32) string {
 	return ""
 }
 
-func (t *Target) problem() string {
-	switch why := replicasProblem("replicas", t.Replicas); {
+// describeProblem explains why a target assignment is invalid. It returns "" if it is valid.
+func (t *Target) describeProblem() string {
+	switch why := describeInvalidReplicas("replicas", t.Replicas); {
 	case t.Topic == "":
 		return `"topic" is empty; write its name`
 	case t.Partition < 0:
@@ -274,7 +281,8 @@ func (g *Given) describeEntry(i int) string {
 	return fmt.Sprintf("line %d, entry %d (%s)", g.Lines[i], i+1, partitionName(t.Topic, t.Partition))
 }
 
-// Origin says where the plan comes from. The result is a phrase to be inserted into a sentence.
+// Origin says where the plan comes from, as a phrase to be inserted into a sentence: for example "the plan of
+// 2026-05-04T03:02:01Z".
 func (g *Given) Origin() string {
 	switch {
 	case g.Reviewed != nil:

@@ -24,7 +24,7 @@ const (
 		"\n\nProposed partition reassignment configuration\n" + goodFile + "\n"
 )
 
-func TestAssignmentIsReadInEverySupportedFormat(t *testing.T) {
+func TestReassignmentFileIsReadInEverySupportedFormat(t *testing.T) {
 	want := []proposal.Target{{Topic: "a", Replicas: []int32{1, 2}, LogDirs: map[int32]string{2: "/b"}}}
 	written, err := proposal.KafkaJSON(want)
 	if err != nil {
@@ -177,7 +177,7 @@ func crowded(r *rand.Rand) *proposal.Snapshot {
 	return s
 }
 
-func TestPrintedPlanIsAcceptedForTheUnchangedCluster(t *testing.T) {
+func TestPlanPrintedAsJSONIsAcceptedIfTheClusterHasNotChanged(t *testing.T) {
 	for seed := range uint64(100) {
 		s := crowded(rand.New(rand.NewPCG(seed, 1)))
 		for _, op := range []placement.Operation{

@@ -12,8 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// This file turns a plan from a file (a Given) into the steps that are still to be executed. The file is either an
-// assignment in Kafka's format, or a reviewed plan: one that Sluice printed earlier, and that the user passes back.
+// This file turns a plan from a file (a Given) into the steps that are still to be executed. A step is the reassignment of
+// one partition. The file is either an assignment in Kafka's format, or a reviewed plan: one that Sluice printed earlier,
+// and that the user passes back.
 
 // Limits are the limits that a plan from a file has to respect.
 type Limits struct {
@@ -30,29 +31,29 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	if g.Reviewed != nil && g.Reviewed.ClusterID != s.ClusterID {
 		return nil, fmt.Errorf("it is the plan of cluster %s, and this is cluster %s", words.Quote(g.Reviewed.ClusterID), words.Printable(s.ClusterID))
 	}
-	includes, err := g.Operation().Scope.TopicFilter()
+	includesTopic, err := g.Operation().Scope.TopicFilter()
 	if err != nil {
 		return nil, err
 	}
-	f := newPlanCheck(g, s, limits)
+	check := newPlanCheck(g, s, limits)
 	out := &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Operation: g.Operation(), Steps: []Step{}, Throttles: s.Throttles}
 	if out.Operation.Mode == placement.Assigned {
 		out.Operation.DiskLimit = cmp.Or(limits.Disk, out.Operation.DiskLimit)
 	}
-	var found problems
-	loads := initialLoads(s, f.disks, out.Operation)
+	var refusals problemList
+	loads := initialLoads(s, check.disks, out.Operation)
 	for i := range g.Targets {
-		switch step, p, why := f.remainingStep(i); {
+		switch step, p, why := check.remainingStep(i); {
 		case why != "":
-			found.add("%s: %s", g.describeEntry(i), why)
+			refusals.add("%s: %s", g.describeEntry(i), why)
 		case step != nil:
 			loads.apply(step, p)
-			f.countBytes(step, p)
+			check.countAddedBytes(step, p)
 			out.Steps = append(out.Steps, *step)
 		}
 	}
-	f.checkDisks(&found)
-	if err := found.err(); err != nil {
+	check.checkDisks(&refusals)
+	if err := refusals.err(); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(out.Steps, func(a, b Step) int {
@@ -62,8 +63,8 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	out.closeOutOfScopeBrokers()
 	out.setTraffic(s.measurement(), nil)
 	if g.Reviewed != nil {
-		out.LeftOut = f.leftOut(out.Steps, includes)
-		out.Unmet = append(f.unmet(len(out.Steps)), f.shortOfShare(loads)...)
+		out.LeftOut = check.leftOutPartitions(out.Steps, includesTopic)
+		out.Unmet = append(check.unmetBrokers(len(out.Steps)), check.brokersFarBelowPlan(loads)...)
 		out.copyReviewedTraffic(g.Reviewed)
 	}
 	return out, nil
@@ -89,8 +90,8 @@ func (g *Given) Steps() []Step {
 	out := make([]Step, len(g.Targets))
 	for i, t := range g.Targets {
 		out[i] = Step{Topic: t.Topic, Partition: t.Partition, To: t.Replicas, LogDirs: t.LogDirs}
-		// The check of a step compares log directories only for brokers that are in From. Kafka's format has no current
-		// assignment, so list all target brokers there.
+		// When a step is compared with the cluster, log directories are checked only for the brokers in From. Kafka's
+		// format has no current assignment, so list all target brokers in From.
 		if len(t.LogDirs) > 0 {
 			out[i].From = t.Replicas
 		}
@@ -98,8 +99,8 @@ func (g *Given) Steps() []Step {
 	return out
 }
 
-// Covers reports whether a proposal has the plan's mode, and each of its steps leads to an assignment that the plan asks
-// for.
+// Covers reports whether the plan from the file asks for everything that the proposal p does. Both must have the same mode,
+// and each step of p must lead to a target assignment in the file.
 func (g *Given) Covers(p *Proposal) bool {
 	targets := slices.SortedFunc(slices.Values(g.Targets), compareTargets)
 	return p.Operation.Mode == g.Operation().Mode && !slices.ContainsFunc(p.Targets(), func(t Target) bool {
@@ -128,71 +129,71 @@ type planCheck struct {
 
 func newPlanCheck(g *Given, s *Snapshot, limits Limits) *planCheck {
 	limits.Disk = cmp.Or(limits.Disk, g.Operation().DiskLimit, placement.DefaultDiskLimit)
-	f := &planCheck{
+	c := &planCheck{
 		Given: g, cluster: s, limits: limits, disks: newDiskUsage(s), brokers: map[int32]*BrokerSnapshot{},
 		reviewedRacks: map[int32]string{}, partitionCounts: map[string]int{}, addedBytes: map[diskID]int64{},
 	}
 	for i := range s.Brokers {
-		f.brokers[s.Brokers[i].ID] = &s.Brokers[i]
+		c.brokers[s.Brokers[i].ID] = &s.Brokers[i]
 	}
 	for i := range s.Partitions {
-		f.partitionCounts[s.Partitions[i].Topic]++
+		c.partitionCounts[s.Partitions[i].Topic]++
 	}
 	if g.Reviewed != nil {
 		for _, b := range g.Reviewed.Brokers {
 			// Before 4.0, Kafka does not report the rack of a broker that is down.
 			if b.Rack != "" || b.Closed != closedDown {
-				f.reviewedRacks[b.ID] = b.Rack
+				c.reviewedRacks[b.ID] = b.Rack
 			}
 		}
 	}
-	return f
+	return c
 }
 
-// remainingStep returns what is left to do for a target assignment, or why that cannot be done. The step is nil if
-// nothing is left.
-func (f *planCheck) remainingStep(i int) (step *Step, p *PartitionSnapshot, why string) {
-	t := &f.Targets[i]
-	p = f.cluster.Partition(t.Topic, t.Partition)
+// remainingStep returns the step that is still needed to reach Targets[i], or nil if the partition is there already. why is
+// set if the step cannot be done.
+func (c *planCheck) remainingStep(i int) (step *Step, p *PartitionSnapshot, why string) {
+	t := &c.Targets[i]
+	p = c.cluster.Partition(t.Topic, t.Partition)
 	if p == nil {
-		return nil, nil, f.missingPartitionReason(t)
+		return nil, nil, c.missingPartitionReason(t)
 	}
 	if p.Reassigning() {
 		return nil, nil, "it is being reassigned already: " + p.describeReassignment() + "; wait until that is done"
 	}
 	step = &Step{Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, From: p.Replicas, To: t.Replicas, Bytes: max(0, p.Bytes)}
 	dirs := t.LogDirs
-	elects := false
-	if f.Reviewed != nil {
-		planned := &f.Reviewed.Steps[i]
-		if why := changedSince(planned, p); why != "" {
+	needsElection := false
+	if c.Reviewed != nil {
+		planned := &c.Reviewed.Steps[i]
+		if why := describeChangeSincePlan(planned, p); why != "" {
 			return nil, nil, why + planAgainAdvice
 		}
 		dirs = remainingLogDirs(planned, p)
-		elects = (planned.OnlyElects() || f.Operation().Mode.OnlyReorders()) && p.Leader != t.Replicas[0]
+		needsElection = (planned.OnlyElects() || c.Operation().Mode.OnlyReorders()) && p.Leader != t.Replicas[0]
 	}
-	if why := f.setLogDirs(step, p, dirs); why != "" || step.OnlyElects() && !elects {
+	if why := c.setLogDirs(step, p, dirs); why != "" || step.OnlyElects() && !needsElection {
 		return nil, nil, why
 	}
-	return step, p, cmp.Or(f.checkBrokers(step), f.checkLeader(step), f.checkReplicas(step, p))
+	return step, p, cmp.Or(c.describeBrokerProblem(step), c.describeLeaderProblem(step), c.describeReplicaProblem(step, p))
 }
 
 const planAgainAdvice = "; create the plan again"
 
-func (f *planCheck) missingPartitionReason(t *Target) string {
-	if n := f.partitionCounts[t.Topic]; n > 0 {
+func (c *planCheck) missingPartitionReason(t *Target) string {
+	if n := c.partitionCounts[t.Topic]; n > 0 {
 		return fmt.Sprintf("the topic has no partition %d; its last one is %d", t.Partition, n-1)
 	}
-	if f.Reviewed != nil {
+	if c.Reviewed != nil {
 		return "the topic was deleted since the plan was made, or this user may not describe it" + planAgainAdvice
 	}
 	return "there is no such topic, or this user may not describe it; correct the name, or remove the entry"
 }
 
-// changedSince describes how a partition has changed since its step was planned, or returns "" if the step still applies.
-// The step applies if the partition has the assignment from before the step, the target assignment, or an assignment in
-// between, which remains when a step is stopped after only some of its copies.
-func changedSince(planned *Step, p *PartitionSnapshot) string {
+// describeChangeSincePlan describes how a partition has changed since its step was planned, or returns "" if the step still
+// applies. The step applies if the partition has the assignment from before the step, the target assignment, or an
+// assignment in between. That happens if the step was stopped after only some of its new replicas were copied.
+func describeChangeSincePlan(planned *Step, p *PartitionSnapshot) string {
 	switch current := p.Replicas; {
 	case planned.TopicID != p.TopicID:
 		return "the topic was deleted and created again since the plan was made"
@@ -203,12 +204,12 @@ func changedSince(planned *Step, p *PartitionSnapshot) string {
 	}
 }
 
-// isIntermediateAssignment reports whether an assignment has some, but not all, of the replicas that a step adds,
-// and otherwise only replicas from before the step.
+// isIntermediateAssignment reports whether an assignment has some, but not all, of the replicas that a step adds, and
+// otherwise only replicas from before the step. For example, [1 4 3] lies between [1 2 3] and [1 4 5].
 func isIntermediateAssignment(s *Step, replicas []int32) bool {
-	arrived := brokerids.Without(replicas, s.From)
-	added := brokerids.Without(s.To, s.From)
-	return len(arrived) > 0 && len(arrived) < len(added) && len(brokerids.Without(arrived, added)) == 0 &&
+	addedSoFar := brokerids.Without(replicas, s.From)
+	toAdd := brokerids.Without(s.To, s.From)
+	return len(addedSoFar) > 0 && len(addedSoFar) < len(toAdd) && len(brokerids.Without(addedSoFar, toAdd)) == 0 &&
 		len(brokerids.Without(brokerids.Both(s.From, s.To), replicas)) == 0 &&
 		len(replicas) >= len(s.From) && len(replicas) <= max(len(s.From), len(s.To))
 }
@@ -224,9 +225,9 @@ func remainingLogDirs(planned *Step, p *PartitionSnapshot) map[int32]string {
 }
 
 // setLogDirs adds the requested log directories to a step, except for those that would change nothing.
-func (f *planCheck) setLogDirs(step *Step, p *PartitionSnapshot, dirs map[int32]string) (why string) {
+func (c *planCheck) setLogDirs(step *Step, p *PartitionSnapshot, dirs map[int32]string) (why string) {
 	for _, id := range slices.Sorted(maps.Keys(dirs)) {
-		needed, why := f.needsDir(p, id, dirs[id])
+		needed, why := c.needsLogDir(p, id, dirs[id])
 		if why != "" {
 			return why
 		}
@@ -240,30 +241,31 @@ func (f *planCheck) setLogDirs(step *Step, p *PartitionSnapshot, dirs map[int32]
 	return ""
 }
 
-// needsDir reports whether a step has to name the log directory path for the replica on broker id. It does not if the
-// broker has only one directory, or if the replica is already there. why is set if the directory cannot be used.
-func (f *planCheck) needsDir(p *PartitionSnapshot, id int32, path string) (needed bool, why string) {
-	b := f.brokers[id]
+// needsLogDir reports whether a step has to name path as the log directory of the replica on broker id. That is unnecessary
+// if the broker has only one directory, or if the replica is already there. why is set if the directory cannot be used.
+func (c *planCheck) needsLogDir(p *PartitionSnapshot, id int32, path string) (needed bool, why string) {
+	b := c.brokers[id]
 	switch {
 	case b == nil:
-		return false, f.unknownBrokerReason(id)
+		return false, c.unknownBrokerReason(id)
 	case len(b.LogDirs) == 0:
-		return false, fmt.Sprintf("the log directories of broker %d are not known, because %s; start it", id, b.closedReason())
+		return false, fmt.Sprintf("the log directories of broker %d are not known, because %s; start it",
+			id, b.explainNoNewReplicas())
 	}
-	to := b.dirIndex(path)
+	targetDir := b.dirIndex(path)
 	replica := slices.Index(p.Replicas, id)
 	switch {
-	case to < 0:
+	case targetDir < 0:
 		var paths []string
 		for _, d := range b.LogDirs {
 			paths = append(paths, d.Path)
 		}
 		return false, fmt.Sprintf("broker %d has no log directory %s; it has %s", id, words.Quote(path), words.List(paths, maxProblems))
-	case len(b.LogDirs) == 1, replica >= 0 && f.disks.dirIndex(p, replica) == to:
+	case len(b.LogDirs) == 1, replica >= 0 && c.disks.dirIndex(p, replica) == targetDir:
 		return false, ""
-	case b.LogDirs[to].Offline:
+	case b.LogDirs[targetDir].Offline:
 		return false, fmt.Sprintf("log directory %s of broker %d is offline; choose another one", path, id)
-	case b.LogDirs[to].Cordoned:
+	case b.LogDirs[targetDir].Cordoned:
 		return false, fmt.Sprintf("log directory %s of broker %d is cordoned; uncordon it, or choose another one", path, id)
 	}
 	return true, ""
@@ -273,60 +275,66 @@ func (b *BrokerSnapshot) dirIndex(path string) int {
 	return slices.IndexFunc(b.LogDirs, func(d LogDir) bool { return d.Path == path })
 }
 
-func (f *planCheck) unknownBrokerReason(id int32) string {
-	known := words.List(slices.Sorted(maps.Keys(f.brokers)), 2*maxProblems)
-	if f.cluster.OnlyRunning {
+func (c *planCheck) unknownBrokerReason(id int32) string {
+	known := words.List(slices.Sorted(maps.Keys(c.brokers)), 2*maxProblems)
+	if c.cluster.OnlyRunning {
 		return fmt.Sprintf("there is no broker %d, or it does not run; the others are %s", id, known)
 	}
 	return fmt.Sprintf("there is no broker %d; the cluster has %s", id, known)
 }
 
-// checkBrokers says why the state of the target brokers does not allow a step. It returns "" if it does.
-func (f *planCheck) checkBrokers(step *Step) string {
+// describeBrokerProblem says why the state of the target brokers does not allow a step. It returns "" if the step is
+// allowed.
+func (c *planCheck) describeBrokerProblem(step *Step) string {
 	if slices.Equal(step.From, step.To) {
 		return "" // The step needs no reassignment.
 	}
 	for _, id := range step.To {
-		b := f.brokers[id]
-		switch planned, known := f.reviewedRacks[id]; {
+		b := c.brokers[id]
+		switch reviewedRack, known := c.reviewedRacks[id]; {
 		case b == nil:
-			return f.unknownBrokerReason(id)
-		case !slices.Contains(step.From, id) && b.closedReason() != "":
-			return fmt.Sprintf("broker %d gets no replicas: %s", id, b.closedReason())
+			return c.unknownBrokerReason(id)
+		case !slices.Contains(step.From, id) && b.explainNoNewReplicas() != "":
+			return fmt.Sprintf("broker %d gets no replicas: %s", id, b.explainNoNewReplicas())
 		case b.Cordoned:
 			// Since 4.3.2, Kafka refuses an assignment that includes a cordoned broker.
 			return fmt.Sprintf("broker %d keeps its replica, but is cordoned; uncordon it, or move that replica too", id)
-		case known && !b.Fenced && planned != b.Rack:
-			return fmt.Sprintf("the rack of broker %d has changed from %s to %s since the plan was made%s", id, words.Quote(planned), words.Quote(b.Rack), planAgainAdvice)
+		case known && !b.Fenced && reviewedRack != b.Rack:
+			return fmt.Sprintf("the rack of broker %d has changed from %s to %s since the plan was made%s",
+				id, words.Quote(reviewedRack), words.Quote(b.Rack), planAgainAdvice)
 		}
 	}
 	return ""
 }
 
-// checkLeader refuses a step of a reviewed plan that gives leadership to a broker that was demoted after the plan was made.
-// An assignment in Kafka's format only gets a warning for that, because it may be the rollback of the demotion.
-func (f *planCheck) checkLeader(step *Step) string {
-	b := f.brokers[step.To[0]]
-	if f.Reviewed == nil || b == nil || !b.demotedAfter(f.Operation()) || !step.Elects() || slices.Contains(f.Reviewed.Demoted(), b.ID) {
+// describeLeaderProblem returns a reason to refuse a step of a reviewed plan if the step's new leader was demoted (barred
+// from leading) after the plan was made. An assignment in Kafka's format only gets a warning for that, because it may be
+// the rollback of the demotion.
+func (c *planCheck) describeLeaderProblem(step *Step) string {
+	b := c.brokers[step.To[0]]
+	if c.Reviewed == nil || b == nil || !b.isDemotedAfter(c.Operation()) || !step.Elects() ||
+		slices.Contains(c.Reviewed.Demoted(), b.ID) {
 		return ""
 	}
 	return fmt.Sprintf("broker %d would lead it, and was demoted since the plan was made%s", b.ID, planAgainAdvice)
 }
 
-// checkReplicas says why a step would never end, or would endanger the partition:
+// describeReplicaProblem says why a step would never end, or would endanger the partition. It returns "" unless one of
+// these cases applies:
 //
-//   - It has nothing to copy from.
-//   - It leaves fewer replicas than min.insync.replicas.
-//   - It only deletes replicas, and keeps one that is out of sync instead of one that is in sync.
-func (f *planCheck) checkReplicas(step *Step, p *PartitionSnapshot) string {
+//   - The step adds a replica, but no existing replica can be read to copy from.
+//   - The step lowers the replication factor below min.insync.replicas.
+//   - The step adds no replica, and deletes an in-sync replica while it keeps a replica that is out of sync.
+func (c *planCheck) describeReplicaProblem(step *Step, p *PartitionSnapshot) string {
 	added := brokerids.Without(step.To, step.From)
 	leaving := brokerids.Without(step.From, step.To)
 	outOfSync := brokerids.Both(step.To, p.OutOfSync)
-	switch least := f.limits.MinInSync[p.Topic]; {
+	switch minISR := c.limits.MinInSync[p.Topic]; {
 	case len(added) > 0 && p.Bytes < 0:
 		return fmt.Sprintf("none of its replicas could be read on %s; start one of them", words.Brokers(p.Replicas, words.All))
-	case len(step.To) < len(step.From) && len(step.To) < least:
-		return fmt.Sprintf("it would have %s, and min.insync.replicas is %d; keep more replicas, or lower that option of the topic first", words.Count(len(step.To), "replica"), least)
+	case len(step.To) < len(step.From) && len(step.To) < minISR:
+		return fmt.Sprintf("it would have %s, and min.insync.replicas is %d; keep more replicas, or lower that option of the topic first",
+			words.Count(len(step.To), "replica"), minISR)
 	case len(added) == 0 && len(outOfSync) > 0 && len(brokerids.Without(leaving, p.OutOfSync)) > 0:
 		return fmt.Sprintf("it would lose a replica that is in sync, and the one on broker %d is not; wait until it is, or remove that one", outOfSync[0])
 	}

@@ -16,9 +16,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// explain turns an error of the JSON decoder into one that names the line, and speaks of keys and values instead of Go
+// This file builds the error messages about plan and snapshot files. Users edit these files by hand, so a message names the
+// line and says how to fix it.
+
+// explainError turns an error of the JSON decoder into one that names the line, and speaks of keys and values instead of Go
 // types. base is the offset in the file at which the decoder started, and is added to the offset in the error.
-func (o *jsonObject) explain(err error, base int) error {
+func (o *jsonObject) explainError(err error, base int) error {
 	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 		offset := base + int(syntax.ByteOffset)
 		if errors.Is(err, jsontext.ErrDuplicateName) {
@@ -28,21 +31,23 @@ func (o *jsonObject) explain(err error, base int) error {
 		return o.file.syntaxError(offset, errors.Is(err, io.ErrUnexpectedEOF))
 	}
 	if errors.Is(err, io.EOF) {
-		return fmt.Errorf("line %d: the file ends before its JSON begins; it was cut short", o.file.line(len(o.file.text)))
+		return fmt.Errorf("line %d: the file ends before its JSON begins; it was cut short", o.file.lineAt(len(o.file.text)))
 	}
 	if value, ok := errors.AsType[*json.SemanticError](err); ok {
 		offset := base + int(value.ByteOffset)
 		if errors.Is(err, json.ErrUnknownName) {
 			return o.errorAt(offset, value.JSONPointer, "unknown field "+words.Quote(value.JSONPointer.LastToken())+"; correct its name, or remove it")
 		}
-		return o.errorAt(offset, value.JSONPointer, fmt.Sprintf("%s has %s where %s belongs", lastKey(value.JSONPointer), foundValue(value), expectedValue(value.GoType)))
+		return o.errorAt(offset, value.JSONPointer, fmt.Sprintf("%s has %s where %s belongs",
+			lastKey(value.JSONPointer), describeFoundValue(value), describeExpectedValue(value.GoType)))
 	}
 	return err
 }
 
 func (f *jsonFile) syntaxError(offset int, cutShort bool) error {
 	if cutShort || offset >= len(f.text) {
-		return fmt.Errorf("line %d: the file ends in the middle of its JSON; it was cut short, or a bracket is missing", f.line(len(f.text)-1))
+		return fmt.Errorf("line %d: the file ends in the middle of its JSON; it was cut short, or a bracket is missing",
+			f.lineAt(len(f.text)-1))
 	}
 	rest := string(f.text[offset:min(offset+20, len(f.text))])
 	r, _ := utf8.DecodeRuneInString(rest)
@@ -59,10 +64,10 @@ func (f *jsonFile) syntaxError(offset int, cutShort bool) error {
 	default:
 		cause += "; check the commas, quotes and brackets there"
 	}
-	return fmt.Errorf("line %d is not valid JSON: %s", f.line(offset), cause)
+	return fmt.Errorf("line %d is not valid JSON: %s", f.lineAt(offset), cause)
 }
 
-func foundValue(e *json.SemanticError) string {
+func describeFoundValue(e *json.SemanticError) string {
 	if len(e.JSONValue) > 0 {
 		return words.Printable(words.CutEnd(string(e.JSONValue), 40))
 	}
@@ -82,7 +87,7 @@ func foundValue(e *json.SemanticError) string {
 	}
 }
 
-func expectedValue(t reflect.Type) string {
+func describeExpectedValue(t reflect.Type) string {
 	if t == nil {
 		return "another value"
 	}
@@ -109,45 +114,45 @@ func expectedValue(t reflect.Type) string {
 func lastKey(pointer jsontext.Pointer) string {
 	key := ""
 	for token := range pointer.Tokens() {
-		if _, isIndex := indexOf(token); !isIndex {
+		if _, isIndex := parseListIndex(token); !isIndex {
 			key = token
 		}
 	}
 	return words.Quote(key)
 }
 
-func indexOf(token string) (index int, ok bool) {
+func parseListIndex(token string) (index int, ok bool) {
 	index, err := strconv.Atoi(token)
 	return index, err == nil
 }
 
-// problems collects the reasons to refuse a file. It keeps the first maxProblems of them, and only counts the rest.
-type problems struct {
-	named []string
-	more  int
+// problemList collects the reasons to refuse a file. It keeps the first maxProblems of them, and only counts the rest.
+type problemList struct {
+	messages     []string
+	omittedCount int
 }
 
 // maxProblems is the number of problems that an error lists.
 const maxProblems = 10
 
-func (p *problems) add(format string, args ...any) {
-	if len(p.named) == maxProblems {
-		p.more++
+func (p *problemList) add(format string, args ...any) {
+	if len(p.messages) == maxProblems {
+		p.omittedCount++
 		return
 	}
-	p.named = append(p.named, words.Printable(fmt.Sprintf(format, args...)))
+	p.messages = append(p.messages, words.Printable(fmt.Sprintf(format, args...)))
 }
 
-func (p *problems) err() error {
+func (p *problemList) err() error {
 	switch {
-	case len(p.named) == 0:
+	case len(p.messages) == 0:
 		return nil
-	case len(p.named) == 1:
-		return errors.New(p.named[0])
+	case len(p.messages) == 1:
+		return errors.New(p.messages[0])
 	}
-	text := fmt.Sprintf("%d problems:\n  %s", len(p.named)+p.more, strings.Join(p.named, "\n  "))
-	if p.more > 0 {
-		text += fmt.Sprintf("\n  and %d more", p.more)
+	text := fmt.Sprintf("%d problems:\n  %s", len(p.messages)+p.omittedCount, strings.Join(p.messages, "\n  "))
+	if p.omittedCount > 0 {
+		text += fmt.Sprintf("\n  and %d more", p.omittedCount)
 	}
 	return errors.New(text)
 }

@@ -17,6 +17,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
+// This file reads the JSON of plan and snapshot files, which users may have edited. Each top-level object is read twice.
+// The first pass checks the syntax, the size limits and the jsonRules, and notes offsets for error messages. The second
+// pass decodes the object.
+
 // readText reads a file of at most limit bytes, and converts it to plain UTF-8.
 func readText(r io.Reader, limit int64) ([]byte, error) {
 	data, err := readUpTo(r, limit)
@@ -54,7 +58,7 @@ func readUpTo(r io.Reader, limit int64) ([]byte, error) {
 type jsonRules struct {
 	// required are the keys that the objects at a path must have.
 	required map[string][]string
-	// nullable are the paths at and below which null means that nothing is set.
+	// nullable are the paths at which null is allowed, and means that nothing is set. That includes everything below them.
 	nullable []string
 	// usedKeys is set for files that may have top-level keys which Sluice ignores. It lists the keys that Sluice does read.
 	// Below any other key, null is allowed.
@@ -63,20 +67,20 @@ type jsonRules struct {
 	maxEntries int
 }
 
-func (r *jsonRules) allowNull(path string) bool {
-	within := func(outer string) bool { return strings.HasPrefix(path+".", outer+".") }
-	isRead := func(key string) bool { return within("."+key) || within("."+key+"[]") }
-	return slices.ContainsFunc(r.nullable, within) || r.usedKeys != nil && !slices.ContainsFunc(r.usedKeys, isRead)
+func (r *jsonRules) allowsNull(path string) bool {
+	isAtOrBelow := func(outer string) bool { return strings.HasPrefix(path+".", outer+".") }
+	isBelowKey := func(key string) bool { return isAtOrBelow("."+key) || isAtOrBelow("."+key+"[]") }
+	return slices.ContainsFunc(r.nullable, isAtOrBelow) || r.usedKeys != nil && !slices.ContainsFunc(r.usedKeys, isBelowKey)
 }
 
 // jsonFile reads the objects of a plan or a snapshot. Every error has the line and the cause.
 type jsonFile struct {
-	text []byte
-	in   *jsontext.Decoder
+	text    []byte
+	decoder *jsontext.Decoder
 }
 
 func newJSONFile(text []byte) *jsonFile {
-	return &jsonFile{text: text, in: jsontext.NewDecoder(bytes.NewBuffer(text))}
+	return &jsonFile{text: text, decoder: jsontext.NewDecoder(bytes.NewBuffer(text))}
 }
 
 // jsonObject is an object at the top level of a file.
@@ -85,53 +89,55 @@ type jsonObject struct {
 	start, end int
 	// keys are the object's own keys, in lower case.
 	keys []string
-	// entries holds the offsets of the entries of each list, by the path of the list.
-	entries map[string][]int
+	// entryOffsets holds the offsets of the entries of each list, by the path of the list.
+	entryOffsets map[string][]int
 }
 
-// more reports whether anything but white space is left.
-func (f *jsonFile) more() bool { return f.nextOffset(jsonSpace) < len(f.text) }
+// hasMore reports whether anything but white space is left.
+func (f *jsonFile) hasMore() bool { return f.nextOffset(jsonSpace) < len(f.text) }
 
 const jsonSpace = " \t\r\n"
 
 // nextOffset returns the offset of the first unread byte that is not in skip.
 func (f *jsonFile) nextOffset(skip string) int {
-	at := int(f.in.InputOffset())
+	at := int(f.decoder.InputOffset())
 	for at < len(f.text) && strings.IndexByte(skip, f.text[at]) >= 0 {
 		at++
 	}
 	return at
 }
 
-// line returns the line number of an offset. It scans the file, so use it only for errors.
-func (f *jsonFile) line(offset int) int {
+// lineAt returns the line number of an offset. It scans the file, so use it only for errors.
+func (f *jsonFile) lineAt(offset int) int {
 	return 1 + bytes.Count(f.text[:min(offset, len(f.text))], []byte("\n"))
 }
 
-// next reads an object, and checks its syntax and the rules.
-func (f *jsonFile) next(rules *jsonRules) (*jsonObject, error) {
+// nextObject reads an object, and checks its syntax and the rules.
+func (f *jsonFile) nextObject(rules *jsonRules) (*jsonObject, error) {
 	o := &jsonObject{file: f, start: f.nextOffset(jsonSpace)}
-	if kind := f.in.PeekKind(); kind != '{' {
-		if _, err := f.in.ReadToken(); err != nil {
-			return nil, o.explain(err, 0)
+	if kind := f.decoder.PeekKind(); kind != '{' {
+		if _, err := f.decoder.ReadToken(); err != nil {
+			return nil, o.explainError(err, 0)
 		}
-		return nil, fmt.Errorf("line %d is not a JSON object", f.line(o.start))
+		return nil, fmt.Errorf("line %d is not a JSON object", f.lineAt(o.start))
 	}
 	if err := o.checkObject(rules, ""); err != nil {
-		return nil, o.explain(err, 0)
+		return nil, o.explainError(err, 0)
 	}
-	o.end = int(f.in.InputOffset())
+	o.end = int(f.decoder.InputOffset())
 	return o, nil
 }
 
 // maxNesting is deeper than any valid file, and limits the length of paths.
 const maxNesting = 32
 
+// checkValue checks the next value, whose path is parent+key. key includes its leading dot, and is empty for an entry of a
+// list.
 func (o *jsonObject) checkValue(rules *jsonRules, parent, key string) error {
-	in := o.file.in
-	kind := in.PeekKind()
+	decoder := o.file.decoder
+	kind := decoder.PeekKind()
 	if kind == '{' || kind == '[' {
-		if in.StackDepth() == maxNesting {
+		if decoder.StackDepth() == maxNesting {
 			return o.ruleError("lists and objects are nested more than %d deep", maxNesting)
 		}
 		if kind == '{' {
@@ -139,30 +145,30 @@ func (o *jsonObject) checkValue(rules *jsonRules, parent, key string) error {
 		}
 		return o.checkList(rules, parent+key)
 	}
-	if _, err := in.ReadValue(); err != nil || kind != 'n' {
+	if _, err := decoder.ReadValue(); err != nil || kind != 'n' {
 		return err
 	}
-	if rules.allowNull(parent + key) {
+	if rules.allowsNull(parent + key) {
 		return nil
 	}
 	if key == "" {
-		return o.ruleError("%s contains null; write a value there, or remove it", lastKey(in.StackPointer()))
+		return o.ruleError("%s contains null; write a value there, or remove it", lastKey(decoder.StackPointer()))
 	}
-	return o.ruleError("%s is null; write a value", lastKey(in.StackPointer()))
+	return o.ruleError("%s is null; write a value", lastKey(decoder.StackPointer()))
 }
 
 // maxKeyBytes exceeds the longest valid key, which is a topic name.
 const maxKeyBytes = 1000
 
 func (o *jsonObject) checkObject(rules *jsonRules, path string) error {
-	in := o.file.in
+	decoder := o.file.decoder
 	start := o.file.nextOffset(jsonSpace + ",:")
-	if _, err := in.ReadToken(); err != nil {
+	if _, err := decoder.ReadToken(); err != nil {
 		return err
 	}
 	var keys []string
-	for in.PeekKind() != '}' {
-		name, err := in.ReadToken()
+	for decoder.PeekKind() != '}' {
+		name, err := decoder.ReadToken()
 		if err != nil {
 			return err
 		}
@@ -175,7 +181,7 @@ func (o *jsonObject) checkObject(rules *jsonRules, path string) error {
 			return err
 		}
 	}
-	if _, err := in.ReadToken(); err != nil {
+	if _, err := decoder.ReadToken(); err != nil {
 		return err
 	}
 	if path == "" {
@@ -183,100 +189,102 @@ func (o *jsonObject) checkObject(rules *jsonRules, path string) error {
 	}
 	for _, key := range rules.required[path] {
 		if !slices.ContainsFunc(keys, func(k string) bool { return strings.EqualFold(k, key) }) {
-			return o.errorAt(start, in.StackPointer(), fmt.Sprintf("%q is missing", key))
+			return o.errorAt(start, decoder.StackPointer(), fmt.Sprintf("%q is missing", key))
 		}
 	}
 	return nil
 }
 
 func (o *jsonObject) checkList(rules *jsonRules, path string) error {
-	in := o.file.in
-	if _, err := in.ReadToken(); err != nil {
+	decoder := o.file.decoder
+	if _, err := decoder.ReadToken(); err != nil {
 		return err
 	}
-	for n := 0; in.PeekKind() != ']'; n++ {
+	for n := 0; decoder.PeekKind() != ']'; n++ {
 		if n == rules.maxEntries {
-			return o.errorAt(int(in.InputOffset()), in.StackPointer().Parent(),
-				fmt.Sprintf("%s has more than %d entries, which is the limit", lastKey(in.StackPointer()), rules.maxEntries))
+			return o.errorAt(int(decoder.InputOffset()), decoder.StackPointer().Parent(),
+				fmt.Sprintf("%s has more than %d entries, which is the limit", lastKey(decoder.StackPointer()), rules.maxEntries))
 		}
 		if err := o.checkEntry(rules, path); err != nil {
 			return err
 		}
 	}
-	_, err := in.ReadToken()
+	_, err := decoder.ReadToken()
 	return err
 }
 
 // maxEntryBytes limits the size of one object in a top-level list, such as a step, a partition or a broker.
 const maxEntryBytes = 32 << 10
 
+// checkEntry checks the next entry of the list at path. For an object in a top-level list, it also records the offset and
+// limits the size.
 func (o *jsonObject) checkEntry(rules *jsonRules, path string) error {
-	in := o.file.in
-	if in.StackDepth() > 2 || in.PeekKind() != '{' {
+	decoder := o.file.decoder
+	if decoder.StackDepth() > 2 || decoder.PeekKind() != '{' {
 		return o.checkValue(rules, path+"[]", "")
 	}
 	start := o.file.nextOffset(jsonSpace + ",")
-	if o.entries == nil {
-		o.entries = map[string][]int{}
+	if o.entryOffsets == nil {
+		o.entryOffsets = map[string][]int{}
 	}
-	o.entries[path] = append(o.entries[path], start)
+	o.entryOffsets[path] = append(o.entryOffsets[path], start)
 	if err := o.checkObject(rules, path+"[]"); err != nil {
 		return err
 	}
-	if int(in.InputOffset())-start > maxEntryBytes {
-		return o.errorAt(start, in.StackPointer(), fmt.Sprintf("it is larger than the limit of %d KiB", maxEntryBytes>>10))
+	if int(decoder.InputOffset())-start > maxEntryBytes {
+		return o.errorAt(start, decoder.StackPointer(), fmt.Sprintf("it is larger than the limit of %d KiB", maxEntryBytes>>10))
 	}
 	return nil
 }
 
-func (o *jsonObject) has(key string) bool { return slices.Contains(o.keys, strings.ToLower(key)) }
+func (o *jsonObject) hasKey(key string) bool { return slices.Contains(o.keys, strings.ToLower(key)) }
 
-// require returns an error if the object lacks one of the keys. It is for keys that only some kinds of files need, and that
+// requireKeys returns an error if the object lacks one of the keys. It is for keys that only some kinds of files need, and that
 // therefore cannot be in jsonRules.required.
-func (o *jsonObject) require(keys ...string) error {
+func (o *jsonObject) requireKeys(keys ...string) error {
 	for _, key := range keys {
-		if !o.has(key) {
+		if !o.hasKey(key) {
 			return o.errorAt(o.start, "", fmt.Sprintf("%q is missing", key))
 		}
 	}
 	return nil
 }
 
-// strictOptions refuses unknown keys, because a mistyped one would silently change a plan. Keys match in any case, and
+// strictOptions refuses unknown keys, because a mistyped key would silently change a plan. Keys are case-insensitive, so
 // "Replicas" beside "replicas" is a duplicate.
 var strictOptions = json.JoinOptions(json.RejectUnknownMembers(true), json.MatchCaseInsensitiveNames(true), jsonv1.MatchCaseSensitiveDelimiter(true))
 
 func (o *jsonObject) decode(into any) error {
 	if err := json.Unmarshal(o.file.text[o.start:o.end], into, strictOptions); err != nil {
-		return o.explain(err, o.start)
+		return o.explainError(err, o.start)
 	}
 	return nil
 }
 
 // entryLines returns the line of each entry of a list.
 func (o *jsonObject) entryLines(path string) []int {
-	lines := make([]int, len(o.entries[path]))
+	lines := make([]int, len(o.entryOffsets[path]))
 	line := 1
-	counted := 0
-	for i, offset := range o.entries[path] {
-		line += bytes.Count(o.file.text[counted:offset], []byte("\n"))
+	previousOffset := 0
+	for i, offset := range o.entryOffsets[path] {
+		line += bytes.Count(o.file.text[previousOffset:offset], []byte("\n"))
 		lines[i] = line
-		counted = offset
+		previousOffset = offset
 	}
 	return lines
 }
 
 // ruleError returns an error at the position of the last value that was read.
 func (o *jsonObject) ruleError(format string, args ...any) error {
-	return o.errorAt(int(o.file.in.InputOffset()), o.file.in.StackPointer(), fmt.Sprintf(format, args...))
+	return o.errorAt(int(o.file.decoder.InputOffset()), o.file.decoder.StackPointer(), fmt.Sprintf(format, args...))
 }
 
 // errorAt returns an error that names the line of the offset. If the pointer leads into an entry of a top-level list, the
 // error also names the number of that entry, because a whole plan can be on one line.
 func (o *jsonObject) errorAt(offset int, pointer jsontext.Pointer, cause string) error {
-	where := fmt.Sprintf("line %d", o.file.line(offset))
-	if tokens := slices.Collect(pointer.Tokens()); len(tokens) > 1 && o.entries["."+strings.ToLower(tokens[0])] != nil {
-		if index, isIndex := indexOf(tokens[1]); isIndex {
+	where := fmt.Sprintf("line %d", o.file.lineAt(offset))
+	if tokens := slices.Collect(pointer.Tokens()); len(tokens) > 1 && o.entryOffsets["."+strings.ToLower(tokens[0])] != nil {
+		if index, isIndex := parseListIndex(tokens[1]); isIndex {
 			where += fmt.Sprintf(", entry %d of %s", index+1, words.Quote(tokens[0]))
 		}
 	}

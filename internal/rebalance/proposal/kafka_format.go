@@ -11,6 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file converts target assignments to and from the JSON format of kafka-reassign-partitions.
+
 // anyDir is the entry of "log_dirs" in Kafka's format that names no directory. The broker then chooses one for a new
 // replica, and an existing replica stays where it is.
 const anyDir = "any"
@@ -29,7 +31,7 @@ func compareTargets(a, b Target) int {
 	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
-// Targets returns the target assignments of the steps.
+// Targets returns the target assignment of each step of the proposal. A step is the change of one partition.
 func (p *Proposal) Targets() []Target {
 	out := make([]Target, len(p.Steps))
 	for i := range p.Steps {
@@ -51,7 +53,7 @@ type kafkaEntry struct {
 	LogDirs   []string `json:"log_dirs"`
 }
 
-// KafkaJSON returns targets in the format of kafka-reassign-partitions, with a line for each.
+// KafkaJSON returns targets in the format of kafka-reassign-partitions, with one line for each partition.
 func KafkaJSON(targets []Target) ([]byte, error) {
 	out := bytes.NewBufferString(`{"version":1,"partitions":[`)
 	for i, t := range targets {
@@ -73,21 +75,21 @@ func KafkaJSON(targets []Target) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// target converts the entry. The result names the partition even if there is an error.
-func (e *kafkaEntry) target() (Target, error) {
+// toTarget converts the entry to a Target. The result has the topic and partition even if there is an error.
+func (e *kafkaEntry) toTarget() (Target, error) {
 	t := Target{Topic: e.Topic, Partition: e.Partition, Replicas: e.Replicas}
 	if e.LogDirs != nil && len(e.LogDirs) != len(e.Replicas) {
 		return t, fmt.Errorf(`"replicas" has %d items and "log_dirs" has %d; give each replica a path or "any"`, len(e.Replicas), len(e.LogDirs))
 	}
 	for i, id := range e.Replicas {
 		if e.LogDirs != nil && e.LogDirs[i] != anyDir {
-			t.setDir(id, e.LogDirs[i])
+			t.setLogDir(id, e.LogDirs[i])
 		}
 	}
 	return t, nil
 }
 
-func (t *Target) setDir(broker int32, path string) {
+func (t *Target) setLogDir(broker int32, path string) {
 	if t.LogDirs == nil {
 		t.LogDirs = map[int32]string{}
 	}

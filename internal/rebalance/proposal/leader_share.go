@@ -6,12 +6,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// LeaderShare compares the number of partitions that a promoted broker leads with the number that it could lead. Planning
-// and the later check of the result both use it, so that the check asks only for what a plan can reach.
+// LeaderShare compares the number of partitions that a promoted broker leads with the number that it could lead. To promote
+// a broker is to give leadership back to it after it was demoted (barred from leading). Both the planning of a promotion
+// and the later check of its result use LeaderShare, so that the check asks only for what a plan can reach.
 //
-// Ideally, the broker leads the even share: the number of partitions in scope, divided among the brokers that hold replicas
-// and are not demoted. That may be out of reach. The broker can take over only partitions of which it has an in-sync
-// replica, and only from brokers that afterward still lead at least as many partitions as it does.
+// Ideally, the broker leads the even share: the number of partitions in the operation's scope, divided among the brokers
+// that hold replicas and are not demoted. That may be out of reach, for two reasons. The broker can take over only
+// partitions of which it has an in-sync replica. And it takes none from a broker that would then lead fewer partitions than
+// the promoted broker.
 type LeaderShare struct {
 	// Current counts the partitions that have the broker as their preferred leader. A partition that is being reassigned
 	// counts for its current leader instead.
@@ -28,14 +30,14 @@ type LeaderShare struct {
 // FallsShortOf reports whether Current is clearly less than the given number of partitions.
 func (s LeaderShare) FallsShortOf(share int) bool { return s.Current < minLeaders(share) }
 
-// minLeaders returns how many leaders count as having reached a share. That is nine tenths of the share, so that a topic
-// that is created during a promotion, and raises the share, does not make the promotion fail.
+// minLeaders returns how many partitions a broker must lead to count as having reached a share: nine tenths of the share. A
+// topic that is created during a promotion raises the share, and this tolerance keeps that from failing the promotion.
 func minLeaders(share int) int { return min(share, max(1, share*9/10)) }
 
-// LeaderShares returns the LeaderShare of each broker that the operation promotes. The function includes reports whether a
-// topic is in the operation's scope.
-func LeaderShares(s *Snapshot, op placement.Operation, includes func(topic string) bool) map[int32]LeaderShare {
-	counts := countLeaders(s, op, includes, nil)
+// LeaderShares returns the LeaderShare of each broker that the operation promotes. includesTopic reports whether a topic is
+// in the operation's scope.
+func LeaderShares(s *Snapshot, op placement.Operation, includesTopic func(topic string) bool) map[int32]LeaderShare {
+	counts := countLeaders(s, op, includesTopic, nil)
 	shares := map[int32]LeaderShare{}
 	for _, id := range op.Brokers {
 		shares[id] = counts.shareOf(id)
@@ -55,10 +57,10 @@ const (
 // countedPartition is a partition in the scope of a promotion.
 type countedPartition struct {
 	*PartitionSnapshot
-	// countsFor is the broker that is counted as the partition's leader: the planned preferred leader, or the current
-	// leader during a reassignment.
-	countsFor int32
-	obstacle  reorderObstacle
+	// countedLeader is the broker that is counted as the partition's leader: the planned preferred leader, or the
+	// current leader during a reassignment.
+	countedLeader int32
+	obstacle      reorderObstacle
 }
 
 // leaderCounts says how the partitions in the scope of a promotion are divided among their leaders.
@@ -70,16 +72,17 @@ type leaderCounts struct {
 }
 
 // countLeaders counts the leaders as they will be after the planned assignments, which are sorted like the partitions.
-func countLeaders(s *Snapshot, op placement.Operation, includes func(string) bool, planned []placement.Assignment) *leaderCounts {
+func countLeaders(s *Snapshot, op placement.Operation, includesTopic func(string) bool,
+	planned []placement.Assignment) *leaderCounts {
 	c := &leaderCounts{byBroker: map[int32]int{}, mayLead: eligibleLeaders(s, op)}
 	assignable := map[int32]bool{}
 	demoted := map[int32]bool{}
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
 		assignable[b.ID] = !b.Cordoned
-		demoted[b.ID] = b.demotedAfter(op)
+		demoted[b.ID] = b.isDemotedAfter(op)
 	}
-	sharing := map[int32]bool{}
+	sharingBrokers := map[int32]bool{}
 	for i := range s.Partitions {
 		p := countedPartition{PartitionSnapshot: &s.Partitions[i]}
 		target := p.Replicas
@@ -87,59 +90,62 @@ func countLeaders(s *Snapshot, op placement.Operation, includes func(string) boo
 			target = planned[0].Replicas
 			planned = planned[1:]
 		}
-		if len(target) == 0 || !p.isAffectedBy(op, includes) {
+		if len(target) == 0 || !p.isAffectedBy(op, includesTopic) {
 			continue
 		}
-		p.countsFor = target[0]
+		p.countedLeader = target[0]
 		for _, id := range target {
 			if !assignable[id] {
 				p.obstacle = replicaOnCordonedBroker
 			}
 			if !demoted[id] {
-				sharing[id] = true
+				sharingBrokers[id] = true
 			}
 		}
 		if p.Reassigning() {
-			p.countsFor = p.Leader
+			p.countedLeader = p.Leader
 			p.obstacle = reassignmentInFlight
 		}
-		c.byBroker[p.countsFor]++
+		c.byBroker[p.countedLeader]++
 		c.partitions = append(c.partitions, p)
 	}
-	c.evenShare = len(c.partitions) / max(1, len(sharing))
+	c.evenShare = len(c.partitions) / max(1, len(sharingBrokers))
 	return c
 }
 
 // couldTakeOver reports whether a broker could become the leader of a partition, apart from the partition's obstacle.
 func (c *leaderCounts) couldTakeOver(p *countedPartition, id int32) bool {
-	return p.countsFor != id && slices.Contains(p.Replicas, id) && !slices.Contains(p.Removing, id) && !p.Lags(id) && c.mayLead[id]
+	return p.countedLeader != id && slices.Contains(p.Replicas, id) && !slices.Contains(p.Removing, id) &&
+		!p.Lags(id) && c.mayLead[id]
 }
 
 func (c *leaderCounts) shareOf(id int32) LeaderShare {
 	return LeaderShare{
 		Current:            c.byBroker[id],
-		Reachable:          c.reachable(id, noObstacle),
-		AfterReassignments: c.reachable(id, reassignmentInFlight),
-		WithoutCordons:     c.reachable(id, replicaOnCordonedBroker),
+		Reachable:          c.reachableLeaderCount(id, noObstacle),
+		AfterReassignments: c.reachableLeaderCount(id, reassignmentInFlight),
+		WithoutCordons:     c.reachableLeaderCount(id, replicaOnCordonedBroker),
 	}
 }
 
-// reachable returns how many partitions a broker can lead, up to the even share. It considers the partitions that have no
-// obstacle, or only the obstacle ignored. Another broker hands over partitions only as long as it keeps at least as many as
-// this broker ends up with.
-func (c *leaderCounts) reachable(id int32, ignored reorderObstacle) int {
-	available := map[int32]int{}
+// reachableLeaderCount returns how many partitions a broker can lead, up to the even share. The broker may take over
+// partitions that have no obstacle, or whose obstacle is ignoredObstacle.
+//
+// It tries each share, from the even share downward. For a share of 10, a broker that leads 13 partitions hands over at
+// most 3, so that it keeps as many as the promoted broker gets.
+func (c *leaderCounts) reachableLeaderCount(id int32, ignoredObstacle reorderObstacle) int {
+	candidatesByLeader := map[int32]int{}
 	for i := range c.partitions {
-		if p := &c.partitions[i]; (p.obstacle == noObstacle || p.obstacle == ignored) && c.couldTakeOver(p, id) {
-			available[p.countsFor]++
+		if p := &c.partitions[i]; (p.obstacle == noObstacle || p.obstacle == ignoredObstacle) && c.couldTakeOver(p, id) {
+			candidatesByLeader[p.countedLeader]++
 		}
 	}
 	for share := c.evenShare; share > c.byBroker[id]; share-- {
-		spare := 0
-		for other, n := range available {
-			spare += min(n, max(0, c.byBroker[other]-share))
+		transferable := 0
+		for other, n := range candidatesByLeader {
+			transferable += min(n, max(0, c.byBroker[other]-share))
 		}
-		if c.byBroker[id]+spare >= share {
+		if c.byBroker[id]+transferable >= share {
 			return share
 		}
 	}

@@ -10,8 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// demotedAfter reports whether a broker is demoted once an operation is done.
-func (b *BrokerSnapshot) demotedAfter(op placement.Operation) bool {
+// This file has the rules about leaders in a proposal. A demoted broker keeps its replicas but should lead no partitions,
+// and promoting the broker ends that. A step of a proposal is the change of one partition.
+
+// isDemotedAfter reports whether a broker is demoted once an operation is done.
+func (b *BrokerSnapshot) isDemotedAfter(op placement.Operation) bool {
 	if op.Mode.OnlyReorders() && slices.Contains(op.Brokers, b.ID) {
 		return op.Mode == placement.DemoteBrokers
 	}
@@ -23,7 +26,7 @@ func eligibleLeaders(s *Snapshot, op placement.Operation) map[int32]bool {
 	mayLead := make(map[int32]bool, len(s.Brokers))
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		mayLead[b.ID] = !b.Fenced && !op.Scope.ExcludesBroker(b.ID) && !b.demotedAfter(op)
+		mayLead[b.ID] = !b.Fenced && !op.Scope.ExcludesBroker(b.ID) && !b.isDemotedAfter(op)
 	}
 	return mayLead
 }
@@ -39,14 +42,15 @@ func (p *Proposal) Demoted() (ids []int32) {
 }
 
 // needsElection reports whether the partition needs a step that only elects its preferred leader, because another replica
-// leads it now. The planner balances preferred leaders, not actual leaders, and without auto.leader.rebalance.enable Kafka
-// may never elect them.
-func (p *PartitionSnapshot) needsElection(op placement.Operation, includes func(string) bool, mayLead map[int32]bool) bool {
-	return slices.Index(p.Replicas, p.Leader) > 0 && p.electionIsPartOf(op) && mayLead[p.Replicas[0]] &&
-		!slices.Contains(p.OutOfSync, p.Replicas[0]) && p.isAffectedBy(op, includes) && p.unplannableReason(op) == ""
+// leads it now. Such steps are needed because the planner balances only the preferred leaders. Without
+// auto.leader.rebalance.enable, Kafka may never elect them by itself.
+func (p *PartitionSnapshot) needsElection(op placement.Operation, includesTopic func(string) bool, mayLead map[int32]bool) bool {
+	return slices.Index(p.Replicas, p.Leader) > 0 && p.isElectionRequestedBy(op) && mayLead[p.Replicas[0]] &&
+		!slices.Contains(p.OutOfSync, p.Replicas[0]) && p.isAffectedBy(op, includesTopic) && p.unplannableReason(op) == ""
 }
 
-func (p *PartitionSnapshot) electionIsPartOf(op placement.Operation) bool {
+// isElectionRequestedBy reports whether electing the partition's preferred leader is within the purpose of the operation.
+func (p *PartitionSnapshot) isElectionRequestedBy(op placement.Operation) bool {
 	switch op.Mode {
 	case placement.DemoteBrokers:
 		return slices.Contains(op.Brokers, p.Leader)
@@ -70,17 +74,19 @@ func (p *Proposal) OnlyChangesLeaders() bool {
 
 // demotedLeadersWarning warns of steps that make a demoted broker a leader, as the rollback of a demotion does.
 func (p *Proposal) demotedLeadersWarning() string {
-	leading := slices.DeleteFunc(p.Demoted(), func(id int32) bool {
+	demotedLeaders := slices.DeleteFunc(p.Demoted(), func(id int32) bool {
 		return !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.To[0] == id && s.Elects() })
 	})
-	if len(leading) == 0 {
+	if len(demotedLeaders) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("This plan gives leadership to demoted %s. That does not end the demotion.", words.Brokers(leading, words.All))
+	return fmt.Sprintf("This plan gives leadership to demoted %s. That does not end the demotion.",
+		words.Brokers(demotedLeaders, words.All))
 }
 
 func (p *Proposal) writeDemoted(out *strings.Builder) {
 	if ids := p.Demoted(); len(ids) > 0 {
-		paragraph(out, "", fmt.Sprintf("Demoted after this plan: %s. To undo that, use --promote-brokers=%s.", words.Brokers(ids, words.All), words.Join(ids, ",")))
+		writeParagraph(out, "", fmt.Sprintf("Demoted after this plan: %s. To undo that, use --promote-brokers=%s.",
+			words.Brokers(ids, words.All), words.Join(ids, ",")))
 	}
 }

@@ -34,17 +34,18 @@ type Kafka interface {
 type ObserveOptions struct {
 	// Clock defaults to the system clock.
 	Clock clock.PassiveClock
-	// Cordons are brokers that get no new replicas, besides those that report a cordon.
+	// Cordons are brokers that should get no new replicas, in addition to the brokers that are cordoned in Kafka.
 	Cordons map[int32]bool
-	// Demoted are brokers that get no leadership, besides those whose broker config in Kafka marks them as demoted.
+	// Demoted are brokers that should lead no partitions, in addition to the brokers whose config in Kafka marks them as
+	// demoted.
 	Demoted map[int32]bool
 	// WithoutThrottles skips reading the replication throttles. A plan that only changes leaders does not need them.
 	WithoutThrottles bool
 }
 
-// Observe reads everything that a rebalance is planned from. The number of calls does not depend on the number of topics;
-// up to three are made for each running broker. If a broker does not answer, Observe still succeeds, and sets
-// BrokerSnapshot.Unread for that broker. If a permission is missing, Observe fails.
+// Observe reads everything that a rebalance is planned from. The number of requests does not depend on the number of
+// topics, and each running broker gets up to three. If a broker does not answer, Observe still succeeds, and puts the error
+// into BrokerSnapshot.Unread. If a permission is missing, Observe fails.
 func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, error) {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
@@ -67,7 +68,7 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 	locations := newReplicaLocations(partitions)
 	s.Throttles.Replicas = map[string]observed.ThrottledReplicas{}
 	if !opts.WithoutThrottles {
-		if s.Throttles.Replicas, err = throttledReplicas(ctx, kafka, locations.topics()); err != nil {
+		if s.Throttles.Replicas, err = readThrottledReplicas(ctx, kafka, locations.topics()); err != nil {
 			return nil, err
 		}
 	}
@@ -81,29 +82,29 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 		return nil, fmt.Errorf("read the disks of %d brokers: %w", len(registration.Brokers), err)
 	}
 	for _, b := range registration.Brokers {
-		asked := answers[b]
+		answer := answers[b]
 		// A missing permission affects all brokers. None of them would get replicas, and the empty plan would hide the
 		// cause, so fail instead.
-		if errors.Is(asked.err, observed.ErrAuthorization) {
-			return nil, asked.err
+		if errors.Is(answer.err, observed.ErrAuthorization) {
+			return nil, answer.err
 		}
-		locations.add(b.ID, asked.dirs)
-		cluster.LogDirs[b.ID] = observed.From(asked.dirs, asked.err)
-		cluster.Configs[b.ID] = asked.config
-		if asked.rates != (observed.ThrottleRates{}) {
-			s.Throttles.Rates[b.ID] = asked.rates
+		locations.add(b.ID, answer.dirs)
+		cluster.LogDirs[b.ID] = observed.From(answer.dirs, answer.err)
+		cluster.Configs[b.ID] = answer.config
+		if answer.rates != (observed.ThrottleRates{}) {
+			s.Throttles.Rates[b.ID] = answer.rates
 		}
-		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, asked.err, opts.Cordons[b.ID]))
+		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, answer.err, opts.Cordons[b.ID]))
 	}
 	s.setDemoted(cluster, opts.Demoted)
 	s.Partitions = locations.snapshots()
 	return s, nil
 }
 
-func (s *Snapshot) setDemoted(cluster observed.Cluster, others map[int32]bool) {
+func (s *Snapshot) setDemoted(cluster observed.Cluster, demotedByCaller map[int32]bool) {
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		b.Demoted = others[b.ID] || cluster.Demoted(b.ID)
+		b.Demoted = demotedByCaller[b.ID] || cluster.Demoted(b.ID)
 	}
 }
 
@@ -124,19 +125,20 @@ func askBroker(ctx context.Context, kafka Kafka, b observed.Broker, opts Observe
 	}
 	if opts.WithoutThrottles {
 		a.config = observed.From(kafka.BrokerConfig(ctx, b.ID))
-		a.err = a.config.Err() // The config shows whether the broker is demoted, which choosing leaders depends on.
+		a.err = a.config.Err() // Leaders cannot be chosen without the config, which shows whether the broker is demoted.
 		return a
 	}
 	if a.rates, a.err = kafka.ThrottleRates(ctx, b.ID); a.err != nil {
 		return a
 	}
-	// The broker config shows a cordon that is set in the broker's properties file, which its log directories may not
-	// report. A failure to read the config is not an error here, because all other cordons are still observed.
+	// The config is read because a cordon may be set in the broker's properties file, and the log directories may not
+	// report such a cordon. A failure to read the config is not an error here, because all other cordons are still
+	// observed.
 	a.config = observed.From(kafka.BrokerConfig(ctx, b.ID))
 	return a
 }
 
-func throttledReplicas(ctx context.Context, kafka Kafka, topics []string) (map[string]observed.ThrottledReplicas, error) {
+func readThrottledReplicas(ctx context.Context, kafka Kafka, topics []string) (map[string]observed.ThrottledReplicas, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
@@ -162,7 +164,7 @@ func throttledReplicas(ctx context.Context, kafka Kafka, topics []string) (map[s
 	return out, nil
 }
 
-func brokerSnapshot(cluster observed.Cluster, b observed.Broker, unread error, excluded bool) BrokerSnapshot {
+func brokerSnapshot(cluster observed.Cluster, b observed.Broker, readErr error, excluded bool) BrokerSnapshot {
 	out := BrokerSnapshot{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced, Excluded: excluded}
 	dirs, _ := cluster.LogDirs[b.ID].Get()
 	for _, d := range dirs {
@@ -171,8 +173,8 @@ func brokerSnapshot(cluster observed.Cluster, b observed.Broker, unread error, e
 	cordoned, usable := cluster.Cordoned(b.ID)
 	out.Cordoned = cordoned
 	switch {
-	case unread != nil:
-		out.Unread = unread.Error()
+	case readErr != nil:
+		out.Unread = readErr.Error()
 	case !b.Fenced && !usable:
 		out.Unread = fmt.Sprintf("none of its %d log directories is online", len(dirs))
 	}
@@ -182,24 +184,25 @@ func brokerSnapshot(cluster observed.Cluster, b observed.Broker, unread error, e
 // replicaLocations collects the sizes and log directories of replicas from the brokers.
 type replicaLocations struct {
 	partitions []observed.Partition
-	// first holds the index in partitions of each topic's first partition.
-	first map[string]int
-	// sizes holds the size of each partition: that of the leader's replica, or that of the largest replica if the leader
-	// did not report one. It is -1 if no broker reported the partition.
+	// firstIndexOfTopic holds the index in partitions of each topic's first partition.
+	firstIndexOfTopic map[string]int
+	// sizes holds the size of each partition, which is the size of the leader's replica. If the leader did not report a
+	// size, the largest replica is used. The size is -1 if no broker reported the partition.
 	sizes []int64
-	// fromLeader reports for each partition whether its entry in sizes comes from the leader.
-	fromLeader []bool
+	// sizeIsFromLeader reports for each partition whether its entry in sizes comes from the leader.
+	sizeIsFromLeader []bool
 	// dirs holds, by partition and replica, the index of the replica's log directory. It is nil as long as no broker has
 	// reported several log directories.
 	dirs [][]int32
 }
 
 func newReplicaLocations(partitions []observed.Partition) *replicaLocations {
-	p := &replicaLocations{partitions: partitions, first: map[string]int{}, sizes: make([]int64, len(partitions)), fromLeader: make([]bool, len(partitions))}
+	p := &replicaLocations{partitions: partitions, firstIndexOfTopic: map[string]int{},
+		sizes: make([]int64, len(partitions)), sizeIsFromLeader: make([]bool, len(partitions))}
 	for i := range partitions {
 		p.sizes[i] = -1
-		if _, known := p.first[partitions[i].Topic]; !known {
-			p.first[partitions[i].Topic] = i
+		if _, known := p.firstIndexOfTopic[partitions[i].Topic]; !known {
+			p.firstIndexOfTopic[partitions[i].Topic] = i
 		}
 	}
 	return p
@@ -215,31 +218,33 @@ func (p *replicaLocations) topics() []string {
 	return out
 }
 
-// find returns the index of a partition. Partition IDs usually have no gaps, so it tries the topic's first index plus the
-// ID before it searches.
-func (p *replicaLocations) find(of observed.TopicPartition) (int, bool) {
-	first, known := p.first[of.Topic]
-	if !known || of.Partition < 0 {
+// partitionIndex returns the index of a partition in p.partitions. Partition IDs usually have no gaps, so it tries the
+// topic's first index plus the ID before it searches.
+func (p *replicaLocations) partitionIndex(name observed.TopicPartition) (int, bool) {
+	first, known := p.firstIndexOfTopic[name.Topic]
+	if !known || name.Partition < 0 {
 		return 0, false
 	}
-	if i := first + int(of.Partition); i < len(p.partitions) && p.partitions[i].Topic == of.Topic && p.partitions[i].ID == of.Partition {
+	if i := first + int(name.Partition); i < len(p.partitions) && p.partitions[i].Topic == name.Topic &&
+		p.partitions[i].ID == name.Partition {
 		return i, true
 	}
-	return observed.SearchPartition(p.partitions, of)
+	return observed.SearchPartition(p.partitions, name)
 }
 
+// add records the size and the log directory of each replica that a broker has reported.
 func (p *replicaLocations) add(broker int32, dirs []observed.LogDir) {
 	for d := range dirs {
 		for _, replica := range dirs[d].Held {
-			i, known := p.find(replica.TopicPartition)
+			i, known := p.partitionIndex(replica.TopicPartition)
 			// While a replica moves between log directories, the broker also reports the future replica. Count only the
 			// current one.
 			if !known || replica.Future {
 				continue
 			}
-			if leads := p.partitions[i].Leader == broker; leads || !p.fromLeader[i] {
-				p.fromLeader[i] = leads
-				if leads {
+			if isLeader := p.partitions[i].Leader == broker; isLeader || !p.sizeIsFromLeader[i] {
+				p.sizeIsFromLeader[i] = isLeader
+				if isLeader {
 					p.sizes[i] = replica.Bytes
 				} else {
 					p.sizes[i] = max(p.sizes[i], replica.Bytes)

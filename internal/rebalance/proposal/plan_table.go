@@ -17,19 +17,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file prints a proposal for people: a table of the brokers before and after the rebalance, followed by a summary of
+// what is copied and what cannot be changed.
+
 // Width is the number of columns of a printed proposal.
 const Width = 80
 
-// maxExamples is how many partitions a message names at most for one reason.
-const maxExamples = 3
+// maxListedPartitions is how many partitions a message names at most for one reason.
+const maxListedPartitions = 3
 
-// Duration returns the minimum time for the copies if each broker transfers rate bytes per second.
+// Duration returns the minimum time that copying the replicas takes if each broker transfers rate bytes per second.
 func (p *Proposal) Duration(rate int64) time.Duration {
-	took := time.Duration(float64(p.Busiest()) / float64(max(1, rate)) * float64(time.Second))
+	estimate := time.Duration(float64(p.Busiest()) / float64(max(1, rate)) * float64(time.Second))
 	if p.Busiest() > 0 {
-		took = max(took, time.Second) // not "0s"
+		estimate = max(estimate, time.Second) // not "0s"
 	}
-	return took
+	return estimate
 }
 
 // Write prints the proposal: brokers before and after, what is copied and how long that takes, and what cannot be changed.
@@ -37,10 +40,10 @@ func (p *Proposal) Duration(rate int64) time.Duration {
 func (p *Proposal) Write(w io.Writer, rate int64) error {
 	var out strings.Builder
 	for _, warning := range p.Warnings() {
-		paragraph(&out, "", "Warning: "+warning)
+		writeParagraph(&out, "", "Warning: "+warning)
 		out.WriteString("\n")
 	}
-	paragraph(&out, "", "Cluster "+p.ClusterID+": "+Title(p.Operation))
+	writeParagraph(&out, "", "Cluster "+p.ClusterID+": "+Title(p.Operation))
 	out.WriteString("\n")
 	p.writeBrokers(&out)
 	out.WriteString("\n")
@@ -48,21 +51,23 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 	p.writeReplaced(&out)
 	switch copied := p.Bytes(); {
 	case len(p.Steps) == 0 && len(p.Replaces) > 0:
-		paragraph(&out, "", "Nothing else changes.")
+		writeParagraph(&out, "", "Nothing else changes.")
 	case len(p.Steps) == 0:
-		paragraph(&out, "", "Nothing moves.")
+		writeParagraph(&out, "", "Nothing moves.")
 	case copied == 0 && p.Within() == 0:
-		paragraph(&out, "", words.Count(len(p.Steps), "partition")+" to change, nothing to copy.")
+		writeParagraph(&out, "", words.Count(len(p.Steps), "partition")+" to change, nothing to copy.")
 	case copied == 0:
-		paragraph(&out, "", fmt.Sprintf("%s to change, nothing to copy between brokers, %s within them.", words.Count(len(p.Steps), "partition"), words.Size(p.Within())))
+		writeParagraph(&out, "", fmt.Sprintf("%s to change, nothing to copy between brokers, %s within them.",
+			words.Count(len(p.Steps), "partition"), words.Size(p.Within())))
 	default:
-		paragraph(&out, "", fmt.Sprintf("%s to change, %s to copy: about %s at %s/s for each broker.",
+		writeParagraph(&out, "", fmt.Sprintf("%s to change, %s to copy: about %s at %s/s for each broker.",
 			words.Count(len(p.Steps), "partition"), words.Size(copied), duration.HumanDuration(p.Duration(rate)), words.Size(rate)))
 	}
 	if repaired := p.countRackRepairs(); repaired > 0 {
-		paragraph(&out, "", fmt.Sprintf("Replicas of %s share a rack, and are spread over more racks.", words.Count(repaired, "partition")))
+		writeParagraph(&out, "", fmt.Sprintf("Replicas of %s share a rack, and are spread over more racks.",
+			words.Count(repaired, "partition")))
 	}
-	p.writeClosed(&out)
+	p.writeUnavailableBrokers(&out)
 	p.writeDemoted(&out)
 	if len(p.LeftOut) > 0 {
 		fmt.Fprintf(&out, "\n%s cannot be changed as requested:\n", words.Count(len(p.LeftOut), "partition"))
@@ -72,7 +77,7 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 		out.WriteString("\n")
 	}
 	for _, u := range p.Unmet {
-		paragraph(&out, "", fmt.Sprintf("Broker %d: %s", u.Broker, u.Why))
+		writeParagraph(&out, "", fmt.Sprintf("Broker %d: %s", u.Broker, u.Why))
 	}
 	_, err := io.WriteString(w, out.String())
 	return err
@@ -97,14 +102,14 @@ func Title(op placement.Operation) string {
 	return title
 }
 
-// maxTopics is how many topic names and patterns a title lists at most.
-const maxTopics = 20
+// maxTopicsInTitle is how many topic names and patterns a title lists at most.
+const maxTopicsInTitle = 20
 
 func describeTopics(entries []string) string {
 	if len(entries) == 1 && !placement.IsTopicName(entries[0]) {
 		return "topics " + words.Printable(entries[0])
 	}
-	return words.Printable(words.Named("topic", entries, maxTopics))
+	return words.Printable(words.Named("topic", entries, maxTopicsInTitle))
 }
 
 func describeMode(op placement.Operation) string {
@@ -179,52 +184,52 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 	_ = table.Flush() // Writing to a strings.Builder cannot fail.
 }
 
-// writeClosed lists the brokers that cannot get replicas, each with its reason. It skips the brokers that are being
+// writeUnavailableBrokers lists the brokers that cannot get replicas, each with its reason. It skips the brokers that are being
 // removed, and the brokers that the table already shows as excluded.
-func (p *Proposal) writeClosed(out *strings.Builder) {
+func (p *Proposal) writeUnavailableBrokers(out *strings.Builder) {
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
 		if b.Closed != "" && b.Closed != closedOutOfScope && !p.removes(b.ID) {
-			paragraph(out, "", fmt.Sprintf("Broker %d gets no replicas: %s", b.ID, b.Closed))
+			writeParagraph(out, "", fmt.Sprintf("Broker %d gets no replicas: %s", b.ID, b.Closed))
 		}
 	}
 }
 
 // Reasons formats the partitions that a plan leaves out. It lists each reason once, with a few of the affected partitions,
 // and the most frequent reason first.
-func Reasons(left []placement.LeftOut) string {
+func Reasons(leftOut []placement.LeftOut) string {
 	var out strings.Builder
-	byWhy := map[string][]string{}
+	byReason := map[string][]string{}
 	var reasons []string
-	for _, l := range left {
-		if byWhy[l.Why] == nil {
+	for _, l := range leftOut {
+		if byReason[l.Why] == nil {
 			reasons = append(reasons, l.Why)
 		}
-		byWhy[l.Why] = append(byWhy[l.Why], l.Topic+"-"+strconv.Itoa(int(l.Partition)))
+		byReason[l.Why] = append(byReason[l.Why], l.Topic+"-"+strconv.Itoa(int(l.Partition)))
 	}
-	slices.SortStableFunc(reasons, func(a, b string) int { return cmp.Compare(len(byWhy[b]), len(byWhy[a])) })
+	slices.SortStableFunc(reasons, func(a, b string) int { return cmp.Compare(len(byReason[b]), len(byReason[a])) })
 	for _, why := range reasons {
-		paragraph(&out, "  ", words.List(byWhy[why], maxExamples)+": "+why)
+		writeParagraph(&out, "  ", words.List(byReason[why], maxListedPartitions)+": "+why)
 	}
 	return out.String()
 }
 
-// Wrap breaks a string into lines that fit into a width, and ends it with a line break. It escapes control
-// characters, so the string may have text from files and brokers.
+// Wrap breaks text into lines that fit into width, and ends it with a line break. It escapes control characters, so it is
+// safe for text that comes from files or brokers.
 func Wrap(text string, width int) string {
 	return words.Wrap("", "  ", text, width)
 }
 
-func paragraph(out *strings.Builder, indent, text string) {
+func writeParagraph(out *strings.Builder, indent, text string) {
 	out.WriteString(words.Wrap(indent, indent+"  ", text, Width))
 }
 
-// maxRack is how many characters of a rack name the table shows, which keeps the table narrow.
-const maxRack = 12
+// maxRackLength is how many characters of a rack name the table shows, which keeps the table narrow.
+const maxRackLength = 12
 
 func shortenRack(rack string) string {
-	if runes := []rune(rack); len(runes) > maxRack {
-		return "…" + string(runes[len(runes)-maxRack+1:])
+	if runes := []rune(rack); len(runes) > maxRackLength {
+		return "…" + string(runes[len(runes)-maxRackLength+1:])
 	}
 	return rack
 }
@@ -236,8 +241,8 @@ func formatChange(before, after string) string {
 	return before + " -> " + after
 }
 
-func formatPercent(part, of int64) string {
-	return fmt.Sprintf("%.0f%%", 100*float64(part)/float64(of))
+func formatPercent(part, total int64) string {
+	return fmt.Sprintf("%.0f%%", 100*float64(part)/float64(total))
 }
 
 func formatInt(n int64) string { return strconv.FormatInt(n, 10) }

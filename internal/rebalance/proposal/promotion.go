@@ -9,71 +9,79 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// A promotion gives leadership back to brokers that were demoted. Each should then lead its share of the partitions,
-// ideally the even share: the number of partitions divided by the number of brokers that hold replicas and may lead. A
-// partition is "in flight" while it is being reassigned.
+// A promotion gives leadership back to brokers that were demoted (barred from leading). Each promoted broker should then
+// lead its share of the partitions, ideally the even share: the number of partitions divided by the number of brokers that
+// hold replicas and may lead.
 
 const (
-	// acceptedTraffic and plannedTraffic are multiples of the mean broker's traffic. A few busy partitions can be all that
-	// a broker should lead, so the check after a promotion also accepts a broker with too few leaders if it has
-	// acceptedTraffic. Plans aim at the slightly higher plannedTraffic, so that rounding cannot make that check fail.
-	acceptedTraffic = 0.8
-	plannedTraffic  = 0.81
-	// idleTraffic is the traffic below which a partition counts as idle, as a fraction of that of the mean partition.
-	idleTraffic = 0.01
+	// acceptedTrafficRatio and plannedTrafficRatio are multiples of the mean traffic per broker. A broker that leads a few
+	// busy partitions may have enough load without its share of the leaders. The check after a promotion therefore also
+	// accepts a broker that reaches acceptedTrafficRatio. Plans aim at the slightly higher plannedTrafficRatio, so that
+	// rounding cannot make that check fail.
+	acceptedTrafficRatio = 0.8
+	plannedTrafficRatio  = 0.81
+	// idleTrafficRatio is the fraction of the mean traffic per partition up to which a partition counts as idle.
+	idleTrafficRatio = 0.01
 )
 
-// promotion adds leader changes to the planner's assignments until each promoted broker leads its share.
-//
-// The planner alone does not ensure that. It gives no idle partitions to a broker that leads a very busy one, leaves a small
-// imbalance alone, and does not count partitions that are being reassigned. Its means also include empty brokers,
-// such as one that was just drained, which makes shares look smaller and ordinary partitions look too busy for one broker.
+// promotion adds leader changes to the assignments from the planner (placement.Make), until each promoted broker leads its
+// share. The planner alone cannot guarantee the share, for these reasons:
+//   - It gives no idle partitions to a broker that leads a very busy partition.
+//   - It leaves a small imbalance alone.
+//   - It does not count partitions that are being reassigned.
+//   - Its averages include empty brokers, such as one that was just drained. Shares then look smaller, and ordinary
+//     partitions look too busy for one broker.
 type promotion struct {
 	*leaderCounts
-	brokers []int32
-	demoted []int32
-	// targets are the target assignments of the partitions that have a step.
+	promotedBrokers []int32
+	demotedBrokers  []int32
+	// targets are the target assignments of the partitions that get a reassignment or a leader election.
 	targets map[*PartitionSnapshot][]int32
-	// loads are the brokers' loads, which are updated whenever targets changes. mean is the mean traffic of the brokers
-	// that may lead.
-	loads brokerLoads
-	mean  placement.Traffic
+	// loads has the leaders and traffic of each broker, and is updated whenever targets changes. meanTraffic is the mean
+	// traffic of the brokers that may lead.
+	loads       brokerLoads
+	meanTraffic placement.Traffic
 }
 
-// completePromotion returns the assignments of a promotion, and the partitions in flight that a promoted broker
-// needs for its share.
-func completePromotion(s *Snapshot, op placement.Operation, includes func(string) bool, planned []placement.Assignment, loads brokerLoads) ([]placement.Assignment, []placement.LeftOut) {
+// completePromotion returns the planner's assignments together with the additional leader changes. It also returns the
+// partitions that a promoted broker needs for its share, but that cannot be changed because they are being reassigned.
+func completePromotion(s *Snapshot, op placement.Operation, includesTopic func(string) bool,
+	planned []placement.Assignment, loads brokerLoads) ([]placement.Assignment, []placement.LeftOut) {
 	pr := &promotion{
-		leaderCounts: countLeaders(s, op, includes, planned), brokers: brokerids.Union(op.Brokers),
+		leaderCounts: countLeaders(s, op, includesTopic, planned), promotedBrokers: brokerids.Union(op.Brokers),
 		targets: map[*PartitionSnapshot][]int32{}, loads: loads,
 	}
-	for _, step := range buildSteps(s, op, includes, planned, loads) {
+	for _, step := range buildSteps(s, op, includesTopic, planned, loads) {
 		pr.targets[s.Partition(step.Topic, step.Partition)] = step.To
 	}
 	draft := Proposal{Brokers: loads.sorted()}
-	pr.demoted = draft.Demoted()
-	pr.mean = draft.meanLeaderTraffic()
+	pr.demotedBrokers = draft.Demoted()
+	pr.meanTraffic = draft.meanLeaderTraffic()
 	// Promoted brokers can take leaders from each other. Each change makes the counts more even, so the loop terminates.
 	for changed := true; changed; {
 		changed = false
-		for _, id := range pr.brokers {
-			changed = pr.fill(id) || changed
+		for _, id := range pr.promotedBrokers {
+			changed = pr.giveLeadersTo(id) || changed
 		}
 	}
-	return pr.assignments(), pr.neededInFlight(op)
+	return pr.assignments(), pr.partitionsToWaitFor(op)
 }
 
-// fill gives a broker leaders up to the even share, and reports whether it got any. It first takes them from
-// brokers that lead more than the even share.
-func (pr *promotion) fill(id int32) (changed bool) {
+// giveLeadersTo makes a broker the leader of more partitions, up to the even share, and reports whether it got any.
+//
+// It makes three passes. A donor, the broker that gives up a partition, must still lead donorMinimum partitions afterward:
+// first more than the even share, then the even share, and then any number. In no pass does a donor end up with fewer
+// leaders than the promoted broker.
+func (pr *promotion) giveLeadersTo(id int32) (changed bool) {
 	if pr.byBroker[id] >= pr.evenShare {
 		return false
 	}
-	candidates := pr.candidates(id)
-	for _, othersKeep := range []int{pr.evenShare + 1, pr.evenShare, 0} {
+	candidates := pr.takeoverCandidates(id)
+	for _, donorMinimum := range []int{pr.evenShare + 1, pr.evenShare, 0} {
 		for _, p := range candidates {
-			leads := pr.byBroker[id]
-			if leads < pr.evenShare && pr.byBroker[p.countsFor] > max(othersKeep, leads+1) && pr.trafficAllows(p, id, othersKeep == 0) {
+			leaderCount := pr.byBroker[id]
+			if leaderCount < pr.evenShare && pr.byBroker[p.countedLeader] > max(donorMinimum, leaderCount+1) &&
+				pr.canTakeTraffic(p, id, donorMinimum == 0) {
 				pr.setLeader(p, id)
 				changed = true
 			}
@@ -82,25 +90,26 @@ func (pr *promotion) fill(id int32) (changed bool) {
 	return changed
 }
 
-// candidates returns the partitions that a broker can take over, the quietest first. Partitions with equal traffic are
-// ordered so that the broker gets a similar part of each topic.
-func (pr *promotion) candidates(id int32) []*countedPartition {
+// takeoverCandidates returns the partitions that a broker can take over, with the least traffic first. Partitions with
+// equal traffic are ordered so that the broker leads a similar fraction of each topic.
+func (pr *promotion) takeoverCandidates(id int32) []*countedPartition {
 	var candidates []*countedPartition
-	size := map[string]float64{}
-	led := map[string]float64{}
+	partitionsByTopic := map[string]float64{}
+	ledByTopic := map[string]float64{}
 	for i := range pr.partitions {
 		p := &pr.partitions[i]
-		size[p.Topic]++
-		if p.countsFor == id {
-			led[p.Topic]++
+		partitionsByTopic[p.Topic]++
+		if p.countedLeader == id {
+			ledByTopic[p.Topic]++
 		} else if p.obstacle == noObstacle && pr.couldTakeOver(p, id) {
 			candidates = append(candidates, p)
 		}
 	}
+	// partOfTopic is about the fraction of its topic that the broker leads once it has taken over the candidate.
 	partOfTopic := make(map[*countedPartition]float64, len(candidates))
 	for _, p := range candidates {
-		partOfTopic[p] = (led[p.Topic] + 0.5) / size[p.Topic]
-		led[p.Topic]++
+		partOfTopic[p] = (ledByTopic[p.Topic] + 0.5) / partitionsByTopic[p.Topic]
+		ledByTopic[p.Topic]++
 	}
 	slices.SortStableFunc(candidates, func(a, b *countedPartition) int {
 		return cmp.Or(cmp.Compare(pr.relativeTraffic(a), pr.relativeTraffic(b)), cmp.Compare(partOfTopic[a], partOfTopic[b]))
@@ -108,25 +117,25 @@ func (pr *promotion) candidates(id int32) []*countedPartition {
 	return candidates
 }
 
-// relativeTraffic is the traffic of a partition as a multiple of that of the mean partition, but at least idleTraffic.
+// relativeTraffic returns a partition's traffic divided by the mean traffic per partition, but at least idleTrafficRatio.
 func (pr *promotion) relativeTraffic(p *countedPartition) float64 {
-	return max(idleTraffic, timesMean(p.replicaTraffic(len(p.Replicas), true), pr.mean)*float64(pr.evenShare))
+	return max(idleTrafficRatio, ratioToMean(p.replicaTraffic(len(p.Replicas), true), pr.meanTraffic)*float64(pr.evenShare))
 }
 
-// trafficAllows reports whether a broker can take the traffic of one more partition. It can if the partition is idle, or if
-// the broker stays within placement.TrafficAim. With lastResort, the broker may also exceed that aim if it would otherwise
-// have neither its share of the leaders nor its share of the traffic.
-func (pr *promotion) trafficAllows(p *countedPartition, id int32, lastResort bool) bool {
+// canTakeTraffic reports whether a broker can take the traffic of one more partition. It can if the partition is idle, or
+// if the broker stays within placement.TrafficAim times the mean. With lastResort, the broker may exceed that limit if it
+// would otherwise have neither its share of the leaders nor its share of the traffic.
+func (pr *promotion) canTakeTraffic(p *countedPartition, id int32, lastResort bool) bool {
 	after := pr.loads.broker(id).After.Traffic
 	after.Add(p.replicaTraffic(len(p.Replicas), true), 1)
-	if pr.relativeTraffic(p) <= idleTraffic || timesMean(after, pr.mean) <= placement.TrafficAim {
+	if pr.relativeTraffic(p) <= idleTrafficRatio || ratioToMean(after, pr.meanTraffic) <= placement.TrafficAim {
 		return true
 	}
-	return lastResort && pr.byBroker[id] < minLeaders(pr.evenShare) && !pr.hasTraffic(id, plannedTraffic)
+	return lastResort && pr.byBroker[id] < minLeaders(pr.evenShare) && !pr.reachesTrafficRatio(id, plannedTrafficRatio)
 }
 
-func (pr *promotion) hasTraffic(id int32, times float64) bool {
-	return timesMean(pr.loads.broker(id).After.Traffic, pr.mean) >= times
+func (pr *promotion) reachesTrafficRatio(id int32, ratio float64) bool {
+	return ratioToMean(pr.loads.broker(id).After.Traffic, pr.meanTraffic) >= ratio
 }
 
 // setLeader makes a broker the preferred leader. Demoted brokers go last, as in the planner's assignments.
@@ -138,13 +147,14 @@ func (pr *promotion) setLeader(p *countedPartition, id int32) {
 	target := p.Replicas
 	if target[0] != id {
 		followers := brokerids.Without(p.Replicas, []int32{id})
-		target = slices.Concat([]int32{id}, brokerids.Without(followers, pr.demoted), brokerids.Both(followers, pr.demoted))
+		target = slices.Concat([]int32{id}, brokerids.Without(followers, pr.demotedBrokers),
+			brokerids.Both(followers, pr.demotedBrokers))
 	}
 	pr.loads.apply(&Step{From: p.Replicas, To: target}, &before)
 	pr.targets[p.PartitionSnapshot] = target
-	pr.byBroker[p.countsFor]--
+	pr.byBroker[p.countedLeader]--
 	pr.byBroker[id]++
-	p.countsFor = id
+	p.countedLeader = id
 }
 
 func (pr *promotion) assignments() (out []placement.Assignment) {
@@ -159,18 +169,19 @@ func (pr *promotion) assignments() (out []placement.Assignment) {
 	return out
 }
 
-// neededInFlight returns the partitions in flight that a promoted broker could lead, for each broker that cannot reach its
-// share until these reassignments have ended.
-func (pr *promotion) neededInFlight(op placement.Operation) (out []placement.LeftOut) {
-	var waiting []int32
-	for _, id := range pr.brokers {
-		if share := pr.shareOf(id); share.FallsShortOf(share.AfterReassignments) && !pr.hasTraffic(id, acceptedTraffic) {
-			waiting = append(waiting, id)
+// partitionsToWaitFor finds the promoted brokers that cannot reach their share until running reassignments have ended. It
+// returns the partitions that are being reassigned and that these brokers could lead.
+func (pr *promotion) partitionsToWaitFor(op placement.Operation) (out []placement.LeftOut) {
+	var waitingBrokers []int32
+	for _, id := range pr.promotedBrokers {
+		if share := pr.shareOf(id); share.FallsShortOf(share.AfterReassignments) &&
+			!pr.reachesTrafficRatio(id, acceptedTrafficRatio) {
+			waitingBrokers = append(waitingBrokers, id)
 		}
 	}
 	for i := range pr.partitions {
 		p := &pr.partitions[i]
-		if p.Reassigning() && slices.ContainsFunc(waiting, func(id int32) bool { return pr.couldTakeOver(p, id) }) {
+		if p.Reassigning() && slices.ContainsFunc(waitingBrokers, func(id int32) bool { return pr.couldTakeOver(p, id) }) {
 			out = append(out, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: p.unplannableReason(op)})
 		}
 	}
@@ -181,34 +192,35 @@ func (pr *promotion) neededInFlight(op placement.Operation) (out []placement.Lef
 // traffic is unknown or negligible.
 func (p *Proposal) meanLeaderTraffic() (mean placement.Traffic) {
 	var sum placement.Traffic
-	leaders := 0.0
+	brokerCount := 0.0
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
 		sum.Add(b.Before.Traffic, 1)
 		if b.Before.Replicas > 0 && !b.Demoted {
-			leaders++
+			brokerCount++
 		}
 	}
-	if leaders > 0 && sum.In+sum.Out >= placement.NegligibleTraffic*leaders {
-		mean.Add(sum, 1/leaders)
+	if brokerCount > 0 && sum.In+sum.Out >= placement.NegligibleTraffic*brokerCount {
+		mean.Add(sum, 1/brokerCount)
 	}
 	return mean
 }
 
-// timesMean compares the traffic from producers and the outgoing traffic, both of which move with leadership, with their
-// means, and returns the higher ratio.
-func timesMean(traffic, mean placement.Traffic) float64 {
+// ratioToMean divides a broker's traffic by the mean. It does so for the two kinds of traffic that move with leadership,
+// the bytes from producers and the bytes out, and returns the higher ratio.
+func ratioToMean(traffic, mean placement.Traffic) float64 {
 	if mean == (placement.Traffic{}) {
 		return 0
 	}
 	return max(traffic.LeaderIn/max(1, mean.LeaderIn), traffic.Out/max(1, mean.Out))
 }
 
-// WithTrafficShare returns the brokers that have at least acceptedTraffic times the mean traffic once the proposal is done.
+// WithTrafficShare returns the brokers that carry their share of the traffic once the proposal is done, which means at
+// least acceptedTrafficRatio times the mean.
 func (p *Proposal) WithTrafficShare() (ids []int32) {
 	mean := p.meanLeaderTraffic()
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; timesMean(b.After.Traffic, mean) >= acceptedTraffic {
+		if b := &p.Brokers[i]; ratioToMean(b.After.Traffic, mean) >= acceptedTrafficRatio {
 			ids = append(ids, b.ID)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Proposal is a plan with all that is needed to execute it, also by another process.
+// Proposal is a rebalance plan. It has everything that is needed to execute it, so another process can execute it too.
 type Proposal struct {
 	// MadeAt is when the cluster was observed.
 	MadeAt time.Time `json:"madeAt"`
@@ -29,13 +29,13 @@ type Proposal struct {
 	// Replaces are the reassignments in progress that the sluice CLI cancels before it executes the steps. Encode leaves
 	// them out, because they are already canceled when a proposal is stored.
 	Replaces []Step `json:"replaces,omitempty"`
-	// LeftOut lists the partitions that cannot be changed as requested, and Unmet the brokers for which the plan misses its
-	// goal, each with the reason.
+	// LeftOut lists the partitions that cannot be changed as requested. Unmet lists the brokers for which the plan does not
+	// achieve the operation, such as a broker whose disk stays too full. Each entry has the reason.
 	LeftOut []placement.LeftOut `json:"leftOut,omitempty"`
 	Unmet   []placement.Unmet   `json:"unmet,omitempty"`
 	// Brokers has the load of each broker before and after the steps, sorted by ID.
 	Brokers []Broker `json:"brokers"`
-	// Throttles are the replication throttles from before the rebalance, which restores them at its end.
+	// Throttles are the replication throttles from before the rebalance. They are restored when the rebalance ends.
 	Throttles Throttles `json:"throttles"`
 	// Traffic describes the measured traffic that the plan is based on. It is nil if traffic was not measured.
 	Traffic *Traffic `json:"traffic,omitempty"`
@@ -95,12 +95,12 @@ type Throttles struct {
 	Replicas map[string]observed.ThrottledReplicas `json:"replicas,omitempty"`
 }
 
-// Unread returns the brokers that did not answer when the cluster was observed. Their replication throttles are
-// unknown, because only the brokers themselves report them.
+// Unread returns the brokers whose replication throttles could not be read, because these brokers did not answer when the
+// cluster was observed. Only a broker itself reports its throttles.
 func (p *Proposal) Unread() []int32 {
 	var out []int32
 	for i := range p.Brokers {
-		if _, known := p.Throttles.Rates[p.Brokers[i].ID]; !known && !p.Brokers[i].answered() {
+		if _, known := p.Throttles.Rates[p.Brokers[i].ID]; !known && !p.Brokers[i].hasAnswered() {
 			out = append(out, p.Brokers[i].ID)
 		}
 	}
@@ -114,7 +114,7 @@ const (
 	closedUnread       = "it could not be asked about its disks: "
 )
 
-func (b *Broker) answered() bool {
+func (b *Broker) hasAnswered() bool {
 	return b.Closed != closedDown && b.Closed != closedUnregistered && !strings.HasPrefix(b.Closed, closedUnread)
 }
 
@@ -130,11 +130,11 @@ func (p *Proposal) Bytes() int64 {
 // Busiest returns how many bytes the busiest broker sends or receives. That determines the minimum duration of the
 // rebalance.
 func (p *Proposal) Busiest() int64 {
-	var most int64
+	var maxBytes int64
 	for i := range p.Brokers {
-		most = max(most, p.Brokers[i].Incoming, p.Brokers[i].Outgoing)
+		maxBytes = max(maxBytes, p.Brokers[i].Incoming, p.Brokers[i].Outgoing)
 	}
-	return most
+	return maxBytes
 }
 
 func (p *Proposal) removes(broker int32) bool {
@@ -144,17 +144,17 @@ func (p *Proposal) removes(broker int32) bool {
 // Make plans an operation on an observed cluster. It is pure: the same input yields
 // the same proposal. It fails only where the input contradicts itself.
 func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
-	includes, err := op.Scope.TopicFilter()
+	includesTopic, err := op.Scope.TopicFilter()
 	if err != nil {
 		return nil, err
 	}
-	out := &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Operation: op, Throttles: throttlesBefore(s, op)}
+	out := &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Operation: op, Throttles: throttlesToRestore(s, op)}
 	partitions := make([]placement.Partition, 0, len(s.Partitions))
 	disks := newDiskUsage(s)
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		if why := p.unplannableReason(op); why != "" {
-			if p.isRequiredBy(op, includes) {
+			if p.isRequiredBy(op, includesTopic) {
 				out.LeftOut = append(out.LeftOut, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: why})
 			}
 			continue
@@ -164,23 +164,23 @@ func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 			BytesIn: p.BytesIn, BytesOut: p.BytesOut,
 		})
 	}
-	made, err := placement.Make(plannerBrokers(s, disks, op), partitions, op)
+	plan, err := placement.Make(plannerBrokers(s, disks, op), partitions, op)
 	if err != nil {
 		return nil, err
 	}
 	if op.Mode == placement.PromoteBrokers {
-		made.Assignments, out.LeftOut = completePromotion(s, op, includes, made.Assignments, initialLoads(s, disks, op))
+		plan.Assignments, out.LeftOut = completePromotion(s, op, includesTopic, plan.Assignments, initialLoads(s, disks, op))
 	}
-	out.LeftOut = append(out.LeftOut, made.LeftOut...)
+	out.LeftOut = append(out.LeftOut, plan.LeftOut...)
 	slices.SortStableFunc(out.LeftOut, func(a, b placement.LeftOut) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	out.Unmet = made.Unmet
+	out.Unmet = plan.Unmet
 	loads := initialLoads(s, disks, op)
-	out.Steps = buildSteps(s, op, includes, made.Assignments, loads)
+	out.Steps = buildSteps(s, op, includesTopic, plan.Assignments, loads)
 	out.Brokers = loads.sorted()
 	out.closeOutOfScopeBrokers()
-	out.setTraffic(s.measurement(), made.Hot)
+	out.setTraffic(s.measurement(), plan.Hot)
 	return out, nil
 }
 
@@ -197,7 +197,8 @@ func (p *Proposal) closeOutOfScopeBrokers() {
 
 // buildSteps returns a step for each target assignment and for each necessary leader election, and applies the
 // steps to the loads.
-func buildSteps(s *Snapshot, op placement.Operation, includes func(string) bool, planned []placement.Assignment, loads brokerLoads) []Step {
+func buildSteps(s *Snapshot, op placement.Operation, includesTopic func(string) bool, planned []placement.Assignment,
+	loads brokerLoads) []Step {
 	out := make([]Step, 0, len(planned))
 	mayLead := eligibleLeaders(s, op)
 	for i := range s.Partitions {
@@ -209,7 +210,7 @@ func buildSteps(s *Snapshot, op placement.Operation, includes func(string) bool,
 			step.To = planned[0].Replicas
 			step.LogDirs = planned[0].LogDirs
 			planned = planned[1:]
-		case !p.needsElection(op, includes, mayLead):
+		case !p.needsElection(op, includesTopic, mayLead):
 			continue
 		}
 		loads.apply(&step, p)
@@ -218,10 +219,12 @@ func buildSteps(s *Snapshot, op placement.Operation, includes func(string) bool,
 	return out
 }
 
-// throttlesBefore returns the replication throttles to restore afterwards. It drops the rates of added brokers, so that
-// these rates are removed instead of restored. They were left by earlier brokers with the same IDs: Kafka keeps the configs
-// of removed brokers, and a broker that is stopped as soon as it is empty still has the throttle of its own removal.
-func throttlesBefore(s *Snapshot, op placement.Operation) Throttles {
+// throttlesToRestore returns the replication throttles to restore after the rebalance. These are the current throttles,
+// except that the rates of added brokers are cleared, so that they are removed instead of restored.
+//
+// A rate on an added broker is a leftover of an earlier broker with the same ID. Kafka keeps the configs of removed
+// brokers, and a broker that is stopped as soon as it is empty still has the throttle of its own removal.
+func throttlesToRestore(s *Snapshot, op placement.Operation) Throttles {
 	if op.Mode != placement.AddBrokers {
 		return s.Throttles
 	}
@@ -237,33 +240,33 @@ func throttlesBefore(s *Snapshot, op placement.Operation) Throttles {
 
 // isRequiredBy is called for a partition that cannot be planned. It reports whether the operation needs to change the
 // partition, in which case the partition has to be reported as left out.
-func (p *PartitionSnapshot) isRequiredBy(op placement.Operation, includes func(topic string) bool) bool {
+func (p *PartitionSnapshot) isRequiredBy(op placement.Operation, includesTopic func(topic string) bool) bool {
 	switch op.Mode {
 	case placement.DemoteBrokers:
 		return slices.ContainsFunc(op.Brokers, func(id int32) bool { return p.Leader == id || slices.Index(p.Replicas, id) == 0 })
 	case placement.PromoteBrokers:
 		return false // That depends on the other partitions, so completePromotion decides it.
 	default:
-		return p.isAffectedBy(op, includes)
+		return p.isAffectedBy(op, includesTopic)
 	}
 }
 
 // isAffectedBy reports whether an operation asks for a change of the partition.
-func (p *PartitionSnapshot) isAffectedBy(op placement.Operation, includes func(topic string) bool) bool {
+func (p *PartitionSnapshot) isAffectedBy(op placement.Operation, includesTopic func(topic string) bool) bool {
 	switch op.Mode {
 	case placement.RemoveBrokers, placement.DemoteBrokers:
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(op.Brokers, id) })
 	case placement.RemoveDisks:
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return len(op.Disks[id]) > 0 })
 	case placement.MoveTopics:
-		return includes(p.Topic) && slices.ContainsFunc(p.Replicas, op.Scope.ExcludesBroker)
+		return includesTopic(p.Topic) && slices.ContainsFunc(p.Replicas, op.Scope.ExcludesBroker)
 	case placement.ChangeReplicas:
 		// A reassignment in progress may already lead to the requested factor, so the replicas that it removes do not
 		// count.
 		factor, requested := op.Factors[p.Topic]
 		return requested && len(p.Replicas)-len(p.Removing) != int(factor)
 	default:
-		return includes(p.Topic) && !slices.Contains(op.ExcludedTopics, p.Topic)
+		return includesTopic(p.Topic) && !slices.Contains(op.ExcludedTopics, p.Topic)
 	}
 }
 
@@ -277,8 +280,8 @@ func (p *PartitionSnapshot) isr() []int32 {
 // unplannableReason explains why a partition has to be left out of a plan. It returns "" if it can be planned.
 func (p *PartitionSnapshot) unplannableReason(op placement.Operation) string {
 	switch {
-	case AddsToRemovedBroker(op, p.Topic, p.Adding) && p.cancelBlocker() != "":
-		return p.cancelBlocker()
+	case AddsToRemovedBroker(op, p.Topic, p.Adding) && p.explainUnsafeCancel() != "":
+		return p.explainUnsafeCancel()
 	case p.Reassigning():
 		return "it is being reassigned already: " + p.describeReassignment() + "; wait until that is done, then plan again"
 	// A change of the replication factor needs no size: lowering it copies nothing, and raising it needs a running

@@ -79,7 +79,7 @@ func TestProposalDoesNotRestoreALeftoverThrottleOnAnAddedBroker(t *testing.T) {
 }
 
 // Brokers on one disk, as in kind or minikube, all report what is on it.
-func TestNewBrokerGetsItsShareOfReplicasWithinTheLimitOfADiskThatAllBrokersUse(t *testing.T) {
+func TestNewBrokerOnASharedDiskGetsReplicasOnlyUpToTheDiskLimit(t *testing.T) {
 	for name, tc := range map[string]struct {
 		usable int64
 		bytes  int64 // of each of 80 replicas
@@ -113,7 +113,7 @@ func TestNewBrokerGetsItsShareOfReplicasWithinTheLimitOfADiskThatAllBrokersUse(t
 }
 
 // New brokers with disks of their own look alike as long as these are empty.
-func TestMakeTreatsIdenticalEmptyDisksAsSeparateDisks(t *testing.T) {
+func TestEmptyBrokersWithEqualDiskUsageAreNotAssumedToShareADisk(t *testing.T) {
 	s := &proposal.Snapshot{Brokers: []proposal.BrokerSnapshot{
 		{ID: 0, LogDirs: disk(100_000, 35_000)}, {ID: 1, LogDirs: disk(100_000, 95_000)}, {ID: 2, LogDirs: disk(100_000, 95_000)}, {ID: 3, LogDirs: disk(100_000, 95_000)},
 	}}
@@ -168,7 +168,7 @@ func TestProposalMovesReplicasToTheEmptiestUsableLogDir(t *testing.T) {
 	}
 }
 
-func TestReplicationFactorProposalChangesEligiblePartitionsAndExplainsTheOthers(t *testing.T) {
+func TestReplicationFactorChangeGivesAReasonForEachSkippedPartition(t *testing.T) {
 	s := &proposal.Snapshot{
 		Brokers: []proposal.BrokerSnapshot{
 			{ID: 0, LogDirs: disk(1000, 850)}, {ID: 1, LogDirs: disk(1000, 900)}, {ID: 2, Cordoned: true, Why: "being removed", Remedy: "wait", LogDirs: disk(1000, 900)},
@@ -232,7 +232,7 @@ func TestOfflinePartitionIsReportedOnlyIfTheOperationAffectsIt(t *testing.T) {
 	}
 }
 
-func TestBalanceElectsPreferredLeaders(t *testing.T) {
+func TestFullRebalanceElectsPreferredLeadersThatAreInSync(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*proposal.Snapshot, *placement.Operation)
 		steps  int

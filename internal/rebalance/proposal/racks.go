@@ -9,11 +9,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file collects the warnings of a proposal, and has the checks for rack awareness. A step of a proposal is the
+// reassignment of one partition.
+
 // Warnings returns what a user should know before approving the proposal, in complete sentences and with the most
 // serious warning first. They are derived from the steps and the brokers, so a stored proposal has them too.
 func (p *Proposal) Warnings() []string {
 	var out []string
-	for _, warning := range []string{p.lostReplicasWarning(), p.lostRacksWarning(), p.unknownRacksWarning(), p.missingRacksWarning(), p.demotedLeadersWarning(), p.hotPartitionsWarning(), p.unevenTrafficWarning(), p.unevenDisksWarning()} {
+	for _, warning := range []string{
+		p.lostReplicasWarning(), p.lostRacksWarning(), p.unknownRacksWarning(), p.missingRacksWarning(),
+		p.demotedLeadersWarning(), p.hotPartitionsWarning(), p.unevenTrafficWarning(), p.unevenDisksWarning(),
+	} {
 		if warning != "" {
 			out = append(out, warning)
 		}
@@ -34,9 +40,9 @@ func (p *Proposal) racks() brokerRacks {
 	return out
 }
 
-// of returns the distinct racks of the replicas. A broker without a rack could be in any of them, so it does not count as a
-// further rack.
-func (r brokerRacks) of(replicas []int32) []string {
+// distinctRacks returns the racks that the replicas are in. A broker without a rack could be in any of these racks, so it
+// does not count as a further rack.
+func (r brokerRacks) distinctRacks(replicas []int32) []string {
 	var out []string
 	for _, id := range replicas {
 		if rack := r[id]; rack != "" && !slices.Contains(out, rack) {
@@ -46,62 +52,66 @@ func (r brokerRacks) of(replicas []int32) []string {
 	return out
 }
 
-// gained returns by how many racks a step widens the spread of a partition. The result is negative if the partition ends up
-// in fewer racks. A lower replication factor does not count as a loss if each remaining replica has its own rack.
-func (r brokerRacks) gained(s *Step) int {
-	return max(1, len(r.of(s.To))) - max(1, min(len(r.of(s.From)), len(s.To)))
+// racksGained returns how many more racks a partition is in after a step. The result is negative if the partition ends up
+// in fewer racks. A lower replication factor is no loss if each remaining replica has its own rack: going from three
+// replicas in three racks to two replicas in two racks returns 0.
+func (r brokerRacks) racksGained(s *Step) int {
+	return max(1, len(r.distinctRacks(s.To))) - max(1, min(len(r.distinctRacks(s.From)), len(s.To)))
 }
 
+// lostRacksWarning warns if the plan leaves partitions in fewer racks than before. It returns "" otherwise.
 func (p *Proposal) lostRacksWarning() string {
 	racks := p.racks()
-	lost := map[string]bool{}
-	var first *Step
+	lostRacks := map[string]bool{}
+	var firstStep *Step
 	count := 0
 	for i := range p.Steps {
 		s := &p.Steps[i]
-		if racks.gained(s) >= 0 {
+		if racks.racksGained(s) >= 0 {
 			continue
 		}
 		count++
-		if first == nil {
-			first = s
+		if firstStep == nil {
+			firstStep = s
 		}
-		kept := racks.of(s.To)
-		for _, rack := range racks.of(s.From) {
+		kept := racks.distinctRacks(s.To)
+		for _, rack := range racks.distinctRacks(s.From) {
 			if !slices.Contains(kept, rack) {
-				lost[rack] = true
+				lostRacks[rack] = true
 			}
 		}
 	}
-	if first == nil {
+	if firstStep == nil {
 		return ""
 	}
-	where := "rack "
-	if len(lost) > 1 {
-		where = "racks "
+	rackList := "rack "
+	if len(lostRacks) > 1 {
+		rackList = "racks "
 	}
-	where += strings.Join(slices.Sorted(maps.Keys(lost)), ", ")
+	rackList += strings.Join(slices.Sorted(maps.Keys(lostRacks)), ", ")
 	remedy := "first add"
-	if slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Closed == closedOutOfScope && lost[b.Rack] }) {
+	if slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Closed == closedOutOfScope && lostRacks[b.Rack] }) {
 		remedy = "include"
 	}
 	return fmt.Sprintf("This plan leaves %s in fewer racks: %s-%d goes from %d to %d. The failure of one rack then takes more of their replicas. To prevent that, %s a broker in %s.",
-		words.Count(count, "partition"), first.Topic, first.Partition, len(racks.of(first.From)), len(racks.of(first.To)), remedy, where)
+		words.Count(count, "partition"), firstStep.Topic, firstStep.Partition, len(racks.distinctRacks(firstStep.From)),
+		len(racks.distinctRacks(firstStep.To)), remedy, rackList)
 }
 
 // missingRacksWarning names the brokers that can get replicas but have no rack. It returns "" if there are none, or if no
 // broker has a rack at all.
 func (p *Proposal) missingRacksWarning() string {
-	var without []int32
+	var withoutRack []int32
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Rack == "" && b.Closed == "" && !p.removes(b.ID) {
-			without = append(without, b.ID)
+			withoutRack = append(withoutRack, b.ID)
 		}
 	}
-	if len(without) == 0 || len(p.racks()) == 0 {
+	if len(withoutRack) == 0 || len(p.racks()) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Other brokers have a rack, but not %s. A replica there does not count as one in another rack. Set broker.rack on all brokers.", words.Brokers(without, words.All))
+	return fmt.Sprintf("Other brokers have a rack, but not %s. A replica there does not count as one in another rack. Set broker.rack on all brokers.",
+		words.Brokers(withoutRack, words.All))
 }
 
 // countRackRepairs counts the partitions that have several replicas in one rack, and that the plan spreads over more racks.
@@ -109,7 +119,8 @@ func (p *Proposal) countRackRepairs() int {
 	racks := p.racks()
 	count := 0
 	for i := range p.Steps {
-		if s := &p.Steps[i]; len(s.To) == len(s.From) && racks.gained(s) > 0 && len(racks.of(s.From)) < racks.countKnown(s.From) {
+		if s := &p.Steps[i]; len(s.To) == len(s.From) && racks.racksGained(s) > 0 &&
+			len(racks.distinctRacks(s.From)) < racks.countKnown(s.From) {
 			count++
 		}
 	}

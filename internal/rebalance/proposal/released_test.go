@@ -25,7 +25,7 @@ func TestPlanFileFromAnEarlierSluiceVersionIsReadCompletely(t *testing.T) {
 }
 
 // The release has to read it after a rollback.
-func TestPlanWithoutAScopeIsStoredInTheEarlierFormat(t *testing.T) {
+func TestPlanWithoutTopicOrBrokerFiltersIsEncodedAsInEarlierReleases(t *testing.T) {
 	unpacked := func(data []byte) []byte {
 		r, err := gzip.NewReader(bytes.NewReader(data[1:]))
 		if err != nil {

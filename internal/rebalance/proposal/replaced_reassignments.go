@@ -27,14 +27,15 @@ func AddsToRemovedBroker(op placement.Operation, topic string, adding []int32) b
 	return err == nil && includes(topic)
 }
 
-// Replaceable returns the reassignments in flight that an operation replaces, as steps from the assignment that a
-// cancellation restores to the assignment that they were going to reach.
-// minInSync has min.insync.replicas by topic.
+// Replaceable returns the reassignments in flight that an operation cancels and replaces. Each is returned as a Step: From
+// is the assignment that canceling restores, and To is the target of the reassignment. minInSync has min.insync.replicas by
+// topic.
 func (s *Snapshot) Replaceable(op placement.Operation, minInSync map[string]int) (out []Step) {
-	lost := s.Down(op.Brokers)
+	lostBrokers := s.Down(op.Brokers)
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
-		if AddsToRemovedBroker(op, p.Topic, p.Adding) && (p.cancelBlocker() == "" || p.canSpare(lost, minInSync[p.Topic])) {
+		if AddsToRemovedBroker(op, p.Topic, p.Adding) &&
+			(p.explainUnsafeCancel() == "" || p.staysWritableAfterCancel(lostBrokers, minInSync[p.Topic])) {
 			out = append(out, Step{
 				Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, Bytes: max(0, p.Bytes),
 				From: brokerids.Without(p.Replicas, p.Adding), To: brokerids.Without(p.Replicas, p.Removing),
@@ -51,31 +52,32 @@ func (s *Snapshot) Down(brokers []int32) []int32 {
 	})
 }
 
-// canSpare reports whether a partition stays writable without the replicas that are being added, and without those on the
-// lost brokers, which are down and being removed. Its reassignment can then be canceled even if cancelBlocker objects.
-// Waiting for the lost brokers to catch up would never end.
-func (p *PartitionSnapshot) canSpare(lost []int32, minInSync int) bool {
-	staying := brokerids.Without(p.Replicas, slices.Concat(p.Adding, lost))
+// staysWritableAfterCancel reports whether a partition stays writable without the replicas that are being added, and
+// without its replicas on lostBrokers, which are down and being removed. If so, the reassignment can be canceled even if
+// explainUnsafeCancel returns a reason, because waiting for the lost brokers to catch up would never end.
+func (p *PartitionSnapshot) staysWritableAfterCancel(lostBrokers []int32, minInSync int) bool {
+	staying := brokerids.Without(p.Replicas, slices.Concat(p.Adding, lostBrokers))
 	return p.Leader >= 0 && len(staying) >= max(1, minInSync) && len(brokerids.Both(staying, p.OutOfSync)) == 0
 }
 
-// cancelBlocker explains why the reassignment of a partition must not be canceled. It returns "" if it can be.
+// explainUnsafeCancel explains why the reassignment of a partition must not be canceled. It returns "" if it can be.
 // A cancellation deletes all added replicas, including those that are in sync already. That is unsafe if:
 //
 //   - The partition is offline. An added replica may be the only one with all records.
-//   - No other replica exists, which only an edited snapshot can show.
-//   - An added replica is in sync, and a replica from before is not.
-func (p *PartitionSnapshot) cancelBlocker() string {
-	lagging := brokerids.Without(p.OutOfSync, p.Adding)
-	arrived := brokerids.Without(p.Adding, p.OutOfSync)
+//   - All replicas are being added. That occurs only in an edited snapshot.
+//   - An added replica is in sync, and one of the original replicas is not.
+func (p *PartitionSnapshot) explainUnsafeCancel() string {
+	originalOutOfSync := brokerids.Without(p.OutOfSync, p.Adding)
+	addedInSync := brokerids.Without(p.Adding, p.OutOfSync)
 	switch {
 	case p.Leader < 0:
 		return "it is offline, so its reassignment cannot be canceled safely; start a broker that has a replica in sync"
 	case len(brokerids.Without(p.Replicas, p.Adding)) == 0:
 		return "all of its replicas are being added, so its reassignment cannot be canceled"
-	case len(arrived) > 0 && len(lagging) > 0:
+	case len(addedInSync) > 0 && len(originalOutOfSync) > 0:
 		return fmt.Sprintf("canceling its reassignment would delete the in-sync replica on broker %d while the replica on broker %d is not in sync; "+
-			"let broker %[2]d catch up, or, if it is lost, remove it too, with min.insync.replicas no higher than the number of previous replicas that are left", arrived[0], lagging[0])
+			"let broker %[2]d catch up, or, if it is lost, remove it too, with min.insync.replicas no higher than the number of previous replicas that are left",
+			addedInSync[0], originalOutOfSync[0])
 	}
 	return ""
 }
@@ -106,8 +108,8 @@ func (s *Snapshot) AfterCanceling(reassignments []Step) *Snapshot {
 	return &out
 }
 
-// Lists reports whether a plan file that Sluice printed for review has the reassignment in its list Replaces. If so, the
-// user has seen that the reassignment will be canceled.
+// Lists reports whether the user has already seen that a reassignment will be canceled. That is the case if g, the plan
+// that the user supplied in a file, was printed by Sluice and has the reassignment under "replaces".
 func (g *Given) Lists(reassignment Step) bool {
 	return g.Reviewed != nil && slices.ContainsFunc(g.Reviewed.Replaces, func(s Step) bool {
 		return s.TopicID == reassignment.TopicID && s.Partition == reassignment.Partition && slices.Equal(s.To, reassignment.To)
@@ -121,16 +123,20 @@ func (p *Proposal) writeReplaced(out *strings.Builder) {
 	if len(p.Replaces) == 0 {
 		return
 	}
-	paragraph(out, "", fmt.Sprintf("This plan first cancels %s to %s:", words.Count(len(p.Replaces), "reassignment"), words.Brokers(p.Operation.Brokers, words.All)))
-	for _, old := range p.Replaces[:min(len(p.Replaces), maxReplacedLines)] {
-		instead := fmt.Sprintf("stays on %v", old.From)
-		if i := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Topic == old.Topic && s.Partition == old.Partition }); i >= 0 {
-			instead = fmt.Sprintf("moves from %v to %v", old.From, p.Steps[i].To)
+	writeParagraph(out, "", fmt.Sprintf("This plan first cancels %s to %s:",
+		words.Count(len(p.Replaces), "reassignment"), words.Brokers(p.Operation.Brokers, words.All)))
+	for _, replaced := range p.Replaces[:min(len(p.Replaces), maxReplacedLines)] {
+		outcome := fmt.Sprintf("stays on %v", replaced.From)
+		if i := slices.IndexFunc(p.Steps, func(s Step) bool {
+			return s.Topic == replaced.Topic && s.Partition == replaced.Partition
+		}); i >= 0 {
+			outcome = fmt.Sprintf("moves from %v to %v", replaced.From, p.Steps[i].To)
 		}
-		paragraph(out, "  ", fmt.Sprintf("%s %s instead of moving to %v", partitionName(old.Topic, old.Partition), instead, old.To))
+		writeParagraph(out, "  ", fmt.Sprintf("%s %s instead of moving to %v",
+			partitionName(replaced.Topic, replaced.Partition), outcome, replaced.To))
 	}
 	if more := len(p.Replaces) - maxReplacedLines; more > 0 {
-		paragraph(out, "  ", fmt.Sprintf("and %d more, which -o json lists", more))
+		writeParagraph(out, "  ", fmt.Sprintf("and %d more, which -o json lists", more))
 	}
 	out.WriteString("\n")
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// Rollback returns the target assignments that undo the steps of the proposal.
+// Rollback returns the target assignments that undo the proposal's reassignments.
 //
-// One rebalance can take several proposals. The argument earlier is the rollback of the previous proposals, and is merged
-// into the result. If a partition is in both, the earlier assignment wins, because that is the one from before the
-// rebalance.
+// One rebalance can consist of several proposals in a row. The argument earlier is the rollback of the previous proposals,
+// and is merged into the result. If a partition is in both, its assignment in earlier wins, because that is the assignment
+// from before the rebalance.
 //
 // The original log directories come from s, the snapshot that the proposal was made from. If s is nil, the new entries name
 // no directories, and Kafka chooses them.
@@ -19,28 +19,28 @@ func (p *Proposal) Rollback(s *Snapshot, earlier []Target) []Target {
 	}
 	disks := newDiskUsage(s)
 	earlier = slices.SortedFunc(slices.Values(earlier), compareTargets)
-	var added []Target
+	var newTargets []Target
 	for i := range p.Steps {
 		step := &p.Steps[i]
 		if step.OnlyElects() {
 			continue
 		}
 		undo := Target{Topic: step.Topic, Partition: step.Partition, Replicas: step.From}
-		at, known := slices.BinarySearchFunc(earlier, undo, compareTargets)
-		if known {
-			undo = earlier[at]
+		earlierIndex, inEarlier := slices.BinarySearchFunc(earlier, undo, compareTargets)
+		if inEarlier {
+			undo = earlier[earlierIndex]
 			undo.LogDirs = maps.Clone(undo.LogDirs)
 		}
 		if current := s.Partition(step.Topic, step.Partition); current != nil {
 			undo.recordSourceDirs(step, current, disks.dirPaths(current))
 		}
-		if known {
-			earlier[at] = undo
+		if inEarlier {
+			earlier[earlierIndex] = undo
 		} else {
-			added = append(added, undo)
+			newTargets = append(newTargets, undo)
 		}
 	}
-	return slices.SortedFunc(slices.Values(append(earlier, added...)), compareTargets)
+	return slices.SortedFunc(slices.Values(append(earlier, newTargets...)), compareTargets)
 }
 
 // recordSourceDirs records the log directories that a step moves replicas out of, so that a rollback puts the replicas back
@@ -48,9 +48,9 @@ func (p *Proposal) Rollback(s *Snapshot, earlier []Target) []Target {
 func (t *Target) recordSourceDirs(step *Step, p *PartitionSnapshot, paths []string) {
 	for i, path := range paths {
 		id := p.Replicas[i]
-		leaves := step.LogDirs[id] != "" || !slices.Contains(step.To, id)
-		if leaves && path != "" && t.LogDirs[id] == "" && slices.Contains(t.Replicas, id) {
-			t.setDir(id, path)
+		leavesDir := step.LogDirs[id] != "" || !slices.Contains(step.To, id)
+		if leavesDir && path != "" && t.LogDirs[id] == "" && slices.Contains(t.Replicas, id) {
+			t.setLogDir(id, path)
 		}
 	}
 }

@@ -25,10 +25,11 @@ type Snapshot struct {
 	// Throttles are the replication throttles that are set.
 	Throttles Throttles `json:"throttles"`
 	// Traffic describes the measurement that the partitions' BytesIn and BytesOut come from. It is nil if nothing was
-	// measured. Plans use these rates even then, because a user may have added them to a snapshot file.
+	// measured. The partitions may still have rates then, if a user has added them to a snapshot file, and plans use these
+	// rates too.
 	Traffic *Measured `json:"traffic,omitempty"`
-	// Counted reports that the snapshot was read from a file that states its number of partitions, so no partition can have
-	// been lost from the file unnoticed.
+	// Counted reports that the snapshot was read from a file that states its number of partitions. That number has been
+	// checked, so the file has not lost a partition.
 	Counted bool `json:"-"`
 }
 
@@ -47,7 +48,8 @@ type BrokerSnapshot struct {
 	Remedy string `json:"remedy,omitempty"`
 	// Demoted brokers keep their replicas, and get no leadership.
 	Demoted bool `json:"demoted,omitempty"`
-	// Unread says why the broker's disks could not be read, and is empty if they could. Such a broker gets no replicas.
+	// Unread says why the broker's disks could not be read, and is empty if they could. A broker whose disks could not be
+	// read gets no replicas.
 	Unread string `json:"unread,omitempty"`
 	// LogDirs are the broker's log directories, sorted by path. The list is empty if the broker did not answer.
 	LogDirs []LogDir `json:"logDirs,omitempty"`
@@ -117,8 +119,8 @@ func (s *Snapshot) Partition(topic string, id int32) *PartitionSnapshot {
 // Reassigning reports whether a reassignment is in flight.
 func (p *PartitionSnapshot) Reassigning() bool { return len(p.Adding)+len(p.Removing) > 0 }
 
-// Lags reports whether a broker's replica is missing from the ISR. A replica that a reassignment adds or removes
-// is not expected to be in it.
+// Lags reports whether a broker's replica is missing from the ISR although it should be in it. It returns false for a
+// replica that a reassignment is adding or removing.
 func (p *PartitionSnapshot) Lags(broker int32) bool {
 	return slices.Contains(p.OutOfSync, broker) && !slices.Contains(p.Adding, broker) && !slices.Contains(p.Removing, broker)
 }
@@ -139,8 +141,8 @@ func (b *BrokerSnapshot) Capacity() (total, used int64, known bool) {
 	return total, used, total > 0
 }
 
-// closedReason explains why a broker cannot get replicas. It returns "" if it can.
-func (b *BrokerSnapshot) closedReason() string {
+// explainNoNewReplicas explains why a broker cannot get replicas. It returns "" if it can.
+func (b *BrokerSnapshot) explainNoNewReplicas() string {
 	_, _, known := b.Capacity()
 	switch {
 	case b.Fenced:

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// snapshotHead is the first line of a snapshot file.
-type snapshotHead struct {
+// snapshotHeader is the first line of a snapshot file.
+type snapshotHeader struct {
 	Snapshot
 	// PartitionCount is the number of partitions in the file, which lets ReadSnapshot notice lost lines. Sluice 0.2.0 and
 	// older did not write it.
@@ -24,9 +24,9 @@ type snapshotHead struct {
 // Write writes the snapshot as lines of JSON. The first line has everything except the partitions, and each partition
 // follows on its own line, so that two snapshots can be compared with diff.
 func (s *Snapshot) Write(w io.Writer) error {
-	head := snapshotHead{Snapshot: *s, PartitionCount: new(len(s.Partitions))}
-	head.Partitions = nil
-	if err := words.WriteJSON(w, &head, ""); err != nil {
+	header := snapshotHeader{Snapshot: *s, PartitionCount: new(len(s.Partitions))}
+	header.Partitions = nil
+	if err := words.WriteJSON(w, &header, ""); err != nil {
 		return err
 	}
 	for i := range s.Partitions {
@@ -43,7 +43,7 @@ const (
 	maxSnapshotBytes      = 512 << 20
 	maxSnapshotPartitions = 2_000_000
 	maxSnapshotBrokers    = 10_000
-	// maxPartitionBytes is a petabyte, which no partition has.
+	// maxPartitionBytes is a petabyte, which is more than any real partition holds.
 	maxPartitionBytes = 1e15
 )
 
@@ -51,7 +51,7 @@ var (
 	partitionKeys = []string{"topic", "id", "replicas", "leader", "bytes"}
 
 	partitionRules = &jsonRules{required: map[string][]string{"": partitionKeys}, maxEntries: 2 * maxReplicas}
-	headRules      = &jsonRules{
+	headerRules    = &jsonRules{
 		required:   map[string][]string{".brokers[]": {"id"}, ".brokers[].logdirs[]": {"path", "total", "usable"}, ".partitions[]": partitionKeys},
 		nullable:   []string{".throttles"},
 		maxEntries: maxSnapshotPartitions,
@@ -66,7 +66,7 @@ func ReadSnapshot(r io.Reader) (*Snapshot, error) {
 		return nil, err
 	}
 	f := &snapshotReader{jsonFile: newJSONFile(text)}
-	if err := f.readHead(); err != nil {
+	if err := f.readHeader(); err != nil {
 		return nil, err
 	}
 	if err := f.readPartitions(); err != nil {
@@ -77,8 +77,8 @@ func ReadSnapshot(r io.Reader) (*Snapshot, error) {
 	if err := f.problems.err(); err != nil {
 		return nil, err
 	}
-	s := &f.head.Snapshot
-	s.Counted = f.head.PartitionCount != nil
+	s := &f.header.Snapshot
+	s.Counted = f.header.PartitionCount != nil
 	slices.SortFunc(s.Brokers, func(a, b BrokerSnapshot) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortFunc(s.Partitions, func(a, b PartitionSnapshot) int { return comparePartitions(&a, &b) })
 	return s, nil
@@ -91,41 +91,41 @@ func comparePartitions(a, b *PartitionSnapshot) int {
 // snapshotReader reads and validates a snapshot. It keeps the order of the file, so that errors can name lines.
 type snapshotReader struct {
 	*jsonFile
-	head                        snapshotHead
+	header                      snapshotHeader
 	brokerLines, partitionLines []int
 	brokers                     map[int32]*BrokerSnapshot
-	problems                    problems
+	problems                    problemList
 }
 
-func (f *snapshotReader) readHead() error {
-	if !f.more() {
+func (f *snapshotReader) readHeader() error {
+	if !f.hasMore() {
 		return errors.New("it is empty; write a snapshot with --snapshot")
 	}
 	if kind := KindOf(f.text); kind != SnapshotFile && kind != UnknownFile {
 		return errors.New(kind.Advice())
 	}
-	o, err := f.next(headRules)
+	o, err := f.nextObject(headerRules)
 	if err != nil {
 		return err
 	}
-	if err := o.require("clusterID", "brokers"); err != nil {
+	if err := o.requireKeys("clusterID", "brokers"); err != nil {
 		return fmt.Errorf("%w; a snapshot begins with a line about the cluster", err)
 	}
-	if n := len(o.entries[".brokers"]); n > maxSnapshotBrokers {
-		return fmt.Errorf("line %d has %d brokers, and the limit is %d", f.line(o.start), n, maxSnapshotBrokers)
+	if n := len(o.entryOffsets[".brokers"]); n > maxSnapshotBrokers {
+		return fmt.Errorf("line %d has %d brokers, and the limit is %d", f.lineAt(o.start), n, maxSnapshotBrokers)
 	}
-	if err := o.decode(&f.head); err != nil {
+	if err := o.decode(&f.header); err != nil {
 		return err
 	}
 	f.brokerLines = o.entryLines(".brokers")
 	f.partitionLines = o.entryLines(".partitions")
-	if why := f.head.problem(); why != "" {
-		return fmt.Errorf("line %d: %s", f.line(o.start), why)
+	if why := f.header.describeProblem(); why != "" {
+		return fmt.Errorf("line %d: %s", f.lineAt(o.start), why)
 	}
 	return nil
 }
 
-func (h *snapshotHead) problem() string {
+func (h *snapshotHeader) describeProblem() string {
 	switch {
 	case h.ClusterID == "":
 		return `"clusterID" is empty; write the ID of the cluster`
@@ -140,43 +140,43 @@ func (h *snapshotHead) problem() string {
 func (f *snapshotReader) readPartitions() error {
 	// Each partition is an object with one opening brace. Counting the braces refuses a file with too many partitions
 	// before they take any memory.
-	most := bytes.Count(f.text[f.nextOffset(jsonSpace):], []byte("{"))
-	if len(f.head.Partitions)+most > maxSnapshotPartitions {
+	braceCount := bytes.Count(f.text[f.nextOffset(jsonSpace):], []byte("{"))
+	if len(f.header.Partitions)+braceCount > maxSnapshotPartitions {
 		return fmt.Errorf("it has more than %d partitions, which is the limit", maxSnapshotPartitions)
 	}
-	f.head.Partitions = slices.Grow(f.head.Partitions, most)
+	f.header.Partitions = slices.Grow(f.header.Partitions, braceCount)
 	line := 1
-	counted := 0
-	for f.more() {
-		o, err := f.next(partitionRules)
+	previousOffset := 0
+	for f.hasMore() {
+		o, err := f.nextObject(partitionRules)
 		if err != nil {
 			return err
 		}
-		line += bytes.Count(f.text[counted:o.start], []byte("\n"))
-		counted = o.start
+		line += bytes.Count(f.text[previousOffset:o.start], []byte("\n"))
+		previousOffset = o.start
 		var p PartitionSnapshot
 		if err := o.decode(&p); err != nil {
 			return err
 		}
-		f.head.Partitions = append(f.head.Partitions, p)
+		f.header.Partitions = append(f.header.Partitions, p)
 		f.partitionLines = append(f.partitionLines, line)
 	}
-	if want, got := f.head.PartitionCount, len(f.head.Partitions); want != nil && got != *want {
+	if want, got := f.header.PartitionCount, len(f.header.Partitions); want != nil && got != *want {
 		cause := "it was cut short, or lines were lost"
 		if got > *want {
 			cause = "lines were added"
 		}
 		f.problems.add(`it ends at line %d with %s, and "partitionCount" in its first line is %d: %s; write the snapshot again, or correct the count if that was intended`,
-			f.line(len(bytes.TrimRight(f.text, jsonSpace))), words.Count(got, "partition"), *want, cause)
+			f.lineAt(len(bytes.TrimRight(f.text, jsonSpace))), words.Count(got, "partition"), *want, cause)
 	}
 	return nil
 }
 
 func (f *snapshotReader) checkBrokers() {
 	f.brokers = map[int32]*BrokerSnapshot{}
-	for i := range f.head.Brokers {
-		b := &f.head.Brokers[i]
-		why := b.problem()
+	for i := range f.header.Brokers {
+		b := &f.header.Brokers[i]
+		why := b.describeProblem()
 		if f.brokers[b.ID] != nil {
 			why = "it is there twice; remove one of them"
 		}
@@ -187,7 +187,7 @@ func (f *snapshotReader) checkBrokers() {
 	}
 }
 
-func (b *BrokerSnapshot) problem() string {
+func (b *BrokerSnapshot) describeProblem() string {
 	if b.ID < 0 {
 		return `"id" is negative`
 	}
@@ -207,26 +207,26 @@ func (b *BrokerSnapshot) problem() string {
 }
 
 func (f *snapshotReader) checkPartitions() {
-	all := f.head.Partitions
-	sorted := make([]int, len(all))
-	for i := range sorted {
-		sorted[i] = i
+	partitions := f.header.Partitions
+	sortedIndexes := make([]int, len(partitions))
+	for i := range sortedIndexes {
+		sortedIndexes[i] = i
 	}
-	slices.SortFunc(sorted, func(a, b int) int { return cmp.Or(comparePartitions(&all[a], &all[b]), a-b) })
+	slices.SortFunc(sortedIndexes, func(a, b int) int { return cmp.Or(comparePartitions(&partitions[a], &partitions[b]), a-b) })
 	previous := -1
-	for _, i := range sorted {
-		p := &all[i]
-		if previous >= 0 && all[previous].Topic != p.Topic {
+	for _, i := range sortedIndexes {
+		p := &partitions[i]
+		if previous >= 0 && partitions[previous].Topic != p.Topic {
 			previous = -1
 		}
-		if why := cmp.Or(p.problem(), f.logDirsProblem(p), f.sequenceProblem(p, previous)); why != "" {
+		if why := cmp.Or(p.describeProblem(), f.describeLogDirsProblem(p), f.describeSequenceProblem(p, previous)); why != "" {
 			f.problems.add("line %d: partition %s: %s", f.partitionLines[i], partitionName(p.Topic, p.ID), why)
 		}
 		previous = i
 	}
 }
 
-func (p *PartitionSnapshot) problem() string {
+func (p *PartitionSnapshot) describeProblem() string {
 	switch {
 	case p.Topic == "":
 		return `"topic" is empty; write its name`
@@ -247,16 +247,16 @@ func (p *PartitionSnapshot) problem() string {
 			return fmt.Sprintf("%q has broker %d, which is not among its replicas", list.key, others[0])
 		}
 	}
-	return cmp.Or(replicasProblem("replicas", p.Replicas), p.ratesProblem())
+	return cmp.Or(describeInvalidReplicas("replicas", p.Replicas), p.describeRatesProblem())
 }
 
-func (f *snapshotReader) logDirsProblem(p *PartitionSnapshot) string {
+func (f *snapshotReader) describeLogDirsProblem(p *PartitionSnapshot) string {
 	if len(p.LogDirs) > 0 && len(p.LogDirs) != len(p.Replicas) {
 		return fmt.Sprintf(`"replicas" has %d items and "logDirs" has %d; give each replica an index, or -1`, len(p.Replicas), len(p.LogDirs))
 	}
 	for i, index := range p.LogDirs {
-		// Any index is accepted for a broker with Unread set. Such a broker may have listed its replicas and then failed
-		// another request, which leaves it without log directories in the snapshot.
+		// Any index is accepted for a broker whose disks could not be read (Unread). Such a broker may have listed its
+		// replicas and then failed another request, which leaves it without log directories in the snapshot.
 		b := f.brokers[p.Replicas[i]]
 		if index < -1 || index >= 0 && (b == nil || b.Unread == "" && int(index) >= len(b.LogDirs)) {
 			return fmt.Sprintf(`"logDirs" has the index %d, and broker %d has no such log directory; count from 0, or write -1 if it is not known`, index, p.Replicas[i])
@@ -265,18 +265,18 @@ func (f *snapshotReader) logDirsProblem(p *PartitionSnapshot) string {
 	return ""
 }
 
-// sequenceProblem checks a partition against the previous partition of its topic, to find duplicates, gaps and differing
+// describeSequenceProblem checks a partition against the previous partition of its topic, to find duplicates, gaps and differing
 // topic IDs. previous is the index of that partition, or -1 if p is the topic's first.
-func (f *snapshotReader) sequenceProblem(p *PartitionSnapshot, previous int) string {
+func (f *snapshotReader) describeSequenceProblem(p *PartitionSnapshot, previous int) string {
 	before := &PartitionSnapshot{ID: -1}
 	if previous >= 0 {
-		before = &f.head.Partitions[previous]
+		before = &f.header.Partitions[previous]
 	}
 	switch {
 	case p.ID == before.ID && previous >= 0:
 		return fmt.Sprintf("line %d has the same partition; remove one of them", f.partitionLines[previous])
-	// A gap is allowed before a partition that is being reassigned. Kafka also lists the reassignments of a topic that the
-	// user may not describe, but not its other partitions.
+	// A gap is allowed before a partition that is being reassigned. If the Kafka user may not describe a topic, Kafka still
+	// lists the topic's reassignments, so the snapshot has only those partitions of the topic.
 	case p.ID > before.ID+1 && !p.Reassigning():
 		return fmt.Sprintf("partition %d of its topic is missing, so a line was lost; write the snapshot again", p.ID-1)
 	case p.TopicID != "" && before.TopicID != "" && p.TopicID != before.TopicID:

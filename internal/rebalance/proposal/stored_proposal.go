@@ -15,15 +15,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
+// This file defines the compact binary format in which a proposal is stored, so that a rebalance can continue after a
+// restart. Each method of codec both encodes and decodes its fields (see binary_format.go).
+
 // ErrInvalid is returned by Decode for data that is not a valid proposal.
 var ErrInvalid = errors.New("the stored proposal cannot be read")
 
 // These constants limit the input that Decode accepts. A plan for 200,000 partitions stays well below them.
 const (
-	// maxEncoded bounds the compressed bytes.
-	maxEncoded = 16 << 20
-	// maxMemory bounds the bytes of memory that a decoded proposal takes.
-	maxMemory = 64 << 20
+	// maxEncodedBytes bounds the compressed bytes.
+	maxEncodedBytes = 16 << 20
+	// maxDecodedBytes bounds the bytes of memory that a decoded proposal takes.
+	maxDecodedBytes = 64 << 20
 )
 
 // These are the versions of the binary format. The first byte of an encoded proposal is its version, and every change to
@@ -31,16 +34,18 @@ const (
 // upgraded in the middle of a rebalance.
 const (
 	plainFormat = 1
-	// scopedFormat appends the scope. It is used only for proposals with a scope, so that an older release of Sluice
-	// refuses these instead of ignoring the scope, and still reads all others.
+	// scopedFormat appends the scope, which limits an operation to some topics and brokers. Only proposals with a scope
+	// need it. An older release of Sluice then refuses these proposals instead of ignoring their scope, and still reads all
+	// others.
 	scopedFormat = 2
-	// trafficFormat adds demoted brokers and traffic. It is also used for the modes that only change leaders, so that older
-	// releases refuse such proposals. Those releases cannot check whether these modes have reached their goal.
+	// trafficFormat adds traffic, and the demoted brokers (those that should not lead). It is also used for operations that
+	// only change leaders. Older releases cannot check whether such an operation has succeeded, so they must refuse its
+	// proposal.
 	trafficFormat = 3
 )
 
-// format returns the oldest format that can represent the proposal.
-func (p *Proposal) format() byte {
+// formatVersion returns the oldest format that can represent the proposal.
+func (p *Proposal) formatVersion() byte {
 	switch {
 	case p.Traffic != nil, len(p.Demoted()) > 0, p.Operation.Mode.OnlyReorders():
 		return trafficFormat
@@ -53,7 +58,7 @@ func (p *Proposal) format() byte {
 // Encode compresses a proposal. Equal proposals yield equal bytes.
 func Encode(p *Proposal) ([]byte, error) {
 	var out bytes.Buffer
-	format := p.format()
+	format := p.formatVersion()
 	out.WriteByte(format)
 	compressed := gzip.NewWriter(&out)
 	c := newEncoder(compressed)
@@ -65,14 +70,14 @@ func Encode(p *Proposal) ([]byte, error) {
 }
 
 // ReadEncoded reads a file for Decode, and refuses one that is too large for it.
-func ReadEncoded(r io.Reader) ([]byte, error) { return readUpTo(r, maxEncoded) }
+func ReadEncoded(r io.Reader) ([]byte, error) { return readUpTo(r, maxEncodedBytes) }
 
 // Decode reads what Encode wrote. Its time and memory are bounded for any input. It returns ErrInvalid if the data is not a
 // valid proposal.
 func Decode(data []byte) (*Proposal, error) {
 	p, err := decode(data)
 	if err == nil {
-		err = p.check()
+		err = p.checkSteps()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -84,8 +89,8 @@ func decode(data []byte) (*Proposal, error) {
 	switch {
 	case len(data) == 0:
 		return nil, errors.New("it is empty")
-	case len(data) > maxEncoded:
-		return nil, fmt.Errorf("it has %d bytes, and %d are the most", len(data), maxEncoded)
+	case len(data) > maxEncodedBytes:
+		return nil, fmt.Errorf("it has %d bytes, and %d are the most", len(data), maxEncodedBytes)
 	case data[0] < plainFormat || data[0] > trafficFormat:
 		return nil, fmt.Errorf("it has format %d, but this version of Sluice supports up to %d; create it again", data[0], trafficFormat)
 	}
@@ -94,7 +99,7 @@ func decode(data []byte) (*Proposal, error) {
 		return nil, err
 	}
 	p := &Proposal{}
-	c := newDecoder(compressed, maxMemory)
+	c := newDecoder(compressed, maxDecodedBytes)
 	c.proposal(p, data[0])
 	if c.err != nil {
 		return nil, c.err
@@ -112,25 +117,25 @@ func (c *codec) proposal(p *Proposal, format byte) {
 	c.time(&p.MadeAt)
 	c.text(&p.ClusterID)
 	c.operation(&p.Operation)
-	slice(c, &p.Steps, c.step)
-	slice(c, &p.LeftOut, func(l *placement.LeftOut) {
+	codeSlice(c, &p.Steps, c.step)
+	codeSlice(c, &p.LeftOut, func(l *placement.LeftOut) {
 		c.text(&l.Topic)
-		number(c, &l.Partition)
+		codeInt(c, &l.Partition)
 		c.text(&l.Why)
 	})
-	slice(c, &p.Unmet, func(u *placement.Unmet) {
-		number(c, &u.Broker)
+	codeSlice(c, &p.Unmet, func(u *placement.Unmet) {
+		codeInt(c, &u.Broker)
 		c.text(&u.Why)
 	})
-	slice(c, &p.Brokers, c.broker)
-	dictionary(c, &p.Throttles.Rates, func(id *int32) { number(c, id) }, func(r *observed.ThrottleRates) {
-		c.optional(&r.Leader)
-		c.optional(&r.Follower)
-		c.optional(&r.WithinBroker)
+	codeSlice(c, &p.Brokers, c.broker)
+	codeMap(c, &p.Throttles.Rates, func(id *int32) { codeInt(c, id) }, func(r *observed.ThrottleRates) {
+		c.optionalInt(&r.Leader)
+		c.optionalInt(&r.Follower)
+		c.optionalInt(&r.WithinBroker)
 	})
-	dictionary(c, &p.Throttles.Replicas, c.text, func(r *observed.ThrottledReplicas) {
-		slice(c, &r.Leaders, c.text)
-		slice(c, &r.Followers, c.text)
+	codeMap(c, &p.Throttles.Replicas, c.text, func(r *observed.ThrottledReplicas) {
+		codeSlice(c, &r.Leaders, c.text)
+		codeSlice(c, &r.Followers, c.text)
 	})
 	if format >= scopedFormat {
 		c.scope(&p.Operation.Scope)
@@ -154,13 +159,13 @@ func (c *codec) traffic(p *Proposal) {
 	}
 	c.time(&p.Traffic.Window.From)
 	c.time(&p.Traffic.Window.To)
-	slice(c, &p.Traffic.BlindSpots, func(s *traffic.BlindSpot) {
+	codeSlice(c, &p.Traffic.BlindSpots, func(s *traffic.BlindSpot) {
 		c.text(&s.Reason)
 		c.text(&s.Message)
 	})
-	slice(c, &p.Traffic.Hot, func(h *placement.Hot) {
+	codeSlice(c, &p.Traffic.Hot, func(h *placement.Hot) {
 		c.text(&h.Topic)
-		number(c, &h.Partition)
+		codeInt(c, &h.Partition)
 		c.float(&h.Times)
 	})
 	c.rates(&p.Traffic.Before, &p.Traffic.After)
@@ -178,10 +183,10 @@ func (c *codec) rates(all ...*placement.Traffic) {
 }
 
 func (c *codec) scope(s *placement.Scope) {
-	slice(c, &s.Topics, c.text)
-	slice(c, &s.ExcludedTopics, c.text)
-	c.ids(&s.Brokers)
-	c.ids(&s.ExcludedBrokers)
+	codeSlice(c, &s.Topics, c.text)
+	codeSlice(c, &s.ExcludedTopics, c.text)
+	c.brokerIDs(&s.Brokers)
+	c.brokerIDs(&s.ExcludedBrokers)
 }
 
 func (c *codec) operation(op *placement.Operation) {
@@ -190,10 +195,10 @@ func (c *codec) operation(op *placement.Operation) {
 	if c.r != nil {
 		op.Mode = placement.Mode(mode)
 	}
-	c.ids(&op.Brokers)
-	dictionary(c, &op.Disks, func(id *int32) { number(c, id) }, func(paths *[]string) { slice(c, paths, c.text) })
-	dictionary(c, &op.Factors, c.text, func(factor *int16) { number(c, factor) })
-	slice(c, &op.ExcludedTopics, c.text)
+	c.brokerIDs(&op.Brokers)
+	codeMap(c, &op.Disks, func(id *int32) { codeInt(c, id) }, func(paths *[]string) { codeSlice(c, paths, c.text) })
+	codeMap(c, &op.Factors, c.text, func(factor *int16) { codeInt(c, factor) })
+	codeSlice(c, &op.ExcludedTopics, c.text)
 	c.float(&op.DiskLimit)
 	c.float(&op.Deviation)
 }
@@ -201,31 +206,31 @@ func (c *codec) operation(op *placement.Operation) {
 func (c *codec) step(s *Step) {
 	c.text(&s.Topic)
 	c.text(&s.TopicID)
-	number(c, &s.Partition)
-	c.ids(&s.From)
-	c.ids(&s.To)
-	number(c, &s.Bytes)
-	dictionary(c, &s.LogDirs, func(id *int32) { number(c, id) }, c.text)
+	codeInt(c, &s.Partition)
+	c.brokerIDs(&s.From)
+	c.brokerIDs(&s.To)
+	codeInt(c, &s.Bytes)
+	codeMap(c, &s.LogDirs, func(id *int32) { codeInt(c, id) }, c.text)
 }
 
 func (c *codec) broker(b *Broker) {
-	number(c, &b.ID)
+	codeInt(c, &b.ID)
 	c.text(&b.Rack)
-	number(c, &b.Capacity)
+	codeInt(c, &b.Capacity)
 	for _, load := range []*Load{&b.Before, &b.After} {
-		number(c, &load.Bytes)
-		number(c, &load.Replicas)
-		number(c, &load.Leaders)
+		codeInt(c, &load.Bytes)
+		codeInt(c, &load.Replicas)
+		codeInt(c, &load.Leaders)
 	}
-	number(c, &b.Incoming)
-	number(c, &b.Outgoing)
+	codeInt(c, &b.Incoming)
+	codeInt(c, &b.Outgoing)
 	c.text(&b.Closed)
 }
 
-func (c *codec) ids(ids *[]int32) { slice(c, ids, func(id *int32) { number(c, id) }) }
+func (c *codec) brokerIDs(ids *[]int32) { codeSlice(c, ids, func(id *int32) { codeInt(c, id) }) }
 
-// check refuses a decoded proposal whose steps are out of order or have impossible values.
-func (p *Proposal) check() error {
+// checkSteps refuses a decoded proposal whose steps are out of order or have impossible values.
+func (p *Proposal) checkSteps() error {
 	for i := range p.Steps {
 		s := &p.Steps[i]
 		if i > 0 && cmp.Or(strings.Compare(p.Steps[i-1].Topic, s.Topic), cmp.Compare(p.Steps[i-1].Partition, s.Partition)) >= 0 {

@@ -11,6 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file adds measured traffic to snapshots and proposals, and computes how evenly the traffic is spread over the
+// brokers. A blind spot is a note for the user that the measurement misses some traffic or may have it wrong.
+
 // Measured describes the measurement that the rates of the partitions come from.
 type Measured struct {
 	// Window is the time span of the measurement. It is zero if a user added the rates to a snapshot file by hand.
@@ -21,7 +24,7 @@ type Measured struct {
 // Traffic is what a proposal knows of the traffic, besides the loads of its brokers.
 type Traffic struct {
 	Measured
-	// Hot partitions are too busy for any broker, the busiest first.
+	// Hot lists the partitions that alone have more traffic than one broker should have, the busiest first.
 	Hot []placement.Hot `json:"hot,omitempty"`
 	// Before and After hold, for each kind of traffic, the traffic of the busiest broker divided by the mean of the
 	// brokers, before and after the plan. A ratio is zero if there is no traffic of that kind.
@@ -67,10 +70,10 @@ func (s *Snapshot) measurement() *Measured {
 	return s.Traffic
 }
 
-// maxRate is a terabyte a second, which no partition has.
+// maxRate is a terabyte per second, which is more than any real partition has.
 const maxRate = 1e12
 
-func (p *PartitionSnapshot) ratesProblem() string {
+func (p *PartitionSnapshot) describeRatesProblem() string {
 	field := "bytesIn"
 	rate := p.BytesIn
 	if rate >= 0 && rate <= maxRate {
@@ -88,8 +91,8 @@ func partitionName(topic string, id int32) string {
 }
 
 // replicaTraffic returns the traffic of one replica if the partition has the given number of replicas.
-func (p *PartitionSnapshot) replicaTraffic(replicas int, leads bool) placement.Traffic {
-	return placement.ReplicaTraffic(p.BytesIn, p.BytesOut, replicas, leads)
+func (p *PartitionSnapshot) replicaTraffic(replicaCount int, isLeader bool) placement.Traffic {
+	return placement.ReplicaTraffic(p.BytesIn, p.BytesOut, replicaCount, isLeader)
 }
 
 // trafficKind describes one of the three fields of placement.Traffic: its column heading, its name in messages, and how to
@@ -128,8 +131,8 @@ func (p *Proposal) setTraffic(m *Measured, hot []placement.Hot) {
 
 // trafficSpread describes how one kind of traffic is distributed over the brokers that should share it.
 type trafficSpread struct {
-	busiest    int32
-	peak, mean float64
+	busiestBroker int32
+	peak, mean    float64
 }
 
 func (s trafficSpread) peakToMean() float64 {
@@ -139,21 +142,21 @@ func (s trafficSpread) peakToMean() float64 {
 	return math.Round(1000*s.peak/s.mean) / 1000
 }
 
-func (p *Proposal) spreadOf(kind trafficKind, after bool) (s trafficSpread) {
+func (p *Proposal) spreadOf(kind trafficKind, afterPlan bool) (s trafficSpread) {
 	var sum, brokers float64
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		if !p.countsForMean(b, kind, after) {
+		if !p.countsForMean(b, kind, afterPlan) {
 			continue
 		}
 		rate := *kind.field(&b.Before.Traffic)
-		if after {
+		if afterPlan {
 			rate = *kind.field(&b.After.Traffic)
 		}
 		sum += rate
 		brokers++
 		if rate > s.peak {
-			s.busiest = b.ID
+			s.busiestBroker = b.ID
 			s.peak = rate
 		}
 	}
@@ -161,24 +164,28 @@ func (p *Proposal) spreadOf(kind trafficKind, after bool) (s trafficSpread) {
 	return s
 }
 
-// countsForMean reports whether a broker is included in the mean of one kind of traffic, before or after the plan.
-//   - A broker that is down or unregistered is not included, nor is an empty broker that cannot get replicas.
-//   - A broker that the plan removes is included before the plan, if it leads partitions. It is included after the plan
-//     only if the plan has no steps. The same holds for a demoted broker and the kinds of traffic that only leaders have.
-//   - All other brokers are included.
-func (p *Proposal) countsForMean(b *Broker, kind trafficKind, after bool) bool {
+// countsForMean reports whether a broker is included in the mean of one kind of traffic, before or after the plan. Brokers
+// normally are, with these exceptions:
+//   - A broker that is down or unregistered never counts, nor does an empty broker that cannot get replicas.
+//   - A broker that the plan removes counts only before the plan, and only if it leads partitions. If the plan changes
+//     nothing, "after" is treated like "before".
+//   - A demoted broker (one that should not lead) is treated like a removed broker for the kinds of traffic that only
+//     leaders have.
+func (p *Proposal) countsForMean(b *Broker, kind trafficKind, afterPlan bool) bool {
 	switch {
 	case b.Closed == closedDown, b.Closed == closedUnregistered, b.Closed != "" && b.Before.Replicas == 0:
 		return false
 	case p.removes(b.ID), b.Demoted && kind.leadersOnly:
-		return (!after || len(p.Steps) == 0) && b.Before.Leaders > 0
+		return (!afterPlan || len(p.Steps) == 0) && b.Before.Leaders > 0
 	}
 	return true
 }
 
-// copyReviewedTraffic copies the traffic figures from a reviewed plan, one that Sluice printed earlier and now executes,
-// because executing a plan measures nothing. The figures are valid only if none of the plan's steps is done yet. If the
-// snapshot has rates of its own, these are kept, and only the list of hot partitions is copied.
+// copyReviewedTraffic copies the traffic figures from a reviewed plan: one that Sluice printed earlier, and that the user
+// has passed back for execution. They are copied because no traffic is measured for the execution.
+//
+// Nothing is copied if a part of the plan is already done, because the figures are outdated then. If p has traffic of its
+// own, only the list of hot partitions is copied.
 func (p *Proposal) copyReviewedTraffic(reviewed *Proposal) {
 	switch {
 	case reviewed.Traffic == nil, len(p.Steps) != len(reviewed.Steps):
@@ -187,14 +194,14 @@ func (p *Proposal) copyReviewedTraffic(reviewed *Proposal) {
 		p.Traffic.Hot = reviewed.Traffic.Hot
 		return
 	}
-	planned := make(map[int32]*Broker, len(reviewed.Brokers))
+	reviewedBrokers := make(map[int32]*Broker, len(reviewed.Brokers))
 	for i := range reviewed.Brokers {
-		planned[reviewed.Brokers[i].ID] = &reviewed.Brokers[i]
+		reviewedBrokers[reviewed.Brokers[i].ID] = &reviewed.Brokers[i]
 	}
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; planned[b.ID] != nil {
-			b.Before.Traffic = planned[b.ID].Before.Traffic
-			b.After.Traffic = planned[b.ID].After.Traffic
+		if b := &p.Brokers[i]; reviewedBrokers[b.ID] != nil {
+			b.Before.Traffic = reviewedBrokers[b.ID].Before.Traffic
+			b.After.Traffic = reviewedBrokers[b.ID].After.Traffic
 		}
 	}
 	p.setTraffic(&reviewed.Traffic.Measured, reviewed.Traffic.Hot)

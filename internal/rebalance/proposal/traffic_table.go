@@ -14,19 +14,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file prints the traffic section of a proposal, and builds the warnings about uneven traffic and disks. A kind of
+// traffic is a column of the table: bytes from producers, all bytes in, or bytes out.
+
 const (
 	// maxTrafficRatio is the most traffic that the busiest broker may have without a warning, as a multiple of the mean.
 	maxTrafficRatio = 1.1
-	// maxBlindSpot is the length at which the message of a blind spot is cut. The message may come from a file that a user
-	// edited.
-	maxBlindSpot = 1000
+	// maxBlindSpotLength is the length at which the message of a blind spot, a note about traffic that was not measured, is
+	// cut. The limit is needed because the message may come from a file that a user edited.
+	maxBlindSpotLength = 1000
 )
 
 func (p *Proposal) writeTraffic(out *strings.Builder) {
 	if p.Traffic == nil {
 		return
 	}
-	paragraph(out, "", "Traffic per second, "+p.Traffic.Period()+":")
+	writeParagraph(out, "", "Traffic per second, "+p.Traffic.Period()+":")
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	row := func(first string, cell func(trafficKind) string) {
 		for _, kind := range trafficKinds {
@@ -38,7 +41,7 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
 		row(fmt.Sprint(b.ID), func(k trafficKind) string {
-			return formatChange(shortSize(*k.field(&b.Before.Traffic)), shortSize(*k.field(&b.After.Traffic)))
+			return formatChange(formatShortSize(*k.field(&b.Before.Traffic)), formatShortSize(*k.field(&b.After.Traffic)))
 		})
 	}
 	row("busiest ÷ mean", func(k trafficKind) string {
@@ -46,18 +49,18 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 	})
 	_ = table.Flush() // Writing to a strings.Builder cannot fail.
 	if p.hasNegligibleTraffic() {
-		paragraph(out, "", "That is too little traffic to balance.")
+		writeParagraph(out, "", "That is too little traffic to balance.")
 	}
 	if length := p.Traffic.Window.Length(); p.Bytes() > 0 && length > 0 && length < time.Hour {
-		paragraph(out, "", "A short window may not be typical: measure for hours before you copy much.")
+		writeParagraph(out, "", "A short window may not be typical: measure for hours before you copy much.")
 	}
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Closed == closedDown && b.Before.Replicas > 0 {
-			paragraph(out, "", fmt.Sprintf("Broker %d is down: its replicas count with the traffic that they need to follow.", b.ID))
+			writeParagraph(out, "", fmt.Sprintf("Broker %d is down: its replicas count with the traffic that they need to follow.", b.ID))
 		}
 	}
 	for _, spot := range p.Traffic.BlindSpots {
-		paragraph(out, "", "Blind spot: "+words.CutEnd(spot.Message, maxBlindSpot))
+		writeParagraph(out, "", "Blind spot: "+words.CutEnd(spot.Message, maxBlindSpotLength))
 	}
 	out.WriteString("\n")
 }
@@ -76,15 +79,15 @@ func (m *Measured) Period() string {
 	return fmt.Sprintf("measured for %s until %s", duration.HumanDuration(m.Window.Length().Round(time.Second)), m.Window.To.UTC().Format(time.RFC3339))
 }
 
-func shortSize(bytes float64) string {
+func formatShortSize(bytes float64) string {
 	return strings.Replace(words.Size(int64(bytes)), "bytes", "B", 1)
 }
 
-func formatRatio(times float64) string {
-	if times == 0 {
+func formatRatio(ratio float64) string {
+	if ratio == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%.2f", times)
+	return fmt.Sprintf("%.2f", ratio)
 }
 
 func (p *Proposal) hotPartitionsWarning() string {
@@ -95,7 +98,8 @@ func (p *Proposal) hotPartitionsWarning() string {
 	for _, hot := range p.Traffic.Hot {
 		names = append(names, fmt.Sprintf("%s (%.2f times the mean of the brokers)", partitionName(hot.Topic, hot.Partition), hot.Times))
 	}
-	return fmt.Sprintf("Too busy for any one broker: %s. No plan can split a partition: add partitions to the topic, or spread its keys more evenly.", words.List(names, maxExamples))
+	return fmt.Sprintf("Too busy for any one broker: %s. No plan can split a partition: add partitions to the topic, or spread its keys more evenly.",
+		words.List(names, maxListedPartitions))
 }
 
 // unevenTrafficWarning names the kind of traffic that the plan leaves most uneven.
@@ -114,10 +118,11 @@ func (p *Proposal) unevenTrafficWarning() string {
 	if worst.peakToMean() <= maxTrafficRatio || p.hasNegligibleTraffic() {
 		return ""
 	}
-	return fmt.Sprintf("Traffic stays uneven: broker %d has %.2f times the mean of the bytes %s. %s", worst.busiest, worst.peakToMean(), kind.name, p.whyUneven(worst))
+	return fmt.Sprintf("Traffic stays uneven: broker %d has %.2f times the mean of the bytes %s. %s",
+		worst.busiestBroker, worst.peakToMean(), kind.name, p.explainUnevenTraffic(worst))
 }
 
-func (p *Proposal) whyUneven(s trafficSpread) string {
+func (p *Proposal) explainUnevenTraffic(s trafficSpread) string {
 	switch op := p.Operation; {
 	case len(p.Traffic.Hot) > 0 && s.peakToMean() <= maxTrafficRatio*p.Traffic.Hot[0].Times:
 		return "The busiest partition allows little better."
@@ -137,15 +142,15 @@ func (p *Proposal) whyUneven(s trafficSpread) string {
 
 // everyBrokerHasAllTraffic reports whether each broker receives nearly all that producers write.
 func (p *Proposal) everyBrokerHasAllTraffic() bool {
-	written, least := 0.0, math.Inf(1)
+	written, minBytesIn := 0.0, math.Inf(1)
 	for i := range p.Brokers {
-		written, least = written+p.Brokers[i].After.Traffic.LeaderIn, min(least, p.Brokers[i].After.Traffic.In)
+		written, minBytesIn = written+p.Brokers[i].After.Traffic.LeaderIn, min(minBytesIn, p.Brokers[i].After.Traffic.In)
 	}
-	return least >= 0.99*written
+	return minBytesIn >= 0.99*written
 }
 
-// unevenDisksWarning warns if a full rebalance with traffic leaves the deviation of disk usage more than twice as high as
-// requested.
+// unevenDisksWarning warns if a full rebalance that also balances traffic leaves the disks uneven: the deviation of disk
+// usage is more than twice the requested deviation.
 func (p *Proposal) unevenDisksWarning() string {
 	if p.Traffic == nil || p.Operation.Mode != placement.Full || p.hasNegligibleTraffic() {
 		return ""
@@ -162,20 +167,20 @@ func (p *Proposal) unevenDisksWarning() string {
 // mean. A broker on a shared disk has no Capacity, so its usage is measured in bytes instead of as a fraction. If only some
 // brokers are on shared disks, the two measures cannot be compared, and the result is zero.
 func (p *Proposal) diskDeviation(bytes func(*Broker) int64) float64 {
-	var n, shared, sum, squares float64
+	var brokerCount, onSharedDisks, sum, squares float64
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Closed == "" {
-			fill := float64(bytes(b)) / float64(max(1, b.Capacity))
-			n++
-			sum += fill
-			squares += fill * fill
+			usage := float64(bytes(b)) / float64(max(1, b.Capacity))
+			brokerCount++
+			sum += usage
+			squares += usage * usage
 			if b.Capacity == 0 {
-				shared++
+				onSharedDisks++
 			}
 		}
 	}
-	if sum == 0 || shared > 0 && shared < n {
+	if sum == 0 || onSharedDisks > 0 && onSharedDisks < brokerCount {
 		return 0
 	}
-	return math.Sqrt(max(0, n*squares/(sum*sum)-1))
+	return math.Sqrt(max(0, brokerCount*squares/(sum*sum)-1))
 }

@@ -64,7 +64,7 @@ func TestPrintedPlanShowsTrafficRatesThatAUserAddedToASnapshotFile(t *testing.T)
 }
 
 // The snapshots are of four real brokers with 34 partitions.
-func TestFullRebalanceOfRecordedRealClustersBalancesTrafficOrReportsTheObstacle(t *testing.T) {
+func TestFullRebalanceOfRealClusterSnapshotsEvensOutTrafficOrSaysWhyNot(t *testing.T) {
 	for name, holds := range map[string]func(p *proposal.Proposal, text string) bool{
 		// Bytes in are at 1.06, and the last hundredth would cost a tenth of the cluster.
 		"leaders-suffice": func(p *proposal.Proposal, _ string) bool {
@@ -100,7 +100,7 @@ func TestFullRebalanceOfRecordedRealClustersBalancesTrafficOrReportsTheObstacle(
 	}
 }
 
-func TestPlanWithoutStepsShowsTheSameTrafficBeforeAndAfter(t *testing.T) {
+func TestPlanThatMovesNothingShowsTheSameTrafficBeforeAndAfter(t *testing.T) {
 	s, err := withRates(`"bytesIn":1e6,"replicas":[0]`)
 	if err != nil {
 		t.Fatal(err)

@@ -13,8 +13,8 @@ import (
 // that affects a figure, such as RareCommits. It is empty if the figure is reliable.
 
 // Activity is what the brokers really send and receive, including consumers that replay old records, replicas that catch
-// up, and reads from followers. A Measurement, which plans use, leaves such traffic out, because it is temporary or would
-// not move with a partition's leader. Rates are per second.
+// up, and reads from followers. A Measurement, the input of rebalance plans, leaves such traffic out, because it is
+// temporary or would not move with a partition's leader. Rates are per second.
 type Activity struct {
 	Window       Window
 	Registration observed.Registration
@@ -46,14 +46,14 @@ type PartitionActivity struct {
 	Doubt string
 }
 
-// Follower is what a running broker fetches from the leader.
+// Follower is the replication traffic that one follower on a running broker fetches from the partition's leader.
 type Follower struct {
 	Broker int32
 	Bytes  float64
 	Doubt  string
 }
 
-// Read is what a consumer group fetches.
+// Read is the traffic that one consumer group fetches from one partition.
 type Read struct {
 	Group string
 	// Member is the group member that the partition is assigned to. It is nil for a consumer that commits offsets without
@@ -65,63 +65,67 @@ type Read struct {
 	// Lag is the consumer lag in offsets. It is negative if the group has committed nothing.
 	Lag   int64
 	Doubt string
-	// MaxError is by how many bytes per second Bytes can be wrong at most if Doubt is set.
+	// MaxError is the largest possible error of Bytes, in bytes per second. It is set only if Doubt is set.
 	MaxError float64
-	// Stalled reports that Member is behind and commits nothing, and Blocked that an open transaction is the cause.
+	// Stalled reports that Member has consumer lag and commits nothing. Blocked reports that an open transaction is the
+	// cause.
 	Stalled, Blocked bool
 }
 
-// Activity computes the traffic up to the last sample. Until the samples cover a whole window, it uses the shorter time
-// that they do cover. It returns nil before the second sample, and if the last sample is too old.
+// Activity computes the traffic in the sliding window that ends with the last sample. Until the samples cover a whole
+// window, it uses the shorter time that they do cover. It returns nil before the second sample, and if the last sample is
+// too old.
 func (s *Sampler) Activity() *Activity {
-	if s.outdated() || s.lastSampleAt.Sub(s.firstSampleAt) < time.Millisecond {
+	if s.isLastSampleTooOld() || s.lastSampleAt.Sub(s.firstSampleAt) < time.Millisecond {
 		return nil
 	}
 	a := &Activity{Registration: s.registration, BrokerDoubts: map[int32][]string{}, Partitions: make([]PartitionActivity, len(s.partitions))}
-	a.Registration.Brokers = slices.DeleteFunc(slices.Clone(a.Registration.Brokers), s.retired)
-	var w span
+	a.Registration.Brokers = slices.DeleteFunc(slices.Clone(a.Registration.Brokers), s.isRetired)
+	var w windowSpan
 	a.Window, w = s.currentWindow()
-	found, index := blindSpotNames{}, make(map[*partition]*PartitionActivity, len(s.partitions))
+	blindSpots, byPartition := blindSpotNames{}, make(map[*partition]*PartitionActivity, len(s.partitions))
 	for i, p := range slices.SortedFunc(maps.Values(s.partitions), func(a, b *partition) int { return observed.Compare(a.name, b.name) }) {
-		a.Partitions[i], index[p] = s.activityOf(p, w, found), &a.Partitions[i]
-		if p.movedAt > w.from && index[p].Bytes > 0 {
-			found.add(ChangedLeaders, p.name.Topic)
-			a.doubt(ChangedLeaders, p.leader, p.formerLeader)
+		a.Partitions[i], byPartition[p] = s.activityOf(p, w, blindSpots), &a.Partitions[i]
+		if p.leaderChangedAt > w.from && byPartition[p].Bytes > 0 {
+			blindSpots.add(ChangedLeaders, p.name.Topic)
+			a.addBrokerDoubt(ChangedLeaders, p.leader, p.formerLeader)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.groups)) {
 		g := s.groups[name]
-		for p, r := range g.partitions {
-			if activity := index[p]; activity != nil && activity.Measured {
-				s.addRead(activity, g, r, p, w, found)
+		for p, consumer := range g.partitions {
+			if activity := byPartition[p]; activity != nil && activity.Measured {
+				s.addRead(activity, g, consumer, p, w, blindSpots)
 			}
 		}
 	}
 	for name := range s.deletedTopics {
-		found.add(DeletedTopics, name)
+		blindSpots.add(DeletedTopics, name)
 	}
-	a.BlindSpots = s.blindSpots(found, map[string]string{LaggingGroups: "Consumers lag in %s: bytes out are estimated from their commits."})
-	s.doubtBrokers(a, found)
+	a.BlindSpots = s.describeBlindSpots(blindSpots,
+		map[string]string{LaggingGroups: "Consumers lag in %s: bytes out are estimated from their commits."})
+	s.addClusterDoubts(a, blindSpots)
 	return a
 }
 
-func (s *Sampler) activityOf(p *partition, w span, found blindSpotNames) PartitionActivity {
-	written, doubt := p.writtenIn(w, found)
+// activityOf returns the traffic of a partition's producers and followers. addRead adds the consumers later.
+func (s *Sampler) activityOf(p *partition, w windowSpan, blindSpots blindSpotNames) PartitionActivity {
+	written, doubt := p.writtenIn(w, blindSpots)
 	a := PartitionActivity{TopicPartition: p.name, Leader: p.leader, Measured: isMeasured(doubt), Bytes: written.bytes, Records: written.records, Doubt: doubt}
 	a.Replicas, a.InSync, a.Size = p.replicas, p.inSync, p.last.bytes
 	if doubt == "" && p.firstSampledAt > w.from && written.bytes > 0 {
 		a.Doubt = NewTopics
-		found.add(NewTopics, p.name.Topic)
+		blindSpots.add(NewTopics, p.name.Topic)
 	}
 	for _, broker := range p.replicas {
 		if _, running := s.byLeader[broker]; broker == p.leader || !running {
 			continue
 		}
 		f := Follower{Broker: broker, Bytes: written.bytes}
-		if c := s.copies[replica{p, broker}]; c != nil {
+		if c := s.followerMeters[followerKey{p, broker}]; c != nil {
 			if f.Bytes = c.rate(w, written.bytes); c.missedAt >= w.from && p.last.bytes > 0 {
 				f.Doubt = PartialCopies
-				found.add(PartialCopies, p.name.Topic)
+				blindSpots.add(PartialCopies, p.name.Topic)
 			}
 		}
 		a.Followers = append(a.Followers, f)
@@ -129,70 +133,76 @@ func (s *Sampler) activityOf(p *partition, w span, found blindSpotNames) Partiti
 	return a
 }
 
-func (s *Sampler) addRead(to *PartitionActivity, g *group, r *consumption, p *partition, w span, found blindSpotNames) {
-	reading := g.readingOf(r, p, w, flow{to.Bytes, to.Records})
+// addRead adds to a partition's activity what one consumer group reads. It skips idle groups that read nothing.
+func (s *Sampler) addRead(activity *PartitionActivity, g *group, consumer *consumption, p *partition, w windowSpan,
+	blindSpots blindSpotNames) {
+	reading := g.estimateRead(consumer, p, w, throughput{activity.Bytes, activity.Records})
 	if reading.steady {
-		to.SteadyOut += to.Bytes
+		activity.SteadyOut += activity.Bytes
 	}
 	// A group that has not committed yet is normally assumed to read what is written. This group waits behind an open
 	// transaction, so it reads nothing.
-	if r.atStableOffset && reading.doubt == RareCommits && r.progress == nil {
-		reading.flow, reading.doubt = flow{}, StalledGroups
+	if consumer.atStableOffset && reading.doubt == RareCommits && consumer.progress == nil {
+		reading.throughput, reading.doubt = throughput{}, StalledGroups
 	}
-	if reading.bytes == 0 && reading.doubt == "" && g.idle(w.to) {
-		if r.lag() > maxTransactionMarkers {
-			found.add(IdleGroups, g.Name)
+	if reading.bytes == 0 && reading.doubt == "" && g.isIdle(w.to) {
+		if consumer.lag() > maxTransactionMarkers {
+			blindSpots.add(IdleGroups, g.Name)
 		}
 		return
 	}
-	read := Read{Group: g.Name, Member: r.member, Bytes: reading.bytes, Records: reading.records, Lag: r.lag(), Doubt: reading.doubt}
-	read.Stalled = reading.doubt == StalledGroups && r.member != nil
-	read.Blocked = read.Stalled && r.atStableOffset
-	if r.readAt == 0 {
+	read := Read{Group: g.Name, Member: consumer.member, Bytes: reading.bytes, Records: reading.records,
+		Lag: consumer.lag(), Doubt: reading.doubt}
+	read.Stalled = reading.doubt == StalledGroups && consumer.member != nil
+	read.Blocked = read.Stalled && consumer.atStableOffset
+	if consumer.offsetsSeenAt == 0 {
 		read.Lag = -1
 	}
 	var certain bool
-	if read.Broker, certain = s.sourceOf(p, r.member); !certain && read.Bytes > 0 {
+	if read.Broker, certain = s.fetchSource(p, consumer.member); !certain && read.Bytes > 0 {
 		read.Doubt = UnknownFetchSource
 	}
 	if read.Doubt != "" {
-		read.MaxError = max(read.Bytes, to.Bytes) + p.unreadBytes(read)/w.seconds()
+		read.MaxError = max(read.Bytes, activity.Bytes) + p.maxUnnoticedBytes(read)/w.seconds()
 	}
-	found.add(read.Doubt, g.Name)
-	if r.progress != nil && r.progress.laggedAt >= w.from {
-		found.add(LaggingGroups, g.Name)
+	blindSpots.add(read.Doubt, g.Name)
+	if consumer.progress != nil && consumer.progress.laggedAt >= w.from {
+		blindSpots.add(LaggingGroups, g.Name)
 	}
-	to.Reads = append(to.Reads, read)
+	activity.Reads = append(activity.Reads, read)
 }
 
-// unreadBytes is how much a consumer could have fetched without a commit that shows it.
-func (p *partition) unreadBytes(read Read) float64 {
-	switch retained := p.last.endOffset - p.last.startOffset; {
+// maxUnnoticedBytes returns how many bytes a consumer could have fetched without a commit that shows it. That is normally
+// the size of the whole log. For a consumer that commits rarely, it is the size of its consumer lag. There is no limit for
+// a stalled consumer, which may be fetching the same records again and again.
+func (p *partition) maxUnnoticedBytes(read Read) float64 {
+	switch retainedOffsets := p.last.endOffset - p.last.startOffset; {
 	case read.Doubt == StalledGroups:
 		return math.Inf(1)
-	case read.Doubt == RareCommits && read.Lag < retained:
-		return float64(p.last.bytes) * float64(read.Lag) / float64(retained)
+	case read.Doubt == RareCommits && read.Lag < retainedOffsets:
+		return float64(p.last.bytes) * float64(read.Lag) / float64(retainedOffsets)
 	}
 	return float64(p.last.bytes)
 }
 
-// retired reports whether a broker was emptied and stopped, but never unregistered.
-func (s *Sampler) retired(b observed.Broker) bool {
+// isRetired reports whether a broker was emptied and stopped, but never unregistered.
+func (s *Sampler) isRetired(b observed.Broker) bool {
 	return b.Fenced && !slices.ContainsFunc(slices.Collect(maps.Values(s.partitions)), func(p *partition) bool { return slices.Contains(p.replicas, b.ID) })
 }
 
-func (s *Sampler) doubtBrokers(a *Activity, found blindSpotNames) {
+// addClusterDoubts fills in Activity.BrokerDoubts for the blind spots that are not tied to one partition.
+func (s *Sampler) addClusterDoubts(a *Activity, blindSpots blindSpotNames) {
 	running := slices.Collect(maps.Keys(s.byLeader))
-	a.doubt(UnmeasuredBrokers, slices.Collect(maps.Keys(s.logErrors))...)
+	a.addBrokerDoubt(UnmeasuredBrokers, slices.Collect(maps.Keys(s.logErrors))...)
 	// The traffic that these blind spots hide could be on any broker, so mark all running brokers.
 	for _, reason := range []string{UnmeasuredGroups, HiddenTopics, HiddenGroups, TooManyGroups, DeletedTopics} {
-		if len(found[reason]) > 0 || reason == UnmeasuredGroups && len(s.groupErrors) > 0 {
-			a.doubt(reason, running...)
+		if len(blindSpots[reason]) > 0 || reason == UnmeasuredGroups && len(s.groupErrors) > 0 {
+			a.addBrokerDoubt(reason, running...)
 		}
 	}
 }
 
-func (a *Activity) doubt(reason string, brokers ...int32) {
+func (a *Activity) addBrokerDoubt(reason string, brokers ...int32) {
 	for _, id := range brokers {
 		if !slices.Contains(a.BrokerDoubts[id], reason) {
 			a.BrokerDoubts[id] = append(a.BrokerDoubts[id], reason)

@@ -59,10 +59,12 @@ func (m *Measurement) Incomplete() *BlindSpot {
 	return nil
 }
 
-// These constants keep a message short. They limit how many names it lists, the length of each name, so that the name fits
-// on one line, and the length of a quoted error.
+// These constants keep the message of a blind spot short. They limit the number of names in the message, the length of each
+// name, and the length of a quoted error. A name should fit on one line.
 const maxNamesInMessage, maxNameLength, maxCauseLength = 3, 70, 300
 
+// blindSpotMessages has the message for each reason, the most serious first. The %s in a text is replaced with the noun and
+// the affected names.
 var blindSpotMessages = []struct{ reason, noun, text string }{
 	{UnmeasuredPartitions, "partition", "The traffic of %s is not known: no leader answered for most of the window."},
 	{UnmeasuredGroups, "group", "Bytes out may lack %s: the coordinator did not answer."},
@@ -93,78 +95,82 @@ var blindSpotMessages = []struct{ reason, noun, text string }{
 // blindSpotNames maps the reason of a blind spot to the affected topics, partitions or groups.
 type blindSpotNames map[string]map[string]bool
 
-func (f blindSpotNames) add(reason, name string) {
+func (n blindSpotNames) add(reason, name string) {
 	if reason == "" {
 		return
 	}
-	if f[reason] == nil {
-		f[reason] = map[string]bool{}
+	if n[reason] == nil {
+		n[reason] = map[string]bool{}
 	}
-	f[reason][name] = true
+	n[reason][name] = true
 }
 
-func (f blindSpotNames) addPartition(p *partition, busy, sizeUnknown bool) {
+// addPartition records the partition's topic if there is a reason to doubt its bytes in. sizeUnknown means that the size of
+// its records could not be determined.
+func (n blindSpotNames) addPartition(p *partition, hasWrites, sizeUnknown bool) {
 	storage, known := p.topic.storage.Get()
 	switch {
 	case sizeUnknown:
-		f.add(UnknownRecordSize, p.name.Topic)
-	case !busy || p.name.Topic == "__transaction_state": // This topic has a compression.type, but no producers.
+		n.add(UnknownRecordSize, p.name.Topic)
+	case !hasWrites || p.name.Topic == "__transaction_state": // This topic has a compression.type, but no producers.
 	case !known:
-		f.add(UnknownTopicOptions, p.name.Topic)
+		n.add(UnknownTopicOptions, p.name.Topic)
 	case storage.Recompressed:
-		f.add(CompressedByBrokers, p.name.Topic)
+		n.add(CompressedByBrokers, p.name.Topic)
 	}
 }
 
-func (f blindSpotNames) addGroup(g *group, now timestamp) {
+// addGroup records a consumer group that could not be described, or that the Sampler does not follow completely.
+func (n blindSpotNames) addGroup(g *group, now timestamp) {
 	switch {
 	case errors.Is(g.err, observed.ErrAuthorization):
-		f.add(HiddenGroups, g.Name)
+		n.add(HiddenGroups, g.Name)
 	case g.err != nil:
-		f.add(UnmeasuredGroups, g.Name)
-	case g.unchecked(now):
-		f.add(TooManyGroups, g.Name)
+		n.add(UnmeasuredGroups, g.Name)
+	case g.mayReadUnnoticed(now):
+		n.add(TooManyGroups, g.Name)
 	}
 }
 
-// blindSpots returns at most one blind spot for each reason, the most serious first. texts overrides the messages of
-// blindSpotMessages, by reason.
-func (s *Sampler) blindSpots(found blindSpotNames, texts map[string]string) (spots []BlindSpot) {
+// describeBlindSpots returns at most one blind spot for each reason, the most serious first. It first adds the Sampler's
+// own problems to affected, such as failed requests. messageOverrides replaces texts of blindSpotMessages, by reason.
+func (s *Sampler) describeBlindSpots(affected blindSpotNames, messageOverrides map[string]string) (spots []BlindSpot) {
 	for _, g := range s.groups {
-		found.addGroup(g, s.timestamp(s.lastSampleAt))
+		affected.addGroup(g, s.timestamp(s.lastSampleAt))
 	}
-	if s.untrackedGroup != "" {
-		found.add(TooManyGroups, s.untrackedGroup)
+	if s.ignoredGroup != "" {
+		affected.add(TooManyGroups, s.ignoredGroup)
 	}
 	brokerErrors := maps.Clone(s.logErrors)
-	denied := false
+	listGroupsDenied := false
 	for broker, err := range s.groupErrors {
 		if errors.Is(err, observed.ErrAuthorization) {
-			denied = true
+			listGroupsDenied = true
 		} else {
 			brokerErrors[broker] = err
 		}
 	}
 	// Apache Kafka never refuses ListGroups, but a hosted service may.
-	if denied {
-		found.add(HiddenGroups, "*")
+	if listGroupsDenied {
+		affected.add(HiddenGroups, "*")
 	}
 	if brokers := slices.Sorted(maps.Keys(brokerErrors)); len(brokers) > 0 {
 		spots = append(spots, BlindSpot{UnmeasuredBrokers, fmt.Sprintf("Partitions or groups of %s may be missing: %s.",
 			words.Brokers(brokers, maxNamesInMessage), words.Printable(words.CutMiddle(brokerErrors[brokers[0]].Error(), maxCauseLength)))})
 	}
 	for _, name := range s.hiddenTopics {
-		found.add(HiddenTopics, name)
+		affected.add(HiddenTopics, name)
 	}
 	for _, m := range blindSpotMessages {
-		names := slices.Sorted(maps.Keys(found[m.reason]))
+		names := slices.Sorted(maps.Keys(affected[m.reason]))
 		if len(names) == 0 {
 			continue
 		}
 		for i := range min(len(names), maxNamesInMessage) {
 			names[i] = words.CutMiddle(words.Quote(names[i]), maxNameLength)
 		}
-		spots = append(spots, BlindSpot{m.reason, fmt.Sprintf(cmp.Or(texts[m.reason], m.text), words.Named(m.noun, names, maxNamesInMessage))})
+		spots = append(spots, BlindSpot{m.reason,
+			fmt.Sprintf(cmp.Or(messageOverrides[m.reason], m.text), words.Named(m.noun, names, maxNamesInMessage))})
 	}
 	return append(spots, BlindSpot{ConsumersWithoutGroup, "Consumers that neither join a group nor commit are not measured."})
 }

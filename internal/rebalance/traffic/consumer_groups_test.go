@@ -22,7 +22,7 @@ func (w *world) sampleFor(t *testing.T, s *traffic.Sampler, d time.Duration, eac
 	}
 }
 
-func TestConsumerGroupWithoutMembersThatCommitsRarelyCountsAsTrafficUntilItStops(t *testing.T) {
+func TestGroupWithoutMembersCountsAsReadingUntilItsRareCommitsStop(t *testing.T) {
 	for _, every := range []time.Duration{time.Minute, 90 * time.Second, 2 * time.Minute, 3 * time.Minute, 5 * time.Minute} {
 		w := newWorld(nil)
 		w.kafka.Consume("billing", simulated.Group{Topics: topics, WithoutMembers: true, CommitsEvery: every})
@@ -71,7 +71,7 @@ func TestAbandonedGroupsTakeLittleMemoryAndFewRequests(t *testing.T) {
 	expect(t, s.Measurement(), 1, 2) // with the group that has woken up
 }
 
-func TestGroupsAboveTheLimitAreReportedAsUnmeasured(t *testing.T) {
+func TestSamplerReportsWhenThereAreTooManyConsumerGroupsToTrack(t *testing.T) {
 	w := newWorld(nil)
 	w.kafka.Create("events", slices.Repeat([][]int32{{2}}, 1000))
 	for i := range 501 {
@@ -84,7 +84,7 @@ func TestGroupsAboveTheLimitAreReportedAsUnmeasured(t *testing.T) {
 	}
 }
 
-func TestMemberThatCommitsRarelyStillCountsForBytesOut(t *testing.T) {
+func TestConsumerThatCommitsEveryTenMinutesStillCountsAsOutgoingTraffic(t *testing.T) {
 	w := newWorld(nil)
 	w.kafka.Consume("billing", simulated.Group{Topics: topics, CommitsEvery: 10 * time.Minute})
 	s := traffic.NewSampler(w.kafka, traffic.Options{Clock: w})
@@ -108,7 +108,7 @@ func TestConsumerOffsetResetIsNotCountedAsBytesRead(t *testing.T) {
 	}
 }
 
-func TestIdleGroupIsReportedAndIsMeasuredAgainWhenItResumes(t *testing.T) {
+func TestIdleConsumerGroupIsMeasuredAgainWhenItResumesCommitting(t *testing.T) {
 	w := newWorld(nil)
 	w.kafka.Consume("billing", simulated.Group{Topics: topics, WithoutMembers: true, CommitsEvery: 24 * time.Hour})
 	s := traffic.NewSampler(w.kafka, traffic.Options{Clock: w})

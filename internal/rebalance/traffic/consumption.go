@@ -8,19 +8,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file follows the committed offset of one consumer group on one partition, from sample to sample. It records when and
+// how far the offset advances. reading.go estimates the group's read rate from that.
+
 const (
-	// autoCommitInterval is the default of auto.commit.interval.ms in Kafka's consumers. A commit counts as recent for
-	// freshFor, so a consumer that has committed within that time is assumed to be reading.
+	// autoCommitInterval is the default of auto.commit.interval.ms in Kafka's consumers. A consumer that has committed
+	// within recentCommitAge is assumed to be reading.
 	autoCommitInterval = 5 * time.Second
-	freshFor           = 12 * time.Second
+	recentCommitAge    = 12 * time.Second
 	// missedCommitAfter is the time after which a consumer with the default interval should have committed.
 	missedCommitAfter = autoCommitInterval + time.Second
-	// slowAfter decides when a group counts as lagging: it has committed twice, and still has not reached the offset at
-	// which the log ended slowAfter ago.
-	slowAfter = 10 * time.Second
-	// stuckAfter is how long a group member whose commit interval is not known yet may go without a commit before it counts
-	// as stopped. Kafka Connect commits only once a minute (offset.flush.interval.ms).
-	stuckAfter = 90 * time.Second
+	// laggingAfter decides when a group counts as lagging. That is the case if the log ended at some offset at least this
+	// long ago, and the group has committed twice since then without reaching that offset.
+	laggingAfter = 10 * time.Second
+	// stalledAfter is how long a group member may go without a commit before it counts as stopped. It applies until the
+	// member's commit interval is known. It is long because Kafka Connect commits only once a minute
+	// (offset.flush.interval.ms).
+	stalledAfter = 90 * time.Second
 	// longestCommitInterval is how long a consumer that joins no group may go without a commit before it counts as stopped.
 	// Flink is such a consumer, and commits only at each checkpoint.
 	longestCommitInterval = 15 * time.Minute
@@ -49,132 +53,143 @@ type consumption struct {
 	// joinedAt is when the partition was assigned after a time without a member.
 	joinedAt timestamp
 
-	// committedOffset and endOffset are the group's offset and the log end offset, as last read at readAt. firstLag is
-	// their difference when they were first read, at firstReadAt.
-	committedOffset, endOffset int64
-	firstLag                   int64
-	firstReadAt, readAt        timestamp
+	// committedOffset and endOffset are the group's offset and the log end offset, as last seen at offsetsSeenAt. firstLag
+	// is their difference when they were first seen, at offsetsFirstSeenAt.
+	committedOffset, endOffset        int64
+	firstLag                          int64
+	offsetsFirstSeenAt, offsetsSeenAt timestamp
 	// waitingSince is when the group last committed, or had nothing to read.
 	waitingSince timestamp
 	// atStableOffset reports that FindOpenTransactions has found the committed offset just before an open transaction.
 	atStableOffset bool
 	// progress is nil until the committed offset changes.
-	progress *progress
+	progress *commitProgress
 }
 
-// progress records how the committed offset of a consumer advances. The consumer's rate is measured from one commit to
+// commitProgress records how the committed offset of a consumer advances. The consumer's rate is measured from one commit to
 // another, because the window of a measurement may begin and end anywhere between two commits.
-type progress struct {
-	// offsets has how far the commits advanced in each period, newest first, and seconds has the time that they took for
-	// it. A period is one of the parts into which the window is divided.
-	offsets, seconds [periods + 1]float32
+type commitProgress struct {
+	// The window is divided into periods. For each period, newest first, offsets has how far the committed offset advanced,
+	// and seconds has how long that advance took.
+	offsets, seconds [periodsPerWindow + 1]float32
 	// lastAdvance is by how many offsets the last commit advanced. committedAt has the times of the last commits, newest
 	// first.
 	lastAdvance float32
 	committedAt [3]timestamp
-	// behind reports that the last commit was not near the end of the log. unsteadyAt is the time of the last commit that
-	// was behind in this way, or that directly followed such a commit.
+	// behind reports that the last commit was not near the end of the log. unsteadyAt is when the consumer was last seen
+	// not keeping up: the time of the last commit that was behind, or of the first commit after catching up.
 	behind     bool
 	unsteadyAt timestamp
 	// burstAt is when the consumer's rate last changed sharply.
 	burstAt timestamp
-	// targetOffset was the log end offset at targetSetAt. laggedAt is when the group last took too long to reach it.
+	// targetOffset was the log end offset at targetSetAt. Whenever the group reaches it, the current log end offset becomes
+	// the next target. laggedAt is when the group last took too long to reach the target (see laggingAfter).
 	targetOffset          int64
 	targetSetAt, laggedAt timestamp
 }
 
-func (r *consumption) lag() int64 { return max(r.endOffset-r.committedOffset, 0) }
+func (c *consumption) lag() int64 { return max(c.endOffset-c.committedOffset, 0) }
 
-func (r *consumption) recordAssignment(now, describedBefore timestamp) {
-	if r.assignedAt == 0 || describedBefore.since(r.assignedAt) > freshFor {
-		r.joinedAt = now
+// recordAssignment records that a member has the partition now. previousDescribeAt is when the group's members were read
+// the time before.
+func (c *consumption) recordAssignment(now, previousDescribeAt timestamp) {
+	if c.assignedAt == 0 || previousDescribeAt.since(c.assignedAt) > recentCommitAge {
+		c.joinedAt = now
 	}
-	r.assignedAt = now
+	c.assignedAt = now
 }
 
-func (r *consumption) recordCommit(now timestamp, commit int64, log logState) {
-	if r.readAt == now {
+// recordCommit records the committed offset that a sample has read, whether or not it has changed.
+func (c *consumption) recordCommit(now timestamp, commit int64, log logState) {
+	if c.offsetsSeenAt == now {
 		return
 	}
-	if r.readAt == 0 {
-		r.firstLag = log.endOffset - commit
+	if c.offsetsSeenAt == 0 {
+		c.firstLag = log.endOffset - commit
 	}
-	changed := r.readAt != 0 && commit != r.committedOffset
+	changed := c.offsetsSeenAt != 0 && commit != c.committedOffset
 	if changed {
-		r.recordProgress(now, commit, log)
+		c.recordProgress(now, commit, log)
 	}
-	if changed || r.lag() <= maxTransactionMarkers {
-		r.waitingSince = now
+	if changed || c.lag() <= maxTransactionMarkers {
+		c.waitingSince = now
 	}
-	r.committedOffset, r.endOffset, r.firstReadAt, r.readAt = commit, log.endOffset, cmp.Or(r.firstReadAt, now), now
+	c.committedOffset, c.endOffset, c.offsetsFirstSeenAt, c.offsetsSeenAt =
+		commit, log.endOffset, cmp.Or(c.offsetsFirstSeenAt, now), now
 }
 
-func (r *consumption) recordProgress(now timestamp, commit int64, log logState) {
-	elapsed := now.since(r.readAt)
-	writtenIn := func(d time.Duration) int64 {
-		return maxTransactionMarkers + int64(float64(log.endOffset-r.endOffset)*d.Seconds()/elapsed.Seconds())
+// recordProgress records a committed offset that has changed since the previous sample.
+func (c *consumption) recordProgress(now timestamp, commit int64, log logState) {
+	elapsed := now.since(c.offsetsSeenAt)
+	// lagAllowanceFor returns how many offsets producers write in the time d, plus an allowance for transaction markers.
+	lagAllowanceFor := func(d time.Duration) int64 {
+		return maxTransactionMarkers + int64(float64(log.endOffset-c.endOffset)*d.Seconds()/elapsed.Seconds())
 	}
-	took := max(now.since(r.firstReadAt), autoCommitInterval)
-	if r.progress == nil {
-		r.progress = &progress{behind: r.lag() > writtenIn(r.patience()), targetOffset: r.endOffset, targetSetAt: r.readAt}
+	commitInterval := max(now.since(c.offsetsFirstSeenAt), autoCommitInterval)
+	if c.progress == nil {
+		c.progress = &commitProgress{behind: c.lag() > lagAllowanceFor(c.commitTimeout()), targetOffset: c.endOffset,
+			targetSetAt: c.offsetsSeenAt}
 	} else {
-		took = now.since(r.progress.committedAt[0])
+		commitInterval = now.since(c.progress.committedAt[0])
 	}
-	p := r.progress
+	p := c.progress
 	// The first observed commit also covered records that were read before sampling began. The second commit reveals the
-	// commit interval, so now scale the first advance down to the part that falls into the sampled time.
+	// commit interval, so the first advance can be scaled down now. For example, if the interval is 60s and the first
+	// commit came 15s after sampling began, a quarter of its advance counts.
 	if i := slices.IndexFunc(p.seconds[:], func(s float32) bool { return s > 0 }); i >= 0 && p.committedAt[1] == 0 {
-		p.seconds[i] = float32(p.committedAt[0].since(r.firstReadAt).Seconds())
-		p.offsets[i] *= min(1, p.seconds[i]/float32(took.Seconds()))
+		p.seconds[i] = float32(p.committedAt[0].since(c.offsetsFirstSeenAt).Seconds())
+		p.offsets[i] *= min(1, p.seconds[i]/float32(commitInterval.Seconds()))
 	}
-	previous := r.committedOffset
+	readFrom := c.committedOffset
 	if commit >= log.startOffset { // Records that retention has deleted were skipped, not read.
-		previous = max(previous, log.startOffset)
+		readFrom = max(readFrom, log.startOffset)
 	}
-	advance := float32(max(min(commit, max(log.endOffset+writtenIn(commitDelay), previous))-previous, 0))
+	// Offsets far beyond the end of the log cannot have been read, and a commit that goes backward counts as zero.
+	advance := float32(max(min(commit, max(log.endOffset+lagAllowanceFor(commitDelay), readFrom))-readFrom, 0))
 	if p.committedAt[1] != 0 {
-		// The timing of the samples distorts either the size of an advance or its rate, but not both. Only a sharp change
-		// in both means that the consumer has changed its pace.
-		slower := float32(took) / float32(p.committedAt[0].since(p.committedAt[1]))
-		if farApart(advance, p.lastAdvance) && farApart(advance, p.lastAdvance*slower) {
+		// A commit is noticed only at the next sample. That distorts either the size of an advance or its rate, but not
+		// both. The consumer has therefore changed its pace only if both differ sharply from the previous advance.
+		intervalRatio := float32(commitInterval) / float32(p.committedAt[0].since(p.committedAt[1]))
+		if differSharply(advance, p.lastAdvance) && differSharply(advance, p.lastAdvance*intervalRatio) {
 			p.burstAt = now
 		}
 	}
 	p.lastAdvance = advance
 	p.offsets[0] += advance
-	p.seconds[0] += float32(took.Seconds())
+	p.seconds[0] += float32(commitInterval.Seconds())
 	pushFront(p.committedAt[:], now)
 
 	wasBehind := p.behind
-	if p.behind = log.endOffset-commit > writtenIn(elapsed+commitDelay); p.behind || wasBehind {
+	if p.behind = log.endOffset-commit > lagAllowanceFor(elapsed+commitDelay); p.behind || wasBehind {
 		p.unsteadyAt = now
 	}
 	switch {
 	case commit+maxTransactionMarkers >= min(p.targetOffset, log.endOffset):
 		p.targetOffset, p.targetSetAt = log.endOffset, now
-	case now.since(p.targetSetAt) >= slowAfter && p.committedAt[1] > p.targetSetAt:
+	case now.since(p.targetSetAt) >= laggingAfter && p.committedAt[1] > p.targetSetAt:
 		p.laggedAt = now
 	}
 }
 
-func farApart(a, b float32) bool { return max(a, b) > 1.5*min(a, b) }
+func differSharply(a, b float32) bool { return max(a, b) > 1.5*min(a, b) }
 
-// needsTiming reports whether the group should be sampled often, so that the time of its next commit is known precisely.
-// That is needed while the consumer has recently been behind, and for a short time after it is first seen with a lag, until
-// it is known whether it keeps up.
-func (r *consumption) needsTiming(now timestamp, window time.Duration) bool {
-	if r.progress == nil {
-		return r.lag() > maxTransactionMarkers && now.since(r.firstReadAt) < freshFor
+// needsFrequentSamples reports whether the group's offsets should be read in every sample, so that the time of its next
+// commit is known precisely. That is needed in two cases:
+//   - The consumer was first seen with a lag a moment ago, and it is not known yet whether it keeps up.
+//   - The consumer was behind at some time within the window.
+func (c *consumption) needsFrequentSamples(now timestamp, window time.Duration) bool {
+	if c.progress == nil {
+		return c.lag() > maxTransactionMarkers && now.since(c.offsetsFirstSeenAt) < recentCommitAge
 	}
-	return r.progress.unsteadyAt != 0 && now.since(r.progress.unsteadyAt) < window
+	return c.progress.unsteadyAt != 0 && now.since(c.progress.unsteadyAt) < window
 }
 
-// intervals returns the shorter and the longer of the last two times between commits; zero before the second commit.
-func (r *consumption) intervals() (shorter, longer time.Duration) {
-	if r.progress == nil || r.progress.committedAt[1] == 0 {
+// commitIntervals returns the shorter and the longer of the last two times between commits; zero before the second commit.
+func (c *consumption) commitIntervals() (shorter, longer time.Duration) {
+	if c.progress == nil || c.progress.committedAt[1] == 0 {
 		return 0, 0
 	}
-	at := r.progress.committedAt
+	at := c.progress.committedAt
 	last, before := at[0].since(at[1]), at[1].since(at[2])
 	if at[2] == 0 {
 		before = last
@@ -182,13 +197,13 @@ func (r *consumption) intervals() (shorter, longer time.Duration) {
 	return min(last, before), max(last, before)
 }
 
-// patience is how long unread records may wait for a commit before the consumer counts as stopped.
-func (r *consumption) patience() time.Duration {
-	switch _, interval := r.intervals(); {
+// commitTimeout is how long unread records may wait for a commit before the consumer counts as stopped.
+func (c *consumption) commitTimeout() time.Duration {
+	switch _, interval := c.commitIntervals(); {
 	case interval > 0:
-		return min(max(3*interval, freshFor), longestCommitInterval)
-	case r.assignedAt != 0:
-		return stuckAfter
+		return min(max(3*interval, recentCommitAge), longestCommitInterval)
+	case c.assignedAt != 0:
+		return stalledAfter
 	}
 	return longestCommitInterval
 }

@@ -6,22 +6,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// replica names a follower.
-type replica struct {
+// This file measures the replication traffic of followers that are new or catching up. Such a follower fetches more or less
+// than producers write, so its traffic is taken from the growth of its log on disk.
+
+// followerKey identifies the replica of a partition on one broker.
+type followerKey struct {
 	partition *partition
 	broker    int32
 }
 
-// replicaCopy measures a follower that has not kept pace with its leader: one that is new, or was out of sync lately. Other
-// followers need no measuring, because they fetch exactly what producers write.
-type replicaCopy struct {
+// followerMeter measures a follower that is new, or was recently out of sync. Other followers need no meter, because they
+// fetch exactly what producers write.
+type followerMeter struct {
 	// size is the last reported size of the replica's log in bytes. It is negative until the broker has reported it.
 	size int64
 	// fetched has the growth of the log in each period, newest first. A period is one of the parts into which the window of
 	// a measurement is divided.
-	fetched [periods + 1]float32
-	// inSyncUntil is when an existing replica was first seen out of sync. Until then, it is assumed to have fetched what
-	// was written. It is zero for a new replica. behindAt is when the replica was last seen out of sync.
+	fetched [periodsPerWindow + 1]float32
+	// inSyncUntil is when an existing replica was first seen out of sync, and is zero for a new replica. Until that time,
+	// the replica is assumed to have fetched what producers wrote. behindAt is when the replica was last seen out of sync.
 	inSyncUntil, behindAt timestamp
 	// missedAt is the last time at which the growth could not be observed.
 	missedAt timestamp
@@ -35,20 +38,21 @@ func (s *Sampler) watchFollowers(p *partition, described *observed.Partition, no
 		if !isNew && (broker == described.Leader || slices.Contains(described.InSync, broker)) {
 			continue
 		}
-		switch key := (replica{p, broker}); {
+		switch key := (followerKey{p, broker}); {
 		case isNew:
-			s.copies[key] = &replicaCopy{behindAt: now}
-		case s.copies[key] == nil:
-			s.copies[key] = &replicaCopy{size: -1, inSyncUntil: now, behindAt: now}
+			s.followerMeters[key] = &followerMeter{behindAt: now}
+		case s.followerMeters[key] == nil:
+			s.followerMeters[key] = &followerMeter{size: -1, inSyncUntil: now, behindAt: now}
 		default:
-			s.copies[key].behindAt = now
+			s.followerMeters[key].behindAt = now
 		}
 	}
 }
 
-func (s *Sampler) copySizes(broker int32, dirs []observed.LogDir) map[*partition]int64 {
+// followerLogSizes returns the log size of each follower on the broker that has a followerMeter.
+func (s *Sampler) followerLogSizes(broker int32, dirs []observed.LogDir) map[*partition]int64 {
 	sizes := map[*partition]int64{}
-	for r := range s.copies {
+	for r := range s.followerMeters {
 		if r.broker != broker {
 			continue
 		}
@@ -59,13 +63,15 @@ func (s *Sampler) copySizes(broker int32, dirs []observed.LogDir) map[*partition
 	return sizes
 }
 
-func (s *Sampler) addCopies(samples map[int32]brokerSample) {
+// recordFollowerGrowth adds the growth of each follower's log since the previous sample to its meter. It drops the meters
+// of followers that have been in sync for clearly longer than the window.
+func (s *Sampler) recordFollowerGrowth(samples map[int32]brokerSample) {
 	now := s.timestamp(s.lastSampleAt)
-	for r, c := range s.copies {
-		size, reported := samples[r.broker].copySizes[r.partition]
+	for r, c := range s.followerMeters {
+		size, reported := samples[r.broker].followerSizes[r.partition]
 		switch {
 		case now.since(c.behindAt) > s.window+s.window/4:
-			delete(s.copies, r)
+			delete(s.followerMeters, r)
 		case !reported && c.size < 0: // A restarted broker may already be fetching before it reports a size.
 			c.missedAt = now
 		case !reported:
@@ -80,9 +86,10 @@ func (s *Sampler) addCopies(samples map[int32]brokerSample) {
 	}
 }
 
-// rate returns the mean bytes per second that the replica has fetched. written is the partition's bytes in.
-func (c *replicaCopy) rate(w span, written float64) float64 {
-	return (sum(c.fetched[:w.periods]) + written*max(0, c.inSyncUntil.since(w.from).Seconds())) / w.seconds()
+// rate returns the mean bytes per second that the replica has fetched in the window. bytesIn is the rate at which
+// producers write to the partition.
+func (c *followerMeter) rate(w windowSpan, bytesIn float64) float64 {
+	return (sum(c.fetched[:w.periods]) + bytesIn*max(0, c.inSyncUntil.since(w.from).Seconds())) / w.seconds()
 }
 
 func sum(values []float32) (total float64) {

@@ -7,31 +7,33 @@ import (
 )
 
 // halfHistory is the time that each half of a History covers. A History sums up traffic in an older and a newer half. When
-// the newer half is this long, the older half is dropped and a new half begins.
+// the newer half is full, the older half is dropped, the newer half takes its place, and an empty half begins.
 const halfHistory = 3 * time.Hour
 
 // History keeps the mean traffic of the last three to six hours. Its size does not depend on the number of
 // measurements. The zero value is an empty History.
 type History struct {
-	latest *Measurement
-	// from has the start times of the two halves, and sums has their totals. Index 0 is the newer half.
-	from [2]time.Time
-	sums map[observed.TopicPartition][2]trafficSum
+	lastMeasurement *Measurement
+	// startTimes has the start of each half, and sums has each partition's totals in each half. Index 0 is the newer half.
+	startTimes [2]time.Time
+	sums       map[observed.TopicPartition][2]trafficSum
 }
 
+// trafficSum is the total bytes in and out of a partition, and the number of seconds in which they were measured.
 type trafficSum struct{ in, out, seconds float32 }
 
-// Add adds a measurement. Windows may overlap, so the measurement counts only for the time since the previous one.
+// Add adds a measurement. The windows of successive measurements may overlap, so the new measurement counts only for the
+// time since the previous window ended.
 func (h *History) Add(m *Measurement) {
 	length := m.Window.Length()
-	if h.latest == nil {
-		h.from = [2]time.Time{m.Window.From, m.Window.From}
+	if h.lastMeasurement == nil {
+		h.startTimes = [2]time.Time{m.Window.From, m.Window.From}
 		h.sums = make(map[observed.TopicPartition][2]trafficSum, len(m.Rates))
 	} else {
-		length = min(length, m.Window.To.Sub(h.latest.Window.To))
+		length = min(length, m.Window.To.Sub(h.lastMeasurement.Window.To))
 		h.expire(m)
 	}
-	h.latest = m
+	h.lastMeasurement = m
 	if seconds := length.Seconds(); seconds > 0 {
 		for p, rate := range m.Rates {
 			s := h.sums[p]
@@ -41,31 +43,32 @@ func (h *History) Add(m *Measurement) {
 	}
 }
 
-// expire drops the older half once the newer half is full. It also drops partitions that are missing from a complete
-// measurement, because they were deleted.
+// expire drops the older half once the newer half is full. It also drops deleted partitions. A partition counts as deleted
+// if the next measurement lacks it, although none of that measurement's requests failed.
 func (h *History) expire(next *Measurement) {
-	due := h.latest.Window.To.Sub(h.from[0]) >= halfHistory
-	complete := next.Incomplete() == nil
-	if due {
-		h.from = [2]time.Time{h.latest.Window.To, h.from[0]}
+	newerHalfFull := h.lastMeasurement.Window.To.Sub(h.startTimes[0]) >= halfHistory
+	nextIsComplete := next.Incomplete() == nil
+	if newerHalfFull {
+		h.startTimes = [2]time.Time{h.lastMeasurement.Window.To, h.startTimes[0]}
 	}
 	for p, s := range h.sums {
 		_, found := next.Rates[p]
-		if complete && !found || due && s[0].seconds == 0 {
+		if nextIsComplete && !found || newerHalfFull && s[0].seconds == 0 {
 			delete(h.sums, p)
-		} else if due {
+		} else if newerHalfFull {
 			h.sums[p] = [2]trafficSum{1: s[0]}
 		}
 	}
 }
 
 // Latest returns the measurement that was added last.
-func (h *History) Latest() *Measurement { return h.latest }
+func (h *History) Latest() *Measurement { return h.lastMeasurement }
 
 // Mean returns the mean rate of each partition over the time in which it was measured, with the blind spots of the
 // latest measurement. The History must not be empty.
 func (h *History) Mean() *Measurement {
-	m := &Measurement{Window: Window{From: h.from[1], To: h.latest.Window.To}, Rates: make(map[observed.TopicPartition]Rate, len(h.sums)), BlindSpots: h.latest.BlindSpots}
+	m := &Measurement{Window: Window{From: h.startTimes[1], To: h.lastMeasurement.Window.To},
+		Rates: make(map[observed.TopicPartition]Rate, len(h.sums)), BlindSpots: h.lastMeasurement.BlindSpots}
 	for p, s := range h.sums {
 		seconds := float64(s[0].seconds + s[1].seconds)
 		m.Rates[p] = Rate{In: float64(s[0].in+s[1].in) / seconds, Out: float64(s[0].out+s[1].out) / seconds}

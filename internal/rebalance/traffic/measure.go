@@ -52,8 +52,8 @@ type Options struct {
 	Window time.Duration
 	// Clock is used to read the time and to wait. The default is the system clock.
 	Clock clock.Clock
-	// Progress, if set, is called by Measure before each wait, with what is left of the window and the error of the
-	// last sample.
+	// Progress, if set, is called by Measure before each wait, with the remaining time of the window and the error of
+	// the last sample.
 	Progress func(left time.Duration, err error)
 }
 
@@ -63,20 +63,21 @@ func SayProgress(window time.Duration, printf func(format string, args ...any)) 
 	lastReported := window
 	interval := max(30*time.Second, window/20)
 	failing := false
-	return func(left time.Duration, err error) {
+	return func(remaining time.Duration, err error) {
 		if err != nil && !failing {
 			printf("Waiting for Kafka: %s.", words.Printable(err.Error()))
 		}
 		failing = err != nil
-		if lastReported-left >= interval {
-			lastReported = left
-			printf("%s left.", left.Round(time.Second))
+		if lastReported-remaining >= interval {
+			lastReported = remaining
+			printf("%s left.", remaining.Round(time.Second))
 		}
 	}
 }
 
-// Measure samples a cluster for one window. It fails at once if the first sample fails. Later samples may fail, as long
-// as one succeeds within two minutes after the end of the window.
+// Measure measures the traffic of a cluster. It blocks for the length of the window, and meanwhile takes samples: readings
+// of the partitions' offsets and sizes. It fails at once if the first sample fails. Later samples may fail, as long as one
+// succeeds within two minutes after the end of the window.
 func Measure(ctx context.Context, kafka Kafka, opts Options) (*Measurement, error) {
 	s, err := SampleWindow(ctx, kafka, opts)
 	if err != nil {
@@ -85,8 +86,8 @@ func Measure(ctx context.Context, kafka Kafka, opts Options) (*Measurement, erro
 	return s.Measurement(), nil
 }
 
-// SampleWindow samples a cluster for one window like Measure, but returns the Sampler, so that the caller can get an
-// Activity from it or continue to sample.
+// SampleWindow samples a cluster for one window like Measure, but returns the Sampler. The caller can then continue to
+// sample, or call Sampler.Activity, which also includes temporary traffic such as replicas that catch up.
 func SampleWindow(ctx context.Context, kafka Kafka, opts Options) (*Sampler, error) {
 	if err := CheckWindow(cmp.Or(opts.Window, DefaultWindow)); err != nil {
 		return nil, fmt.Errorf("measure traffic: the window %w", err)

@@ -56,59 +56,60 @@ func (s *Sampler) Measurement() *Measurement {
 		return nil
 	}
 	window, w := s.currentWindow()
-	m, found := &Measurement{Window: window, Rates: make(map[observed.TopicPartition]Rate, len(s.partitions))}, blindSpotNames{}
+	m, blindSpots := &Measurement{Window: window, Rates: make(map[observed.TopicPartition]Rate, len(s.partitions))}, blindSpotNames{}
 	for name, p := range s.partitions {
-		if written, doubt := p.writtenIn(w, found); isMeasured(doubt) {
+		if written, doubt := p.writtenIn(w, blindSpots); isMeasured(doubt) {
 			m.Rates[name] = Rate{In: written.bytes}
 		}
 	}
 	for _, g := range s.groups {
-		s.addSteadyReads(m.Rates, g, w, found)
+		s.addSteadyReads(m.Rates, g, w, blindSpots)
 	}
-	for r, c := range s.copies {
-		if in := m.Rates[r.partition.name].In; exceeds(c.rate(w, in), in) {
-			found.add(ReplicaCopies, r.partition.name.Topic)
+	for r, c := range s.followerMeters {
+		if in := m.Rates[r.partition.name].In; isFarAboveSteady(c.rate(w, in), in) {
+			blindSpots.add(ReplicaCopies, r.partition.name.Topic)
 		}
 	}
-	m.BlindSpots = s.blindSpots(found, nil)
+	m.BlindSpots = s.describeBlindSpots(blindSpots, nil)
 	return m
 }
 
-// addSteadyReads adds the bytes in of each partition that a group consumes to its bytes out.
-func (s *Sampler) addSteadyReads(rates map[observed.TopicPartition]Rate, g *group, w span, found blindSpotNames) {
-	var actual, steady float64
-	for p, r := range g.partitions {
+// addSteadyReads adds one consumer group to the bytes out. For each partition that the group reads regularly, the bytes out
+// grow by the partition's bytes in. A blind spot is recorded where the group's actual reads may differ from that.
+func (s *Sampler) addSteadyReads(rates map[observed.TopicPartition]Rate, g *group, w windowSpan, blindSpots blindSpotNames) {
+	var actualRate, steadyRate float64
+	for p, consumer := range g.partitions {
 		rate, measured := rates[p.name]
 		if !measured || s.partitions[p.name] != p {
 			continue
 		}
-		written, _ := p.writtenIn(w, found)
-		read := g.readingOf(r, p, w, written)
+		written, _ := p.writtenIn(w, blindSpots)
+		read := g.estimateRead(consumer, p, w, written)
 		if read.steady && read.doubt == StalledGroups {
 			read.doubt = RareCommits
 		}
-		if actual += read.bytes; read.doubt == RareCommits || read.doubt == StalledGroups {
-			found.add(read.doubt, g.Name)
+		if actualRate += read.bytes; read.doubt == RareCommits || read.doubt == StalledGroups {
+			blindSpots.add(read.doubt, g.Name)
 		}
 		if !read.steady {
 			continue
 		}
-		rates[p.name], steady = Rate{In: rate.In, Out: rate.Out + rate.In}, steady+rate.In
-		if r.progress != nil && r.progress.laggedAt >= w.from {
-			found.add(LaggingGroups, g.Name)
+		rates[p.name], steadyRate = Rate{In: rate.In, Out: rate.Out + rate.In}, steadyRate+rate.In
+		if consumer.progress != nil && consumer.progress.laggedAt >= w.from {
+			blindSpots.add(LaggingGroups, g.Name)
 		}
-		if source, certain := s.sourceOf(p, r.member); rate.In > 0 && (source != p.leader || !certain) {
-			found.add(FollowerFetching, g.Name)
+		if source, certain := s.fetchSource(p, consumer.member); rate.In > 0 && (source != p.leader || !certain) {
+			blindSpots.add(FollowerFetching, g.Name)
 		}
 	}
-	if exceeds(actual, steady) {
-		found.add(LaggingGroups, g.Name)
+	if isFarAboveSteady(actualRate, steadyRate) {
+		blindSpots.add(LaggingGroups, g.Name)
 	}
 }
 
-// exceeds reports whether an actual rate is so far above the steady rate that it should be reported as a blind spot. Both
-// are in bytes per second.
-func exceeds(actual, steady float64) bool { return actual-steady > max(steady/4, 10_000) }
+// isFarAboveSteady reports whether an actual rate is so far above the steady rate that it should be reported as a blind
+// spot. Both rates are in bytes per second.
+func isFarAboveSteady(actual, steady float64) bool { return actual-steady > max(steady/4, 10_000) }
 
 // ByBroker returns the traffic of each unfenced broker in whole bytes per second, for the current assignment and leader
 // of each partition.

@@ -9,16 +9,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file keeps the Sampler's view of the topics and partitions in step with Kafka's metadata.
+
 // topicConfigInterval is how often the configs of a topic are read. They seldom change, and Kafka logs each denied
 // request.
 const topicConfigInterval = 15 * time.Minute
 
+// topic is what the Sampler knows of a topic. storage has the topic configs that affect the size of its logs: compaction
+// and compression.
 type topic struct {
 	id            string
 	storage       observed.Value[observed.Storage]
 	configsReadAt time.Time
 }
 
+// partition is what the Sampler knows of a partition. The embedded meter estimates how much producers write to it.
 type partition struct {
 	meter
 	name  observed.TopicPartition
@@ -28,18 +33,18 @@ type partition struct {
 
 	leader           int32
 	replicas, inSync []int32
-	// formerLeader led the partition until movedAt.
-	formerLeader int32
-	movedAt      timestamp
+	// formerLeader led the partition until leaderChangedAt.
+	formerLeader    int32
+	leaderChangedAt timestamp
 }
 
-// compacted reports whether the topic is compacted. If its configs cannot be read, the topic counts as compacted if its log
-// has shrunk although its start offset has not changed.
-func (p *partition) compacted() bool {
+// isCompacted reports whether the topic is compacted. That normally comes from the topic's configs. If they cannot be read,
+// the sign of compaction is a log that has shrunk while its start offset stayed the same.
+func (p *partition) isCompacted() bool {
 	if storage, known := p.topic.storage.Get(); known {
 		return storage.Compacted
 	}
-	return p.shrank
+	return p.hasShrunk
 }
 
 // refreshPartitions reads the partitions and their leaders. It is not called for every sample. An outdated leader does no
@@ -62,7 +67,7 @@ func (s *Sampler) refreshPartitions(ctx context.Context) error {
 	}
 	s.setPartitions(described)
 	s.refreshTopicConfigs(ctx)
-	s.refreshSelector(ctx)
+	s.refreshRacksAndSelector(ctx)
 	return nil
 }
 
@@ -71,32 +76,32 @@ func (s *Sampler) refreshPartitions(ctx context.Context) error {
 func (s *Sampler) setPartitions(described []observed.Partition) {
 	topics := make(map[string]*topic, len(s.topics))
 	partitions := make(map[observed.TopicPartition]*partition, len(described))
-	replicas, now := map[int32]int{}, s.timestamp(s.clock.Now())
+	replicaCounts, now := map[int32]int{}, s.timestamp(s.clock.Now())
 	for i := range described {
-		o := &described[i]
-		t := topics[o.Topic]
+		current := &described[i]
+		t := topics[current.Topic]
 		if t == nil {
-			t = s.topics[o.Topic]
-			if t == nil || t.id != o.TopicID {
-				t = &topic{id: o.TopicID}
+			t = s.topics[current.Topic]
+			if t == nil || t.id != current.TopicID {
+				t = &topic{id: current.TopicID}
 			}
-			topics[o.Topic] = t
+			topics[current.Topic] = t
 		}
-		p := s.partitions[o.Key()]
+		p := s.partitions[current.Key()]
 		if p == nil || p.topic != t {
-			p = &partition{name: o.Key(), topic: t, leader: o.Leader, replicas: o.Replicas}
+			p = &partition{name: current.Key(), topic: t, leader: current.Leader, replicas: current.Replicas}
 		}
-		if p.leader != o.Leader {
-			p.formerLeader, p.movedAt = p.leader, now
+		if p.leader != current.Leader {
+			p.formerLeader, p.leaderChangedAt = p.leader, now
 		}
-		s.watchFollowers(p, o, now)
-		p.leader, p.replicas, p.inSync = o.Leader, o.Replicas, o.InSync
+		s.watchFollowers(p, current, now)
+		p.leader, p.replicas, p.inSync = current.Leader, current.Replicas, current.InSync
 		partitions[p.name] = p
-		if o.Leader >= 0 {
-			s.byLeader[o.Leader] = append(s.byLeader[o.Leader], p)
+		if current.Leader >= 0 {
+			s.byLeader[current.Leader] = append(s.byLeader[current.Leader], p)
 		}
-		for _, broker := range o.Replicas {
-			replicas[broker]++
+		for _, broker := range current.Replicas {
+			replicaCounts[broker]++
 		}
 	}
 	maps.DeleteFunc(s.deletedTopics, func(_ string, at timestamp) bool { return now.since(at) > s.window })
@@ -107,25 +112,25 @@ func (s *Sampler) setPartitions(described []observed.Partition) {
 	}
 	s.topics = topics
 	s.partitions = partitions
-	s.pause = pauseBetweenPairs(s.window, len(described), slices.Max(slices.AppendSeq([]int{0}, maps.Values(replicas))))
+	s.pause = pauseBetweenPairs(s.window, len(described), slices.Max(slices.AppendSeq([]int{0}, maps.Values(replicaCounts))))
 }
 
 func (s *Sampler) refreshTopicConfigs(ctx context.Context) {
 	now := s.clock.Now()
-	var due []string
+	var dueTopics []string
 	for name, t := range s.topics {
 		if now.Sub(t.configsReadAt) >= topicConfigInterval {
-			due = append(due, name)
+			dueTopics = append(dueTopics, name)
 		}
 	}
-	if len(due) == 0 {
+	if len(dueTopics) == 0 {
 		return
 	}
-	described, err := s.kafka.Storage(ctx, due)
+	described, err := s.kafka.Storage(ctx, dueTopics)
 	if err != nil {
 		return // the next refresh tries again; until then, unknown configs are a blind spot
 	}
-	for _, name := range due {
+	for _, name := range dueTopics {
 		s.topics[name].configsReadAt = now
 		if storage, ok := described[name]; ok {
 			s.topics[name].storage = observed.Known(storage)

@@ -6,9 +6,12 @@ import (
 	"time"
 )
 
-// The growth of a log's size shows what producers wrote only in an append-only interval: one between two samples in which
-// neither retention nor compaction removed data. For other intervals, the bytes are estimated as the new offsets times the
-// record size from recent append-only intervals. Totals are kept by period, a part of the window of a measurement.
+// This file estimates how many bytes producers write to a partition, from samples of the log's size and offsets.
+//
+// An interval between two samples is append-only if neither retention nor compaction removed data in it. The growth of the
+// log's size is then what producers wrote. For any other interval, the bytes are estimated as the number of new offsets
+// times the record size in recent append-only intervals. Totals are kept by period, which is a fixed part of the
+// measurement's sliding window.
 
 // logState is the state of a partition's log on one broker at one time. The start offset and the size both refer to the
 // local log, without tiered storage.
@@ -26,34 +29,35 @@ func (a logGrowth) bytesPerOffset() float32 { return a.bytes / a.offsets }
 // meter estimates the bytes in of one partition from successive states of its log. It uses a fixed amount of memory.
 type meter struct {
 	last logState
-	// appendOnly has the latest intervals in which the log only grew, newest first. They show the size of the records.
-	appendOnly [7]logGrowth
-	// written has the growth in each period, newest first. In each entry, offsets counts only the records whose size is
-	// still unknown, and which are therefore not included in bytes yet.
-	written [periods + 1]logGrowth
+	// appendOnlyIntervals has the latest intervals in which the log only grew, newest first. They show the size of the records.
+	appendOnlyIntervals [7]logGrowth
+	// written has the growth in each period, newest first. Records whose size is known are counted in bytes. The other
+	// records are counted in offsets, until their size can be estimated.
+	written [periodsPerWindow + 1]logGrowth
 	// records has all new offsets in each period, newest first.
-	records [periods + 1]float32
-	// shrank reports that the log has become smaller since its start offset last changed, which suggests compaction.
-	shrank bool
+	records [periodsPerWindow + 1]float32
+	// hasShrunk reports that the log has become smaller since its start offset last changed, which suggests compaction.
+	hasShrunk bool
 	// deletionPending reports that the start offset advanced in the last interval, but the size has not dropped yet.
 	deletionPending bool
 }
 
 // add records the growth of the log since the previous sample.
-func (m *meter) add(now logState, compacted bool) {
-	before := m.last
-	m.last = now
+func (m *meter) add(current logState, compacted bool) {
+	previous := m.last
+	m.last = current
 	// If the end offset went back, the log was truncated, and the difference does not show what was written.
-	if before.at.IsZero() || now.endOffset < before.endOffset || !now.at.After(before.at) {
+	if previous.at.IsZero() || current.endOffset < previous.endOffset || !current.at.After(previous.at) {
 		return
 	}
-	growth := logGrowth{float32(now.bytes - before.bytes), float32(now.endOffset - before.endOffset), float32(now.at.Sub(before.at).Seconds())}
+	growth := logGrowth{float32(current.bytes - previous.bytes), float32(current.endOffset - previous.endOffset),
+		float32(current.at.Sub(previous.at).Seconds())}
 	// After a leader change, sizes come from another broker and cannot be compared. Replicas have the same offsets, but
 	// each deletes and compacts by itself.
-	appendOnly := now.broker == before.broker && now.startOffset == before.startOffset && m.learnRecordSize(growth)
+	appendOnly := current.broker == previous.broker && current.startOffset == previous.startOffset && m.learnRecordSize(growth)
 	size, _ := m.estimateBytesPerOffset(growth.offsets, false)
-	m.deletionPending = now.startOffset != before.startOffset && growth.bytes >= minGrowthRatio*size*growth.offsets
-	m.shrank = m.shrank && now.startOffset == before.startOffset
+	m.deletionPending = current.startOffset != previous.startOffset && growth.bytes >= minGrowthRatio*size*growth.offsets
+	m.hasShrunk = m.hasShrunk && current.startOffset == previous.startOffset
 	m.addGrowth(growth, appendOnly, compacted)
 }
 
@@ -66,9 +70,9 @@ func (m *meter) addGrowth(growth logGrowth, appendOnly, compacted bool) {
 	} else {
 		m.written[0].offsets += growth.offsets
 	}
-	// For a compacted log, the record size is based on a median, which is unreliable for a few intervals. Offsets are
-	// therefore not converted until m.appendOnly is full.
-	if compacted && m.appendOnly[len(m.appendOnly)-1].offsets == 0 {
+	// For a compacted log, the record size is based on a median, which is unreliable with only a few intervals. Offsets are
+	// therefore not converted until m.appendOnlyIntervals is full.
+	if compacted && m.appendOnlyIntervals[len(m.appendOnlyIntervals)-1].offsets == 0 {
 		return
 	}
 	for i := range m.written {
@@ -92,63 +96,65 @@ func (m *meter) learnRecordSize(growth logGrowth) bool {
 		return false
 	}
 	if growth.bytes > 0 && growth.offsets > 0 {
-		pushFront(m.appendOnly[:], growth)
+		pushFront(m.appendOnlyIntervals[:], growth)
 	}
-	m.shrank = m.shrank || growth.bytes < 0
+	m.hasShrunk = m.hasShrunk || growth.bytes < 0
 	return growth.bytes >= 0
 }
 
-// minSampledShare decides whether a record size is trusted. The append-only intervals that it comes from must contain at
-// least this fraction of the number of offsets that it is applied to. Otherwise the few records between two bursts could
-// stand for the bursts, although they are batched and compressed differently.
+// minSampledShare decides whether an estimated record size is trusted. For example, to convert 10,000 offsets to bytes, the
+// size must come from at least 100 offsets in append-only intervals. Otherwise a few records between two bursts could
+// determine the size for the bursts, whose records are batched and compressed differently.
 const minSampledShare = 0.01
 
-// estimateBytesPerOffset estimates the mean record size for a number of offsets, and reports whether the append-only
-// intervals are enough for that estimate.
+// estimateBytesPerOffset estimates the mean record size, with which the caller converts the given number of offsets to
+// bytes. It also reports whether the append-only intervals have enough records for that estimate.
 func (m *meter) estimateBytesPerOffset(offsets float32, compacted bool) (float32, bool) {
-	if offsets == 0 || m.appendOnly[0].offsets == 0 {
+	if offsets == 0 || m.appendOnlyIntervals[0].offsets == 0 {
 		return 0, offsets == 0
 	}
 	if compacted {
 		return m.compactedBytesPerOffset(), true
 	}
 	var sum logGrowth
-	for i := 0; i < len(m.appendOnly) && sum.offsets < offsets/2; i++ {
-		sum.bytes += m.appendOnly[i].bytes
-		sum.offsets += m.appendOnly[i].offsets
+	for i := 0; i < len(m.appendOnlyIntervals) && sum.offsets < offsets/2; i++ {
+		sum.bytes += m.appendOnlyIntervals[i].bytes
+		sum.offsets += m.appendOnlyIntervals[i].offsets
 	}
 	return sum.bytesPerOffset(), sum.offsets >= minSampledShare*offsets
 }
 
-// compactedBytesPerOffset estimates the mean record size of a compacted log. It ignores intervals whose record size is well
-// below the weighted median. Those intervals only look append-only, because compaction removed less than was written. Busy
-// intervals have more weight, and long intervals less.
+// compactedBytesPerOffset estimates the mean record size of a compacted log.
+//
+// If compaction removes less than producers write, the log still grows, and the interval looks append-only with records
+// that are too small. Intervals whose record size is well below the weighted median are therefore ignored. Busy intervals
+// have more weight, and long intervals less.
 func (m *meter) compactedBytesPerOffset() float32 {
-	all := m.appendOnly
+	all := m.appendOnlyIntervals
 	intervals := slices.DeleteFunc(all[:], func(growth logGrowth) bool { return growth.offsets == 0 })
 	slices.SortFunc(intervals, func(a, b logGrowth) int { return cmp.Compare(b.bytesPerOffset(), a.bytesPerOffset()) })
 	weight := func(growth logGrowth) float32 { return growth.offsets / growth.seconds / growth.seconds }
-	var half, median, sum, weights float32
+	var halfWeight, median, sum, includedWeight float32
 	for _, growth := range intervals {
-		half += weight(growth) / 2
+		halfWeight += weight(growth) / 2
 	}
 	for _, growth := range intervals {
-		if weights < half {
+		if includedWeight < halfWeight {
 			median = growth.bytesPerOffset()
 		}
 		if growth.bytesPerOffset() >= minGrowthRatio*median {
 			sum += weight(growth) * growth.bytesPerOffset()
-			weights += weight(growth)
+			includedWeight += weight(growth)
 		}
 	}
-	return sum / weights
+	return sum / includedWeight
 }
 
-// total returns the bytes written in the given number of latest periods, and how many seconds of these periods the
+// totalWritten returns the bytes written in the given number of latest periods, and how many seconds of these periods the
 // samples cover. If sizeUnknown is true, the record size could not be determined, and bytes may be too low.
-func (m *meter) total(latest int, compacted bool) (bytes, seconds float64, sizeUnknown bool) {
+func (m *meter) totalWritten(periodCount int, compacted bool) (bytes, seconds float64, sizeUnknown bool) {
 	var offsets float32
-	for _, a := range m.written[:latest] {
+	for _, a := range m.written[:periodCount] {
 		bytes += float64(a.bytes)
 		seconds += float64(a.seconds)
 		offsets += a.offsets

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestMeterEstimatesTheRateFromOffsetsAndSizes(t *testing.T) {
+func TestWriteRateIsEstimatedFromLogOffsetsAndSizes(t *testing.T) {
 	// A reading is the broker, the start, the end and the size. They are a second apart.
 	for name, c := range map[string]struct {
 		readings         [][4]int64
@@ -27,7 +27,7 @@ func TestMeterEstimatesTheRateFromOffsetsAndSizes(t *testing.T) {
 		for i, r := range c.readings {
 			m.add(logState{time.Unix(int64(i), 0), int32(r[0]), r[1], r[2], r[3]}, c.compacted)
 		}
-		if bytes, seconds, rough := m.total(1, c.compacted); bytes/seconds != c.rate || rough != c.rough {
+		if bytes, seconds, rough := m.totalWritten(1, c.compacted); bytes/seconds != c.rate || rough != c.rough {
 			t.Errorf("%s: %v bytes in %v s, rough: %v", name, bytes, seconds, rough)
 		}
 	}

@@ -13,33 +13,37 @@ type StableOffsetReader interface {
 	StableOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 }
 
-// FindOpenTransactions finds the consumers that are blocked by an open transaction, so that the next call of Activity can
-// report that cause. A consumer with isolation.level=read_committed receives nothing from the last stable offset on.
+// FindOpenTransactions finds the consumers that are blocked by an open transaction, so that the next call of
+// Sampler.Activity can report why they are stalled. A consumer with isolation.level=read_committed cannot read beyond the
+// last stable offset, which is where the oldest open transaction begins.
 //
-// It asks for the last stable offset only of partitions whose consumers have stopped committing. If a leader does not
+// The last stable offset is requested only for partitions whose consumers have stopped committing. If a leader does not
 // answer, its consumers are reported as stalled without a cause.
 func (s *Sampler) FindOpenTransactions(ctx context.Context, kafka StableOffsetReader) {
-	waiting, byLeader := map[*consumption]observed.TopicPartition{}, map[int32][]observed.TopicPartition{}
+	stalledConsumers, byLeader := map[*consumption]observed.TopicPartition{}, map[int32][]observed.TopicPartition{}
 	for _, g := range s.groups {
-		for p, r := range g.partitions {
-			r.atStableOffset = false
+		for p, c := range g.partitions {
+			c.atStableOffset = false
 			_, running := s.byLeader[p.leader]
-			if g.HasMembers && r.member != nil && r.readAt.since(r.waitingSince) > missedCommitAfter && running && s.logErrors[p.leader] == nil {
-				waiting[r], byLeader[p.leader] = p.name, append(byLeader[p.leader], p.name)
+			if g.HasMembers && c.member != nil && c.offsetsSeenAt.since(c.waitingSince) > missedCommitAfter && running &&
+				s.logErrors[p.leader] == nil {
+				stalledConsumers[c], byLeader[p.leader] = p.name, append(byLeader[p.leader], p.name)
 			}
 		}
 	}
-	stable := map[observed.TopicPartition]int64{}
+	stableOffsets := map[observed.TopicPartition]int64{}
 	for _, answer := range observed.AskEach(slices.Collect(maps.Keys(byLeader)), func(leader int32) map[observed.TopicPartition]int64 {
 		offsets, _ := kafka.StableOffsets(ctx, leader, byLeader[leader])
 		return offsets
 	}) {
-		maps.Copy(stable, answer)
+		maps.Copy(stableOffsets, answer)
 	}
-	for r, name := range waiting {
-		// A commit beyond the last stable offset comes from a consumer with isolation.level=read_uncommitted, which
-		// transactions do not block.
-		offset, answered := stable[name]
-		r.atStableOffset = answered && offset < r.endOffset && offset >= r.committedOffset && offset-r.committedOffset <= maxTransactionMarkers
+	for c, name := range stalledConsumers {
+		// A consumer is blocked if a transaction is open, and the consumer has committed up to the last stable offset. A
+		// commit beyond that offset comes from a consumer with isolation.level=read_uncommitted, which transactions do not
+		// block.
+		offset, answered := stableOffsets[name]
+		c.atStableOffset = answered && offset < c.endOffset && offset >= c.committedOffset &&
+			offset-c.committedOffset <= maxTransactionMarkers
 	}
 }

@@ -9,24 +9,27 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// brokerSample is what one broker answered.
+// This file sends the requests for one sample of the logs: a reading of the start offset, end offset and size of each
+// partition, taken from its leader. The Sampler computes traffic from the differences between samples.
+
+// brokerSample is the part of a sample that comes from one broker.
 type brokerSample struct {
-	// logs has one entry for each partition in Sampler.byLeader, in the same order. The time of an entry is zero if the
-	// broker did not report that log.
+	// logs has one entry for each partition that the broker leads, in the order of Sampler.byLeader. The time of an entry
+	// is zero if the broker did not report that log.
 	logs []logState
 	// unlistedTopics are topics that are in the broker's log directories, but not in the metadata.
 	unlistedTopics []string
-	// copySizes has the log sizes of the broker's followers that are new or catching up, which Sampler.copies lists.
-	copySizes map[*partition]int64
-	err       error
+	// followerSizes has the log sizes of the broker's followers that are new or catching up (see Sampler.followerMeters).
+	followerSizes map[*partition]int64
+	err           error
 }
 
 // readLogs reads the offsets and sizes of the partitions that a broker leads. It must not modify the Sampler, because
 // it runs concurrently for all brokers.
 func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
-	led := s.byLeader[broker]
-	names := make([]observed.TopicPartition, len(led))
-	for i, p := range led {
+	ledPartitions := s.byLeader[broker]
+	names := make([]observed.TopicPartition, len(ledPartitions))
+	for i, p := range ledPartitions {
 		names[i] = p.name
 	}
 	ends, err := s.kafka.EndOffsets(ctx, broker, names)
@@ -38,9 +41,9 @@ func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
 	if err != nil {
 		return brokerSample{err: err}
 	}
-	logs := make([]logState, len(led))
-	var changed []observed.TopicPartition
-	for i, p := range led {
+	logs := make([]logState, len(ledPartitions))
+	var changedLogs []observed.TopicPartition
+	for i, p := range ledPartitions {
 		end, answered := ends[p.name]
 		log, dir := observed.FindReplica(dirs, p.name, false)
 		if !answered || dir < 0 {
@@ -48,19 +51,20 @@ func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
 		}
 		logs[i] = logState{at: at, broker: broker, startOffset: p.last.startOffset, endOffset: end, bytes: log.Bytes}
 		if end != p.last.endOffset || log.Bytes != p.last.bytes {
-			changed = append(changed, p.name)
+			changedLogs = append(changedLogs, p.name)
 		}
 	}
-	starts, err := s.kafka.StartOffsets(ctx, broker, changed)
+	// Start offsets are read only for the logs that have changed. The other logs keep their previous start offset.
+	starts, err := s.kafka.StartOffsets(ctx, broker, changedLogs)
 	if err != nil {
 		return brokerSample{err: err}
 	}
-	for i, p := range led {
+	for i, p := range ledPartitions {
 		if start, answered := starts[p.name]; answered {
 			logs[i].startOffset = start
 		}
 	}
-	return brokerSample{logs: logs, unlistedTopics: s.unlistedTopics(dirs), copySizes: s.copySizes(broker, dirs)}
+	return brokerSample{logs: logs, unlistedTopics: s.unlistedTopics(dirs), followerSizes: s.followerLogSizes(broker, dirs)}
 }
 
 func (s *Sampler) unlistedTopics(dirs []observed.LogDir) (topics []string) {
@@ -78,12 +82,12 @@ func (s *Sampler) unlistedTopics(dirs []observed.LogDir) (topics []string) {
 func (s *Sampler) sampleLogs(ctx context.Context) (map[int32]brokerSample, error) {
 	brokers := slices.Sorted(maps.Keys(s.byLeader))
 	samples := observed.AskEach(brokers, func(broker int32) brokerSample { return s.readLogs(ctx, broker) })
-	var first error
+	var firstErr error
 	for _, broker := range brokers {
 		if samples[broker].err == nil {
 			return samples, ctx.Err()
 		}
-		first = cmp.Or(first, samples[broker].err)
+		firstErr = cmp.Or(firstErr, samples[broker].err)
 	}
-	return samples, first
+	return samples, firstErr
 }

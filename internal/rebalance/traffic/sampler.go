@@ -12,8 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Samples are taken in pairs: two samples in quick succession, and then a pause. The window is divided into periods, and
-// slides by one period at a time. A blind spot is a note in the result that some traffic is missing or may be wrong.
+// A sample is one reading of the offsets and sizes of all partitions. Samples are taken in pairs: two in quick succession,
+// and then a pause. Traffic is averaged over a window, which is divided into periods and slides by one period at a time. A
+// blind spot is a note in the result that some traffic is missing or may be wrong.
 
 // Sampler measures the traffic of one cluster over a sliding window. It has no timer, so call Sample at the time that
 // Next returns. It is not safe for concurrent use.
@@ -26,8 +27,9 @@ type Sampler struct {
 	// firstSampleAt and lastSampleAt are the times of successful samples. metadataReadAt is the time of the last sample
 	// that also refreshed the partitions and groups.
 	firstSampleAt, lastSampleAt, metadataReadAt time.Time
-	periods                                     timeline
-	pause                                       time.Duration
+	// periodStarts has the start times of the latest periods. pause is the time between two pairs of samples.
+	periodStarts timeline
+	pause        time.Duration
 	// pairStarted reports that the next sample is the second of a pair (pauseBetweenPairs explains the pairs).
 	// lastSampleIncomplete reports that the last sample failed or lacked a partition.
 	pairStarted, lastSampleIncomplete bool
@@ -40,16 +42,17 @@ type Sampler struct {
 	hiddenTopics []string
 	// logErrors and groupErrors have the brokers whose last request for logs or for groups failed.
 	logErrors, groupErrors map[int32]error
-	// untrackedGroup is the name of a group that was ignored because the limit maxGroups was reached. It is empty if none
-	// was.
-	untrackedGroup string
+	// ignoredGroup is the name of one consumer group that was ignored because the limit maxGroups was reached. It is empty
+	// if no group was ignored.
+	ignoredGroup string
 
 	registration observed.Registration
 	racks        map[int32]string
 	// selector is the replica.selector.class of the brokers.
 	selector       observed.Value[string]
 	selectorReadAt time.Time
-	copies         map[replica]*replicaCopy
+	// followerMeters measures the followers that are new or catching up.
+	followerMeters map[followerKey]*followerMeter
 	// deletedTopics has the time at which each topic with recent traffic was found missing.
 	deletedTopics map[string]timestamp
 }
@@ -62,7 +65,8 @@ func NewSampler(kafka Kafka, opts Options) *Sampler {
 	now := opts.Clock.Now()
 	return &Sampler{
 		kafka: kafka, clock: opts.Clock, window: min(max(cmp.Or(opts.Window, DefaultWindow), MinWindow), MaxWindow),
-		createdAt: now, nextSampleAt: now, groups: map[string]*group{}, copies: map[replica]*replicaCopy{}, deletedTopics: map[string]timestamp{},
+		createdAt: now, nextSampleAt: now, groups: map[string]*group{}, followerMeters: map[followerKey]*followerMeter{},
+		deletedTopics: map[string]timestamp{},
 	}
 }
 
@@ -75,7 +79,7 @@ func (s *Sampler) Next() time.Time { return s.nextSampleAt }
 // Sample takes a sample. It fails only if the cluster as a whole does not answer, and a later sample then covers the
 // gap. Failures of individual brokers, topics or groups become blind spots.
 func (s *Sampler) Sample(ctx context.Context) error {
-	if s.outdated() {
+	if s.isLastSampleTooOld() {
 		*s = *NewSampler(s.kafka, Options{Window: s.window, Clock: s.clock})
 	}
 	began := s.clock.Now()
@@ -92,23 +96,27 @@ func (s *Sampler) Sample(ctx context.Context) error {
 	// To limit the load on a slow cluster, wait at least as long as the sample took. If a broker failed, the sample was
 	// probably slow because of that broker's timeout and not because of load, so the extra wait is capped.
 	took := s.clock.Since(began)
-	rest := took
+	idleTime := took
 	if len(s.logErrors) > 0 {
-		rest = min(took, pairInterval(s.window))
+		idleTime = min(took, pairInterval(s.window))
 	}
-	s.nextSampleAt = began.Add(max(wait, took+rest))
-	end := s.firstSampleAt.Add(s.window)
-	if s.lastSampleAt.Before(end) && end.Sub(s.nextSampleAt) < pairInterval(s.window)/2 {
-		s.nextSampleAt = end
+	s.nextSampleAt = began.Add(max(wait, took+idleTime))
+	// Take a sample exactly at the end of the first window, so that the first result is not late.
+	firstWindowEnd := s.firstSampleAt.Add(s.window)
+	if s.lastSampleAt.Before(firstWindowEnd) && firstWindowEnd.Sub(s.nextSampleAt) < pairInterval(s.window)/2 {
+		s.nextSampleAt = firstWindowEnd
 	}
 	return nil
 }
 
+// sample reads the logs of all brokers. It also refreshes the partitions and consumer groups about once per period, after
+// an incomplete sample, and at the end of the first window.
 func (s *Sampler) sample(ctx context.Context, now time.Time) error {
-	end := s.firstSampleAt.Add(s.window)
-	completesWindow := s.lastSampleAt.Before(end) && !now.Before(end)
-	refresh := s.lastSampleIncomplete || completesWindow || now.Sub(s.metadataReadAt) >= min(s.window/periods, maxRefreshInterval)-pairInterval(s.window)/2
-	if refresh {
+	firstWindowEnd := s.firstSampleAt.Add(s.window)
+	completesWindow := s.lastSampleAt.Before(firstWindowEnd) && !now.Before(firstWindowEnd)
+	refreshDue := s.lastSampleIncomplete || completesWindow ||
+		now.Sub(s.metadataReadAt) >= min(s.window/periodsPerWindow, maxRefreshInterval)-pairInterval(s.window)/2
+	if refreshDue {
 		if err := s.refreshPartitions(ctx); err != nil {
 			return err
 		}
@@ -121,28 +129,28 @@ func (s *Sampler) sample(ctx context.Context, now time.Time) error {
 	if s.firstSampleAt.IsZero() {
 		at = s.clock.Now() // Start the first window after the responses, so that even a slow broker's samples span it.
 	}
-	s.advance(at)
+	s.advanceWindow(at)
 	s.addLogs(samples)
-	s.addCopies(samples)
-	if refresh {
+	s.recordFollowerGrowth(samples)
+	if refreshDue {
 		s.refreshHiddenTopics(ctx, samples)
 		s.refreshGroups(ctx)
 		s.metadataReadAt = at
 	} else {
-		s.followGroupsBehind(ctx)
+		s.describeGroupsThatMayBeBehind(ctx)
 	}
 	return nil
 }
 
-// advance moves the window to the time of a new sample. It starts a new period if the current one is complete, and
+// advanceWindow moves the window to the time of a new sample. It starts a new period if the current one is complete, and
 // discards log states that are too old to compare with.
-func (s *Sampler) advance(at time.Time) {
+func (s *Sampler) advanceWindow(at time.Time) {
 	if s.firstSampleAt.IsZero() {
 		s.firstSampleAt = at
 		s.lastSampleAt = at
-		s.periods[0] = at
+		s.periodStarts[0] = at
 	}
-	if s.lastSampleAt.Sub(s.periods[0]) >= s.window/periods {
+	if s.lastSampleAt.Sub(s.periodStarts[0]) >= s.window/periodsPerWindow {
 		s.startPeriod()
 	}
 	s.lastSampleAt = at
@@ -157,12 +165,12 @@ func (s *Sampler) advance(at time.Time) {
 }
 
 func (s *Sampler) startPeriod() {
-	pushFront(s.periods[:], s.lastSampleAt)
+	pushFront(s.periodStarts[:], s.lastSampleAt)
 	for _, p := range s.partitions {
 		pushFront(p.written[:], logGrowth{})
 		pushFront(p.records[:], 0)
 	}
-	for _, c := range s.copies {
+	for _, c := range s.followerMeters {
 		pushFront(c.fetched[:], 0)
 	}
 	for _, g := range s.groups {
@@ -183,18 +191,18 @@ func (s *Sampler) addLogs(samples map[int32]brokerSample) {
 			s.lastSampleIncomplete = true
 			s.logErrors[broker] = sample.err
 		}
-		for i, r := range sample.logs {
-			if r.at.IsZero() {
+		for i, state := range sample.logs {
+			if state.at.IsZero() {
 				s.lastSampleIncomplete = true
 				continue
 			}
 			p := s.byLeader[broker][i]
-			p.add(r, p.compacted())
+			p.add(state, p.isCompacted())
 		}
 	}
 }
 
-func (s *Sampler) outdated() bool {
+func (s *Sampler) isLastSampleTooOld() bool {
 	return !s.lastSampleAt.IsZero() && s.clock.Since(s.lastSampleAt) > s.window+sampleGracePeriod
 }
 
@@ -203,36 +211,37 @@ func (s *Sampler) timestamp(t time.Time) timestamp {
 }
 
 func (s *Sampler) coversWindow() bool {
-	return s.periods.covering(s.window, s.lastSampleAt) > 0 && !s.outdated()
+	return s.periodStarts.periodsCovering(s.window, s.lastSampleAt) > 0 && !s.isLastSampleTooOld()
 }
 
 // currentWindow returns the window that ends with the last sample, both as times and as the Sampler's timestamps. The
 // window slides by whole periods, so it can be somewhat longer than requested. It is shorter until enough samples have been
 // taken.
-func (s *Sampler) currentWindow() (Window, span) {
-	latest := s.periods.covering(s.window, s.lastSampleAt)
-	if latest == 0 {
-		latest = len(slices.DeleteFunc(slices.Clone(s.periods[:]), time.Time.IsZero))
+func (s *Sampler) currentWindow() (Window, windowSpan) {
+	periodCount := s.periodStarts.periodsCovering(s.window, s.lastSampleAt)
+	if periodCount == 0 {
+		periodCount = len(slices.DeleteFunc(slices.Clone(s.periodStarts[:]), time.Time.IsZero))
 	}
-	w := Window{From: s.periods[latest-1], To: s.lastSampleAt}
-	return w, span{s.timestamp(w.From), s.timestamp(w.To), latest}
+	w := Window{From: s.periodStarts[periodCount-1], To: s.lastSampleAt}
+	return w, windowSpan{s.timestamp(w.From), s.timestamp(w.To), periodCount}
 }
 
 // writtenIn returns what producers wrote to the partition, and the reason of a blind spot if that is unknown or may be wrong.
-func (p *partition) writtenIn(w span, found blindSpotNames) (written flow, doubt string) {
-	bytes, seconds, sizeUnknown := p.total(w.periods, p.compacted())
+func (p *partition) writtenIn(w windowSpan, blindSpots blindSpotNames) (written throughput, doubt string) {
+	bytes, seconds, sizeUnknown := p.totalWritten(w.periods, p.isCompacted())
 	switch {
 	case p.firstSampledAt == w.to:
-		found.add(NewPartitions, p.name.Topic)
-		return flow{}, NewPartitions
+		blindSpots.add(NewPartitions, p.name.Topic)
+		return throughput{}, NewPartitions
 	case seconds == 0 || seconds < w.to.since(max(w.from, p.firstSampledAt)).Seconds()/2:
-		found.add(UnmeasuredPartitions, fmt.Sprintf("%s-%d", p.name.Topic, p.name.Partition))
-		return flow{}, UnmeasuredPartitions
+		blindSpots.add(UnmeasuredPartitions, fmt.Sprintf("%s-%d", p.name.Topic, p.name.Partition))
+		return throughput{}, UnmeasuredPartitions
 	case sizeUnknown:
 		doubt = UnknownRecordSize
 	}
-	found.addPartition(p, bytes > 0, sizeUnknown)
-	return flow{bytes / seconds, sum(p.records[:w.periods]) / seconds}, doubt
+	blindSpots.addPartition(p, bytes > 0, sizeUnknown)
+	return throughput{bytes / seconds, sum(p.records[:w.periods]) / seconds}, doubt
 }
 
+// isMeasured reports whether writtenIn found a rate at all, given the doubt that it returned.
 func isMeasured(doubt string) bool { return doubt != NewPartitions && doubt != UnmeasuredPartitions }

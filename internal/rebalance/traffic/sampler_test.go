@@ -111,7 +111,7 @@ func retaining(c *simulated.Cluster) {
 	c.Configure("orders", simulated.TopicConfig{RecordBytes: 100, RetentionBytes: 5 * mb})
 }
 
-func TestTrafficRatesStayAccurateOrAreFlaggedDuringOutagesReassignmentsAndConsumerLag(t *testing.T) {
+func TestRatesAreAccurateOrMarkedUncertainWhenTheClusterIsDisrupted(t *testing.T) {
 	moving := func(replicas ...int32) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {
 			_, err := c.Reassign(t.Context(), map[string]map[int32][]int32{"orders": {0: replicas}})
@@ -207,13 +207,13 @@ func (s *slow) EndOffsets(ctx context.Context, broker int32, of []observed.Topic
 	return s.Cluster.EndOffsets(ctx, broker, of)
 }
 
-func TestSlowAnswersDoNotDistortTheRates(t *testing.T) {
+func TestSlowBrokerResponsesDoNotDistortMeasuredRates(t *testing.T) {
 	w := newWorld(nil)
 	expect(t, w.measure(t, &slow{Cluster: w.kafka, more: time.Second}, 30*time.Second), 1, 1)
 	expect(t, w.measure(t, &slow{w.kafka, 4 * time.Second, -time.Minute}, traffic.MinWindow), 1, 1)
 }
 
-func TestIntermittentSamplingMissesNoBurst(t *testing.T) {
+func TestWriteBurstsBetweenSamplesAreStillCounted(t *testing.T) {
 	// With so many replicas a pair of samples begins every 30 s, as each burst does.
 	for phase := 1; phase < 27; phase += 5 {
 		e := events{0: retaining}

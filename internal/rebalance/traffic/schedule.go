@@ -3,9 +3,9 @@ package traffic
 import "time"
 
 const (
-	// The Sampler takes samples in pairs: two in quick succession, and then a pause. The time between the two samples of a
-	// pair is the window of the measurement divided by samplesPerWindow, but at least minPairInterval and at most
-	// maxPairInterval.
+	// The Sampler reads the offsets and sizes of all logs in pairs of samples: two in quick succession, and then a pause.
+	// The time between the two samples of a pair is the measurement's window divided by samplesPerWindow, but at least
+	// minPairInterval and at most maxPairInterval. For example, it is 5s for a window of 2m.
 	samplesPerWindow = 24
 	minPairInterval  = time.Second
 	maxPairInterval  = 5 * time.Second
@@ -13,7 +13,8 @@ const (
 	// them, the pauses grow in proportion, so that the load on Kafka stays the same.
 	smallClusterPartitions = 10_000
 	smallBrokerReplicas    = 2_000
-	// maxRefreshInterval is how often a small cluster is sampled, and its metadata refreshed, if the window is long.
+	// maxRefreshInterval is the longest time for which a small cluster goes without a sample and a metadata refresh,
+	// however long the window is.
 	maxRefreshInterval = time.Minute
 )
 
@@ -25,21 +26,22 @@ func pairInterval(window time.Duration) time.Duration {
 // pauseBetweenPairs returns the time between two pairs of samples. No writes are missed during the pause, because the end
 // offsets count them. The short interval within a pair serves to find the record size, from the growth of the log's size
 // and offsets. In a long interval, retention or compaction is more likely to remove data and distort that growth.
-func pauseBetweenPairs(window time.Duration, partitions, mostReplicas int) time.Duration {
-	scale := max(1, float64(partitions)/smallClusterPartitions, float64(mostReplicas)/smallBrokerReplicas)
+func pauseBetweenPairs(window time.Duration, partitions, maxReplicasPerBroker int) time.Duration {
+	scale := max(1, float64(partitions)/smallClusterPartitions, float64(maxReplicasPerBroker)/smallBrokerReplicas)
 	cycle := time.Duration(scale * float64(2*pairInterval(window)))
 	cycle = max(cycle, min(2*window/samplesPerWindow, maxRefreshInterval))
 	return min(cycle, window/2) - pairInterval(window)
 }
 
-// periods is the maximum number of parts into which a window is divided. The window slides by one period at a time.
-const periods = 8
+// periodsPerWindow is the maximum number of parts into which a window is divided. The window slides by one period at a time.
+const periodsPerWindow = 8
 
 // timeline has the start times of the latest periods, newest first. The newest period is still in progress.
-type timeline [periods + 1]time.Time
+type timeline [periodsPerWindow + 1]time.Time
 
-// covering returns how many of the latest periods are needed to cover a window, or 0 if there are too few.
-func (t *timeline) covering(window time.Duration, to time.Time) int {
+// periodsCovering returns how many of the latest periods cover a window that ends at the time to. It returns 0 if all
+// periods together are still shorter than the window.
+func (t *timeline) periodsCovering(window time.Duration, to time.Time) int {
 	for i, from := range t {
 		if !from.IsZero() && to.Sub(from) >= window {
 			return i + 1
