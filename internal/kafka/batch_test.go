@@ -33,12 +33,12 @@ func TestBatchOfTopicChangesIsSplitAtTheRequestSizeLimit(t *testing.T) {
 		bytes []int
 		want  []int
 	}{
-		"all fit":                    {bytes: []int{maxBytes / 2, maxBytes / 2}, want: []int{2}},
-		"one byte more":              {bytes: []int{maxBytes / 2, maxBytes/2 + 1, 1}, want: []int{1, 2}},
-		"too long alone, goes alone": {bytes: []int{1, maxBytes + 1, 1}, want: []int{1, 1, 1}},
+		"all fit":                    {bytes: []int{maxRequestBytes / 2, maxRequestBytes / 2}, want: []int{2}},
+		"one byte more":              {bytes: []int{maxRequestBytes / 2, maxRequestBytes/2 + 1, 1}, want: []int{1, 2}},
+		"too long alone, goes alone": {bytes: []int{1, maxRequestBytes + 1, 1}, want: []int{1, 1, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := batch[sized, error]{records: func(s sized) int { return s.records }, bytes: func(s sized) int { return s.bytes }}
+			b := batch[sized, error]{countRecords: func(s sized) int { return s.records }, countBytes: func(s sized) int { return s.bytes }}
 			items := sizes(make([]int, len(test.bytes))...)
 			for i := range items {
 				items[i].bytes = test.bytes[i]
@@ -54,7 +54,7 @@ func TestBatchOfTopicChangesIsSplitAtTheRequestSizeLimit(t *testing.T) {
 	}
 }
 
-func TestBatchOfTopicChangesIsSplitAtKafkasLimitOfMetadataRecordsPerRequest(t *testing.T) {
+func TestTopicChangesAreSplitIntoRequestsAtKafkasMetadataRecordLimit(t *testing.T) {
 	tests := map[string]struct {
 		records []int
 		want    string
@@ -69,7 +69,7 @@ func TestBatchOfTopicChangesIsSplitAtKafkasLimitOfMetadataRecordsPerRequest(t *t
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			b := batch[sized, error]{records: func(s sized) int { return s.records }}
+			b := batch[sized, error]{countRecords: func(s sized) int { return s.records }}
 			var parts []string
 			for _, part := range b.split(sizes(test.records...)) {
 				var names []string
@@ -93,9 +93,9 @@ type recorder struct {
 
 func (r *recorder) batch() batch[sized, error] {
 	return batch[sized, error]{
-		op:      operation{verb: "try"},
-		name:    func(s sized) string { return s.name },
-		records: func(s sized) int { return s.records },
+		op:           operation{verb: "try"},
+		name:         func(s sized) string { return s.name },
+		countRecords: func(s sized) int { return s.records },
 		send: func(_ context.Context, items []sized) (map[string]error, error) {
 			var names []string
 			for _, item := range items {
@@ -104,13 +104,13 @@ func (r *recorder) batch() batch[sized, error] {
 			r.requests = append(r.requests, strings.Join(names, " "))
 			return r.answer(names)
 		},
-		failure: itself[error],
-		problem: itself[error],
+		errorAnswer: identity[error],
+		errorIn:     identity[error],
 	}
 }
 
 func code(c int16, message string) error {
-	return operation{verb: "try"}.topicError("t", answer{code: c, message: &message})
+	return operation{verb: "try"}.itemError("t", status{code: c, message: &message})
 }
 
 // all gives every name the same error.
@@ -270,7 +270,7 @@ func TestBatchOfTopicChangesAttributesEachErrorToTheRightTopic(t *testing.T) {
 	}
 }
 
-func TestBatchTakesFewRequestsWhenEveryTopicGetsTheSamePolicyViolation(t *testing.T) {
+func TestFewRequestsAreSentWhenKafkaRefusesEveryTopicWithTheSamePolicyViolation(t *testing.T) {
 	for name, test := range map[string]struct{ limit, most int }{
 		"in one request":                 {limit: 100, most: 5},
 		"in a request that is too large": {limit: 50, most: 12},
@@ -295,7 +295,7 @@ func TestBatchTakesFewRequestsWhenEveryTopicGetsTheSamePolicyViolation(t *testin
 	}
 }
 
-func TestValidTopicAmongManyPolicyViolationsEventuallySucceeds(t *testing.T) {
+func TestValidTopicEventuallySucceedsWhenBatchedWithTopicsThatKafkaRefuses(t *testing.T) {
 	const topics = 20
 	for good := range topics {
 		name := fmt.Sprint("t", good)
@@ -316,13 +316,13 @@ func TestValidTopicAmongManyPolicyViolationsEventuallySucceeds(t *testing.T) {
 	}
 }
 
-func TestConfigChangeTakesOneMetadataRecordPerConfigAndTwoForMinISR(t *testing.T) {
+func TestEachTopicConfigCountsAsOneMetadataRecordButMinISRAsTwo(t *testing.T) {
 	for want, ops := range map[int][]ConfigOp{
 		1: nil,
 		2: {{Name: "retention.ms"}, {Name: "cleanup.policy"}},
 		3: {{Name: "retention.ms"}, {Name: "min.insync.replicas", Delete: true}},
 	} {
-		if got := (TopicConfigChange{Ops: ops}).records(); got != want {
+		if got := (TopicConfigChange{Ops: ops}).countRecords(); got != want {
 			t.Errorf("%d records for %v, want %d", got, ops, want)
 		}
 	}

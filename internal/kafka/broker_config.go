@@ -13,12 +13,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// BrokerConfig asks a broker for its configuration with synonyms, with one
-// DescribeConfigs request. Only the broker itself can answer: ErrUnreachable is returned
-// within half of a call's timeout, and mostly at once if the broker is fenced.
+// BrokerConfig asks a broker for its configs and their synonyms, with one DescribeConfigs request. Only the broker itself can
+// answer. If the broker is down, the call returns ErrUnreachable within half of Config.Timeout, and usually at once if the
+// broker is fenced.
 func (c *Client) BrokerConfig(ctx context.Context, broker int32) (config observed.Config, err error) {
-	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
-		config, err = describeBroker(ctx, to, strconv.Itoa(int(broker)))
+	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
+		config, err = readBrokerConfig(ctx, to, strconv.Itoa(int(broker)))
 		return err
 	})
 	if err != nil {
@@ -27,33 +27,36 @@ func (c *Client) BrokerConfig(ctx context.Context, broker int32) (config observe
 	return config, nil
 }
 
-// DefaultConfig reads what is set dynamically for all brokers, and nothing else,
-// with one DescribeConfigs request. Any broker answers.
+// DefaultConfig reads the cluster-wide dynamic broker configs with one DescribeConfigs request to any broker. The result has
+// only the configs that are set, and not Kafka's built-in defaults.
 func (c *Client) DefaultConfig(ctx context.Context) (observed.Config, error) {
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	config, err := describeBroker(ctx, c.toAny(), "")
+	config, err := readBrokerConfig(ctx, c.toAny(), "")
 	if err != nil {
 		return nil, fmt.Errorf("read the dynamic configuration of all brokers: %w", err)
 	}
 	return config, nil
 }
 
-// describeBroker reads the configs of the broker whose ID is name. An empty name stands for the cluster-wide defaults.
-func describeBroker(ctx context.Context, to sender, name string) (observed.Config, error) {
+// readBrokerConfig reads the configs of the broker whose ID is name. An empty name stands for the cluster-wide defaults.
+func readBrokerConfig(ctx context.Context, to sender, name string) (observed.Config, error) {
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, name
-	described, err := describeBrokerResource(ctx, to, resource, true)
+	configs, err := describeBrokerResource(ctx, to, resource, true)
 	if err != nil {
 		return nil, err
 	}
-	return brokerEntries(described), nil
+	return toBrokerConfig(configs), nil
 }
 
-func describeBrokerResource(ctx context.Context, to sender, resource kmsg.DescribeConfigsRequestResource, synonyms bool) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
-	op := operation{verb: "describe the configuration of", needs: "DESCRIBE_CONFIGS on the cluster"}
+// describeBrokerResource sends one DescribeConfigs request for a broker resource, and returns the configs in kmsg's form.
+func describeBrokerResource(
+	ctx context.Context, to sender, resource kmsg.DescribeConfigsRequestResource, includeSynonyms bool,
+) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
+	op := operation{verb: "describe the configuration of", requiredACL: "DESCRIBE_CONFIGS on the cluster"}
 	req := kmsg.NewPtrDescribeConfigsRequest()
-	req.IncludeSynonyms = synonyms
+	req.IncludeSynonyms = includeSynonyms
 	req.Resources = append(req.Resources, resource)
 	resp, err := req.RequestWith(ctx, to)
 	if err != nil {
@@ -63,37 +66,38 @@ func describeBrokerResource(ctx context.Context, to sender, resource kmsg.Descri
 		return nil, ErrNotAnswered
 	}
 	r := &resp.Resources[0]
-	if err := op.errorOf(brokerResource(resource.ResourceName), answer{code: r.ErrorCode, message: r.ErrorMessage}); err != nil {
+	if err := op.errorOf(brokerResourceLabel(resource.ResourceName), status{code: r.ErrorCode, message: r.ErrorMessage}); err != nil {
 		return nil, err
 	}
 	return r.Configs, nil
 }
 
-func brokerEntries(in []kmsg.DescribeConfigsResponseResourceConfig) observed.Config {
+func toBrokerConfig(in []kmsg.DescribeConfigsResponseResourceConfig) observed.Config {
 	out := make(observed.Config, len(in))
 	// A synonym usually repeats the name and value of its config, so sharing the strings saves memory.
-	strings := interner{}
+	stringPool := interner{}
 	for i := range in {
 		entry := observed.ConfigEntry{Sensitive: in[i].IsSensitive, ReadOnly: in[i].ReadOnly}
 		if !entry.Sensitive {
-			entry.Value = strings.optional(in[i].Value)
+			entry.Value = stringPool.internOptional(in[i].Value)
 		}
 		for j := range in[i].ConfigSynonyms {
 			s := &in[i].ConfigSynonyms[j]
 			entry.Synonyms = append(entry.Synonyms, observed.ConfigSynonym{
-				Name: strings.one(s.Name), Value: strings.optional(s.Value), Source: observed.ConfigSource(s.Source),
+				Name: stringPool.intern(s.Name), Value: stringPool.internOptional(s.Value), Source: observed.ConfigSource(s.Source),
 			})
 		}
-		out[strings.one(in[i].Name)] = entry
+		out[stringPool.intern(in[i].Name)] = entry
 	}
 	return out
 }
 
-func (in interner) optional(s *string) string {
+// internOptional is like intern, but returns an empty string for nil.
+func (in interner) internOptional(s *string) string {
 	if s == nil {
 		return ""
 	}
-	return in.one(*s)
+	return in.intern(*s)
 }
 
 // AlterBrokerConfig atomically changes configs of one broker with one IncrementalAlterConfigs request, which must be sent to
@@ -103,8 +107,8 @@ func (c *Client) AlterBrokerConfig(ctx context.Context, broker int32, ops []Conf
 	if len(ops) == 0 {
 		return nil
 	}
-	err := c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
-		return alterBroker(ctx, to, strconv.Itoa(int(broker)), ops)
+	err := c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
+		return alterBrokerConfigs(ctx, to, strconv.Itoa(int(broker)), ops)
 	})
 	if err != nil {
 		return fmt.Errorf("change %d options of broker %d: %w", len(ops), broker, err)
@@ -118,20 +122,21 @@ func (c *Client) AlterDefaultConfig(ctx context.Context, ops []ConfigOp) error {
 	if len(ops) == 0 {
 		return nil
 	}
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	if err := alterBroker(ctx, c.toAny(), "", ops); err != nil {
+	if err := alterBrokerConfigs(ctx, c.toAny(), "", ops); err != nil {
 		return fmt.Errorf("change %d options of all brokers: %w", len(ops), err)
 	}
 	return nil
 }
 
-func alterBroker(ctx context.Context, to kmsg.Requestor, name string, ops []ConfigOp) error {
-	op := operation{verb: "alter the configuration of", needs: "ALTER_CONFIGS on the cluster"}
+// alterBrokerConfigs changes configs of the broker whose ID is name. An empty name stands for the cluster-wide defaults.
+func alterBrokerConfigs(ctx context.Context, to kmsg.Requestor, name string, ops []ConfigOp) error {
+	op := operation{verb: "alter the configuration of", requiredACL: "ALTER_CONFIGS on the cluster"}
 	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, name
 	for i := range ops {
-		resource.Configs = append(resource.Configs, alteration(&ops[i]))
+		resource.Configs = append(resource.Configs, toKafkaConfigOp(&ops[i]))
 	}
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.Resources = append(req.Resources, resource)
@@ -143,10 +148,13 @@ func alterBroker(ctx context.Context, to kmsg.Requestor, name string, ops []Conf
 		return ErrNotAnswered
 	}
 	r := &resp.Resources[0]
-	return op.errorOf(brokerResource(name), answer{code: r.ErrorCode, message: r.ErrorMessage, throttleMillis: resp.ThrottleMillis})
+	return op.errorOf(brokerResourceLabel(name), status{
+		code: r.ErrorCode, message: r.ErrorMessage, throttleMillis: resp.ThrottleMillis,
+	})
 }
 
-func brokerResource(name string) string {
+// brokerResourceLabel names a broker resource in error messages.
+func brokerResourceLabel(name string) string {
 	if name == "" {
 		return "all brokers"
 	}
@@ -156,7 +164,7 @@ func brokerResource(name string) string {
 // interner keeps one copy of strings that repeat.
 type interner map[string]string
 
-func (in interner) one(s string) string {
+func (in interner) intern(s string) string {
 	if kept, ok := in[s]; ok {
 		return kept
 	}
@@ -167,24 +175,24 @@ func (in interner) one(s string) string {
 // BrokerOptions reads the effective values of the named broker configs from the reachable broker with the lowest ID. It works
 // with every Kafka version, and omits configs that the version does not have.
 //
-// It is meant for occasional use. Its requests are not reported to Config.Observe, whose metrics are meant to measure the work
-// on topics.
+// BrokerOptions is meant for occasional use. Its requests are left out of the request metrics (Config.Observe), which are
+// meant to measure the work on topics.
 func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]string, error) {
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
 	brokers, err := c.unfencedBrokers(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read options of a broker: %w", err)
 	}
 	for _, broker := range brokers {
-		var options map[string]string
-		err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
-			to.quiet = true
-			options, err = brokerOptions(ctx, to, strconv.Itoa(int(broker)), names)
+		var values map[string]string
+		err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
+			to.skipMetrics = true
+			values, err = readNamedBrokerConfigs(ctx, to, strconv.Itoa(int(broker)), names)
 			return err
 		})
 		if err == nil {
-			return options, nil
+			return values, nil
 		}
 		if !errors.Is(err, ErrUnreachable) {
 			break // the other brokers would return the same error
@@ -196,33 +204,33 @@ func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]
 // OptionsOfBrokers is like BrokerOptions, but asks every unfenced broker. It returns each broker's configs, or its error, by
 // broker ID.
 func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error) {
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
 	brokers, err := c.unfencedBrokers(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the brokers' configs: %w", err)
 	}
 	return observed.AskEach(brokers, func(broker int32) observed.Value[map[string]string] {
-		var options map[string]string
-		err := c.askOne(ctx, broker, func(ctx context.Context, to sender) (err error) {
-			to.quiet = true
-			options, err = brokerOptions(ctx, to, strconv.Itoa(int(broker)), names)
+		var values map[string]string
+		err := c.askBroker(ctx, broker, func(ctx context.Context, to sender) (err error) {
+			to.skipMetrics = true
+			values, err = readNamedBrokerConfigs(ctx, to, strconv.Itoa(int(broker)), names)
 			return err
 		})
 		if err != nil {
 			err = fmt.Errorf("read the configs of broker %d: %w", broker, err)
 		}
-		return observed.From(options, err)
+		return observed.From(values, err)
 	}), nil
 }
 
-// unfencedBrokers returns the sorted IDs of the brokers that the cluster lists: those that are not fenced
+// unfencedBrokers returns the sorted IDs of the brokers in a Metadata response, which omits fenced brokers
 // (kafka.server.KRaftMetadataCache). The request needs no ACL.
 func (c *Client) unfencedBrokers(ctx context.Context) ([]int32, error) {
 	// The request goes through franz-go's client, so that the response also updates franz-go's list of brokers.
 	to := c.toCluster()
-	to.quiet = true
-	resp, err := brokersOnly().RequestWith(ctx, to)
+	to.skipMetrics = true
+	resp, err := newBrokerListRequest().RequestWith(ctx, to)
 	if err != nil {
 		return nil, err
 	}
@@ -234,17 +242,17 @@ func (c *Client) unfencedBrokers(ctx context.Context) ([]int32, error) {
 	return ids, nil
 }
 
-func brokerOptions(ctx context.Context, to sender, broker string, names []string) (map[string]string, error) {
+func readNamedBrokerConfigs(ctx context.Context, to sender, broker string, names []string) (map[string]string, error) {
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName, resource.ConfigNames = kmsg.ConfigResourceTypeBroker, broker, names
-	described, err := describeBrokerResource(ctx, to, resource, false)
+	configs, err := describeBrokerResource(ctx, to, resource, false)
 	if err != nil {
 		return nil, err
 	}
-	out := make(map[string]string, len(described))
-	for i := range described {
-		if described[i].Value != nil && !described[i].IsSensitive {
-			out[described[i].Name] = *described[i].Value
+	out := make(map[string]string, len(configs))
+	for i := range configs {
+		if configs[i].Value != nil && !configs[i].IsSensitive {
+			out[configs[i].Name] = *configs[i].Value
 		}
 	}
 	return out, nil

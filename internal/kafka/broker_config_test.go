@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-func TestReadingBrokerConfigsByNameReturnsOnlyThoseAndRecordsNoMetrics(t *testing.T) {
+func TestNamedBrokerConfigsAreReadWithoutRecordingRequestMetrics(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	got, err := c.BrokerOptions(t.Context(), []string{"min.insync.replicas", "no.such.option"})

@@ -207,7 +207,7 @@ func serving(embedded *testkafka.Embedded, api kmsg.Key) {
 	})
 }
 
-func TestQuorumIsReadFromDescribeQuorum(t *testing.T) {
+func TestQuorumReturnsTheLeaderVotersAndObserversThatKafkaReports(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	serving(embedded, kmsg.DescribeQuorum)

@@ -38,24 +38,24 @@ func (e *RefusedOptionsError) Unwrap() []error { return slices.Collect(maps.Valu
 // configs. Deleting a config that is not set is harmless.
 //
 // If Kafka refuses one config, the whole request fails. The configs are then deleted one by one, and the error is a
-// *RefusedOptionsError. That error omits two configs that Kafka refuses only when they cannot be set anyway:
-// min.insync.replicas while eligible leader replicas are enabled (KIP-966; enabling them removes the config from the brokers),
-// and cordoned.log.dirs below metadata version 4.3-IV0 (KIP-1066).
+// *RefusedOptionsError. Two refusals are ignored, because in these cases the config cannot be set anyway:   -
+// min.insync.replicas while eligible leader replicas are enabled (KIP-966). Enabling them removes the config from the
+// brokers.   - cordoned.log.dirs below metadata version 4.3-IV0 (KIP-1066).
 //
 // ErrBrokerNotRegistered means that nothing can be cleared until the ID is registered again. ErrNotController means that none
 // of the controllers was active, and ErrUnreachable that none answered.
-func (c *Client) ClearBrokerConfig(ctx context.Context, broker int32, options []string) error {
-	if len(options) == 0 {
+func (c *Client) ClearBrokerConfig(ctx context.Context, broker int32, configNames []string) error {
+	if len(configNames) == 0 {
 		return nil
 	}
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	active, err := c.controllers()
+	finder, err := c.newControllerFinder()
 	if err != nil {
 		return fmt.Errorf("clear the configuration of broker %d: %w", broker, err)
 	}
-	defer active.kgo.Close()
-	refused, err := clearOptions(ctx, active.sender(), strconv.Itoa(int(broker)), options)
+	defer finder.kgo.Close()
+	refused, err := deleteBrokerConfigs(ctx, finder.sender(), strconv.Itoa(int(broker)), configNames)
 	if err != nil {
 		return fmt.Errorf("clear the configuration of broker %d: %w", broker, err)
 	}
@@ -68,14 +68,14 @@ func (c *Client) ClearBrokerConfig(ctx context.Context, broker int32, options []
 	return nil
 }
 
-// clearOptions deletes the named configs of a broker, and returns Kafka's error for each config that it refused.
-func clearOptions(ctx context.Context, to kmsg.Requestor, broker string, options []string) (map[string]error, error) {
-	ops := make([]ConfigOp, len(options))
-	for i, name := range options {
+// deleteBrokerConfigs deletes the named configs of a broker, and returns Kafka's error for each config that it refused.
+func deleteBrokerConfigs(ctx context.Context, to kmsg.Requestor, broker string, configNames []string) (map[string]error, error) {
+	ops := make([]ConfigOp, len(configNames))
+	for i, name := range configNames {
 		ops[i] = ConfigOp{Name: name, Delete: true}
 	}
-	err := alterBroker(ctx, to, broker, ops)
-	if err == nil || !refusal(err) {
+	err := alterBrokerConfigs(ctx, to, broker, ops)
+	if err == nil || !isConfigRefusal(err) {
 		return nil, err
 	}
 	if len(ops) == 1 {
@@ -83,10 +83,10 @@ func clearOptions(ctx context.Context, to kmsg.Requestor, broker string, options
 	}
 	refused := make(map[string]error)
 	for i := range ops {
-		err := alterBroker(ctx, to, broker, ops[i:i+1])
+		err := alterBrokerConfigs(ctx, to, broker, ops[i:i+1])
 		switch {
 		case err == nil:
-		case refusal(err):
+		case isConfigRefusal(err):
 			refused[ops[i].Name] = err
 		default:
 			return nil, err
@@ -95,68 +95,70 @@ func clearOptions(ctx context.Context, to kmsg.Requestor, broker string, options
 	return refused, nil
 }
 
-// refusal reports whether a single config in the request may have caused the error.
-func refusal(err error) bool {
+// isConfigRefusal reports whether a single config in the request may have caused the error.
+func isConfigRefusal(err error) bool {
 	return errors.Is(err, ErrInvalidConfig) || errors.Is(err, ErrInvalidRequest) || errors.Is(err, ErrPolicyViolation)
 }
 
-// activeController finds the active controller by sending a request to one controller after another. franz-go cannot find it,
+// controllerFinder finds the active controller by sending a request to one controller after another. franz-go cannot find it,
 // because it would use a Metadata request, which controllers do not support.
-type activeController struct {
+type controllerFinder struct {
 	c   *Client
 	kgo *kgo.Client
-	// at has the addresses of the controllers, and seeds has franz-go's handle for each address.
-	at    []string
-	seeds []*kgo.Broker
-	// turn selects the controller to ask. It advances after each failed attempt.
-	turn int
+	// addresses are the controllers' host:port pairs, and seeds has franz-go's handle for each address.
+	addresses []string
+	seeds     []*kgo.Broker
+	// failedAttempts selects the controller to ask, so that each failure moves on to the next controller.
+	failedAttempts int
 }
 
-// controllers creates a client for the controllers, which the caller must close. These connections are rarely needed, so they
-// are not kept open.
-func (c *Client) controllers() (*activeController, error) {
-	at := c.servers.Load().controllers
-	if len(at) == 0 {
+// newControllerFinder creates a client for the controllers, which the caller must close. These connections are rarely needed,
+// so they are not kept open.
+func (c *Client) newControllerFinder() (*controllerFinder, error) {
+	addresses := c.servers.Load().controllers
+	if len(addresses) == 0 {
 		return nil, errors.New("the client has no addresses of controllers: give at least one host:port of a controller's listener")
 	}
-	client, err := kgo.NewClient(append(slices.Clip(c.options), kgo.SeedBrokers(at...))...)
+	client, err := kgo.NewClient(append(slices.Clip(c.kgoOptions), kgo.SeedBrokers(addresses...))...)
 	if err != nil {
-		return nil, fmt.Errorf("creating a client for the controllers at %s: %w", strings.Join(at, ","), err)
+		return nil, fmt.Errorf("creating a client for the controllers at %s: %w", strings.Join(addresses, ","), err)
 	}
-	return &activeController{c: c, kgo: client, at: at, seeds: client.SeedBrokers()}, nil
+	return &controllerFinder{c: c, kgo: client, addresses: addresses, seeds: client.SeedBrokers()}, nil
 }
 
-func (a *activeController) sender() sender {
+// sender returns a kmsg.Requestor that retries requests at one controller after another. It tries each controller three
+// times, but makes at least defaultAttempts and at most maxAnyBrokerAttempts attempts in total.
+func (f *controllerFinder) sender() sender {
 	return sender{
-		c:        a.c,
-		to:       a,
-		attempts: min(max(attempts, 3*len(a.seeds)), anyAttempts),
-		target:   "the controllers at " + strings.Join(a.at, ","),
+		c:                f.c,
+		destination:      f,
+		attempts:         min(max(defaultAttempts, 3*len(f.seeds)), maxAnyBrokerAttempts),
+		destinationLabel: "the controllers at " + strings.Join(f.addresses, ","),
 	}
 }
 
 // Request implements kmsg.Requestor for IncrementalAlterConfigs.
-func (a *activeController) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	i := a.turn % len(a.seeds)
-	// A controller that hangs must leave time for the next.
-	within, cancel := context.WithTimeout(ctx, a.c.timeout/6)
+func (f *controllerFinder) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	i := f.failedAttempts % len(f.seeds)
+	// A controller that hangs gets only a sixth of the call's timeout, to leave time for the next controller.
+	attemptCtx, cancel := context.WithTimeout(ctx, f.c.timeout/6)
 	defer cancel()
-	resp, err := a.seeds[i].Request(within, req)
+	resp, err := f.seeds[i].Request(attemptCtx, req)
 	switch {
-	case err == nil && passive(resp):
-		err = fmt.Errorf("%w: %s is not the active one", ErrNotController, a.at[i])
-	case err != nil && ctx.Err() == nil && within.Err() != nil:
-		err = fmt.Errorf("%w: no answer from %s within %s", ErrUnreachable, a.at[i], a.c.timeout/6)
+	case err == nil && isFromStandbyController(resp):
+		err = fmt.Errorf("%w: %s is not the active one", ErrNotController, f.addresses[i])
+	case err != nil && ctx.Err() == nil && attemptCtx.Err() != nil:
+		err = fmt.Errorf("%w: no answer from %s within %s", ErrUnreachable, f.addresses[i], f.c.timeout/6)
 	}
 	if err != nil {
-		a.turn++
+		f.failedAttempts++
 		return nil, err
 	}
 	return resp, nil
 }
 
-// passive reports whether an answer is from a controller that is not the active one.
-func passive(resp kmsg.Response) bool {
+// isFromStandbyController reports whether an answer is from a controller that is not the active one.
+func isFromStandbyController(resp kmsg.Response) bool {
 	answer, ok := resp.(*kmsg.IncrementalAlterConfigsResponse)
 	return ok && slices.ContainsFunc(answer.Resources, func(r kmsg.IncrementalAlterConfigsResponseResource) bool {
 		return r.ErrorCode == kerr.NotController.Code

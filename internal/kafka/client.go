@@ -25,12 +25,12 @@ const defaultTimeout = 30 * time.Second
 type Config struct {
 	// BootstrapServers are host:port pairs, at least one.
 	BootstrapServers []string
-	// Controllers are host:port pairs of the controllers' own listeners; only
-	// ClearBrokerConfig needs them.
+	// Controllers are host:port pairs of the controllers' own listeners; they are needed only to change the configs of a
+	// stopped broker (ClearBrokerConfig and SetThrottleRates).
 	Controllers []string
 	// Hosts, if set, restricts the client to the hosts that belong to the cluster, whatever addresses the brokers advertise.
-	// Hosts then resolves the names instead of DNS. It may also supply TLS settings that replace those of Security, and that
-	// can change while the client is in use.
+	// Hosts then resolves the names instead of DNS. Hosts may also supply TLS settings, which replace the TLS settings in
+	// Security and can change while the client is in use.
 	Hosts transport.Hosts
 	// Security of the connections.
 	Security security.Config
@@ -38,43 +38,44 @@ type Config struct {
 	// empty.
 	ClientID string
 	// AllowKafka3 accepts clusters that do not list stopped brokers, or that use ZooKeeper. A caller that sets it must check
-	// observed.Registration.OnlyRunning.
+	// observed.Registration.OnlyRunning, because a stopped broker is then missing from the list of brokers.
 	AllowKafka3 bool
 	// Timeout bounds each call; 30 s if zero.
 	Timeout time.Duration
-	// Observe, if set, is called after each request with the name of its API in Kafka's protocol. That includes retries and
-	// each request of a call that was split. It excludes the requests that find brokers or negotiate versions, and the extra
-	// attempts that are started while a slow read is still waiting. Observe is called concurrently.
+	// Observe, if set, records request metrics. It is called after each request with the name of the API in Kafka's protocol.
+	// That includes retries and each request of a call that was split. It excludes the requests that find brokers or
+	// negotiate versions, and the extra attempts that are started while a slow read is still waiting. Observe is called
+	// concurrently.
 	Observe func(api string, d time.Duration, err error)
 }
 
 // Client makes batch calls to one Kafka cluster. It can be used concurrently.
 type Client struct {
 	kgo *kgo.Client
-	// options are the franz-go client options, without the bootstrap servers.
-	options []kgo.Opt
-	servers atomic.Pointer[servers]
-	// setting is locked while SetServers replaces the servers.
-	setting sync.Mutex
-	timeout time.Duration
+	// kgoOptions are the franz-go client options, without the bootstrap servers.
+	kgoOptions []kgo.Opt
+	servers    atomic.Pointer[servers]
+	// setServersMu is locked while SetServers replaces the servers.
+	setServersMu sync.Mutex
+	timeout      time.Duration
 	// allowKafka3 is Config.AllowKafka3.
 	allowKafka3 bool
 	// security has the security settings without their secrets, for use in error messages.
 	security security.Config
 	dialer   *transport.Dialer
-	// login is the SASL mechanism, or nil without SASL.
-	login transport.Mechanism
-	// ownHosts is Config.Hosts.
-	ownHosts transport.Hosts
-	observe  func(api string, d time.Duration, err error)
-	// turn counts the requests that any broker can answer, so that each starts with a different broker.
-	turn atomic.Uint64
-	// sampleTurn varies which items of a batch are retried individually after Kafka has refused the whole batch; see
-	// batchRun.samples.
-	sampleTurn atomic.Uint64
-	// discovery is non-nil while a request for the list of brokers is in flight, and is closed when that request ends.
-	discovery   chan struct{}
-	discoveryMu sync.Mutex
+	// saslMechanism is the SASL mechanism, or nil without SASL.
+	saslMechanism transport.Mechanism
+	// allowedHosts is Config.Hosts.
+	allowedHosts transport.Hosts
+	observe      func(api string, d time.Duration, err error)
+	// brokerRotation counts the requests that any broker can answer, so that each request starts with a different broker.
+	brokerRotation atomic.Uint64
+	// sampleRotation varies which items of a batch are retried individually after Kafka has refused the whole batch; see
+	// batchRun.pickSamples.
+	sampleRotation atomic.Uint64
+	// discoveryDone is non-nil while a request for the list of brokers is in flight, and is closed when that request ends.
+	discoveryDone chan struct{}
+	discoveryMu   sync.Mutex
 }
 
 // servers are the addresses of a cluster.
@@ -84,8 +85,8 @@ type servers struct {
 
 // New returns a client. It does not connect before the first call.
 func New(cfg Config) (*Client, error) {
-	at := &servers{brokers: slices.Clone(cfg.BootstrapServers), controllers: slices.Clone(cfg.Controllers)}
-	if err := at.check(); err != nil {
+	addresses := &servers{brokers: slices.Clone(cfg.BootstrapServers), controllers: slices.Clone(cfg.Controllers)}
+	if err := addresses.check(); err != nil {
 		return nil, fmt.Errorf("creating a kafka client: %w", err)
 	}
 	c := &Client{
@@ -95,27 +96,27 @@ func New(cfg Config) (*Client, error) {
 
 		allowKafka3: cfg.AllowKafka3,
 	}
-	c.servers.Store(at)
+	c.servers.Store(addresses)
 	if c.observe == nil {
 		c.observe = func(string, time.Duration, error) {}
 	}
-	c.options = []kgo.Opt{
+	c.kgoOptions = []kgo.Opt{
 		kgo.ClientID(cmp.Or(cfg.ClientID, "sluice")),
 		// This package does its own retries, so that it can count and limit the requests.
 		kgo.RequestRetries(0),
 		kgo.RetryTimeout(c.timeout),
-		// franz-go waits for the request's own timeout (requestMillis) plus this overhead. The sum is less than the call's
-		// timeout, which distinguishes a frozen broker from a slow controller, and leaves time to try another broker.
+		// franz-go waits for the request's own timeout (requestTimeoutMillis) plus this overhead. The sum is less than the
+		// call's timeout, which distinguishes a frozen broker from a slow controller, and leaves time to try another broker.
 		kgo.RequestTimeoutOverhead(c.timeout / 3),
 		// Client telemetry (KIP-714) would send additional requests.
 		kgo.DisableClientMetrics(),
 	}
-	if err := c.secure(cfg.Security, cfg.Hosts); err != nil {
-		return nil, fmt.Errorf("creating a kafka client for %s: %w", c.where(), err)
+	if err := c.configureSecurity(cfg.Security, cfg.Hosts); err != nil {
+		return nil, fmt.Errorf("creating a kafka client for %s: %w", c.clusterLabel(), err)
 	}
-	client, err := kgo.NewClient(append(slices.Clip(c.options), kgo.SeedBrokers(at.brokers...))...)
+	client, err := kgo.NewClient(append(slices.Clip(c.kgoOptions), kgo.SeedBrokers(addresses.brokers...))...)
 	if err != nil {
-		return nil, fmt.Errorf("creating a kafka client for %s: %w", c.where(), err)
+		return nil, fmt.Errorf("creating a kafka client for %s: %w", c.clusterLabel(), err)
 	}
 	c.kgo = client
 	return c, nil
@@ -138,54 +139,53 @@ func (s *servers) check() error {
 	return nil
 }
 
-// SetServers replaces the bootstrap servers and the controllers, for a cluster that
-// is scaled. Calls in progress may lose their connection, and retry. It fails,
-// without effect, if no broker is given or an address is not host:port.
+// SetServers replaces the bootstrap servers and the controllers, for example after the cluster was scaled. Calls in progress
+// may lose their connection, and retry. It fails, without effect, if no broker is given or an address is not host:port.
 func (c *Client) SetServers(brokers, controllers []string) error {
-	at := &servers{brokers: slices.Clone(brokers), controllers: slices.Clone(controllers)}
-	if err := at.check(); err != nil {
+	addresses := &servers{brokers: slices.Clone(brokers), controllers: slices.Clone(controllers)}
+	if err := addresses.check(); err != nil {
 		return fmt.Errorf("changing the servers of a kafka client: %w", err)
 	}
-	c.setting.Lock()
-	defer c.setting.Unlock()
+	c.setServersMu.Lock()
+	defer c.setServersMu.Unlock()
 	// Setting the same seeds again would close their connections.
-	if !slices.Equal(c.servers.Load().brokers, at.brokers) {
-		if err := c.kgo.UpdateSeedBrokers(at.brokers...); err != nil {
+	if !slices.Equal(c.servers.Load().brokers, addresses.brokers) {
+		if err := c.kgo.UpdateSeedBrokers(addresses.brokers...); err != nil {
 			return fmt.Errorf("changing the servers of a kafka client: %w", err)
 		}
 	}
-	c.servers.Store(at)
+	c.servers.Store(addresses)
 	return nil
 }
 
-// where describes the cluster in errors.
-func (c *Client) where() string {
+// clusterLabel names the cluster in error messages.
+func (c *Client) clusterLabel() string {
 	return "the cluster at " + strings.Join(c.servers.Load().brokers, ",")
 }
 
 // Close ends all calls with ErrClosed.
 func (c *Client) Close() { c.kgo.Close() }
 
-// requestMillis is how long the controller may work on a write before it
+// requestTimeoutMillis is how long the controller may work on a write before it
 // answers REQUEST_TIMED_OUT.
-func (c *Client) requestMillis() int32 { return int32((c.timeout / 2).Milliseconds()) }
+func (c *Client) requestTimeoutMillis() int32 { return int32((c.timeout / 2).Milliseconds()) }
 
-// secure adds franz-go's options for TLS and SASL.
-func (c *Client) secure(s security.Config, hosts transport.Hosts) error {
-	// A connection that hangs must leave time for another broker.
+// configureSecurity adds franz-go's options for TLS and SASL.
+func (c *Client) configureSecurity(s security.Config, hosts transport.Hosts) error {
+	// A connection attempt that hangs gets only a sixth of the call's timeout, to leave time for another broker.
 	timeout := c.timeout / 6
 	dialer, err := transport.NewDialer(s.TLS, hosts, timeout)
 	if err != nil {
 		return err
 	}
-	c.dialer, c.ownHosts = dialer, hosts
-	c.options = append(c.options, kgo.Dialer(dialer.Dial))
+	c.dialer, c.allowedHosts = dialer, hosts
+	c.kgoOptions = append(c.kgoOptions, kgo.Dialer(dialer.Dial))
 	if s.SASL == nil {
 		return nil
 	}
-	if c.login, err = transport.Login(*s.SASL, timeout); err != nil {
+	if c.saslMechanism, err = transport.Login(*s.SASL, timeout); err != nil {
 		return fmt.Errorf("SASL: %w", err)
 	}
-	c.options = append(c.options, kgo.SASL(c.login))
+	c.kgoOptions = append(c.kgoOptions, kgo.SASL(c.saslMechanism))
 	return nil
 }

@@ -165,7 +165,7 @@ func every() map[string]func(context.Context, *kafka.Client) error {
 	return all
 }
 
-func TestEveryCallToABrokenClusterFailsInTimeWithAClassifiedError(t *testing.T) {
+func TestCallsToAnUnresponsiveClusterFailInTimeWithErrUnreachableOrErrTimeout(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
 		server  func(*testing.T) string
@@ -245,7 +245,7 @@ func TestDeadBootstrapServerIsSkipped(t *testing.T) {
 	}
 }
 
-func TestRequestOnADroppedConnectionIsRetriedAndCounted(t *testing.T) {
+func TestRetryAfterADroppedConnectionIsCountedInTheRequestMetrics(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, counted := newClient(t, patience, embedded.Bootstrap()...)
 	embedded.Fake.ControlKey(kmsg.CreateTopics.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {

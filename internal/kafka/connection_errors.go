@@ -14,37 +14,41 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
-// bound adds the call's timeout to the context.
-func (c *Client) bound(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, c.timeout, expired{is: ErrTimeout, after: c.timeout})
+// This file turns the errors of franz-go, the network and an ended context into the errors of this package, such as
+// ErrUnreachable and ErrTimeout.
+
+// withCallTimeout limits the context to Config.Timeout, the time for one call of the client.
+func (c *Client) withCallTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, c.timeout, timeoutCause{sentinel: ErrTimeout, after: c.timeout})
 }
 
-// expired is the cause (see context.Cause) of a context that has ended because of one of this package's timeouts. is holds the
-// error that it matches, ErrTimeout or ErrUnreachable.
-type expired struct {
-	is    error
-	after time.Duration
+// timeoutCause is the cause (see context.Cause) of a context that has ended because of one of this package's timeouts.
+type timeoutCause struct {
+	// sentinel is the error that errors.Is matches: ErrTimeout or ErrUnreachable.
+	sentinel error
+	after    time.Duration
 }
 
-func (e expired) Error() string {
-	return fmt.Sprintf("%v: no answer within %s", e.is, e.after.Round(time.Millisecond))
+func (e timeoutCause) Error() string {
+	return fmt.Sprintf("%v: no answer within %s", e.sentinel, e.after.Round(time.Millisecond))
 }
 
-func (e expired) Unwrap() error { return e.is }
+func (e timeoutCause) Unwrap() error { return e.sentinel }
 
-// classify wraps the error of a request in the matching error of this package. earlier is the error of the previous attempt.
-func (c *Client) classify(ctx context.Context, err, earlier error) error {
+// classifyError wraps the error of a request in the matching error of this package. previousErr is the error of the previous
+// attempt.
+func (c *Client) classifyError(ctx context.Context, err, previousErr error) error {
 	if err == nil {
 		return nil
 	}
-	if hasEnded(ctx) {
-		return endCause(ctx, earlier)
+	if hasContextEnded(ctx) {
+		return contextEndError(ctx, previousErr)
 	}
-	if known, ok := errors.AsType[*kerr.Error](err); ok {
-		if login := c.loginError(known, err); login != nil {
-			return login
+	if kafkaErr, ok := errors.AsType[*kerr.Error](err); ok {
+		if authErr := c.authenticationError(kafkaErr, err); authErr != nil {
+			return authErr
 		}
-		return kafkaError(answer{code: known.Code})
+		return kafkaError(status{code: kafkaErr.Code})
 	}
 	if errors.Is(err, kgo.ErrClientClosed) {
 		return ErrClosed
@@ -52,24 +56,25 @@ func (c *Client) classify(ctx context.Context, err, earlier error) error {
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op != "dial" && op.Timeout() {
 		return fmt.Errorf("%w: the broker did not answer: %w", ErrTimeout, err)
 	}
-	return c.connectionError(err)
+	return c.classifyConnectionError(err)
 }
 
-// connectionError classifies errors of connections, and returns others unchanged.
-func (c *Client) connectionError(err error) error {
-	first, ok := errors.AsType[*kgo.ErrFirstReadEOF](err)
-	if ok && NotConnected(first.Unwrap()) {
+// classifyConnectionError wraps a network error in ErrUnreachable. Errors that are already classified, and errors that have
+// nothing to do with the connection, are returned as they are.
+func (c *Client) classifyConnectionError(err error) error {
+	firstReadErr, closedAtFirstRead := errors.AsType[*kgo.ErrFirstReadEOF](err)
+	if closedAtFirstRead && NotConnected(firstReadErr.Unwrap()) {
 		// The error from Sluice's dialer is more precise than the error that franz-go wraps around it.
-		return first.Unwrap()
+		return firstReadErr.Unwrap()
 	}
 	if NotConnected(err) {
 		return err
 	}
-	if ok {
-		used := c.security
-		used.TLS = c.dialer.TLS()
+	if closedAtFirstRead {
+		settings := c.security
+		settings.TLS = c.dialer.TLS()
 		return fmt.Errorf("%w: a broker closes new connections (%w); check that the listener matches the settings of this client: %s",
-			ErrUnreachable, first.Unwrap(), used)
+			ErrUnreachable, firstReadErr.Unwrap(), settings)
 	}
 	if transport.IsNetworkError(err) {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
@@ -77,33 +82,33 @@ func (c *Client) connectionError(err error) error {
 	return err
 }
 
-// hasEnded reports whether a call's context has ended. A connection that is given the
-// context's deadline may time out a moment before the context itself, with an error that
-// would blame the broker for the caller's timeout.
-func hasEnded(ctx context.Context) bool {
-	if deadline, bounded := ctx.Deadline(); bounded && !time.Now().Before(deadline) {
+// hasContextEnded reports whether a call's context has ended. If the deadline has passed, it waits for the context to notice.
+// A connection with the same deadline may time out a moment before the context does, and its error would then blame the
+// broker for the caller's timeout.
+func hasContextEnded(ctx context.Context) bool {
+	if deadline, hasDeadline := ctx.Deadline(); hasDeadline && !time.Now().Before(deadline) {
 		<-ctx.Done()
 	}
 	return ctx.Err() != nil
 }
 
-// endCause says why a call's context ended: because of a timeout of this package, or because the caller canceled it. After a
-// timeout of this package, the result includes earlier, the error of the last attempt.
-func endCause(ctx context.Context, earlier error) error {
+// contextEndError says why a call's context ended: because of a timeout of this package, or because the caller canceled it.
+// After a timeout of this package, the result includes previousErr, the error of the last attempt.
+func contextEndError(ctx context.Context, previousErr error) error {
 	cause := context.Cause(ctx)
-	if _, ours := errors.AsType[expired](cause); ours && earlier != nil {
-		if errors.Is(earlier, cause) {
-			return earlier
+	if _, isOwnTimeout := errors.AsType[timeoutCause](cause); isOwnTimeout && previousErr != nil {
+		if errors.Is(previousErr, cause) {
+			return previousErr
 		}
-		return fmt.Errorf("%w, the last attempt with: %w", cause, earlier)
+		return fmt.Errorf("%w, the last attempt with: %w", cause, previousErr)
 	}
 	return cause
 }
 
-// loginError returns an error that names the user and what to check if Kafka refused authentication, and nil otherwise.
-func (c *Client) loginError(known *kerr.Error, err error) error {
+// authenticationError returns an error that names the user and what to check if Kafka refused authentication, and nil otherwise.
+func (c *Client) authenticationError(kafkaErr *kerr.Error, err error) error {
 	advice := ""
-	switch s := c.security.SASL; known {
+	switch s := c.security.SASL; kafkaErr {
 	case kerr.SaslAuthenticationFailed:
 		advice = transport.Advice(s)
 	case kerr.UnsupportedSaslMechanism:
@@ -113,14 +118,14 @@ func (c *Client) loginError(known *kerr.Error, err error) error {
 	default:
 		return nil
 	}
-	as := "without SASL"
+	mechanism := "without SASL"
 	if c.security.SASL != nil {
-		as = "with " + c.security.SASL.String()
+		mechanism = "with " + c.security.SASL.String()
 	}
-	a := answer{code: known.Code}
+	authStatus := status{code: kafkaErr.Code}
 	// franz-go appends the broker's message to its own description of the code.
-	if message, ok := strings.CutPrefix(err.Error(), known.Error()+": "); ok {
-		a.message = &message
+	if message, ok := strings.CutPrefix(err.Error(), kafkaErr.Error()+": "); ok {
+		authStatus.message = &message
 	}
-	return fmt.Errorf("%w %s: %w; %s", ErrAuthentication, as, kafkaError(a), advice)
+	return fmt.Errorf("%w %s: %w; %s", ErrAuthentication, mechanism, kafkaError(authStatus), advice)
 }

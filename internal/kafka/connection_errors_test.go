@@ -63,11 +63,11 @@ func (l late) Done() <-chan struct{} {
 	return l.Context.Done()
 }
 
-func TestCallTimeoutDuringADialIsNotBlamedOnTheBroker(t *testing.T) {
+func TestCallThatTimesOutWhileDialingReportsATimeoutInsteadOfADialError(t *testing.T) {
 	c := &Client{timeout: time.Minute}
-	ctx := newLate(t, expired{is: ErrTimeout, after: c.timeout})
+	ctx := newLate(t, timeoutCause{sentinel: ErrTimeout, after: c.timeout})
 	cut := &net.OpError{Op: "dial", Err: context.DeadlineExceeded}
-	err := c.classify(ctx, cut, errors.New("it did not answer the TLS handshake"))
+	err := c.classifyError(ctx, cut, errors.New("it did not answer the TLS handshake"))
 	if !errors.Is(err, ErrTimeout) || !strings.Contains(err.Error(), "TLS handshake") || strings.Contains(err.Error(), "dial") {
 		t.Errorf("got %v, want what the attempt before failed with", err)
 	}

@@ -14,10 +14,10 @@ var (
 	_ executor.Kafka = (*kafka.Client)(nil)
 )
 
-// TestAdminClientPassesTheSameChecksOnKfakeAsOnRealKafka runs the same checks against kfake that test/integration runs against real
+// TestAdminClientPassesTheSameChecksOnFakeAndRealKafka runs the same checks against kfake that test/integration runs against real
 // brokers. kfake differs from Kafka: it accepts any config, value and topic name, does not normalize values, lets a topic "grow" to
 // its current number of partitions, sends no error messages, reports no defaults on creation, and has no limits on requests.
-func TestAdminClientPassesTheSameChecksOnKfakeAsOnRealKafka(t *testing.T) {
+func TestAdminClientPassesTheSameChecksOnFakeAndRealKafka(t *testing.T) {
 	for name, brokers := range map[string]int{"one broker": 1, "three brokers": 3} {
 		t.Run(name, func(t *testing.T) {
 			kafkatest.Contract(t, kafkatest.StartEmbedded(t, brokers).Bootstrap(), kafkatest.Fake)
@@ -25,9 +25,9 @@ func TestAdminClientPassesTheSameChecksOnKfakeAsOnRealKafka(t *testing.T) {
 	}
 }
 
-// TestAdminClientStaysWithinKafkasRequestLimitsOnKfake runs the same checks as test/integration, against a kfake that enforces
-// Kafka's request limits.
-func TestAdminClientStaysWithinKafkasRequestLimitsOnKfake(t *testing.T) {
+// TestAdminClientStaysWithinRequestLimitsThatAFakeKafkaEnforces runs the same checks as test/integration, against a kfake
+// that enforces Kafka's request limits.
+func TestAdminClientStaysWithinRequestLimitsThatAFakeKafkaEnforces(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	kafkatest.Limits(embedded)
 	kafkatest.LimitContract(t, embedded.Bootstrap(), kafkatest.Fake)

@@ -26,7 +26,7 @@ type CreatedTopic struct {
 	// Config has the effective topic configs, without their data types. It is a pointer so that values of CreatedTopic can be
 	// compared with ==.
 	Config *TopicConfig
-	// MinInSync is the min.insync.replicas of Entries.
+	// MinInSync is the value of min.insync.replicas in Entries().
 	//
 	// Deprecated: use Entries.
 	MinInSync string
@@ -60,15 +60,15 @@ type PartitionGrowth struct {
 // succeeds or fails alone. Names must be unique. If the connection broke during the
 // request, a topic that this call created may be answered with ErrTopicExists.
 func (c *Client) CreateTopics(ctx context.Context, topics []NewTopic) (map[string]CreatedTopic, error) {
-	op := operation{verb: "create", needs: "CREATE on the topic or on the cluster"}
+	op := operation{verb: "create", requiredACL: "CREATE on the topic or on the cluster"}
 	return batch[NewTopic, CreatedTopic]{
 		op:   op,
 		name: func(t NewTopic) string { return t.Name },
-		// The topic, each partition and each config take one record each. A topic with the broker's default number of
-		// partitions is counted as having one. If the default is higher, Kafka may refuse the request as too large, and the
-		// batch then splits it.
-		records: func(t NewTopic) int { return 1 + max(1, int(t.Partitions)) + len(t.Config) },
-		bytes: func(t NewTopic) int {
+		// Kafka writes one metadata record for the topic, one for each partition and one for each config. A topic with the
+		// broker's default number of partitions is counted as having one. If the default is higher, Kafka may refuse the
+		// request as too large, and batch.run then sends the topics in smaller requests.
+		countRecords: func(t NewTopic) int { return 1 + max(1, int(t.Partitions)) + len(t.Config) },
+		countBytes: func(t NewTopic) int {
 			sum := len(t.Name)
 			for name, value := range t.Config {
 				sum += len(t.Name) + len(name) + len(value) // each config's record repeats the topic name
@@ -78,14 +78,14 @@ func (c *Client) CreateTopics(ctx context.Context, topics []NewTopic) (map[strin
 		send: func(ctx context.Context, topics []NewTopic) (map[string]CreatedTopic, error) {
 			return c.createTopics(ctx, op, topics)
 		},
-		failure: func(err error) CreatedTopic { return CreatedTopic{Err: err} },
-		problem: func(t CreatedTopic) error { return t.Err },
+		errorAnswer: func(err error) CreatedTopic { return CreatedTopic{Err: err} },
+		errorIn:     func(t CreatedTopic) error { return t.Err },
 	}.run(ctx, c, topics)
 }
 
 func (c *Client) createTopics(ctx context.Context, op operation, topics []NewTopic) (map[string]CreatedTopic, error) {
 	req := kmsg.NewPtrCreateTopicsRequest()
-	req.TimeoutMillis = c.requestMillis()
+	req.TimeoutMillis = c.requestTimeoutMillis()
 	req.Topics = make([]kmsg.CreateTopicsRequestTopic, len(topics))
 	for i, topic := range topics {
 		t := kmsg.NewCreateTopicsRequestTopic()
@@ -93,10 +93,10 @@ func (c *Client) createTopics(ctx context.Context, op operation, topics []NewTop
 		t.NumPartitions = topic.Partitions
 		t.ReplicationFactor = topic.ReplicationFactor
 		for _, name := range slices.Sorted(maps.Keys(topic.Config)) {
-			option := kmsg.NewCreateTopicsRequestTopicConfig()
-			option.Name = name
-			option.Value = kmsg.StringPtr(topic.Config[name])
-			t.Configs = append(t.Configs, option)
+			config := kmsg.NewCreateTopicsRequestTopicConfig()
+			config.Name = name
+			config.Value = kmsg.StringPtr(topic.Config[name])
+			t.Configs = append(t.Configs, config)
 		}
 		req.Topics[i] = t
 	}
@@ -107,13 +107,13 @@ func (c *Client) createTopics(ctx context.Context, op operation, topics []NewTop
 	out := make(map[string]CreatedTopic, len(resp.Topics))
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
-		a := answer{code: t.ErrorCode, message: t.ErrorMessage, throttleMillis: resp.ThrottleMillis}
-		if err := op.topicError(t.Topic, a); err != nil {
+		topicStatus := status{code: t.ErrorCode, message: t.ErrorMessage, throttleMillis: resp.ThrottleMillis}
+		if err := op.itemError(t.Topic, topicStatus); err != nil {
 			out[t.Topic] = CreatedTopic{Err: err}
 			continue
 		}
 		out[t.Topic] = CreatedTopic{
-			ID:                topicID(t.TopicID),
+			ID:                formatTopicID(t.TopicID),
 			Partitions:        t.NumPartitions,
 			ReplicationFactor: t.ReplicationFactor,
 		}.WithEntries(createdEntries(t.Configs))
@@ -139,20 +139,22 @@ func createdEntries(configs []kmsg.CreateTopicsResponseTopicConfig) map[string]C
 	return out
 }
 
-// CreatePartitions increases the number of partitions with as few CreatePartitions
-// requests as possible. Each topic succeeds or fails alone. Names must be unique.
-// ErrInvalidPartitions is also the answer if the topic already has that number.
+// CreatePartitions increases the number of partitions with as few CreatePartitions requests as possible. Each topic succeeds
+// or fails alone. Names must be unique. ErrInvalidPartitions is also the answer if the topic already has the requested number
+// of partitions.
 func (c *Client) CreatePartitions(ctx context.Context, growth []PartitionGrowth) (map[string]error, error) {
-	return c.grow(ctx, growth, false)
+	return c.createPartitionsInBatches(ctx, growth, false)
 }
 
 // ValidatePartitions returns what CreatePartitions would, and changes nothing.
 func (c *Client) ValidatePartitions(ctx context.Context, growth []PartitionGrowth) (map[string]error, error) {
-	return c.grow(ctx, growth, true)
+	return c.createPartitionsInBatches(ctx, growth, true)
 }
 
-func (c *Client) grow(ctx context.Context, growth []PartitionGrowth, validateOnly bool) (map[string]error, error) {
-	op := operation{verb: "add partitions to", needs: "ALTER on the topic"}
+func (c *Client) createPartitionsInBatches(
+	ctx context.Context, growth []PartitionGrowth, validateOnly bool,
+) (map[string]error, error) {
+	op := operation{verb: "add partitions to", requiredACL: "ALTER on the topic"}
 	return batch[PartitionGrowth, error]{
 		op:   op,
 		name: func(g PartitionGrowth) string { return g.Name },
@@ -160,19 +162,19 @@ func (c *Client) grow(ctx context.Context, growth []PartitionGrowth, validateOnl
 		// upper bound. The request must stay within the limit, because Kafka does not cleanly refuse a larger request: it
 		// answers UNKNOWN_SERVER_ERROR for the topic at which it reached its limit, and keeps the partitions that it has
 		// added by then (observed on 4.3.1).
-		records: func(g PartitionGrowth) int { return max(1, int(g.Total)) },
+		countRecords: func(g PartitionGrowth) int { return max(1, int(g.Total)) },
 		send: func(ctx context.Context, growth []PartitionGrowth) (map[string]error, error) {
 			return c.createPartitions(ctx, op, growth, validateOnly)
 		},
-		failure: itself[error],
-		problem: itself[error],
+		errorAnswer: identity[error],
+		errorIn:     identity[error],
 	}.run(ctx, c, growth)
 }
 
 func (c *Client) createPartitions(ctx context.Context, op operation, growth []PartitionGrowth, validateOnly bool) (map[string]error, error) {
 	req := kmsg.NewPtrCreatePartitionsRequest()
 	req.ValidateOnly = validateOnly
-	req.TimeoutMillis = c.requestMillis()
+	req.TimeoutMillis = c.requestTimeoutMillis()
 	req.Topics = make([]kmsg.CreatePartitionsRequestTopic, len(growth))
 	for i, g := range growth {
 		t := kmsg.NewCreatePartitionsRequestTopic()
@@ -187,7 +189,7 @@ func (c *Client) createPartitions(ctx context.Context, op operation, growth []Pa
 	out := make(map[string]error, len(resp.Topics))
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
-		out[t.Topic] = op.topicError(t.Topic, answer{code: t.ErrorCode, message: t.ErrorMessage, throttleMillis: resp.ThrottleMillis})
+		out[t.Topic] = op.itemError(t.Topic, status{code: t.ErrorCode, message: t.ErrorMessage, throttleMillis: resp.ThrottleMillis})
 	}
 	return out, nil
 }

@@ -13,32 +13,34 @@ type TopicDeletion struct {
 	ID string
 }
 
-// DeleteTopics deletes topics with as few DeleteTopics requests as possible. Each topic
-// succeeds or fails alone. A topic with an ID is deleted by it (KIP-516):
-// ErrUnknownTopicID means that it no longer exists, and a new topic of the same name is
-// kept. If a name is repeated, only the first deletion counts. If the connection broke
-// during the request, a topic that this call deleted may be answered with ErrUnknownTopic
-// or ErrUnknownTopicID.
+// DeleteTopics deletes topics with as few DeleteTopics requests as possible. Each topic succeeds or fails alone. If a name is
+// repeated, only the first deletion counts.
+//
+// If a TopicDeletion has an ID, the topic is deleted by ID (KIP-516). ErrUnknownTopicID then means that the topic is already
+// gone; a newer topic of the same name is kept.
+//
+// If the connection broke during the request, a topic that this call deleted may be answered with ErrUnknownTopic or
+// ErrUnknownTopicID.
 func (c *Client) DeleteTopics(ctx context.Context, topics []TopicDeletion) (map[string]error, error) {
-	op := operation{verb: "delete", needs: "DELETE on the topic"}
+	op := operation{verb: "delete", requiredACL: "DELETE on the topic"}
 	name := func(t TopicDeletion) string { return t.Name }
 	return batch[TopicDeletion, error]{
-		op:      op,
-		name:    name,
-		records: func(TopicDeletion) int { return 1 },
+		op:           op,
+		name:         name,
+		countRecords: func(TopicDeletion) int { return 1 },
 		send: func(ctx context.Context, topics []TopicDeletion) (map[string]error, error) {
 			return c.deleteTopics(ctx, op, topics)
 		},
-		failure: itself[error],
-		problem: itself[error],
+		errorAnswer: identity[error],
+		errorIn:     identity[error],
 	}.run(ctx, c, distinct(topics, name))
 }
 
 func (c *Client) deleteTopics(ctx context.Context, op operation, topics []TopicDeletion) (map[string]error, error) {
 	req := kmsg.NewPtrDeleteTopicsRequest()
-	req.TimeoutMillis = c.requestMillis()
+	req.TimeoutMillis = c.requestTimeoutMillis()
 	req.Topics = make([]kmsg.DeleteTopicsRequestTopic, len(topics))
-	names := make(map[[16]byte]string, len(topics))
+	namesByID := make(map[[16]byte]string, len(topics))
 	for i := range topics {
 		t := &topics[i]
 		// Protocol versions before 6 know names only.
@@ -49,7 +51,7 @@ func (c *Client) deleteTopics(ctx context.Context, op operation, topics []TopicD
 			req.Topics[i].Topic = &t.Name
 			continue
 		}
-		req.Topics[i].TopicID, names[id] = id, t.Name
+		req.Topics[i].TopicID, namesByID[id] = id, t.Name
 	}
 	resp, err := req.RequestWith(ctx, c.toController())
 	if err != nil {
@@ -59,15 +61,15 @@ func (c *Client) deleteTopics(ctx context.Context, op operation, topics []TopicD
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		// Kafka leaves the name out if it does not know the ID.
-		name, asked := names[t.TopicID]
+		name, requestedByID := namesByID[t.TopicID]
 		switch {
-		case asked:
+		case requestedByID:
 		case t.Topic != nil:
 			name = *t.Topic
 		default:
 			continue
 		}
-		out[name] = op.topicError(name, answer{code: t.ErrorCode, message: t.ErrorMessage, throttleMillis: resp.ThrottleMillis})
+		out[name] = op.itemError(name, status{code: t.ErrorCode, message: t.ErrorMessage, throttleMillis: resp.ThrottleMillis})
 	}
 	return out, nil
 }

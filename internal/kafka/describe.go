@@ -23,40 +23,39 @@ type TopicDescription struct {
 type Partition struct {
 	// ID counts from 0.
 	ID int32
-	// Replicas are the IDs of the brokers that hold it, the preferred leader
-	// first.
+	// Replicas are the IDs of the brokers that hold the partition, the preferred leader first.
 	Replicas []int32
 }
 
 // DescribeTopics reads the partitions and replicas of topics with one Metadata request to
 // any broker, whose metadata may be outdated, even for changes made with this client.
 func (c *Client) DescribeTopics(ctx context.Context, names []string) (map[string]TopicDescription, error) {
-	op := operation{verb: "describe", needs: "DESCRIBE on the topic"}
+	op := operation{verb: "describe", requiredACL: "DESCRIBE on the topic"}
 	return batch[string, TopicDescription]{
 		op:   op,
-		name: itself[string],
+		name: identity[string],
 		send: func(ctx context.Context, names []string) (map[string]TopicDescription, error) {
-			return c.metadata(ctx, op, names)
+			return c.describeTopics(ctx, op, names)
 		},
-		failure: func(err error) TopicDescription { return TopicDescription{Err: err} },
-		problem: func(d TopicDescription) error { return d.Err },
-	}.run(ctx, c, distinct(names, itself[string]))
+		errorAnswer: func(err error) TopicDescription { return TopicDescription{Err: err} },
+		errorIn:     func(d TopicDescription) error { return d.Err },
+	}.run(ctx, c, distinct(names, identity[string]))
 }
 
-func (c *Client) metadata(ctx context.Context, op operation, names []string) (map[string]TopicDescription, error) {
-	resp, err := c.toAny().Request(ctx, topicsRequest{metadataOf(names), op})
+func (c *Client) describeTopics(ctx context.Context, op operation, names []string) (map[string]TopicDescription, error) {
+	resp, err := c.toAny().Request(ctx, topicsRequest{newMetadataRequest(names), op})
 	if err != nil {
 		return nil, err
 	}
 	a := resp.(*topicsAnswer)
 	if a.ErrorCode != 0 {
-		return nil, kafkaError(answer{code: a.ErrorCode})
+		return nil, kafkaError(status{code: a.ErrorCode})
 	}
 	return a.topics, nil
 }
 
-// metadataOf is the request that describes topics.
-func metadataOf(names []string) *kmsg.MetadataRequest {
+// newMetadataRequest returns a Metadata request for the named topics.
+func newMetadataRequest(names []string) *kmsg.MetadataRequest {
 	req := kmsg.NewPtrMetadataRequest()
 	// Describing a topic must never create it.
 	req.AllowAutoTopicCreation = false
@@ -68,34 +67,35 @@ func metadataOf(names []string) *kmsg.MetadataRequest {
 	return req
 }
 
-// eachTopic makes one Metadata request and calls take for each topic, with its description
-// or an error.
-func (c *Client) eachTopic(ctx context.Context, op operation, names []string, take func(name string, topic *kmsg.MetadataResponseTopic, err error)) error {
-	resp, err := metadataOf(names).RequestWith(ctx, c.toAny())
+// forEachTopicMetadata makes one Metadata request and calls visit for each topic, with its description or an error.
+func (c *Client) forEachTopicMetadata(
+	ctx context.Context, op operation, names []string, visit func(name string, topic *kmsg.MetadataResponseTopic, err error),
+) error {
+	resp, err := newMetadataRequest(names).RequestWith(ctx, c.toAny())
 	if err != nil {
 		return err
 	}
 	if resp.ErrorCode != 0 {
-		return kafkaError(answer{code: resp.ErrorCode})
+		return kafkaError(status{code: resp.ErrorCode})
 	}
 	for i := range resp.Topics {
 		if topic := &resp.Topics[i]; topic.Topic != nil {
-			take(*topic.Topic, topic, op.topicError(*topic.Topic, answer{code: topic.ErrorCode}))
+			visit(*topic.Topic, topic, op.itemError(*topic.Topic, status{code: topic.ErrorCode}))
 		}
 	}
 	return nil
 }
 
-// topicID is in the form of Kafka's org.apache.kafka.common.Uuid.toString,
-// empty for Uuid.ZERO_UUID.
-func topicID(id [16]byte) string {
+// formatTopicID formats an ID like Kafka's org.apache.kafka.common.Uuid.toString. It returns an empty string for
+// Uuid.ZERO_UUID.
+func formatTopicID(id [16]byte) string {
 	if id == ([16]byte{}) {
 		return ""
 	}
 	return base64.RawURLEncoding.EncodeToString(id[:])
 }
 
-// parseTopicID parses the result of topicID; false for anything else.
+// parseTopicID is the inverse of formatTopicID. ok is false if s is malformed, empty or the zero ID.
 func parseTopicID(s string) (id [16]byte, ok bool) {
 	raw, err := base64.RawURLEncoding.DecodeString(s)
 	if err != nil || len(raw) != len(id) {

@@ -18,8 +18,7 @@ import (
 var (
 	// ErrUnknownTopic is UNKNOWN_TOPIC_OR_PARTITION: the topic does not exist.
 	ErrUnknownTopic = errors.New("the topic does not exist")
-	// ErrUnknownTopicID is UNKNOWN_TOPIC_ID: no topic has this ID; one of the same
-	// name may exist.
+	// ErrUnknownTopicID is UNKNOWN_TOPIC_ID: no topic has this ID; a topic of the same name may exist.
 	ErrUnknownTopicID = errors.New("no topic has this ID")
 	// ErrTopicExists is TOPIC_ALREADY_EXISTS.
 	ErrTopicExists = errors.New("the topic already exists")
@@ -35,17 +34,17 @@ var (
 	// ErrTLS means that the TLS handshake failed: one side did not accept the other's
 	// certificate, or only one side uses TLS.
 	ErrTLS = transport.ErrTLS
-	// ErrInvalidPartitions is INVALID_PARTITIONS: a number below one, or not
-	// above the number that the topic has.
+	// ErrInvalidPartitions is INVALID_PARTITIONS: the requested partition count is below 1, or is not above the topic's
+	// current count.
 	ErrInvalidPartitions = errors.New("invalid number of partitions")
-	// ErrInvalidReplicationFactor is INVALID_REPLICATION_FACTOR: below one, or
-	// above the number of brokers that take replicas.
+	// ErrInvalidReplicationFactor is INVALID_REPLICATION_FACTOR: the factor is below 1, or above the number of brokers that
+	// accept replicas.
 	ErrInvalidReplicationFactor = errors.New("invalid replication factor")
-	// ErrInvalidReplicaAssignment is INVALID_REPLICA_ASSIGNMENT: a list of replicas
-	// that is empty, names a broker twice, or names one that is not registered or,
-	// from Kafka 4.3.2 on, cordoned. With ZooKeeper, no broker that is down can be added.
+	// ErrInvalidReplicaAssignment is INVALID_REPLICA_ASSIGNMENT: a list of replicas is empty, names a broker twice, or names
+	// an unregistered broker. From Kafka 4.3.2 on, adding a cordoned broker is refused too. With ZooKeeper, so is adding a
+	// broker that is down.
 	ErrInvalidReplicaAssignment = errors.New("invalid list of replicas")
-	// ErrInvalidTopic is INVALID_TOPIC_EXCEPTION: an invalid name, or one that differs from another topic's only in '.' and
+	// ErrInvalidTopic is INVALID_TOPIC_EXCEPTION: the name is invalid, or differs from another topic's name only in '.' and
 	// '_', so that the metric names of the two topics would collide.
 	ErrInvalidTopic = observed.ErrInvalidTopic
 	// ErrInvalidConfig is INVALID_CONFIG: an unknown config or a bad value.
@@ -53,8 +52,8 @@ var (
 	// ErrInvalidRequest is INVALID_REQUEST, for instance if a request names a topic
 	// twice.
 	ErrInvalidRequest = errors.New("invalid request")
-	// ErrPolicyViolation is POLICY_VIOLATION: a policy of the cluster (KIP-108,
-	// KIP-133) or one of Kafka's own limits forbids it.
+	// ErrPolicyViolation is POLICY_VIOLATION: a policy of the cluster (KIP-108, KIP-133) or one of Kafka's own limits forbids
+	// the change.
 	ErrPolicyViolation = observed.ErrPolicyViolation
 	// ErrThrottled is THROTTLING_QUOTA_EXCEEDED (KIP-599); see Wait for how long.
 	ErrThrottled = errors.New("throttled by a quota")
@@ -85,45 +84,44 @@ var (
 	ErrForeignAddress = transport.ErrForeignAddress
 	// ErrUnreachable means that no broker could be reached.
 	ErrUnreachable = transport.ErrUnreachable
-	// ErrNotAnswered means that Kafka's answer is incomplete: the missing part is not
-	// known.
+	// ErrNotAnswered means that Kafka's response is incomplete or implausible, so the requested information is unknown.
 	ErrNotAnswered = transport.ErrNotAnswered
 	// ErrClosed means that the client was closed.
 	ErrClosed = transport.ErrClosed
 )
 
-// class is the meaning of one of Kafka's error codes: the sentinel error that the code matches, and whether a retry may
+// codeMeaning classifies one of Kafka's error codes: the sentinel error that the code matches, and whether a retry may
 // succeed.
-type class struct {
-	is        error
+type codeMeaning struct {
+	sentinel  error
 	retriable bool
 }
 
-var classes = map[int16]class{
-	kerr.UnknownTopicOrPartition.Code:    {is: ErrUnknownTopic},
-	kerr.UnknownTopicID.Code:             {is: ErrUnknownTopicID},
-	kerr.TopicAlreadyExists.Code:         {is: ErrTopicExists},
-	kerr.TopicDeletionDisabled.Code:      {is: ErrTopicDeletionDisabled},
-	kerr.TopicAuthorizationFailed.Code:   {is: ErrAuthorization},
-	kerr.GroupAuthorizationFailed.Code:   {is: ErrAuthorization},
-	kerr.ClusterAuthorizationFailed.Code: {is: ErrAuthorization},
-	kerr.SaslAuthenticationFailed.Code:   {is: ErrAuthentication, retriable: true},
-	kerr.UnsupportedSaslMechanism.Code:   {is: ErrAuthentication, retriable: true},
-	kerr.IllegalSaslState.Code:           {is: ErrAuthentication, retriable: true},
-	kerr.InvalidPartitions.Code:          {is: ErrInvalidPartitions},
-	kerr.InvalidReplicationFactor.Code:   {is: ErrInvalidReplicationFactor},
-	kerr.InvalidReplicaAssignment.Code:   {is: ErrInvalidReplicaAssignment},
-	kerr.InvalidTopicException.Code:      {is: ErrInvalidTopic},
-	kerr.InvalidConfig.Code:              {is: ErrInvalidConfig},
-	kerr.InvalidRequest.Code:             {is: ErrInvalidRequest},
-	kerr.PolicyViolation.Code:            {is: ErrPolicyViolation},
-	kerr.BrokerIDNotRegistered.Code:      {is: ErrBrokerNotRegistered},
-	kerr.InvalidUpdateVersion.Code:       {is: ErrInvalidUpdateVersion},
-	kerr.FeatureUpdateFailed.Code:        {is: ErrFeatureUpdateFailed},
-	kerr.UnsupportedVersion.Code:         {is: ErrUnsupportedVersion},
-	kerr.ThrottlingQuotaExceeded.Code:    {is: ErrThrottled, retriable: true},
-	kerr.NotController.Code:              {is: ErrNotController, retriable: true},
-	kerr.RequestTimedOut.Code:            {is: ErrTimeout, retriable: true},
+var codeMeanings = map[int16]codeMeaning{
+	kerr.UnknownTopicOrPartition.Code:    {sentinel: ErrUnknownTopic},
+	kerr.UnknownTopicID.Code:             {sentinel: ErrUnknownTopicID},
+	kerr.TopicAlreadyExists.Code:         {sentinel: ErrTopicExists},
+	kerr.TopicDeletionDisabled.Code:      {sentinel: ErrTopicDeletionDisabled},
+	kerr.TopicAuthorizationFailed.Code:   {sentinel: ErrAuthorization},
+	kerr.GroupAuthorizationFailed.Code:   {sentinel: ErrAuthorization},
+	kerr.ClusterAuthorizationFailed.Code: {sentinel: ErrAuthorization},
+	kerr.SaslAuthenticationFailed.Code:   {sentinel: ErrAuthentication, retriable: true},
+	kerr.UnsupportedSaslMechanism.Code:   {sentinel: ErrAuthentication, retriable: true},
+	kerr.IllegalSaslState.Code:           {sentinel: ErrAuthentication, retriable: true},
+	kerr.InvalidPartitions.Code:          {sentinel: ErrInvalidPartitions},
+	kerr.InvalidReplicationFactor.Code:   {sentinel: ErrInvalidReplicationFactor},
+	kerr.InvalidReplicaAssignment.Code:   {sentinel: ErrInvalidReplicaAssignment},
+	kerr.InvalidTopicException.Code:      {sentinel: ErrInvalidTopic},
+	kerr.InvalidConfig.Code:              {sentinel: ErrInvalidConfig},
+	kerr.InvalidRequest.Code:             {sentinel: ErrInvalidRequest},
+	kerr.PolicyViolation.Code:            {sentinel: ErrPolicyViolation},
+	kerr.BrokerIDNotRegistered.Code:      {sentinel: ErrBrokerNotRegistered},
+	kerr.InvalidUpdateVersion.Code:       {sentinel: ErrInvalidUpdateVersion},
+	kerr.FeatureUpdateFailed.Code:        {sentinel: ErrFeatureUpdateFailed},
+	kerr.UnsupportedVersion.Code:         {sentinel: ErrUnsupportedVersion},
+	kerr.ThrottlingQuotaExceeded.Code:    {sentinel: ErrThrottled, retriable: true},
+	kerr.NotController.Code:              {sentinel: ErrNotController, retriable: true},
+	kerr.RequestTimedOut.Code:            {sentinel: ErrTimeout, retriable: true},
 }
 
 // Error is an error in an answer from Kafka.
@@ -145,15 +143,15 @@ func (e *Error) Error() string {
 
 // Is reports whether the target is the sentinel of this code.
 func (e *Error) Is(target error) bool {
-	c, known := classes[e.Code]
-	return known && c.is == target
+	meaning, known := codeMeanings[e.Code]
+	return known && meaning.sentinel == target
 }
 
-// retriable reports whether the error may disappear. For unknown codes it depends on whether
-// Kafka calls them retriable.
-func (e *Error) retriable() bool {
-	if c, known := classes[e.Code]; known {
-		return c.retriable
+// isRetriable reports whether a retry may succeed. For a code that is not in codeMeanings, Kafka's own classification
+// applies.
+func (e *Error) isRetriable() bool {
+	if meaning, known := codeMeanings[e.Code]; known {
+		return meaning.retriable
 	}
 	return kerr.IsRetriable(kerr.ErrorForCode(e.Code))
 }
@@ -162,7 +160,7 @@ func (e *Error) retriable() bool {
 // network, or the client's own credentials and certificates, and not the topic.
 func IsRetriable(err error) bool {
 	if e, ok := errors.AsType[*Error](err); ok {
-		return e.retriable()
+		return e.isRetriable()
 	}
 	for _, retriable := range []error{
 		ErrTimeout, ErrUnreachable, ErrAuthentication, ErrTLS, ErrNotController, ErrNotAnswered, ErrClosed, context.Canceled, context.DeadlineExceeded,
@@ -187,46 +185,48 @@ func Wait(err error) time.Duration {
 	return 0
 }
 
-// answer is the status that Kafka returned for a request, or for one item in it, such as a topic. Code 0 means success.
-type answer struct {
+// status is the error code and message that Kafka returned for a request, or for one item in it, such as a topic. Code 0
+// means success.
+type status struct {
 	code           int16
 	message        *string
 	throttleMillis int32
 }
 
-// topicError returns the error for one item of a batch, or nil if Kafka reported none.
-func (o operation) topicError(topic string, a answer) error {
-	if a.code == 0 { // do not format the names of thousands of topics
+// itemError returns the error for one item of a batch, or nil if Kafka reported none.
+func (o operation) itemError(topic string, s status) error {
+	if s.code == 0 { // do not format the names of thousands of topics
 		return nil
 	}
-	return o.errorOf(o.item(topic), a)
+	return o.errorOf(o.describeItem(topic), s)
 }
 
 // errorOf converts Kafka's error code to an error that names the operation and its subject. It returns nil for code 0.
-func (o operation) errorOf(subject string, a answer) error {
-	if a.code == 0 {
+func (o operation) errorOf(subject string, s status) error {
+	if s.code == 0 {
 		return nil
 	}
-	err := kafkaError(a)
+	err := kafkaError(s)
 	if errors.Is(err, ErrAuthorization) {
-		return fmt.Errorf("%s %s: %w (the principal needs %s)", o.verb, subject, err, o.needs)
+		return fmt.Errorf("%s %s: %w (the principal needs %s)", o.verb, subject, err, o.requiredACL)
 	}
 	return fmt.Errorf("%s %s: %w", o.verb, subject, err)
 }
 
-func kafkaError(a answer) *Error {
-	e := &Error{Code: a.code}
+// kafkaError converts a status with a nonzero code to an *Error.
+func kafkaError(s status) *Error {
+	e := &Error{Code: s.code}
 	// ErrorForCode returns UNKNOWN_SERVER_ERROR for codes of newer versions of Kafka; the
 	// number is kept.
-	if known, ok := errors.AsType[*kerr.Error](kerr.ErrorForCode(a.code)); ok {
+	if known, ok := errors.AsType[*kerr.Error](kerr.ErrorForCode(s.code)); ok {
 		e.Name, e.Message = known.Message, known.Description
 	}
-	if a.message != nil && *a.message != "" {
-		e.Message = *a.message
+	if s.message != nil && *s.message != "" {
+		e.Message = *s.message
 	}
 	e.Message = strings.TrimSuffix(e.Message, ".")
 	if errors.Is(e, ErrThrottled) {
-		e.Wait = time.Duration(a.throttleMillis) * time.Millisecond
+		e.Wait = time.Duration(s.throttleMillis) * time.Millisecond
 	}
 	return e
 }

@@ -49,10 +49,10 @@ func TestKafkaErrorCodesMapToSentinelErrorsAndRetriability(t *testing.T) {
 		ErrBrokerNotRegistered, ErrInvalidUpdateVersion, ErrFeatureUpdateFailed, ErrUnsupportedVersion,
 		ErrTimeout, ErrNotController, ErrUnreachable, ErrTLS, ErrNotAnswered, ErrClosed,
 	}
-	op := operation{verb: "create", needs: "CREATE on the topic"}
+	op := operation{verb: "create", requiredACL: "CREATE on the topic"}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			err := fmt.Errorf("somewhere: %w", op.topicError("orders", answer{code: test.code}))
+			err := fmt.Errorf("somewhere: %w", op.itemError("orders", status{code: test.code}))
 			for _, sentinel := range sentinels {
 				if got, want := errors.Is(err, sentinel), errors.Is(test.wantIs, sentinel); got != want {
 					t.Errorf("is %q: %t, want %t", sentinel, got, want)
@@ -73,7 +73,7 @@ func TestKafkaErrorCodesMapToSentinelErrorsAndRetriability(t *testing.T) {
 					t.Errorf("%q does not say %s", err, part)
 				}
 			}
-			if names := strings.Contains(err.Error(), op.needs); names != errors.Is(test.wantIs, ErrAuthorization) {
+			if names := strings.Contains(err.Error(), op.requiredACL); names != errors.Is(test.wantIs, ErrAuthorization) {
 				t.Errorf("%q: names the ACL: %t", err, names)
 			}
 		})
@@ -81,27 +81,27 @@ func TestKafkaErrorCodesMapToSentinelErrorsAndRetriability(t *testing.T) {
 }
 
 func TestKafkaErrorCodeZeroGivesNoError(t *testing.T) {
-	if err := (operation{}).topicError("orders", answer{}); err != nil {
+	if err := (operation{}).itemError("orders", status{}); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestErrorUsesTheBrokersMessageWhenThereIsOne(t *testing.T) {
 	message := "Invalid value soon for configuration retention.ms"
-	err := operation{verb: "alter"}.topicError("orders", answer{code: kerr.InvalidConfig.Code, message: new(message + ".")})
+	err := operation{verb: "alter"}.itemError("orders", status{code: kerr.InvalidConfig.Code, message: new(message + ".")})
 	if !strings.HasSuffix(err.Error(), "INVALID_CONFIG (40): "+message) {
 		t.Error(err)
 	}
 }
 
 func TestWaitReturnsTheThrottleTimeOnlyForQuotaErrors(t *testing.T) {
-	throttled := operation{}.topicError("t", answer{code: kerr.ThrottlingQuotaExceeded.Code, throttleMillis: 1500})
+	throttled := operation{}.itemError("t", status{code: kerr.ThrottlingQuotaExceeded.Code, throttleMillis: 1500})
 	if got := Wait(fmt.Errorf("somewhere: %w", throttled)); got != 1500*time.Millisecond {
 		t.Errorf("throttled: %s", got)
 	}
 	// The throttle of a response says nothing about a topic that failed for
 	// another reason.
-	invalid := operation{}.topicError("t", answer{code: kerr.InvalidConfig.Code, throttleMillis: 1500})
+	invalid := operation{}.itemError("t", status{code: kerr.InvalidConfig.Code, throttleMillis: 1500})
 	if got := Wait(invalid); got != 0 {
 		t.Errorf("invalid: %s", got)
 	}

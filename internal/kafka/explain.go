@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// requestError is a request that got no answer.
+// requestError is the error of a request that failed as a whole. api is the name of the request in Kafka's protocol, and
+// target names the receiver, such as "the cluster at kafka:9092".
 type requestError struct {
 	api, target string
 	cause       error
@@ -45,31 +46,34 @@ func Explain(err error) error {
 // Explanation returns Explain(e). It lets packages that do not import this package shorten the error through an interface.
 func (e *requestError) Explanation() error { return Explain(e) }
 
-const closedEarly = "the broker closed the connection"
+const connectionClosedMessage = "the broker closed the connection"
 
+// explain returns the short message for Explain: which address could not be reached, and why.
 func (e *requestError) explain() string {
 	if dns, ok := errors.AsType[*net.DNSError](e.cause); ok {
 		return fmt.Sprintf("cannot connect to %s: the host %s cannot be resolved%s", e.target, dns.Name, e.advice(dns.Name, "check its spelling"))
 	}
 	if op, ok := errors.AsType[*net.OpError](e.cause); ok && op.Op == "dial" && op.Addr != nil {
 		cause := "it does not answer"
-		if system, ok := errors.AsType[*os.SyscallError](op); ok {
-			cause = system.Err.Error()
+		if syscallErr, ok := errors.AsType[*os.SyscallError](op); ok {
+			cause = syscallErr.Err.Error()
 		}
 		_, port, _ := net.SplitHostPort(op.Addr.String())
 		return fmt.Sprintf("cannot connect to %s: %s%s", op.Addr, cause, e.advice(":"+port, "check the address, and that the broker runs"))
 	}
 	cause := strings.TrimPrefix(e.cause.Error(), ErrUnreachable.Error()+": ")
-	cause = strings.NewReplacer(" (EOF)", "", "unexpected EOF", closedEarly, "EOF", closedEarly).Replace(cause)
+	cause = strings.NewReplacer(
+		" (EOF)", "", "unexpected EOF", connectionClosedMessage, "EOF", connectionClosedMessage,
+	).Replace(cause)
 	return fmt.Sprintf("cannot connect to %s: %s", e.target, cause)
 }
 
 // advice says what to check after a failed connection. addressPart is the host or the port that failed. If it is part of a
-// bootstrap server's address, the advice is forBootstrapServer. Otherwise the address came from the cluster, so the advice
+// bootstrap server's address, the advice is bootstrapAdvice. Otherwise the address came from the cluster, so the advice
 // points to advertised.listeners.
-func (e *requestError) advice(addressPart, forBootstrapServer string) string {
+func (e *requestError) advice(addressPart, bootstrapAdvice string) string {
 	if strings.Contains(e.target, addressPart) {
-		return "; " + forBootstrapServer
+		return "; " + bootstrapAdvice
 	}
 	return "; the cluster advertises this address, so check that the broker runs, and that its advertised.listeners can be reached from here"
 }

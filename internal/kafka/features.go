@@ -17,25 +17,25 @@ const (
 	featureELR      = "eligible.leader.replicas.version"
 )
 
-func apiVersions() *kmsg.ApiVersionsRequest {
+func newAPIVersionsRequest() *kmsg.ApiVersionsRequest {
 	req := kmsg.NewPtrApiVersionsRequest()
 	// Kafka refuses the request unless it has both the name and the version of the client software.
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "sluice", "0"
 	return req
 }
 
-// Features reads the finalized features with one ApiVersions request to any broker. The response that the client received when
-// it connected may be outdated, so it is not reused. A cluster with ZooKeeper has no finalized features, which is an error
-// without Config.AllowKafka3.
+// Features reads the finalized features with one ApiVersions request to any broker. franz-go already received an ApiVersions
+// response when it connected, but that response may be outdated. A cluster with ZooKeeper has no finalized features, which is
+// an error without Config.AllowKafka3.
 func (c *Client) Features(ctx context.Context) (observed.Features, error) {
-	op := operation{verb: "read", needs: "nothing that Kafka could refuse"}
-	ctx, cancel := c.bound(ctx)
+	op := operation{verb: "read", requiredACL: "nothing that Kafka could refuse"}
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	resp, err := apiVersions().RequestWith(ctx, c.toAny())
+	resp, err := newAPIVersionsRequest().RequestWith(ctx, c.toAny())
 	if err != nil {
 		return observed.Features{}, fmt.Errorf("read the features: %w", err)
 	}
-	if err := op.errorOf("the features", answer{code: resp.ErrorCode}); err != nil {
+	if err := op.errorOf("the features", status{code: resp.ErrorCode}); err != nil {
 		return observed.Features{}, err
 	}
 	var f observed.Features
@@ -48,7 +48,8 @@ func (c *Client) Features(ctx context.Context) (observed.Features, error) {
 		}
 	}
 	if f.MetadataLevel == 0 {
-		if _, zooKeeper := newestVersions(resp)[kmsg.UpdateMetadata]; zooKeeper && c.allowKafka3 {
+		// Only brokers with ZooKeeper offer the request UpdateMetadata.
+		if _, usesZooKeeper := newestVersions(resp)[kmsg.UpdateMetadata]; usesZooKeeper && c.allowKafka3 {
 			return observed.Features{}, nil
 		}
 		return observed.Features{}, fmt.Errorf("read the features: %w: the broker knows no finalized %s", ErrNotAnswered, featureMetadata)
@@ -60,38 +61,37 @@ func (c *Client) Features(ctx context.Context) (observed.Features, error) {
 	return f, nil
 }
 
-// upgrade is UpgradeType.UPGRADE of UpdateFeatures (KIP-778), which refuses a lower level than
-// the finalized one.
-const upgrade = 1
+// upgradeTypeUpgrade is UpgradeType.UPGRADE in an UpdateFeatures request (KIP-778). With this type, Kafka refuses to lower a
+// finalized feature level.
+const upgradeTypeUpgrade = 1
 
-// UpdateMetadataVersion raises the finalized metadata version, such as to
-// "4.3-IV0", with one UpdateFeatures request. It is no error if that version is already
-// finalized. ErrInvalidUpdateVersion means that the version is not known here or to all
-// nodes, or is lower than the finalized one.
+// UpdateMetadataVersion raises the finalized metadata version, such as to "4.3-IV0", with one UpdateFeatures request. It is
+// no error if that version is already finalized. ErrInvalidUpdateVersion means that Sluice does not know the version, that a
+// node does not support it, or that it is lower than the finalized version.
 func (c *Client) UpdateMetadataVersion(ctx context.Context, version string) error {
-	op := operation{verb: "raise", needs: "ALTER on the cluster"}
+	op := operation{verb: "raise", requiredACL: "ALTER on the cluster"}
 	subject := "the metadata version to " + version
 	level, known := configdef.MetadataLevel(version)
 	if !known {
 		return fmt.Errorf("raise %s: %w: the versions known here end with Kafka %s", subject, ErrInvalidUpdateVersion, configdef.Latest())
 	}
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
 	update := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
-	update.Feature, update.MaxVersionLevel, update.UpgradeType = featureMetadata, level, upgrade
+	update.Feature, update.MaxVersionLevel, update.UpgradeType = featureMetadata, level, upgradeTypeUpgrade
 	req := kmsg.NewPtrUpdateFeaturesRequest()
-	req.TimeoutMillis = c.requestMillis()
+	req.TimeoutMillis = c.requestTimeoutMillis()
 	req.FeatureUpdates = append(req.FeatureUpdates, update)
 	resp, err := req.RequestWith(ctx, c.toAny())
 	if err != nil {
 		return fmt.Errorf("raise %s: %w", subject, err)
 	}
-	if err := op.errorOf(subject, answer{code: resp.ErrorCode, message: resp.ErrorMessage}); err != nil {
+	if err := op.errorOf(subject, status{code: resp.ErrorCode, message: resp.ErrorMessage}); err != nil {
 		return err
 	}
 	// Up to version 1 of UpdateFeatures, the response has a separate error code for each feature.
 	for i := range resp.Results {
-		if err := op.errorOf(subject, answer{code: resp.Results[i].ErrorCode, message: resp.Results[i].ErrorMessage}); err != nil {
+		if err := op.errorOf(subject, status{code: resp.Results[i].ErrorCode, message: resp.Results[i].ErrorMessage}); err != nil {
 			return err
 		}
 	}

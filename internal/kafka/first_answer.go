@@ -8,28 +8,30 @@ import (
 )
 
 const (
-	// patience is how long a small request waits for one broker before another is asked as well.
-	patience = time.Second
-	// maxWaiting limits the attempts that wait at the same time.
-	maxWaiting = 8
+	// hedgeDelay is how long a small read waits for one broker before the same request is also sent to another broker.
+	hedgeDelay = time.Second
+	// maxHedgedAttempts limits how many such attempts are in flight for one read.
+	maxHedgedAttempts = 8
 )
 
-// fromAny makes a small read that any broker can answer, and returns the first result. While no result has arrived, it starts
-// another attempt at a different broker after each interval of patience. The attempts alternate between the brokers that the
-// cluster advertises and the bootstrap servers, because either group may be unreachable. If the context pins the read to one
-// broker (observed.WithSource), only that broker is asked.
-func fromAny[T any](ctx context.Context, c *Client, ask func(context.Context, sender) (T, error)) (T, error) {
-	if _, chosen := observed.Source(ctx); chosen {
+// readFromAnyBroker makes a small read that any broker can answer, and returns the first result. Usually the first broker
+// answers. Otherwise, another attempt starts at a different broker after each hedgeDelay, while the earlier attempts keep
+// waiting. If the context pins the read to one broker (observed.WithSource), only that broker is asked.
+func readFromAnyBroker[T any](ctx context.Context, c *Client, ask func(context.Context, sender) (T, error)) (T, error) {
+	if _, pinned := observed.Source(ctx); pinned {
 		return ask(ctx, c.toAny())
 	}
-	first := c.turn.Add(1)
-	return observed.FirstAnswer(ctx, patience, maxWaiting, func(ctx context.Context, attempt int) (T, error) {
-		next := &anyBroker{c: c, first: first + uint64(attempt)}
-		if listed := uint64(len(c.kgo.DiscoveredBrokers())); listed > 0 {
-			next.first, next.step = first+uint64(attempt/2), listed*uint64(attempt%2)
+	startIndex := c.brokerRotation.Add(1)
+	return observed.FirstAnswer(ctx, hedgeDelay, maxHedgedAttempts, func(ctx context.Context, attempt int) (T, error) {
+		rotation := &anyBroker{c: c, startIndex: startIndex + uint64(attempt)}
+		// Attempts 0, 2, 4... start at a broker that the cluster advertises, and attempts 1, 3, 5... at a bootstrap server,
+		// because either group may be unreachable. anyBroker tries the advertised brokers first, so setting attemptIndex to
+		// their number skips to the bootstrap servers.
+		if advertisedBrokers := uint64(len(c.kgo.DiscoveredBrokers())); advertisedBrokers > 0 {
+			rotation.startIndex, rotation.attemptIndex = startIndex+uint64(attempt/2), advertisedBrokers*uint64(attempt%2)
 		}
-		to := c.through(next)
-		to.quiet = attempt > 0 // keep extra attempts out of the metrics: most are canceled, through no fault of Kafka
+		to := c.newRotatingSender(rotation)
+		to.skipMetrics = attempt > 0 // keep extra attempts out of the metrics: most are canceled, through no fault of Kafka
 		return ask(ctx, to)
 	})
 }

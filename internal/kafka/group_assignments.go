@@ -12,12 +12,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file reads the members of consumer groups and the partitions that are assigned to them. Each type of group (classic,
+// consumer, share and streams) has its own request.
+
 // firstSubscriptionWithRack is the first version of a consumer's subscription that includes its rack. It came with Kafka 3.4
-// (KIP-881), long after clients could fetch from followers.
+// (KIP-881). An older consumer may have a rack, and fetch from followers, without reporting the rack.
 const firstSubscriptionWithRack = 3
 
-// classicAssignments reads the members of groups that use the classic rebalance protocol, and their assigned partitions.
-func classicAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+// readClassicAssignments reads the members of groups that use the classic rebalance protocol, and their assigned partitions.
+func readClassicAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Groups = names
 	resp, err := req.RequestWith(ctx, to)
@@ -34,7 +37,7 @@ func classicAssignments(ctx context.Context, to sender, names []string) (map[str
 			}
 			member := newMember(m.ClientID, m.ClientHost, subscription.Rack)
 			member.RackUnknown = subscription.Version < firstSubscriptionWithRack
-			member.Assigned = classicAssignment(m.MemberAssignment)
+			member.Assigned = decodeClassicAssignment(m.MemberAssignment)
 			group.Members = append(group.Members, member)
 		}
 		out[g.Group] = group
@@ -42,11 +45,11 @@ func classicAssignments(ctx context.Context, to sender, names []string) (map[str
 	return out, nil
 }
 
-// classicAssignment decodes the partitions in a member's ConsumerProtocolAssignment. It reads only the leading fields, which
-// all versions of that format share. The bytes come from a client and Kafka has not checked them, so malformed input yields
-// nil. The assignment is empty while the group rebalances.
-func classicAssignment(written []byte) (out []observed.TopicPartition) {
-	r := kbin.Reader{Src: written}
+// decodeClassicAssignment decodes the partitions in a member's ConsumerProtocolAssignment. It reads only the leading fields,
+// which all versions of that format share. The bytes come from a client and Kafka has not checked them, so malformed input
+// yields nil. The assignment is empty while the group rebalances.
+func decodeClassicAssignment(encoded []byte) (out []observed.TopicPartition) {
+	r := kbin.Reader{Src: encoded}
 	r.Int16() // the version
 	for topics := r.ArrayLen(); topics > 0 && r.Ok(); topics-- {
 		topic := r.String()
@@ -60,8 +63,8 @@ func classicAssignment(written []byte) (out []observed.TopicPartition) {
 	return out
 }
 
-// consumerAssignments reads the members and assignments of groups that use the consumer protocol of KIP-848.
-func consumerAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+// readConsumerAssignments reads the members and assignments of groups that use the consumer protocol of KIP-848.
+func readConsumerAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = names
 	resp, err := req.RequestWith(ctx, to)
@@ -83,9 +86,9 @@ func consumerAssignments(ctx context.Context, to sender, names []string) (map[st
 	return out, nil
 }
 
-// shareAssignments reads the members and assignments of share groups (KIP-932), in which several members may share a
+// readShareAssignments reads the members and assignments of share groups (KIP-932), in which several members may share a
 // partition.
-func shareAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+func readShareAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrShareGroupDescribeRequest()
 	req.GroupIDs = names
 	resp, err := req.RequestWith(ctx, to)
@@ -107,10 +110,10 @@ func shareAssignments(ctx context.Context, to sender, names []string) (map[strin
 	return out, nil
 }
 
-// streamsAssignments reads the members of Kafka Streams groups (KIP-1071), and derives their partitions from their tasks. An
+// readStreamsAssignments reads the members of Kafka Streams groups (KIP-1071), and derives their partitions from their tasks. An
 // active task reads one partition of each source topic of its subtopology, and a standby or warm-up task reads one partition
 // of each changelog topic.
-func streamsAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+func readStreamsAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrStreamsGroupDescribeRequest()
 	req.Groups = names
 	resp, err := req.RequestWith(ctx, to)
@@ -121,13 +124,14 @@ func streamsAssignments(ctx context.Context, to sender, names []string) (map[str
 	for _, g := range resp.Groups {
 		sources, changelogs := map[string][]string{}, map[string][]string{}
 		for _, s := range cmp.Or(g.Topology, &kmsg.StreamsGroupDescribeResponseGroupTopology{}).Subtopologies {
-			sources[s.SubtopologyID] = append(namesOf(s.RepartitionSourceTopics), s.SourceTopics...)
-			changelogs[s.SubtopologyID] = namesOf(s.StateChangelogTopics)
+			sources[s.SubtopologyID] = append(topicNamesOf(s.RepartitionSourceTopics), s.SourceTopics...)
+			changelogs[s.SubtopologyID] = topicNamesOf(s.StateChangelogTopics)
 		}
 		group := observed.Group{Err: groupError(g.Group, g.ErrorCode)}
 		for _, m := range g.Members {
 			member, tasks := newMember(m.ClientID, m.ClientHost, m.RackID), m.Assignment
-			member.Assigned = slices.Concat(inputsOf(tasks.ActiveTasks, sources), inputsOf(tasks.StandbyTasks, changelogs), inputsOf(tasks.WarmupTasks, changelogs))
+			member.Assigned = slices.Concat(taskInputs(tasks.ActiveTasks, sources),
+				taskInputs(tasks.StandbyTasks, changelogs), taskInputs(tasks.WarmupTasks, changelogs))
 			group.Members = append(group.Members, member)
 		}
 		out[g.Group] = group
@@ -135,21 +139,22 @@ func streamsAssignments(ctx context.Context, to sender, names []string) (map[str
 	return out, nil
 }
 
-func namesOf(topics []kmsg.TopicInfo) (names []string) {
+func topicNamesOf(topics []kmsg.TopicInfo) (names []string) {
 	for _, t := range topics {
 		names = append(names, t.Topic)
 	}
 	return names
 }
 
-// maxTaskInputs limits the partitions that inputsOf returns. A response lists topics and partition numbers separately, so
+// maxTaskInputs limits the partitions that taskInputs returns. A response lists topics and partition numbers separately, so
 // their combinations can take far more memory than the response itself.
 const maxTaskInputs = 100_000
 
-// inputsOf returns the partitions that Kafka Streams tasks read. topics has the input topics by subtopology ID.
-func inputsOf(tasks []kmsg.TaskIDs, topics map[string][]string) (inputs []observed.TopicPartition) {
+// taskInputs returns the partitions that Kafka Streams tasks read. topicsBySubtopology has the input topics by subtopology
+// ID.
+func taskInputs(tasks []kmsg.TaskIDs, topicsBySubtopology map[string][]string) (inputs []observed.TopicPartition) {
 	for _, t := range tasks {
-		for _, topic := range topics[t.SubtopologyID] {
+		for _, topic := range topicsBySubtopology[t.SubtopologyID] {
 			if len(inputs) < maxTaskInputs {
 				inputs = appendPartitions(inputs, topic, t.Partitions)
 			}
@@ -164,9 +169,9 @@ func newMember(clientID, host string, rack *string) observed.Member {
 	return observed.Member{ClientID: clientID, Host: strings.TrimPrefix(host, "/"), Rack: *cmp.Or(rack, new(""))}
 }
 
-func appendPartitions(to []observed.TopicPartition, topic string, ids []int32) []observed.TopicPartition {
+func appendPartitions(partitions []observed.TopicPartition, topic string, ids []int32) []observed.TopicPartition {
 	for _, id := range ids {
-		to = append(to, observed.TopicPartition{Topic: topic, Partition: id})
+		partitions = append(partitions, observed.TopicPartition{Topic: topic, Partition: id})
 	}
-	return to
+	return partitions
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func TestClassicConsumerGroupAssignmentIsDecodedInNewerVersionsAndIgnoredIfInvalid(t *testing.T) {
+func TestConsumerAssignmentOfAnUnknownVersionIsDecodedUnlessMalformed(t *testing.T) {
 	newer := kmsg.ConsumerMemberAssignment{Version: 99, Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "a", Partitions: []int32{3, 1}}}}
 	written := string(newer.AppendTo(nil))
 	for bytes, want := range map[string]string{
@@ -17,7 +17,7 @@ func TestClassicConsumerGroupAssignmentIsDecodedInNewerVersionsAndIgnoredIfInval
 		"\x00\x00\x7f\xff\xff\xff": "[]",
 		`{"master": "a"}`:          "[]",
 	} {
-		if got := fmt.Sprint(classicAssignment([]byte(bytes))); got != want {
+		if got := fmt.Sprint(decodeClassicAssignment([]byte(bytes))); got != want {
 			t.Errorf("%q: %s, want %s", bytes, got, want)
 		}
 	}

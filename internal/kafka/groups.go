@@ -13,34 +13,37 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-var describeGroup = operation{verb: "describe", noun: "group", needs: "DESCRIBE on the group and its topics"}
+// describeGroupOp names the operation and its required ACL in error messages about a group.
+var describeGroupOp = operation{verb: "describe", noun: "group", requiredACL: "DESCRIBE on the group and its topics"}
 
-// groupQuestion is one kind of request about groups, with a filter that selects the groups to which it applies.
-type groupQuestion struct {
-	about func(observed.ListedGroup) bool
-	// ask sends the request and returns the results by group name.
-	ask func(context.Context, sender, []string) (map[string]observed.Group, error)
+// groupRequest is one kind of request about groups, such as OffsetFetch, with a filter that selects the groups to which it
+// applies.
+type groupRequest struct {
+	appliesTo func(observed.ListedGroup) bool
+	// send sends the request and returns the results by group name.
+	send func(context.Context, sender, []string) (map[string]observed.Group, error)
 }
 
-// groupQuestions are the requests that DescribeGroups sends. For a group of an unknown type, only the committed offsets are
+// groupRequests are the requests that DescribeGroups sends. For a group of an unknown type, only the committed offsets are
 // read.
-var groupQuestions = []groupQuestion{
-	{func(g observed.ListedGroup) bool { return g.Type != "share" }, commits},
-	{withMembers("classic"), classicAssignments},
-	{withMembers("consumer"), consumerAssignments},
-	{withMembers("share"), shareAssignments},
-	{withMembers("streams"), streamsAssignments},
-	{func(g observed.ListedGroup) bool { return g.Type == "share" && g.WithShareOffsets }, shareOffsets},
+var groupRequests = []groupRequest{
+	{func(g observed.ListedGroup) bool { return g.Type != "share" }, readCommittedOffsets},
+	{nonEmptyGroupsOfType("classic"), readClassicAssignments},
+	{nonEmptyGroupsOfType("consumer"), readConsumerAssignments},
+	{nonEmptyGroupsOfType("share"), readShareAssignments},
+	{nonEmptyGroupsOfType("streams"), readStreamsAssignments},
+	{func(g observed.ListedGroup) bool { return g.Type == "share" && g.WithShareOffsets }, readShareOffsets},
 }
 
-func withMembers(ofType string) func(observed.ListedGroup) bool {
-	return func(g observed.ListedGroup) bool { return g.Type == ofType && g.HasMembers }
+// nonEmptyGroupsOfType returns a filter for the groups of one type that have members.
+func nonEmptyGroupsOfType(groupType string) func(observed.ListedGroup) bool {
+	return func(g observed.ListedGroup) bool { return g.Type == groupType && g.HasMembers }
 }
 
 // ListGroups asks a broker for the groups of consumers that it coordinates, sorted by name. With DESCRIBE on the cluster,
 // Kafka also lists the groups that the user may not describe (KafkaApis.handleListGroupsRequest).
 func (c *Client) ListGroups(ctx context.Context, broker int32) (listed []observed.ListedGroup, err error) {
-	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
+	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
 		listed, err = listGroups(ctx, to)
 		return err
 	})
@@ -57,15 +60,15 @@ func (c *Client) DescribeGroups(ctx context.Context, broker int32, listed []obse
 	for i := range listed {
 		groups[i].Name = listed[i].Name
 	}
-	for _, q := range groupQuestions {
-		var asked []*observed.Group
+	for _, request := range groupRequests {
+		var matching []*observed.Group
 		for i := range listed {
-			if groups[i].Err == nil && q.about(listed[i]) {
-				asked = append(asked, &groups[i])
+			if groups[i].Err == nil && request.appliesTo(listed[i]) {
+				matching = append(matching, &groups[i])
 			}
 		}
-		if len(asked) > 0 {
-			c.askAboutGroups(ctx, broker, q, asked)
+		if len(matching) > 0 {
+			c.sendGroupRequest(ctx, broker, request, matching)
 		}
 	}
 	return groups
@@ -77,7 +80,7 @@ func listGroups(ctx context.Context, to sender) ([]observed.ListedGroup, error) 
 		return nil, err
 	}
 	if resp.ErrorCode != 0 {
-		return nil, kafkaError(answer{code: resp.ErrorCode})
+		return nil, kafkaError(status{code: resp.ErrorCode})
 	}
 	listed := make([]observed.ListedGroup, 0, len(resp.Groups))
 	for _, g := range resp.Groups {
@@ -92,21 +95,21 @@ func listGroups(ctx context.Context, to sender) ([]observed.ListedGroup, error) 
 	return listed, nil
 }
 
-// askAboutGroups sends one request and merges the results into the groups.
-func (c *Client) askAboutGroups(ctx context.Context, broker int32, q groupQuestion, groups []*observed.Group) {
+// sendGroupRequest sends one request and merges the results into the groups.
+func (c *Client) sendGroupRequest(ctx context.Context, broker int32, request groupRequest, groups []*observed.Group) {
 	names := make([]string, len(groups))
 	for i, g := range groups {
 		names[i] = g.Name
 	}
 	var answers map[string]observed.Group
-	err := c.askOne(ctx, broker, func(ctx context.Context, to sender) (err error) {
-		answers, err = q.ask(ctx, to, names)
+	err := c.askBroker(ctx, broker, func(ctx context.Context, to sender) (err error) {
+		answers, err = request.send(ctx, to, names)
 		return err
 	})
 	for _, g := range groups {
 		a, answered := answers[g.Name]
 		if !answered {
-			a.Err = fmt.Errorf("describe %s: %w", describeGroup.item(g.Name), cmp.Or(err, ErrNotAnswered))
+			a.Err = fmt.Errorf("describe %s: %w", describeGroupOp.describeItem(g.Name), cmp.Or(err, ErrNotAnswered))
 		}
 		for _, m := range a.Members {
 			g.Members, a.Assigned = append(g.Members, m), append(a.Assigned, m.Assigned...)
@@ -122,24 +125,24 @@ func groupError(name string, code int16) error {
 	if code == kerr.GroupIDNotFound.Code {
 		return nil
 	}
-	return describeGroup.topicError(name, answer{code: code})
+	return describeGroupOp.itemError(name, status{code: code})
 }
 
-// commitsRequest caps OffsetFetch at version 9, because version 10 returns topic IDs instead of topic names.
-type commitsRequest struct{ *kmsg.OffsetFetchRequest }
+// offsetFetchByName caps OffsetFetch at version 9, because version 10 returns topic IDs instead of topic names.
+type offsetFetchByName struct{ *kmsg.OffsetFetchRequest }
 
 // MaxVersion implements kmsg.Request.
-func (commitsRequest) MaxVersion() int16 { return 9 }
+func (offsetFetchByName) MaxVersion() int16 { return 9 }
 
-// commits fetches the committed offsets of several groups at once, which Kafka allows since 3.0 (KIP-709).
-func commits(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+// readCommittedOffsets fetches the committed offsets of several groups at once, which Kafka allows since 3.0 (KIP-709).
+func readCommittedOffsets(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	for _, name := range names {
 		g := kmsg.NewOffsetFetchRequestGroup()
 		g.Group, g.Topics = name, nil // all
 		req.Groups = append(req.Groups, g)
 	}
-	resp, err := to.Request(ctx, commitsRequest{req})
+	resp, err := to.Request(ctx, offsetFetchByName{req})
 	if err != nil {
 		return nil, err
 	}
@@ -149,8 +152,8 @@ func commits(ctx context.Context, to sender, names []string) (map[string]observe
 		for _, t := range g.Topics {
 			for _, p := range t.Partitions {
 				if p.ErrorCode == 0 && p.Offset >= 0 {
-					of := observed.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-					group.Commits = append(group.Commits, observed.Commit{TopicPartition: of, Offset: p.Offset})
+					partition := observed.TopicPartition{Topic: t.Topic, Partition: p.Partition}
+					group.Commits = append(group.Commits, observed.Commit{TopicPartition: partition, Offset: p.Offset})
 				}
 			}
 		}
@@ -159,9 +162,9 @@ func commits(ctx context.Context, to sender, names []string) (map[string]observe
 	return out, nil
 }
 
-// shareOffsets asks for the start offsets of share groups (KIP-932). A group is done with all records before its start
+// readShareOffsets asks for the start offsets of share groups (KIP-932). A group is done with all records before its start
 // offset, and may be done with some later ones.
-func shareOffsets(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+func readShareOffsets(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	for _, name := range names {
 		req.Groups = append(req.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: name}) // all topics

@@ -13,9 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// HiddenTopics returns the named topics that the user may not describe, sorted. It makes one Metadata request, which creates
-// nothing. Kafka leaves such topics out of the list of all topics without an error, but refuses them if they are named, whether
-// they exist or not (KafkaApis.handleTopicMetadataRequest). Without names nothing is sent.
+// HiddenTopics returns those of the named topics that are hidden, sorted. A topic is hidden if the Kafka user lacks the
+// DESCRIBE permission on it. Kafka silently leaves such topics out of the list of all topics. But if a request names a hidden
+// topic, Kafka returns an authorization error, whether the topic exists or not (KafkaApis.handleTopicMetadataRequest).
+//
+// HiddenTopics makes one Metadata request, which creates no topics. If names is empty, nothing is sent.
 func (c *Client) HiddenTopics(ctx context.Context, names []string) ([]string, error) {
 	topics, err := c.DescribeTopics(ctx, names)
 	if err != nil {
@@ -33,44 +35,46 @@ func (c *Client) HiddenTopics(ctx context.Context, names []string) ([]string, er
 	return hidden, nil
 }
 
-// HiddenPattern returns an empty string if the user may describe every topic that could exist. Otherwise, it returns a pattern
-// of topics that would be hidden: a name such as "payments", a prefix such as "pay*", or "*" for all topics that no ACL names.
-// If it returns an error, the empty pattern does not mean that all topics are visible.
+// HiddenPattern returns an empty string if the user may describe every topic that could exist. Otherwise, it returns a
+// pattern of topics that would be hidden: a name such as "payments", a prefix such as "pay*", or "*" for all topics that no
+// ACL names. After an error, the pattern is empty although topics may be hidden.
 //
-// Kafka's StandardAuthorizer makes the same decision for all names that match the same ACLs, so it is enough to probe one name
-// per pattern. Probing also accounts for super users and allow.everyone.if.no.acl.found, which the ACLs do not show.
+// Kafka's StandardAuthorizer makes the same decision for all names that match the same ACLs, so it is enough to try to
+// describe one topic name per ACL pattern. Such a probe also accounts for super users and allow.everyone.if.no.acl.found,
+// which the ACLs do not show.
 func (c *Client) HiddenPattern(ctx context.Context) (string, error) {
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	literals, prefixes, err := c.topicsOfACLs(ctx)
+	literals, prefixes, err := c.topicPatternsInACLs(ctx)
 	if err != nil {
 		return "", err
 	}
-	patterns := examples(literals, prefixes)
-	hidden, err := c.HiddenTopics(ctx, slices.Sorted(maps.Keys(patterns)))
+	patternByProbeName := pickProbeNames(literals, prefixes)
+	hidden, err := c.HiddenTopics(ctx, slices.Sorted(maps.Keys(patternByProbeName)))
 	if err != nil || len(hidden) == 0 {
 		return "", err
 	}
 	for i, name := range hidden {
-		hidden[i] = patterns[name]
+		hidden[i] = patternByProbeName[name]
 	}
-	// "*" sorts before every character of a topic name, so a pattern sorts before the narrower patterns that it covers.
+	// Return the broadest pattern. "*" sorts before every character of a topic name, so a pattern sorts before the narrower
+	// patterns that it covers.
 	return slices.Min(hidden), nil
 }
 
-// The rules for names of Kafka's org.apache.kafka.common.internals.Topic.
+// Kafka's rules for topic names (org.apache.kafka.common.internals.Topic).
 const (
 	nameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 	maxNameLength  = 249
 )
 
-var topicName = regexp.MustCompile(fmt.Sprintf(`^[a-zA-Z0-9._-]{1,%d}$`, maxNameLength))
+var topicNameRegexp = regexp.MustCompile(fmt.Sprintf(`^[a-zA-Z0-9._-]{1,%d}$`, maxNameLength))
 
-// topicsOfACLs returns the topic names and the prefixes that appear in the ACLs of any user. It omits those that no valid
+// topicPatternsInACLs returns the topic names and the prefixes that appear in the ACLs of any user. It omits those that no valid
 // topic name can match. A cluster without an authorizer has no ACLs, so both lists are empty.
-func (c *Client) topicsOfACLs(ctx context.Context) (literals, prefixes []string, err error) {
+func (c *Client) topicPatternsInACLs(ctx context.Context) (literals, prefixes []string, err error) {
 	const subject = "the ACLs of topics"
-	op := operation{verb: "list", needs: "DESCRIBE on the cluster"}
+	op := operation{verb: "list", requiredACL: "DESCRIBE on the cluster"}
 	req := kmsg.NewPtrDescribeACLsRequest()
 	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeTopic, kmsg.ACLResourcePatternTypeAny
 	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
@@ -81,12 +85,12 @@ func (c *Client) topicsOfACLs(ctx context.Context) (literals, prefixes []string,
 	if resp.ErrorCode == kerr.SecurityDisabled.Code {
 		return nil, nil, nil
 	}
-	if err := op.errorOf(subject, answer{code: resp.ErrorCode, message: resp.ErrorMessage}); err != nil {
+	if err := op.errorOf(subject, status{code: resp.ErrorCode, message: resp.ErrorMessage}); err != nil {
 		return nil, nil, err
 	}
 	for i := range resp.Resources {
 		switch r := &resp.Resources[i]; {
-		case !topicName.MatchString(r.ResourceName):
+		case !topicNameRegexp.MatchString(r.ResourceName):
 		case r.ResourcePatternType == kmsg.ACLResourcePatternTypePrefixed:
 			prefixes = append(prefixes, r.ResourceName)
 		case r.ResourceName != "." && r.ResourceName != "..":
@@ -96,14 +100,15 @@ func (c *Client) topicsOfACLs(ctx context.Context) (literals, prefixes []string,
 	return literals, prefixes, nil
 }
 
-// examples picks a topic name for each ACL pattern, and for "*", that no narrower pattern matches. It returns a map from each
-// name to its pattern.
-func examples(literals, prefixes []string) map[string]string {
+// pickProbeNames picks one topic name for each ACL pattern, and one for "*". Each name matches its pattern but no narrower
+// pattern. The result maps each name to its pattern. For the literal "payments" and the prefix "pay", it maps "payments" to
+// itself, "paya-sluice-probe" to "pay*", and "a-sluice-probe" to "*".
+func pickProbeNames(literals, prefixes []string) map[string]string {
 	all := slices.Concat(literals, prefixes)
 	slices.Sort(all)
 	out := make(map[string]string, len(all)+1)
 	for _, prefix := range append([]string{""}, prefixes...) {
-		name := prefix + unusedAfter(prefix, all) + "-sluice-probe"
+		name := prefix + unusedCharacterAfter(prefix, all) + "-sluice-probe"
 		out[name[:min(len(name), maxNameLength)]] = prefix + "*"
 	}
 	for _, name := range literals {
@@ -112,14 +117,15 @@ func examples(literals, prefixes []string) map[string]string {
 	return out
 }
 
-// unusedAfter returns a character that does not follow the prefix in any of the sorted names.
-func unusedAfter(prefix string, sorted []string) string {
+// unusedCharacterAfter returns a character that does not follow the prefix in any of the sorted names.
+func unusedCharacterAfter(prefix string, sorted []string) string {
 	for _, next := range nameCharacters {
 		longer := prefix + string(next)
 		if i, _ := slices.BinarySearch(sorted, longer); i == len(sorted) || !strings.HasPrefix(sorted[i], longer) {
 			return string(next)
 		}
 	}
-	// Every character is taken, which is possible with literal names. Two characters avoid matching those names.
+	// Every character follows the prefix in some name, which can happen if the ACLs have many literal names. A literal
+	// matches only the exact name, so a probe name with "--" after the prefix is very unlikely to match one.
 	return "--"
 }

@@ -39,7 +39,7 @@ func (h hostMap) Lookup(ctx context.Context, host, port string) (transport.Host,
 	return transport.Host{IP: h[host], Port: port}, nil
 }
 
-func TestClientConnectsOnlyToTheClustersOwnHosts(t *testing.T) {
+func TestClientWithAHostAllowlistConnectsOnlyToAllowedHosts(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
 	_, port, _ := net.SplitHostPort(embedded.Bootstrap()[0])
@@ -70,7 +70,7 @@ func TestClientConnectsOnlyToTheClustersOwnHosts(t *testing.T) {
 
 // A broker lists the addresses of all brokers in each Metadata response. The test is not parallel, because clients of other
 // tests may still send requests to a port that this cluster has reused.
-func TestABrokerCannotSendTheClientToAnotherCluster(t *testing.T) {
+func TestBrokerCannotRedirectTheClientToAnotherKafkaCluster(t *testing.T) {
 	victim := kafkatest.StartEmbedded(t, 1)
 	var asked atomic.Int32
 	victim.Fake.Control(func(kmsg.Request) (kmsg.Response, error, bool) {

@@ -118,7 +118,7 @@ func (h *countedHosts) Check(ctx context.Context, host string) error {
 	return h.hostMap.Check(ctx, host)
 }
 
-func TestHostThatManyBrokersAdvertiseIsLookedUpOnlyOnce(t *testing.T) {
+func TestHostIsLookedUpOnlyOnceWhenManyBrokersAdvertiseIt(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	crowd(embedded.Fake)
 	_, port, _ := net.SplitHostPort(embedded.Bootstrap()[0])

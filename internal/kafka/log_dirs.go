@@ -13,21 +13,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// LogDirs asks a broker for its log directories, sorted by path, with one
-// DescribeLogDirs request. Only the broker itself can answer: ErrUnreachable is returned
-// within half of a call's timeout, and mostly at once if the broker is fenced.
+// LogDirs asks a broker for its log directories, sorted by path, with one DescribeLogDirs request. Only the broker itself can
+// answer. If the broker is down, the call returns ErrUnreachable within half of Config.Timeout, and usually at once if the
+// broker is fenced.
 func (c *Client) LogDirs(ctx context.Context, broker int32) ([]observed.LogDir, error) {
-	return c.logDirs(ctx, broker, false)
+	return c.readLogDirs(ctx, broker, false)
 }
 
 // Replicas is like LogDirs, but also lists the replicas in each directory (observed.LogDir.Held).
 func (c *Client) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
-	return c.logDirs(ctx, broker, true)
+	return c.readLogDirs(ctx, broker, true)
 }
 
-func (c *Client) logDirs(ctx context.Context, broker int32, held bool) (dirs []observed.LogDir, err error) {
-	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
-		dirs, err = logDirs(ctx, broker, to, held)
+func (c *Client) readLogDirs(ctx context.Context, broker int32, listReplicas bool) (dirs []observed.LogDir, err error) {
+	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
+		dirs, err = describeLogDirs(ctx, broker, to, listReplicas)
 		return err
 	})
 	if err != nil {
@@ -36,15 +36,15 @@ func (c *Client) logDirs(ctx context.Context, broker int32, held bool) (dirs []o
 	return dirs, nil
 }
 
-func logDirs(ctx context.Context, broker int32, to sender, held bool) ([]observed.LogDir, error) {
-	op := operation{verb: "describe", needs: "DESCRIBE on the cluster"}
+func describeLogDirs(ctx context.Context, broker int32, to sender, listReplicas bool) ([]observed.LogDir, error) {
+	op := operation{verb: "describe", requiredACL: "DESCRIBE on the cluster"}
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	req.Topics = nil // all
 	resp, err := req.RequestWith(ctx, to)
 	if err != nil {
 		return nil, err
 	}
-	if err := op.errorOf(fmt.Sprintf("broker %d", broker), answer{code: resp.ErrorCode}); err != nil {
+	if err := op.errorOf(fmt.Sprintf("broker %d", broker), status{code: resp.ErrorCode}); err != nil {
 		return nil, err
 	}
 	// Each broker has at least one log directory. An empty list is how Kafka refuses the request before version 3 of
@@ -54,7 +54,7 @@ func logDirs(ctx context.Context, broker int32, to sender, held bool) ([]observe
 	}
 	out := make([]observed.LogDir, len(resp.Dirs))
 	for i := range resp.Dirs {
-		if out[i], err = logDir(op, &resp.Dirs[i], held); err != nil {
+		if out[i], err = toLogDir(op, &resp.Dirs[i], listReplicas); err != nil {
 			return nil, err
 		}
 	}
@@ -62,19 +62,19 @@ func logDirs(ctx context.Context, broker int32, to sender, held bool) ([]observe
 	return out, nil
 }
 
-func logDir(op operation, in *kmsg.DescribeLogDirsResponseDir, held bool) (observed.LogDir, error) {
+func toLogDir(op operation, in *kmsg.DescribeLogDirsResponseDir, listReplicas bool) (observed.LogDir, error) {
 	// ReplicaManager.describeLogDirs reports a failed directory with KAFKA_STORAGE_ERROR.
 	if in.ErrorCode == kerr.KafkaStorageError.Code {
 		return observed.LogDir{Path: in.Dir, Total: -1, Usable: -1, Offline: true}, nil
 	}
-	if err := op.errorOf("log directory "+in.Dir, answer{code: in.ErrorCode}); err != nil {
+	if err := op.errorOf("log directory "+in.Dir, status{code: in.ErrorCode}); err != nil {
 		return observed.LogDir{}, err
 	}
 	out := observed.LogDir{Path: in.Dir, Total: in.TotalBytes, Usable: in.UsableBytes, Cordoned: in.IsCordoned}
 	for i := range in.Topics {
 		out.Replicas += int64(len(in.Topics[i].Partitions))
 	}
-	if held {
+	if listReplicas {
 		out.Held = make([]observed.Replica, 0, out.Replicas)
 	}
 	for i := range in.Topics {
@@ -82,7 +82,7 @@ func logDir(op operation, in *kmsg.DescribeLogDirsResponseDir, held bool) (obser
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
 			out.Bytes += p.Size
-			if held {
+			if listReplicas {
 				out.Held = append(out.Held, observed.Replica{
 					TopicPartition: observed.TopicPartition{Topic: t.Topic, Partition: p.Partition}, Bytes: p.Size, Lag: p.OffsetLag, Future: p.IsFuture,
 				})
@@ -93,17 +93,19 @@ func logDir(op operation, in *kmsg.DescribeLogDirsResponseDir, held bool) (obser
 	return out, nil
 }
 
-// AlterReplicaLogDirs assigns replicas of a broker to log directories, by path, with one
-// AlterReplicaLogDirs request. An existing replica is copied there, and is a future replica
-// until that is done; assigning it to its current directory cancels that. For a replica that
-// does not exist yet, the broker remembers the directory until it restarts.
+// AlterReplicaLogDirs assigns replicas of a broker to log directories, with one AlterReplicaLogDirs request. dirs has the
+// target path for each replica.
 //
-// Every replica is answered, and succeeds or fails alone.
+// The broker copies an existing replica to the target directory; Kafka calls the unfinished copy a future replica. Assigning
+// a replica to its current directory cancels the copy. For a replica that does not exist yet, the broker remembers the
+// directory until the broker restarts.
+//
+// The result has an entry for every replica, and each replica succeeds or fails alone.
 func (c *Client) AlterReplicaLogDirs(ctx context.Context, broker int32, dirs map[observed.TopicPartition]string) (answers map[observed.TopicPartition]error, err error) {
 	if len(dirs) == 0 {
 		return map[observed.TopicPartition]error{}, nil
 	}
-	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
+	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
 		answers, err = alterReplicaLogDirs(ctx, to, dirs)
 		return err
 	})
@@ -113,15 +115,16 @@ func (c *Client) AlterReplicaLogDirs(ctx context.Context, broker int32, dirs map
 	return answers, nil
 }
 
-// logDirRefusals explain the codes of ReplicaManager.alterReplicaLogDirs, whose answer has no messages.
-var logDirRefusals = map[int16]*string{
+// logDirErrorMessages explain the error codes in an AlterReplicaLogDirs response, which has no messages of its own
+// (ReplicaManager.alterReplicaLogDirs).
+var logDirErrorMessages = map[int16]*string{
 	kerr.InvalidTopicException.Code:    new("the name of the topic is too long for Kafka to choose or change its log directory"),
 	kerr.KafkaStorageError.Code:        new("a log directory of the broker is offline"),
 	kerr.InvalidReplicaAssignment.Code: new("the log directory is cordoned"),
 }
 
 func alterReplicaLogDirs(ctx context.Context, to sender, dirs map[observed.TopicPartition]string) (map[observed.TopicPartition]error, error) {
-	op := operation{verb: "choose the log directory of", noun: "partition", needs: "ALTER on the cluster"}
+	op := operation{verb: "choose the log directory of", noun: "partition", requiredACL: "ALTER on the cluster"}
 	byDir := map[string][]observed.TopicPartition{}
 	for _, p := range slices.SortedFunc(maps.Keys(dirs), observed.Compare) {
 		byDir[dirs[p]] = append(byDir[dirs[p]], p)
@@ -151,7 +154,9 @@ func alterReplicaLogDirs(ctx context.Context, to sender, dirs map[observed.Topic
 			if code == kerr.ReplicaNotAvailable.Code {
 				code = 0
 			}
-			answers[name] = op.topicError(name, answer{code: code, message: logDirRefusals[code], throttleMillis: resp.ThrottleMillis})
+			answers[name] = op.itemError(name, status{
+				code: code, message: logDirErrorMessages[code], throttleMillis: resp.ThrottleMillis,
+			})
 		}
 	}
 	out := make(map[observed.TopicPartition]error, len(dirs))
@@ -159,7 +164,7 @@ func alterReplicaLogDirs(ctx context.Context, to sender, dirs map[observed.Topic
 		name := partitionName(p.Topic, p.Partition)
 		answer, ok := answers[name]
 		if !ok {
-			answer = fmt.Errorf("%s %s: %w", op.verb, op.item(name), ErrNotAnswered)
+			answer = fmt.Errorf("%s %s: %w", op.verb, op.describeItem(name), ErrNotAnswered)
 		}
 		out[p] = answer
 	}

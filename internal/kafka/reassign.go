@@ -16,36 +16,40 @@ type assignment struct {
 	replicas []int32
 }
 
-// Reassign starts to change the replicas of partitions, by topic and partition, with as few AlterPartitionReassignments
-// requests as possible (each partition is at most one metadata record: alterPartitionReassignments in Kafka's
-// ReplicationControlManager). Success means that the reassignment has begun, or that nothing has to change; Reassignments
-// returns what is in flight. A new reassignment replaces one in flight.
+// Reassign starts reassignments. replicas has the target assignments by topic and partition. Success means that the
+// reassignment has begun, or that nothing has to change; Reassignments returns the ongoing reassignments. A new reassignment
+// of a partition replaces an ongoing one.
 //
-// Every partition is answered, and succeeds or fails alone: ErrInvalidReplicaAssignment if its assignment is invalid. An empty
-// or nil list of replicas is sent as an empty assignment, which Kafka refuses, so Reassign never cancels a reassignment by
-// accident.
+// Reassign sends as few AlterPartitionReassignments requests as Kafka's limit on metadata records allows. Each partition
+// takes at most one record (alterPartitionReassignments in Kafka's ReplicationControlManager).
+//
+// The result has an entry for every partition, and each partition succeeds or fails alone. An invalid assignment gets
+// ErrInvalidReplicaAssignment. An empty or nil list of replicas is sent as an empty assignment, which Kafka refuses, so
+// Reassign never cancels a reassignment by accident.
 func (c *Client) Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
-	return c.reassignAll(ctx, replicas, true)
+	return c.startReassignments(ctx, replicas, true)
 }
 
 // Reorder is like Reassign, for assignments that only change the order of the replicas. It sets a flag that forbids a change
-// of the replication factor (KIP-860), because here such a change can only come from stale metadata. From Kafka 4.1 on, the
-// controller then refuses an assignment with a different number of replicas, with ErrInvalidReplicationFactor. Older versions
-// do not support the flag, and accept the assignment.
+// of the replication factor (KIP-860), because in a mere reordering such a change can only come from stale metadata. From
+// Kafka 4.1 on, the controller then refuses an assignment with a different number of replicas, with
+// ErrInvalidReplicationFactor. Older versions do not support the flag, and accept the assignment.
 func (c *Client) Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
-	return c.reassignAll(ctx, replicas, false)
+	return c.startReassignments(ctx, replicas, false)
 }
 
-func (c *Client) reassignAll(ctx context.Context, replicas map[string]map[int32][]int32, allowFactorChange bool) (map[string]map[int32]error, error) {
-	op := operation{verb: "reassign", noun: "partition", needs: "ALTER on the cluster"}
+func (c *Client) startReassignments(
+	ctx context.Context, replicas map[string]map[int32][]int32, allowFactorChange bool,
+) (map[string]map[int32]error, error) {
+	op := operation{verb: "reassign", noun: "partition", requiredACL: "ALTER on the cluster"}
 	var items []assignment
-	for topic, lists := range replicas {
-		for partition, list := range lists {
+	for topic, byPartition := range replicas {
+		for partition, target := range byPartition {
 			// Copy into a non-nil slice, because nil would cancel the ongoing reassignment.
-			items = append(items, assignment{observed.TopicPartition{Topic: topic, Partition: partition}, append([]int32{}, list...)})
+			items = append(items, assignment{observed.TopicPartition{Topic: topic, Partition: partition}, append([]int32{}, target...)})
 		}
 	}
-	answers, err := c.assign(ctx, op, items, allowFactorChange)
+	answers, err := c.reassignInBatches(ctx, op, items, allowFactorChange)
 	if err != nil {
 		return nil, fmt.Errorf("reassign %d partitions: %w", len(items), err)
 	}
@@ -59,39 +63,46 @@ func (c *Client) reassignAll(ctx context.Context, replicas map[string]map[int32]
 	return out, nil
 }
 
-// CancelReassignments cancels reassignments in flight, with as few AlterPartitionReassignments requests as possible. The
-// partition has its old replicas again at once, in another order: those that were being removed come last. If none of the old
-// replicas is in sync, Kafka refuses the cancellation with ErrInvalidReplicaAssignment, unless unclean.leader.election.enable
-// is on for the topic: then records are lost (cancelPartitionReassignment in its ReplicationControlManager). With ZooKeeper it
-// is never refused (KafkaController.maybeBuildReassignment).
+// CancelReassignments cancels ongoing reassignments, with as few AlterPartitionReassignments requests as possible. Each
+// partition immediately gets its original replicas back, but the replicas that were being removed come last in the list.
 //
-// Every partition is answered, and succeeds or fails alone. A partition that is not being reassigned is no error.
+// If none of the original replicas is in sync, Kafka refuses the cancellation with ErrInvalidReplicaAssignment
+// (cancelPartitionReassignment in its ReplicationControlManager). There are two exceptions:
+//   - If unclean.leader.election.enable is on for the topic, Kafka cancels the reassignment, and records are lost.
+//   - With ZooKeeper, a cancellation is never refused (KafkaController.maybeBuildReassignment).
+//
+// The result has an entry for every partition, and each partition succeeds or fails alone. It is no error if a partition is
+// not being reassigned.
 func (c *Client) CancelReassignments(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error) {
-	op := operation{verb: "cancel the reassignment of", noun: "partition", needs: "ALTER on the cluster"}
+	op := operation{verb: "cancel the reassignment of", noun: "partition", requiredACL: "ALTER on the cluster"}
 	items := make([]assignment, len(partitions))
 	for i, p := range partitions {
 		items[i].TopicPartition = p
 	}
-	answers, err := c.assign(ctx, op, items, true)
+	answers, err := c.reassignInBatches(ctx, op, items, true)
 	if err != nil {
 		return nil, fmt.Errorf("cancel the reassignments of %d partitions: %w", len(items), err)
 	}
 	return answers, nil
 }
 
-func (c *Client) assign(ctx context.Context, op operation, items []assignment, allowFactorChange bool) (map[observed.TopicPartition]error, error) {
+func (c *Client) reassignInBatches(
+	ctx context.Context, op operation, items []assignment, allowFactorChange bool,
+) (map[observed.TopicPartition]error, error) {
 	return partitionBatch[assignment]{
-		op: op,
-		of: func(a assignment) observed.TopicPartition { return a.TopicPartition },
+		op:          op,
+		partitionOf: func(a assignment) observed.TopicPartition { return a.TopicPartition },
 		send: func(ctx context.Context, items []assignment) (map[string]error, error) {
-			return c.reassign(ctx, op, items, allowFactorChange)
+			return c.sendReassignments(ctx, op, items, allowFactorChange)
 		},
 	}.run(ctx, c, items)
 }
 
-func (c *Client) reassign(ctx context.Context, op operation, items []assignment, allowFactorChange bool) (map[string]error, error) {
+func (c *Client) sendReassignments(
+	ctx context.Context, op operation, items []assignment, allowFactorChange bool,
+) (map[string]error, error) {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	req.TimeoutMillis = c.requestMillis()
+	req.TimeoutMillis = c.requestTimeoutMillis()
 	req.AllowReplicationFactorChange = allowFactorChange
 	for _, item := range items {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != item.Topic {
@@ -104,11 +115,13 @@ func (c *Client) reassign(ctx context.Context, op operation, items []assignment,
 		p.Partition, p.Replicas = item.Partition, item.replicas
 		topic.Partitions = append(topic.Partitions, p)
 	}
-	resp, err := req.RequestWith(ctx, c.toReassigner())
+	resp, err := req.RequestWith(ctx, c.toAnyThenController())
 	if err != nil {
 		return nil, err
 	}
-	if err := op.errorOf("partitions", answer{code: resp.ErrorCode, message: resp.ErrorMessage, throttleMillis: resp.ThrottleMillis}); err != nil {
+	if err := op.errorOf("partitions", status{
+		code: resp.ErrorCode, message: resp.ErrorMessage, throttleMillis: resp.ThrottleMillis,
+	}); err != nil {
 		return nil, err
 	}
 	out := make(map[string]error, len(items))
@@ -120,25 +133,26 @@ func (c *Client) reassign(ctx context.Context, op operation, items []assignment,
 				p.ErrorCode = 0
 			}
 			name := partitionName(t.Topic, p.Partition)
-			out[name] = op.topicError(name, answer{code: p.ErrorCode, message: p.ErrorMessage, throttleMillis: resp.ThrottleMillis})
+			out[name] = op.itemError(name, status{code: p.ErrorCode, message: p.ErrorMessage, throttleMillis: resp.ThrottleMillis})
 		}
 	}
 	return out, nil
 }
 
-// preferred is ElectionType.PREFERRED of Kafka. Such an election never loses records.
-const preferred = 0
+// preferredElection is ElectionType.PREFERRED of Kafka. Such an election never loses records.
+const preferredElection = 0
 
 // ElectLeaders elects the preferred leaders of partitions, which are their first replicas,
 // with as few ElectLeaders requests as possible.
 //
-// Every partition is answered, and succeeds or fails alone. It is no error if the preferred leader already leads. If the
-// preferred leader is not in sync, the leader does not change, and IsRetriable is true for the partition's error.
+// The result has an entry for every partition, and each partition succeeds or fails alone. It is no error if the preferred
+// leader already leads. If the preferred leader is not in sync, the leader does not change, and IsRetriable is true for the
+// partition's error.
 func (c *Client) ElectLeaders(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error) {
-	op := operation{verb: "elect the preferred leader of", noun: "partition", needs: "ALTER on the cluster"}
+	op := operation{verb: "elect the preferred leader of", noun: "partition", requiredACL: "ALTER on the cluster"}
 	answers, err := partitionBatch[observed.TopicPartition]{
-		op: op,
-		of: itself[observed.TopicPartition],
+		op:          op,
+		partitionOf: identity[observed.TopicPartition],
 		send: func(ctx context.Context, partitions []observed.TopicPartition) (map[string]error, error) {
 			return c.electLeaders(ctx, op, partitions)
 		},
@@ -151,17 +165,17 @@ func (c *Client) ElectLeaders(ctx context.Context, partitions []observed.TopicPa
 
 func (c *Client) electLeaders(ctx context.Context, op operation, partitions []observed.TopicPartition) (map[string]error, error) {
 	req := kmsg.NewPtrElectLeadersRequest()
-	req.ElectionType, req.TimeoutMillis = preferred, c.requestMillis()
+	req.ElectionType, req.TimeoutMillis = preferredElection, c.requestTimeoutMillis()
 	for topic, ids := range byTopic(partitions) {
 		t := kmsg.NewElectLeadersRequestTopic()
 		t.Topic, t.Partitions = topic, ids
 		req.Topics = append(req.Topics, t)
 	}
-	resp, err := req.RequestWith(ctx, c.toReassigner())
+	resp, err := req.RequestWith(ctx, c.toAnyThenController())
 	if err != nil {
 		return nil, err
 	}
-	if err := op.errorOf("partitions", answer{code: resp.ErrorCode, throttleMillis: resp.ThrottleMillis}); err != nil {
+	if err := op.errorOf("partitions", status{code: resp.ErrorCode, throttleMillis: resp.ThrottleMillis}); err != nil {
 		return nil, err
 	}
 	out := make(map[string]error, len(partitions))
@@ -176,7 +190,7 @@ func (c *Client) electLeaders(ctx context.Context, op operation, partitions []ob
 				p.ErrorCode = kerr.UnknownTopicOrPartition.Code
 			}
 			name := partitionName(t.Topic, p.Partition)
-			out[name] = op.topicError(name, answer{code: p.ErrorCode, message: p.ErrorMessage, throttleMillis: resp.ThrottleMillis})
+			out[name] = op.itemError(name, status{code: p.ErrorCode, message: p.ErrorMessage, throttleMillis: resp.ThrottleMillis})
 		}
 	}
 	return out, nil

@@ -53,7 +53,7 @@ func TestReassignmentsReturnsOnlyTheRequestedTopics(t *testing.T) {
 	}
 }
 
-func TestUnauthorizedListOfReassignmentsNamesTheMissingPermission(t *testing.T) {
+func TestListingReassignmentsWithoutPermissionNamesTheMissingACL(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	moving(embedded, kerr.ClusterAuthorizationFailed.Code)
@@ -187,7 +187,7 @@ func TestUnauthorizedReassignmentNamesTheMissingPermission(t *testing.T) {
 	}
 }
 
-func TestReassignIsSplitAtKafkasRequestLimit(t *testing.T) {
+func TestReassigningManyPartitionsIsSplitIntoRequestsWithinKafkasLimit(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	var mu sync.Mutex

@@ -14,69 +14,73 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file decides which broker receives a request, and how often the request is retried. A Client method gets a sender from
+// a function such as toAny or askBroker, and sends its request through that sender.
+
 const (
-	// attempts is how often a request is sent while brokers cannot be reached. With the backoff, all attempts together take
-	// about a second: enough to try another broker or to reconnect, and short enough to report a dead cluster long before the
-	// timeout.
-	attempts = 5
-	// anyAttempts is the maximum for a request that any broker can answer: the known brokers are tried in turn, to find a
-	// running broker even if many are down.
-	anyAttempts = 15
-	// oneAttempts is the number of attempts for a request that only one broker can answer: enough to replace a broken
+	// defaultAttempts is how often a request is sent while brokers cannot be reached. With the backoff, all attempts together
+	// take about a second: enough to try another broker or to reconnect, and short enough to report a dead cluster long
+	// before the timeout.
+	defaultAttempts = 5
+	// maxAnyBrokerAttempts is the maximum for a request that any broker can answer: the known brokers are tried in turn, to
+	// find a running broker even if many are down.
+	maxAnyBrokerAttempts = 15
+	// singleBrokerAttempts is the number of attempts for a request that only one broker can answer: enough to replace a broken
 	// connection.
-	oneAttempts  = 3
-	firstBackoff = 100 * time.Millisecond
-	lastBackoff  = 400 * time.Millisecond
+	singleBrokerAttempts = 3
+	firstBackoff         = 100 * time.Millisecond
+	maxBackoff           = 400 * time.Millisecond
 )
 
-// sender is a kmsg.Requestor that retries requests, reports them and classifies errors.
+// sender is a kmsg.Requestor that retries requests, records their metrics and classifies their errors.
 type sender struct {
-	c  *Client
-	to kmsg.Requestor
-	// attempts is how often it tries.
+	c *Client
+	// destination chooses the broker for each attempt, and sends the request.
+	destination kmsg.Requestor
+	// attempts is the maximum number of attempts for one request.
 	attempts int
-	// target describes the receiver in errors.
-	target string
-	// quiet requests are not reported to Config.Observe.
-	quiet bool
+	// destinationLabel describes the receiver in errors.
+	destinationLabel string
+	// skipMetrics keeps the requests from being reported to Config.Observe.
+	skipMetrics bool
 }
 
 // Request implements kmsg.Requestor.
 func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	api := kmsg.NameForKey(req.Key())
-	var last error
+	var lastErr error
 	for i := range s.attempts {
-		if i > 0 && !pause(ctx, min(firstBackoff<<(i-1), lastBackoff)) {
-			last = endCause(ctx, last)
+		if i > 0 && !pause(ctx, min(firstBackoff<<(i-1), maxBackoff)) {
+			lastErr = contextEndError(ctx, lastErr)
 			break
 		}
 		start := time.Now()
-		resp, err := s.ask(ctx, req)
-		err = s.c.asUnsupported(ctx, req, s.c.classify(ctx, err, last))
-		if !s.quiet {
+		resp, err := s.sendOnce(ctx, req)
+		err = s.c.detectUnsupportedRequest(ctx, req, s.c.classifyError(ctx, err, lastErr))
+		if !s.skipMetrics {
 			s.c.observe(api, time.Since(start), err)
 		}
 		if err == nil {
 			return resp, nil
 		}
-		last = err
-		s.c.refresh(err)
+		lastErr = err
+		s.c.refreshAfterError(err)
 		// A caller that pinned the request to a broker can pick another broker, so a timeout is not retried.
-		if _, chosen := observed.Source(ctx); isPermanent(err) || chosen && errors.Is(err, ErrTimeout) {
+		if _, pinned := observed.Source(ctx); isPermanent(err) || pinned && errors.Is(err, ErrTimeout) {
 			break
 		}
 	}
-	return nil, &requestError{api: api, target: s.target, cause: last}
+	return nil, &requestError{api: api, target: s.destinationLabel, cause: lastErr}
 }
 
-// refresh renews the cached state that may have made a request fail: the list of brokers or the credentials.
-func (c *Client) refresh(err error) {
+// refreshAfterError renews the cached state that may have made a request fail: the list of brokers or the credentials.
+func (c *Client) refreshAfterError(err error) {
 	switch {
 	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrTimeout):
 		// The brokers may have changed since the last request.
 		c.kgo.ForceMetadataRefresh()
-	case errors.Is(err, ErrAuthentication) && c.login != nil:
-		c.login.Refused()
+	case errors.Is(err, ErrAuthentication) && c.saslMechanism != nil:
+		c.saslMechanism.Refused()
 	}
 }
 
@@ -86,21 +90,22 @@ func isPermanent(err error) bool {
 	return answered || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrClosed) || errors.Is(err, ErrUnsupportedVersion)
 }
 
-// asUnsupported replaces an unclassified error with ErrUnsupportedVersion if the broker does not support the request. franz-go
-// refuses to send such a request but does not export that error, so asUnsupported asks a broker for its API versions.
-func (c *Client) asUnsupported(ctx context.Context, req kmsg.Request, err error) error {
+// detectUnsupportedRequest replaces an unclassified error with ErrUnsupportedVersion if the broker does not support the
+// request. franz-go refuses to send such a request but does not export that error, so this function asks a broker for its API
+// versions.
+func (c *Client) detectUnsupportedRequest(ctx context.Context, req kmsg.Request, err error) error {
 	if err == nil || isPermanent(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
 		return err
 	}
-	offered, unknown := apiVersions().RequestWith(ctx, c.toAny().to)
-	if unknown != nil || offered.ErrorCode != 0 || slices.ContainsFunc(offered.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
+	versions, askErr := newAPIVersionsRequest().RequestWith(ctx, c.toAny().destination)
+	if askErr != nil || versions.ErrorCode != 0 || slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
 		return k.ApiKey == req.Key() && k.MinVersion <= req.MaxVersion()
 	}) {
 		return err
 	}
 	// The user may have given the address of a controller instead of a broker. Only a controller's listener offers the
 	// request BrokerHeartbeat.
-	if _, isController := newestVersions(offered)[kmsg.BrokerHeartbeat]; isController {
+	if _, isController := newestVersions(versions)[kmsg.BrokerHeartbeat]; isController {
 		return c.controllerPortError()
 	}
 	return fmt.Errorf("%w: the broker does not offer this request", ErrUnsupportedVersion)
@@ -111,12 +116,12 @@ func (c *Client) controllerPortError() error {
 		"a controller answers at %s: give the address of a broker's listener as the bootstrap server", strings.Join(c.servers.Load().brokers, ","))}
 }
 
-// ask sends the request once, without retries. If Config.Hosts is set, the cluster is not trusted, so ask also refuses a
-// response with an implausible number of replicas.
-func (s sender) ask(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	resp, err := s.to.Request(ctx, req)
-	if err == nil && s.c.ownHosts != nil {
-		err = checkReplicas(resp)
+// sendOnce sends the request once, without retries. A caller sets Config.Hosts when it does not trust the brokers, so in that
+// case sendOnce also refuses a response with an implausible number of replicas.
+func (s sender) sendOnce(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	resp, err := s.destination.Request(ctx, req)
+	if err == nil && s.c.allowedHosts != nil {
+		err = checkReplicaCounts(resp)
 	}
 	return resp, err
 }
@@ -135,7 +140,7 @@ func pause(ctx context.Context, d time.Duration) bool {
 
 // toCluster returns a sender that lets franz-go choose the brokers, and split the request among them.
 func (c *Client) toCluster() sender {
-	return sender{c: c, to: c.kgo, attempts: attempts, target: c.where()}
+	return sender{c: c, destination: c.kgo, attempts: defaultAttempts, destinationLabel: c.clusterLabel()}
 }
 
 // toController returns a sender for requests that the active controller handles. franz-go sends them to the broker that the
@@ -143,7 +148,7 @@ func (c *Client) toCluster() sender {
 // reached, the sender asks the other brokers, which forward the request.
 func (c *Client) toController() sender {
 	s := c.toAny()
-	s.to = &controllerFirst{c: c, anyBroker: s.to}
+	s.destination = &controllerFirst{c: c, anyBroker: s.destination}
 	return s
 }
 
@@ -152,7 +157,7 @@ func (c *Client) toController() sender {
 type controllerFirst struct {
 	anyBroker kmsg.Requestor
 	c         *Client
-	// unreachable reports that the controller cannot be reached.
+	// unreachable is set once an attempt to reach the controller has failed.
 	unreachable bool
 }
 
@@ -169,12 +174,18 @@ func (f *controllerFirst) Request(ctx context.Context, req kmsg.Request) (kmsg.R
 }
 
 // toAny returns a sender for requests that any broker can answer, or forward to the active controller (KIP-590).
-func (c *Client) toAny() sender { return c.through(&anyBroker{c: c, first: c.turn.Add(1)}) }
+func (c *Client) toAny() sender {
+	return c.newRotatingSender(&anyBroker{c: c, startIndex: c.brokerRotation.Add(1)})
+}
 
-// through returns a sender that makes one attempt for each known broker, but at least attempts and at most anyAttempts.
-func (c *Client) through(brokers *anyBroker) sender {
-	known := len(c.kgo.DiscoveredBrokers()) + len(c.kgo.SeedBrokers())
-	return sender{c: c, to: brokers, attempts: min(max(attempts, known), anyAttempts), target: c.where()}
+// newRotatingSender returns a sender that makes one attempt for each known broker, but at least defaultAttempts and at most
+// maxAnyBrokerAttempts.
+func (c *Client) newRotatingSender(brokers *anyBroker) sender {
+	knownBrokers := len(c.kgo.DiscoveredBrokers()) + len(c.kgo.SeedBrokers())
+	return sender{
+		c: c, destination: brokers, attempts: min(max(defaultAttempts, knownBrokers), maxAnyBrokerAttempts),
+		destinationLabel: c.clusterLabel(),
+	}
 }
 
 // anyBroker sends each attempt of a request to the next broker: first to the brokers from the cluster's latest metadata, and
@@ -182,46 +193,48 @@ func (c *Client) through(brokers *anyBroker) sender {
 // each Metadata response. That cache can hold up to ten thousand topics, and this package never reads it.
 type anyBroker struct {
 	c *Client
-	// first is the position in the list of brokers at which this request starts. step advances with each attempt.
-	first, step uint64
+	// startIndex is the position in the list of brokers at which this request starts. attemptIndex is the number of the next
+	// attempt: with three known brokers, attempts 0 to 2 go to these brokers, and attempt 3 to a bootstrap server.
+	startIndex, attemptIndex uint64
 }
 
 // Request implements kmsg.Requestor.
 func (a *anyBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	if id, chosen := observed.Source(ctx); chosen {
-		if err := a.c.discover(ctx, id); err != nil {
+	if id, pinned := observed.Source(ctx); pinned {
+		if err := a.c.discoverBroker(ctx, id); err != nil {
 			return nil, err
 		}
 		return oneBroker{c: a.c, id: id}.Request(ctx, req)
 	}
 	brokers, seeds := a.c.kgo.DiscoveredBrokers(), a.c.kgo.SeedBrokers()
-	n := a.step % uint64(len(brokers)+len(seeds))
-	a.step++
+	n := a.attemptIndex % uint64(len(brokers)+len(seeds))
+	a.attemptIndex++
 	if n < uint64(len(brokers)) {
-		return brokers[(a.first+n)%uint64(len(brokers))].Request(ctx, req)
+		return brokers[(a.startIndex+n)%uint64(len(brokers))].Request(ctx, req)
 	}
-	return seeds[(a.first+n)%uint64(len(seeds))].Request(ctx, req)
+	return seeds[(a.startIndex+n)%uint64(len(seeds))].Request(ctx, req)
 }
 
-// askOne makes a request that only one broker can answer. A dead or hanging broker must not delay the work on others: it
-// counts as unreachable after a fraction of a call's timeout, and is not even dialed if the cluster does not list it.
-func (c *Client) askOne(ctx context.Context, broker int32, ask func(context.Context, sender) error) error {
-	ctx, cancel := c.bound(ctx)
+// askBroker calls ask with a sender for one specific broker. A dead or hanging broker must not delay the work on other
+// brokers. So the broker counts as unreachable after a sixth of the call's timeout, and is not even dialed if the cluster
+// does not list it.
+func (c *Client) askBroker(ctx context.Context, broker int32, ask func(context.Context, sender) error) error {
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	if err := c.discover(ctx, broker); err != nil {
+	if err := c.discoverBroker(ctx, broker); err != nil {
 		return err
 	}
-	ctx, cancel = context.WithTimeoutCause(ctx, c.timeout/6, expired{is: ErrUnreachable, after: c.timeout / 6})
+	ctx, cancel = context.WithTimeoutCause(ctx, c.timeout/6, timeoutCause{sentinel: ErrUnreachable, after: c.timeout / 6})
 	defer cancel()
 	return ask(ctx, sender{
-		c:        c,
-		to:       oneBroker{c: c, id: broker},
-		attempts: oneAttempts,
-		target:   fmt.Sprintf("broker %d of %s", broker, c.where()),
+		c:                c,
+		destination:      oneBroker{c: c, id: broker},
+		attempts:         singleBrokerAttempts,
+		destinationLabel: fmt.Sprintf("broker %d of %s", broker, c.clusterLabel()),
 	})
 }
 
-// oneBroker is a broker by its ID.
+// oneBroker is a kmsg.Requestor for the broker with the given ID.
 type oneBroker struct {
 	c  *Client
 	id int32
@@ -230,85 +243,87 @@ type oneBroker struct {
 // Request implements kmsg.Requestor.
 func (o oneBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := o.c.kgo.Broker(int(o.id)).Request(ctx, req)
-	if err != nil && !o.c.discovered(o.id) {
-		// The broker has left the cluster's metadata since discover found it. franz-go has no distinct error for that case.
-		err = fmt.Errorf("%w: %w", errNotListed, err)
+	if err != nil && !o.c.isDiscovered(o.id) {
+		// The broker has left the cluster's metadata since discoverBroker found it. franz-go has no distinct error for that
+		// case.
+		err = fmt.Errorf("%w: %w", errBrokerNotListed, err)
 	}
 	return resp, err
 }
 
-// errNotListed means that the cluster does not list a broker.
-var errNotListed = fmt.Errorf("%w: the cluster does not list it: it is fenced or not registered", ErrUnreachable)
+// errBrokerNotListed means that the cluster does not list a broker.
+var errBrokerNotListed = fmt.Errorf("%w: the cluster does not list it: it is fenced or not registered", ErrUnreachable)
 
-// discover makes sure that franz-go knows a broker. Otherwise franz-go would look for it
-// within the short timeout of askOne, and might ask a dead broker first.
-func (c *Client) discover(ctx context.Context, broker int32) error {
-	if c.discovered(broker) {
+// discoverBroker makes sure that franz-go knows a broker's address. Otherwise franz-go would look up the address within the
+// short timeout of askBroker, and might ask a dead broker first.
+func (c *Client) discoverBroker(ctx context.Context, broker int32) error {
+	if c.isDiscovered(broker) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/4, expired{is: ErrUnreachable, after: c.timeout / 4})
+	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/4, timeoutCause{sentinel: ErrUnreachable, after: c.timeout / 4})
 	defer cancel()
 	// Only one goroutine asks for the brokers at a time, and all waiting goroutines check for their broker after each response.
 	// With a plain mutex, they would queue behind a goroutine that asks again for an unlisted broker, and whose request may
 	// hang.
 	for {
 		c.discoveryMu.Lock()
-		known, other := c.discovered(broker), c.discovery
-		if !known && other == nil {
-			c.discovery = make(chan struct{})
+		known, inFlight := c.isDiscovered(broker), c.discoveryDone
+		if !known && inFlight == nil {
+			c.discoveryDone = make(chan struct{})
 		}
 		c.discoveryMu.Unlock()
 		switch {
 		case known:
 			return nil
-		case other == nil:
-			return c.askForBrokers(ctx, broker)
+		case inFlight == nil:
+			return c.runDiscovery(ctx, broker)
 		}
 		select {
-		case <-other:
+		case <-inFlight:
 		case <-ctx.Done():
-			return fmt.Errorf("finding broker %d of %s: %w", broker, c.where(), endCause(ctx, nil))
+			return fmt.Errorf("finding broker %d of %s: %w", broker, c.clusterLabel(), contextEndError(ctx, nil))
 		}
 	}
 }
 
-// askForBrokers fetches the list of brokers for discover, and then wakes the goroutines that wait on c.discovery.
-func (c *Client) askForBrokers(ctx context.Context, broker int32) error {
+// runDiscovery fetches the list of brokers for discoverBroker, and then wakes the goroutines that wait on c.discoveryDone.
+func (c *Client) runDiscovery(ctx context.Context, broker int32) error {
 	defer func() {
 		c.discoveryMu.Lock()
 		defer c.discoveryMu.Unlock()
-		close(c.discovery)
-		c.discovery = nil
+		close(c.discoveryDone)
+		c.discoveryDone = nil
 	}()
-	if err := c.listBrokers(ctx); err != nil {
+	if err := c.refreshBrokerList(ctx); err != nil {
 		return fmt.Errorf("finding broker %d: %w", broker, err)
 	}
-	if !c.discovered(broker) {
-		return fmt.Errorf("finding broker %d of %s: %w", broker, c.where(), errNotListed)
+	if !c.isDiscovered(broker) {
+		return fmt.Errorf("finding broker %d of %s: %w", broker, c.clusterLabel(), errBrokerNotListed)
 	}
 	return nil
 }
 
-// listBrokers lets franz-go learn the addresses of the brokers. It asks another broker for each attempt.
-func (c *Client) listBrokers(ctx context.Context) error {
+// refreshBrokerList lets franz-go learn the addresses of the brokers. If one broker is slow to answer, it asks another broker
+// as well.
+func (c *Client) refreshBrokerList(ctx context.Context) error {
 	s := c.toCluster()
-	s.quiet = true
-	_, err := observed.FirstAnswer(ctx, patience, maxWaiting, func(ctx context.Context, _ int) (kmsg.Response, error) {
-		return s.Request(ctx, brokersOnly())
+	s.skipMetrics = true
+	_, err := observed.FirstAnswer(ctx, hedgeDelay, maxHedgedAttempts, func(ctx context.Context, _ int) (kmsg.Response, error) {
+		return s.Request(ctx, newBrokerListRequest())
 	})
 	return err
 }
 
-// brokersOnly asks for the brokers and the cluster's ID, but for no topics: null would mean
-// all topics, and an empty list means none (version 1 and newer).
-func brokersOnly() *kmsg.MetadataRequest {
+// newBrokerListRequest returns a Metadata request for the brokers and the cluster's ID, without topics. From version 1 on, an
+// empty list of topics means none, whereas nil would mean all topics.
+func newBrokerListRequest() *kmsg.MetadataRequest {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{}
 	return req
 }
 
-// discovered reports whether franz-go knows a broker. It compares values because a kgo.Broker does not expose its ID.
-func (c *Client) discovered(broker int32) bool {
+// isDiscovered reports whether franz-go knows a broker. It compares values because a kgo.Broker does not expose its ID.
+func (c *Client) isDiscovered(broker int32) bool {
 	target := c.kgo.Broker(int(broker))
 	return slices.ContainsFunc(c.kgo.DiscoveredBrokers(), func(b *kgo.Broker) bool { return *b == *target })
 }
@@ -317,29 +332,29 @@ func (c *Client) discovered(broker int32) bool {
 // takes quadratic time, so an untrusted broker could otherwise stall the operator.
 const maxReplicas = 200
 
-// checkReplicas refuses an answer in which a partition has too many replicas.
-func checkReplicas(resp kmsg.Response) error {
-	most := 0
+// checkReplicaCounts refuses an answer in which a partition has too many replicas.
+func checkReplicaCounts(resp kmsg.Response) error {
+	longestList := 0
 	switch resp := resp.(type) {
 	case *topicsAnswer:
-		most = resp.mostReplicas
+		longestList = resp.maxReplicaCount
 	case *kmsg.MetadataResponse:
 		for i := range resp.Topics {
 			for j := range resp.Topics[i].Partitions {
 				p := &resp.Topics[i].Partitions[j]
-				most = max(most, len(p.Replicas), len(p.ISR))
+				longestList = max(longestList, len(p.Replicas), len(p.ISR))
 			}
 		}
 	case *kmsg.ListPartitionReassignmentsResponse:
 		for i := range resp.Topics {
 			for j := range resp.Topics[i].Partitions {
 				p := &resp.Topics[i].Partitions[j]
-				most = max(most, len(p.Replicas), len(p.AddingReplicas), len(p.RemovingReplicas))
+				longestList = max(longestList, len(p.Replicas), len(p.AddingReplicas), len(p.RemovingReplicas))
 			}
 		}
 	}
-	if most > maxReplicas {
-		return fmt.Errorf("%w: a partition has %d replicas, more than %d", ErrNotAnswered, most, maxReplicas)
+	if longestList > maxReplicas {
+		return fmt.Errorf("%w: a partition has %d replicas, more than %d", ErrNotAnswered, longestList, maxReplicas)
 	}
 	return nil
 }

@@ -10,66 +10,77 @@ import (
 	"strings"
 )
 
-// markerPrefix begins a marker: a "partition:broker" entry that rewriteLists adds temporarily to a list of throttled replicas.
-// The marker throttles nothing, because no topic has a partition with this number.
+// This file is the fallback of RemoveThrottledReplicas. That call normally removes "partition:broker" entries from the topic
+// configs leader.replication.throttled.replicas and follower.replication.throttled.replicas with the SUBTRACT operation of
+// IncrementalAlterConfigs. Where SUBTRACT has no effect, the code here overwrites the whole list.
+
+// markerPrefix begins a marker: a "partition:broker" entry that rewriteThrottleLists adds temporarily to a list of throttled
+// replicas. The marker throttles nothing, because no topic has a partition with this number.
 const markerPrefix = "2147483647:"
 
-// rewriteLists overwrites whole lists of throttled replicas when Kafka has accepted a subtraction but the brokers still show
-// the entries. Kafka shows entries trimmed, but subtracts only an exact match of the stored text, and only once
-// (ConfigurationControlManager.getParts). For example, subtracting "0:2" never changes "0:1, 0:2".
+// rewriteThrottleLists overwrites whole lists of throttled replicas when Kafka has accepted a subtraction but the brokers
+// still show the entries. It stores each topic's result in topicErrs.
+//
+// A subtraction can have no effect because Kafka shows entries without surrounding spaces, but subtracts only the first exact
+// match of the stored text (ConfigurationControlManager.getParts). For example, subtracting "0:2" never changes "0:1, 0:2",
+// because of the space.
 //
 // A broker with outdated metadata also still shows the entries, and writing its list back could drop entries that other tools
-// have added since. So rewriteLists first appends a marker, and writes a list back only once a broker shows it with the
-// marker. Kafka has no conditional write, so an entry that another tool adds between the marker and that write is lost.
-func (c *Client) rewriteLists(ctx context.Context, subtractions []TopicConfigChange, out map[string]error) error {
+// have added since. So this function first appends a marker, and writes a list back only once a broker shows the list with
+// the marker, which proves that the broker is up to date. Kafka has no conditional write, so an entry that another tool adds
+// between the marker and that write is lost.
+func (c *Client) rewriteThrottleLists(ctx context.Context, subtractions []TopicConfigChange, topicErrs map[string]error) error {
 	marker := markerPrefix + strconv.Itoa(int(rand.Int32()))
-	marks := make([]TopicConfigChange, len(subtractions))
+	markerAppends := make([]TopicConfigChange, len(subtractions))
 	for i, s := range subtractions {
-		marks[i].Name = s.Name
+		markerAppends[i].Name = s.Name
 		for _, op := range s.Ops {
-			marks[i].Ops = append(marks[i].Ops, ConfigOp{Name: op.Name, Value: marker, Append: true})
+			markerAppends[i].Ops = append(markerAppends[i].Ops, ConfigOp{Name: op.Name, Value: marker, Append: true})
 		}
 	}
-	answers, err := c.AlterTopicConfigs(ctx, marks)
+	answers, err := c.AlterTopicConfigs(ctx, markerAppends)
 	if err != nil {
 		return err
 	}
-	maps.Copy(out, answers)
+	maps.Copy(topicErrs, answers)
 	subtractions = slices.DeleteFunc(subtractions, func(t TopicConfigChange) bool { return answers[t.Name] != nil })
-	marked := func(t *TopicConfigChange, config TopicConfig) bool {
-		return slices.Contains(config.list(t.Ops[0].Name), marker)
+	hasMarker := func(t *TopicConfigChange, config TopicConfig) bool {
+		return slices.Contains(config.listValue(t.Ops[0].Name), marker)
 	}
 	// The markers are removed even if the lists cannot be read.
-	shown, unread := c.awaitLists(ctx, subtractions, marked)
+	configs, readErr := c.pollThrottleLists(ctx, subtractions, hasMarker)
 	rewrites := make([]TopicConfigChange, len(subtractions))
 	for i, s := range subtractions {
 		rewrites[i].Name = s.Name
 		for _, op := range s.Ops {
-			rewrites[i].Ops = append(rewrites[i].Ops, op.rewrite(shown[s.Name].list(op.Name), marker))
+			rewrites[i].Ops = append(rewrites[i].Ops, op.cleanupOp(configs[s.Name].listValue(op.Name), marker))
 		}
-		if !marked(&s, shown[s.Name]) {
-			out[s.Name] = notShown(s.Name)
+		if !hasMarker(&s, configs[s.Name]) {
+			topicErrs[s.Name] = removalNotVisibleError(s.Name)
 		}
 	}
 	if answers, err = c.AlterTopicConfigs(ctx, rewrites); err != nil {
 		return err
 	}
 	maps.DeleteFunc(answers, func(_ string, err error) bool { return err == nil })
-	maps.Copy(out, answers)
-	return unread
+	maps.Copy(topicErrs, answers)
+	return readErr
 }
 
-// rewrite returns the operation that removes the marker from a list, along with any entries that op failed to subtract.
-func (op ConfigOp) rewrite(list []string, marker string) ConfigOp {
-	gone := op.entries()
-	rest := slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return gone[entry] || strings.HasPrefix(entry, markerPrefix) })
+// cleanupOp returns the operation that removes the marker from a list, along with any entries that op failed to subtract.
+func (op ConfigOp) cleanupOp(list []string, marker string) ConfigOp {
+	subtracted := op.entries()
+	remaining := slices.DeleteFunc(slices.Clone(list), func(entry string) bool {
+		return subtracted[entry] || strings.HasPrefix(entry, markerPrefix)
+	})
 	switch {
-	case !slices.Contains(list, marker), len(rest) > 0 && len(rest) == len(list)-1:
+	// Subtract only the marker if the list may be outdated (it lacks the marker), or if nothing else has to be removed.
+	case !slices.Contains(list, marker), len(remaining) > 0 && len(remaining) == len(list)-1:
 		return ConfigOp{Name: op.Name, Value: marker, Subtract: true}
-	case len(rest) == 0:
+	case len(remaining) == 0:
 		return ConfigOp{Name: op.Name, Delete: true}
 	default:
-		return ConfigOp{Name: op.Name, Value: strings.Join(rest, ",")}
+		return ConfigOp{Name: op.Name, Value: strings.Join(remaining, ",")}
 	}
 }
 
@@ -82,6 +93,6 @@ func (op ConfigOp) entries() map[string]bool {
 	return entries
 }
 
-func notShown(topic string) error {
+func removalNotVisibleError(topic string) error {
 	return fmt.Errorf("remove the throttle of replicas of topic %q: %w: the brokers do not show yet which entries are left", topic, ErrTimeout)
 }

@@ -154,7 +154,7 @@ func TestBrokerCertificateIsVerifiedAgainstTheBrokersHostName(t *testing.T) {
 	}
 }
 
-func TestConnectionsToUntrustedServersFail(t *testing.T) {
+func TestFailedTLSHandshakeGivesAnErrorThatNamesTheServerAndTheCause(t *testing.T) {
 	t.Parallel()
 	authority := newAuthority(t, "brokers")
 	loopback := []string{"127.0.0.1"}

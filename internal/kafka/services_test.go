@@ -46,7 +46,7 @@ func TestRequestThatTheBrokerDoesNotSupportFailsWithoutRetries(t *testing.T) {
 }
 
 // MSK Serverless names no controller among its brokers.
-func TestTopicsAreCreatedWithoutAKnownController(t *testing.T) {
+func TestTopicsAreCreatedEvenIfMetadataListsNoBrokerAsController(t *testing.T) {
 	for _, controller := range []int32{-1, 99} {
 		t.Run(fmt.Sprint(controller), func(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)

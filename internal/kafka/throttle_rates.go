@@ -22,7 +22,7 @@ const (
 // ErrUnreachable means that it is down. The active controller cannot be asked instead, because it does not describe the
 // configs of other nodes (ConfigHelper.describeConfigs in Kafka; observed on 4.3.2).
 func (c *Client) ThrottleRates(ctx context.Context, broker int32) (rates observed.ThrottleRates, err error) {
-	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
+	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
 		rates, err = throttleRates(ctx, to, broker)
 		return err
 	})
@@ -36,11 +36,11 @@ func throttleRates(ctx context.Context, to sender, broker int32) (rates observed
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(broker))
 	resource.ConfigNames = []string{leaderRate, followerRate, withinBrokerRate}
-	described, err := describeBrokerResource(ctx, to, resource, true)
+	entries, err := describeBrokerResource(ctx, to, resource, true)
 	if err != nil {
 		return rates, err
 	}
-	config := brokerEntries(described)
+	config := toBrokerConfig(entries)
 	for name, rate := range map[string]**int64{leaderRate: &rates.Leader, followerRate: &rates.Follower, withinBrokerRate: &rates.WithinBroker} {
 		value, set := config[name].Synonym(name, observed.SourceBroker)
 		if !set {
@@ -55,11 +55,11 @@ func throttleRates(ctx context.Context, to sender, broker int32) (rates observed
 	return rates, nil
 }
 
-// SetThrottleRates sets the rates of a broker and deletes those that are nil, with one
-// IncrementalAlterConfigs request to that broker. If the broker is down, the request goes to
-// the active controller, if the client knows the controllers.
+// SetThrottleRates sets the throttle rates of a broker, and deletes the rates that are nil, with one IncrementalAlterConfigs
+// request to that broker. If the broker is down, the request goes to the active controller instead, which requires
+// Config.Controllers.
 func (c *Client) SetThrottleRates(ctx context.Context, broker int32, rates observed.ThrottleRates) error {
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
 	ops := []ConfigOp{rateOp(leaderRate, rates.Leader), rateOp(followerRate, rates.Follower), rateOp(withinBrokerRate, rates.WithinBroker)}
 	err := c.AlterBrokerConfig(ctx, broker, ops)
@@ -67,7 +67,7 @@ func (c *Client) SetThrottleRates(ctx context.Context, broker int32, rates obser
 		if len(c.servers.Load().controllers) == 0 {
 			err = fmt.Errorf("%w; start the broker: otherwise only a controller accepts the change, and the client knows none", err)
 		} else {
-			err = c.alterStopped(ctx, broker, ops)
+			err = c.alterStoppedBroker(ctx, broker, ops)
 		}
 	}
 	if err != nil {
@@ -83,12 +83,12 @@ func rateOp(name string, rate *int64) ConfigOp {
 	return ConfigOp{Name: name, Value: strconv.FormatInt(*rate, 10)}
 }
 
-// alterStopped changes the configs of a stopped broker through the active controller.
-func (c *Client) alterStopped(ctx context.Context, broker int32, ops []ConfigOp) error {
-	active, err := c.controllers()
+// alterStoppedBroker changes the configs of a stopped broker through the active controller.
+func (c *Client) alterStoppedBroker(ctx context.Context, broker int32, ops []ConfigOp) error {
+	finder, err := c.newControllerFinder()
 	if err != nil {
 		return err
 	}
-	defer active.kgo.Close()
-	return alterBroker(ctx, active.sender(), strconv.Itoa(int(broker)), ops)
+	defer finder.kgo.Close()
+	return alterBrokerConfigs(ctx, finder.sender(), strconv.Itoa(int(broker)), ops)
 }

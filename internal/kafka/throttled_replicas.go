@@ -11,16 +11,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// These topic configs list the replicas to which the replication throttle applies (KIP-73).
+// These topic configs list the replicas to which the replication throttle applies (KIP-73), as comma-separated
+// "partition:broker" entries.
 const (
 	throttledLeaders   = "leader.replication.throttled.replicas"
 	throttledFollowers = "follower.replication.throttled.replicas"
 )
 
 const (
-	// maxThrottled is the maximum length of such a list in bytes. Kafka refuses more than 32,767. The difference leaves room
-	// for entries that another tool adds after the list was read.
-	maxThrottled = 32_000
+	// maxThrottleListBytes is the maximum length of such a list in bytes. Kafka refuses more than 32,767. The difference
+	// leaves room for entries that another tool adds after the list was read.
+	maxThrottleListBytes = 32_000
 	// everyReplica is the wildcard that can replace a list, and throttles all replicas of the topic.
 	everyReplica = "*"
 )
@@ -28,7 +29,7 @@ const (
 // ThrottledReplicas reads the lists of throttled replicas of topics, with one DescribeConfigs request to any broker, which may
 // not show the latest writes yet. A topic that does not exist is not in the answer.
 func (c *Client) ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error) {
-	configs, err := c.throttledConfigs(ctx, topics)
+	configs, err := c.readThrottleLists(ctx, topics)
 	if err != nil {
 		return nil, fmt.Errorf("read the throttled replicas of %d topics: %w", len(topics), err)
 	}
@@ -36,21 +37,21 @@ func (c *Client) ThrottledReplicas(ctx context.Context, topics []string) (map[st
 	for topic, config := range configs {
 		if !errors.Is(config.Err, ErrUnknownTopic) {
 			out[topic] = observed.From(observed.ThrottledReplicas{
-				Leaders: config.list(throttledLeaders), Followers: config.list(throttledFollowers),
+				Leaders: config.listValue(throttledLeaders), Followers: config.listValue(throttledFollowers),
 			}, config.Err)
 		}
 	}
 	return out, nil
 }
 
-func (c *Client) throttledConfigs(ctx context.Context, topics []string) (map[string]TopicConfig, error) {
+func (c *Client) readThrottleLists(ctx context.Context, topics []string) (map[string]TopicConfig, error) {
 	return c.topicConfigs(ctx, topics, []string{throttledLeaders, throttledFollowers}, nil)
 }
 
-// list returns the entries of a list-valued config.
-func (t TopicConfig) list(option string) []string {
+// listValue returns the entries of a list-valued config.
+func (t TopicConfig) listValue(configName string) []string {
 	var entries []string
-	for entry := range strings.SplitSeq(t.Entries[option].Value, ",") {
+	for entry := range strings.SplitSeq(t.Entries[configName].Value, ",") {
 		if entry = strings.TrimSpace(entry); entry != "" {
 			entries = append(entries, entry)
 		}
@@ -65,10 +66,10 @@ func (t TopicConfig) list(option string) []string {
 // The result has an entry for every topic. If a topic's error is ErrThrottledReplicasFull, only the entries that fit were
 // added, in the order in which they were given.
 func (c *Client) AddThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error) {
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
 	topics := slices.Sorted(maps.Keys(replicas))
-	configs, err := c.throttledConfigs(ctx, topics)
+	configs, err := c.readThrottleLists(ctx, topics)
 	if err != nil {
 		return nil, fmt.Errorf("read the throttled replicas of %d topics: %w", len(topics), err)
 	}
@@ -82,8 +83,8 @@ func (c *Client) AddThrottledReplicas(ctx context.Context, replicas map[string]o
 		}
 		change := TopicConfigChange{Name: topic}
 		out[topic] = errors.Join(
-			change.append(throttledLeaders, configs[topic], replicas[topic].Leaders),
-			change.append(throttledFollowers, configs[topic], replicas[topic].Followers),
+			change.addAppendOp(throttledLeaders, configs[topic], replicas[topic].Leaders),
+			change.addAppendOp(throttledFollowers, configs[topic], replicas[topic].Followers),
 		)
 		if len(change.Ops) > 0 {
 			changes = append(changes, change)
@@ -101,125 +102,130 @@ func (c *Client) AddThrottledReplicas(ctx context.Context, replicas map[string]o
 	return out, nil
 }
 
-// append adds an operation that appends as many entries as fit into the list. It includes entries that the broker already
-// shows, because the broker's metadata may be outdated: another call may just have removed them. Kafka ignores duplicates.
-func (c *TopicConfigChange) append(option string, config TopicConfig, entries []string) error {
-	has := config.list(option)
-	if slices.Contains(has, everyReplica) {
+// addAppendOp adds an operation that appends as many entries as fit into the list. If some do not fit, it returns
+// ErrThrottledReplicasFull. Entries that config already has are appended too, because config may be outdated: another call
+// may just have removed them. Kafka ignores duplicates.
+func (c *TopicConfigChange) addAppendOp(configName string, config TopicConfig, entries []string) error {
+	existing := config.listValue(configName)
+	if slices.Contains(existing, everyReplica) {
 		return nil
 	}
 	length := 0
-	there := make(map[string]bool, len(has)+len(entries))
-	for _, entry := range has {
-		there[entry] = true
+	inList := make(map[string]bool, len(existing)+len(entries))
+	for _, entry := range existing {
+		inList[entry] = true
 		length += len(entry) + len(",")
 	}
-	var fit []string
-	left := 0
+	var toAppend []string
+	omittedCount := 0
 	for _, entry := range entries {
-		if !there[entry] {
-			if length+len(entry) > maxThrottled {
-				left++
+		if !inList[entry] {
+			if length+len(entry) > maxThrottleListBytes {
+				omittedCount++
 				continue
 			}
-			there[entry] = true
+			inList[entry] = true
 			length += len(entry) + len(",")
 		}
-		fit = append(fit, entry)
+		toAppend = append(toAppend, entry)
 	}
-	if len(fit) > 0 {
-		c.Ops = append(c.Ops, ConfigOp{Name: option, Value: strings.Join(fit, ","), Append: true})
+	if len(toAppend) > 0 {
+		c.Ops = append(c.Ops, ConfigOp{Name: configName, Value: strings.Join(toAppend, ","), Append: true})
 	}
-	if left == 0 {
+	if omittedCount == 0 {
 		return nil
 	}
 	return fmt.Errorf("%w: %s of topic %q has %d entries, and %d more do not fit into the %d bytes that Kafka accepts; move fewer of its partitions at a time",
-		ErrThrottledReplicasFull, option, c.Name, len(there), left, maxThrottled)
+		ErrThrottledReplicasFull, configName, c.Name, len(inList), omittedCount, maxThrottleListBytes)
 }
 
 // RemoveThrottledReplicas removes entries from the lists of throttled replicas of topics. It keeps all other entries, and
 // leaves a list that is "*" unchanged. It subtracts the entries with IncrementalAlterConfigs, and polls DescribeConfigs until
-// a broker shows the result. Then it deletes the lists that have become empty. If the subtraction had no effect, it overwrites
-// the list instead; see rewriteLists.
+// a broker shows the result. Then it deletes the lists that have become empty. If the subtraction had no effect, it
+// overwrites the list instead; see rewriteThrottleLists.
 //
 // The result has an entry for every topic. ErrTimeout means that Kafka has accepted the change, but the brokers do not show it
 // yet. Calling RemoveThrottledReplicas again finishes the work.
 func (c *Client) RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error) {
-	ctx, cancel := c.bound(ctx)
+	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
 	out := make(map[string]error, len(replicas))
 	for topic := range replicas {
 		out[topic] = nil
 	}
+	// Usually one round is enough. Entries that do not fit into one request are left for the next round.
 	for len(replicas) > 0 {
 		var changes []TopicConfigChange
-		rest := map[string]observed.ThrottledReplicas{}
+		nextRound := map[string]observed.ThrottledReplicas{}
 		for _, topic := range slices.Sorted(maps.Keys(replicas)) {
 			change := TopicConfigChange{Name: topic}
-			left := observed.ThrottledReplicas{
-				Leaders:   change.subtract(throttledLeaders, replicas[topic].Leaders),
-				Followers: change.subtract(throttledFollowers, replicas[topic].Followers),
+			overflow := observed.ThrottledReplicas{
+				Leaders:   change.addSubtractOp(throttledLeaders, replicas[topic].Leaders),
+				Followers: change.addSubtractOp(throttledFollowers, replicas[topic].Followers),
 			}
-			if len(left.Leaders)+len(left.Followers) > 0 {
-				rest[topic] = left
+			if len(overflow.Leaders)+len(overflow.Followers) > 0 {
+				nextRound[topic] = overflow
 			}
 			if out[topic] == nil && len(change.Ops) > 0 {
 				changes = append(changes, change)
 			}
 		}
-		if err := c.removeThrottled(ctx, changes, out); err != nil {
+		if err := c.applySubtractions(ctx, changes, out); err != nil {
 			return nil, fmt.Errorf("remove the throttle of replicas of %d topics: %w", len(changes), err)
 		}
-		replicas = rest
+		replicas = nextRound
 	}
 	return out, nil
 }
 
-// subtract adds an operation that removes entries from a list, and returns the entries that do not fit into the request. Kafka
-// closes the connection if a string in a request is longer than 32,767 bytes.
-func (c *TopicConfigChange) subtract(option string, entries []string) (left []string) {
+// addSubtractOp adds an operation that removes entries from a list, and returns the entries that do not fit into the request.
+// Kafka closes the connection if a string in a request is longer than 32,767 bytes.
+func (c *TopicConfigChange) addSubtractOp(configName string, entries []string) (overflow []string) {
 	length := 0
 	for i, entry := range entries {
-		if length += len(entry) + len(","); length > maxThrottled && i > 0 {
-			entries, left = entries[:i], entries[i:]
+		if length += len(entry) + len(","); length > maxThrottleListBytes && i > 0 {
+			entries, overflow = entries[:i], entries[i:]
 			break
 		}
 	}
 	entries = slices.DeleteFunc(slices.Clone(entries), func(entry string) bool { return entry == everyReplica })
 	if len(entries) > 0 {
-		c.Ops = append(c.Ops, ConfigOp{Name: option, Value: strings.Join(entries, ","), Subtract: true})
+		c.Ops = append(c.Ops, ConfigOp{Name: configName, Value: strings.Join(entries, ","), Subtract: true})
 	}
-	return left
+	return overflow
 }
 
-// removeThrottled subtracts entries, and then deletes empty lists. Before it deletes a list, it waits until the broker shows
-// the subtraction. Otherwise an outdated broker could show a list as empty although entries were just added to it.
-func (c *Client) removeThrottled(ctx context.Context, changes []TopicConfigChange, out map[string]error) error {
+// applySubtractions subtracts entries, and then deletes empty lists. Before it deletes a list, it waits until the broker
+// shows the subtraction. Otherwise an outdated broker could show a list as empty although entries were just added to it. Each
+// topic's result is stored in topicErrs.
+func (c *Client) applySubtractions(ctx context.Context, changes []TopicConfigChange, topicErrs map[string]error) error {
 	answers, err := c.AlterTopicConfigs(ctx, changes)
 	if err != nil {
 		return err
 	}
-	maps.Copy(out, answers)
+	maps.Copy(topicErrs, answers)
 	changes = slices.DeleteFunc(changes, func(t TopicConfigChange) bool { return answers[t.Name] != nil })
-	shown, err := c.awaitLists(ctx, changes, (*TopicConfigChange).isReflectedIn)
+	configs, err := c.pollThrottleLists(ctx, changes, (*TopicConfigChange).isReflectedIn)
 	if err != nil {
 		return err
 	}
 	var deletions, ineffective []TopicConfigChange
 	for _, change := range changes {
-		config := shown[change.Name]
+		config := configs[change.Name]
 		switch {
 		case config.Err != nil:
-			out[change.Name] = config.Err
+			topicErrs[change.Name] = config.Err
 		case config.Entries == nil:
-			out[change.Name] = notShown(change.Name)
-		case change.remainsIn(config):
-			// Leave out the lists that are "*": rewriteLists appends a marker entry to each list, and Kafka refuses to
-			// append to "*".
-			change.Ops = slices.DeleteFunc(change.Ops, func(op ConfigOp) bool { return slices.Contains(config.list(op.Name), everyReplica) })
+			topicErrs[change.Name] = removalNotVisibleError(change.Name)
+		case change.hasEntriesLeftIn(config):
+			// Leave out the lists that are "*": rewriteThrottleLists appends a marker entry to each list, and Kafka refuses
+			// to append to "*".
+			change.Ops = slices.DeleteFunc(change.Ops, func(op ConfigOp) bool {
+				return slices.Contains(config.listValue(op.Name), everyReplica)
+			})
 			ineffective = append(ineffective, change)
 		default:
-			if deletion := change.deletion(config); len(deletion.Ops) > 0 {
+			if deletion := change.emptyListDeletion(config); len(deletion.Ops) > 0 {
 				deletions = append(deletions, deletion)
 			}
 		}
@@ -227,42 +233,44 @@ func (c *Client) removeThrottled(ctx context.Context, changes []TopicConfigChang
 	if answers, err = c.AlterTopicConfigs(ctx, deletions); err != nil {
 		return fmt.Errorf("delete empty lists: %w", err)
 	}
-	maps.Copy(out, answers)
-	return c.rewriteLists(ctx, ineffective, out)
+	maps.Copy(topicErrs, answers)
+	return c.rewriteThrottleLists(ctx, ineffective, topicErrs)
 }
 
-// deletion returns a change that deletes those of c's lists that are now empty.
-func (c *TopicConfigChange) deletion(config TopicConfig) TopicConfigChange {
+// emptyListDeletion returns a change that deletes each list that c subtracts from and that config shows as empty.
+func (c *TopicConfigChange) emptyListDeletion(config TopicConfig) TopicConfigChange {
 	deletion := TopicConfigChange{Name: c.Name}
 	for _, op := range c.Ops {
-		if config.Entries[op.Name].Dynamic && len(config.list(op.Name)) == 0 {
+		if config.Entries[op.Name].Dynamic && len(config.listValue(op.Name)) == 0 {
 			deletion.Ops = append(deletion.Ops, ConfigOp{Name: op.Name, Delete: true})
 		}
 	}
 	return deletion
 }
 
-// awaitLists polls the lists of throttled replicas until shows returns true for every change, for at most about a second. It
-// returns the configs that it read last, by topic.
-func (c *Client) awaitLists(ctx context.Context, changes []TopicConfigChange, shows func(*TopicConfigChange, TopicConfig) bool) (map[string]TopicConfig, error) {
-	shown := make(map[string]TopicConfig, len(changes))
-	for attempt := range attempts {
-		var waiting []string
+// pollThrottleLists polls the lists of throttled replicas until isVisible returns true for every change, for at most about a
+// second. It returns the configs that it read last, by topic.
+func (c *Client) pollThrottleLists(
+	ctx context.Context, changes []TopicConfigChange, isVisible func(*TopicConfigChange, TopicConfig) bool,
+) (map[string]TopicConfig, error) {
+	configs := make(map[string]TopicConfig, len(changes))
+	for attempt := range defaultAttempts {
+		var pendingTopics []string
 		for _, change := range changes {
-			if !shows(&change, shown[change.Name]) {
-				waiting = append(waiting, change.Name)
+			if !isVisible(&change, configs[change.Name]) {
+				pendingTopics = append(pendingTopics, change.Name)
 			}
 		}
-		if len(waiting) == 0 || attempt > 0 && !pause(ctx, min(firstBackoff<<(attempt-1), lastBackoff)) {
+		if len(pendingTopics) == 0 || attempt > 0 && !pause(ctx, min(firstBackoff<<(attempt-1), maxBackoff)) {
 			break
 		}
-		configs, err := c.throttledConfigs(ctx, waiting)
+		polled, err := c.readThrottleLists(ctx, pendingTopics)
 		if err != nil {
 			return nil, err
 		}
-		maps.Copy(shown, configs)
+		maps.Copy(configs, polled)
 	}
-	return shown, nil
+	return configs, nil
 }
 
 // isReflectedIn reports whether a topic's configuration reflects c's subtractions. A subtraction always leaves the list set on
@@ -271,13 +279,14 @@ func (c *TopicConfigChange) isReflectedIn(config TopicConfig) bool {
 	if config.Err != nil {
 		return !errors.Is(config.Err, ErrUnknownTopic)
 	}
-	return !c.remainsIn(config) && !slices.ContainsFunc(c.Ops, func(op ConfigOp) bool { return !config.Entries[op.Name].Dynamic })
+	return !c.hasEntriesLeftIn(config) &&
+		!slices.ContainsFunc(c.Ops, func(op ConfigOp) bool { return !config.Entries[op.Name].Dynamic })
 }
 
-// remainsIn reports whether a configuration still has entries that were subtracted.
-func (c *TopicConfigChange) remainsIn(config TopicConfig) bool {
+// hasEntriesLeftIn reports whether a configuration still has entries that were subtracted.
+func (c *TopicConfigChange) hasEntriesLeftIn(config TopicConfig) bool {
 	return slices.ContainsFunc(c.Ops, func(op ConfigOp) bool {
-		gone := op.entries()
-		return slices.ContainsFunc(config.list(op.Name), func(entry string) bool { return gone[entry] })
+		subtracted := op.entries()
+		return slices.ContainsFunc(config.listValue(op.Name), func(entry string) bool { return subtracted[entry] })
 	})
 }

@@ -264,7 +264,7 @@ func TestThrottleRatesAreReadFromDynamicBrokerConfigs(t *testing.T) {
 	}
 }
 
-func TestSetThrottleRatesGoesToTheBrokerOrElseTheController(t *testing.T) {
+func TestThrottleRatesAreSetThroughTheControllerOnlyIfTheBrokerIsDown(t *testing.T) {
 	want := []string{"1 SET leader 5000000", "1 DELETE follower null", "1 SET replica 7"}
 	rates := observed.ThrottleRates{Leader: new(int64(5_000_000)), WithinBroker: new(int64(7))}
 	embedded, controller := kafkatest.StartEmbedded(t, 2), kafkatest.StartEmbedded(t, 1)

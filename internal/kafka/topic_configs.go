@@ -60,9 +60,9 @@ type TopicConfigChange struct {
 	Ops  []ConfigOp
 }
 
-// records is the number of metadata records of a change: one for each config. For min.insync.replicas Kafka writes a second
-// record, which clears the eligible leader replicas of the topic.
-func (c TopicConfigChange) records() int {
+// countRecords returns how many metadata records Kafka writes for the change: one for each config. For min.insync.replicas
+// Kafka writes a second record, which clears the eligible leader replicas of the topic.
+func (c TopicConfigChange) countRecords() int {
 	n := len(c.Ops)
 	for i := range c.Ops {
 		if c.Ops[i].Name == minInSync {
@@ -85,24 +85,27 @@ type ConfigOp struct {
 }
 
 // DescribeTopicConfigs reads the configuration of the topics with one DescribeConfigs request, without synonyms and
-// documentation. If options names any configs, the result has only those configs and the configs that are set on each topic,
-// which saves memory: a topic has more than thirty configs.
+// documentation. If configNames is not empty, the result has only the named configs and the configs that are set on each
+// topic, which saves memory: a topic has more than thirty configs.
 //
-// The request always asks for all configs, because that is the only way to find those that are set on a topic
-// (DescribeConfigsRequest in Kafka's protocol has names, but no sources).
-func (c *Client) DescribeTopicConfigs(ctx context.Context, names []string, options ...string) (map[string]TopicConfig, error) {
-	return c.topicConfigs(ctx, names, nil, keepOptions(options))
+// The request always asks for all configs, because that is the only way to find the configs that are set on a topic:
+// DescribeConfigs can filter by name, but not by the source of a value.
+func (c *Client) DescribeTopicConfigs(ctx context.Context, topics []string, configNames ...string) (map[string]TopicConfig, error) {
+	return c.topicConfigs(ctx, topics, nil, newConfigFilter(configNames))
 }
 
-// configsAtOnce limits the topics in one request of TopicConfigs. The response takes more than a kilobyte for each topic.
-const configsAtOnce = 2000
+// maxTopicsPerDescribeConfigs limits the topics in one request of TopicConfigs. The response takes more than a kilobyte for
+// each topic.
+const maxTopicsPerDescribeConfigs = 2000
 
 // TopicConfigs is like DescribeTopicConfigs, but for any number of topics: it sends one request for every 2,000 topics. A
 // topic that does not exist is not in the answer.
-func (c *Client) TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error) {
-	out := make(map[string]observed.Value[observed.TopicConfigs], len(names))
-	for part := range slices.Chunk(names, configsAtOnce) {
-		described, err := c.DescribeTopicConfigs(ctx, part, options...)
+func (c *Client) TopicConfigs(
+	ctx context.Context, topics []string, configNames ...string,
+) (map[string]observed.Value[observed.TopicConfigs], error) {
+	out := make(map[string]observed.Value[observed.TopicConfigs], len(topics))
+	for part := range slices.Chunk(topics, maxTopicsPerDescribeConfigs) {
+		described, err := c.DescribeTopicConfigs(ctx, part, configNames...)
 		if err != nil {
 			return nil, err
 		}
@@ -120,37 +123,40 @@ func (c *Client) TopicConfigs(ctx context.Context, names []string, options ...st
 	return out, nil
 }
 
-func keepOptions(options []string) keptOptions {
-	keep := make(keptOptions, len(options))
-	for _, name := range options {
+func newConfigFilter(configNames []string) configFilter {
+	keep := make(configFilter, len(configNames))
+	for _, name := range configNames {
 		keep[name] = struct{}{}
 	}
 	return keep
 }
 
-// topicConfigs requests the configs that options names, or all configs if it is empty. If keep is not empty, the result has
-// only the configs that are in keep or are set on the topic.
-func (c *Client) topicConfigs(ctx context.Context, names, options []string, keep keptOptions) (map[string]TopicConfig, error) {
-	op := operation{verb: "describe the configuration of", needs: "DESCRIBE_CONFIGS on the topic"}
+// topicConfigs reads the configs of topics, with two optional filters. configNames is sent to Kafka, which then returns only
+// these configs. keep is applied while the response is decoded: only the configs that are in keep or are set on the topic
+// remain. An empty filter lets all configs through.
+func (c *Client) topicConfigs(ctx context.Context, topics, configNames []string, keep configFilter) (map[string]TopicConfig, error) {
+	op := operation{verb: "describe the configuration of", requiredACL: "DESCRIBE_CONFIGS on the topic"}
 	return batch[string, TopicConfig]{
 		op:   op,
-		name: itself[string],
-		send: func(ctx context.Context, names []string) (map[string]TopicConfig, error) {
-			return c.describeConfigs(ctx, op, names, options, keep)
+		name: identity[string],
+		send: func(ctx context.Context, topics []string) (map[string]TopicConfig, error) {
+			return c.describeConfigs(ctx, op, topics, configNames, keep)
 		},
-		failure: func(err error) TopicConfig { return TopicConfig{Err: err} },
-		problem: func(t TopicConfig) error { return t.Err },
-	}.run(ctx, c, distinct(names, itself[string]))
+		errorAnswer: func(err error) TopicConfig { return TopicConfig{Err: err} },
+		errorIn:     func(t TopicConfig) error { return t.Err },
+	}.run(ctx, c, distinct(topics, identity[string]))
 }
 
-func (c *Client) describeConfigs(ctx context.Context, op operation, names, options []string, keep keptOptions) (map[string]TopicConfig, error) {
+func (c *Client) describeConfigs(
+	ctx context.Context, op operation, topics, configNames []string, keep configFilter,
+) (map[string]TopicConfig, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
-	req.Resources = make([]kmsg.DescribeConfigsRequestResource, len(names))
-	for i, name := range names {
+	req.Resources = make([]kmsg.DescribeConfigsRequestResource, len(topics))
+	for i, name := range topics {
 		req.Resources[i] = kmsg.NewDescribeConfigsRequestResource()
 		req.Resources[i].ResourceType = kmsg.ConfigResourceTypeTopic
 		req.Resources[i].ResourceName = name
-		req.Resources[i].ConfigNames = options
+		req.Resources[i].ConfigNames = configNames
 	}
 	resp, err := c.toAny().Request(ctx, configsRequest{req, op, keep})
 	if err != nil {
@@ -169,7 +175,7 @@ func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[st
 		return nil, fmt.Errorf("read %s of %d topics: %w", minInSync, len(topics), err)
 	}
 	out := make(map[string]int, len(configs))
-	failed, first := 0, error(nil)
+	failedCount, firstErr := 0, error(nil)
 	for _, topic := range slices.Sorted(maps.Keys(configs)) {
 		config := configs[topic]
 		if errors.Is(config.Err, ErrUnknownTopic) {
@@ -185,18 +191,19 @@ func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[st
 			out[topic] = n
 			continue
 		}
-		if failed++; first == nil {
-			first = err
+		if failedCount++; firstErr == nil {
+			firstErr = err
 		}
 	}
-	if failed > 0 {
-		return out, fmt.Errorf("read %s: %d of %d topics failed, the first with: %w", minInSync, failed, len(topics), first)
+	if failedCount > 0 {
+		return out, fmt.Errorf("read %s: %d of %d topics failed, the first with: %w", minInSync, failedCount, len(topics), firstErr)
 	}
 	return out, nil
 }
 
-// Storage reads whether topics are compacted or compressed by the brokers, with one DescribeConfigs request. Topics that could
-// not be read are left out, such as those on which the user lacks DESCRIBE_CONFIGS.
+// Storage reads the cleanup.policy and compression.type of topics, which say whether the brokers compact or recompress their
+// records, with one DescribeConfigs request. Topics that could not be read are left out, such as those on which the user
+// lacks DESCRIBE_CONFIGS.
 func (c *Client) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
 	const policy, compression = "cleanup.policy", "compression.type"
 	configs, err := c.topicConfigs(ctx, topics, []string{policy, compression}, nil)
@@ -218,21 +225,23 @@ func (c *Client) Storage(ctx context.Context, topics []string) (map[string]obser
 // AlterTopicConfigs sets and deletes topic configs with as few IncrementalAlterConfigs requests as possible. Either all configs
 // of a topic are changed or none; each topic succeeds or fails alone. Names must be unique.
 func (c *Client) AlterTopicConfigs(ctx context.Context, changes []TopicConfigChange) (map[string]error, error) {
-	return c.configure(ctx, changes, false)
+	return c.alterConfigsInBatches(ctx, changes, false)
 }
 
 // ValidateTopicConfigs returns what AlterTopicConfigs would, and changes nothing.
 func (c *Client) ValidateTopicConfigs(ctx context.Context, changes []TopicConfigChange) (map[string]error, error) {
-	return c.configure(ctx, changes, true)
+	return c.alterConfigsInBatches(ctx, changes, true)
 }
 
-func (c *Client) configure(ctx context.Context, changes []TopicConfigChange, validateOnly bool) (map[string]error, error) {
-	op := operation{verb: "alter the configuration of", needs: "ALTER_CONFIGS on the topic"}
+func (c *Client) alterConfigsInBatches(
+	ctx context.Context, changes []TopicConfigChange, validateOnly bool,
+) (map[string]error, error) {
+	op := operation{verb: "alter the configuration of", requiredACL: "ALTER_CONFIGS on the topic"}
 	return batch[TopicConfigChange, error]{
-		op:      op,
-		name:    func(t TopicConfigChange) string { return t.Name },
-		records: TopicConfigChange.records,
-		bytes: func(t TopicConfigChange) int {
+		op:           op,
+		name:         func(t TopicConfigChange) string { return t.Name },
+		countRecords: TopicConfigChange.countRecords,
+		countBytes: func(t TopicConfigChange) int {
 			sum := 0
 			for _, op := range t.Ops {
 				sum += len(t.Name) + len(op.Name) + len(op.Value) // each config's record repeats the topic name
@@ -242,8 +251,8 @@ func (c *Client) configure(ctx context.Context, changes []TopicConfigChange, val
 		send: func(ctx context.Context, changes []TopicConfigChange) (map[string]error, error) {
 			return c.alterConfigs(ctx, op, changes, validateOnly)
 		},
-		failure: itself[error],
-		problem: itself[error],
+		errorAnswer: identity[error],
+		errorIn:     identity[error],
 	}.run(ctx, c, changes)
 }
 
@@ -257,7 +266,7 @@ func (c *Client) alterConfigs(ctx context.Context, op operation, changes []Topic
 		r.ResourceName = change.Name
 		r.Configs = make([]kmsg.IncrementalAlterConfigsRequestResourceConfig, len(change.Ops))
 		for j := range change.Ops {
-			r.Configs[j] = alteration(&change.Ops[j])
+			r.Configs[j] = toKafkaConfigOp(&change.Ops[j])
 		}
 		req.Resources[i] = r
 	}
@@ -268,12 +277,14 @@ func (c *Client) alterConfigs(ctx context.Context, op operation, changes []Topic
 	out := make(map[string]error, len(resp.Resources))
 	for i := range resp.Resources {
 		r := &resp.Resources[i]
-		out[r.ResourceName] = op.topicError(r.ResourceName, answer{code: r.ErrorCode, message: r.ErrorMessage, throttleMillis: resp.ThrottleMillis})
+		out[r.ResourceName] = op.itemError(r.ResourceName, status{
+			code: r.ErrorCode, message: r.ErrorMessage, throttleMillis: resp.ThrottleMillis,
+		})
 	}
 	return out, nil
 }
 
-func alteration(op *ConfigOp) kmsg.IncrementalAlterConfigsRequestResourceConfig {
+func toKafkaConfigOp(op *ConfigOp) kmsg.IncrementalAlterConfigsRequestResourceConfig {
 	c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 	c.Name = op.Name
 	c.Value = &op.Value

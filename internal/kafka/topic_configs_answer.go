@@ -5,11 +5,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// configsRequest asks for the configs of topics, and is answered by a configsAnswer.
+// This file has a hand-written decoder for DescribeConfigs responses about topics, which allocates less memory than the
+// decoder of kmsg, franz-go's protocol package.
+
+// configsRequest is a DescribeConfigs request for topics whose response is decoded as a configsAnswer. op describes the call
+// in error messages.
 type configsRequest struct {
 	*kmsg.DescribeConfigsRequest
 	op   operation
-	keep keptOptions
+	keep configFilter
 }
 
 // lastConfigsVersion is the newest version of DescribeConfigs that configsAnswer can read.
@@ -23,12 +27,12 @@ func (r configsRequest) ResponseKind() kmsg.Response {
 	return &configsAnswer{
 		DescribeConfigsResponse: kmsg.DescribeConfigsResponse{Version: r.Version},
 		op:                      r.op, keep: r.keep, topics: make(map[string]TopicConfig, len(r.Resources)),
-		patterns: map[string]map[string]ConfigEntry{},
+		entriesByEncoding: map[string]map[string]ConfigEntry{},
 	}
 }
 
-// keptOptions names the configs that are decoded even if they are not set on a topic. If it is empty, all configs are decoded.
-type keptOptions map[string]struct{}
+// configFilter names the configs that are decoded even if they are not set on a topic. If it is empty, all configs are decoded.
+type configFilter map[string]struct{}
 
 // configsAnswer decodes a DescribeConfigsResponse, but only the configs in keep and those that are set on a topic. kmsg's own
 // decoder would allocate all configs, more than thirty per topic. That causes more runs of Go's garbage collector, each of
@@ -36,17 +40,18 @@ type keptOptions map[string]struct{}
 type configsAnswer struct {
 	kmsg.DescribeConfigsResponse
 	op     operation
-	keep   keptOptions
+	keep   configFilter
 	topics map[string]TopicConfig
-	// patterns caches decoded entries by their encoded bytes, because most topics have identical configs.
-	patterns map[string]map[string]ConfigEntry
-	// kept and pattern are scratch buffers for the topic that is being decoded.
-	kept    []wireOption
-	pattern []byte
+	// entriesByEncoding caches decoded entries by their encoded bytes, because most topics have identical configs.
+	entriesByEncoding map[string]map[string]ConfigEntry
+	// keptConfigs and keptBytes are scratch buffers for the topic that is being decoded: the configs that pass the filter,
+	// and their encoded bytes, which are the key in entriesByEncoding.
+	keptConfigs []wireConfig
+	keptBytes   []byte
 }
 
-// wireOption is a config whose name and value still point into the response buffer.
-type wireOption struct {
+// wireConfig is a config whose name and value still point into the response buffer.
+type wireConfig struct {
 	name, value []byte
 	entry       ConfigEntry
 }
@@ -55,13 +60,13 @@ type wireOption struct {
 func (a *configsAnswer) ReadFrom(src []byte) error {
 	r := &wireReader{Reader: kbin.Reader{Src: src}, flexible: a.IsFlexible()}
 	a.ThrottleMillis = r.Int32()
-	for n := r.count(); n > 0 && r.Ok(); n-- {
-		code, message := r.Int16(), string(r.text())
+	for n := r.arrayLen(); n > 0 && r.Ok(); n-- {
+		code, message := r.Int16(), string(r.stringBytes())
 		r.Int8() // the type of the resource
-		name := string(r.text())
+		name := string(r.stringBytes())
 		config := TopicConfig{Entries: a.readEntries(r)}
 		if code != 0 {
-			config = TopicConfig{Err: a.op.topicError(name, answer{code: code, message: new(message)})}
+			config = TopicConfig{Err: a.op.itemError(name, status{code: code, message: new(message)})}
 		}
 		a.topics[name] = config
 		r.skipTags()
@@ -70,30 +75,32 @@ func (a *configsAnswer) ReadFrom(src []byte) error {
 	return r.Complete()
 }
 
+// readEntries decodes the configs of one topic. Topics with identical configs get the same map.
 func (a *configsAnswer) readEntries(r *wireReader) map[string]ConfigEntry {
-	a.kept, a.pattern = a.kept[:0], a.pattern[:0]
-	for n := r.count(); n > 0 && r.Ok(); n-- {
-		rest := r.Src
-		o := wireOption{r.text(), r.text(), a.readProperties(r)}
-		if _, named := a.keep[string(o.name)]; named || o.entry.Dynamic || len(a.keep) == 0 {
-			a.kept, a.pattern = append(a.kept, o), append(a.pattern, rest[:len(rest)-len(r.Src)]...)
+	a.keptConfigs, a.keptBytes = a.keptConfigs[:0], a.keptBytes[:0]
+	for n := r.arrayLen(); n > 0 && r.Ok(); n-- {
+		fromConfigStart := r.Src
+		config := wireConfig{r.stringBytes(), r.stringBytes(), a.readProperties(r)}
+		if _, named := a.keep[string(config.name)]; named || config.entry.Dynamic || len(a.keep) == 0 {
+			a.keptConfigs, a.keptBytes = append(a.keptConfigs, config),
+				append(a.keptBytes, fromConfigStart[:len(fromConfigStart)-len(r.Src)]...)
 		}
 	}
-	entries, known := a.patterns[string(a.pattern)]
-	if !known {
-		entries = entriesOf(a.kept)
-		a.patterns[string(a.pattern)] = entries
+	entries, cached := a.entriesByEncoding[string(a.keptBytes)]
+	if !cached {
+		entries = entriesOf(a.keptConfigs)
+		a.entriesByEncoding[string(a.keptBytes)] = entries
 	}
 	return entries
 }
 
-func entriesOf(options []wireOption) map[string]ConfigEntry {
-	entries := make(map[string]ConfigEntry, len(options))
-	for _, o := range options {
-		if !o.entry.Sensitive {
-			o.entry.Value = string(o.value)
+func entriesOf(configs []wireConfig) map[string]ConfigEntry {
+	entries := make(map[string]ConfigEntry, len(configs))
+	for _, config := range configs {
+		if !config.entry.Sensitive {
+			config.entry.Value = string(config.value)
 		}
-		entries[string(o.name)] = o.entry
+		entries[string(config.name)] = config.entry
 	}
 	return entries
 }
@@ -104,16 +111,16 @@ func (a *configsAnswer) readProperties(r *wireReader) ConfigEntry {
 	source := kmsg.ConfigSource(r.Int8()) // in version 0, this byte only says whether the value is a default
 	entry.Dynamic, entry.Sensitive = a.Version >= 1 && source == kmsg.ConfigSourceDynamicTopicConfig, r.Bool()
 	if a.Version >= 1 {
-		for synonyms := r.count(); synonyms > 0 && r.Ok(); synonyms-- {
-			r.text()
-			r.text()
-			r.Int8()
+		for synonyms := r.arrayLen(); synonyms > 0 && r.Ok(); synonyms-- {
+			r.stringBytes() // the name
+			r.stringBytes() // the value
+			r.Int8()        // the source
 			r.skipTags()
 		}
 	}
 	if a.Version >= 3 {
 		entry.Type = ConfigType(r.Int8())
-		r.text() // the documentation
+		r.stringBytes() // the documentation
 	}
 	r.skipTags()
 	return entry

@@ -34,7 +34,7 @@ func encodedConfigs(version int16) []byte {
 }
 
 func readConfigs(version int16, raw []byte, keep ...string) (map[string]TopicConfig, error) {
-	a := configsRequest{DescribeConfigsRequest: &kmsg.DescribeConfigsRequest{Version: version}, keep: keepOptions(keep)}.ResponseKind()
+	a := configsRequest{DescribeConfigsRequest: &kmsg.DescribeConfigsRequest{Version: version}, keep: newConfigFilter(keep)}.ResponseKind()
 	err := a.ReadFrom(raw)
 	return a.(*configsAnswer).topics, err
 }
@@ -68,7 +68,7 @@ func TestTopicConfigsAreDecodedInEveryProtocolVersion(t *testing.T) {
 	}
 }
 
-func TestOnlyTopicConfigsThatAreSetOrRequestedAreKept(t *testing.T) {
+func TestDecoderDropsTopicConfigsThatAreNeitherSetOnTheTopicNorRequested(t *testing.T) {
 	got, err := readConfigs(lastConfigsVersion, encodedConfigs(lastConfigsVersion), minInSync)
 	entries := got["orders"].Entries
 	if _, kept := entries["segment.ms"]; err != nil || kept || len(entries) != 3 {

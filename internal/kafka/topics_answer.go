@@ -8,7 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// topicsRequest asks for the partitions of topics, and is answered by a topicsAnswer.
+// This file has a hand-written decoder for Metadata responses, which allocates less memory than the decoder of kmsg,
+// franz-go's protocol package. Fields that are not needed are read and discarded.
+
+// topicsRequest is a Metadata request whose response is decoded as a topicsAnswer. op describes the call in error messages.
 type topicsRequest struct {
 	*kmsg.MetadataRequest
 	op operation
@@ -35,8 +38,8 @@ type topicsAnswer struct {
 	kmsg.MetadataResponse
 	op     operation
 	topics map[string]TopicDescription
-	// mostReplicas is the length of the longest list of replicas.
-	mostReplicas int
+	// maxReplicaCount is the length of the longest list of replicas.
+	maxReplicaCount int
 }
 
 // ReadFrom implements kmsg.Response.
@@ -46,7 +49,7 @@ func (a *topicsAnswer) ReadFrom(src []byte) error {
 		a.ThrottleMillis = r.Int32()
 	}
 	a.skipCluster(r)
-	for n := r.count(); n > 0 && r.Ok(); n-- {
+	for n := r.arrayLen(); n > 0 && r.Ok(); n-- {
 		a.readTopic(r)
 	}
 	if a.Version >= 8 && a.Version <= 10 {
@@ -59,30 +62,30 @@ func (a *topicsAnswer) ReadFrom(src []byte) error {
 	return r.Complete()
 }
 
-// skipCluster reads past the brokers, the ID of the cluster and that of its controller.
+// skipCluster reads past the brokers, the cluster ID and the controller ID.
 func (a *topicsAnswer) skipCluster(r *wireReader) {
-	for n := r.count(); n > 0 && r.Ok(); n-- {
-		r.Int32() // the ID
-		r.text()  // the host
-		r.Int32() // the port
+	for n := r.arrayLen(); n > 0 && r.Ok(); n-- {
+		r.Int32()       // the ID
+		r.stringBytes() // the host
+		r.Int32()       // the port
 		if a.Version >= 1 {
-			r.text() // the rack
+			r.stringBytes() // the rack
 		}
 		r.skipTags()
 	}
 	if a.Version >= 2 {
-		r.text()
+		r.stringBytes() // the cluster ID
 	}
 	if a.Version >= 1 {
-		r.Int32()
+		r.Int32() // the controller ID
 	}
 }
 
 func (a *topicsAnswer) readTopic(r *wireReader) {
-	code, name := r.Int16(), string(r.text())
+	code, name := r.Int16(), string(r.stringBytes())
 	var d TopicDescription
 	if a.Version >= 10 {
-		d.ID = topicID(r.Uuid())
+		d.ID = formatTopicID(r.Uuid())
 	}
 	if a.Version >= 1 {
 		r.Bool() // whether it is internal
@@ -93,19 +96,20 @@ func (a *topicsAnswer) readTopic(r *wireReader) {
 	}
 	r.skipTags()
 	if code != 0 {
-		d = TopicDescription{Err: a.op.topicError(name, answer{code: code})}
+		d = TopicDescription{Err: a.op.itemError(name, status{code: code})}
 	}
 	a.topics[name] = d
 }
 
-// leastPartitionBytes is the fewest bytes that a partition can take in a response. It bounds the memory that is reserved for
-// the number of partitions that a response claims to have.
-const leastPartitionBytes = 13
+// minPartitionBytes is the fewest bytes that a partition can take in a response. readPartitions uses it to cap its
+// allocation, in case a response states more partitions than it can contain.
+const minPartitionBytes = 13
 
-// readPartitions ignores the errors of partitions, such as a missing leader: their replicas are valid.
+// readPartitions decodes the partitions of one topic. It ignores a partition's error code, such as for a missing leader,
+// because the list of replicas is valid anyway.
 func (a *topicsAnswer) readPartitions(r *wireReader) []Partition {
-	n := r.count()
-	partitions := make([]Partition, 0, min(max(0, int(n)), len(r.Src)/leastPartitionBytes))
+	n := r.arrayLen()
+	partitions := make([]Partition, 0, min(max(0, int(n)), len(r.Src)/minPartitionBytes))
 	for ; n > 0 && r.Ok(); n-- {
 		r.Int16() // the error
 		p := Partition{ID: r.Int32()}
@@ -113,13 +117,13 @@ func (a *topicsAnswer) readPartitions(r *wireReader) []Partition {
 		if a.Version >= 7 {
 			r.Int32() // the leader epoch
 		}
-		p.Replicas = r.numbers()
-		r.skipNumbers() // the replicas in sync
+		p.Replicas = r.int32Array()
+		r.skipInt32Array() // the replicas in sync
 		if a.Version >= 5 {
-			r.skipNumbers() // the offline replicas
+			r.skipInt32Array() // the offline replicas
 		}
 		r.skipTags()
-		partitions, a.mostReplicas = append(partitions, p), max(a.mostReplicas, len(p.Replicas))
+		partitions, a.maxReplicaCount = append(partitions, p), max(a.maxReplicaCount, len(p.Replicas))
 	}
 	slices.SortFunc(partitions, func(a, b Partition) int { return cmp.Compare(a.ID, b.ID) })
 	return partitions

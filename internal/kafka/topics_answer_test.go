@@ -52,8 +52,8 @@ func TestTopicMetadataIsDecodedInEveryProtocolVersion(t *testing.T) {
 			if err := got.topics["secret"].Err; !errors.Is(err, ErrAuthorization) {
 				t.Errorf("the refused topic: %v", err)
 			}
-			if (got.ErrorCode == 129) != (version >= 13) || (got.ThrottleMillis == 12) != (version >= 3) || got.mostReplicas != 3 {
-				t.Errorf("error %d, throttle %d, at most %d replicas", got.ErrorCode, got.ThrottleMillis, got.mostReplicas)
+			if (got.ErrorCode == 129) != (version >= 13) || (got.ThrottleMillis == 12) != (version >= 3) || got.maxReplicaCount != 3 {
+				t.Errorf("error %d, throttle %d, at most %d replicas", got.ErrorCode, got.ThrottleMillis, got.maxReplicaCount)
 			}
 		})
 	}

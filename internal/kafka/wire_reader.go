@@ -5,31 +5,33 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// wireReader reads the types whose form differs in the flexible versions of the protocol (KIP-482).
+// wireReader decodes the strings, arrays and tagged fields of a Kafka response. Their encoding depends on whether the version
+// of the response is "flexible" (KIP-482): flexible versions write a length as a varint of the length plus one, and have
+// tagged fields.
 type wireReader struct {
 	kbin.Reader
 	flexible bool
 }
 
-// count returns the length of an array.
-func (r *wireReader) count() int32 {
+// arrayLen returns the length of an array.
+func (r *wireReader) arrayLen() int32 {
 	if r.flexible {
 		return r.CompactArrayLen()
 	}
 	return r.ArrayLen()
 }
 
-// text returns a string without copying it; null is empty.
-func (r *wireReader) text() []byte {
+// stringBytes returns a string without copying it; null is empty.
+func (r *wireReader) stringBytes() []byte {
 	if r.flexible {
 		return r.Span(max(0, int(r.Uvarint())-1))
 	}
 	return r.Span(max(0, int(r.Int16())))
 }
 
-// numbers returns an array of 32-bit numbers; null is empty.
-func (r *wireReader) numbers() []int32 {
-	list := kbin.Reader{Src: r.skipNumbers()}
+// int32Array returns an array of 32-bit numbers; null is empty.
+func (r *wireReader) int32Array() []int32 {
+	list := kbin.Reader{Src: r.skipInt32Array()}
 	numbers := make([]int32, len(list.Src)/4)
 	for i := range numbers {
 		numbers[i] = list.Int32()
@@ -37,8 +39,8 @@ func (r *wireReader) numbers() []int32 {
 	return numbers
 }
 
-// skipNumbers reads past an array of 32-bit numbers, and returns its raw bytes.
-func (r *wireReader) skipNumbers() []byte { return r.Span(4 * max(0, int(r.count()))) }
+// skipInt32Array reads past an array of 32-bit numbers, and returns its raw bytes.
+func (r *wireReader) skipInt32Array() []byte { return r.Span(4 * max(0, int(r.arrayLen()))) }
 
 func (r *wireReader) skipTags() {
 	if r.flexible {

@@ -1,4 +1,5 @@
-// Package brokerids treats short lists of broker IDs as sets. Unlike a map, a list of replicas has an order.
+// Package brokerids has set operations for short lists of broker IDs. It works on slices instead of maps, because the order
+// of a list of replicas matters.
 package brokerids
 
 import "slices"
@@ -8,14 +9,14 @@ func Union(lists ...[]int32) []int32 {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
 
-// Both returns the IDs that are also in others, in their original order.
+// Both returns the intersection of ids and others, in the order of ids.
 func Both(ids, others []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return !slices.Contains(others, id) })
 }
 
-// Without returns a copy of ids without those that are in gone.
-func Without(ids, gone []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return slices.Contains(gone, id) })
+// Without returns a copy of ids without the excluded IDs.
+func Without(ids, excluded []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return slices.Contains(excluded, id) })
 }
 
 // Same reports whether two assignments have the same brokers, in any order.

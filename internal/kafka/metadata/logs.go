@@ -17,7 +17,7 @@ type LogReader interface {
 	HiddenTopics(ctx context.Context, names []string) ([]string, error)
 }
 
-// Logs are what the running brokers have on their disks.
+// Logs describes the partition logs on the disks of the running brokers, and the topics that the metadata omits.
 type Logs struct {
 	// Dirs has an entry for each running broker.
 	Dirs map[int32]observed.Value[[]observed.LogDir]
@@ -37,8 +37,8 @@ type LogOptions struct {
 }
 
 // ReadLogs asks each running broker for the logs on its disks, and finds the topics that are missing from the metadata. Kafka
-// silently omits the topics that the user may not describe. They can still be detected, because with any authorizer the
-// brokers list their logs, and the controller lists their reassignments.
+// silently omits the topics that the user may not describe. Such topics can still be detected, because DescribeLogDirs and
+// ListPartitionReassignments include them with any authorizer.
 func (v *View) ReadLogs(ctx context.Context, kafka LogReader, opts LogOptions) Logs {
 	listed, unlisted := map[string]bool{}, map[string]bool{}
 	partitions, _ := v.Partitions.Get()

@@ -16,18 +16,19 @@ const (
 	secondReadingDelay = time.Second
 	// probeTimeout bounds a request that only finds out whether a broker or a controller answers.
 	probeTimeout = 5 * time.Second
-	// maxFailedBrokers is how many brokers askFirst tries before it gives up.
+	// maxFailedBrokers is how many brokers readFirstReachableBroker tries before it gives up.
 	maxFailedBrokers = 2
 )
 
 // Read reads the metadata from one broker that is caught up with the controllers' metadata log. It fails only if no broker
-// answers. If all is well it makes three calls.
+// answers. Normally it makes three calls: DescribeCluster, Quorum and Partitions.
 func Read(ctx context.Context, kafka Kafka) (*View, error) { return read(ctx, kafka, false) }
 
-// ReadConfirmed is a stricter Read, for deciding whether a node can be stopped. It also compares the metadata with that of a
-// second broker, if one answers. That reveals a broker that fetches the metadata log without applying it, and any stale broker
-// of a cluster that does not answer DescribeQuorum. A node counts as caught up only if it has fetched the log after the call
-// began, which takes about a second.
+// ReadConfirmed is a stricter Read, for deciding whether a node can be stopped. It adds two checks:
+//   - A node counts as caught up only if it has fetched the metadata log after the call began. Waiting for these fetches
+//     takes about a second.
+//   - The metadata is compared with that of a second broker, if a second broker answers. This reveals a broker that fetches
+//     the metadata log without applying it. It also reveals a stale broker in a cluster that does not answer DescribeQuorum.
 func ReadConfirmed(ctx context.Context, kafka Kafka) (*View, error) { return read(ctx, kafka, true) }
 
 func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
@@ -36,7 +37,7 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 		return nil, err
 	}
 	v := &View{Registration: registration, Quorum: readQuorum(ctx, kafka)}
-	if confirm || len(v.current()) == 0 {
+	if confirm || len(v.caughtUpBrokers()) == 0 {
 		v.awaitSignsOfLife(ctx, kafka)
 	}
 	if errors.Is(v.Quorum.Err(), observed.ErrNoActiveController) {
@@ -48,42 +49,45 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 		v.Partitions = observed.Unknown[[]observed.Partition](v.Quorum.Err())
 		return v, nil
 	}
-	others := v.readFromFirst(ctx, kafka, v.current())
+	untriedBrokers := v.fillFromCaughtUpBroker(ctx, kafka, v.caughtUpBrokers())
 	if confirm && v.source != nil {
-		v.compare(ctx, kafka, others)
+		v.compareWithSecondBroker(ctx, kafka, untriedBrokers)
 	}
 	return v, nil
 }
 
-// readQuorum reads the state of the quorum. If that fails, it calls Partitions, which also needs the active controller. If
-// Partitions fails too, the result is ErrNoActiveController. Otherwise the quorum is read once more.
+// readQuorum reads the state of the quorum. If that fails unexpectedly, it checks whether any controller is active by calling
+// Partitions, which also needs the active controller. If Partitions fails too, the result is ErrNoActiveController. Otherwise
+// the quorum is read once more.
 func readQuorum(ctx context.Context, kafka Kafka) observed.Value[observed.Quorum] {
 	quorum, err := kafka.Quorum(ctx)
 	if err == nil || errors.Is(err, observed.ErrQuorumHidden) {
 		return observed.From(quorum, err)
 	}
-	probe, cancel := context.WithTimeout(ctx, probeTimeout)
+	probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if _, err := kafka.Partitions(probe); err != nil && !errors.Is(err, observed.ErrAuthorization) {
+	if _, err := kafka.Partitions(probeCtx); err != nil && !errors.Is(err, observed.ErrAuthorization) {
 		return observed.Unknown[observed.Quorum](observed.ErrNoActiveController)
 	}
 	return observed.From(kafka.Quorum(ctx))
 }
 
-// readFromFirst takes the metadata from the first of the brokers that answers, and returns the brokers that it has not asked.
-func (v *View) readFromFirst(ctx context.Context, kafka Kafka, brokers []int32) []int32 {
-	// Any broker may have supplied the list of brokers, so the list can be reused only if every broker is caught up.
+// fillFromCaughtUpBroker fills the view with the metadata of the first broker that answers. brokers are the IDs of the
+// caught-up brokers. It returns the IDs that it has not tried.
+func (v *View) fillFromCaughtUpBroker(ctx context.Context, kafka Kafka, brokers []int32) []int32 {
+	// v.Registration came from an arbitrary broker, so it can be reused only if every broker is caught up. Otherwise it is
+	// read again, from the broker that also supplies the partitions.
 	var registration *observed.Registration
 	if v.Quorum.Known() && len(brokers) == len(v.Registration.Brokers) {
 		registration = &v.Registration
 	}
-	a, others := askFirst(ctx, kafka, brokers, registration)
-	if a != nil {
-		v.take(a)
-		return others
+	reported, untriedBrokers := readFirstReachableBroker(ctx, kafka, brokers, registration)
+	if reported != nil {
+		v.setMetadata(reported)
+		return untriedBrokers
 	}
-	// The advertised addresses may be out of reach, while a bootstrap server answers. That server can be any broker, even a
-	// fenced one.
+	// No caught-up broker answered. Their advertised addresses may be unreachable while a bootstrap server still answers, so
+	// ask any broker. That broker could be behind or even fenced, so the result counts as stale if any broker is behind.
 	v.Partitions = observed.From(kafka.Partitions(ctx))
 	if quorum, known := v.Quorum.Get(); known && slices.ContainsFunc(v.Registration.Brokers, func(b observed.Broker) bool { return quorum.IsBehind(b.ID) }) {
 		v.Stale = fmt.Errorf("%w: no broker that is caught up with the controllers answers", observed.ErrStaleMetadata)
@@ -91,44 +95,50 @@ func (v *View) readFromFirst(ctx context.Context, kafka Kafka, brokers []int32) 
 	return nil
 }
 
-// answer is the metadata of one broker.
-type answer struct {
+// brokerMetadata is the cluster's metadata as one broker reports it.
+type brokerMetadata struct {
 	broker       int32
 	registration observed.Registration
 	partitions   []observed.Partition
 }
 
-// take makes one broker's answer the content of the view.
-func (v *View) take(a *answer) {
-	v.source = new(a.broker)
-	v.Registration = a.registration
-	v.Partitions = observed.Known(a.partitions)
+// setMetadata fills the view with the metadata that one broker has reported.
+func (v *View) setMetadata(reported *brokerMetadata) {
+	v.source = new(reported.broker)
+	v.Registration = reported.registration
+	v.Partitions = observed.Known(reported.partitions)
 }
 
-// askFirst asks the brokers one after another, and returns the first answer and the brokers that it has not asked. It returns
-// nil if none of those that it tried has answered. If registration is nil, the list of brokers is read from the same broker.
-func askFirst(ctx context.Context, kafka Kafka, brokers []int32, registration *observed.Registration) (*answer, []int32) {
+// readFirstReachableBroker tries the brokers one after another, and returns the metadata of the first broker that answers,
+// and the brokers that it has not tried. It returns nil once maxFailedBrokers brokers, or all brokers, have failed.
+func readFirstReachableBroker(
+	ctx context.Context, kafka Kafka, brokers []int32, registration *observed.Registration,
+) (*brokerMetadata, []int32) {
 	for i, id := range brokers[:min(len(brokers), maxFailedBrokers)] {
-		if a, err := ask(ctx, kafka, id, registration); err == nil {
-			return a, brokers[i+1:]
+		if reported, err := readBrokerMetadata(ctx, kafka, id, registration); err == nil {
+			return reported, brokers[i+1:]
 		}
 	}
 	return nil, nil
 }
 
-func ask(ctx context.Context, kafka Kafka, broker int32, registration *observed.Registration) (*answer, error) {
+// readBrokerMetadata reads the partitions from one broker. If registration is nil, it also reads the list of brokers from
+// that broker.
+func readBrokerMetadata(
+	ctx context.Context, kafka Kafka, broker int32, registration *observed.Registration,
+) (*brokerMetadata, error) {
 	ctx = observed.WithSource(ctx, broker)
 	if registration == nil {
-		probe, cancel := context.WithTimeout(ctx, probeTimeout)
+		probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
-		own, err := kafka.DescribeCluster(probe)
+		fromBroker, err := kafka.DescribeCluster(probeCtx)
 		if err != nil {
 			return nil, err
 		}
-		registration = &own
+		registration = &fromBroker
 	}
 	partitions, err := kafka.Partitions(ctx)
-	return &answer{broker, *registration, partitions}, err
+	return &brokerMetadata{broker, *registration, partitions}, err
 }
 
 func pause(ctx context.Context, d time.Duration) {

@@ -66,7 +66,7 @@ func (b busy) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return b.Cluster.Partitions(ctx)
 }
 
-func TestMetadataChangesBetweenReadsDoNotMakeTheViewStale(t *testing.T) {
+func TestMetadataThatChangesBetweenReadsIsNotReportedAsStale(t *testing.T) {
 	if _, err := confirmed(t, busy{newCluster()}).Current(); err != nil {
 		t.Error(err)
 	}

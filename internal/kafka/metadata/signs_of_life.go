@@ -8,14 +8,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// A Kafka node that has just died still looks caught up in DescribeQuorum for a few seconds. This file tells such a node from
+// a running node by waiting for a sign of life: a new fetch of the metadata log.
+
 const (
 	// maxFetchWait is how long the active controller may delay its response to a node's fetch of the metadata log
 	// (KafkaRaftClient.MAX_FETCH_WAIT_MS). The controller updates the node's timestamp again when it responds, so a node can
 	// seem alive for this long after it has died.
 	maxFetchWait = 500 * time.Millisecond
 	pollInterval = 250 * time.Millisecond
-	// maxPolls is how often the quorum is read at most. By then, a node that had just died at the first reading counts as
-	// behind.
+	// maxPolls limits how often the quorum is read again: 12 polls, or 3 s. That is long enough for a node that died just
+	// before the first reading to count as behind, which takes up to maxFetchWait plus observed.FetchTimeout.
 	maxPolls = int((observed.FetchTimeout+maxFetchWait)/pollInterval) + 2
 )
 
@@ -23,13 +26,13 @@ const (
 // counts as behind. Without this wait, a script that stops one controller and immediately asks whether it may stop the next
 // would be told that both are alive.
 //
-// After an election, or a pause for garbage collection, nodes are behind for a moment. Such nodes get a little more time to
-// catch up.
+// After an election, or a pause for garbage collection, nodes are behind for a moment. Such nodes get secondReadingDelay (one
+// second) to catch up.
 func (v *View) awaitSignsOfLife(ctx context.Context, kafka Kafka) {
-	first, _ := v.Quorum.Get()
-	since := first.Now().Add(maxFetchWait)
+	firstReading, _ := v.Quorum.Get()
+	cutoff := firstReading.Now().Add(maxFetchWait)
 	for poll := 0; poll < maxPolls && v.Quorum.Known(); poll++ {
-		if !v.lacksSignOfLife(since) && (v.isEveryNodeCaughtUp() || time.Duration(poll)*pollInterval >= secondReadingDelay) {
+		if !v.isAnyNodeUnconfirmed(cutoff) && (v.isEveryNodeCaughtUp() || time.Duration(poll)*pollInterval >= secondReadingDelay) {
 			return
 		}
 		pause(ctx, pollInterval)
@@ -37,12 +40,13 @@ func (v *View) awaitSignsOfLife(ctx context.Context, kafka Kafka) {
 	}
 }
 
-// lacksSignOfLife reports whether a node counts as caught up only because of a fetch that happened no later than since.
-func (v *View) lacksSignOfLife(since time.Time) bool {
+// isAnyNodeUnconfirmed reports whether some node counts as caught up only because of a fetch at or before cutoff. Such a node
+// may have died since. The leader, whose age is zero, is alive because it has answered.
+func (v *View) isAnyNodeUnconfirmed(cutoff time.Time) bool {
 	quorum, _ := v.Quorum.Get()
 	return slices.ContainsFunc(slices.Concat(quorum.Voters, quorum.Observers), func(node observed.Voter) bool {
 		age := quorum.Now().Sub(node.LastCaughtUp)
-		return age > 0 && age < observed.FetchTimeout && !node.LastCaughtUp.After(since)
+		return age > 0 && age < observed.FetchTimeout && !node.LastCaughtUp.After(cutoff)
 	})
 }
 

@@ -1,8 +1,8 @@
 // Package metadata reads the brokers, the partitions and the quorum of a cluster, and says how far they can be trusted.
 //
-// Each broker answers from its own copy of the metadata log. A broker that has lost the controllers is fenced, but
-// keeps answering clients as if nothing had happened. So the metadata is read from a broker that the active controller
-// shows to be caught up.
+// Each broker answers from its own copy of the metadata log. A broker that has lost its connection to the controllers is
+// fenced, but keeps answering clients as if nothing had happened. So the metadata is read from a broker that the active
+// controller shows to be caught up.
 package metadata
 
 import (
@@ -20,7 +20,7 @@ type Kafka interface {
 	// Partitions reads the partitions of all topics that the user may describe, sorted by topic and ID. It asks the
 	// active controller for the reassignments in flight.
 	Partitions(ctx context.Context) ([]observed.Partition, error)
-	// Quorum asks the active controller.
+	// Quorum asks the active controller for the state of the metadata quorum.
 	Quorum(ctx context.Context) (observed.Quorum, error)
 }
 
@@ -31,8 +31,8 @@ type View struct {
 	Registration observed.Registration
 	// Partitions may be stale; see Current.
 	Partitions observed.Value[[]observed.Partition]
-	// Quorum has the error observed.ErrNoActiveController if no controller leads, and observed.ErrQuorumHidden if the
-	// cluster does not show it.
+	// Quorum has the error observed.ErrNoActiveController if no controller leads, and observed.ErrQuorumHidden if the cluster
+	// does not answer DescribeQuorum.
 	Quorum observed.Value[observed.Quorum]
 	// Stale is nil if the metadata is current. Otherwise it is an observed.ErrStaleMetadata with the evidence.
 	Stale error
@@ -51,7 +51,7 @@ func (v *View) Current() ([]observed.Partition, error) {
 	return partitions, nil
 }
 
-// AtSource returns a context for further reads from the broker that the view is from.
+// AtSource returns a context that pins further reads to the broker whose metadata the view holds.
 func (v *View) AtSource(ctx context.Context) context.Context {
 	if v.source == nil {
 		return ctx
@@ -59,9 +59,11 @@ func (v *View) AtSource(ctx context.Context) context.Context {
 	return observed.WithSource(ctx, *v.source)
 }
 
-// current returns the running brokers that are not known to be behind. The list is rotated by the end offset of the metadata
-// log, which keeps growing, so that readings are spread over the brokers, and one faulty broker does not spoil all of them.
-func (v *View) current() (brokers []int32) {
+// caughtUpBrokers returns the unfenced brokers that are not known to be behind the controllers' metadata log.
+//
+// Callers ask the first broker in the list. To spread their reads, so that one faulty broker does not spoil all of them, the
+// list starts at a varying position. The end offset of the metadata log, which keeps growing, picks that position.
+func (v *View) caughtUpBrokers() (brokers []int32) {
 	quorum, known := v.Quorum.Get()
 	for _, b := range v.Registration.Brokers {
 		if !b.Fenced && (!known || !quorum.IsBehind(b.ID)) {

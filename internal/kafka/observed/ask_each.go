@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// askedAtOnce limits how many brokers are asked concurrently.
-const askedAtOnce = 16
+// maxConcurrentBrokers limits how many brokers are asked concurrently.
+const maxConcurrentBrokers = 16
 
 // AskEach calls ask concurrently for each broker, and waits for all calls. ask must put any error into its result, so that one
 // failing broker does not keep the remaining brokers from being asked.
@@ -17,7 +17,7 @@ func AskEach[B comparable, A any](brokers []B, ask func(B) A) map[B]A {
 	answers := make(map[B]A, len(brokers))
 	var mu sync.Mutex
 	var group errgroup.Group
-	group.SetLimit(askedAtOnce)
+	group.SetLimit(maxConcurrentBrokers)
 	for _, b := range brokers {
 		group.Go(func() error {
 			answer := ask(b)
@@ -31,11 +31,15 @@ func AskEach[B comparable, A any](brokers []B, ask func(B) A) map[B]A {
 	return answers
 }
 
-// FirstAnswer hedges a small read that any broker can answer. Whenever patience elapses without a result, it starts another
-// attempt, up to maxAttempts, and it returns the first result. This avoids waiting for a timeout when a frozen broker accepts
-// the connection, or when a broker that is cut off from the controllers holds a forwarded request. ask receives the number of
-// the attempt, and is called concurrently.
-func FirstAnswer[T any](ctx context.Context, patience time.Duration, maxAttempts int, ask func(ctx context.Context, attempt int) (T, error)) (T, error) {
+// FirstAnswer makes a small read that any broker can answer, and returns the first result, whether a value or an error. Each
+// time hedgeDelay passes without a result, it starts another attempt alongside the earlier ones, up to maxAttempts. ask
+// receives the number of the attempt, and is called concurrently.
+//
+// This avoids waiting for a timeout when a frozen broker accepts the connection, or when a broker that is cut off from the
+// controllers holds a forwarded request.
+func FirstAnswer[T any](
+	ctx context.Context, hedgeDelay time.Duration, maxAttempts int, ask func(ctx context.Context, attempt int) (T, error),
+) (T, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answers := make(chan Value[T], maxAttempts)
@@ -47,7 +51,7 @@ func FirstAnswer[T any](ctx context.Context, patience time.Duration, maxAttempts
 		case answer := <-answers:
 			value, _ := answer.Get()
 			return value, answer.Err()
-		case <-time.After(patience):
+		case <-time.After(hedgeDelay):
 		}
 	}
 }

@@ -5,13 +5,13 @@ type Config map[string]ConfigEntry
 
 // ConfigEntry is one config as Kafka reports it.
 type ConfigEntry struct {
-	// Value in effect; empty where Sensitive.
+	// Value is the effective value. It is empty if the config is Sensitive.
 	Value string
 	// Sensitive configs have no readable value.
 	Sensitive bool
 	// ReadOnly reports that Kafka cannot change the config dynamically.
 	ReadOnly bool
-	// Synonyms are all values of the config, the one in effect first.
+	// Synonyms are the config's values from all sources, in order of precedence: the effective value comes first.
 	Synonyms []ConfigSynonym
 	// Awaited reports that Sluice has just changed the config, and that the broker does not report the change yet. Value and
 	// Synonyms already include the change.
@@ -43,9 +43,9 @@ type ConfigSource int8
 const (
 	// SourceBroker was set dynamically on this broker.
 	SourceBroker ConfigSource = 2
-	// SourceDefault was set dynamically for all brokers.
+	// SourceDefault was set dynamically for all brokers (the cluster-wide default).
 	SourceDefault ConfigSource = 3
-	// SourceStatic is from the file that the process read at its start.
+	// SourceStatic is from the config file that the broker read at startup.
 	SourceStatic ConfigSource = 4
 	// SourceKafka is Kafka's own default.
 	SourceKafka ConfigSource = 5

@@ -3,31 +3,33 @@ package observed
 // CordonedLogDirs is the broker config that keeps new replicas off log directories of a broker (KIP-1066).
 const CordonedLogDirs = "cordoned.log.dirs"
 
-// cordonLevel is the feature level of metadata version 4.3-IV0, from which on
-// cordons have an effect.
-const cordonLevel = 30
+// firstLevelWithCordons is the feature level of metadata version 4.3-IV0, the first version in which CordonedLogDirs has an
+// effect.
+const firstLevelWithCordons = 30
 
 // Cordoned reports whether a broker takes no new replicas because all of its usable log directories are cordoned. known is
 // false if the broker reports no usable directory.
 //
-// A broker that started with "*" in its config file, and has no override, is cordoned whatever it reports about its
-// directories. Kafka tells the controller about the cordon at startup, but DescribeLogDirs reflects it only after one of the
-// broker's dynamic configs changes (DynamicLogConfig in DynamicBrokerConfig.scala). No config changes at startup if every
-// dynamic config, including the cordon, has the same value in the file. This was observed with Kafka 4.3.1.
-func (c Cluster) Cordoned(id int32) (yes, known bool) {
+// Normally the answer comes from DescribeLogDirs. The exception is a broker that started with cordoned.log.dirs=* in its
+// config file and has no dynamic override. Such a broker is cordoned, and tells the controller so at startup, but
+// DescribeLogDirs may not show the cordon. Kafka updates that response only after a dynamic config has changed one of the
+// broker's settings (DynamicLogConfig in DynamicBrokerConfig.scala). If all dynamic configs equal the values in the file, no
+// such change happens at startup. This was observed with Kafka 4.3.1.
+func (c Cluster) Cordoned(id int32) (cordoned, known bool) {
 	dirs, _ := c.LogDirs[id].Get()
-	yes = true
+	cordoned = true
 	for _, d := range dirs {
 		if !d.Offline {
 			known = true
-			yes = yes && d.Cordoned
+			cordoned = cordoned && d.Cordoned
 		}
 	}
-	return known && (yes || c.startedCordoned(id)), known
+	return known && (cordoned || c.isCordonedByConfigFile(id)), known
 }
 
-// startedCordoned reports whether a broker is cordoned by "*" in its config file, without a dynamic value that overrides it.
-func (c Cluster) startedCordoned(id int32) bool {
+// isCordonedByConfigFile reports whether a broker is cordoned by "*" in its config file, without a dynamic value that
+// overrides it.
+func (c Cluster) isCordonedByConfigFile(id int32) bool {
 	features, _ := c.Features.Get()
 	config, _ := c.Configs[id].Get()
 	entry := config[CordonedLogDirs]
@@ -37,4 +39,4 @@ func (c Cluster) startedCordoned(id int32) bool {
 
 // Cordons reports whether the metadata version supports cordoned log directories. Below that version, brokers refuse to set or
 // delete the config, and a value in the config file has no effect yet.
-func (f Features) Cordons() bool { return f.MetadataLevel >= cordonLevel }
+func (f Features) Cordons() bool { return f.MetadataLevel >= firstLevelWithCordons }

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestBrokerIsCordonedWhenAllItsUsableLogDirsAre(t *testing.T) {
+func TestBrokerCountsAsCordonedWhenAllItsUsableLogDirsAreCordoned(t *testing.T) {
 	t.Parallel()
 	type dirs = []observed.LogDir
 	cordoned, open, offline := observed.LogDir{Cordoned: true}, observed.LogDir{}, observed.LogDir{Offline: true}

@@ -8,7 +8,7 @@ import (
 
 // Cluster is the observed state of a Kafka cluster.
 type Cluster struct {
-	// At is when the observation began: everything in it is at least as new.
+	// At is when the observation began: no value in this struct was read earlier.
 	At time.Time
 	// Registration of the brokers.
 	Registration Value[Registration]
@@ -19,11 +19,11 @@ type Cluster struct {
 	Partitions Value[[]Partition]
 	// Quorum of the controllers.
 	Quorum Value[Quorum]
-	// LogDirs by broker, as each reports its own.
+	// LogDirs has each broker's log directories, by broker ID, as that broker reports them.
 	LogDirs map[int32]Value[[]LogDir]
-	// Configs by broker, as each reports its own.
+	// Configs has each broker's configs, by broker ID, as that broker reports them.
 	Configs map[int32]Value[Config]
-	// Default holds what is set dynamically for all brokers.
+	// Default has the cluster-wide dynamic broker configs.
 	Default Value[Config]
 }
 
@@ -32,10 +32,10 @@ type Cluster struct {
 type Registration struct {
 	// ClusterID is Kafka's own ID of the cluster.
 	ClusterID string
-	// Brokers ascend by ID, fenced ones included.
+	// Brokers are sorted by ID, and include fenced brokers.
 	Brokers []Broker
-	// OnlyRunning reports that Kafka lists no fenced brokers, as before 4.0: a broker that is missing from Brokers may only
-	// be stopped. WithStopped adds such brokers.
+	// OnlyRunning reports that Kafka lists only running brokers, as it does before version 4.0. A broker that is missing from
+	// Brokers may then be stopped rather than removed. WithStopped adds such brokers.
 	OnlyRunning bool
 }
 
@@ -55,18 +55,18 @@ type Broker struct {
 	ID int32
 	// Rack as the broker registered it; empty without one.
 	Rack string
-	// Fenced brokers lead nothing: they are stopped, starting or cut off.
+	// Fenced brokers lead no partitions: they are stopped, starting or cut off from the controllers.
 	Fenced bool
 }
 
-// Features are the finalized features that matter here (ApiVersions, KIP-584).
+// Features are the finalized features that Sluice uses (ApiVersions, KIP-584).
 type Features struct {
-	// MetadataVersion that is finalized, such as "4.3-IV0", or "level 99" if the name of the
-	// level is not known here.
+	// MetadataVersion is the finalized metadata version, such as "4.3-IV0". If Sluice does not know the version's name, it
+	// has the form "level 99".
 	MetadataVersion string
-	// MetadataLevel is its feature level, such as 30.
+	// MetadataLevel is the feature level of MetadataVersion, such as 30.
 	MetadataLevel int16
-	// EligibleLeaderReplicas reports whether KIP-966's feature is on.
+	// EligibleLeaderReplicas reports whether eligible leader replicas (KIP-966) are enabled.
 	EligibleLeaderReplicas bool
 }
 
@@ -92,18 +92,18 @@ type Partition struct {
 	// TopicID in the form that Kafka's own tools print; empty where it is not known.
 	TopicID string
 	ID      int32
-	// Leader is the leading broker; -1 without one.
+	// Leader is the leader's broker ID, or -1 if the partition has no leader.
 	Leader int32
 	// Replicas are the brokers that hold the partition, with the preferred leader first. They include the brokers that a
 	// reassignment is adding or removing.
 	Replicas []int32
 	// InSync is the ISR.
 	InSync []int32
-	// Adding and Removing are those of Replicas that a reassignment in flight
-	// adds and removes.
+	// Adding and Removing are the replicas that an ongoing reassignment adds and removes. Both are subsets of Replicas.
 	Adding, Removing []int32
-	// Unlisted reports that the metadata did not list the partition, and that it is known only from its reassignment.
-	// Its topic is hidden from the user, or was just created or deleted. TopicID, Leader and InSync are unknown.
+	// Unlisted reports that the metadata did not list the partition, and that it is known only from its reassignment. Either
+	// the Kafka user may not describe the topic, or the topic was just created or deleted. TopicID, Leader and InSync are
+	// unknown.
 	Unlisted bool
 }
 
@@ -113,10 +113,10 @@ type LogDir struct {
 	Path string
 	// Replicas is the number of replicas in the directory, including replicas that are still being copied into it.
 	Replicas int64
-	// Bytes of these replicas.
+	// Bytes is the total size of these replicas.
 	Bytes int64
-	// Total and Usable bytes of its file system (DescribeLogDirs from version 4 on);
-	// -1 where they are not known.
+	// Total and Usable are the size and the free space of the directory's file system, in bytes (DescribeLogDirs from version
+	// 4 on). They are -1 if unknown.
 	Total, Usable int64
 	// Held are the replicas in the directory, sorted by topic and partition, if the caller asked for the individual replicas.
 	Held []Replica
@@ -149,11 +149,9 @@ type ThrottledReplicas struct {
 	Leaders, Followers []string
 }
 
-// ThrottleRates of one broker in bytes a second, as they are set dynamically; nil where
-// nothing is set.
+// ThrottleRates are the dynamic replication throttles of one broker, in bytes per second. A rate that is not set is nil.
 type ThrottleRates struct {
-	// Leader is leader.replication.throttled.rate, Follower
-	// follower.replication.throttled.rate.
+	// Leader is leader.replication.throttled.rate, and Follower is follower.replication.throttled.rate.
 	Leader, Follower *int64
 	// WithinBroker is replica.alter.log.dirs.io.max.bytes.per.second.
 	WithinBroker *int64

@@ -4,7 +4,7 @@ package observed
 const (
 	// EndOfLog finds the high watermark.
 	EndOfLog = -1
-	// StartOfLog finds the first offset, in remote storage too.
+	// StartOfLog finds the first offset, even if that offset is only in remote storage.
 	StartOfLog = -2
 	// NewestRecord finds the record with the highest timestamp.
 	NewestRecord = -3

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Key returns the name of the partition.
+// Key returns the partition's topic and number.
 func (p *Partition) Key() TopicPartition { return TopicPartition{Topic: p.Topic, Partition: p.ID} }
 
 // Reassigning reports whether a reassignment of the partition is in flight.
@@ -22,26 +22,29 @@ func SortPartitions(partitions []Partition) {
 }
 
 // SearchPartition returns the index at which a partition is, or would be, in a sorted slice, and whether it was found.
-func SearchPartition(partitions []Partition, of TopicPartition) (int, bool) {
-	return slices.BinarySearchFunc(partitions, of, func(p Partition, of TopicPartition) int { return Compare(p.Key(), of) })
+func SearchPartition(partitions []Partition, key TopicPartition) (int, bool) {
+	return slices.BinarySearchFunc(partitions, key, func(p Partition, key TopicPartition) int { return Compare(p.Key(), key) })
 }
 
-// FindPartition returns one of the sorted partitions; nil if it is not among them.
-func FindPartition(partitions []Partition, of TopicPartition) *Partition {
-	i, found := SearchPartition(partitions, of)
+// FindPartition returns the partition with the given key from a sorted slice, or nil if the slice lacks it.
+func FindPartition(partitions []Partition, key TopicPartition) *Partition {
+	i, found := SearchPartition(partitions, key)
 	if !found {
 		return nil
 	}
 	return &partitions[i]
 }
 
-// FindReplica returns a partition's replica in a broker's log directories, and the index of its directory, or -1 if there is no
-// such replica. If future is set, it looks for the future replica instead of the current replica.
-func FindReplica(dirs []LogDir, of TopicPartition, future bool) (Replica, int) {
+// FindReplica returns a partition's replica in a broker's log directories, and the index of its directory. The index is -1 if
+// there is no such replica. If future is set, it looks for the future replica, which is the unfinished copy of a move between
+// log directories, instead of the current replica.
+func FindReplica(dirs []LogDir, key TopicPartition, future bool) (Replica, int) {
 	for i := range dirs {
 		held := dirs[i].Held
-		first, _ := slices.BinarySearchFunc(held, of, func(r Replica, of TopicPartition) int { return Compare(r.TopicPartition, of) })
-		for ; first < len(held) && held[first].TopicPartition == of; first++ {
+		first, _ := slices.BinarySearchFunc(held, key, func(r Replica, key TopicPartition) int {
+			return Compare(r.TopicPartition, key)
+		})
+		for ; first < len(held) && held[first].TopicPartition == key; first++ {
 			if held[first].Future == future {
 				return held[first], i
 			}

@@ -16,15 +16,15 @@ var (
 	ErrStaleMetadata = errors.New("the metadata may be stale")
 )
 
-// FetchTimeout is Kafka's default of controller.quorum.fetch.timeout.ms (QuorumConfig.java). A node in good health
-// fetches the metadata log at least four times in that time.
+// FetchTimeout is Kafka's default of controller.quorum.fetch.timeout.ms (QuorumConfig.java). A healthy node fetches the
+// metadata log at least four times in that time.
 const FetchTimeout = 2 * time.Second
 
 // Quorum is what the active controller says of the metadata quorum (DescribeQuorum, KIP-836).
 type Quorum struct {
 	// Leader is the ID of the active controller.
 	Leader int32
-	// Voters ascend by ID.
+	// Voters are the controllers, sorted by ID.
 	Voters []Voter
 	// Observers are the brokers that have fetched the metadata log from this leader in the last five minutes, other
 	// than voters. The list is nil if it is not known.
@@ -51,7 +51,7 @@ func (q Quorum) Voter(id int32) (Voter, bool) {
 }
 
 // Now returns the time of the answer by the leader's clock, which Kafka uses for all times in a Quorum. The leader is always
-// caught up with itself, so this is its LastCaughtUp. It is zero if unknown.
+// caught up with itself, so the leader's LastCaughtUp is that time. It is zero if unknown.
 func (q Quorum) Now() time.Time {
 	leader, _ := q.Voter(q.Leader)
 	return leader.LastCaughtUp
@@ -68,7 +68,7 @@ func (q Quorum) IsBehind(id int32) bool {
 	return !slices.ContainsFunc(q.Voters, isCaughtUp) && !slices.ContainsFunc(q.Observers, isCaughtUp)
 }
 
-// CaughtUpWithout counts the voters that are caught up, excluding the stopped nodes.
+// CaughtUpWithout returns how many caught-up voters would remain if the given nodes were stopped.
 func (q Quorum) CaughtUpWithout(stopped ...int32) (n int) {
 	for _, v := range q.Voters {
 		if !q.IsBehind(v.ID) && !slices.Contains(stopped, v.ID) {

@@ -6,12 +6,12 @@ import (
 )
 
 // WithStopped returns the registration with the stopped brokers added, which Kafka 3 does not list. A broker is added if it
-// holds a replica of one of the partitions, or if it is among known. Added brokers count as fenced, and have no rack. A
+// holds a replica of one of the partitions, or if it is in knownBrokers. Added brokers count as fenced, and have no rack. A
 // registration from Kafka 4, which lists fenced brokers itself, is returned unchanged.
 //
 // Kafka 3 does not distinguish a stopped broker from a removed broker. A stopped broker that was mistaken for removed would
 // lose its replicas.
-func (r Registration) WithStopped(partitions []Partition, known ...int32) Registration {
+func (r Registration) WithStopped(partitions []Partition, knownBrokers ...int32) Registration {
 	if !r.OnlyRunning {
 		return r
 	}
@@ -27,7 +27,7 @@ func (r Registration) WithStopped(partitions []Partition, known ...int32) Regist
 			}
 		}
 	}
-	add(known)
+	add(knownBrokers)
 	for i := range partitions {
 		add(partitions[i].Replicas)
 	}
@@ -35,10 +35,12 @@ func (r Registration) WithStopped(partitions []Partition, known ...int32) Regist
 	return r
 }
 
-// StrayLogs returns an explanation to append to a message about a log that is on a broker's disk although the broker has no
-// such replica. With ZooKeeper, the controller asks a broker only once to delete a log, so a broker that was down keeps it
-// (KafkaController.stopRemovedReplicasOfReassignedPartition). onlyRunning is Registration.OnlyRunning: if it is false, the
-// cluster runs Kafka 4 and cannot use ZooKeeper, so the result is empty.
+// StrayLogs returns a hint to append to a message about a stray log: a log that is on a broker's disk although the broker is
+// not a replica of the partition.
+//
+// The hint applies only with ZooKeeper. There, the controller asks a broker only once to delete a log, so a broker that was
+// down keeps the log (KafkaController.stopRemovedReplicasOfReassignedPartition). Pass Registration.OnlyRunning as
+// onlyRunning. If it is false, the cluster runs Kafka 4, which cannot use ZooKeeper, and the result is empty.
 func StrayLogs(onlyRunning bool) string {
 	if !onlyRunning {
 		return ""

@@ -15,26 +15,27 @@ func ParseThrottledReplica(entry string) (partition, broker int32, ok bool) {
 	return int32(p), int32(b), errP == nil && errB == nil
 }
 
-// OfCopies returns the entries that were added to throttle replica moves. These are the entries of the partitions that are
-// listed explicitly in Followers, because only a replica move needs such a follower entry. Wildcards, and partitions that are
-// only in Leaders, are permanent throttles that someone else has set.
+// OfCopies returns the entries that were added to throttle replica moves ("copies"). Only a replica move needs an explicit
+// entry in Followers, so OfCopies keeps the leader and follower entries of the partitions that have such an entry. It drops
+// wildcards, and partitions that are only in Leaders: those are permanent throttles that someone else has set.
 func (t ThrottledReplicas) OfCopies() ThrottledReplicas {
-	copied := map[int32]bool{}
+	isMoving := map[int32]bool{}
 	for _, entry := range t.Followers {
 		if partition, _, ok := ParseThrottledReplica(entry); ok {
-			copied[partition] = true
+			isMoving[partition] = true
 		}
 	}
-	return t.OfPartitions(func(partition int32) bool { return copied[partition] })
+	return t.OfPartitions(func(partition int32) bool { return isMoving[partition] })
 }
 
 // OfPartitions returns the entries of the partitions for which wanted returns true. It drops wildcards.
 func (t ThrottledReplicas) OfPartitions(wanted func(partition int32) bool) ThrottledReplicas {
-	other := func(entry string) bool {
+	isUnwanted := func(entry string) bool {
 		partition, _, ok := ParseThrottledReplica(entry)
 		return !ok || !wanted(partition)
 	}
 	return ThrottledReplicas{
-		Leaders: slices.DeleteFunc(slices.Clone(t.Leaders), other), Followers: slices.DeleteFunc(slices.Clone(t.Followers), other),
+		Leaders:   slices.DeleteFunc(slices.Clone(t.Leaders), isUnwanted),
+		Followers: slices.DeleteFunc(slices.Clone(t.Followers), isUnwanted),
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"slices"
 )
 
+// This file has the types from which Sluice learns how topics are used: consumer groups with their members and committed
+// offsets, and the topic configs that affect how records are stored.
+
 // ListedGroup is a consumer group as its coordinator lists it, without members and offsets.
 type ListedGroup struct {
 	Name string
@@ -25,7 +28,8 @@ const GroupsAtOnce = 250
 // Member is a consumer in a group.
 type Member struct {
 	ClientID, Host string
-	// Rack is its client.rack, if it reports one. RackUnknown is set if the consumer's protocol is too old to report a rack.
+	// Rack is the consumer's client.rack, if the consumer reports one. RackUnknown is set if the consumer's protocol is too
+	// old to report a rack.
 	Rack        string
 	RackUnknown bool
 	Assigned    []TopicPartition
@@ -34,16 +38,17 @@ type Member struct {
 // Group is a group of consumers, as its coordinator shows it.
 type Group struct {
 	Name string
-	// Assigned are the partitions that its members have, sorted.
+	// Assigned are the partitions that are assigned to the group's members, sorted.
 	Assigned []TopicPartition
 	Members  []Member
-	// Commits are sorted by partition. A share group has its start offsets here, but only with WithShareOffsets.
+	// Commits are sorted by partition. For a share group, they are the start offsets, which are read only if
+	// ListedGroup.WithShareOffsets is set.
 	Commits []Commit
 	// Err is why assignments or commits are missing.
 	Err error
 }
 
-// Commit is the offset that a group reads next.
+// Commit is a group's committed offset for a partition: the offset that the group reads next.
 type Commit struct {
 	TopicPartition
 	Offset int64
@@ -67,21 +72,22 @@ type GroupReader interface {
 	DescribeGroups(ctx context.Context, broker int32, listed []ListedGroup) []Group
 }
 
-// EachGroup describes groups in batches, so that their committed offsets are never all in memory. Once the broker has failed
-// for a whole batch, the remaining groups get that error instead of each waiting for a timeout.
+// EachGroup describes groups in batches, so that their committed offsets are never all in memory. If every group of a batch
+// fails, and not for lack of permission, the broker is assumed to be failing. The remaining groups then get the same error
+// without a request, instead of each batch waiting for a timeout.
 func EachGroup(ctx context.Context, r GroupReader, broker int32, listed []ListedGroup) iter.Seq[Group] {
 	return func(yield func(Group) bool) {
-		var failed error
-		for part := range slices.Chunk(listed, GroupsAtOnce) {
+		var brokerErr error
+		for batch := range slices.Chunk(listed, GroupsAtOnce) {
 			var groups []Group
-			if failed == nil {
-				groups = r.DescribeGroups(ctx, broker, part)
+			if brokerErr == nil {
+				groups = r.DescribeGroups(ctx, broker, batch)
 			}
-			for _, l := range part[len(groups):] {
-				groups = append(groups, Group{Name: l.Name, Err: failed})
+			for _, l := range batch[len(groups):] {
+				groups = append(groups, Group{Name: l.Name, Err: brokerErr})
 			}
 			if !slices.ContainsFunc(groups, func(g Group) bool { return g.Err == nil || errors.Is(g.Err, ErrAuthorization) }) {
-				failed = groups[0].Err
+				brokerErr = groups[0].Err
 			}
 			for _, g := range groups {
 				if !yield(g) {
