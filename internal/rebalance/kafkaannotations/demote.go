@@ -7,11 +7,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-// maxDemoted limits the number of demoted brokers, so that a huge range of IDs cannot use up the memory.
-const maxDemoted = 1000
+// maxDemotedBrokers limits the number of demoted brokers, so that a huge range of IDs cannot use up the memory.
+const maxDemotedBrokers = 1000
 
-// Demoted returns the brokers that the annotation sluice.dev/demote of a Kafka lists. The annotation applies whether Sluice
-// or Strimzi runs the cluster.
+// Demoted returns the brokers that the annotation sluice.dev/demote of a Kafka lists. These brokers should lead no
+// partitions. The annotation applies whether Sluice or Strimzi runs the cluster.
 func Demoted(k *apiv1.Kafka) (map[int32]bool, error) {
 	demoted, err := ParseDemoted(k.Annotations[apiv1.AnnotationDemote])
 	if err != nil {
@@ -28,8 +28,8 @@ func ParseDemoted(text string) (map[int32]bool, error) {
 	}
 	demoted := map[int32]bool{}
 	for id := range ids.All() {
-		if len(demoted) == maxDemoted {
-			return nil, fmt.Errorf("it lists more than %d brokers", maxDemoted)
+		if len(demoted) == maxDemotedBrokers {
+			return nil, fmt.Errorf("it lists more than %d brokers", maxDemotedBrokers)
 		}
 		demoted[id] = true
 	}

@@ -1,5 +1,6 @@
-// Package kafkaannotations reads the annotations with which users direct the moves of replicas in a cluster that Strimzi
-// runs, and the demoted brokers of any cluster. Both the admission rules and the controllers use it.
+// Package kafkaannotations parses the rebalance annotations of a Kafka resource. In a cluster that Strimzi runs, users set
+// them to request, approve, throttle and pause a rebalance. The annotation that demotes brokers applies to any cluster. Both
+// the admission rules and the controllers use this package.
 package kafkaannotations
 
 import (
@@ -25,12 +26,12 @@ type Values struct {
 	Operation placement.Operation
 	// Approved is the ID of the proposal that the user has approved.
 	Approved string
-	// Throttle in bytes per second for each broker.
+	// Throttle is the replication throttle, in bytes per second for each broker.
 	Throttle int64
 	Paused   bool
 }
 
-// Problem is an invalid value.
+// Problem describes an annotation with an invalid value.
 type Problem struct {
 	Annotation string
 	// Message says what is wrong, and how to fix it.
@@ -44,7 +45,7 @@ func (p Problem) String() string { return fmt.Sprintf("annotation %s: %s", p.Ann
 func Parse(annotations map[string]string) (v Values, problems []Problem) {
 	for _, name := range Names {
 		if text := annotations[name]; text != "" {
-			if err := v.set(name, text); err != nil {
+			if err := v.parseAnnotation(name, text); err != nil {
 				problems = append(problems, Problem{Annotation: name, Message: err.Error()})
 			}
 		}
@@ -52,15 +53,15 @@ func Parse(annotations map[string]string) (v Values, problems []Problem) {
 	return v, problems
 }
 
-var proposalID = regexp.MustCompile(`^p-[0-9a-f]{16}$`)
+var proposalIDPattern = regexp.MustCompile(`^p-[0-9a-f]{16}$`)
 
-func (v *Values) set(name, text string) (err error) {
+func (v *Values) parseAnnotation(name, text string) (err error) {
 	switch name {
 	case apiv1.AnnotationRebalanceRequest:
-		v.Request = words.CutEnd(text, maxRequest)
+		v.Request = words.CutEnd(text, maxRequestLength)
 		v.Operation, err = parseRequest(text)
 	case apiv1.AnnotationRebalanceApprove:
-		if !proposalID.MatchString(text) {
+		if !proposalIDPattern.MatchString(text) {
 			return fmt.Errorf("%.30q is not the ID of a proposal: copy proposalId from the ConfigMap <kafka>-sluice-rebalance", text)
 		}
 		v.Approved = text
@@ -77,27 +78,29 @@ func (v *Values) set(name, text string) (err error) {
 	return err
 }
 
-// maxRequest limits the length of a rebalance request, because status messages quote it.
-const maxRequest = 100
+// maxRequestLength limits the length of a rebalance request, because status messages quote it.
+const maxRequestLength = 100
 
-func parseRequest(text string) (none placement.Operation, err error) {
-	if len(text) > maxRequest {
-		return none, fmt.Errorf("%d bytes are too many: write %d at most", len(text), maxRequest)
+// parseRequest parses a rebalance request, such as "full" or "relieve:70%". Any text after an @ is ignored. Users change that
+// text to request the same rebalance again.
+func parseRequest(text string) (emptyOperation placement.Operation, err error) {
+	if len(text) > maxRequestLength {
+		return emptyOperation, fmt.Errorf("%d bytes are too many: write %d at most", len(text), maxRequestLength)
 	}
-	what, _, _ := strings.Cut(text, "@")
-	switch mode, limit, limited := strings.Cut(what, ":"); {
-	case what == "full":
+	request, _, _ := strings.Cut(text, "@")
+	switch mode, limit, hasLimit := strings.Cut(request, ":"); {
+	case request == "full":
 		return placement.Operation{Mode: placement.Full}, nil
-	case what == "leaders":
+	case request == "leaders":
 		return placement.Operation{Mode: placement.Leaders}, nil
-	case what == "relieve":
+	case request == "relieve":
 		return placement.Operation{Mode: placement.Relieve}, nil
-	case mode == "relieve" && limited:
-		share, err := placement.ParseShare(limit)
+	case mode == "relieve" && hasLimit:
+		diskLimit, err := placement.ParseShare(limit)
 		if err != nil {
-			return none, err
+			return emptyOperation, err
 		}
-		return placement.Operation{Mode: placement.Relieve, DiskLimit: share}, nil
+		return placement.Operation{Mode: placement.Relieve, DiskLimit: diskLimit}, nil
 	}
-	return none, fmt.Errorf("%.30q is not a request: write full, leaders, relieve or relieve:70%%; to ask again, add any text after an @, as in full@2", text)
+	return emptyOperation, fmt.Errorf("%.30q is not a request: write full, leaders, relieve or relieve:70%%; to ask again, add any text after an @, as in full@2", text)
 }

@@ -8,25 +8,27 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Demotion lists the brokers that have to be demoted or promoted to match the Kafka's annotation sluice.dev/demote.
+// Demotion lists the brokers that have to be demoted or promoted to match the annotation sluice.dev/demote of a Kafka. A
+// demoted broker keeps its replicas but leads no partitions. A promoted broker gets its share of the leaders back.
 type Demotion struct {
-	// Demote lists the brokers that must lead nothing, and Promote the brokers that get their share of leaders back.
+	// Demote and Promote list the brokers to demote and to promote now.
 	Demote, Promote []int32
-	// Record lists the brokers to remember, so that they are promoted when the annotation no longer names them.
+	// Record lists the brokers that the caller has to remember as demoted, and pass to the next DecideDemotion. That is how a
+	// broker gets promoted after it is removed from the annotation.
 	Record []int32
-	// Waits explains why other brokers cannot be demoted or promoted yet.
+	// Waits holds a message for each broker that cannot be demoted or promoted yet, with the reason.
 	Waits []string
 }
 
-// DecideDemotion decides which brokers to demote and to promote. requested are the brokers that sluice.dev/demote lists now.
-// recorded is Demotion.Record of the previous decision. A recorded broker that is no longer requested is promoted.
-func DecideDemotion(s *proposal.Snapshot, requested, recorded []int32) (d Demotion) {
-	for _, id := range brokerids.Union(requested, recorded) {
+// DecideDemotion decides which brokers to demote and to promote. requested are the brokers that sluice.dev/demote lists.
+// previouslyDemoted is Demotion.Record of the previous decision. Its brokers are promoted unless they are still requested.
+func DecideDemotion(s *proposal.Snapshot, requested, previouslyDemoted []int32) (d Demotion) {
+	for _, id := range brokerids.Union(requested, previouslyDemoted) {
 		i := slices.IndexFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id })
-		switch listed := slices.Contains(requested, id); {
-		case i < 0 && listed:
+		switch isRequested := slices.Contains(requested, id); {
+		case i < 0 && isRequested:
 			d.Waits = append(d.Waits, fmt.Sprintf("there is no broker %d: correct the annotation", id))
-		case listed:
+		case isRequested:
 			d.Demote = append(d.Demote, id)
 			d.Record = append(d.Record, id)
 		case i < 0: // The broker was removed.

@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestDemotionChoosesTheBrokersToDemoteAndPromote(t *testing.T) {
+func TestListedBrokersAreDemotedAndUnlistedOnesPromotedWhenReady(t *testing.T) {
 	s := newCluster(1, 3)
 	s.Brokers[2].Demoted, s.Brokers[3].Fenced, s.Brokers[4].Cordoned, s.Partitions[5].OutOfSync = true, true, true, []int32{5}
 	type ids = []int32

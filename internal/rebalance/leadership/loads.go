@@ -7,6 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
+// This file adds up the measured traffic of the partitions for each broker, and compares the brokers with their mean.
+
 // trafficKind selects one of the rates in placement.Traffic. The constant trafficKinds is the number of kinds.
 type trafficKind int
 
@@ -19,21 +21,22 @@ const (
 
 var kindNames = [trafficKinds]string{leaderBytesIn: "bytes from producers", bytesOut: "bytes out", bytesIn: "bytes in"}
 
-// brokerLoads holds each kind of traffic by broker. It has only the brokers that should carry a share of that traffic:
-// cordoned and excluded brokers are left out, and demoted brokers have only bytesIn.
+// brokerLoads holds the bytes per second of each kind of traffic, by broker ID. It has only the brokers that should carry a
+// share of that traffic: cordoned and excluded brokers are left out, and demoted brokers, which lead nothing, have only
+// bytesIn.
 type brokerLoads [trafficKinds]map[int32]float64
 
-func keyOf(p *proposal.PartitionSnapshot) observed.TopicPartition {
+func topicPartitionOf(p *proposal.PartitionSnapshot) observed.TopicPartition {
 	return observed.TopicPartition{Topic: p.Topic, Partition: p.ID}
 }
 
-// loadsOf returns the traffic of the brokers after the given steps, which are sorted like the snapshot's
-// partitions.
+// loadsOf returns the traffic that the brokers would have after the given steps, or their present traffic if there are no
+// steps. A step is the planned reassignment of one partition. The steps must be sorted like the snapshot's partitions.
 func loadsOf(s *proposal.Snapshot, m *traffic.Measurement, steps []proposal.Step) brokerLoads {
 	sums := make(map[int32]placement.Traffic, len(s.Brokers))
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
-		rate := m.Rates[keyOf(p)]
+		rate := m.Rates[topicPartitionOf(p)]
 		replicas := p.Replicas
 		leader := p.Leader
 		if len(steps) > 0 && steps[0].Topic == p.Topic && steps[0].Partition == p.ID {
@@ -75,17 +78,17 @@ func (l brokerLoads) ratioToMean(o overload) float64 {
 }
 
 // peakToMean returns the traffic of the busiest broker as a multiple of the mean.
-func (l brokerLoads) peakToMean(k trafficKind) (times float64) {
+func (l brokerLoads) peakToMean(k trafficKind) (ratio float64) {
 	mean := max(l.mean(k), 1)
 	for _, load := range l[k] {
-		times = max(times, load/mean)
+		ratio = max(ratio, load/mean)
 	}
-	return times
+	return ratio
 }
 
-// excess adds up by how much each broker exceeds placement.TrafficAim, which is the most traffic that a plan wants to leave
-// on a broker. Both are multiples of the mean traffic.
-func (l brokerLoads) excess(k trafficKind) (sum float64) {
+// excessOverLimit adds up how far the brokers are above placement.TrafficAim, the traffic limit that plans try to meet. All
+// values are multiples of the mean: with a limit of 1.05, brokers at 1.25 and 1.15 times the mean give 0.3.
+func (l brokerLoads) excessOverLimit(k trafficKind) (sum float64) {
 	mean := max(l.mean(k), 1)
 	for _, load := range l[k] {
 		sum += max(0, load/mean-placement.TrafficAim)

@@ -8,21 +8,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// State is the state of automatic leader balancing or of a demotion.
+// State is the state of one of the two features that change leaders without an approval: automatic leader balancing, and the
+// demotion of brokers by the annotation sluice.dev/demote.
 type State string
 
-// Waiting, ChangingLeaders and Incomplete apply to both balancing and demotion. Demoted applies only to a demotion,
-// and the other states only to balancing.
+// Waiting, ChangingLeaders and Incomplete apply to both balancing and demotion. Demoted applies only to a demotion, and the
+// other states only to balancing.
 const (
-	Waiting         State = "Waiting"
-	ChangingLeaders State = "ChangingLeaders"
-	Watching        State = "Watching"
-	Uneven          State = "Uneven"
-	NeedsCopying    State = "NeedsCopying"
-	PartitionTooHot State = "PartitionTooHot"
-	NoRemedy        State = "NoRemedy"
-	Demoted         State = "Demoted"
-	Incomplete      State = "Incomplete"
+	Waiting         State = "Waiting"         // Something blocks leader changes.
+	ChangingLeaders State = "ChangingLeaders" // Leadership is moving.
+	Watching        State = "Watching"        // No broker is overloaded for long.
+	Uneven          State = "Uneven"          // A broker is overloaded, but not yet for long enough.
+	NeedsCopying    State = "NeedsCopying"    // Only moving replicas would end the overload.
+	PartitionTooHot State = "PartitionTooHot" // One partition is too busy for any broker.
+	NoRemedy        State = "NoRemedy"        // Neither leader changes nor moving replicas would help.
+	Demoted         State = "Demoted"         // The demoted brokers lead no partitions.
+	Incomplete      State = "Incomplete"      // Some planned leader changes have not taken effect.
 )
 
 // Status is a State with its reason.
@@ -38,10 +39,12 @@ type Record struct {
 	// Demoted are the brokers that were demoted for the annotation sluice.dev/demote. A broker stays listed after it is
 	// removed from the annotation, until it has its share of the leaders back.
 	Demoted []int32
-	// ChangedAt is when automatic balancing last began to change leaders. OfferedAt is when it asked for the current proposal
-	// to copy replicas, which it offers to the user if changing leaders is not enough. Both may be zero.
+	// ChangedAt is when automatic balancing last began to change leaders. If changing leaders is not enough, balancing
+	// requests a full rebalance, whose proposal the user can approve. OfferedAt is the time of that request. Both may be
+	// zero.
 	ChangedAt, OfferedAt time.Time
-	// BalanceSince and DemotionSince are when the two states began; zero if a release before 0.3.0 entered them.
+	// BalanceSince and DemotionSince are when Balance and Demotion entered their states. They are zero if the state was
+	// written by a release before 0.3.0.
 	BalanceSince, DemotionSince time.Time
 }
 
@@ -77,8 +80,8 @@ func (r Record) Pause(now time.Time, minDuration time.Duration) string {
 	return ""
 }
 
-// Request returns the text of a rebalance request for the proposal that OfferedAt refers to, or "" if nothing is offered. It
-// is for clusters that Strimzi runs, where a rebalance is requested by such a text instead of a KafkaRebalance.
+// Request returns the rebalance request that balancing made at OfferedAt, or "" if there is none. The text has the syntax of
+// the annotation sluice.dev/rebalance-request, which takes the place of a KafkaRebalance in clusters that Strimzi runs.
 func (r Record) Request() string {
 	if r.OfferedAt.IsZero() {
 		return ""
@@ -86,21 +89,21 @@ func (r Record) Request() string {
 	return "full@uneven-traffic-" + formatTime(r.OfferedAt)
 }
 
-// NoteChanges sets BalanceSince and DemotionSince to now if their state differs from the one in before, the ConfigMap's old
-// data.
-func (r *Record) NoteChanges(before map[string]string, now time.Time) {
-	if string(r.Balance.State) != before[keyBalance] {
+// NoteChanges sets BalanceSince to now if the state of Balance differs from the state in oldData, the ConfigMap's present
+// data. It does the same for DemotionSince.
+func (r *Record) NoteChanges(oldData map[string]string, now time.Time) {
+	if string(r.Balance.State) != oldData[keyBalance] {
 		r.BalanceSince = now
 	}
-	if string(r.Demotion.State) != before[keyDemotion] {
+	if string(r.Demotion.State) != oldData[keyDemotion] {
 		r.DemotionSince = now
 	}
 }
 
-// Data returns the ConfigMap's new data. It keeps the keys of the old data, before, that do not belong to a Record.
-func (r Record) Data(before map[string]string) map[string]string {
+// Data returns the ConfigMap's new data. It keeps the keys of oldData that do not belong to a Record.
+func (r Record) Data(oldData map[string]string) map[string]string {
 	data := map[string]string{}
-	maps.Copy(data, before)
+	maps.Copy(data, oldData)
 	for key, value := range map[string]string{
 		keyBalance: string(r.Balance.State), keyBalanceMessage: r.Balance.Message, keyDemotion: string(r.Demotion.State), keyDemotionMessage: r.Demotion.Message,
 		keyDemoted: autorebalance.JoinIDs(r.Demoted), keyChangedAt: formatTime(r.ChangedAt), keyOfferedAt: formatTime(r.OfferedAt),
@@ -117,16 +120,18 @@ func (r Record) Data(before map[string]string) map[string]string {
 // ParseRecord reads what Data wrote. The error names a value that it cannot read.
 func ParseRecord(data map[string]string) (Record, error) {
 	r := Record{
-		Balance: Status{State(data[keyBalance]), data[keyBalanceMessage]}, Demotion: Status{State(data[keyDemotion]), data[keyDemotionMessage]},
-		Demoted: autorebalance.ParseIDs(data[keyDemoted]),
+		Balance:  Status{State(data[keyBalance]), data[keyBalanceMessage]},
+		Demotion: Status{State(data[keyDemotion]), data[keyDemotionMessage]},
+		Demoted:  autorebalance.ParseIDs(data[keyDemoted]),
 	}
 	r.ChangedAt, _ = time.Parse(time.RFC3339, data[keyChangedAt])
 	r.OfferedAt, _ = time.Parse(time.RFC3339, data[keyOfferedAt])
 	r.BalanceSince, _ = time.Parse(time.RFC3339, data[keyBalanceSince])
 	r.DemotionSince, _ = time.Parse(time.RFC3339, data[keyDemotionSince])
-	read := r.Data(nil)
+	// A value that could not be parsed became zero, so it is missing when the Record is written again.
+	rewritten := r.Data(nil)
 	for _, key := range []string{keyDemoted, keyChangedAt, keyOfferedAt} {
-		if data[key] != "" && read[key] == "" {
+		if data[key] != "" && rewritten[key] == "" {
 			return Record{}, fmt.Errorf("data.%s has the unknown value %.80q", key, data[key])
 		}
 	}

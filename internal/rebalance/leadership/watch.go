@@ -1,5 +1,5 @@
-// Package leadership decides when leaders change without an approval: for traffic that stays uneven, and for
-// brokers that an annotation demotes. Its plans never copy a replica.
+// Package leadership decides when Sluice changes partition leaders without the user's approval. It does so when traffic stays
+// uneven, and when an annotation demotes a broker. Its plans never copy a replica.
 package leadership
 
 import (
@@ -16,18 +16,19 @@ import (
 const (
 	// DefaultImbalanceDuration is how long an imbalance must last, and how long the pause after a change of leaders is.
 	DefaultImbalanceDuration = 30 * time.Minute
-	// triggerRatio is the multiple of the mean traffic above which a broker is overloaded. It is far enough above
-	// placement.TrafficAim that measurement errors do not cause one change after another.
-	triggerRatio = 1.3
-	// negligibleRate is the traffic in bytes per second that never overloads a broker, however little the others have.
+	// overloadRatio is the multiple of the mean traffic above which a broker is overloaded. It is well above the limit that
+	// plans try to meet, placement.TrafficAim, so that measurement errors do not cause one change after another.
+	overloadRatio = 1.3
+	// negligibleRate is the traffic in bytes per second up to which a broker is never overloaded, however idle the others
+	// are.
 	negligibleRate = 100 << 10
 	// minWindows is the least number of measurement windows that make an imbalance. A window is the period that one
-	// measurement of the traffic covers. After a gap of more than maxGap, the earlier windows no longer count.
-	minWindows = 3
-	maxGap     = 15 * time.Minute
-	// maxUnmeasured is the fraction of partitions that a measurement may lack, because some clusters always have new
+	// measurement of the traffic covers. After more than maxWindowGap without a window, the earlier windows no longer count.
+	minWindows   = 3
+	maxWindowGap = 15 * time.Minute
+	// maxUnmeasuredFraction is the fraction of partitions that a measurement may lack, because some clusters always have new
 	// partitions.
-	maxUnmeasured = 0.01
+	maxUnmeasuredFraction = 0.01
 )
 
 // Watch finds traffic imbalances that last. It keeps the daily mean traffic of each topic and, while a broker is overloaded,
@@ -52,23 +53,26 @@ func (w *Watch) Reset() { *w = Watch{daily: w.daily} }
 type Imbalance struct {
 	// window is the whole period, from the start of its first measurement window to the end of its last.
 	window traffic.Window
-	// since is the end of the first window. The duration is counted from there, because the imbalance may have begun just
-	// before.
+	// since is the end of the first window. The duration of the imbalance is counted from there, because the overload may
+	// have begun just before that window ended.
 	since time.Time
-	// quietest holds each broker's traffic in its quietest window, and means holds the mean of all brokers in each
+	// quietestLoads holds each broker's traffic in its quietest window. windowMeans holds the mean of all brokers in each
 	// window.
-	quietest brokerLoads
-	means    [trafficKinds][]float64
-	// sums adds up the traffic of each partition over the windows.
-	sums  map[observed.TopicPartition]rateSum
-	daily dailyMeans
+	quietestLoads brokerLoads
+	windowMeans   [trafficKinds][]float64
+	// rateSums adds up the traffic of each partition over the windows.
+	rateSums map[observed.TopicPartition]rateSum
+	daily    dailyMeans
 }
 
+// rateSum is the sum of a partition's bytes per second in and out over a number of windows.
 type rateSum struct{ in, out, windows float32 }
 
-// Add takes the latest measurement, which may be nil or the same as before. It returns an Imbalance each time one has lasted
-// for minDuration. While an imbalance continues after such a report, the returned Status is zero, which means that the caller
-// should keep the status that it has.
+// Add takes the latest measurement, which may be nil or the same as in the last call, and returns the status to report. It
+// also returns an Imbalance once an overload has lasted for minDuration, and again after each further minDuration.
+//
+// From the first returned Imbalance until the overload ends, the Status is normally zero, which tells the caller to keep the
+// status that it has.
 func (w *Watch) Add(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (Status, *Imbalance) {
 	if why := unstableReason(s); why != "" {
 		w.Reset()
@@ -82,20 +86,22 @@ func (w *Watch) Add(s *proposal.Snapshot, m *traffic.Measurement, minDuration ti
 	if !m.Window.To.After(w.lastWindowEnd) {
 		return w.status, nil
 	}
-	if w.imbalance == nil || m.Window.From.Sub(w.lastWindowEnd) > maxGap {
-		w.imbalance = &Imbalance{window: m.Window, since: m.Window.To, sums: map[observed.TopicPartition]rateSum{}}
+	if w.imbalance == nil || m.Window.From.Sub(w.lastWindowEnd) > maxWindowGap {
+		w.imbalance = &Imbalance{window: m.Window, since: m.Window.To, rateSums: map[observed.TopicPartition]rateSum{}}
 	}
 	w.daily.add(m, min(m.Window.To.Sub(w.lastWindowEnd), m.Window.Length()))
 	w.lastWindowEnd = m.Window.To
 	w.imbalance.daily = w.daily
-	lasting := w.advance(s, m, minDuration)
-	return w.status, lasting
+	lastingImbalance := w.addWindow(s, m, minDuration)
+	return w.status, lastingImbalance
 }
 
-func (w *Watch) advance(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (lasting *Imbalance) {
+// addWindow adds a new measurement window to w.imbalance, and sets w.status. It returns the imbalance if that has lasted for
+// minDuration, and otherwise nil.
+func (w *Watch) addWindow(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (lastingImbalance *Imbalance) {
 	i := w.imbalance
 	i.addLoads(loadsOf(s, m, nil))
-	w.status = Status{Watching, fmt.Sprintf("no broker stays above %.1f times the mean traffic", triggerRatio)}
+	w.status = Status{Watching, fmt.Sprintf("no broker stays above %.1f times the mean traffic", overloadRatio)}
 	if len(i.overloads()) == 0 {
 		w.imbalance = nil
 		w.alreadyReported = false
@@ -103,41 +109,42 @@ func (w *Watch) advance(s *proposal.Snapshot, m *traffic.Measurement, minDuratio
 	}
 	i.addRates(m)
 	switch age := m.Window.To.Sub(i.since); {
-	case age >= minDuration && len(i.means[0]) >= minWindows:
+	case age >= minDuration && len(i.windowMeans[0]) >= minWindows:
 		w.status = Status{}
 		w.imbalance = nil
 		w.alreadyReported = true
 		return i
 	case w.alreadyReported:
 		w.status = Status{}
-	case age >= minDuration/2: // Reporting it earlier would write a status for each burst.
-		w.status = Status{Uneven, fmt.Sprintf("traffic has been uneven since %s; Sluice acts if that lasts until %s", formatTime(i.since), formatTime(i.since.Add(minDuration)))}
+	case age >= minDuration/2: // Reporting the imbalance earlier would write a status for each burst.
+		w.status = Status{Uneven, fmt.Sprintf("traffic has been uneven since %s; Sluice acts if that lasts until %s",
+			formatTime(i.since), formatTime(i.since.Add(minDuration)))}
 	}
 	return nil
 }
 
-func (i *Imbalance) addLoads(now brokerLoads) {
+func (i *Imbalance) addLoads(loads brokerLoads) {
 	for k := range trafficKinds {
-		i.means[k] = append(i.means[k], now.mean(k))
-		if i.quietest[k] == nil {
-			i.quietest[k] = now[k]
+		i.windowMeans[k] = append(i.windowMeans[k], loads.mean(k))
+		if i.quietestLoads[k] == nil {
+			i.quietestLoads[k] = loads[k]
 		}
-		for id, least := range i.quietest[k] {
-			i.quietest[k][id] = min(least, now[k][id])
+		for id, lowest := range i.quietestLoads[k] {
+			i.quietestLoads[k][id] = min(lowest, loads[k][id])
 		}
 	}
 }
 
 func (i *Imbalance) addRates(m *traffic.Measurement) {
 	i.window.To = m.Window.To
-	for p := range i.sums {
+	for p := range i.rateSums {
 		if _, measured := m.Rates[p]; !measured {
-			delete(i.sums, p)
+			delete(i.rateSums, p)
 		}
 	}
 	for p, rate := range m.Rates {
-		sum := i.sums[p]
-		i.sums[p] = rateSum{sum.in + float32(rate.In), sum.out + float32(rate.Out), sum.windows + 1}
+		sum := i.rateSums[p]
+		i.rateSums[p] = rateSum{sum.in + float32(rate.In), sum.out + float32(rate.Out), sum.windows + 1}
 	}
 }
 
@@ -152,9 +159,9 @@ type overload struct {
 // other brokers, and could hide the overload.
 func (i *Imbalance) overloads() (all []overload) {
 	for k := range trafficKinds {
-		usual := slices.Sorted(slices.Values(i.means[k]))[len(i.means[k])/4]
-		for id, least := range i.quietest[k] {
-			if least > max(triggerRatio*usual, negligibleRate) {
+		usualMean := slices.Sorted(slices.Values(i.windowMeans[k]))[len(i.windowMeans[k])/4]
+		for id, lowest := range i.quietestLoads[k] {
+			if lowest > max(overloadRatio*usualMean, negligibleRate) {
 				all = append(all, overload{id, k})
 			}
 		}
@@ -162,10 +169,10 @@ func (i *Imbalance) overloads() (all []overload) {
 	return all
 }
 
-// mean returns the mean traffic of each partition during the imbalance.
-func (i *Imbalance) mean() *traffic.Measurement {
-	m := &traffic.Measurement{Window: i.window, Rates: make(map[observed.TopicPartition]traffic.Rate, len(i.sums))}
-	for p, sum := range i.sums {
+// meanTraffic returns the mean traffic of each partition during the imbalance.
+func (i *Imbalance) meanTraffic() *traffic.Measurement {
+	m := &traffic.Measurement{Window: i.window, Rates: make(map[observed.TopicPartition]traffic.Rate, len(i.rateSums))}
+	for p, sum := range i.rateSums {
 		m.Rates[p] = traffic.Rate{In: float64(sum.in / sum.windows), Out: float64(sum.out / sum.windows)}
 	}
 	return m
@@ -209,16 +216,16 @@ func unmeasuredReason(s *proposal.Snapshot, m *traffic.Measurement) string {
 	if m == nil {
 		return "there is no recent measurement of the traffic"
 	}
-	if spot := m.Incomplete(); spot != nil {
-		return "the measurement of the traffic is incomplete: " + spot.Message
+	if blindSpot := m.Incomplete(); blindSpot != nil {
+		return "the measurement of the traffic is incomplete: " + blindSpot.Message
 	}
 	missing := 0
 	for i := range s.Partitions {
-		if _, measured := m.Rates[keyOf(&s.Partitions[i])]; !measured {
+		if _, measured := m.Rates[topicPartitionOf(&s.Partitions[i])]; !measured {
 			missing++
 		}
 	}
-	if float64(missing) > maxUnmeasured*float64(len(s.Partitions)) {
+	if float64(missing) > maxUnmeasuredFraction*float64(len(s.Partitions)) {
 		return "the traffic of some partitions has not been measured"
 	}
 	return ""

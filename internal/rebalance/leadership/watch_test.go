@@ -45,7 +45,7 @@ func measure(s *proposal.Snapshot, at time.Duration, rate rates) *traffic.Measur
 	m := &traffic.Measurement{Window: traffic.Window{From: monday.Add(at - window), To: monday.Add(at)}, Rates: make(map[observed.TopicPartition]traffic.Rate, len(s.Partitions))}
 	for i := range s.Partitions {
 		r := rate(i, at)
-		m.Rates[keyOf(&s.Partitions[i])] = traffic.Rate{In: r, Out: r}
+		m.Rates[topicPartitionOf(&s.Partitions[i])] = traffic.Rate{In: r, Out: r}
 	}
 	return m
 }
@@ -98,7 +98,7 @@ func when(is bool) float64 {
 
 // The topics swing by half of their mean, each with its own hour. Every measurement of a partition has an error of
 // 15 %. Two partitions have bursts, which exceed the traffic of the whole cluster or fall into two windows of three.
-func TestAWeekOfNoisyTrafficChangesLeadersOnlyOnceWhenABrokerStaysOverloaded(t *testing.T) {
+func TestLastingOverloadInAWeekOfNoisyTrafficChangesLeadersOnce(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			const topics = 15
@@ -151,7 +151,7 @@ func TestAWeekOfNoisyTrafficChangesLeadersOnlyOnceWhenABrokerStaysOverloaded(t *
 
 func shifted(i int, _ time.Duration) float64 { return mib * (1 + when(i%6 == 0)) }
 
-func TestLastingOverloadCausesALeaderChangeOrAdviceButBurstsCauseNothing(t *testing.T) {
+func TestBrokerOverloadIsActedOnOnlyIfItLasts(t *testing.T) {
 	bursts := func(size float64, period time.Duration) rates {
 		return func(i int, at time.Duration) float64 { return mib * (1 + size*when(i%6 == 0)*burst(at, period)) }
 	}
@@ -195,11 +195,13 @@ func TestLastingOverloadCausesALeaderChangeOrAdviceButBurstsCauseNothing(t *test
 
 func TestLeadersAreNotBalancedWhileTheClusterIsUnstable(t *testing.T) {
 	for want, spoil := range map[string]func(*proposal.Snapshot, *traffic.Measurement){
-		"broker 2 is down":      func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Brokers[2].Fenced = true },
-		"does not answer":       func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Brokers[2].Unread = "timeout" },
-		"not in sync":           func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Partitions[0].OutOfSync = []int32{1} },
-		"being reassigned":      func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Partitions[0].Adding = []int32{1} },
-		"has not been measured": func(s *proposal.Snapshot, m *traffic.Measurement) { delete(m.Rates, keyOf(&s.Partitions[1])) },
+		"broker 2 is down": func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Brokers[2].Fenced = true },
+		"does not answer":  func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Brokers[2].Unread = "timeout" },
+		"not in sync":      func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Partitions[0].OutOfSync = []int32{1} },
+		"being reassigned": func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Partitions[0].Adding = []int32{1} },
+		"has not been measured": func(s *proposal.Snapshot, m *traffic.Measurement) {
+			delete(m.Rates, topicPartitionOf(&s.Partitions[1]))
+		},
 		"is incomplete": func(_ *proposal.Snapshot, m *traffic.Measurement) {
 			m.BlindSpots = []traffic.BlindSpot{{Reason: traffic.UnmeasuredGroups}}
 		},

@@ -14,7 +14,8 @@ import (
 // expression is a parsed cron expression in the syntax of the Quartz scheduler, which Strimzi uses. The library go-quartz is
 // not used, because it refuses ranges that wrap around, such as 22-2 and SAT-SUN, which are usual for maintenance.
 type expression struct {
-	// Each field is a list of alternatives, one of which has to match.
+	// Each field is a list of alternatives, one of which has to match. The seconds are validated but not kept, because a
+	// whole minute counts as matching if any of its seconds does.
 	minute, hour, day, month, year []matcher
 }
 
@@ -45,9 +46,11 @@ func (e expression) firstMatch(t, until time.Time) (time.Time, bool) {
 	return t, false
 }
 
-func parse(text string) (e expression, err error) {
-	if len(text) > maxLength {
-		return e, fmt.Errorf("is too long; write %d bytes at most", maxLength)
+// parseExpression parses the fields second, minute, hour, day of the month, month, day of the week, and an optional year. An
+// error is worded to follow the quoted expression in a message.
+func parseExpression(text string) (e expression, err error) {
+	if len(text) > maxExpressionLength {
+		return e, fmt.Errorf("is too long; write %d bytes at most", maxExpressionLength)
 	}
 	parts := strings.Fields(strings.ToUpper(text))
 	if len(parts) == 6 {
@@ -56,30 +59,31 @@ func parse(text string) (e expression, err error) {
 	if len(parts) != 7 {
 		return e, errors.New(`needs six or seven fields; begin with the seconds, as in "* * 0-1 ? * SUN"`)
 	}
-	read := func(f field, text string, special func(string) matcher) []matcher {
-		alternatives, problem := f.parseList(text, special)
-		err = cmp.Or(err, problem)
+	parseField := func(f field, text string, parseSpecial func(string) matcher) []matcher {
+		alternatives, fieldErr := f.parseList(text, parseSpecial)
+		err = cmp.Or(err, fieldErr)
 		return alternatives
 	}
-	read(second, parts[0], nil)
-	e = expression{minute: read(minute, parts[1], nil), hour: read(hour, parts[2], nil), month: read(month, parts[4], nil), year: read(year, parts[6], nil)}
+	parseField(second, parts[0], nil)
+	e = expression{minute: parseField(minute, parts[1], nil), hour: parseField(hour, parts[2], nil),
+		month: parseField(month, parts[4], nil), year: parseField(year, parts[6], nil)}
 	switch {
 	case (parts[3] == "?") == (parts[5] == "?"):
 		return e, errors.New("needs one ?; write it for either the day of the month or the day of the week")
 	case parts[5] == "?":
-		e.day = read(monthDay, parts[3], parseSpecialMonthDay)
+		e.day = parseField(monthDay, parts[3], parseSpecialMonthDay)
 	case strings.Contains(parts[5], ","):
-		e.day = read(weekday, parts[5], nil)
+		e.day = parseField(weekday, parts[5], nil)
 	default:
-		e.day = read(weekday, parts[5], parseSpecialWeekday)
+		e.day = parseField(weekday, parts[5], parseSpecialWeekday)
 	}
 	return e, err
 }
 
 // field describes one field of a cron expression.
 type field struct {
-	name      string
-	low, high int
+	name               string
+	minValue, maxValue int
 	// names are the names of the values, such as JAN, in ascending order.
 	names   []string
 	valueAt func(time.Time) int
@@ -95,15 +99,15 @@ var (
 	year     = field{"year", 1970, 2199, nil, time.Time.Year}
 )
 
-// parseList parses comma-separated ranges. An item that is not a range is passed to the function special, if that is set.
-func (f field) parseList(text string, special func(string) matcher) (alternatives []matcher, err error) {
+// parseList parses comma-separated items. An item that parseRange does not accept is passed to parseSpecial, if that is set.
+func (f field) parseList(text string, parseSpecial func(string) matcher) (alternatives []matcher, err error) {
 	for item := range strings.SplitSeq(text, ",") {
 		match := f.parseRange(item)
-		if match == nil && special != nil {
-			match = special(item)
+		if match == nil && parseSpecial != nil {
+			match = parseSpecial(item)
 		}
 		if match == nil {
-			return nil, fmt.Errorf("has %.12q as the %s; write values from %d to %d", item, f.name, f.low, f.high)
+			return nil, fmt.Errorf("has %.12q as the %s; write values from %d to %d", item, f.name, f.minValue, f.maxValue)
 		}
 		alternatives = append(alternatives, match)
 	}
@@ -112,10 +116,10 @@ func (f field) parseList(text string, special func(string) matcher) (alternative
 
 func (f field) parseValue(text string) (int, bool) {
 	if i := slices.Index(f.names, text); i >= 0 {
-		return f.low + i, true
+		return f.minValue + i, true
 	}
 	n, err := strconv.Atoi(text)
-	return n, err == nil && n >= f.low && n <= f.high
+	return n, err == nil && n >= f.minValue && n <= f.maxValue
 }
 
 // rangePattern allows no step after names, as in MON-FRI/2. Quartz ignores such a step, which the user cannot have
@@ -130,11 +134,12 @@ func (f field) parseRange(item string) matcher {
 	values, stepText, hasStep := strings.Cut(item, "/")
 	from, to, valid := f.parseBounds(values, hasStep)
 	step, err := strconv.Atoi(cmp.Or(stepText, "1"))
-	if !valid || err != nil || step < 1 || step > f.high {
+	if !valid || err != nil || step < 1 || step > f.maxValue {
 		return nil
 	}
-	size := f.high - f.low + 1
+	size := f.maxValue - f.minValue + 1
 	return func(t time.Time) bool {
+		// Counting from the start of the range, modulo size, handles ranges that wrap around: in 22-2, hour 1 has distance 3.
 		distance := (f.valueAt(t) - from + size) % size
 		return distance <= (to-from+size)%size && distance%step == 0
 	}
@@ -143,12 +148,12 @@ func (f field) parseRange(item string) matcher {
 // parseBounds returns the first and last value of a range. A descending range wraps around, but is invalid for years.
 func (f field) parseBounds(values string, hasStep bool) (from, to int, valid bool) {
 	if values == "*" || values == "" {
-		return f.low, f.high, true
+		return f.minValue, f.maxValue, true
 	}
 	first, last, _ := strings.Cut(values, "-")
 	from, valid = f.parseValue(first)
 	if last == "" && hasStep {
-		return from, f.high, valid
+		return from, f.maxValue, valid
 	}
 	to, validEnd := f.parseValue(cmp.Or(last, first))
 	return from, to, valid && validEnd && (from <= to || f.name != year.name)
@@ -156,18 +161,18 @@ func (f field) parseBounds(values string, hasStep bool) (from, to int, valid boo
 
 var monthDayPattern = regexp.MustCompile(`^(?:L(?:-([12]?\d|30))?|(0?[1-9]|[12]\d|3[01]))(W?)$`)
 
-// parseSpecialMonthDay parses L (the last day of the month), L-2 (two days before the last), and a day followed by W
-// (the nearest day from Monday to Friday). It returns nil for anything else.
+// parseSpecialMonthDay parses L (the last day of the month), L-2 (two days before the last), and a day followed by W, as in
+// 15W (the day from Monday to Friday that is nearest to the 15th). It returns nil for anything else.
 func parseSpecialMonthDay(item string) matcher {
 	m := monthDayPattern.FindStringSubmatch(item)
 	if m == nil {
 		return nil
 	}
-	beforeLast, _ := strconv.Atoi(m[1]) // zero if it is missing
-	fixed, _ := strconv.Atoi(m[2])
+	daysBeforeLast, _ := strconv.Atoi(m[1]) // zero if it is missing
+	fixedDay, _ := strconv.Atoi(m[2])
 	return func(t time.Time) bool {
-		day := cmp.Or(fixed, lastDay(t)-beforeLast)
-		if m[3] != "" && day >= 1 && day <= lastDay(t) {
+		day := cmp.Or(fixedDay, lastDayOfMonth(t)-daysBeforeLast)
+		if m[3] != "" && day >= 1 && day <= lastDayOfMonth(t) {
 			day = nearestWorkday(t.AddDate(0, 0, day-t.Day()))
 		}
 		return t.Day() == day
@@ -183,7 +188,7 @@ func nearestWorkday(t time.Time) int {
 		return day + 2
 	case dayOfWeek == time.Saturday:
 		return day - 1
-	case dayOfWeek == time.Sunday && day == lastDay(t):
+	case dayOfWeek == time.Sunday && day == lastDayOfMonth(t):
 		return day - 2
 	case dayOfWeek == time.Sunday:
 		return day + 1
@@ -191,7 +196,9 @@ func nearestWorkday(t time.Time) int {
 	return t.Day()
 }
 
-func lastDay(t time.Time) int { return time.Date(t.Year(), t.Month()+1, 0, 0, 0, 0, 0, time.UTC).Day() }
+func lastDayOfMonth(t time.Time) int {
+	return time.Date(t.Year(), t.Month()+1, 0, 0, 0, 0, 0, time.UTC).Day()
+}
 
 var weekdayPattern = regexp.MustCompile(`^(\d|[A-Z]{3})(?:L|#([1-5]))$`)
 
@@ -209,9 +216,9 @@ func parseSpecialWeekday(item string) matcher {
 	if !valid {
 		return nil
 	}
-	const week = 7
+	const daysPerWeek = 7
 	if nth, err := strconv.Atoi(m[2]); err == nil {
-		return func(t time.Time) bool { return weekday.valueAt(t) == day && (t.Day()-1)/week+1 == nth }
+		return func(t time.Time) bool { return weekday.valueAt(t) == day && (t.Day()-1)/daysPerWeek+1 == nth }
 	}
-	return func(t time.Time) bool { return weekday.valueAt(t) == day && t.Day()+week > lastDay(t) }
+	return func(t time.Time) bool { return weekday.valueAt(t) == day && t.Day()+daysPerWeek > lastDayOfMonth(t) }
 }

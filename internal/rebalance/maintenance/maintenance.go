@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// maxWindows and maxLength limit the CPU time that one Kafka resource can cost.
-	maxWindows = 100
-	maxLength  = 300
-	// horizonYears is how far Next looks: far enough for February 29.
+	// maxWindows and maxExpressionLength limit the CPU time that one Kafka resource can cost.
+	maxWindows          = 100
+	maxExpressionLength = 300
+	// horizonYears is how far ahead Next searches. That is far enough to find a window on February 29.
 	horizonYears = 5
 )
 
@@ -37,7 +37,7 @@ func Of(k *apiv1.Kafka) (w Windows) {
 		return Windows{Problems: []string{fmt.Sprintf("%d windows are too many; list %d at most", len(texts), maxWindows)}}
 	}
 	for _, text := range texts {
-		if e, err := parse(text); err != nil {
+		if e, err := parseExpression(text); err != nil {
 			w.Problems = append(w.Problems, fmt.Sprintf("%s %v", words.Quote(text), err))
 		} else {
 			w.expressions = append(w.expressions, e)
@@ -52,8 +52,9 @@ func (w Windows) Open(now time.Time) bool {
 	return found && !next.After(now)
 }
 
-// Next returns when the next window opens, or now if a window is open. A whole minute counts as open if one of its
-// seconds matches, because reconciliations would miss a window of one second.
+// Next returns when the next window opens, or the argument now if a window is open. found is false if no window opens within
+// horizonYears. A whole minute counts as open if one of its seconds matches, because reconciliations would miss a window of
+// one second.
 func (w Windows) Next(now time.Time) (next time.Time, found bool) {
 	if len(w.expressions)+len(w.Problems) == 0 {
 		return now, true

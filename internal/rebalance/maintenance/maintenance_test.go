@@ -18,7 +18,7 @@ func windows(raw string) Windows {
 
 // testdata/Record.java wrote the files, with the same probes. Strimzi has Quartz 2.5.0, which skips some months for
 // days of the month with L or W; these are compared with other versions.
-func TestExpressionsMatchWhatTheyMatchInQuartz(t *testing.T) {
+func TestCronExpressionsMatchTheSameTimesAsInQuartz(t *testing.T) {
 	t.Parallel()
 	var recorded []byte
 	for _, version := range []string{"2.5.0", "2.3.2", "2.5.2"} {
@@ -66,7 +66,7 @@ func TestNextMaintenanceWindowFollowsTheCronExpressions(t *testing.T) {
 		"a step that Quartz ignores": {`["* * * ? * MON-FRI/2"]`, "never", 1},
 		"no list":                    {`"* * * * * ?"`, "never", 1},
 		"too many":                   {`[` + strings.Repeat(`"* * * * * ?",`, maxWindows) + `""]`, "never", 1},
-		"too long":                   {`["` + strings.Repeat("1,", maxLength) + `* * * * * ?"]`, "never", 1},
+		"too long":                   {`["` + strings.Repeat("1,", maxExpressionLength) + `* * * * * ?"]`, "never", 1},
 	} {
 		w, got := windows(tc.raw), "never"
 		if next, found := w.Next(time.Date(2027, 1, 1, 17, 30, 30, 0, time.FixedZone("India", 19800))); found {

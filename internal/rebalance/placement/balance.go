@@ -10,7 +10,7 @@ import (
 // replica's size, so a high price allows only the moves that gain most per byte.
 //
 // A broker's share is what the broker would hold in a perfectly balanced cluster. The desired deviation is the standard
-// deviation of disk usage that counts as balanced.
+// deviation of disk usage that counts as balanced. An added broker is a broker that the operation asks to fill.
 
 // DefaultDeviation is the default of Operation.Deviation.
 const DefaultDeviation = 0.042
@@ -20,14 +20,13 @@ const (
 	// priceDecay is the factor by which the price of copying falls after each sweep.
 	priceDecay = 0.75
 	// usualPrice and lowestPrice are prices of copying, as multiples of the desired deviation. Below the usual price, much
-	// data moves for a small gain. A plan at such a low price is therefore kept only if it reaches the desired balance.
-	// Rack awareness can make that balance unreachable.
+	// data moves for a small gain. A plan at such a low price is therefore kept only if it reaches the desired balance, which
+	// rack awareness can prevent.
 	usualPrice, lowestPrice = 2, 0.5
-	// priceCorrections is the number of sweeps that search for a cheaper plan that is still balanced.
-	priceCorrections = 8
-	// The correcting sweeps aim at correctionAim times the desired deviation, and stop between closeEnough and 1 times that
-	// deviation.
-	correctionAim, closeEnough = 0.985, 0.97
+	// maxPriceCorrections limits the sweeps in which raisePrice searches for a plan that copies less and is still balanced.
+	maxPriceCorrections = 8
+	// raisePrice aims at 98.5% of the desired deviation, and stops as soon as the deviation is between 97% and 100% of it.
+	targetDeviationRatio, minDeviationRatio = 0.985, 0.97
 	// A broker should hold between minReplicaRatio and maxReplicaRatio times its share of the replicas.
 	minReplicaRatio, maxReplicaRatio = 2.0 / 3, 4.0 / 3
 	// minAddedRatio is the fraction of its share of replicas and bytes that an added broker should reach. The standard
@@ -82,14 +81,14 @@ func (p *planner) commitRound() bool {
 	return changed
 }
 
-// balanceReplicas balances disk usage and replica counts. If it cannot achieve both, disk usage takes priority.
+// balanceReplicas balances disk usage and replica counts. If it cannot achieve both, it tries to balance disk usage alone.
 func (p *planner) balanceReplicas() {
 	before := p.saveTargets()
-	wereBalanced := p.disksAreBalanced()
+	disksWereBalanced := p.disksAreBalanced()
 	if p.lowerPrice(p.isBalanced) {
 		return
 	}
-	if p.disksAreBalanced() || !wereBalanced && p.replicasAreBalanced() {
+	if p.disksAreBalanced() || !disksWereBalanced && p.replicasAreBalanced() {
 		return
 	}
 	compromise := p.saveTargets()
@@ -99,69 +98,69 @@ func (p *planner) balanceReplicas() {
 	}
 }
 
-// lowerPrice sweeps with a falling price until the brokers are balanced. If they never are, it keeps the moves that are
-// worthwhile at the usual price. It reports whether the brokers ended up balanced.
-func (p *planner) lowerPrice(balanced func() bool) (reached bool) {
-	usual := usualPrice * p.desiredDeviation
-	lowest := lowestPrice * p.desiredDeviation
+// lowerPrice sweeps with a falling price until isBalanced returns true, and reports whether that happened. Otherwise it keeps
+// only the moves that are worthwhile at usualPrice.
+func (p *planner) lowerPrice(isBalanced func() bool) (reached bool) {
+	usualCopyPrice := usualPrice * p.desiredDeviation
+	lowestCopyPrice := lowestPrice * p.desiredDeviation
 	_, smallest, largest := p.diskDeviation()
-	for price := 1.5 * (largest - smallest); price > usual; price *= priceDecay {
+	for price := 1.5 * (largest - smallest); price > usualCopyPrice; price *= priceDecay {
 		p.sweep(price)
-		if balanced() {
-			p.raisePrice(price, balanced)
+		if isBalanced() {
+			p.raisePrice(price, isBalanced)
 			return true
 		}
 	}
 	for range maxSweeps {
-		moved := p.sweep(usual)
-		if balanced() {
-			p.raisePrice(usual, balanced)
+		moved := p.sweep(usualCopyPrice)
+		if isBalanced() {
+			p.raisePrice(usualCopyPrice, isBalanced)
 			return true
 		}
 		if moved == 0 {
 			break
 		}
 	}
-	atUsual := p.saveTargets()
-	for price := usual * priceDecay; price >= lowest; price *= priceDecay {
+	targetsAtUsualPrice := p.saveTargets()
+	for price := usualCopyPrice * priceDecay; price >= lowestCopyPrice; price *= priceDecay {
 		p.sweep(price)
-		if balanced() {
-			p.raisePrice(price, balanced)
+		if isBalanced() {
+			p.raisePrice(price, isBalanced)
 			return true
 		}
 	}
-	p.restoreTargets(atUsual)
+	p.restoreTargets(targetsAtUsualPrice)
 	return false
 }
 
 // raisePrice searches for the highest price at which the brokers are still balanced, because that moves the fewest
 // bytes.
-func (p *planner) raisePrice(price float64, balanced func() bool) {
-	best := p.saveTargets()
-	bytes := p.movedBytes()
-	for i := 0; i < priceCorrections; i++ {
+func (p *planner) raisePrice(price float64, isBalanced func() bool) {
+	bestTargets := p.saveTargets()
+	fewestBytes := p.movedBytes()
+	for i := 0; i < maxPriceCorrections; i++ {
 		ratio := p.diskImbalance()
-		if ratio <= 1 && ratio > closeEnough {
+		if ratio <= 1 && ratio > minDeviationRatio {
 			break
 		}
-		change := correctionAim / max(ratio, 0.25)
-		if change < correctionAim { // The disks are out of balance again. They react slowly, so cut the price further.
-			change *= math.Sqrt(change)
+		priceFactor := targetDeviationRatio / max(ratio, 0.25)
+		if priceFactor < targetDeviationRatio { // The disks are out of balance again. They react slowly, so cut the price further.
+			priceFactor *= math.Sqrt(priceFactor)
 		}
-		price *= change
+		price *= priceFactor
 		if p.sweep(price) == 0 {
 			// The next correction would be the same and would probably move nothing either, so apply both at once.
-			price *= change
+			price *= priceFactor
 			i++
 			continue
 		}
 		// If two plans move the same bytes, the later plan spreads empty topics better.
-		if moved := p.movedBytes(); moved <= bytes && balanced() {
-			best = p.saveTargets()
-			bytes = moved
+		if moved := p.movedBytes(); moved <= fewestBytes && isBalanced() {
+			bestTargets = p.saveTargets()
+			fewestBytes = moved
 		}
 	}
-	p.restoreTargets(best)
+	p.restoreTargets(bestTargets)
 }
 
 func (p *planner) isBalanced() bool { return p.replicasAreBalanced() && p.disksAreBalanced() }
@@ -171,27 +170,28 @@ func (p *planner) isBalanced() bool { return p.replicasAreBalanced() && p.disksA
 func (p *planner) replicasAreBalanced() bool {
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		held := float64(b.replicas)
-		most := b.maxShare * p.meanReplicas
-		if b.isDestination && (p.replicaDeficit(b) > 0 || held > max(maxReplicaRatio*most, most+2)) {
+		replicas := float64(b.replicas)
+		maxShare := b.maxShare * p.meanReplicas
+		if b.isDestination && (p.replicaDeficit(b) > 0 || replicas > max(maxReplicaRatio*maxShare, maxShare+2)) {
 			return false
 		}
 	}
 	return true
 }
 
-// replicaDeficit returns how many replicas a broker lacks for its share, or 0 if it has enough.
+// replicaDeficit returns how many replicas a broker lacks for its share. It returns 0 if the broker is close enough to its
+// share: within one replica, or at minReplicaRatio of it (minAddedRatio for an added broker).
 func (p *planner) replicaDeficit(b *broker) float64 {
-	held := float64(b.replicas)
+	replicas := float64(b.replicas)
 	share := b.minShare * p.meanReplicas
-	enough := minReplicaRatio
+	minRatio := minReplicaRatio
 	if b.added {
-		enough = minAddedRatio
+		minRatio = minAddedRatio
 	}
-	if held >= enough*share || held > share-1 {
+	if replicas >= minRatio*share || replicas > share-1 {
 		return 0
 	}
-	return share - held
+	return share - replicas
 }
 
 func (p *planner) disksAreBalanced() bool { return p.diskImbalance() <= 1 }
@@ -199,8 +199,8 @@ func (p *planner) disksAreBalanced() bool { return p.diskImbalance() <= 1 }
 // diskImbalance returns how uneven disk usage is, as a multiple of what is tolerated. The result is at most 1 if disk usage
 // is within the desired deviation and all added brokers hold nearly their share of bytes.
 func (p *planner) diskImbalance() float64 {
-	reached, _, _ := p.diskDeviation()
-	ratio := reached / p.desiredDeviation
+	deviation, _, _ := p.diskDeviation()
+	ratio := deviation / p.desiredDeviation
 	for i := range p.brokers {
 		if b := &p.brokers[i]; b.added && b.isDestination {
 			ratio = max(ratio, p.usageDeficit(b)/p.toleratedDeficit())
@@ -233,20 +233,21 @@ func (p *planner) diskDeviation() (standard, smallest, largest float64) {
 	var n, sum, squares float64
 	smallest = infinite
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.closedReason() == "" {
-			fill := float64(b.bytes) * b.usagePerByte
+		if b := &p.brokers[i]; b.unavailableReason() == "" {
+			usage := float64(b.bytes) * b.usagePerByte
 			n++
-			sum += fill
-			squares += (fill - 1) * (fill - 1)
-			smallest = min(smallest, fill)
-			largest = max(largest, fill)
+			sum += usage
+			squares += (usage - 1) * (usage - 1)
+			smallest = min(smallest, usage)
+			largest = max(largest, usage)
 		}
 	}
 	if n == 0 {
 		return 0, 0, 0
 	}
-	off := sum/n - 1
-	return math.Sqrt(max(0, squares/n-off*off)), smallest, largest
+	// squares sums the squared distances from 1. Subtracting meanOffset² gives the variance around the real mean.
+	meanOffset := sum/n - 1
+	return math.Sqrt(max(0, squares/n-meanOffset*meanOffset)), smallest, largest
 }
 
 // movedBytes returns the size of the replicas that this round moves to other brokers.

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// This file explains to the user why a plan misses part of its goal. A broker is "leaving" if the operation moves all
-// replicas off it. A partition is "pinned" if its assignment cannot change, mostly because it has a replica on a cordoned
-// or unregistered broker, and Kafka refuses assignments that include such a broker.
+// This file explains to the user why a plan does not do everything that the operation asks. A broker is "leaving" if the
+// operation moves all replicas off it. A partition is "pinned" if its assignment cannot change. The usual cause is a replica
+// on a cordoned or unregistered broker, because Kafka refuses assignments that include such a broker.
 
 // leftOutReason explains why a partition cannot be changed as requested. It returns "" if it can.
 func (p *planner) leftOutReason(part *partition) string {
@@ -18,41 +18,43 @@ func (p *planner) leftOutReason(part *partition) string {
 		return p.factorBlockers[part]
 	}
 	if p.op.Mode == DemoteBrokers {
-		return p.demotionBlocker(part)
+		return p.describeDemotionBlocker(part)
 	}
-	if _, spread := p.distinctRacks(part); spread && len(part.targetDirs()) == 0 {
+	if _, inDistinctRacks := p.distinctRacks(part); inDistinctRacks && len(part.targetDirs()) == 0 {
 		return "" // This is the fast path for most partitions.
 	}
 	for i, b := range part.target {
-		if why := p.dirBlocker(part, i); why != "" {
+		if why := p.describeDirBlocker(part, i); why != "" {
 			return why
 		}
 		from := &p.brokers[b]
 		switch {
 		case from.leaving:
-			return fmt.Sprintf("its replica on broker %d cannot move: %s", from.ID, p.moveBlockers(part, i))
+			return fmt.Sprintf("its replica on broker %d cannot move: %s", from.ID, p.describeMoveBlockers(part, i))
 		case p.op.Mode == Full && !part.excluded && p.violatesRackAwareness(part, i):
-			return fmt.Sprintf("its replica on broker %d shares rack %q with another and cannot move: %s", from.ID, from.Rack, p.moveBlockers(part, i))
+			return fmt.Sprintf("its replica on broker %d shares rack %q with another and cannot move: %s",
+				from.ID, from.Rack, p.describeMoveBlockers(part, i))
 		}
 	}
 	return ""
 }
 
-// moveBlockers explains what keeps a replica from moving to a broker in a rack that rack awareness allows.
-func (p *planner) moveBlockers(part *partition, replica int) string {
+// describeMoveBlockers explains why a replica cannot move to any of the brokers that rack awareness allows.
+func (p *planner) describeMoveBlockers(part *partition, replica int) string {
 	if p.topics[part.topic].outOfScope {
-		return topicOutOfScope
+		return reasonTopicOutOfScope
 	}
 	for _, i := range part.target {
 		if b := &p.brokers[i]; b.blocksReassignments() {
-			return fmt.Sprintf("Kafka refuses any change while the partition has a replica on broker %d, which is %s; fix that or remove this broker too", b.ID, b.closedReason())
+			return fmt.Sprintf("Kafka refuses any change while the partition has a replica on broker %d, which is %s; fix that or remove this broker too",
+				b.ID, b.unavailableReason())
 		}
 	}
-	fewest := p.minRackPeers(part, replica)
+	minPeers := p.minRackPeers(part, replica)
 	reasons := map[string]int{}
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		if b.leaving || b.unregistered || slices.Contains(part.target, int32(i)) || p.rackPeers(part, replica, b.rack) > fewest {
+		if b.leaving || b.unregistered || slices.Contains(part.target, int32(i)) || p.rackPeers(part, replica, b.rack) > minPeers {
 			continue
 		}
 		reasons[p.refusalReason(part, b)]++
@@ -63,13 +65,13 @@ func (p *planner) moveBlockers(part *partition, replica int) string {
 	return "brokers in suitable racks: " + formatReasonCounts(reasons) + p.describeDiskLimit(reasons)
 }
 
-// tooFull is the reason given for a broker or log directory on which a replica would exceed the disk limit.
-const tooFull = "too full"
+// reasonTooFull is the reason given for a broker or log directory on which a replica would exceed the disk limit.
+const reasonTooFull = "too full"
 
 // describeDiskLimit returns the end of a message that names the disk limit and the settings that change it. It returns ""
-// unless tooFull is among the reasons why a replica cannot be placed.
+// unless reasonTooFull is among the reasons why a replica cannot be placed.
 func (p *planner) describeDiskLimit(reasons map[string]int) string {
-	if reasons[tooFull] == 0 {
+	if reasons[reasonTooFull] == 0 {
 		return ""
 	}
 	return fmt.Sprintf("; the disk limit is %.0f %% (sluice.dev/disk-limit or --disk-limit)", 100*p.op.DiskLimit)
@@ -78,14 +80,14 @@ func (p *planner) describeDiskLimit(reasons map[string]int) string {
 // refusalReason explains why a broker in a suitable rack cannot take a replica of a partition.
 func (p *planner) refusalReason(part *partition, b *broker) string {
 	if b.Demoted && !p.hasOtherEligibleLeader(part) {
-		return cmp.Or(b.closedReason(), "demoted, and would have to lead it")
+		return cmp.Or(b.unavailableReason(), "demoted, and would have to lead it")
 	}
-	return cmp.Or(b.closedReason(), tooFull)
+	return cmp.Or(b.unavailableReason(), reasonTooFull)
 }
 
-// dirBlocker explains why a replica stays in a log directory that is being emptied. It returns "" for all other
+// describeDirBlocker explains why a replica stays in a log directory that is being emptied. It returns "" for all other
 // replicas.
-func (p *planner) dirBlocker(part *partition, replica int) string {
+func (p *planner) describeDirBlocker(part *partition, replica int) string {
 	dirs := part.targetDirs()
 	if len(dirs) == 0 || dirs[replica] == noDir {
 		return ""
@@ -95,14 +97,14 @@ func (p *planner) dirBlocker(part *partition, replica int) string {
 	if !source.leaving {
 		return ""
 	}
-	why := "the broker is " + b.closedReason()
+	why := "the broker is " + b.unavailableReason()
 	if p.topics[part.topic].outOfScope {
-		why = topicOutOfScope
-	} else if b.closedReason() == "" {
+		why = reasonTopicOutOfScope
+	} else if b.unavailableReason() == "" {
 		reasons := map[string]int{}
 		for i := range b.dirs {
 			if d := &b.dirs[i]; d != source {
-				reasons[cmp.Or(d.closedReason(), tooFull)]++
+				reasons[cmp.Or(d.unavailableReason(), reasonTooFull)]++
 			}
 		}
 		why = "other log directories: " + formatReasonCounts(reasons) + p.describeDiskLimit(reasons)
@@ -110,35 +112,37 @@ func (p *planner) dirBlocker(part *partition, replica int) string {
 	return fmt.Sprintf("its replica on broker %d cannot leave log directory %s: %s", b.ID, source.Path, why)
 }
 
-// unmet returns the brokers for which the plan misses the goal of the operation.
-func (p *planner) unmet() []Unmet {
+// findUnmet returns the brokers for which the plan falls short, each with the reason: a disk stays above the limit, an added
+// broker cannot be filled, or a log directory cannot be emptied.
+func (p *planner) findUnmet() []Unmet {
 	switch p.op.Mode {
 	case RemoveBrokers, MoveTopics, ChangeReplicas, Leaders, DemoteBrokers, PromoteBrokers:
 		return nil // These modes report their problems by partition.
 	case RemoveDisks:
-		return p.unmetDisks()
+		return p.findUnmetLogDirs()
 	}
 	var out []Unmet
-	above := p.fullDisks()
-	for _, full := range above {
-		b := &p.brokers[full.broker]
-		what := "it"
-		if full.dir != noDir {
-			what = "its log directory " + b.dirs[full.dir].Path
-		} else if slices.ContainsFunc(above, func(other fullDisk) bool { return other.broker == full.broker && other.dir != noDir }) {
+	fullDisks := p.fullDisks()
+	for _, disk := range fullDisks {
+		b := &p.brokers[disk.broker]
+		subject := "it"
+		if disk.dir != noDir {
+			subject = "its log directory " + b.dirs[disk.dir].Path
+		} else if slices.ContainsFunc(fullDisks, func(other fullDisk) bool { return other.broker == disk.broker && other.dir != noDir }) {
 			continue // The entry for the log directory is more specific.
 		}
 		out = append(out, Unmet{Broker: b.ID, Why: fmt.Sprintf(
 			"%s stays %.0f %% full, above the limit of %.0f %%: none of its replicas that may move fits on another broker in a suitable rack; %s",
-			what, 100*full.used, 100*p.op.DiskLimit, p.fullDiskRemedy())})
+
+			subject, 100*disk.usage, 100*p.op.DiskLimit, p.fullDiskRemedy())})
 	}
 	for _, id := range p.op.Brokers {
 		i := slices.IndexFunc(p.brokers, func(b broker) bool { return b.ID == id })
 		if i < 0 {
 			out = append(out, Unmet{Broker: id, Why: "it gets no replicas, as it is not registered"})
-		} else if why := p.brokers[i].closedReason(); why != "" {
+		} else if why := p.brokers[i].unavailableReason(); why != "" {
 			out = append(out, Unmet{Broker: id, Why: "it gets no replicas, as it is " + why})
-		} else if why := p.fillBlocker(&p.brokers[i]); why != "" {
+		} else if why := p.describeFillBlocker(&p.brokers[i]); why != "" {
 			out = append(out, Unmet{Broker: id, Why: why})
 		}
 	}
@@ -154,27 +158,28 @@ func (p *planner) fullDiskRemedy() string {
 	return "include more topics or brokers, or add disk space"
 }
 
-// fillBlocker explains what keeps an added broker from getting its share, which is the replicas and bytes that it would
-// hold in a balanced cluster. It returns "" if there is no cause that the user could fix.
-func (p *planner) fillBlocker(added *broker) string {
-	if added.rack == p.noRack && added.replicas == 0 && p.replicas > 0 {
+// describeFillBlocker explains what keeps an added broker from getting its share, which is the replicas and bytes that it
+// would hold in a balanced cluster. It returns "" if there is no cause that the user could fix.
+func (p *planner) describeFillBlocker(b *broker) string {
+	if b.rack == p.noRack && b.replicas == 0 && p.replicas > 0 {
 		return "it gets no replicas, as it has no rack, and partitions would lose one; set its broker.rack"
 	}
-	replicas := p.replicaDeficit(added)
-	bytes := p.byteDeficit(added)
-	if replicas+bytes == 0 {
+	missingReplicas := p.replicaDeficit(b)
+	missingBytes := p.byteDeficit(b)
+	if missingReplicas+missingBytes == 0 {
 		return ""
 	}
-	// Blame the pinned partitions only if the broker's share of them would make up at least half of the replicas or bytes
-	// that the broker lacks.
-	f := p.sumPinned()
-	ofReplicas := replicas > 0 && f.replicas/float64(p.replicas)*added.minShare*p.meanReplicas >= replicas/2
-	ofBytes := bytes > 0 && f.bytes/p.bytes*p.meanUsage/added.usagePerByte >= bytes/2
-	if f.blocker == nil || !ofReplicas && !ofBytes {
+	// Name the pinned partitions as the cause only if they explain at least half of the replicas or bytes that the broker
+	// lacks. For example, if 10% of all replicas are pinned, they explain a deficit of 10% of the broker's share.
+	pinned := p.sumPinnedPartitions()
+	explainsReplicas := missingReplicas > 0 && pinned.replicas/float64(p.replicas)*b.minShare*p.meanReplicas >= missingReplicas/2
+	explainsBytes := missingBytes > 0 && pinned.bytes/p.bytes*p.meanUsage/b.usagePerByte >= missingBytes/2
+	if pinned.blocker == nil || !explainsReplicas && !explainsBytes {
 		return ""
 	}
 	return fmt.Sprintf("it does not get its share: Kafka refuses any change of %d of the partitions, such as those with a replica on broker %d, which is %s; %s",
-		f.partitions, f.blocker.ID, f.blocker.closedReason(), f.blocker.unblockRemedy())
+
+		pinned.partitions, pinned.blocker.ID, pinned.blocker.unavailableReason(), pinned.blocker.unblockRemedy())
 }
 
 // pinnedTotals sums up the partitions that could move if Kafka accepted reassignments of them.
@@ -185,22 +190,22 @@ type pinnedTotals struct {
 	blocker *broker
 }
 
-func (p *planner) sumPinned() (f pinnedTotals) {
+func (p *planner) sumPinnedPartitions() (totals pinnedTotals) {
 	for i := range p.partitions {
 		part := &p.partitions[i]
 		if !part.pinned || part.excluded {
 			continue
 		}
-		f.partitions++
-		f.replicas += float64(len(part.target))
-		f.bytes += float64(len(part.target)) * float64(part.bytes)
+		totals.partitions++
+		totals.replicas += float64(len(part.target))
+		totals.bytes += float64(len(part.target)) * float64(part.bytes)
 		for _, id := range part.target {
-			if b := &p.brokers[id]; b.blocksReassignments() && (f.blocker == nil || b.ID < f.blocker.ID) {
-				f.blocker = b
+			if b := &p.brokers[id]; b.blocksReassignments() && (totals.blocker == nil || b.ID < totals.blocker.ID) {
+				totals.blocker = b
 			}
 		}
 	}
-	return f
+	return totals
 }
 
 // unblockRemedy says what to do about a broker that blocks reassignments.
@@ -211,9 +216,9 @@ func (b *broker) unblockRemedy() string {
 	return cmp.Or(b.Remedy, "end the cordon, or remove that broker first")
 }
 
-// unmetDisks returns an entry for each log directory that the operation should empty but cannot, regardless of its
-// replicas: the broker is not registered, has only one log directory, or has none with that path.
-func (p *planner) unmetDisks() []Unmet {
+// findUnmetLogDirs returns an entry for each log directory in Operation.Disks that cannot be emptied at all. There are three
+// causes: the broker is not registered, it has only one log directory, or it has no directory with that path.
+func (p *planner) findUnmetLogDirs() []Unmet {
 	var out []Unmet
 	for _, id := range slices.Sorted(maps.Keys(p.op.Disks)) {
 		i := slices.IndexFunc(p.brokers, func(b broker) bool { return b.ID == id && !b.unregistered })
@@ -235,7 +240,7 @@ func (p *planner) unmetDisks() []Unmet {
 	return out
 }
 
-// formatReasonCounts lists reasons with how often each applies.
+// formatReasonCounts lists reasons with how often each applies, as in "1 fenced, 2 too full".
 func formatReasonCounts(reasons map[string]int) string {
 	var list []string
 	for _, why := range slices.Sorted(maps.Keys(reasons)) {

@@ -6,15 +6,15 @@ import "slices"
 // visits all replicas and moves each one whose move lowers the cost by more than a fee for the copy. This file computes
 // what adding or removing one replica does to that cost. The package comment has the whole model.
 
-// feePerMove sets the fixed part of a move's fee, which even an empty replica pays. The fixed part is feePerMove divided by
-// the mean number of replicas per broker.
+// feePerMove, divided by the mean number of replicas per broker, is the fixed part of a move's fee. Even the move of an empty
+// replica pays that part.
 const feePerMove = 0.006
 
-// costCurve is the cost of adding a replica to a broker, as a function of the replica's size: (square·bytes +
-// slope)·bytes + base.
+// costCurve is the cost of adding a replica to a broker, as a quadratic function of the replica's size in bytes. The fields
+// are the function's coefficients.
 type costCurve struct{ square, slope, base float64 }
 
-func (l *costCurve) at(bytes float64) float64 { return (l.square*bytes+l.slope)*bytes + l.base }
+func (l *costCurve) forSize(bytes float64) float64 { return (l.square*bytes+l.slope)*bytes + l.base }
 
 // brokerCost is a broker's cost curve, together with the index of its rack and whether the operation empties the broker.
 type brokerCost struct {
@@ -26,52 +26,53 @@ type brokerCost struct {
 // updateCost recomputes the cost curve of the broker with index i from the bytes and replicas that it now holds.
 func (p *planner) updateCost(i int32) {
 	b := &p.brokers[i]
-	e := &p.costs[i]
-	e.square = p.diskWeight * b.usagePerByte * b.usagePerByte
-	e.slope = p.diskWeight * 2 * b.usagePerByte * (float64(b.bytes)*b.usagePerByte - p.meanUsage)
-	e.base = p.replicaWeight * (2*(float64(b.replicas)/p.meanReplicas-1) + 1/p.meanReplicas) / p.meanReplicas
+	curve := &p.costs[i]
+	curve.square = p.diskWeight * b.usagePerByte * b.usagePerByte
+	curve.slope = p.diskWeight * 2 * b.usagePerByte * (float64(b.bytes)*b.usagePerByte - p.meanUsage)
+	curve.base = p.replicaWeight * (2*(float64(b.replicas)/p.meanReplicas-1) + 1/p.meanReplicas) / p.meanReplicas
 }
 
 // balanceGain returns how much the cost of uneven disk usage and replica counts falls if a replica leaves a
 // broker.
 func (p *planner) balanceGain(part *partition, from int32) float64 {
-	e := &p.costs[from]
+	curve := &p.costs[from]
 	bytes := float64(part.bytes)
-	return bytes*(e.slope-e.square*bytes) + e.base - p.replicaCostStep
+	return bytes*(curve.slope-curve.square*bytes) + curve.base - p.replicaCostStep
 }
 
-// fits reports whether a broker can take a replica of the partition. The broker must stay within its disk limit, must not
-// hold a replica of the partition yet, and must have a log directory with room. A demoted broker qualifies only if another
-// replica can lead the partition.
-func (p *planner) fits(part *partition, to int32) bool {
+// canTakeReplica reports whether a broker can take a replica of the partition. The broker must stay within its disk limit,
+// must not hold a replica of the partition yet, and must have a log directory with room. A demoted broker qualifies only if
+// another replica can lead the partition.
+func (p *planner) canTakeReplica(part *partition, to int32) bool {
 	b := &p.brokers[to]
-	if b.bytes+part.bytes > b.limit || slices.Contains(part.target, to) || b.Demoted && !p.hasOtherEligibleLeader(part) {
+	if b.bytes+part.bytes > b.byteLimit || slices.Contains(part.target, to) || b.Demoted && !p.hasOtherEligibleLeader(part) {
 		return false
 	}
 	if b.dirs == nil {
 		return true
 	}
-	_, fits := p.dirFor(part, to)
+	_, fits := p.chooseDir(part, to)
 	return fits
 }
 
-// cheapestInRack returns the broker of rack r on which a new replica of the partition fits and costs least, and that cost.
-// It returns -1 if no broker costs less than best.
-func (p *planner) cheapestInRack(part *partition, r int, best float64) (to int32, cost float64) {
-	return p.cheapestWithoutSkew(part, -1, r, best)
+// cheapestInRack returns the broker of rack r on which a new replica of the partition fits and costs least, and that cost. It
+// returns -1 if no broker costs less than costToBeat.
+func (p *planner) cheapestInRack(part *partition, r int, costToBeat float64) (to int32, cost float64) {
+	return p.cheapestWithoutSkew(part, -1, r, costToBeat)
 }
 
-// cheapestWithoutSkew is like cheapestInRack for moving the replica at the given position of the assignment. If that
-// replica is the preferred leader, it skips the brokers that would then lead too many partitions of the topic.
-func (p *planner) cheapestWithoutSkew(part *partition, replica, r int, best float64) (to int32, cost float64) {
+// cheapestWithoutSkew is like cheapestInRack, but for an existing replica, given by its position in the assignment. If that
+// replica is the preferred leader, the brokers that would then lead too many partitions of the topic are skipped.
+func (p *planner) cheapestWithoutSkew(part *partition, replica, r int, costToBeat float64) (to int32, cost float64) {
 	to = -1
-	cost = best
+	cost = costToBeat
 	bytes := float64(part.bytes)
-	lowest := p.topics[part.topic].minCrowding
+	// Crowding is the cost of spreading a topic unevenly. Its lower bound rules out most brokers before it is computed.
+	minCrowding := p.topics[part.topic].minCrowding
 	for i := p.racks[r].first; i < p.racks[r].end; i++ {
-		if c := p.costs[i].at(bytes); c+lowest < cost {
+		if c := p.costs[i].forSize(bytes); c+minCrowding < cost {
 			c += p.addedCrowding(part, i)
-			if c < cost && p.fits(part, i) && !p.addsLeaderSkew(part, replica, i) {
+			if c < cost && p.canTakeReplica(part, i) && !p.addsLeaderSkew(part, replica, i) {
 				to = i
 				cost = c
 			}

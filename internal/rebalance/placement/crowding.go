@@ -13,22 +13,25 @@ import (
 // range, each replica costs more than the previous one.
 //
 // For a replica that has to be copied, crowding also grows with the size of the topic's partitions. Otherwise the gain in
-// disk balance would outweigh crowding, and an empty broker would be filled with one large topic. Existing replicas do not
-// pay this surcharge, because it would make the planner copy large replicas only to avoid it.
+// disk balance would outweigh crowding, and an empty broker would be filled with one large topic. For a replica that is
+// already on its broker, size does not count, or the planner would copy large replicas only to lower their crowding.
+//
+// A broker is "being filled" if the operation adds it, or if it is nearly empty. Such a broker gets a reward, a negative
+// cost, for each replica up to its share of the topic.
 const (
-	// baseCrowdingCost is charged for each replica of a topic above the mean per broker plus topicReplicaSlack.
+	// baseCrowdingCost is charged for each replica of a topic that a broker holds beyond the mean per broker plus
+	// topicReplicaSlack. For example, with a mean of 10, the 13th replica is the first that costs something.
 	baseCrowdingCost  = 0.02
 	topicReplicaSlack = 2
-	// maxTopicRatio is the upper end of the range, as a multiple of a broker's share. The range has a lower end only for
-	// added or nearly empty brokers, which are being filled. That lower end is their share.
+	// maxTopicRatio sets where the cost per replica starts to rise: at maxTopicRatio times the broker's share, plus
+	// topicReplicaSlack.
 	maxTopicRatio = 1.1
-	// sizedTopicRatio applies to a broker that is being filled. Until the broker has this fraction of its share of a topic,
-	// the reward for another replica grows with the size of the topic's partitions. Beyond that, disk usage decides on the
-	// remaining copies, which therefore come from the fullest brokers.
-	sizedTopicRatio = 0.85
-	// crowdingPerReplica and crowdingPerSize set how steeply crowding rises. On a broker that is a whole share outside the
-	// range, a replica costs crowdingPerReplica times the weight of uneven replica counts, plus crowdingPerSize times the
-	// replica's size. Both terms are relative to what the mean broker holds.
+	// sizeRewardRatio applies to a broker that is being filled. Until the broker has this fraction of its share of a topic,
+	// the reward for another replica grows with the size of the topic's partitions. Beyond that fraction, disk usage decides
+	// which replicas are copied, so the last copies come from the fullest brokers.
+	sizeRewardRatio = 0.85
+	// crowdingPerReplica and crowdingPerSize set how steeply crowding rises outside the range. The first is the factor for
+	// the part that every replica pays, and the second for the part that depends on the size of a copied replica.
 	crowdingPerReplica, crowdingPerSize = 3, 4
 	// nearlyEmptyRatio is the fraction of its share of replicas below which a broker is filled even if the operation
 	// does not name it.
@@ -37,124 +40,125 @@ const (
 
 // topic is the planner's state of one topic.
 type topic struct {
-	// replicasOn counts the replicas on each broker. It is nil if the topic cannot move, or is too small to crowd a
+	// replicasByBroker counts the replicas on each broker. It is nil if the topic cannot move, or is too small to crowd a
 	// broker.
-	replicasOn []int32
+	replicasByBroker []int32
 	// A broker with minPerBroker to maxPerBroker replicas of the topic has no crowding cost.
 	minPerBroker, maxPerBroker int32
-	// minCrowding is a lower bound for the crowding cost of the next replica on any destination. It is never positive.
+	// minCrowding is a lower bound for the crowding cost of the topic's next replica on any broker. It is never positive.
 	minCrowding float64
-	// mean is the number of replicas per broker. Each further replica outside the range raises the cost by slope, or
-	// by copySlope if it has to be copied.
-	mean, slope, copySlope float64
+	// meanReplicas is the topic's mean number of replicas per broker. Each further replica outside the range raises the cost
+	// by slope, or by copySlope if the replica has to be copied.
+	meanReplicas, slope, copySlope float64
 	// maxLeaders is how many partitions of the topic one broker should lead at most.
 	maxLeaders int32
-	// leadersOn counts the partitions that each broker leads. It is nil for small topics.
-	leadersOn []int32
+	// leadersByBroker counts the partitions that each broker leads. It is nil for small topics.
+	leadersByBroker []int32
 	// partitions are sorted by ID.
 	partitions []*partition
 	replicas   int
 	bytes      float64
-	// excluded reports that only replicas on brokers that are being emptied may move, and movable that some replica may
-	// move.
+	// excluded reports that only the replicas on brokers that are being emptied may move. movable reports that at least one
+	// replica may move.
 	excluded, movable bool
 	// outOfScope reports that Operation.Scope excludes the topic. Its replicas stay even on brokers and disks that are
 	// being emptied.
 	outOfScope bool
 }
 
-// setTopicLimits computes how many replicas and leaders of each topic a broker should have, from the number of
-// brokers and the number of those that may lead.
-func (p *planner) setTopicLimits(brokers, leading float64) {
+// setTopicLimits computes how many replicas and leaders of each topic a broker should have. brokers is the number of brokers,
+// and leaderBrokers is how many of them may lead partitions.
+func (p *planner) setTopicLimits(brokers, leaderBrokers float64) {
 	for i := range p.topics {
 		t := &p.topics[i]
-		t.mean = float64(t.replicas) / brokers
+		t.meanReplicas = float64(t.replicas) / brokers
 		if factor, requested := p.op.Factors[t.partitions[0].current.Topic]; requested && factor > 0 {
-			t.mean = float64(len(t.partitions)) * float64(factor) / brokers
+			t.meanReplicas = float64(len(t.partitions)) * float64(factor) / brokers
 		}
-		t.maxPerBroker = int32(math.Ceil(t.mean)) + topicReplicaSlack
-		size := t.bytes / float64(len(t.partitions)) / p.meanBytes
-		t.slope = crowdingPerReplica * p.replicaWeight / p.meanReplicas / (t.mean + topicReplicaSlack)
-		t.copySlope = t.slope + crowdingPerSize*size/(t.mean+topicReplicaSlack)
-		if (t.movable || p.op.Mode == ChangeReplicas) && (t.mean >= 1 || len(t.partitions) > int(t.maxPerBroker)) {
-			t.replicasOn = make([]int32, len(p.brokers))
+		t.maxPerBroker = int32(math.Ceil(t.meanReplicas)) + topicReplicaSlack
+		relativeSize := t.bytes / float64(len(t.partitions)) / p.meanBytes
+		t.slope = crowdingPerReplica * p.replicaWeight / p.meanReplicas / (t.meanReplicas + topicReplicaSlack)
+		t.copySlope = t.slope + crowdingPerSize*relativeSize/(t.meanReplicas+topicReplicaSlack)
+		if (t.movable || p.op.Mode == ChangeReplicas) && (t.meanReplicas >= 1 || len(t.partitions) > int(t.maxPerBroker)) {
+			t.replicasByBroker = make([]int32, len(p.brokers))
 		}
-		t.maxLeaders = int32(math.Ceil(float64(len(t.partitions))/leading)) + topicLeaderSlack
+		t.maxLeaders = int32(math.Ceil(float64(len(t.partitions))/leaderBrokers)) + topicLeaderSlack
 		if len(t.partitions) > smallTopicPartitions {
-			t.leadersOn = make([]int32, len(p.brokers))
+			t.leadersByBroker = make([]int32, len(p.brokers))
 		}
 	}
 }
 
 // markBrokersToFill marks the added and the nearly empty brokers, which should get their share of each topic.
 func (p *planner) markBrokersToFill() {
-	found := false
+	anyNeedsFilling := false
 	for i := range p.brokers {
 		b := &p.brokers[i]
 		b.needsFilling = b.isDestination && (b.added || float64(b.replicas) < nearlyEmptyRatio*b.minShare*p.meanReplicas)
-		found = found || b.needsFilling
+		anyNeedsFilling = anyNeedsFilling || b.needsFilling
 	}
 	for i := range p.topics {
 		t := &p.topics[i]
 		t.minPerBroker = 0
 		t.minCrowding = 0
-		if found && t.replicasOn != nil {
-			t.minPerBroker = int32(t.mean)
+		if anyNeedsFilling && t.replicasByBroker != nil {
+			t.minPerBroker = int32(t.meanReplicas)
 		}
 	}
 	p.updateMinCrowding()
 }
 
-// topicCrowding returns the cost of one more replica of topic t on the broker with index on. The argument held is how many
-// replicas of the topic the broker has so far. The cost is negative, a reward, while a broker that is being filled is below
-// its share.
-func (p *planner) topicCrowding(t *topic, on, held int32, slope float64) float64 {
-	b := &p.brokers[on]
-	next := float64(held + 1)
+// topicCrowding returns the cost of one more replica of topic t on a broker that has replicasHeld of them so far. The cost is
+// negative, a reward, while a broker that is being filled is below its share.
+func (p *planner) topicCrowding(t *topic, brokerIndex, replicasHeld int32, slope float64) float64 {
+	b := &p.brokers[brokerIndex]
+	newCount := float64(replicasHeld + 1)
 	switch {
-	case held >= t.maxPerBroker:
-		return p.crowdingCost + slope*max(0, next-(t.mean*b.maxShare*maxTopicRatio+topicReplicaSlack))
-	case b.needsFilling && next <= t.mean*b.minShare:
-		share := t.mean * b.minShare
-		return -t.slope*(share-next+1) - (t.copySlope-t.slope)*max(0, sizedTopicRatio*share-next)
+	case replicasHeld >= t.maxPerBroker:
+		return p.crowdingCost + slope*max(0, newCount-(t.meanReplicas*b.maxShare*maxTopicRatio+topicReplicaSlack))
+	case b.needsFilling && newCount <= t.meanReplicas*b.minShare:
+		share := t.meanReplicas * b.minShare
+		return -t.slope*(share-newCount+1) - (t.copySlope-t.slope)*max(0, sizeRewardRatio*share-newCount)
 	}
 	return 0
 }
 
 // replicaCrowding returns topicCrowding for a replica of a partition. The slope depends on whether the replica has
 // to be copied.
-func (p *planner) replicaCrowding(part *partition, on, held int32) float64 {
+func (p *planner) replicaCrowding(part *partition, brokerIndex, replicasHeld int32) float64 {
 	t := &p.topics[part.topic]
-	if slices.Contains(part.baseline, on) {
-		return p.topicCrowding(t, on, held, t.slope)
+	if slices.Contains(part.baseline, brokerIndex) {
+		return p.topicCrowding(t, brokerIndex, replicasHeld, t.slope)
 	}
-	return p.topicCrowding(t, on, held, t.copySlope)
+	return p.topicCrowding(t, brokerIndex, replicasHeld, t.copySlope)
 }
 
 // crowdingGain returns how much crowding cost is saved if a replica leaves a broker.
 func (p *planner) crowdingGain(part *partition, from int32) float64 {
-	if t := &p.topics[part.topic]; t.replicasOn != nil && (t.replicasOn[from] <= t.minPerBroker || t.replicasOn[from] > t.maxPerBroker) {
-		return p.replicaCrowding(part, from, t.replicasOn[from]-1)
+	if t := &p.topics[part.topic]; t.replicasByBroker != nil &&
+		(t.replicasByBroker[from] <= t.minPerBroker || t.replicasByBroker[from] > t.maxPerBroker) {
+		return p.replicaCrowding(part, from, t.replicasByBroker[from]-1)
 	}
 	return 0
 }
 
 // addedCrowding returns the crowding cost of adding a replica to a broker.
 func (p *planner) addedCrowding(part *partition, to int32) float64 {
-	if t := &p.topics[part.topic]; t.replicasOn != nil && (t.replicasOn[to] < t.minPerBroker || t.replicasOn[to] >= t.maxPerBroker) {
-		return p.replicaCrowding(part, to, t.replicasOn[to])
+	if t := &p.topics[part.topic]; t.replicasByBroker != nil &&
+		(t.replicasByBroker[to] < t.minPerBroker || t.replicasByBroker[to] >= t.maxPerBroker) {
+		return p.replicaCrowding(part, to, t.replicasByBroker[to])
 	}
 	return 0
 }
 
-// countTopicReplicas changes the number of a topic's replicas on a broker by the given amount.
-func (p *planner) countTopicReplicas(t *topic, b, replicas int32) {
-	if t.replicasOn == nil {
+// countTopicReplicas adds delta to the number of a topic's replicas on broker b.
+func (p *planner) countTopicReplicas(t *topic, b, delta int32) {
+	if t.replicasByBroker == nil {
 		return
 	}
-	t.replicasOn[b] += replicas
-	if replicas < 0 && p.brokers[b].needsFilling {
-		t.minCrowding = min(t.minCrowding, p.topicCrowding(t, b, t.replicasOn[b], 0))
+	t.replicasByBroker[b] += delta
+	if delta < 0 && p.brokers[b].needsFilling {
+		t.minCrowding = min(t.minCrowding, p.topicCrowding(t, b, t.replicasByBroker[b], 0))
 	}
 }
 
@@ -169,7 +173,7 @@ func (p *planner) updateMinCrowding() {
 		t.minCrowding = 0
 		for _, r := range p.racks {
 			for b := r.first; b < r.end; b++ {
-				t.minCrowding = min(t.minCrowding, p.topicCrowding(t, b, t.replicasOn[b], 0))
+				t.minCrowding = min(t.minCrowding, p.topicCrowding(t, b, t.replicasByBroker[b], 0))
 			}
 		}
 	}

@@ -51,7 +51,7 @@ func TestBrokerAddedToAClusterOf300GetsItsShareOfData(t *testing.T) {
 	}
 }
 
-func TestBalanceEvensOutReplicasOnEvenDisks(t *testing.T) {
+func TestReplicaCountsAreBalancedEvenIfDiskUsageAlreadyIs(t *testing.T) {
 	w := world{inRacks("", "", "", ""), inTurn("rest", 2024, 1, gigabyte/10, 1, 2, 3, 4), placement.Operation{Mode: placement.Full}}
 	for i := range 1500 {
 		w.partitions = append(w.partitions, inTurn(fmt.Sprint("idle", i), 1, 1, 0, 1)...)

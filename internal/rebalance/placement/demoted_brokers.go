@@ -9,9 +9,9 @@ import (
 // A demoted broker keeps its replicas but should lead no partitions. Sluice achieves that by changing the order of the
 // replicas, so that another broker becomes the preferred leader.
 
-// markDemotedLeaders marks the partitions that a demoted broker leads and that another replica can take over. It does so
-// not only in the mode DemoteBrokers but also in Leaders and Full, because Kafka does not know of a demotion and gives the
-// broker leaders of each new topic.
+// markDemotedLeaders marks the partitions that a demoted broker leads and that another replica can take over, so that
+// replaceLeaders gives them a new leader. Besides DemoteBrokers, the modes Leaders and Full do this too. Kafka does not know
+// of a demotion, so it keeps making the demoted broker a leader in new topics.
 func (p *planner) markDemotedLeaders() {
 	if !p.hasDemoted || p.op.Mode != DemoteBrokers && p.op.Mode != Leaders && p.op.Mode != Full {
 		return
@@ -32,16 +32,17 @@ func (p *planner) markDemotedLeaders() {
 func (p *planner) demotedLeader(part *partition) *broker {
 	for i, id := range part.target {
 		b := &p.brokers[id]
-		if b.Demoted && (p.op.Mode != DemoteBrokers || b.inOperation) && (i == 0 || b.ID == part.current.Leader && p.isOutOfSync(part, part.target[0])) {
+		if b.Demoted && (p.op.Mode != DemoteBrokers || b.inOperation) &&
+			(i == 0 || b.ID == part.current.Leader && p.isOutOfSync(part, part.target[0])) {
 			return b
 		}
 	}
 	return nil
 }
 
-// promotedLeadsNothing reports whether a broker that the operation promotes leads no partitions. That alone justifies a
+// hasIdlePromotedBroker reports whether a broker that the operation promotes leads no partitions. That alone justifies a
 // plan. In a large cluster, one idle broker hardly adds to the load of the others, so the cluster would look balanced.
-func (p *planner) promotedLeadsNothing() bool {
+func (p *planner) hasIdlePromotedBroker() bool {
 	return p.op.Mode == PromoteBrokers && slices.ContainsFunc(p.brokers, func(b broker) bool { return b.inOperation && b.leaders == 0 })
 }
 
@@ -50,31 +51,34 @@ func (p *planner) isOutOfSync(part *partition, b int32) bool {
 	return part.underReplicated && slices.Contains(part.baseline, b) && p.isCurrentReplica(part, b) && !p.inISR(part, b)
 }
 
-// hasOtherEligibleLeader reports whether a partition keeps an eligible leader, whichever of its replicas moves to
-// a demoted broker.
+// hasOtherEligibleLeader reports whether a partition would still have a replica that may lead after one of its replicas moves
+// to a demoted broker. That normally takes two such replicas, because either could be the one that moves. One is enough if
+// the replica that moves is on a broker that is being emptied. The mode ChangeReplicas moves no replica, so it needs none.
 func (p *planner) hasOtherEligibleLeader(part *partition) bool {
-	able := 0
+	eligible := 0
 	for _, b := range part.target {
 		if p.mayLead(part, b) && !p.brokers[b].leaving && !p.isOutOfSync(part, b) {
-			able++
+			eligible++
 		}
 	}
-	return able > 1 || able == 1 && p.hasLeavingReplica(part) || p.op.Mode == ChangeReplicas
+	return eligible > 1 || eligible == 1 && p.hasLeavingReplica(part) || p.op.Mode == ChangeReplicas
 }
 
-// orderFollowers puts demoted brokers last, because Kafka elects the first replica in the ISR when a leader fails
-// (PartitionChangeBuilder.electAnyLeader). The other followers keep their current order, so a partition whose
-// leader was changed and changed back needs no reassignment.
+// orderFollowers sorts the followers in the target assignments. Demoted brokers go last, because Kafka elects the first
+// replica in the ISR when a leader fails (PartitionChangeBuilder.electAnyLeader). The other followers keep their current
+// order, so a partition whose leader was changed and changed back needs no reassignment.
 func (p *planner) orderFollowers() {
 	for i := range p.partitions {
 		part := &p.partitions[i]
-		demoting := p.op.Mode == DemoteBrokers && p.mayReorder(part) && slices.ContainsFunc(part.target, func(b int32) bool { return p.brokers[b].inOperation })
-		if !part.modified && !demoting {
+		hasBrokerToDemote := p.op.Mode == DemoteBrokers && p.mayReorder(part) &&
+			slices.ContainsFunc(part.target, func(b int32) bool { return p.brokers[b].inOperation })
+		if !part.modified && !hasBrokerToDemote {
 			continue
 		}
-		was := func(b int32) uint { return uint(slices.Index(part.current.Replicas, p.brokers[b].ID)) } // New replicas sort last.
-		part.sortFollowers(func(a, b int32) int { return cmp.Compare(was(a), was(b)) })
-		if p.hasDemoted && (demoting || p.isChanged(part)) {
+		// A new replica has the index -1, which as a uint sorts last.
+		currentPosition := func(b int32) uint { return uint(slices.Index(part.current.Replicas, p.brokers[b].ID)) }
+		part.sortFollowers(func(a, b int32) int { return cmp.Compare(currentPosition(a), currentPosition(b)) })
+		if p.hasDemoted && (hasBrokerToDemote || p.isChanged(part)) {
 			part.sortFollowers(func(a, b int32) int { return compareBools(p.brokers[a].Demoted, p.brokers[b].Demoted) })
 		}
 	}
@@ -89,22 +93,23 @@ func (part *partition) sortFollowers(compare func(a, b int32) int) {
 	}
 }
 
-// demotionBlocker explains why a demoted broker keeps leading a partition. It returns "" if no demoted broker leads the
+// describeDemotionBlocker explains why a demoted broker keeps leading a partition. It returns "" if no demoted broker leads the
 // partition.
-func (p *planner) demotionBlocker(part *partition) string {
+func (p *planner) describeDemotionBlocker(part *partition) string {
 	b := p.demotedLeader(part)
 	if b == nil {
 		return ""
 	}
 	why := "no other replica is in sync on a broker that may lead; wait until one is, or demote fewer brokers"
-	switch at := slices.IndexFunc(part.target, func(b int32) bool { return p.brokers[b].blocksReassignments() }); {
+	switch blockerIndex := slices.IndexFunc(part.target, func(b int32) bool { return p.brokers[b].blocksReassignments() }); {
 	case part.excluded:
-		why = topicOutOfScope
+		why = reasonTopicOutOfScope
 	case len(part.target) == 1:
 		why = "it has no other replica; raise its replication factor, or move it to another broker"
-	case at >= 0:
-		by := &p.brokers[part.target[at]]
-		why = fmt.Sprintf("Kafka refuses any change while it has a replica on broker %d, which is %s; %s", by.ID, by.closedReason(), by.unblockRemedy())
+	case blockerIndex >= 0:
+		blocker := &p.brokers[part.target[blockerIndex]]
+		why = fmt.Sprintf("Kafka refuses any change while it has a replica on broker %d, which is %s; %s",
+			blocker.ID, blocker.unavailableReason(), blocker.unblockRemedy())
 	}
 	return fmt.Sprintf("broker %d cannot hand it over: %s", b.ID, why)
 }

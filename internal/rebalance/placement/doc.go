@@ -15,13 +15,14 @@
 //	+ replicaWeight · Σ (replicas / mean − 1)²
 //	+ crowding
 //
-// The squares make one large deviation cost more than several small ones. Crowding is the cost of a broker that holds
-// too many replicas of one topic, or of a new broker that holds too few (crowding.go).
+// The squares make one large deviation cost more than several small ones. Crowding is the cost of spreading a topic unevenly:
+// a broker holds too many replicas of the topic, or a new broker holds too few (crowding.go).
 //
-// Each move has a fee, which is a price times the replica's size, plus a small fixed amount. A sweep visits the
-// replicas from the largest to the smallest, and moves each to its cheapest broker if the cost falls by more than the
-// fee (optimize.go). The price starts high and falls until the cluster is balanced, so the moves that gain most per
-// byte come first. The price then rises again as far as the balance allows, which undoes needless moves (balance.go).
+// Each move has a fee, which is the replica's size times a price per byte, plus a small fixed amount. A sweep is one pass
+// over the replicas, from the largest to the smallest. It moves a replica to the broker where the replica costs least, if the
+// cost falls by more than the fee (optimize.go). The price starts high and falls until the cluster is balanced, so the moves
+// that gain most per byte come first. The price then rises again as far as the balance allows, which undoes needless moves
+// (balance.go).
 //
 // # Phases
 //
@@ -35,9 +36,9 @@
 //     the leader skew of each topic, and then balance the leader counts without adding skew (leaders.go).
 //  5. Revise the log directories of the new replicas, now that all of them are known (log_dirs.go).
 //
-// One pass through the phases is a round, and its result is the baseline from which the next round charges fees.
-// Rounds repeat until one changes nothing, so planning again on the result yields an empty plan. Finally, demoted
-// brokers go to the end of the changed assignments.
+// One pass through the phases is a round. The assignments after a round are the baseline of the next round, which charges
+// fees only for moves away from that baseline. Rounds repeat until a round changes nothing, so planning again on the result
+// yields an empty plan. Finally, demoted brokers, which should lead no partitions, go to the end of the changed assignments.
 //
 // The other modes use parts of this sequence. RemoveBrokers and Relieve move only the replicas that have to move, and
 // then choose leaders. Leaders, DemoteBrokers and PromoteBrokers only choose leaders. RemoveDisks and ChangeReplicas
@@ -45,13 +46,14 @@
 //
 // # Traffic
 //
-// If the partitions have measured traffic, one search replaces phase 2 and the balancing in phase 4, and runs after
-// the required changes (traffic_search.go). Relieve, RemoveDisks and ChangeReplicas ignore traffic. The search adds
-// these terms to the cost, the second for each of the three kinds of Traffic:
+// If the partitions have measured traffic, the planner first makes the changes that the operation requires. A search then
+// replaces phase 2 and the balancing in phase 4 (traffic_search.go). Relieve, RemoveDisks and ChangeReplicas ignore traffic.
+// The search adds two terms to the cost. The second term is added once for each of the three fields of Traffic:
 //
 //	  leaderWeight · Σ (leaders / mean − 1)²
 //	+ Σ weight of the broker · (traffic above its limit / mean)²
 //
-// Here the fees are fixed, and the weight of each term grows until its aim is met. A leader change has a lower fee
-// than a copy, so the search changes leaders first, and then moves replicas that are small and busy.
+// In this search the fees are fixed. Instead, the weight of each term grows until the imbalance that the term measures is
+// small enough. A leader change has a lower fee than a copy, so the search changes leaders first, and then moves replicas
+// that are small and busy.
 package placement

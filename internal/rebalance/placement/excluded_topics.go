@@ -7,15 +7,15 @@ import (
 	"regexp/syntax"
 )
 
-// ParseTopics compiles a regular expression that has to match the whole name of a topic, as in
-// Cruise Control.
+// ParseTopics compiles a regular expression that selects topics, such as the topics to exclude from a rebalance. As in Cruise
+// Control, the expression has to match the whole name of a topic.
 func ParseTopics(text string) (matches func(topic string) bool, err error) {
-	if len(text) > maxExpression {
-		return nil, fmt.Errorf("a regular expression of %d characters is too long; write one of %d at most", len(text), maxExpression)
+	if len(text) > maxExpressionLength {
+		return nil, fmt.Errorf("a regular expression of %d characters is too long; write one of %d at most", len(text), maxExpressionLength)
 	}
 	parsed, err := syntax.Parse(text, syntax.Perl)
-	if invalid, ok := errors.AsType[*syntax.Error](err); ok {
-		err = fmt.Errorf("%s: `%s`", invalid.Code, invalid.Expr)
+	if syntaxErr, ok := errors.AsType[*syntax.Error](err); ok {
+		err = fmt.Errorf("%s: `%s`", syntaxErr.Code, syntaxErr.Expr)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("not a regular expression that Sluice supports (%w); write one without lookaheads and backreferences, such as audit-.*|orders", err)
@@ -37,6 +37,6 @@ func ParseTopics(text string) (matches func(topic string) bool, err error) {
 // These constants limit the length of a regular expression and the number of instructions that it compiles to. The time to
 // match a topic can grow with the length of the topic's name times the number of instructions.
 const (
-	maxExpression   = 4096
-	maxInstructions = 20_000
+	maxExpressionLength = 4096
+	maxInstructions     = 20_000
 )

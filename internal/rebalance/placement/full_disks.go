@@ -9,13 +9,14 @@ import (
 // This file relieves disks that are fuller than Operation.DiskLimit allows, by moving replicas off them. The excess of a
 // disk is the number of bytes above its limit.
 
-// maxOvershoot is how many more bytes than necessary may leave a disk if that saves moves, as a fraction of the
-// bytes above its limit.
+// maxOvershoot is the fraction of a disk's excess that may be moved on top of the excess, if that saves moves. With an excess
+// of 100 GB, one replica of 105 GB is preferred to several replicas that add up to exactly 100 GB.
 const maxOvershoot = 0.05
 
 // diskReplica is a replica on the disk that is being relieved.
 type diskReplica struct {
-	part    *partition
+	part *partition
+	// replica is the position in the partition's target assignment.
 	replica int
 	// fitsNowhere caches that the replica has no destination. Moving other replicas does not change that.
 	fitsNowhere bool
@@ -25,8 +26,8 @@ type diskReplica struct {
 type fullDisk struct {
 	// broker and dir are indexes. dir is noDir if the broker as a whole exceeds the limit.
 	broker, dir int32
-	// used is the fraction of the disk that is in use.
-	used float64
+	// usage is the fraction of the disk that is in use.
+	usage float64
 }
 
 // relieveFullDisks moves replicas off disks above the limit, the fullest first, until all are below it or nothing more can
@@ -34,11 +35,11 @@ type fullDisk struct {
 func (p *planner) relieveFullDisks() {
 	for moved := true; moved; {
 		moved = false
-		for _, full := range p.fullDisks() {
-			if full.dir != noDir {
-				moved = p.relieveDisk(full, p.toOtherDir) || moved
+		for _, disk := range p.fullDisks() {
+			if disk.dir != noDir {
+				moved = p.relieveDisk(disk, p.relocateToOtherDir) || moved
 			}
-			moved = p.relieveDisk(full, p.toOtherBroker) || moved
+			moved = p.relieveDisk(disk, p.relocateToOtherBroker) || moved
 		}
 	}
 }
@@ -46,14 +47,15 @@ func (p *planner) relieveFullDisks() {
 // relieveWithFewestBytes relieves full disks, and then undoes the moves that a later, larger move has made
 // unnecessary.
 func (p *planner) relieveWithFewestBytes() {
-	for again := true; again; {
+	for changed := true; changed; {
 		p.relieveFullDisks()
-		again = p.reviseLogDirs()
-		for _, part := range p.movable {
+		changed = p.reviseLogDirs()
+		for _, part := range p.movablePartitions {
 			for i, origin := range part.baseline {
-				if now := part.target[i]; now != origin && p.fits(part, origin) && p.rackPeers(part, i, p.brokers[origin].rack) <= p.rackPeers(part, i, p.brokers[now].rack) {
+				if destination := part.target[i]; destination != origin && p.canTakeReplica(part, origin) &&
+					p.rackPeers(part, i, p.brokers[origin].rack) <= p.rackPeers(part, i, p.brokers[destination].rack) {
 					p.moveReplica(part, i, origin)
-					again = true
+					changed = true
 				}
 			}
 		}
@@ -68,32 +70,32 @@ func (p *planner) fullDisks() []fullDisk {
 		if b.leaving || b.Capacity <= 0 {
 			continue
 		}
-		if b.bytes > b.limit {
+		if b.bytes > b.byteLimit {
 			full = append(full, fullDisk{int32(i), noDir, b.diskUsage()})
 		}
 		for j := range b.dirs {
-			if d := &b.dirs[j]; d.Capacity > 0 && !d.Offline && d.bytes > d.limit {
+			if d := &b.dirs[j]; d.Capacity > 0 && !d.Offline && d.bytes > d.byteLimit {
 				full = append(full, fullDisk{int32(i), int32(j), d.diskUsage()})
 			}
 		}
 	}
-	slices.SortStableFunc(full, func(a, b fullDisk) int { return cmp.Compare(b.used, a.used) })
+	slices.SortStableFunc(full, func(a, b fullDisk) int { return cmp.Compare(b.usage, a.usage) })
 	return full
 }
 
 // excessBytes returns by how many bytes a disk exceeds its limit.
-func (p *planner) excessBytes(of fullDisk) int64 {
-	b := &p.brokers[of.broker]
-	if of.dir != noDir {
-		return b.dirs[of.dir].bytes - b.dirs[of.dir].limit
+func (p *planner) excessBytes(disk fullDisk) int64 {
+	b := &p.brokers[disk.broker]
+	if disk.dir != noDir {
+		return b.dirs[disk.dir].bytes - b.dirs[disk.dir].byteLimit
 	}
-	return b.bytes - b.limit
+	return b.bytes - b.byteLimit
 }
 
 // movableReplicasOn returns the replicas on a disk that may move, by descending size.
 func (p *planner) movableReplicasOn(disk fullDisk) []diskReplica {
 	var replicas []diskReplica
-	for _, part := range p.movable {
+	for _, part := range p.movablePartitions {
 		i := slices.Index(part.target, disk.broker)
 		if i >= 0 && part.bytes > 0 && p.mayMove(part, i) && (disk.dir == noDir || part.targetDirs()[i] == disk.dir) {
 			replicas = append(replicas, diskReplica{part: part, replica: i})
@@ -102,23 +104,26 @@ func (p *planner) movableReplicasOn(disk fullDisk) []diskReplica {
 	return replicas
 }
 
-// relieveDisk moves replicas off one disk until it is within its limit or nothing fits elsewhere, and reports whether it
-// moved any. To copy few bytes, it moves the largest replicas that are smaller than the remaining excess, and finally the
-// smallest replica that covers the rest. The function to finds the destinations.
-func (p *planner) relieveDisk(full fullDisk, to relocateFunc) (moved bool) {
-	replicas := p.movableReplicasOn(full)
-	spare := int64(maxOvershoot * float64(p.excessBytes(full)))
-	for excess := p.excessBytes(full); excess > 0; excess = p.excessBytes(full) {
-		// last is the smallest replica that would remove the whole excess, and next is the largest one that would not.
-		last := firstThatFits(replicas, smallestAtLeast(replicas, excess), -1, -1, to)
-		next := firstThatFits(replicas, smallestAtLeast(replicas, excess)+1, len(replicas), 1, to)
-		if next < 0 || last >= 0 && replicas[last].part.bytes <= max(excess+spare, bytesMovedWith(replicas, next, excess)) {
-			next = last
+// relieveDisk moves replicas off one disk until the disk is within its limit or nothing fits elsewhere, and reports whether
+// it moved any. To copy few bytes, it moves the largest replicas that are smaller than the remaining excess, and finally the
+// smallest replica that covers the rest.
+func (p *planner) relieveDisk(disk fullDisk, relocate relocateFunc) (moved bool) {
+	replicas := p.movableReplicasOn(disk)
+	allowedOvershoot := int64(maxOvershoot * float64(p.excessBytes(disk)))
+	for excess := p.excessBytes(disk); excess > 0; excess = p.excessBytes(disk) {
+		// Choose between two replicas: "covering" is the smallest that would remove the whole excess, and "next" is the
+		// largest that would not. The covering replica wins if it overshoots only a little, or if starting with the other
+		// replica would copy at least as much.
+		covering := firstThatFits(replicas, smallestAtLeast(replicas, excess), -1, -1, relocate)
+		next := firstThatFits(replicas, smallestAtLeast(replicas, excess)+1, len(replicas), 1, relocate)
+		if next < 0 || covering >= 0 &&
+			replicas[covering].part.bytes <= max(excess+allowedOvershoot, bytesMovedWith(replicas, next, excess)) {
+			next = covering
 		}
 		if next < 0 {
 			return moved
 		}
-		to(&replicas[next], true)
+		relocate(&replicas[next], true)
 		replicas = slices.Delete(replicas, next, next+1)
 		moved = true
 	}
@@ -131,57 +136,58 @@ func smallestAtLeast(replicas []diskReplica, bytes int64) int {
 	return sort.Search(len(replicas), func(i int) bool { return replicas[i].part.bytes < bytes }) - 1
 }
 
-// bytesMovedWith returns how many bytes leave the disk if the replica at index next moves, followed by the
-// smallest replica that covers the rest of the excess.
+// bytesMovedWith returns how many bytes leave the disk if the replica at index next moves, followed by the smallest replica
+// that covers the rest of the excess. It returns 0 if no single replica covers the rest.
 func bytesMovedWith(replicas []diskReplica, next int, excess int64) int64 {
 	bytes := replicas[next].part.bytes
-	last := smallestAtLeast(replicas, excess-bytes)
-	if last == next {
-		last--
+	covering := smallestAtLeast(replicas, excess-bytes)
+	if covering == next {
+		covering--
 	}
-	if last < 0 {
+	if covering < 0 {
 		return 0
 	}
-	return bytes + replicas[last].part.bytes
+	return bytes + replicas[covering].part.bytes
 }
 
 // relocateFunc reports whether a replica fits somewhere else. If move is true, it also moves the replica there.
 type relocateFunc func(h *diskReplica, move bool) (fits bool)
 
-// toOtherDir is the relocateFunc for another log directory of the same broker, which needs no copy between
+// relocateToOtherDir is the relocateFunc for another log directory of the same broker, which needs no copy between
 // brokers.
-func (p *planner) toOtherDir(h *diskReplica, move bool) bool {
-	b := &p.brokers[h.part.target[h.replica]]
-	dirs := h.part.targetDirs()
+func (p *planner) relocateToOtherDir(r *diskReplica, move bool) bool {
+	b := &p.brokers[r.part.target[r.replica]]
+	dirs := r.part.targetDirs()
 	if !b.isDestination {
 		return false
 	}
-	to := p.bestDir(b.dirs, h.part.bytes)
+	to := p.bestDir(b.dirs, r.part.bytes)
 	if to != noDir && move {
-		b.dirs[dirs[h.replica]].add(-h.part.bytes, -1)
-		b.dirs[to].add(h.part.bytes, 1)
-		dirs[h.replica] = to
+		b.dirs[dirs[r.replica]].add(-r.part.bytes, -1)
+		b.dirs[to].add(r.part.bytes, 1)
+		dirs[r.replica] = to
 	}
 	return to != noDir
 }
 
-func (p *planner) toOtherBroker(h *diskReplica, move bool) bool {
-	to := p.cheapestDestination(h.part, h.replica)
+// relocateToOtherBroker is the relocateFunc that looks for room on another broker.
+func (p *planner) relocateToOtherBroker(r *diskReplica, move bool) bool {
+	to := p.cheapestDestination(r.part, r.replica)
 	if to >= 0 && move {
-		p.moveReplica(h.part, h.replica, to)
+		p.moveReplica(r.part, r.replica, to)
 	}
 	return to >= 0
 }
 
-// firstThatFits walks over the replicas from the index from up to, but not including, the index end, in the direction of
-// step. It returns the index of the first replica for which the function to finds a destination, or -1.
-func firstThatFits(replicas []diskReplica, from, end, step int, to relocateFunc) int {
+// firstThatFits returns the index of the first replica for which relocate finds a destination, or -1. It checks the indexes
+// in the range [from, end), forward if step is 1 and backward if step is -1.
+func firstThatFits(replicas []diskReplica, from, end, step int, relocate relocateFunc) int {
 	for i := from; i != end; i += step {
-		if h := &replicas[i]; !h.fitsNowhere {
-			if to(h, false) {
+		if r := &replicas[i]; !r.fitsNowhere {
+			if relocate(r, false) {
 				return i
 			}
-			h.fitsNowhere = true
+			r.fitsNowhere = true
 		}
 	}
 	return -1
@@ -191,15 +197,15 @@ func firstThatFits(replicas []diskReplica, from, end, step int, to relocateFunc)
 // without reducing rack awareness. It returns -1 if there is no such broker.
 func (p *planner) cheapestDestination(part *partition, replica int) int32 {
 	to := int32(-1)
-	best := infinite
+	lowestCost := infinite
 	ownRackPeers := p.rackPeers(part, replica, p.brokers[part.target[replica]].rack)
 	for r := range p.racks {
 		if p.rackPeers(part, replica, int32(r)) > ownRackPeers {
 			continue
 		}
-		if b, cost := p.cheapestInRack(part, r, best); b >= 0 {
+		if b, cost := p.cheapestInRack(part, r, lowestCost); b >= 0 {
 			to = b
-			best = cost
+			lowestCost = cost
 		}
 	}
 	return to

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-func TestFullLogDirMovesReplicasToAnotherLogDirOrElseToAnotherBroker(t *testing.T) {
+func TestReplicasLeaveAFullLogDirPreferablyWithinTheirBroker(t *testing.T) {
 	full := func(sizes ...int64) []placement.Partition {
 		var out []placement.Partition
 		for id, bytes := range sizes {

@@ -13,8 +13,8 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 		return nil, err
 	}
 	p := &planner{op: op, diskWeight: 1, replicaWeight: 0.1, noRack: -1}
-	// Removing or adding brokers copies about the same bytes whichever replicas go where. Even replica counts then take
-	// hardly any extra copying, so these modes give them more weight.
+	// When brokers are removed or added, the number of bytes to copy hardly depends on which replicas move. Balancing the
+	// replica counts is then almost free, so these modes give it more weight.
 	switch op.Mode {
 	case RemoveBrokers:
 		p.replicaWeight = 1
@@ -39,20 +39,20 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 	p.recount()
 	p.setDiskLimits()
 	if op.Mode == ChangeReplicas {
-		return p, p.checkFactors()
+		return p, p.checkPlanningEffort()
 	}
 	return p, nil
 }
 
-// addBrokers adds the registered brokers, and the unregistered brokers that appear in assignments. It returns
-// their indexes by ID.
+// addBrokers fills p.brokers with the registered brokers, and with the unregistered brokers that appear in assignments. It
+// returns the index of each broker by ID.
 func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int32]int32, error) {
-	index := make(map[int32]int32, len(brokers))
+	indexByID := make(map[int32]int32, len(brokers))
 	for _, b := range brokers {
-		if _, twice := index[b.ID]; twice {
+		if _, isDuplicate := indexByID[b.ID]; isDuplicate {
 			return nil, fmt.Errorf("broker %d is given twice", b.ID)
 		}
-		index[b.ID] = 0
+		indexByID[b.ID] = 0
 		p.addBroker(broker{Broker: b})
 		if err := p.addLogDirs(&p.brokers[len(p.brokers)-1]); err != nil {
 			return nil, err
@@ -60,8 +60,8 @@ func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int3
 	}
 	for i := range partitions {
 		for _, id := range partitions[i].Replicas {
-			if _, known := index[id]; !known {
-				index[id] = 0
+			if _, known := indexByID[id]; !known {
+				indexByID[id] = 0
 				p.addBroker(broker{Broker: Broker{ID: id}, unregistered: true})
 			}
 		}
@@ -71,25 +71,25 @@ func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int3
 	for i := range p.brokers {
 		p.costs[i].rack = p.brokers[i].rack
 		p.costs[i].leaving = p.brokers[i].leaving
-		index[p.brokers[i].ID] = int32(i)
+		indexByID[p.brokers[i].ID] = int32(i)
 	}
-	return index, nil
+	return indexByID, nil
 }
 
 // addBroker appends a broker to the planner, and derives its role from the operation.
 func (p *planner) addBroker(b broker) {
-	named := slices.Contains(p.op.Brokers, b.ID)
+	inOperation := slices.Contains(p.op.Brokers, b.ID)
 	if p.op.Scope.ExcludesBroker(b.ID) {
 		b.markOutOfScope()
 	}
-	b.leaving = named && p.op.Mode == RemoveBrokers
-	b.added = named && p.op.Mode == AddBrokers
+	b.leaving = inOperation && p.op.Mode == RemoveBrokers
+	b.added = inOperation && p.op.Mode == AddBrokers
 	if p.op.Mode == MoveTopics {
 		b.leaving = b.outOfScope
 		b.added = !b.outOfScope
 	}
-	b.isDestination = b.closedReason() == "" && (named || p.op.Mode != AddBrokers) && !p.op.Mode.OnlyReorders()
-	b.inOperation = named
+	b.isDestination = b.unavailableReason() == "" && (inOperation || p.op.Mode != AddBrokers) && !p.op.Mode.OnlyReorders()
+	b.inOperation = inOperation
 	b.setLeadership(p.op.Mode)
 	p.hasDemoted = p.hasDemoted || b.Demoted
 	p.brokers = append(p.brokers, b)
@@ -123,26 +123,26 @@ func (p *planner) sortByRack() {
 	if len(p.racks) > 1 && p.brokers[0].Rack == "" {
 		p.noRack = 0
 	}
-	p.countRemaining()
+	p.countRemainingBrokers()
 }
 
-// countRemaining counts the brokers that stay in each rack after the operation, and the racks that keep a broker.
-func (p *planner) countRemaining() {
+// countRemainingBrokers counts the brokers that stay in each rack after the operation, and the racks that keep a broker.
+func (p *planner) countRemainingBrokers() {
 	p.remainingRacks = 0
 	for r := range p.racks {
-		p.racks[r].remaining = 0
-		p.racks[r].outOfScope = 0
+		p.racks[r].remainingBrokers = 0
+		p.racks[r].outOfScopeBrokers = 0
 	}
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.remains() {
-			p.racks[b.rack].remaining++
+		if b := &p.brokers[i]; b.staysInCluster() {
+			p.racks[b.rack].remainingBrokers++
 			if b.outOfScope {
-				p.racks[b.rack].outOfScope++
+				p.racks[b.rack].outOfScopeBrokers++
 			}
 		}
 	}
 	for r := range p.racks {
-		if p.racks[r].remaining > 0 && int32(r) != p.noRack {
+		if p.racks[r].remainingBrokers > 0 && int32(r) != p.noRack {
 			p.remainingRacks++
 		}
 	}
@@ -166,13 +166,13 @@ type indexedPartition struct {
 	bytes           int64
 	index, topic    int32
 	underReplicated bool
-	// first and end locate the partition's brokers in the slice that addPartitions builds for the replicas of all
-	// partitions: they are replicas[first:end].
+	// The partition's brokers are replicas[first:end], where replicas is the slice in which addPartitions collects the
+	// brokers of all partitions.
 	first, end int32
 }
 
 // addPartitions numbers the topics, and puts the partitions in the order in which they are planned, the largest first.
-func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) error {
+func (p *planner) addPartitions(partitions []Partition, indexByID map[int32]int32) error {
 	byName := make([]*Partition, len(partitions))
 	for i := range partitions {
 		byName[i] = &partitions[i]
@@ -182,9 +182,9 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 	slices.SortFunc(byName, func(a, b *Partition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})
-	order := make([]indexedPartition, len(byName))
+	indexed := make([]indexedPartition, len(byName))
 	replicas := make([]int32, 0, p.replicas)
-	ofTopics := make([]*partition, len(byName))
+	topicPartitions := make([]*partition, len(byName))
 	for i, in := range byName {
 		if i == 0 || in.Topic != byName[i-1].Topic {
 			outOfScope := !p.topicInScope(in.Topic)
@@ -193,30 +193,32 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 			return fmt.Errorf("partition %s-%d is given twice", in.Topic, in.ID)
 		}
 		t := &p.topics[len(p.topics)-1]
-		t.partitions = ofTopics[i-len(t.partitions) : i+1]
+		t.partitions = topicPartitions[i-len(t.partitions) : i+1]
 		t.bytes += float64(in.Bytes)
 		t.replicas += len(in.Replicas)
 		first := len(replicas)
 		var err error
-		if replicas, err = appendBrokers(replicas, in, index); err != nil {
+		if replicas, err = appendBrokers(replicas, in, indexByID); err != nil {
 			return err
 		}
-		order[i] = indexedPartition{in.Bytes, int32(i), int32(len(p.topics) - 1), in.isUnderReplicated(), int32(first), int32(len(replicas))}
+		indexed[i] = indexedPartition{in.Bytes, int32(i), int32(len(p.topics) - 1),
+			in.isUnderReplicated(), int32(first), int32(len(replicas))}
 	}
-	order = sortBySizeDescending(order)
-	// All assignments share one array, because the planner passes over them in this order many times, and sequential reads
-	// are fast.
+	indexed = sortBySizeDescending(indexed)
+	// All assignments share one array, in the order of p.partitions. The planner passes over the partitions many times, and
+	// sequential reads are fast.
 	size := 2 * p.replicas
 	if p.hasJBOD {
 		size *= 2
 	}
 	assignments := make([]int32, 0, size)
-	p.partitions = make([]partition, len(order))
-	for i, n := range order {
+	p.partitions = make([]partition, len(indexed))
+	for i, n := range indexed {
 		part := &p.partitions[i]
 		t := &p.topics[n.topic]
-		*part = partition{current: byName[n.index], topic: n.topic, excluded: t.excluded, pinned: t.outOfScope, underReplicated: n.underReplicated, bytes: n.bytes}
-		ofTopics[n.index] = part
+		*part = partition{current: byName[n.index], topic: n.topic, excluded: t.excluded,
+			pinned: t.outOfScope, underReplicated: n.underReplicated, bytes: n.bytes}
+		topicPartitions[n.index] = part
 		assignments = p.initAssignments(part, assignments, replicas[n.first:n.end])
 	}
 	p.assignmentBuffer = assignments
@@ -234,13 +236,14 @@ func sortBySizeDescending(list []indexedPartition) []indexedPartition {
 	for i := range list {
 		largest = max(largest, list[i].bytes)
 	}
-	const digit = 11
+	const digitBits = 11
 	sorted := make([]indexedPartition, len(list))
-	for shift := 0; largest>>shift > 0; shift += digit {
-		var starts [1 << digit]int
-		place := func(n *indexedPartition) *int { return &starts[(largest-n.bytes)>>shift&(1<<digit-1)] }
+	for shift := 0; largest>>shift > 0; shift += digitBits {
+		// starts first counts the partitions for each value of the digit, and then holds each value's next free position.
+		var starts [1 << digitBits]int
+		bucketOf := func(n *indexedPartition) *int { return &starts[(largest-n.bytes)>>shift&(1<<digitBits-1)] }
 		for i := range list {
-			*place(&list[i])++
+			*bucketOf(&list[i])++
 		}
 		next := 0
 		for i, n := range starts {
@@ -248,9 +251,9 @@ func sortBySizeDescending(list []indexedPartition) []indexedPartition {
 			next += n
 		}
 		for i := range list {
-			at := place(&list[i])
-			sorted[*at] = list[i]
-			*at++
+			position := bucketOf(&list[i])
+			sorted[*position] = list[i]
+			*position++
 		}
 		list, sorted = sorted, list
 	}
@@ -258,7 +261,7 @@ func sortBySizeDescending(list []indexedPartition) []indexedPartition {
 }
 
 // appendBrokers validates a partition and appends the indexes of its brokers to replicas.
-func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]int32, error) {
+func appendBrokers(replicas []int32, in *Partition, indexByID map[int32]int32) ([]int32, error) {
 	start := len(replicas)
 	n := len(in.Replicas)
 	switch {
@@ -266,13 +269,13 @@ func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]in
 		return nil, fmt.Errorf("partition %s-%d has no replicas", in.Topic, in.ID)
 	case in.Bytes < 0:
 		return nil, fmt.Errorf("partition %s-%d has a negative size", in.Topic, in.ID)
-	case !isRate(in.BytesIn) || !isRate(in.BytesOut):
+	case !isValidRate(in.BytesIn) || !isValidRate(in.BytesOut):
 		return nil, fmt.Errorf("partition %s-%d has traffic that is negative or no number of bytes", in.Topic, in.ID)
 	case len(in.LogDirs) != 0 && len(in.LogDirs) != n:
 		return nil, fmt.Errorf("partition %s-%d has %d replicas in %d log directories", in.Topic, in.ID, n, len(in.LogDirs))
 	}
 	for _, id := range in.Replicas {
-		b := index[id]
+		b := indexByID[id]
 		if slices.Contains(replicas[start:], b) {
 			return nil, fmt.Errorf("partition %s-%d has two replicas on broker %d", in.Topic, in.ID, id)
 		}
@@ -281,13 +284,14 @@ func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]in
 	return replicas, nil
 }
 
-// isRate reports whether a number is a valid rate of bytes: not negative, not NaN, and not absurdly large.
-func isRate(bytes float64) bool { return bytes >= 0 && bytes <= math.MaxInt64 }
+// isValidRate reports whether a number is a valid rate of bytes: not negative, not NaN, and not absurdly large.
+func isValidRate(bytes float64) bool { return bytes >= 0 && bytes <= math.MaxInt64 }
 
-// initAssignments appends two copies of a partition's assignment to the shared array assignments, and returns the array.
-// One copy becomes the target, which planning changes. The other becomes the baseline, against which moves are counted. If
-// any broker has several log directories, each copy is followed by the log directories of its replicas. The partition is
-// also added to p.movable if any of its replicas may move.
+// initAssignments appends two copies of a partition's assignment to the shared array assignments, and returns the array. The
+// first copy becomes part.target, which planning changes. The second becomes part.baseline, with which the target is compared
+// to find the moves. If any broker has several log directories, each copy is followed by the log directories of its replicas.
+//
+// initAssignments also adds the partition to p.movablePartitions if any of its replicas may move.
 func (p *planner) initAssignments(part *partition, assignments, replicas []int32) []int32 {
 	start := len(assignments)
 	n := len(replicas)
@@ -297,7 +301,7 @@ func (p *planner) initAssignments(part *partition, assignments, replicas []int32
 	}
 	if p.hasJBOD {
 		for i, b := range replicas {
-			assignments = append(assignments, p.dirOf(part.current, i, b))
+			assignments = append(assignments, p.dirIndexInKafka(part.current, i, b))
 		}
 	}
 	end := len(assignments)
@@ -307,7 +311,7 @@ func (p *planner) initAssignments(part *partition, assignments, replicas []int32
 	part.baselineLeader = replicas[0]
 	for i := range part.target {
 		if p.mayMove(part, i) || p.op.Mode == MoveTopics && !part.pinned {
-			p.movable = append(p.movable, part)
+			p.movablePartitions = append(p.movablePartitions, part)
 			p.topics[part.topic].movable = true
 			break
 		}

@@ -11,23 +11,23 @@ import (
 // leaderTolerance is the fraction by which the number of leaders on a broker may differ from the mean.
 const leaderTolerance = 0.03
 
-// chooseLeaders spreads the leaders of each topic, and then evens out how many partitions the brokers
-// lead. It reports whether it changed anything, and whether replicas had to move for that.
+// chooseLeaders replaces the preferred leaders that were moved or demoted, removes the leader skew of each topic, and then
+// evens out how many partitions the brokers lead. It reports whether a leader changed, and whether a replica had to move.
 func (p *planner) chooseLeaders() (changed, moved bool) {
-	leads := p.leaderChanges
-	moves := p.moves
+	leaderChangesBefore := p.leaderChanges
+	movesBefore := p.moves
 	p.markDemotedLeaders()
 	p.replaceLeaders()
 	p.shareLeadersWithNewBrokers()
-	skewed := p.topicsToSpread()
+	skewedTopics := p.topicsToSpread()
 	for range maxRounds {
-		skewed = slices.DeleteFunc(skewed, p.spreadLeaders)
+		skewedTopics = slices.DeleteFunc(skewedTopics, p.spreadLeaders)
 		// Balancing the counts may make it possible to fix a topic that is still skewed.
-		if p.op.Mode == Relieve || !p.balanceLeaders() || len(skewed) == 0 {
+		if p.op.Mode == Relieve || !p.balanceLeaders() || len(skewedTopics) == 0 {
 			break
 		}
 	}
-	return p.leaderChanges > leads, p.moves > moves
+	return p.leaderChanges > leaderChangesBefore, p.moves > movesBefore
 }
 
 // replaceLeaders chooses a new preferred leader for each partition whose preferred leader was moved or demoted. It prefers
@@ -66,36 +66,40 @@ func (p *planner) canKeepLeader(part *partition) bool {
 // tie, the broker with the fewest leaders overall wins. With existingOnly, replicas that still have to be copied are
 // skipped. It returns -1 if no replica may lead.
 func (p *planner) replicaWithFewestLeaders(part *partition, existingOnly bool) int {
-	least := -1
-	fewest := int32(0)
+	best := -1
+	fewestLeaders := int32(0)
 	for i, b := range part.target {
 		if !p.mayLead(part, b) || existingOnly && !p.isCurrentReplica(part, b) {
 			continue
 		}
-		led := p.topicLeaders(part, b)
-		if least < 0 || led < fewest || led == fewest && p.brokers[b].leaders < p.brokers[part.target[least]].leaders {
-			least = i
-			fewest = led
+		leaders := p.topicLeaders(part, b)
+		if best < 0 || leaders < fewestLeaders || leaders == fewestLeaders && p.brokers[b].leaders < p.brokers[part.target[best]].leaders {
+			best = i
+			fewestLeaders = leaders
 		}
 	}
-	return least
+	return best
 }
 
-// balanceLeaders reorders replicas until each broker leads about the mean number of partitions. Each change
-// briefly interrupts clients, so it first moves leaders directly from brokers above the mean to brokers below it,
-// starting with the changes that also reduce the leader skew of a topic. No change increases that skew.
+// balanceLeaders reorders replicas until each broker leads about the mean number of partitions. It never increases the leader
+// skew of a topic. Each leader change briefly interrupts clients, so the most useful changes come first:
+//
+//   - direct changes, from a broker above the mean to a broker below it, that also spread a topic more evenly;
+//   - the other direct changes;
+//   - indirect changes, for which it is enough that one of the two brokers is outside leaderRange. A further change may
+//     have to pass the leader on.
 func (p *planner) balanceLeaders() (changed bool) {
-	fewest, most := p.leaderRange()
+	minLeaders, maxLeaders := p.leaderRange()
 	mean := int(p.meanLeaders)
-	direct := func(from, to int) bool { return from > most && to < mean || from > mean && to < fewest }
-	indirect := func(from, to int) bool { return from > most || to < fewest }
+	isDirect := func(from, to int) bool { return from > maxLeaders && to < mean || from > mean && to < minLeaders }
+	isIndirect := func(from, to int) bool { return from > maxLeaders || to < minLeaders }
 	before := p.leaderChanges
 	for _, pass := range []struct {
 		worthwhile  func(from, to int) bool
 		minTopicGap int32
 		sweeps      int
-	}{{direct, 2, 1}, {direct, 1, 1}, {indirect, 1, maxSweeps}} {
-		for i := 0; i < pass.sweeps && p.anyLeaderCountOutside(fewest, most); i++ {
+	}{{isDirect, 2, 1}, {isDirect, 1, 1}, {isIndirect, 1, maxSweeps}} {
+		for i := 0; i < pass.sweeps && p.anyLeaderCountOutside(minLeaders, maxLeaders); i++ {
 			if !p.transferLeaders(pass.worthwhile, pass.minTopicGap) {
 				break
 			}
@@ -106,39 +110,42 @@ func (p *planner) balanceLeaders() (changed bool) {
 
 // leaderRange returns how many partitions a broker should lead at least and at most. The mode PromoteBrokers does not apply
 // leaderTolerance, so that the promoted brokers get their full share.
-func (p *planner) leaderRange() (fewest, most int) {
-	off := leaderTolerance
+func (p *planner) leaderRange() (minLeaders, maxLeaders int) {
+	tolerance := leaderTolerance
 	if p.op.Mode == PromoteBrokers {
-		off = 0
+		tolerance = 0
 	}
-	return int(math.Floor(p.meanLeaders * (1 - off))), int(math.Ceil(p.meanLeaders * (1 + off)))
+	return int(math.Floor(p.meanLeaders * (1 - tolerance))), int(math.Ceil(p.meanLeaders * (1 + tolerance)))
 }
 
-func (p *planner) anyLeaderCountOutside(fewest, most int) bool {
+func (p *planner) anyLeaderCountOutside(minLeaders, maxLeaders int) bool {
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.remains() && !b.Demoted && (b.leaders < fewest || b.leaders > most) {
+		if b := &p.brokers[i]; b.staysInCluster() && !b.Demoted && (b.leaders < minLeaders || b.leaders > maxLeaders) {
 			return true
 		}
 	}
 	return false
 }
 
-// transferLeaders passes over all partitions once, and hands leadership to a follower whose broker leads fewer partitions.
-// It does so only if worthwhile accepts the leader counts of the old and the new broker, and the old broker leads at least
-// minTopicGap more partitions of the topic than the new broker.
-func (p *planner) transferLeaders(worthwhile func(from, to int) bool, minTopicGap int32) (changed bool) {
+// transferLeaders passes over all partitions once, and hands leadership to a follower whose broker leads fewer partitions. A
+// change has to meet two conditions:
+//
+//   - isWorthwhile accepts the total leader counts of the old and the new broker.
+//   - Within the partition's topic, the old broker leads at least minTopicGap more partitions than the new broker.
+func (p *planner) transferLeaders(isWorthwhile func(from, to int) bool, minTopicGap int32) (changed bool) {
 	for i := range p.partitions {
 		part := &p.partitions[i]
 		from := p.brokers[part.target[0]].leaders
 		// The new broker has to lead at least two partitions fewer than the old one. Each change therefore evens out the
 		// counts, and repeated passes terminate.
 		to := -1
-		least := from - 1
+		leadersToBeat := from - 1
 		for j, b := range part.target[1:] {
-			if next := p.brokers[b].leaders; next < least && worthwhile(from, next) && p.brokers[b].acceptsLeaders() && p.mayLead(part, b) &&
+			if toLeaders := p.brokers[b].leaders; toLeaders < leadersToBeat && isWorthwhile(from, toLeaders) &&
+				p.brokers[b].acceptsLeaders() && p.mayLead(part, b) &&
 				p.topicLeaders(part, part.target[0])-p.topicLeaders(part, b) >= minTopicGap {
 				to = j + 1
-				least = next
+				leadersToBeat = toLeaders
 			}
 		}
 		if to > 0 && !part.excluded && p.mayReorder(part) {
@@ -158,9 +165,12 @@ func (p *planner) mayReorder(part *partition) bool {
 
 func (b *broker) acceptsLeaders() bool { return !b.noNewLeaders }
 
-// mayLead reports whether a broker may be the preferred leader of a partition. The current preferred leader may stay unless
-// it is demoted. Other brokers must not be fenced, out of scope or demoted. When leadership is taken from a demoted broker,
-// or the mode only reorders replicas, the new leader has to take over at once, so it also has to be in the ISR.
+// mayLead reports whether a broker may be the preferred leader of a partition:
+//
+//   - The current preferred leader may normally stay, unless it is demoted.
+//   - Any other broker must not be fenced, out of scope or demoted.
+//   - A new leader that has to take over at once must also be in the ISR. That applies when leadership is taken from a
+//     demoted broker, and in the modes that only reorder replicas.
 func (p *planner) mayLead(part *partition, b int32) bool {
 	if !part.leaderDemoted && !p.brokers[b].Demoted && p.brokers[b].ID == part.current.Replicas[0] {
 		return true
@@ -198,7 +208,7 @@ func (part *partition) swap(i, j int) {
 // countLeader adds a partition to the counts of its preferred leader, or subtracts it if sign is -1.
 func (p *planner) countLeader(part *partition, sign int) {
 	p.brokers[part.target[0]].leaders += sign
-	if leads := p.topics[part.topic].leadersOn; leads != nil {
-		leads[part.target[0]] += int32(sign)
+	if counts := p.topics[part.topic].leadersByBroker; counts != nil {
+		counts[part.target[0]] += int32(sign)
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// This file chooses the log directory of each replica on brokers with several log directories (JBOD). Directories and brokers
+// are indexes into the planner's slices, and the argument replica is a position in a partition's assignment.
+
 // noDir takes the place of the index of a replica's log directory if the broker has only one directory, or if the replica's
 // directory is unknown.
 const noDir = -1
@@ -12,21 +15,21 @@ const noDir = -1
 // logDir is the planned state of a log directory on a broker that has several.
 type logDir struct {
 	LogDir
-	// bytes is the size of the replicas that are planned for the directory, and limit is the most that the disk limit
+	// bytes is the size of the replicas that are planned for the directory, and byteLimit is the most that the disk limit
 	// allows.
-	limit, bytes int64
-	replicas     int64
+	byteLimit, bytes int64
+	replicas         int64
 	// leaving directories are being emptied.
 	leaving bool
 	// weight is the proportion in which the directory gets new replicas, relative to the broker's other directories.
 	weight float64
-	// start is subtracted from bytes and replicas when directories are compared. It is zero, except while disks are
-	// emptied. Then it is what the directory held at first, so that only the moved replicas are spread evenly.
-	start struct{ bytes, replicas int64 }
+	// initial is what the directory held before planning. It is set only in the mode RemoveDisks. bestDir subtracts it, so
+	// that the moved replicas are spread evenly regardless of what the directories held before.
+	initial struct{ bytes, replicas int64 }
 }
 
-// closedReason explains why a log directory cannot get replicas. It returns "" if it can.
-func (d *logDir) closedReason() string {
+// unavailableReason explains why a log directory cannot get replicas. It returns "" if it can.
+func (d *logDir) unavailableReason() string {
 	switch {
 	case d.leaving:
 		return "being emptied too"
@@ -67,8 +70,8 @@ func (p *planner) addLogDirs(b *broker) error {
 	return nil
 }
 
-// dirOf returns the index of the log directory that a replica currently has in Kafka.
-func (p *planner) dirOf(in *Partition, replica int, b int32) int32 {
+// dirIndexInKafka returns the index of the log directory that a replica currently has in Kafka.
+func (p *planner) dirIndexInKafka(in *Partition, replica int, b int32) int32 {
 	if len(in.LogDirs) == 0 {
 		return noDir
 	}
@@ -78,26 +81,26 @@ func (p *planner) dirOf(in *Partition, replica int, b int32) int32 {
 
 // currentDir returns the log directory in which a broker currently has the partition, and whether the broker is a
 // current replica.
-func (p *planner) currentDir(part *partition, b int32) (dir int32, was bool) {
+func (p *planner) currentDir(part *partition, b int32) (dir int32, isCurrent bool) {
 	i := slices.Index(part.current.Replicas, p.brokers[b].ID)
 	if i < 0 {
 		return noDir, false
 	}
-	return p.dirOf(part.current, i, b), true
+	return p.dirIndexInKafka(part.current, i, b), true
 }
 
-// dirFor chooses the log directory for a replica on a broker, and reports whether the replica fits. A replica
-// whose move is undone returns to its previous directory if possible.
-func (p *planner) dirFor(part *partition, to int32) (dir int32, fits bool) {
+// chooseDir chooses the log directory for a replica on its destination broker, and reports whether the replica fits. A
+// replica that returns to a broker that it had left goes back to its previous directory if possible.
+func (p *planner) chooseDir(part *partition, to int32) (dir int32, fits bool) {
 	b := &p.brokers[to]
 	if i := slices.Index(part.baseline, to); i >= 0 {
 		d := part.baselineDirs()[i]
-		if fits := d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].limit; fits || !b.isDestination {
+		if fits := d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].byteLimit; fits || !b.isDestination {
 			return d, fits
 		}
 	}
-	if d, was := p.currentDir(part, to); was && (d == noDir || !b.isDestination) {
-		return d, d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].limit
+	if d, isCurrent := p.currentDir(part, to); isCurrent && (d == noDir || !b.isDestination) {
+		return d, d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].byteLimit
 	}
 	d := p.bestDir(b.dirs, part.bytes)
 	return d, d != noDir
@@ -107,53 +110,54 @@ func (p *planner) dirFor(part *partition, to int32) (dir int32, fits bool) {
 // none. Both bytes and replica counts matter, with the same weights as when the planner balances brokers.
 func (p *planner) bestDir(dirs []logDir, bytes int64) int32 {
 	best := int32(noDir)
-	least := infinite
+	lowestCost := infinite
 	size := float64(bytes)
-	usual := p.meanBytes / p.meanReplicas
+	meanSize := p.meanBytes / p.meanReplicas
 	for i := range dirs {
 		d := &dirs[i]
-		if d.closedReason() != "" || d.bytes+bytes > d.limit {
+		if d.unavailableReason() != "" || d.bytes+bytes > d.byteLimit {
 			continue
 		}
-		got := float64(d.bytes - d.start.bytes)
-		count := float64(d.replicas - d.start.replicas)
-		if cost := (size*(2*got+size) + p.replicaWeight*usual*usual*(2*count+1)) / d.weight; cost < least {
+		dirBytes := float64(d.bytes - d.initial.bytes)
+		count := float64(d.replicas - d.initial.replicas)
+		// The cost is the increase in dirBytes² and count², so the emptier directory wins. meanSize converts count to bytes.
+		if cost := (size*(2*dirBytes+size) + p.replicaWeight*meanSize*meanSize*(2*count+1)) / d.weight; cost < lowestCost {
 			best = int32(i)
-			least = cost
+			lowestCost = cost
 		}
 	}
 	return best
 }
 
-// moveDir takes a replica out of its log directory, and puts it into one of the broker
-// that it goes to.
+// moveDir updates the log directories for a replica that moves to another broker: it takes the replica out of its directory,
+// and puts it into a directory of the new broker.
 func (p *planner) moveDir(part *partition, replica int, to int32) {
 	dirs := part.targetDirs()
 	if d := dirs[replica]; d != noDir {
 		p.brokers[part.target[replica]].dirs[d].add(-part.bytes, -1)
 	}
-	d, _ := p.dirFor(part, to)
+	d, _ := p.chooseDir(part, to)
 	dirs[replica] = d
 	if d != noDir {
 		p.brokers[to].dirs[d].add(part.bytes, 1)
 	}
 }
 
-// reviseLogDirs chooses the log directories of added replicas once more, now that all of them
-// are known.
+// reviseLogDirs chooses the log directories of the new replicas again. The first choice was made one replica at a time,
+// without knowing which other replicas the broker would get. It reports whether any directory changed.
 func (p *planner) reviseLogDirs() (changed bool) {
 	if !p.hasJBOD {
 		return false
 	}
 	for range maxSweeps {
-		again := false
+		changedInPass := false
 		for i := range p.partitions {
 			part := &p.partitions[i]
 			for j, d := range part.targetDirs() {
-				again = d != noDir && p.reviseLogDir(part, j) || again
+				changedInPass = d != noDir && p.reviseLogDir(part, j) || changedInPass
 			}
 		}
-		if !again {
+		if !changedInPass {
 			break
 		}
 		changed = true
@@ -161,25 +165,25 @@ func (p *planner) reviseLogDirs() (changed bool) {
 	return changed
 }
 
-// reviseLogDir chooses the log directory of one replica again, and reports whether it changed. An existing replica
-// returns to its current directory if it fits there.
+// reviseLogDir chooses the log directory of one replica again, and reports whether it changed. A replica that the broker
+// already has in Kafka returns to the directory that it has there, if it fits.
 func (p *planner) reviseLogDir(part *partition, replica int) bool {
 	b := part.target[replica]
-	old := part.targetDirs()[replica]
+	oldDir := part.targetDirs()[replica]
 	dirs := p.brokers[b].dirs
-	best := old
-	dirs[old].add(-part.bytes, -1)
-	if d, was := p.currentDir(part, b); !was {
+	best := oldDir
+	dirs[oldDir].add(-part.bytes, -1)
+	if d, isCurrent := p.currentDir(part, b); !isCurrent {
 		best = p.bestDir(dirs, part.bytes)
-	} else if d != noDir && dirs[d].bytes+part.bytes <= dirs[d].limit {
+	} else if d != noDir && dirs[d].bytes+part.bytes <= dirs[d].byteLimit {
 		best = d
 	}
 	if best == noDir {
-		best = old
+		best = oldDir
 	}
 	dirs[best].add(part.bytes, 1)
 	part.targetDirs()[replica] = best
-	return best != old
+	return best != oldDir
 }
 
 // changedDirs returns the log directories that replicas of a partition move to, by broker ID.
@@ -190,7 +194,7 @@ func (p *planner) changedDirs(part *partition) map[int32]string {
 		if d == noDir {
 			continue
 		}
-		if at, was := p.currentDir(part, part.target[i]); was && at == d {
+		if currentDir, isCurrent := p.currentDir(part, part.target[i]); isCurrent && currentDir == d {
 			continue
 		}
 		if out == nil {

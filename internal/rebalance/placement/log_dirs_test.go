@@ -129,7 +129,7 @@ func TestPlanChoosesLogDirsThatHaveRoom(t *testing.T) {
 	}
 }
 
-func TestRemovedDisksAreEmptiedWithinTheirBrokers(t *testing.T) {
+func TestReplicasOfARemovedDiskStayOnTheSameBroker(t *testing.T) {
 	moved, left := 0, 0
 	forRandomWorlds(t, func(t *testing.T, w world, made placement.Plan) {
 		if w.op.Mode != placement.RemoveDisks {
@@ -164,7 +164,7 @@ func TestRemovedDisksAreEmptiedWithinTheirBrokers(t *testing.T) {
 	}
 }
 
-func TestPlanAssignsReplicasToLogDirs(t *testing.T) {
+func TestMovedReplicasGetALogDirOnBrokersWithSeveralDisks(t *testing.T) {
 	// Broker 1 has two log directories, the second one larger.
 	two := func(change ...func([]placement.Broker)) []placement.Broker {
 		b := brokers(2, func(b []placement.Broker) {
@@ -262,7 +262,7 @@ func TestPlanAssignsReplicasToLogDirs(t *testing.T) {
 	}
 }
 
-func TestEmptiedDisksAreSharedOutByFreeSpace(t *testing.T) {
+func TestReplicasOfARemovedDiskAreSpreadInProportionToFreeSpace(t *testing.T) {
 	b := placement.Broker{LogDirs: []placement.LogDir{
 		{Path: "/gone", Capacity: 1e6}, {Path: "/full", Capacity: 1e6, Other: 700_000}, {Path: "/free", Capacity: 1e6, Other: 300_000}, {Path: "/large", Capacity: 2e6, Other: 600_000},
 	}, Capacity: 5e6}

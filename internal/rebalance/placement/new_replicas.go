@@ -13,51 +13,52 @@ import (
 // the least imbalance. It returns the broker's index, or -1 if no broker can take the replica.
 func (p *planner) brokerForNewReplica(part *partition) int32 {
 	to := int32(-1)
-	fewest := len(part.target) + 1
-	least := infinite
+	fewestPeers := len(part.target) + 1
+	lowestCost := infinite
 	for r := range p.racks {
-		n := p.rackPeers(part, -1, int32(r))
-		if n > fewest {
+		peers := p.rackPeers(part, -1, int32(r))
+		if peers > fewestPeers {
 			continue
 		}
-		if b, cost := p.cheapestInRack(part, r, infinite); b >= 0 && (n < fewest || cost < least) {
+		if b, cost := p.cheapestInRack(part, r, infinite); b >= 0 && (peers < fewestPeers || cost < lowestCost) {
 			to = b
-			fewest = n
-			least = cost
+			fewestPeers = peers
+			lowestCost = cost
 		}
 	}
 	return to
 }
 
-// maxNamed is how many brokers the message of describeBrokerShortage lists at most.
-const maxNamed = 8
+// maxListedBrokers is how many brokers the message of describeBrokerShortage lists at most.
+const maxListedBrokers = 8
 
 // describeBrokerShortage explains that too few brokers are available for the replication factor. It lists the brokers that
 // cannot take a replica of the partition, each with its reason.
 func (p *planner) describeBrokerShortage(part *partition, factor int) string {
-	var held []int32
+	var replicaIDs []int32
 	for _, b := range part.target {
-		held = append(held, p.brokers[b].ID)
+		replicaIDs = append(replicaIDs, p.brokers[b].ID)
 	}
-	slices.Sort(held)
-	why := fmt.Sprintf("a replication factor of %d needs as many brokers, and only %d hold a replica or can take one %v", factor, len(held), held)
-	closed, reasons := map[int32]string{}, map[string]int{}
-	var ids []int32
+	slices.Sort(replicaIDs)
+	why := fmt.Sprintf("a replication factor of %d needs as many brokers, and only %d hold a replica or can take one %v",
+		factor, len(replicaIDs), replicaIDs)
+	descriptionByID, reasons := map[int32]string{}, map[string]int{}
+	var unavailableIDs []int32
 	for i := range p.brokers {
-		if b := &p.brokers[i]; !b.unregistered && !slices.Contains(held, b.ID) {
-			reason := cmp.Or(b.closedReason(), tooFull)
+		if b := &p.brokers[i]; !b.unregistered && !slices.Contains(replicaIDs, b.ID) {
+			reason := cmp.Or(b.unavailableReason(), reasonTooFull)
 			reasons[reason]++
-			closed[b.ID] = fmt.Sprintf("broker %d (%s)", b.ID, reason)
-			ids = append(ids, b.ID)
+			descriptionByID[b.ID] = fmt.Sprintf("broker %d (%s)", b.ID, reason)
+			unavailableIDs = append(unavailableIDs, b.ID)
 		}
 	}
-	if len(ids) == 0 {
+	if len(unavailableIDs) == 0 {
 		return why + "; add brokers"
 	}
-	slices.Sort(ids)
-	named := make([]string, len(ids))
-	for i, id := range ids {
-		named[i] = closed[id]
+	slices.Sort(unavailableIDs)
+	descriptions := make([]string, len(unavailableIDs))
+	for i, id := range unavailableIDs {
+		descriptions[i] = descriptionByID[id]
 	}
-	return why + "; left out: " + words.List(named, maxNamed) + p.describeDiskLimit(reasons)
+	return why + "; left out: " + words.List(descriptions, maxListedBrokers) + p.describeDiskLimit(reasons)
 }

@@ -19,21 +19,21 @@ const (
 
 // rackBound is a lower bound for the cost of adding a replica to any broker of a rack, for a range of replica sizes.
 //
-// A broker's cost is a linear function of the size plus a square term. The minimum of the brokers' linear functions is
-// concave, so it is never below the straight line between its values at both ends of the range. The bound is that line plus
-// the smallest square term.
+// A broker's cost is a linear function of the size plus a square term. The bound treats the two parts separately. For the
+// linear part, it takes the lowest value of any broker at each end of the range, and draws a straight line between these two
+// points. No broker's linear function can be below that line. For the square term, it takes the smallest of any broker.
 type rackBound struct {
-	// atSmall and atLarge are the ends of the line, and square is the smallest factor of a square term.
-	atSmall, atLarge, square float64
+	// atMinSize and atMaxSize are the ends of the line, and square is the smallest coefficient of a square term.
+	atMinSize, atMaxSize, square float64
 	// lowest is a lower bound for all sizes in the range.
 	lowest float64
 }
 
 // costBounds lets a sweep skip the racks in which no broker can be cheap enough.
 type costBounds struct {
-	// small and large are the ends of the range of replica sizes for which the bounds hold, in bytes.
-	small, large float64
-	racks        []rackBound
+	// minSize and maxSize are the ends of the range of replica sizes for which the bounds hold, in bytes.
+	minSize, maxSize float64
+	racks            []rackBound
 	// lowest is a lower bound for all racks.
 	lowest float64
 	// forSize holds the bound of each rack for the size that was last passed to setSize.
@@ -44,27 +44,27 @@ func (p *planner) newBounds() costBounds {
 	return costBounds{racks: make([]rackBound, len(p.racks)), forSize: make([]float64, len(p.racks))}
 }
 
-// reset recomputes the bounds for replicas with sizes from small to large.
-func (b *costBounds) reset(p *planner, small, large int64) {
-	b.small = float64(small)
-	b.large = float64(large)
+// reset recomputes the bounds for replicas with sizes from minSize to maxSize.
+func (b *costBounds) reset(p *planner, minSize, maxSize int64) {
+	b.minSize = float64(minSize)
+	b.maxSize = float64(maxSize)
 	b.lowest = infinite
 	p.evaluations += len(p.brokers)
 	for r := range p.racks {
 		b.racks[r] = rackBound{infinite, infinite, infinite, infinite}
 		for i := p.racks[r].first; i < p.racks[r].end; i++ {
-			b.include(&p.costs[i])
+			b.includeBroker(&p.costs[i])
 		}
 	}
 }
 
-// include lowers the bound of a broker's rack to the broker's present cost.
-func (b *costBounds) include(e *brokerCost) {
-	r := &b.racks[e.rack]
-	r.atSmall = min(r.atSmall, e.slope*b.small+e.base)
-	r.atLarge = min(r.atLarge, e.slope*b.large+e.base)
-	r.square = min(r.square, e.square)
-	r.lowest = min(r.atSmall, r.atLarge)
+// includeBroker lowers the bound of a broker's rack as far as needed to hold for the broker's present cost.
+func (b *costBounds) includeBroker(cost *brokerCost) {
+	r := &b.racks[cost.rack]
+	r.atMinSize = min(r.atMinSize, cost.slope*b.minSize+cost.base)
+	r.atMaxSize = min(r.atMaxSize, cost.slope*b.maxSize+cost.base)
+	r.square = min(r.square, cost.square)
+	r.lowest = min(r.atMinSize, r.atMaxSize)
 	b.lowest = min(b.lowest, r.lowest)
 }
 
@@ -81,138 +81,142 @@ func (b *costBounds) lowestOutside(racks uint64) float64 {
 
 // setSize computes forSize for replicas of the given size.
 func (b *costBounds) setSize(bytes float64) {
-	part := 0.0
-	if b.large > b.small {
-		part = (bytes - b.small) / (b.large - b.small)
+	fraction := 0.0
+	if b.maxSize > b.minSize {
+		fraction = (bytes - b.minSize) / (b.maxSize - b.minSize)
 	}
 	for r := range b.racks {
-		low := &b.racks[r]
-		b.forSize[r] = low.atSmall + (low.atLarge-low.atSmall)*part + low.square*bytes*bytes
+		bound := &b.racks[r]
+		b.forSize[r] = bound.atMinSize + (bound.atMaxSize-bound.atMinSize)*fraction + bound.square*bytes*bytes
 	}
 }
 
-// sweep visits the replicas by descending size, and moves each to its cheapest broker if the gain exceeds the fee
-// at this price. It returns the number of moves.
+// sweep visits the replicas by descending size, and moves each to its cheapest broker if the gain exceeds the fee. The fee is
+// mostly price times the replica's size. sweep returns the number of moves.
 func (p *planner) sweep(price float64) int {
-	moved := 0
-	perMove := feePerMove / p.meanReplicas
+	moves := 0
+	fixedFee := feePerMove / p.meanReplicas
 	p.updateMinCrowding()
-	b := p.newBounds()
-	for block := range slices.Chunk(p.movable, blockSize) {
-		b.reset(p, block[len(block)-1].bytes, block[0].bytes)
+	bounds := p.newBounds()
+	for block := range slices.Chunk(p.movablePartitions, blockSize) {
+		bounds.reset(p, block[len(block)-1].bytes, block[0].bytes)
 		for _, part := range block {
-			moved += p.improve(part, price*float64(part.bytes)/p.meanBytes+perMove, &b)
+			moves += p.improvePartition(part, price*float64(part.bytes)/p.meanBytes+fixedFee, &bounds)
 		}
 	}
-	return moved
+	return moves
 }
 
-// improve moves each replica of a partition whose move lowers the cost by more than the fee. It returns the number of
+// improvePartition moves each replica of a partition whose move lowers the cost by more than the fee. It returns the number of
 // moves.
-func (p *planner) improve(part *partition, fee float64, b *costBounds) (moved int) {
+func (p *planner) improvePartition(part *partition, fee float64, bounds *costBounds) (moved int) {
 	p.evaluations += len(part.target)
-	var elsewhere float64
-	var spread, sized bool
+	var costElsewhere float64
+	var inDistinctRacks, boundsAreCurrent bool
 	for i, from := range part.target {
-		if i == 0 || !sized && moved > 0 {
-			elsewhere, spread = p.minCostElsewhere(part, fee, b)
+		if i == 0 || !boundsAreCurrent && moved > 0 {
+			costElsewhere, inDistinctRacks = p.minCostElsewhere(part, fee, bounds)
 		}
-		lowest := elsewhere
-		if spread {
-			lowest = min(lowest, b.racks[p.costs[from].rack].lowest+p.topics[part.topic].minCrowding)
+		minCost := costElsewhere
+		if inDistinctRacks {
+			minCost = min(minCost, bounds.racks[p.costs[from].rack].lowest+p.topics[part.topic].minCrowding)
 		}
-		gain, worthwhile := p.removalGain(part, from, fee, lowest)
+		gain, worthwhile := p.removalGain(part, from, fee, minCost)
 		if !worthwhile || !p.mayMove(part, i) || p.costs[from].leaving {
 			continue // This is the fast path for most replicas.
 		}
-		if !sized {
-			b.setSize(float64(part.bytes))
-			sized = true
+		if !boundsAreCurrent {
+			bounds.setSize(float64(part.bytes))
+			boundsAreCurrent = true
 		}
-		if to := p.betterBroker(part, i, gain, fee, b); to >= 0 {
+		if to := p.betterBroker(part, i, gain, fee, bounds); to >= 0 {
 			p.moveReplica(part, i, to)
 			if p.brokers[from].isDestination {
-				b.include(&p.costs[from])
+				bounds.includeBroker(&p.costs[from])
 			}
-			sized = false
+			boundsAreCurrent = false
 			moved++
 		}
 	}
 	return moved
 }
 
-// minCostElsewhere returns a lower bound for the cost of a replica on another broker. The result spread reports that the
-// partition's replicas are all in different racks. In that case the bound covers only the unused racks and moves back to
-// the baseline, and the caller has to consider the replica's own rack.
-func (p *planner) minCostElsewhere(part *partition, fee float64, b *costBounds) (lowest float64, spread bool) {
-	racks, spread := p.distinctRacks(part)
-	lowest = b.lowest
-	if spread {
-		lowest = b.lowestOutside(racks)
+// minCostElsewhere returns a lower bound for the cost of one of the partition's replicas on another broker.
+//
+// inDistinctRacks reports that the partition's replicas are all in different racks. A replica can then move only to an unused
+// rack, back to the baseline, or within its own rack. The bound covers the first two, and the caller has to add the third.
+func (p *planner) minCostElsewhere(part *partition, fee float64, bounds *costBounds) (lowest float64, inDistinctRacks bool) {
+	racks, inDistinctRacks := p.distinctRacks(part)
+	lowest = bounds.lowest
+	if inDistinctRacks {
+		lowest = bounds.lowestOutside(racks)
 	}
-	return min(lowest+p.topics[part.topic].minCrowding, p.minUndoCost(part, fee)), spread
+	return min(lowest+p.topics[part.topic].minCrowding, p.minUndoCost(part, fee)), inDistinctRacks
 }
 
 // minUndoCost returns the lowest cost of moving a replica back to a broker of the baseline, which refunds the fee.
 func (p *planner) minUndoCost(part *partition, fee float64) float64 {
-	least := infinite
+	lowestCost := infinite
 	if part.moved {
-		for i, h := range part.baseline {
-			if e := &p.costs[h]; part.target[i] != h && !e.leaving {
-				least = min(least, e.at(float64(part.bytes))+p.addedCrowding(part, h)-fee)
+		for i, origin := range part.baseline {
+			if curve := &p.costs[origin]; part.target[i] != origin && !curve.leaving {
+				lowestCost = min(lowestCost, curve.forSize(float64(part.bytes))+p.addedCrowding(part, origin)-fee)
 			}
 		}
 	}
-	return least
+	return lowestCost
 }
 
-// removalGain returns how much the cost falls if a replica leaves the broker from, minus the fee. A replica that has
-// already moved does not pay the fee again. The argument lowest is a lower bound for the replica's cost on another broker,
-// and worthwhile reports whether the gain exceeds it.
-func (p *planner) removalGain(part *partition, from int32, fee, lowest float64) (gain float64, worthwhile bool) {
+// removalGain returns how much the cost falls if a replica leaves its broker, minus the fee. A replica that has already moved
+// does not pay the fee again. worthwhile reports whether the gain exceeds costToBeat, a lower bound for the replica's
+// cost on another broker.
+func (p *planner) removalGain(part *partition, from int32, fee, costToBeat float64) (gain float64, worthwhile bool) {
 	gain = p.balanceGain(part, from) - epsilon
 	if !part.moved || slices.Contains(part.baseline, from) {
 		gain -= fee
 	}
 	gain += p.crowdingGain(part, from)
-	return gain, gain > lowest
+	return gain, gain > costToBeat
 }
 
 // betterBroker returns the cheapest broker on which a replica costs less than gain, or -1. The fee is charged
 // once: a replica that has already moved moves again for free, and gets a refund if it returns.
-func (p *planner) betterBroker(part *partition, replica int, gain, fee float64, b *costBounds) int32 {
+func (p *planner) betterBroker(part *partition, replica int, gain, fee float64, bounds *costBounds) int32 {
 	from := part.target[replica]
-	best := gain
+	bestCost := gain
 	to := int32(-1)
 	ownRackPeers := p.rackPeers(part, replica, p.costs[from].rack)
 	for r := range p.racks {
-		if b.forSize[r]+p.topics[part.topic].minCrowding < best && p.rackPeers(part, replica, int32(r)) <= ownRackPeers {
-			if t, cost := p.cheapestWithoutSkew(part, replica, r, best); t >= 0 {
-				to = t
-				best = cost
+		if bounds.forSize[r]+p.topics[part.topic].minCrowding < bestCost && p.rackPeers(part, replica, int32(r)) <= ownRackPeers {
+			if candidate, cost := p.cheapestWithoutSkew(part, replica, r, bestCost); candidate >= 0 {
+				to = candidate
+				bestCost = cost
 			}
 		}
 	}
 	if part.moved {
-		if origin := p.betterBaselineBroker(part, replica, ownRackPeers, best, fee); origin >= 0 {
+		if origin := p.betterBaselineBroker(part, replica, ownRackPeers, bestCost, fee); origin >= 0 {
 			return origin
 		}
 	}
 	return to
 }
 
-// betterBaselineBroker returns the cheapest broker of the baseline to which a replica can return for less than
-// best, or -1. That broker's rack must not hold more than ownRackPeers other replicas.
-func (p *planner) betterBaselineBroker(part *partition, replica, ownRackPeers int, best, fee float64) int32 {
+// betterBaselineBroker returns the cheapest broker of the baseline to which a replica can return for less than bestCost, or
+// -1. ownRackPeers is how many other replicas of the partition are in the replica's present rack. To keep rack awareness, the
+// new rack must not hold more.
+func (p *planner) betterBaselineBroker(part *partition, replica, ownRackPeers int, bestCost, fee float64) int32 {
 	to := int32(-1)
-	for i, h := range part.baseline {
-		origin := &p.costs[h]
-		if part.target[i] == h || origin.leaving || !p.fits(part, h) || p.rackPeers(part, replica, origin.rack) > ownRackPeers {
+	for i, origin := range part.baseline {
+		curve := &p.costs[origin]
+		if part.target[i] == origin || curve.leaving || !p.canTakeReplica(part, origin) ||
+			p.rackPeers(part, replica, curve.rack) > ownRackPeers {
 			continue
 		}
-		if cost := origin.at(float64(part.bytes)) + p.addedCrowding(part, h) - fee; cost < best && !p.addsLeaderSkew(part, replica, h) {
-			to = h
-			best = cost
+		if cost := curve.forSize(float64(part.bytes)) + p.addedCrowding(part, origin) - fee; cost < bestCost &&
+			!p.addsLeaderSkew(part, replica, origin) {
+			to = origin
+			bestCost = cost
 		}
 	}
 	return to

@@ -12,7 +12,7 @@ import (
 // Mode selects the kind of operation that is planned.
 type Mode string
 
-// Modes, named as in Strimzi's KafkaRebalance.
+// A mode that also exists in Strimzi's KafkaRebalance has the same name here.
 const (
 	// Full balances the whole cluster.
 	Full Mode = "full"
@@ -23,18 +23,17 @@ const (
 	// Relieve moves only as much as necessary for no disk to exceed the limit. Strimzi has no
 	// such mode.
 	Relieve Mode = "relieve"
-	// RemoveDisks empties log directories: their replicas move to others of the same
-	// broker.
+	// RemoveDisks empties log directories. Their replicas move to other log directories of the same broker.
 	RemoveDisks Mode = "remove-disks"
-	// MoveTopics moves all replicas of the topics of the Scope to its brokers, and spreads them there.
+	// MoveTopics moves all replicas of the topics in Scope.Topics to the brokers in Scope.Brokers, and spreads them there.
 	// Strimzi has no such mode.
 	MoveTopics Mode = "move-topics"
 	// ChangeReplicas changes the replication factors of the topics in Factors. Strimzi has no such mode.
 	ChangeReplicas Mode = "change-replicas"
 	// Leaders balances the cluster by the order of replicas alone, which copies nothing.
 	Leaders Mode = "leaders"
-	// DemoteBrokers hands all leadership of the brokers of the operation to other replicas, and PromoteBrokers makes such
-	// brokers lead as many partitions as the others again. Neither copies anything.
+	// DemoteBrokers takes all leadership away from the brokers in Operation.Brokers. PromoteBrokers reverses that: it makes
+	// the listed brokers lead as many partitions as the other brokers. Neither mode copies anything.
 	DemoteBrokers  Mode = "demote-brokers"
 	PromoteBrokers Mode = "promote-brokers"
 	// Assigned labels a proposal whose target assignments the user supplied in a reassignment file in Kafka's format. Make
@@ -71,15 +70,15 @@ type Broker struct {
 	Rack string
 	// Capacity is the size of its disks in bytes. If it is unknown, the broker gets no replicas.
 	Capacity int64
-	// Reassigned is the size in bytes of the broker's replicas that belong to partitions with a reassignment in progress.
-	// Those partitions are not planned, but they take up disk space.
+	// Reassigned is the size in bytes of the broker's replicas that belong to partitions with a reassignment in progress. The
+	// plan does not change those partitions, but they take up disk space.
 	Reassigned int64
 	// Other is the size of everything else on its disks: the metadata log, indexes, deleted files, and the data of other
 	// programs or brokers. These bytes count toward the disk limit, but are ignored when the brokers are balanced.
 	Other int64
-	// Sharing is the number of log directories on the broker's disk, if other brokers use the same disk. Each of these
-	// directories may fill an equal part of the free space. If the disk is above the disk limit, each has to give up an
-	// equal part of the bytes above the limit.
+	// Sharing is set if other brokers use the same disk, and is the number of log directories on that disk. Each directory
+	// may fill an equal part of the space that is free below the disk limit: if 3 directories share 30 GB, each may grow by
+	// 10 GB. If the disk is above the limit, each directory has to give up an equal part of the bytes above the limit.
 	Sharing int `json:",omitempty"`
 	// LogDirs is set for a broker with several log directories. The broker's sizes are then the sums over them.
 	LogDirs []LogDir `json:",omitempty"`
@@ -126,8 +125,8 @@ type Partition struct {
 	// LogDirs holds the path of each replica's log directory, in the order of Replicas. A path is empty if it is unknown.
 	// LogDirs is nil if no broker has several log directories.
 	LogDirs []string `json:",omitempty"`
-	// Leader is the current leader, or -1, and InSync is the ISR. They decide which replicas a lower replication factor
-	// removes, and which can take over as leader.
+	// Leader is the current leader, or -1, and InSync is the ISR. The planner uses them to choose the replicas to remove when
+	// the replication factor is lowered, and to find replicas that can take over as leader.
 	Leader int32
 	InSync []int32 `json:",omitempty"`
 }
@@ -149,7 +148,8 @@ type LeftOut struct {
 	Why       string `json:"why"`
 }
 
-// Unmet is a broker for which the operation does not reach its goal, with the reason.
+// Unmet is a broker for which the plan does not achieve what the operation asks, with the reason. An example is a broker
+// whose disk stays above the limit.
 type Unmet struct {
 	Broker int32  `json:"broker"`
 	Why    string `json:"why"`
@@ -216,6 +216,7 @@ func (op *Operation) checkMode() error {
 	return nil
 }
 
+// run computes the target assignments for the operation.
 func (p *planner) run() {
 	if p.balancesTraffic() {
 		p.balanceTraffic()
@@ -251,11 +252,11 @@ func (p *planner) planWithoutTraffic() {
 	}
 }
 
-// placeAndChooseLeaders alternates between placing replicas and choosing leaders. A replica that moves to reduce
-// leader skew can make room for other replicas.
-func (p *planner) placeAndChooseLeaders(place func()) {
+// placeAndChooseLeaders alternates between placeReplicas and choosing leaders. It repeats both because choosing leaders may
+// move a replica to reduce leader skew, which can make room for replicas that did not fit before.
+func (p *planner) placeAndChooseLeaders(placeReplicas func()) {
 	for range maxRounds {
-		place()
+		placeReplicas()
 		if _, moved := p.chooseLeaders(); !moved {
 			return
 		}
@@ -289,11 +290,12 @@ func (p *planner) result() Plan {
 			})
 		}
 	}
-	out.Unmet = p.unmet()
+	out.Unmet = p.findUnmet()
 	out.Hot = p.hotPartitions()
 	return out
 }
 
+// isChanged reports whether the plan changes a partition's replicas, their order, or their log directories.
 func (p *planner) isChanged(part *partition) bool {
 	if !part.modified {
 		return p.changedDirs(part) != nil
@@ -309,7 +311,7 @@ func (p *planner) isChanged(part *partition) bool {
 	return p.changedDirs(part) != nil
 }
 
-// ParseShare parses a percentage, such as "85%", for an Operation.
+// ParseShare converts a percentage, such as "85%", to the fraction that an Operation takes, such as 0.85.
 func ParseShare(text string) (float64, error) {
 	number, isPercent := strings.CutSuffix(strings.TrimSpace(text), "%")
 	percent, err := strconv.ParseFloat(number, 64)

@@ -31,7 +31,7 @@ func assigned(id int32, replicas ...int32) placement.Assignment {
 	return placement.Assignment{Topic: "t", Partition: id, Replicas: replicas}
 }
 
-func TestPlansForSmallClustersHaveExactlyTheExpectedMovesOrSayWhyNoneIsPossible(t *testing.T) {
+func TestPlanForASmallClusterListsItsMovesAndBlockedPartitions(t *testing.T) {
 	remove := func(ids ...int32) placement.Operation {
 		return placement.Operation{Mode: placement.RemoveBrokers, Brokers: ids}
 	}

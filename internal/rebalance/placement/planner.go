@@ -5,9 +5,13 @@ import (
 	"slices"
 )
 
-// The planner lowers a cost that measures imbalance. It works in rounds, and within a round in sweeps, which are passes
-// over all replicas that may move. A broker's share is what it would hold in a perfectly balanced cluster. The scope is
-// Operation.Scope, the topics and brokers that the user lets the plan use. The package comment has the details.
+// This file defines the planner's state. The package comment explains the algorithm. These terms are used here:
+//
+//   - The cost is a number that measures imbalance. The planner moves replicas to lower it.
+//   - A sweep is one pass over all replicas that may move.
+//   - A round is one pass through all phases of planning. Rounds repeat until nothing changes.
+//   - A broker's share is what the broker would hold in a perfectly balanced cluster.
+//   - The scope is Operation.Scope, the topics and brokers that the user lets the plan use.
 
 // planner holds the state of the cluster as planned so far. It refers to brokers, racks and topics by their index
 // in its slices, not by ID or name.
@@ -19,9 +23,10 @@ type planner struct {
 	costs  []brokerCost
 	racks  []rack
 	topics []topic
-	// partitions is sorted by descending size. movable holds the partitions whose replicas may move to other brokers.
-	partitions []partition
-	movable    []*partition
+	// partitions is sorted by descending size. movablePartitions holds the partitions whose replicas may move to other
+	// brokers.
+	partitions        []partition
+	movablePartitions []*partition
 	// assignmentBuffer is the array that backs the target and baseline assignments of all partitions.
 	assignmentBuffer []int32
 	// hasTraffic reports that some partition has traffic, and hasDemoted that some broker is demoted.
@@ -32,20 +37,21 @@ type planner struct {
 	// meanBytes, meanReplicas and meanLeaders are the means over the brokers that remain in the cluster. In a nearly empty
 	// cluster, meanBytes is raised to a minimum, so that a few kilobytes do not look like a large imbalance.
 	meanBytes, meanReplicas, meanLeaders float64
-	// meanUsage is the real mean of the brokers' bytes divided by meanBytes. It is 1 unless meanBytes was raised.
+	// meanUsage is the true mean of the brokers' bytes, as a multiple of meanBytes. It is 1, except in a nearly empty
+	// cluster, where it is lower.
 	meanUsage float64
 	// desiredDeviation is the standard deviation of disk usage that counts as balanced.
 	desiredDeviation float64
-	// noRack is the index of the entry in racks that groups the brokers without a rack. It is -1 if all brokers have a
-	// rack, or if no broker has one. remainingRacks counts the real racks that keep a broker.
+	// noRack is the index of the entry in racks that groups the brokers without a rack. It is -1 if all brokers have a rack,
+	// or if no broker has one. remainingRacks counts the other racks that still have a broker after the operation.
 	noRack         int32
 	remainingRacks int
 	// moves and leaderChanges count all changes so far, including those that were undone.
 	moves, leaderChanges int
 	// diskWeight and replicaWeight are the weights of uneven disk usage and of uneven replica counts in the cost.
 	diskWeight, replicaWeight float64
-	// crowdingCost is the cost of one replica too many of a topic on a broker. replicaCostStep is how much each replica on
-	// a broker raises the cost of adding the next one, regardless of size.
+	// crowdingCost is the cost of each replica that a broker holds beyond its limit for the replica's topic. replicaCostStep
+	// is how much each replica on a broker raises the cost of adding the next replica, regardless of size.
 	crowdingCost, replicaCostStep float64
 	// evaluations counts the replicas and brokers that were considered. Tests use it to check how the effort grows.
 	evaluations int
@@ -67,11 +73,11 @@ type broker struct {
 	unregistered bool
 	// outOfScope reports that the scope keeps the broker from getting replicas and leadership.
 	outOfScope bool
-	// ignored reports that the broker is out of scope and empty, so it does not count for the means.
-	ignored bool
+	// ignoredInMeans reports that the broker is out of scope and empty, so it does not count for the means.
+	ignoredInMeans bool
 	// isDestination reports that the broker can get replicas in this operation.
 	isDestination bool
-	// added reports that the operation asks for the broker to be filled.
+	// added reports that the operation asks for replicas to be moved to the broker, as AddBrokers does.
 	added bool
 	// needsFilling reports that the broker is added or nearly empty, and should get its share of each topic.
 	needsFilling bool
@@ -79,31 +85,31 @@ type broker struct {
 	inOperation bool
 	// noNewLeaders reports that the broker must not become the preferred leader of more partitions.
 	noNewLeaders bool
-	// bytes is the size of its replicas, and limit is the size that they may reach for now. A broker removal first tries a
-	// limit below hardLimit.
-	bytes int64
-	limit int64
-	// hardLimit is the size that the disk limit allows. The field limit is never higher.
-	hardLimit int64
-	replicas  int
-	leaders   int
+	// bytes is the size of the broker's replicas, and byteLimit is the size that they may reach. byteLimit normally equals
+	// hardByteLimit, but a broker removal first tries a lower value.
+	bytes     int64
+	byteLimit int64
+	// hardByteLimit is the size of replicas that the disk limit allows.
+	hardByteLimit int64
+	replicas      int
+	leaders       int
 	// usagePerByte converts bytes to disk usage relative to the mean. It is 1 divided by the broker's share of bytes.
 	usagePerByte float64
-	// minShare and maxShare bound its share of the replicas, as multiples of the mean. Both are 1 unless its disk size
-	// or its rack calls for fewer or more.
+	// minShare and maxShare are the fewest and the most replicas that the broker should hold, as multiples of the mean. Both
+	// are 1, unless the broker's disk size or rack calls for fewer or more replicas.
 	minShare, maxShare float64
 	// dirs are its log directories if it has several.
 	dirs []logDir
 }
 
-// remains reports whether the broker is part of the cluster after the operation, and so counts for the means.
-func (b *broker) remains() bool { return !b.leaving && !b.unregistered && !b.ignored }
+// staysInCluster reports whether the broker is part of the cluster after the operation, and so counts for the means.
+func (b *broker) staysInCluster() bool { return !b.leaving && !b.unregistered && !b.ignoredInMeans }
 
 // diskUsage returns the fraction of the disks that is used, including data other than replicas.
 func (b *broker) diskUsage() float64 { return float64(b.bytes+b.Other) / float64(b.Capacity) }
 
-// closedReason explains why a broker cannot get replicas. It returns "" if it can.
-func (b *broker) closedReason() string {
+// unavailableReason explains why a broker cannot get replicas. It returns "" if the broker can get them.
+func (b *broker) unavailableReason() string {
 	switch {
 	case b.unregistered:
 		return "not registered"
@@ -128,9 +134,9 @@ func (b *broker) blocksReassignments() bool { return !b.leaving && (b.Cordoned |
 // rack groups the brokers with the same broker.rack. Those that can get replicas are planner.brokers[first:end].
 type rack struct {
 	first, end int32
-	// remaining counts the brokers that are not being removed, and outOfScope those among them that the scope
-	// excludes.
-	remaining, outOfScope int
+	// remainingBrokers counts the rack's brokers that stay in the cluster. outOfScopeBrokers counts how many of these brokers
+	// the scope excludes.
+	remainingBrokers, outOfScopeBrokers int
 }
 
 // partition is the planner's state of one partition.
@@ -138,7 +144,7 @@ type partition struct {
 	// current is the partition as Kafka shows it, with broker IDs. It never changes.
 	current *Partition
 	topic   int32
-	// excluded reports that only replicas on leaving brokers may move.
+	// excluded reports that the topic is excluded from balancing, so only replicas on leaving brokers may move.
 	excluded bool
 	// pinned reports that the assignment cannot change: the topic is out of scope, or a broker blocks reassignments.
 	pinned bool
@@ -148,7 +154,8 @@ type partition struct {
 	moved bool
 	// needsLeader reports that the preferred leader was moved or demoted, so replaceLeaders has to choose one.
 	needsLeader bool
-	// leaderUncounted reports that replaceLeaders has taken the partition out of the leader counts while it chooses.
+	// leaderUncounted reports that the partition is left out of the brokers' leader counts for the moment, because
+	// replaceLeaders is choosing its leader.
 	leaderUncounted bool
 	// leaderDemoted reports that the leadership is being taken from a demoted broker.
 	leaderDemoted bool
@@ -157,8 +164,8 @@ type partition struct {
 	// baselineLeader is the preferred leader at the start of the round.
 	baselineLeader int32
 	bytes          int64
-	// target is the target assignment as planned so far. It holds indexes of brokers. The part of the slice between its
-	// length and its capacity holds the replicas' log directories; see targetDirs.
+	// target is the target assignment as planned so far, as indexes of brokers. The slice's spare capacity stores the
+	// replicas' log directories: with three replicas, the brokers are target[0:3] and the directories target[3:6].
 	target []int32
 	// baseline is the assignment at the start of the round, which in the first round is the current assignment. It is
 	// reordered together with target, so baseline[i] is the broker that target[i] replaces.
@@ -169,6 +176,7 @@ type partition struct {
 // empty if no broker has several log directories.
 func (part *partition) targetDirs() []int32 { return part.target[len(part.target):cap(part.target)] }
 
+// baselineDirs is like targetDirs for the baseline assignment.
 func (part *partition) baselineDirs() []int32 {
 	return part.baseline[len(part.baseline):cap(part.baseline)]
 }
@@ -186,8 +194,8 @@ func (p *planner) recount() {
 		}
 	}
 	for i := range p.topics {
-		clear(p.topics[i].replicasOn)
-		clear(p.topics[i].leadersOn)
+		clear(p.topics[i].replicasByBroker)
+		clear(p.topics[i].leadersByBroker)
 	}
 	for i := range p.partitions {
 		p.countReplicas(&p.partitions[i], 1)
@@ -198,8 +206,7 @@ func (p *planner) recount() {
 	p.updateMinCrowding()
 }
 
-// countReplicas adds a partition to the totals of its brokers, or subtracts it if sign is -1. It does not update
-// the brokers' cost curves.
+// countReplicas adds a partition to the totals of its brokers, or subtracts it if sign is -1. It does not update p.costs.
 func (p *planner) countReplicas(part *partition, sign int) {
 	if len(part.target) > 0 { // The target is briefly empty while all replicas are replaced.
 		p.countLeader(part, sign)
@@ -230,12 +237,12 @@ func (p *planner) moveReplica(part *partition, replica int, to int32) {
 	p.moves++
 	part.modified = true
 	part.moved = !slices.Equal(part.target, part.baseline)
-	a := &p.brokers[from]
-	b := &p.brokers[to]
-	a.bytes -= part.bytes
-	b.bytes += part.bytes
-	a.replicas--
-	b.replicas++
+	source := &p.brokers[from]
+	destination := &p.brokers[to]
+	source.bytes -= part.bytes
+	destination.bytes += part.bytes
+	source.replicas--
+	destination.replicas++
 	p.countTopicReplicas(&p.topics[part.topic], from, -1)
 	p.countTopicReplicas(&p.topics[part.topic], to, 1)
 	p.updateCost(from)
@@ -245,7 +252,7 @@ func (p *planner) moveReplica(part *partition, replica int, to int32) {
 // mayMove reports whether a replica may go to another broker.
 func (p *planner) mayMove(part *partition, replica int) bool {
 	if p.op.Mode == MoveTopics && p.hasLeavingReplica(part) {
-		return false // Such a partition is left to evacuate, which moves all replicas off leaving brokers at once.
+		return false // Only evacuatePartition moves these replicas, because they must leave their brokers together.
 	}
 	if p.op.Mode == RemoveBrokers || part.excluded {
 		return !part.pinned && p.brokers[part.baseline[replica]].leaving

@@ -236,7 +236,7 @@ func TestPlanningAgainAfterAPlanChangesNothing(t *testing.T) {
 	})
 }
 
-func TestRemovalMovesExactlyTheReplicasOnRemovedBrokers(t *testing.T) {
+func TestRemovingBrokersMovesTheirReplicasAndNoOthers(t *testing.T) {
 	forRandomWorlds(t, func(t *testing.T, w world, made placement.Plan) {
 		if w.op.Mode != placement.RemoveBrokers {
 			return

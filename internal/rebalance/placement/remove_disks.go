@@ -3,12 +3,13 @@ package placement
 // emptyDisks moves the replicas out of the log directories in Operation.Disks. They go to the other log directories of the
 // same broker, in proportion to the space that each of those has free below the disk limit.
 func (p *planner) emptyDisks() {
+	// Make bestDir ignore what the directories hold already, and weigh them by their free space.
 	for i := range p.brokers {
 		for j := range p.brokers[i].dirs {
 			d := &p.brokers[i].dirs[j]
-			d.start.bytes = d.bytes
-			d.start.replicas = d.replicas
-			d.weight = float64(max(1, d.limit-d.bytes))
+			d.initial.bytes = d.bytes
+			d.initial.replicas = d.replicas
+			d.weight = float64(max(1, d.byteLimit-d.bytes))
 		}
 	}
 	for i := range p.partitions {
@@ -19,7 +20,7 @@ func (p *planner) emptyDisks() {
 		dirs := part.targetDirs()
 		for j, d := range dirs {
 			b := &p.brokers[part.target[j]]
-			if d == noDir || !b.dirs[d].leaving || b.closedReason() != "" {
+			if d == noDir || !b.dirs[d].leaving || b.unavailableReason() != "" {
 				continue
 			}
 			if to := p.bestDir(b.dirs, part.bytes); to != noDir {

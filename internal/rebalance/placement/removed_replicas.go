@@ -2,54 +2,61 @@ package placement
 
 import "cmp"
 
-// replicaToRemove returns the position of the replica that a lower replication factor removes first. It never returns the
-// last replica in the ISR.
+// replicaToRemove chooses the replica to remove next when a partition's replication factor is lowered, and returns its
+// position in the target assignment. It never chooses the only replica in the ISR.
 func (p *planner) replicaToRemove(part *partition) int {
-	inSync := 0
+	inSyncCount := 0
 	for _, b := range part.target {
 		if p.inISR(part, b) {
-			inSync++
+			inSyncCount++
 		}
 	}
-	least := -1
-	lowest := keepPriority{}
+	position := -1
+	lowestPriority := keepPriority{}
 	for i, id := range part.target {
 		b := &p.brokers[id]
-		n := keepPriority{healthRank: b.healthRank(isLogMissing(part, b, i)), inSync: p.inISR(part, id), leader: b.ID == part.current.Leader, demoted: b.Demoted}
-		if n.inSync && inSync == 1 {
+		priority := keepPriority{healthRank: b.healthRank(isLogMissing(part, b, i)),
+			inSync: p.inISR(part, id), leader: b.ID == part.current.Leader, demoted: b.Demoted}
+		if priority.inSync && inSyncCount == 1 {
 			continue
 		}
 		if !b.unregistered {
-			n.inRack = p.replicasInRack(part, b.rack)
-			n.gain = p.balanceGain(part, id) + p.crowdingGain(part, id)
+			priority.replicasInRack = p.replicasInRack(part, b.rack)
+			priority.gain = p.balanceGain(part, id) + p.crowdingGain(part, id)
 		}
 		// On a tie, the later replica is removed, because the first is the preferred leader.
-		if least < 0 || n.compare(lowest) <= 0 {
-			least = i
-			lowest = n
+		if position < 0 || priority.compare(lowestPriority) <= 0 {
+			position = i
+			lowestPriority = priority
 		}
 	}
-	return least
+	return position
 }
 
-// keepPriority ranks the replicas of a partition when its replication factor is lowered.
+// keepPriority says how much a replica is worth keeping. The replica with the lowest priority is removed first.
 type keepPriority struct {
 	// healthRank is the result of broker.healthRank. A lower value means a less healthy broker.
 	healthRank int
-	// inRack is the number of replicas in its rack, itself included.
-	inRack                  int
+	// replicasInRack is the number of the partition's replicas in this replica's rack, including this replica.
+	replicasInRack          int
 	inSync, demoted, leader bool
 	// gain is how much removing the replica improves the balance of the cluster.
 	gain float64
 }
 
-// compare returns a negative number if n should be removed before other. The criteria, in order, remove the replica that is
-// on the less healthy broker, in the rack with more replicas, out of sync, on a demoted broker, not the leader, and finally
-// the one whose removal improves the balance more.
+// compare returns a negative number if n should be removed before other. The first criterion in which the two replicas differ
+// decides. The replica to remove is the one that:
+//
+//   - is on the less healthy broker,
+//   - is in the rack with more replicas,
+//   - is out of sync,
+//   - is on a demoted broker,
+//   - is not the leader,
+//   - improves the balance more by its removal.
 func (n keepPriority) compare(other keepPriority) int {
 	return cmp.Or(
 		cmp.Compare(n.healthRank, other.healthRank),
-		cmp.Compare(other.inRack, n.inRack),
+		cmp.Compare(other.replicasInRack, n.replicasInRack),
 		compareBools(n.inSync, other.inSync),
 		compareBools(other.demoted, n.demoted),
 		compareBools(n.leader, other.leader),
@@ -63,9 +70,9 @@ func isLogMissing(part *partition, b *broker, replica int) bool {
 	return b.dirs != nil && len(part.current.LogDirs) > 0 && part.targetDirs()[replica] == noDir
 }
 
-// healthRank orders brokers by which loses its replica first: unregistered brokers, then cordoned or excluded brokers, then
-// brokers that are down or lack the log. A broker of unknown capacity counts as down: a broker that has just died is not
-// fenced yet, but no longer reports its disks.
+// healthRank returns a lower number for a broker that should lose its replica sooner. logMissing is the result of
+// isLogMissing. A broker of unknown capacity ranks like a fenced broker, because a broker that has just died stops reporting
+// its disks before it is fenced.
 func (b *broker) healthRank(logMissing bool) int {
 	switch {
 	case b.unregistered:

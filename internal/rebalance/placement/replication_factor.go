@@ -40,14 +40,14 @@ func (p *planner) changeFactor(part *partition, factor int) (why string) {
 	if factor < 1 {
 		return fmt.Sprintf("the replication factor must be at least 1, and is %d", factor)
 	}
-	raised := len(part.target) < factor
+	isIncrease := len(part.target) < factor
 	for len(part.target) > factor {
 		p.removeReplica(part, p.replicaToRemove(part))
 	}
 	// Kafka refuses an assignment that includes an unregistered broker
 	// (ReplicationControlManager.validateManualPartitionAssignment), so replicas on such brokers are replaced. When the
-	// factor is lowered, that is tried only if a registered broker has an in-sync replica to copy from.
-	if raised || slices.ContainsFunc(part.target, func(b int32) bool { return !p.brokers[b].unregistered && p.inISR(part, b) }) {
+	// factor is lowered, they are replaced only if a registered broker has an in-sync replica to copy from.
+	if isIncrease || slices.ContainsFunc(part.target, func(b int32) bool { return !p.brokers[b].unregistered && p.inISR(part, b) }) {
 		for i := len(part.target) - 1; i >= 0; i-- {
 			if p.brokers[part.target[i]].unregistered {
 				p.removeReplica(part, i)
@@ -63,33 +63,36 @@ func (p *planner) changeFactor(part *partition, factor int) (why string) {
 	}
 	// At least one replica of the ISR has to stay, because the others copy from it.
 	if !slices.ContainsFunc(part.target, func(b int32) bool { return p.inISR(part, b) }) {
-		return fmt.Sprintf("none of its replicas %v is in sync on a broker that could keep it, so records would be lost; start a broker that has them all", part.current.Replicas)
+		return fmt.Sprintf("none of its replicas %v is in sync on a broker that could keep it, so records would be lost; start a broker that has them all",
+			part.current.Replicas)
 	}
 	return p.invalidAssignmentReason(part)
 }
 
-// maxEffort is the limit for the number of computation steps that checkFactors estimates. It corresponds to about ten
-// seconds of planning. 100,000 partitions with three replicas on 300 brokers need less than a tenth of it.
-const maxEffort = 3e9
+// maxPlanningEffort is the limit for the number of computation steps that checkPlanningEffort estimates. It corresponds to
+// about ten seconds of planning. 100,000 partitions with three replicas on 300 brokers need less than a tenth of the limit.
+const maxPlanningEffort = 3e9
 
-// checkFactors returns an error if planning the requested replication factors would take too long. Users can request
+// checkPlanningEffort returns an error if planning the requested replication factors would take too long. Users can request
 // factors that would take minutes to plan, and planning cannot be interrupted.
-func (p *planner) checkFactors() error {
+func (p *planner) checkPlanningEffort() error {
 	effort := 0.0
-	count := 0
+	partitionCount := 0
 	for i := range p.partitions {
 		part := &p.partitions[i]
 		factor, requested := p.op.Factors[part.current.Topic]
 		if !requested || len(part.target) == int(factor) {
 			continue
 		}
-		held := float64(len(part.target))
+		current := float64(len(part.target))
 		desired := float64(factor)
-		effort += max(held-desired, 0)*held*held + max(desired-held, 1)*desired*float64(len(p.brokers))
-		count++
+		// Removing a replica compares all replicas with each other. Adding a replica checks each broker against all replicas.
+		effort += max(current-desired, 0)*current*current + max(desired-current, 1)*desired*float64(len(p.brokers))
+		partitionCount++
 	}
-	if effort > maxEffort {
-		return fmt.Errorf("%d partitions on %d brokers are too many to be planned at once: change the replication factor of fewer topics at a time, or to a lower one", count, len(p.brokers))
+	if effort > maxPlanningEffort {
+		return fmt.Errorf("%d partitions on %d brokers are too many to be planned at once: change the replication factor of fewer topics at a time, or to a lower one",
+			partitionCount, len(p.brokers))
 	}
 	return nil
 }
@@ -106,7 +109,8 @@ func (p *planner) invalidAssignmentReason(part *partition) string {
 		case b.unregistered:
 			return fmt.Sprintf("broker %d is not registered, and its replica is the only one in sync; start the broker", b.ID)
 		case b.Cordoned:
-			return fmt.Sprintf("broker %d, which holds a replica, is %s; %s", b.ID, b.closedReason(), cmp.Or(b.Remedy, "clear cordoned.log.dirs of the broker"))
+			return fmt.Sprintf("broker %d, which holds a replica, is %s; %s",
+				b.ID, b.unavailableReason(), cmp.Or(b.Remedy, "clear cordoned.log.dirs of the broker"))
 		}
 	}
 	return ""

@@ -142,7 +142,7 @@ func inSync(p placement.Partition, ids ...int32) placement.Partition {
 	return p
 }
 
-func TestChangeReplicasChoosesBrokersOrExplainsWhyNot(t *testing.T) {
+func TestChangingTheReplicationFactorPicksSuitableBrokersOrReportsWhyItCannot(t *testing.T) {
 	for name, tc := range map[string]struct {
 		brokers   []placement.Broker
 		partition placement.Partition
@@ -252,7 +252,7 @@ func TestHigherReplicationFactorSpreadsNewReplicasOverTheBrokers(t *testing.T) {
 	}
 }
 
-func TestAPlanThatWouldTakeMinutesIsRefused(t *testing.T) {
+func TestReplicationFactorChangeIsRefusedIfPlanningWouldTakeMinutes(t *testing.T) {
 	_, err := placement.Make(brokers(5000), []placement.Partition{held(0)}, placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"t": 5000}})
 	if err == nil || !strings.Contains(err.Error(), "1 partitions on 5000 brokers") {
 		t.Errorf("got %v, want it refused", err)

@@ -35,28 +35,28 @@ func (s Scope) TopicFilter() (includes func(topic string) bool, err error) {
 	if len(s.Topics)+len(s.ExcludedTopics) == 0 {
 		return func(string) bool { return true }, nil
 	}
-	chosen, chosenErr := MatchAny(s.Topics)
-	excluded, excludedErr := MatchAny(s.ExcludedTopics)
-	if err := errors.Join(chosenErr, excludedErr); err != nil {
+	isListed, listedErr := MatchAny(s.Topics)
+	isExcluded, excludedErr := MatchAny(s.ExcludedTopics)
+	if err := errors.Join(listedErr, excludedErr); err != nil {
 		return nil, err
 	}
-	known := map[string]bool{}
+	cache := map[string]bool{}
 	return func(topic string) bool {
-		included, requested := known[topic]
-		if !requested {
-			included = (len(s.Topics) == 0 || chosen(topic)) && !excluded(topic)
-			known[topic] = included
+		included, isCached := cache[topic]
+		if !isCached {
+			included = (len(s.Topics) == 0 || isListed(topic)) && !isExcluded(topic)
+			cache[topic] = included
 		}
 		return included
 	}, nil
 }
 
-// topicName matches the names that Kafka allows for topics (Topic.containsValidPattern).
-var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
+// topicNamePattern matches the names that Kafka allows for topics (Topic.containsValidPattern).
+var topicNamePattern = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
 
-// IsTopicName reports whether an entry of a Scope is a plain topic name rather than a regular expression. A dot in such an
-// entry matches only a dot.
-func IsTopicName(entry string) bool { return topicName.MatchString(entry) }
+// IsTopicName reports whether an entry of a Scope is a plain topic name rather than a regular expression. For example,
+// "orders.eu" is a plain name, so its dot is not a wildcard.
+func IsTopicName(entry string) bool { return topicNamePattern.MatchString(entry) }
 
 // maxExpressions limits the time that it takes to match a topic. Plain names need no limit.
 const maxExpressions = 100
@@ -97,44 +97,44 @@ func (op *Operation) balancesReplicas() bool {
 	return op.Mode == Full || op.Mode == AddBrokers || op.Mode == MoveTopics
 }
 
-// narrowToScope treats the topics outside the scope as other data on the disks, so that the topics in scope are spread as
-// if they were alone. Otherwise the topics in scope would pile up on the emptiest broker, to make up for the imbalance of
-// the other topics. This applies only if Scope.Topics is set and the mode balances replicas.
+// narrowToScope drops the partitions of topics outside the scope, and counts their bytes as Broker.Other instead. The topics
+// in scope are then spread as if they were alone. Otherwise they would pile up on the emptiest broker, to make up for the
+// imbalance of the other topics. This applies only if Scope.Topics is set and the mode balances replicas.
 func (p *planner) narrowToScope(brokers []Broker, partitions []Partition) ([]Broker, []Partition) {
 	if len(p.op.Scope.Topics) == 0 || !p.op.balancesReplicas() {
 		return brokers, partitions
 	}
-	type place struct {
+	type brokerDir struct {
 		broker int32
 		dir    string
 	}
-	var chosen []Partition
-	onBroker := map[int32]int64{}
-	inDir := map[place]int64{}
+	var partitionsInScope []Partition
+	bytesByBroker := map[int32]int64{}
+	bytesByDir := map[brokerDir]int64{}
 	for i := range partitions {
 		in := &partitions[i]
 		if p.topicInScope(in.Topic) {
-			chosen = append(chosen, *in)
+			partitionsInScope = append(partitionsInScope, *in)
 			continue
 		}
 		for j, id := range in.Replicas {
-			onBroker[id] += in.Bytes
+			bytesByBroker[id] += in.Bytes
 			if j < len(in.LogDirs) {
-				inDir[place{id, in.LogDirs[j]}] += in.Bytes
+				bytesByDir[brokerDir{id, in.LogDirs[j]}] += in.Bytes
 			}
 		}
 	}
 	brokers = slices.Clone(brokers)
 	for i := range brokers {
 		b := &brokers[i]
-		b.Other += onBroker[b.ID]
+		b.Other += bytesByBroker[b.ID]
 		b.LogDirs = slices.Clone(b.LogDirs)
 		b.Unplanned = Traffic{}
 		for j := range b.LogDirs {
-			b.LogDirs[j].Other += inDir[place{b.ID, b.LogDirs[j].Path}]
+			b.LogDirs[j].Other += bytesByDir[brokerDir{b.ID, b.LogDirs[j].Path}]
 		}
 	}
-	return brokers, chosen
+	return brokers, partitionsInScope
 }
 
 // markOutOfScope keeps a broker from getting replicas and leadership.
@@ -159,26 +159,26 @@ func (p *planner) markIgnoredBrokers() (found bool) {
 		}
 	}
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.outOfScope && b.remains() && !hasReplicas[i] {
-			b.ignored = true
+		if b := &p.brokers[i]; b.outOfScope && b.staysInCluster() && !hasReplicas[i] {
+			b.ignoredInMeans = true
 			found = true
 		}
 	}
-	p.countRemaining()
+	p.countRemainingBrokers()
 	return found
 }
 
-// unusableInRack counts the brokers of a rack that cannot take a replica because they are out of scope. It skips
-// those that hold another replica of the partition.
+// unusableInRack counts the brokers of rack r that cannot take the given replica because they are out of scope. Brokers that
+// hold another replica of the partition are not counted, because the caller, minRackPeers, already accounts for them.
 func (p *planner) unusableInRack(part *partition, replica, r int) int {
-	n := p.racks[r].outOfScope
+	n := p.racks[r].outOfScopeBrokers
 	for i := 0; n > 0 && i < len(part.target); i++ {
-		if b := &p.brokers[part.target[i]]; i != replica && int(b.rack) == r && b.outOfScope && b.remains() {
+		if b := &p.brokers[part.target[i]]; i != replica && int(b.rack) == r && b.outOfScope && b.staysInCluster() {
 			n--
 		}
 	}
 	return n
 }
 
-// topicOutOfScope is the reason given for a partition whose topic the scope excludes.
-const topicOutOfScope = "its topic is excluded from this rebalance"
+// reasonTopicOutOfScope is the reason given for a partition whose topic the scope excludes.
+const reasonTopicOutOfScope = "its topic is excluded from this rebalance"

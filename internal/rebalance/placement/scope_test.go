@@ -42,7 +42,7 @@ func (w *world) addScope(r *rand.Rand) {
 	}
 }
 
-func TestRandomPlansChangeNoExcludedTopicAndAddNothingToExcludedBrokers(t *testing.T) {
+func TestRandomPlansRespectExcludedTopicsAndBrokers(t *testing.T) {
 	moved, left := 0, 0
 	forWorldsFrom(t, firstScoped, func(t *testing.T, w world, made placement.Plan) {
 		includes, err := w.op.Scope.TopicFilter()
@@ -95,7 +95,7 @@ func onFirstThree(op placement.Operation) world {
 	return w
 }
 
-func TestChosenTopicsAreSpreadOverTheChosenBrokers(t *testing.T) {
+func TestTopicsInScopeAreSpreadOverTheBrokersInScope(t *testing.T) {
 	type scope = placement.Scope
 	a := []string{"a"}
 	for name, c := range map[string]struct {

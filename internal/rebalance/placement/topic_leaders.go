@@ -18,10 +18,10 @@ const (
 )
 
 // topicLeaders returns how many partitions of the given partition's topic a broker leads.
-func (p *planner) topicLeaders(of *partition, b int32) int32 {
-	t := &p.topics[of.topic]
-	if t.leadersOn != nil {
-		return t.leadersOn[b]
+func (p *planner) topicLeaders(partOfTopic *partition, b int32) int32 {
+	t := &p.topics[partOfTopic.topic]
+	if t.leadersByBroker != nil {
+		return t.leadersByBroker[b]
 	}
 	n := int32(0)
 	for _, part := range t.partitions {
@@ -32,15 +32,16 @@ func (p *planner) topicLeaders(of *partition, b int32) int32 {
 	return n
 }
 
-// addsLeaderSkew reports whether moving a replica makes the destination lead too many partitions of the topic, and more
-// than the source leads now. Balancing the disks must avoid such moves, or it would undo the work of spreadLeaders.
+// addsLeaderSkew reports whether moving a replica to another broker would make a topic's leader skew worse. That is so if the
+// replica is the preferred leader, and the destination would then lead both too many partitions of the topic and more than
+// the source does. Balancing the disks must avoid such moves, or it would undo the work of spreadLeaders.
 func (p *planner) addsLeaderSkew(part *partition, replica int, to int32) bool {
 	t := &p.topics[part.topic]
-	if replica != 0 || len(t.partitions) <= int(t.maxLeaders) || t.replicasOn != nil && t.replicasOn[to] < t.maxLeaders {
+	if replica != 0 || len(t.partitions) <= int(t.maxLeaders) || t.replicasByBroker != nil && t.replicasByBroker[to] < t.maxLeaders {
 		return false
 	}
-	led := p.topicLeaders(part, to)
-	return led >= t.maxLeaders && led >= p.topicLeaders(part, part.target[0])
+	leaders := p.topicLeaders(part, to)
+	return leaders >= t.maxLeaders && leaders >= p.topicLeaders(part, part.target[0])
 }
 
 // topicsToSpread returns the topics with leader skew. The mode Relieve considers only the topics that it moves.
@@ -56,16 +57,17 @@ func (p *planner) topicsToSpread() []*topic {
 }
 
 func (p *planner) hasLeaderSkew(t *topic) bool {
-	if t.leadersOn != nil {
-		return slices.Max(t.leadersOn) > t.maxLeaders
+	if t.leadersByBroker != nil {
+		return slices.Max(t.leadersByBroker) > t.maxLeaders
 	}
-	return len(t.partitions) > int(t.maxLeaders) && slices.ContainsFunc(t.partitions, func(part *partition) bool { return p.topicLeaders(part, part.target[0]) > t.maxLeaders })
+	return len(t.partitions) > int(t.maxLeaders) &&
+		slices.ContainsFunc(t.partitions, func(part *partition) bool { return p.topicLeaders(part, part.target[0]) > t.maxLeaders })
 }
 
 // spreadLeaders removes the leader skew of a topic, and reports whether it succeeded. It tries the least
 // disruptive changes first: new leaders for the partitions of the overloaded brokers, then chains of leader
 // changes, and only then replica moves.
-func (p *planner) spreadLeaders(t *topic) (spread bool) {
+func (p *planner) spreadLeaders(t *topic) (succeeded bool) {
 	parts := p.reorderablePartitions(t)
 	p.transferExcessLeaders(t, parts, t.maxLeaders)
 	for _, allowCopies := range []bool{false, true} {
@@ -80,9 +82,9 @@ func (p *planner) spreadLeaders(t *topic) (spread bool) {
 	return false
 }
 
-// shareLeadersWithNewBrokers applies a stricter limit while added or nearly empty brokers are being filled. In each topic
-// with moved replicas, brokers hand over the leaders that they have above the mean, without topicLeaderSlack. The reason is
-// that brokers are often added to take traffic off the busiest broker.
+// shareLeadersWithNewBrokers spreads leaders more strictly while added or nearly empty brokers are getting replicas, because
+// brokers are often added to take traffic off the busiest broker. In each topic with moved replicas, the limit per broker is
+// then the mean, without topicLeaderSlack.
 func (p *planner) shareLeadersWithNewBrokers() {
 	for i := range p.topics {
 		if t := &p.topics[i]; t.minPerBroker > 0 && t.maxLeaders > 1+topicLeaderSlack && t.hasMoves() {
@@ -99,27 +101,28 @@ func (p *planner) reorderablePartitions(t *topic) []*partition {
 	return slices.DeleteFunc(slices.Clone(t.partitions), func(part *partition) bool { return !p.mayReorder(part) })
 }
 
-// transferExcessLeaders takes the brokers whose number of leaders in a topic exceeds the argument most, and hands their
-// partitions to replicas on brokers that lead fewer. It continues down to the mean, so that the topic ends up balanced
-// instead of barely within the limit.
-func (p *planner) transferExcessLeaders(t *topic, parts []*partition, most int32) (changed bool) {
-	var excess []*partition
+// transferExcessLeaders finds the brokers that lead more than maxLeaders partitions of a topic, and hands their partitions to
+// replicas on brokers that lead fewer. It continues down to the mean, so that the topic ends up balanced instead of barely
+// within the limit.
+func (p *planner) transferExcessLeaders(t *topic, parts []*partition, maxLeaders int32) (changed bool) {
+	var candidates []*partition
 	for _, part := range parts {
-		if p.topicLeaders(part, part.target[0]) > most {
-			excess = append(excess, part)
+		if p.topicLeaders(part, part.target[0]) > maxLeaders {
+			candidates = append(candidates, part)
 		}
 	}
 	// The first pass fills receiving brokers only up to the mean. That saves their remaining room for partitions that have
 	// no other replica to go to.
 	mean := t.maxLeaders - topicLeaderSlack
-	for _, toMean := range []bool{true, false} {
-		for _, part := range excess {
-			from := p.topicLeaders(part, part.target[0])
+	for _, onlyUpToMean := range []bool{true, false} {
+		for _, part := range candidates {
+			sourceLeaders := p.topicLeaders(part, part.target[0])
 			to := -1
-			if from > t.maxLeaders || toMean && from > mean {
+			if sourceLeaders > t.maxLeaders || onlyUpToMean && sourceLeaders > mean {
 				to = p.replicaWithFewestLeaders(part, false)
 			}
-			if to > 0 && p.topicLeaders(part, part.target[to]) < from-1 && (!toMean || p.topicLeaders(part, part.target[to]) < mean) {
+			if to > 0 && p.topicLeaders(part, part.target[to]) < sourceLeaders-1 &&
+				(!onlyUpToMean || p.topicLeaders(part, part.target[to]) < mean) {
 				p.setPreferredLeader(part, to)
 				changed = true
 			}
@@ -128,16 +131,18 @@ func (p *planner) transferExcessLeaders(t *topic, parts []*partition, most int32
 	return changed
 }
 
-// handoverChains finds chains from brokers that lead too many partitions of a topic to brokers that can lead more. Each
-// broker in a chain hands one partition to the next. This is one phase of Dinic's maximum flow algorithm, so when no chain
-// is left, no other choice of leaders does better.
+// handoverChains finds chains of leader changes from brokers that lead too many partitions of a topic to brokers that can
+// lead more. For example, broker A leads too many, but the followers of its partitions are all on broker B, which is at the
+// limit. B then hands one partition to broker C, and takes one from A.
+//
+// This is one phase of Dinic's maximum flow algorithm, so when no chain is left, no other choice of leaders does better.
 type handoverChains struct {
 	*planner
 	topic *topic
 	// allowCopies lets a partition go to a broker that has no replica of it yet.
 	allowCopies bool
-	// untried holds, for each broker, the partitions that it leads and has not yet tried to hand over.
-	untried map[int32][]*partition
+	// untriedPartitions holds, for each broker, the partitions that it leads and has not yet tried to hand over.
+	untriedPartitions map[int32][]*partition
 	// depth holds each broker's position in the shortest chain that reaches it. It is 1 for the sources, and 0 for a broker
 	// that no chain reaches.
 	depth []int32
@@ -147,7 +152,8 @@ type handoverChains struct {
 
 // newChains computes the depth of each broker with a breadth-first search from the brokers that lead too many partitions.
 func (p *planner) newChains(t *topic, parts []*partition, allowCopies bool) *handoverChains {
-	c := &handoverChains{planner: p, topic: t, allowCopies: allowCopies, untried: map[int32][]*partition{}, depth: make([]int32, len(p.brokers))}
+	c := &handoverChains{planner: p, topic: t, allowCopies: allowCopies,
+		untriedPartitions: map[int32][]*partition{}, depth: make([]int32, len(p.brokers))}
 	if allowCopies {
 		// Prefer partitions that are copied anyway, and then the smallest.
 		slices.SortStableFunc(parts, func(a, b *partition) int {
@@ -156,17 +162,17 @@ func (p *planner) newChains(t *topic, parts []*partition, allowCopies bool) *han
 	}
 	for _, part := range parts {
 		b := part.target[0]
-		c.untried[b] = append(c.untried[b], part)
-		if c.depth[b] == 0 && c.spareLeaders(b) < 0 {
+		c.untriedPartitions[b] = append(c.untriedPartitions[b], part)
+		if c.depth[b] == 0 && c.roomForLeaders(b) < 0 {
 			c.depth[b] = 1
 			c.sources = append(c.sources, b)
 		}
 	}
 	for queue := slices.Clone(c.sources); len(queue) > 0; queue = queue[1:] {
-		for _, part := range c.untried[queue[0]] {
+		for _, part := range c.untriedPartitions[queue[0]] {
 			for _, b := range c.successors(part, 0) {
 				c.depth[b] = c.depth[queue[0]] + 1
-				if c.spareLeaders(b) <= 0 {
+				if c.roomForLeaders(b) <= 0 {
 					queue = append(queue, b)
 				}
 			}
@@ -175,9 +181,9 @@ func (p *planner) newChains(t *topic, parts []*partition, allowCopies bool) *han
 	return c
 }
 
-// spareLeaders returns how many more partitions of the topic a broker may lead. The result is negative if the broker leads
+// roomForLeaders returns how many more partitions of the topic a broker may lead. The result is negative if the broker leads
 // too many.
-func (c *handoverChains) spareLeaders(b int32) int32 {
+func (c *handoverChains) roomForLeaders(b int32) int32 {
 	return c.topic.maxLeaders - c.topicLeaders(c.topic.partitions[0], b)
 }
 
@@ -205,22 +211,23 @@ func (c *handoverChains) successors(part *partition, depth int32) []int32 {
 // applyAll moves leaders along all shortest chains, and reports whether there was one.
 func (c *handoverChains) applyAll() (changed bool) {
 	for _, b := range c.sources {
-		for c.spareLeaders(b) < 0 && c.handOverOne(b) {
+		for c.roomForLeaders(b) < 0 && c.handOverOneLeader(b) {
 			changed = true
 		}
 	}
 	return changed
 }
 
-// handOverOne moves one leader off a broker, and reports whether it could.
-func (c *handoverChains) handOverOne(from int32) bool {
-	for len(c.untried[from]) > 0 {
-		part := c.untried[from][0]
-		c.untried[from] = c.untried[from][1:]
+// handOverOneLeader makes another broker the leader of one of the partitions that the given broker leads, and reports whether
+// it could. If the other broker is at the limit, it first hands over a partition of its own.
+func (c *handoverChains) handOverOneLeader(from int32) bool {
+	for len(c.untriedPartitions[from]) > 0 {
+		part := c.untriedPartitions[from][0]
+		c.untriedPartitions[from] = c.untriedPartitions[from][1:]
 		next := c.successors(part, c.depth[from]+1)
 		to := c.bestSuccessor(part, next)
 		for i := 0; to < 0 && i < len(next); i++ {
-			if c.spareLeaders(next[i]) == 0 && c.handOverOne(next[i]) {
+			if c.roomForLeaders(next[i]) == 0 && c.handOverOneLeader(next[i]) {
 				to = next[i]
 			}
 		}
@@ -241,41 +248,42 @@ func (c *handoverChains) handOverOne(from int32) bool {
 // broker that holds a replica of the partition, and otherwise the broker where a copy adds the least imbalance.
 func (c *handoverChains) bestSuccessor(part *partition, brokers []int32) int32 {
 	best := int32(-1)
-	least := infinite
+	lowestCost := infinite
 	for _, b := range brokers {
-		if c.spareLeaders(b) <= 0 {
+		if c.roomForLeaders(b) <= 0 {
 			continue
 		}
 		if slices.Contains(part.target, b) {
 			return b
 		}
-		if cost := c.costs[b].at(float64(part.bytes)) + c.addedCrowding(part, b); cost < least {
+		if cost := c.costs[b].forSize(float64(part.bytes)) + c.addedCrowding(part, b); cost < lowestCost {
 			best = b
-			least = cost
+			lowestCost = cost
 		}
 	}
 	return best
 }
 
-// replicaToReplace returns the replica that is best moved to the given broker, or -1 if the operation, the racks
-// or the disk limit allow none.
+// replicaToReplace returns the position of the replica that is best moved to the given broker, or -1 if the operation, the
+// racks or the disk limit allow none. It prefers a replica that the plan copies anyway, and then the best gain in balance.
 func (p *planner) replicaToReplace(part *partition, to int32) int {
-	if b := &p.brokers[to]; !b.isDestination && (b.leaving || !p.isCurrentReplica(part, to)) || !p.fits(part, to) {
+	if b := &p.brokers[to]; !b.isDestination && (b.leaving || !p.isCurrentReplica(part, to)) || !p.canTakeReplica(part, to) {
 		return -1
 	}
 	best := -1
-	most := 0.0
-	copied := false
+	bestGain := 0.0
+	bestIsCopy := false
 	for i, from := range part.target {
 		isCopy := !p.isCurrentReplica(part, from)
-		if !p.mayMove(part, i) || p.op.Mode == Relieve && !isCopy || p.rackPeers(part, i, p.brokers[to].rack) > p.rackPeers(part, i, p.brokers[from].rack) {
+		if !p.mayMove(part, i) || p.op.Mode == Relieve && !isCopy ||
+			p.rackPeers(part, i, p.brokers[to].rack) > p.rackPeers(part, i, p.brokers[from].rack) {
 			continue
 		}
 		gain := p.balanceGain(part, from) + p.crowdingGain(part, from)
-		if best < 0 || cmp.Or(compareBools(isCopy, copied), cmp.Compare(gain, most)) > 0 {
+		if best < 0 || cmp.Or(compareBools(isCopy, bestIsCopy), cmp.Compare(gain, bestGain)) > 0 {
 			best = i
-			most = gain
-			copied = isCopy
+			bestGain = gain
+			bestIsCopy = isCopy
 		}
 	}
 	return best

@@ -81,7 +81,7 @@ func (w world) copies(after world) (n int) {
 	return n
 }
 
-func TestNoBrokerLeadsMostOfATopic(t *testing.T) {
+func TestPlanLimitsHowManyPartitionsOfATopicOneBrokerLeads(t *testing.T) {
 	six, four, full := inRacks("a", "b", "c", "a", "b", "c"), inRacks("", "", "", ""), placement.Operation{Mode: placement.Full}
 	for name, tc := range map[string]struct {
 		world

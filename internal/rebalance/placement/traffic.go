@@ -1,6 +1,6 @@
 package placement
 
-// TrafficAim is the most traffic that a plan tries to leave on any broker, as a multiple of the mean of all brokers.
+// TrafficAim is the traffic limit that a plan tries to keep each broker below, as a multiple of the mean of all brokers.
 const TrafficAim = 1.05
 
 // Traffic is the traffic of a broker in bytes per second.
@@ -31,7 +31,7 @@ func (t *Traffic) Add(other Traffic, sign float64) {
 	t.Out += sign * other.Out
 }
 
-// Hot is a partition that alone has more traffic than a broker should have.
+// Hot is a partition whose traffic alone puts its leader above TrafficAim, so no placement can balance it.
 type Hot struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`

@@ -5,63 +5,65 @@ import (
 	"slices"
 )
 
-// This file rates the placements that the traffic search finds. The search has four aims: no broker exceeds its traffic
-// limits, and disk usage, replica counts and leader counts are each within a desired deviation. A partition is hot if its
-// traffic alone takes its leader close to a limit.
+// With measured traffic, the planner searches for a good placement of replicas and leaders (traffic_search.go). This file
+// rates the placements that the search finds. The search has four aims: no broker exceeds its traffic limits, and disk usage,
+// replica counts and leader counts are each within a desired deviation. A partition is hot if its traffic alone takes its
+// leader close to a limit.
 
 const (
 	// measurementNoise is the fraction by which a broker's traffic may differ between two measurements. Traffic justifies a
 	// plan only if it exceeds TrafficAim by more than this fraction, which is at about 1.1 times the mean.
 	measurementNoise = 0.045
-	// countDeviation is the desired standard deviation of the numbers of replicas and leaders, as a fraction of the
+	// desiredCountDeviation is the desired standard deviation of the numbers of replicas and leaders, as a fraction of the
 	// mean. A deviation of up to countTolerance times as much does not justify a plan.
-	countDeviation, countTolerance = 0.05, 3
-	// These factors weigh a missed aim against the data that a plan copies. Each is the percentage of the cluster's data
-	// that is worth copying for an improvement of one percent: in the traffic of the busiest broker, in the deviation of
-	// disk usage, and in the deviation of replica or leader counts.
+	desiredCountDeviation, countTolerance = 0.05, 3
+	// These factors say how much copying an improvement is worth. Lowering the busiest broker's traffic by 1% is worth
+	// copying 2% of the cluster's data. Lowering the deviation of disk usage by one percentage point is worth 3%, and that of
+	// the replica or leader counts 0.5%.
 	trafficWorth, diskWorth, countWorth = 2, 3, 0.5
 )
 
-// assessment is how far a placement is from the aims. The fields traffic, disks, replicas and leaders hold the actual value
-// divided by the most that the aim allows. They are never below 1, so 1 means that the aim is met.
+// assessment is how far a placement is from the aims. Each ratio is the actual value divided by the most that the aim allows,
+// and is never below 1. So 1 means that the aim is met, and 1.2 that it is missed by 20%.
 type assessment struct {
-	// traffic holds, for each kind of traffic, one value per broker, in ascending order.
-	traffic                  [trafficKinds][]float64
-	disks, replicas, leaders float64
-	// replicaSkew reports that a broker has very few or very many replicas.
-	replicaSkew bool
-	// shortfall is how much copying it would be worth to meet all missed aims. fees is what the copies and leader changes
-	// so far cost. Both are expressed as fractions of the cluster's data, so they can be added.
+	// trafficRatios holds, for each kind of traffic, one ratio per broker, in ascending order.
+	trafficRatios                        [trafficKinds][]float64
+	diskRatio, replicaRatio, leaderRatio float64
+	// hasReplicaSkew reports that a broker has very few or very many replicas.
+	hasReplicaSkew bool
+	// shortfall is how much copying it would be worth to meet all missed aims. fees is the price of the copies and leader
+	// changes so far. Both are fractions of the cluster's data, so they can be added. A lower sum is a better placement.
 	shortfall, fees float64
 }
 
 func (s *trafficSearch) assess() assessment {
-	a := assessment{disks: 1, replicas: 1, leaders: s.leaderImbalance(), fees: s.fees()}
+	a := assessment{diskRatio: 1, replicaRatio: 1, leaderRatio: s.leaderImbalance(), fees: s.totalFees()}
 	if s.op.balancesReplicas() {
-		a.disks = max(1, s.diskImbalance())
-		a.replicas = s.replicaImbalance()
-		a.replicaSkew = !s.replicasAreBalanced()
+		a.diskRatio = max(1, s.diskImbalance())
+		a.replicaRatio = s.replicaImbalance()
+		a.hasReplicaSkew = !s.replicasAreBalanced()
 	}
-	if a.replicaSkew {
-		a.replicas++
+	if a.hasReplicaSkew {
+		a.replicaRatio++
 	}
-	a.shortfall = diskWorth*s.desiredDeviation*(a.disks-1) + countWorth*countDeviation*(a.replicas+a.leaders-2)
-	for k := range a.traffic {
-		a.traffic[k] = make([]float64, len(s.brokerLoads))
+	a.shortfall = diskWorth*s.desiredDeviation*(a.diskRatio-1) + countWorth*desiredCountDeviation*(a.replicaRatio+a.leaderRatio-2)
+	for k := range a.trafficRatios {
+		a.trafficRatios[k] = make([]float64, len(s.brokerLoads))
 		for b := range s.brokerLoads {
-			a.traffic[k][b] = max(1, s.brokerLoads[b].traffic[k]/s.brokerLoads[b].limit[k])
+			a.trafficRatios[k][b] = max(1, s.brokerLoads[b].traffic[k]/s.brokerLoads[b].limit[k])
 		}
-		slices.Sort(a.traffic[k])
+		slices.Sort(a.trafficRatios[k])
 		// The busiest broker weighs most, but all brokers count, so one that cannot be relieved does not hide the others.
-		for i, times := range a.traffic[k] {
+		for i, ratio := range a.trafficRatios[k] {
 			rank := float64(len(s.brokerLoads) - i)
-			a.shortfall += trafficWorth * (times - 1) * (1/(rank*rank) + 1/float64(len(s.brokerLoads)))
+			a.shortfall += trafficWorth * (ratio - 1) * (1/(rank*rank) + 1/float64(len(s.brokerLoads)))
 		}
 	}
 	return a
 }
 
-func (s *trafficSearch) fees() (sum float64) {
+// totalFees returns the price of the copies and leader changes so far, as a fraction of the cluster's data.
+func (s *trafficSearch) totalFees() (sum float64) {
 	for i := range s.partitions {
 		part := &s.partitions[i]
 		if part.target[0] != part.baselineLeader {
@@ -76,58 +78,64 @@ func (s *trafficSearch) fees() (sum float64) {
 	return sum / float64(len(s.brokers))
 }
 
+// replicaImbalance returns countImbalance for the replica counts of the brokers that can get replicas.
 func (s *trafficSearch) replicaImbalance() float64 {
 	return s.countImbalance(s.meanReplicas, func(b *broker, _ *brokerLoad) (float64, bool) {
 		held := float64(b.replicas)
-		return max(0, b.minShare*s.meanReplicas-held, held-b.maxShare*s.meanReplicas), b.closedReason() == ""
+		return max(0, b.minShare*s.meanReplicas-held, held-b.maxShare*s.meanReplicas), b.unavailableReason() == ""
 	})
 }
 
-// leaderImbalance measures the leader counts of the brokers that lead no hot partition.
+// leaderImbalance returns countImbalance for the leader counts. It leaves out the brokers that lead a hot partition, because
+// these brokers should lead few other partitions.
 func (s *trafficSearch) leaderImbalance() float64 {
-	rest := float64(len(s.partitions))
-	others := float64(len(s.partitions)) / s.meanLeaders
+	otherLeaders := float64(len(s.partitions))
+	otherBrokers := float64(len(s.partitions)) / s.meanLeaders
 	for b := range s.brokerLoads {
 		if s.brokerLoads[b].hotLeaders > 0 {
-			rest -= float64(s.brokers[b].leaders)
-			others--
+			otherLeaders -= float64(s.brokers[b].leaders)
+			otherBrokers--
 		}
 	}
-	mean := rest / max(1, others)
+	mean := otherLeaders / max(1, otherBrokers)
 	return s.countImbalance(mean, func(b *broker, l *brokerLoad) (float64, bool) {
-		return float64(b.leaders) - min(mean, float64(b.replicas)), b.remains() && b.acceptsLeaders() && l.hotLeaders == 0
+		return float64(b.leaders) - min(mean, float64(b.replicas)), b.staysInCluster() && b.acceptsLeaders() && l.hotLeaders == 0
 	})
 }
 
 // countImbalance returns the deviation of the replica or leader counts as a multiple of the desired deviation, and at least
-// 1. offBy returns how far a broker is from its ideal count, and whether to include the broker. A deviation of one replica
-// or leader always counts as balanced.
-func (s *trafficSearch) countImbalance(mean float64, offBy func(*broker, *brokerLoad) (off float64, counts bool)) float64 {
+// 1. distanceOf returns how far a broker is from its ideal count, and whether to include the broker. A deviation of one
+// replica or leader always counts as balanced.
+func (s *trafficSearch) countImbalance(mean float64, distanceOf func(*broker, *brokerLoad) (distance float64, include bool)) float64 {
 	var n, squares float64
 	for i := range s.brokers {
-		if off, counts := offBy(&s.brokers[i], &s.brokerLoads[i]); counts {
+		if distance, include := distanceOf(&s.brokers[i], &s.brokerLoads[i]); include {
 			n++
-			squares += off * off
+			squares += distance * distance
 		}
 	}
-	return max(1, math.Sqrt(squares/max(1, n))/max(1, countDeviation*mean))
+	return max(1, math.Sqrt(squares/max(1, n))/max(1, desiredCountDeviation*mean))
 }
 
-// worst returns the highest ratio of traffic to limit that any broker has for one kind of traffic.
-func (a *assessment) worst(kind int) float64 { return a.traffic[kind][len(a.traffic[kind])-1] }
+// peakRatio returns the highest ratio of traffic to limit that any broker has for one kind of traffic.
+func (a *assessment) peakRatio(kind int) float64 {
+	return a.trafficRatios[kind][len(a.trafficRatios[kind])-1]
+}
 
-// busiest returns the highest ratio of traffic to limit over all brokers and kinds of traffic.
-func (a *assessment) busiest() float64 {
-	return max(a.worst(bytesIn), a.worst(leaderBytesIn), a.worst(bytesOut))
+// overallPeakRatio returns the highest ratio of traffic to limit over all brokers and kinds of traffic.
+func (a *assessment) overallPeakRatio() float64 {
+	return max(a.peakRatio(bytesIn), a.peakRatio(leaderBytesIn), a.peakRatio(bytesOut))
 }
 
 // meetsAims reports whether traffic and disk usage meet their aims, and no broker has very few or very many replicas. It
 // ignores the deviation of the replica and leader counts, because traffic and disk usage take priority.
-func (a *assessment) meetsAims() bool { return a.busiest() <= 1 && a.disks <= 1 && !a.replicaSkew }
+func (a *assessment) meetsAims() bool {
+	return a.overallPeakRatio() <= 1 && a.diskRatio <= 1 && !a.hasReplicaSkew
+}
 
 // isTolerable reports whether a placement is good enough to be left alone.
 func (a *assessment) isTolerable() bool {
-	return a.busiest() <= 1+measurementNoise && a.disks <= 1 && !a.replicaSkew && a.leaders <= countTolerance
+	return a.overallPeakRatio() <= 1+measurementNoise && a.diskRatio <= 1 && !a.hasReplicaSkew && a.leaderRatio <= countTolerance
 }
 
 func (a *assessment) isBetterThan(other *assessment) bool {
@@ -137,16 +145,17 @@ func (a *assessment) isBetterThan(other *assessment) bool {
 	return a.shortfall+a.fees < other.shortfall+other.fees-epsilon
 }
 
-// isClearlyBetterThan reports whether the gain over a worse placement exceeds the measurement noise.
+// isClearlyBetterThan reports whether the gain over a worse placement is too large to come from measurement noise. A clear
+// gain in any one of traffic, disk usage, replica counts and leader counts is enough.
 func (a *assessment) isClearlyBetterThan(worse *assessment) bool {
-	for k := range a.traffic {
-		for i, times := range a.traffic[k] {
-			if times*(1+measurementNoise) < worse.traffic[k][i] {
+	for k := range a.trafficRatios {
+		for i, ratio := range a.trafficRatios[k] {
+			if ratio*(1+measurementNoise) < worse.trafficRatios[k][i] {
 				return true
 			}
 		}
 	}
-	const disksGain = 1.25
-	return a.meetsAims() && (worse.disks > 1 || worse.replicaSkew) || a.disks*disksGain < worse.disks ||
-		a.replicas+countTolerance-1 < worse.replicas || a.leaders+countTolerance-1 < worse.leaders
+	const minDiskGain = 1.25
+	return a.meetsAims() && (worse.diskRatio > 1 || worse.hasReplicaSkew) || a.diskRatio*minDiskGain < worse.diskRatio ||
+		a.replicaRatio+countTolerance-1 < worse.replicaRatio || a.leaderRatio+countTolerance-1 < worse.leaderRatio
 }

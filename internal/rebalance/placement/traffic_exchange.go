@@ -2,45 +2,46 @@ package placement
 
 import "slices"
 
-// The traffic search lowers a cost that measures imbalance. Its sweeps pass over the partitions and change one at a time,
-// so a busy partition stays if no other broker has room for its traffic. The busy partition's broker then gives up dozens
-// of quiet partitions instead, or stays overloaded. An exchange solves that. It moves the busy partition although that
-// raises the cost, and then looks for better leaders and brokers for the other busy partitions of both brokers. The
-// exchange is rolled back unless the total cost has fallen.
+// With measured traffic, the planner lowers a cost that measures imbalance, in passes over the partitions called sweeps. A
+// sweep changes one partition at a time, so a busy partition stays if no other broker has room for its traffic. The busy
+// partition's broker then gives up dozens of quiet partitions instead, or stays overloaded.
+//
+// An exchange solves that. It moves the busy partition although that raises the cost, and then looks for better leaders and
+// brokers for the other busy partitions of both brokers. The exchange is rolled back unless the total cost has fallen.
 const (
-	// exchangePartitions is how many of a broker's busiest partitions take part in exchanges. The broker tries to give
-	// away exchangeAttempts of them.
-	exchangePartitions, exchangeAttempts = 24, 4
+	// exchangePartitions is how many of a broker's busiest partitions take part in exchanges. maxExchangeAttempts is how many
+	// of these partitions an overloaded broker tries to give away.
+	exchangePartitions, maxExchangeAttempts = 24, 4
 	// minExchangeTraffic is the fraction of the mean broker's traffic below which a partition is left to the sweeps.
 	minExchangeTraffic = 2 * limitMargin
-	// copyExchangeWeight decides when exchanges may copy replicas and not only change leaders. The weight of a broker's
-	// traffic in the cost grows with each sweep that leaves the broker above its limit. Copies are tried once that weight
-	// exceeds this value.
-	copyExchangeWeight = 10
+	// minWeightForCopies delays the exchanges that copy replicas until leader changes have failed for a while. The weight of
+	// a broker's traffic in the cost grows with each sweep that leaves the broker above its limit. Copies are tried once that
+	// weight exceeds this value.
+	minWeightForCopies = 10
 )
 
 // tryExchanges tries exchanges for each broker that exceeds a traffic limit.
 func (s *trafficSearch) tryExchanges(allowCopies bool) {
-	s.findBusiest()
+	s.findBusiestPartitions()
 	for b := range s.brokerLoads {
 		l := &s.brokerLoads[b]
 		for k := range l.traffic {
 			if l.traffic[k] > l.limit[k] && l.weight[k] < trafficWeightSchedule.maximum {
-				s.reduceTraffic(int32(b), k, allowCopies && l.weight[k] > copyExchangeWeight)
+				s.reduceTraffic(int32(b), k, allowCopies && l.weight[k] > minWeightForCopies)
 			}
 		}
 	}
 }
 
-// findBusiest refreshes each broker's list of its busiest partitions.
-func (s *trafficSearch) findBusiest() {
+// findBusiestPartitions refreshes each broker's list of its busiest partitions.
+func (s *trafficSearch) findBusiestPartitions() {
 	for b := range s.brokerLoads {
-		s.brokerLoads[b].busiest = s.brokerLoads[b].busiest[:0]
+		s.brokerLoads[b].busiestPartitions = s.brokerLoads[b].busiestPartitions[:0]
 	}
-	for _, part := range s.byTraffic {
+	for _, part := range s.busyPartitions {
 		for _, b := range part.target {
-			if l := &s.brokerLoads[b]; len(l.busiest) < exchangePartitions {
-				l.busiest = append(l.busiest, part)
+			if l := &s.brokerLoads[b]; len(l.busiestPartitions) < exchangePartitions {
+				l.busiestPartitions = append(l.busiestPartitions, part)
 			}
 		}
 	}
@@ -48,14 +49,14 @@ func (s *trafficSearch) findBusiest() {
 
 // reduceTraffic makes the first worthwhile exchange that takes one kind of traffic off a broker.
 func (s *trafficSearch) reduceTraffic(from int32, kind int, allowCopies bool) {
-	tried := 0
-	for _, part := range s.brokerLoads[from].busiest {
+	attempts := 0
+	for _, part := range s.brokerLoads[from].busiestPartitions {
 		replica := slices.Index(part.target, from)
 		if replica < 0 || replica > 0 && kind != bytesIn || part.rates[kind] < minExchangeTraffic {
 			continue
 		}
-		tried++
-		if tried > exchangeAttempts {
+		attempts++
+		if attempts > maxExchangeAttempts {
 			return
 		}
 		if kind != bytesIn && s.exchangeLeader(part) {
@@ -89,7 +90,8 @@ func (s *trafficSearch) exchangeReplica(part *partitionLoad, replica int) bool {
 	from := part.target[replica]
 	best := candidateMove{to: -1, costChange: forbiddenCost / 2}
 	s.resetBounds(s.partitions[len(s.partitions)-1].bytes, s.partitions[0].bytes)
-	s.findBestMove(part, replica, leaderCosts{s.leaderCost(part, part.target[0]) + s.skewCost(part, part.target[0]), forbiddenCost}, &best)
+	s.findBestMove(part, replica,
+		leaderCosts{s.leaderCost(part, part.target[0]) + s.skewCost(part, part.target[0]), forbiddenCost}, &best)
 	if best.to < 0 {
 		return false
 	}
@@ -103,8 +105,8 @@ type undoLog struct {
 	active bool
 	// costChange is the sum of all changes so far.
 	costChange float64
-	// partitions has an entry for each change, and assignments has that partition's slices target and baseline from before
-	// the change, one after the other.
+	// Each change appends the changed partition to partitions. It also appends the partition's target and baseline slices, as
+	// they were before the change, to assignments.
 	partitions  []*partitionLoad
 	assignments []int32
 }
@@ -113,23 +115,23 @@ func (s *trafficSearch) beginExchange() {
 	s.undo = undoLog{active: true, partitions: s.undo.partitions[:0], assignments: s.undo.assignments[:0]}
 }
 
-// record saves a partition's assignments, and adds change to the exchange's total change in cost. It must be called before
-// the partition changes. Outside an exchange it does nothing.
-func (t *undoLog) record(part *partitionLoad, change float64) {
+// record saves a partition's assignments, and adds costChange to the exchange's total. It must be called before the partition
+// changes. Outside an exchange it does nothing.
+func (t *undoLog) record(part *partitionLoad, costChange float64) {
 	if t.active {
-		t.costChange += change
+		t.costChange += costChange
 		t.partitions = append(t.partitions, part)
 		t.assignments = append(append(t.assignments, part.target[:cap(part.target)]...), part.baseline[:cap(part.baseline)]...)
 	}
 }
 
-// finishExchange improves the other busy partitions of both brokers. It keeps the exchange if the total cost has
-// fallen, rolls it back otherwise, and reports whether it was kept.
+// finishExchange looks for better leaders and brokers for the other busy partitions of both brokers. It keeps the exchange if
+// the total cost has fallen, rolls it back otherwise, and reports whether it was kept.
 func (s *trafficSearch) finishExchange(exchanged *partitionLoad, to, from int32, allowCopies bool) bool {
 	for _, b := range []int32{to, from} {
-		for _, part := range s.brokerLoads[b].busiest {
+		for _, part := range s.brokerLoads[b].busiestPartitions {
 			if part != exchanged {
-				s.improve(part, allowCopies)
+				s.improvePartition(part, allowCopies)
 			}
 		}
 	}
@@ -150,6 +152,7 @@ func (s *trafficSearch) finishExchange(exchanged *partitionLoad, to, from int32,
 	return false
 }
 
+// countPartition adds a partition's traffic and replicas to the totals of its brokers, or subtracts them if sign is -1.
 func (s *trafficSearch) countPartition(part *partitionLoad, sign int) {
 	s.countTraffic(part, float64(sign))
 	s.countReplicas(part.partition, sign)

@@ -5,14 +5,15 @@ import (
 	"slices"
 )
 
-// This file sets the traffic limits, which the traffic search tries to keep each broker below. A partition is hot if its
-// traffic alone takes its leader close to the limit or above it.
+// This file sets the traffic limits that the planner tries to keep each broker below. Most traffic here is a multiple of the
+// mean of all brokers, so 1 is the traffic of an average broker. A partition is hot if its traffic alone takes its leader
+// close to the limit or above it.
 
 const (
 	// NegligibleTraffic is the threshold below which a plan ignores traffic. It applies to the sum of what the mean broker
 	// receives and sends, in bytes per second. The offset commits of idle consumers are no reason to move anything.
 	NegligibleTraffic = 10 << 10
-	// unavoidableSlack is the fraction by which a broker may exceed the traffic that it cannot avoid.
+	// unavoidableSlack keeps a broker's limit 2% above the traffic that no plan can take off the broker.
 	unavoidableSlack = 0.02
 )
 
@@ -28,7 +29,7 @@ const (
 // rates holds one number for each kind of traffic.
 type rates [trafficKinds]float64
 
-func (t Traffic) flows() rates { return rates{t.In, t.LeaderIn, t.Out} }
+func (t Traffic) asRates() rates { return rates{t.In, t.LeaderIn, t.Out} }
 
 func (f *rates) add(other *rates, sign float64) {
 	for k := range f {
@@ -38,7 +39,7 @@ func (f *rates) add(other *rates, sign float64) {
 
 // leaderRates returns the traffic of the partition's leader. A follower has only bytesIn.
 func (part *partition) leaderRates() rates {
-	return ReplicaTraffic(part.current.BytesIn, part.current.BytesOut, len(part.target), true).flows()
+	return ReplicaTraffic(part.current.BytesIn, part.current.BytesOut, len(part.target), true).asRates()
 }
 
 // balancesTraffic reports whether the plan balances traffic.
@@ -50,12 +51,13 @@ func (p *planner) balancesTraffic() bool {
 	return mean[bytesIn]+mean[bytesOut] >= NegligibleTraffic
 }
 
-// clusterTraffic returns the total traffic in bytes per second, and the mean of the brokers that share it.
+// clusterTraffic returns the total traffic and the mean per broker, in bytes per second. Demoted brokers lead nothing, so
+// they count only for the mean of bytesIn.
 func (p *planner) clusterTraffic() (sum, mean rates) {
 	var brokers rates
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.remains() {
-			unplanned := b.Unplanned.flows()
+		if b := &p.brokers[i]; b.staysInCluster() {
+			unplanned := b.Unplanned.asRates()
 			sum.add(&unplanned, 1)
 			brokers[bytesIn]++
 			if !b.Demoted {
@@ -65,9 +67,9 @@ func (p *planner) clusterTraffic() (sum, mean rates) {
 		}
 	}
 	for i := range p.partitions {
-		f := p.partitions[i].leaderRates()
-		f[bytesIn] *= float64(len(p.partitions[i].target))
-		sum.add(&f, 1)
+		traffic := p.partitions[i].leaderRates()
+		traffic[bytesIn] *= float64(len(p.partitions[i].target))
+		sum.add(&traffic, 1)
 	}
 	for k := range mean {
 		mean[k] = max(1, sum[k]/max(1, brokers[k]))
@@ -83,9 +85,9 @@ func (p *planner) hotPartitions() (out []Hot) {
 	_, mean := p.clusterTraffic()
 	for i := range p.partitions {
 		part := &p.partitions[i]
-		f := part.leaderRates()
-		if times := max(f[leaderBytesIn]/mean[leaderBytesIn], f[bytesOut]/mean[bytesOut]); times > TrafficAim {
-			out = append(out, Hot{Topic: part.current.Topic, Partition: part.current.ID, Times: times})
+		traffic := part.leaderRates()
+		if ratio := max(traffic[leaderBytesIn]/mean[leaderBytesIn], traffic[bytesOut]/mean[bytesOut]); ratio > TrafficAim {
+			out = append(out, Hot{Topic: part.current.Topic, Partition: part.current.ID, Times: ratio})
 		}
 	}
 	slices.SortFunc(out, func(a, b Hot) int {
@@ -99,50 +101,51 @@ func (p *planner) hotPartitions() (out []Hot) {
 // much data for nothing.
 func (s *trafficSearch) setTrafficLimits() {
 	sum, mean := s.clusterTraffic()
-	shares := func(f rates) rates { return rates{f[0] / mean[0], f[1] / mean[1], f[2] / mean[2]} }
+	relativeToMean := func(f rates) rates { return rates{f[0] / mean[0], f[1] / mean[1], f[2] / mean[2]} }
 	for i := range s.partitionLoads {
-		s.partitionLoads[i].rates = shares(s.partitionLoads[i].leaderRates())
+		s.partitionLoads[i].rates = relativeToMean(s.partitionLoads[i].leaderRates())
 	}
 	for b := range s.brokerLoads {
-		s.brokerLoads[b].unplanned = shares(s.brokers[b].Unplanned.flows())
+		s.brokerLoads[b].unplannedTraffic = relativeToMean(s.brokers[b].Unplanned.asRates())
 	}
-	common := s.limitBesideHotPartitions(shares(sum))
-	most := s.maxPossibleTraffic()
-	for k := range common {
-		common[k] = max(TrafficAim, common[k], (1+unavoidableSlack)*lowestPossiblePeak(most, k, sum[k]/mean[k]))
+	commonLimit := s.limitBesideHotPartitions(relativeToMean(sum))
+	maxTraffic := s.maxPossibleTraffic()
+	for k := range commonLimit {
+		commonLimit[k] = max(TrafficAim, commonLimit[k], (1+unavoidableSlack)*lowestPossiblePeak(maxTraffic, k, sum[k]/mean[k]))
 		// Count a hot partition as if its traffic were just below the limit, so that it does not raise the limits of other
 		// brokers.
 		for i := range s.partitionLoads {
 			f := &s.partitionLoads[i].rates[k]
-			*f = min(*f, common[k]-unavoidableSlack*min(*f, 2*common[k]))
+			*f = min(*f, commonLimit[k]-unavoidableSlack*min(*f, 2*commonLimit[k]))
 		}
 	}
-	for b, least := range s.unavoidableTraffic() {
-		for k := range least {
-			s.brokerLoads[b].limit[k] = max(common[k], (1+unavoidableSlack)*least[k])
+	for b, minTraffic := range s.unavoidableTraffic() {
+		for k := range minTraffic {
+			s.brokerLoads[b].limit[k] = max(commonLimit[k], (1+unavoidableSlack)*minTraffic[k])
 		}
 	}
 }
 
-// limitBesideHotPartitions marks the hot partitions. It assumes that each of them gets a leader that leads nothing else,
-// and returns the limit for the other brokers, which share the remaining traffic. The argument rest starts as the cluster's
-// total traffic.
+// limitBesideHotPartitions marks the hot partitions. It assumes that each hot partition gets a leader that leads nothing
+// else, and returns the limit for the other brokers, which share the remaining traffic. The caller passes the cluster's total
+// traffic as remainingTraffic.
 //
-// This limit can exceed TrafficAim. For example, a partition with many consumers uses up its leader's outgoing traffic, so
-// that broker can lead nothing else, and the other brokers have to take its part of the producer traffic.
-func (s *trafficSearch) limitBesideHotPartitions(rest rates) (limit rates) {
+// This limit can exceed TrafficAim. For example, a partition with many consumers uses up its leader's outgoing traffic. That
+// broker can lead nothing else, so the other brokers have to take more than the mean of the producer traffic.
+func (s *trafficSearch) limitBesideHotPartitions(remainingTraffic rates) (limit rates) {
 	var hottest rates
-	brokers := max(rest[leaderBytesIn], rest[bytesOut]) // The sum of multiples of the mean is the number of brokers.
+	// The total traffic, as a multiple of the mean, equals the number of brokers.
+	brokers := max(remainingTraffic[leaderBytesIn], remainingTraffic[bytesOut])
 	for i := range s.partitionLoads {
-		if f := &s.partitionLoads[i].rates; max(f[leaderBytesIn], f[bytesOut]) > TrafficAim-limitMargin {
-			rest.add(f, -1)
+		if traffic := &s.partitionLoads[i].rates; max(traffic[leaderBytesIn], traffic[bytesOut]) > TrafficAim-limitMargin {
+			remainingTraffic.add(traffic, -1)
 			s.partitionLoads[i].hot = true
-			hottest = rates{0, max(hottest[leaderBytesIn], f[leaderBytesIn]), max(hottest[bytesOut], f[bytesOut])}
+			hottest = rates{0, max(hottest[leaderBytesIn], traffic[leaderBytesIn]), max(hottest[bytesOut], traffic[bytesOut])}
 			brokers--
 		}
 	}
 	for k := leaderBytesIn; k <= bytesOut; k++ {
-		mean := rest[k] / max(1, brokers)
+		mean := remainingTraffic[k] / max(1, brokers)
 		limit[k] = max((1+unavoidableSlack/2)*mean, min(TrafficAim*mean, hottest[k]))
 	}
 	return limit
@@ -151,84 +154,86 @@ func (s *trafficSearch) limitBesideHotPartitions(rest rates) (limit rates) {
 // maxPossibleTraffic returns the traffic that each broker would have if it got every replica and leader that it
 // may get.
 func (s *trafficSearch) maxPossibleTraffic() []rates {
-	most := make([]rates, len(s.brokers))
+	maxTraffic := make([]rates, len(s.brokers))
 	for i := range s.partitionLoads {
 		part := &s.partitionLoads[i]
 		for _, b := range part.target {
 			if b == part.target[0] || s.isEligibleLeader(part, b) {
-				most[b].add(&part.rates, 1)
+				maxTraffic[b].add(&part.rates, 1)
 			} else {
-				most[b][bytesIn] += part.rates[bytesIn]
+				maxTraffic[b][bytesIn] += part.rates[bytesIn]
 			}
 		}
 	}
-	for i := range most {
-		most[i].add(&s.brokerLoads[i].unplanned, 1)
+	for i := range maxTraffic {
+		maxTraffic[i].add(&s.brokerLoads[i].unplannedTraffic, 1)
 		switch b := &s.brokers[i]; {
 		case b.isDestination && b.acceptsLeaders():
-			most[i] = rates{infinite, infinite, infinite}
+			maxTraffic[i] = rates{infinite, infinite, infinite}
 		case b.isDestination:
-			most[i][bytesIn] = infinite
+			maxTraffic[i][bytesIn] = infinite
 		}
 	}
-	s.limitToRacks(most)
-	return most
+	s.capIncomingTrafficByRack(maxTraffic)
+	return maxTraffic
 }
 
-// limitToRacks lowers the incoming traffic in most, the result of maxPossibleTraffic. Rack awareness limits how many
-// replicas of a partition one rack can hold, and so how much traffic the rack can receive. Each broker gets an equal part
-// of that traffic.
-func (s *trafficSearch) limitToRacks(most []rates) {
-	inRack := 0.0
+// capIncomingTrafficByRack lowers the incoming traffic in maxTraffic to what rack awareness allows. For example, with three
+// racks and three replicas, a rack holds at most one replica of each partition, and so receives each partition's traffic at
+// most once. Each broker of the rack gets an equal part of that traffic.
+func (s *trafficSearch) capIncomingTrafficByRack(maxTraffic []rates) {
+	maxPerRack := 0.0
 	for i := range s.partitionLoads {
-		inRack += s.partitionLoads[i].rates[bytesIn] * float64(max(1, len(s.partitionLoads[i].target)-s.remainingRacks+1))
+		maxPerRack += s.partitionLoads[i].rates[bytesIn] * float64(max(1, len(s.partitionLoads[i].target)-s.remainingRacks+1))
 	}
 	for _, r := range s.racks {
-		for b := r.first; b < r.end && int(r.end-r.first) == r.remaining; b++ {
-			most[b][bytesIn] = inRack/float64(r.remaining) + s.brokerLoads[b].unplanned[bytesIn]
+		for b := r.first; b < r.end && int(r.end-r.first) == r.remainingBrokers; b++ {
+			maxTraffic[b][bytesIn] = maxPerRack/float64(r.remainingBrokers) + s.brokerLoads[b].unplannedTraffic[bytesIn]
 		}
 	}
 }
 
-// lowestPossiblePeak spreads sum, the total of one kind of traffic, as evenly as possible over the brokers, giving no
-// broker more than its entry in most. It returns the traffic that the busiest broker then has.
-func lowestPossiblePeak(most []rates, kind int, sum float64) (level float64) {
-	sorted := slices.SortedFunc(slices.Values(most), func(a, b rates) int { return cmp.Compare(a[kind], b[kind]) })
+// lowestPossiblePeak spreads sum, the total of one kind of traffic, as evenly as possible over the brokers, giving no broker
+// more than its entry in maxTraffic. It returns the traffic that the busiest broker then has. For example, if three brokers
+// share 3.0 and one of them can take only 0.4, the other two get 1.3 each.
+func lowestPossiblePeak(maxTraffic []rates, kind int, sum float64) (peak float64) {
+	sorted := slices.SortedFunc(slices.Values(maxTraffic), func(a, b rates) int { return cmp.Compare(a[kind], b[kind]) })
 	for i := range sorted {
-		level = sum / float64(len(sorted)-i)
-		if sorted[i][kind] >= level {
+		peak = sum / float64(len(sorted)-i)
+		if sorted[i][kind] >= peak {
 			break
 		}
 		sum -= sorted[i][kind]
 	}
-	return level
+	return peak
 }
 
-// unavoidableTraffic returns the traffic that cannot leave each broker, or the broker's part of the traffic that
-// cannot leave its rack.
+// unavoidableTraffic returns the least traffic that each broker has in any plan. That is the traffic of its replicas and
+// leaders that cannot move. For bytesIn, it is at least the broker's part of the traffic that rack awareness keeps in its
+// rack.
 func (s *trafficSearch) unavoidableTraffic() []rates {
-	least := make([]rates, len(s.brokers))
-	inEachRack := 0.0
+	minTraffic := make([]rates, len(s.brokers))
+	minPerRack := 0.0
 	for i := range s.partitionLoads {
 		part := &s.partitionLoads[i]
 		for j, b := range part.target {
 			switch {
 			case s.mayCopy(part, j):
-			case j == 0 && (!part.reorderable || len(part.target) == 1):
-				least[b].add(&part.rates, 1)
+			case j == 0 && (!part.mayChange || len(part.target) == 1):
+				minTraffic[b].add(&part.rates, 1)
 			default:
-				least[b][bytesIn] += part.rates[bytesIn]
+				minTraffic[b][bytesIn] += part.rates[bytesIn]
 			}
 		}
 		if len(part.target) >= s.remainingRacks {
-			inEachRack += part.rates[bytesIn]
+			minPerRack += part.rates[bytesIn]
 		}
 	}
-	for b := range least {
-		least[b].add(&s.brokerLoads[b].unplanned, 1)
+	for b := range minTraffic {
+		minTraffic[b].add(&s.brokerLoads[b].unplannedTraffic, 1)
 		if r := s.brokers[b].rack; r != s.noRack {
-			least[b][bytesIn] = max(least[b][bytesIn], inEachRack/float64(max(1, s.racks[r].remaining)))
+			minTraffic[b][bytesIn] = max(minTraffic[b][bytesIn], minPerRack/float64(max(1, s.racks[r].remainingBrokers)))
 		}
 	}
-	return least
+	return minTraffic
 }

@@ -22,13 +22,14 @@ var (
 	leaderWeightSchedule  = weightSchedule{0.02, 1.3, 2}
 )
 
-// next returns the weight for the next sweep. now is the current weight, and times is the imbalance after the last sweep as
-// a multiple of what the aim allows. The weight grows slowly near the aim, so that the plan moves no more than necessary.
-func (w weightSchedule) next(now, times float64) float64 {
-	if times <= 1 {
-		return now
+// next returns the weight for the next sweep. imbalance is the result of the last sweep as a multiple of what the aim allows,
+// so at most 1 means that the aim is met. The weight grows slowly near the aim, so that the plan moves no more than
+// necessary.
+func (w weightSchedule) next(weight, imbalance float64) float64 {
+	if imbalance <= 1 {
+		return weight
 	}
-	return min(w.maximum, now*min(w.growth, times+0.03))
+	return min(w.maximum, weight*min(w.growth, imbalance+0.03))
 }
 
 // maxSearchSweeps ends a search that cannot meet all its aims.
@@ -41,9 +42,10 @@ type trafficSearch struct {
 	partitionLoads []partitionLoad
 	// brokerLoads holds the traffic of each broker, in the order of planner.brokers.
 	brokerLoads []brokerLoad
-	// byTraffic holds the busy partitions that may change, the busiest first.
-	byTraffic []*partitionLoad
-	undo      undoLog
+	// busyPartitions holds the busy partitions that may change, the busiest first.
+	busyPartitions []*partitionLoad
+	// undo records tentative changes, so that they can be rolled back (traffic_exchange.go).
+	undo undoLog
 	// leaderWeight is the weight of uneven leader counts. Each leader on a broker makes the next one cost
 	// leaderCostStep more.
 	leaderWeight, leaderCostStep   float64
@@ -65,7 +67,7 @@ func (p *planner) balanceTraffic() {
 		if !alreadyChanged && (p.op.Mode == RemoveBrokers || p.op.Mode == DemoteBrokers) {
 			return
 		}
-		improved := p.newSearch().run(alreadyChanged || p.promotedLeadsNothing())
+		improved := p.newSearch().run(alreadyChanged || p.hasIdlePromotedBroker())
 		p.reviseLogDirs()
 		p.orderFollowers()
 		if p.op.Mode == RemoveBrokers {
@@ -105,18 +107,19 @@ func (p *planner) newSearch() *trafficSearch {
 	}
 	for i := range p.partitions {
 		part := &p.partitions[i]
-		s.partitionLoads[i] = partitionLoad{partition: part, reorderable: p.mayReorder(part) && (p.op.Mode != DemoteBrokers || part.leaderDemoted)}
+		s.partitionLoads[i] = partitionLoad{partition: part,
+			mayChange: p.mayReorder(part) && (p.op.Mode != DemoteBrokers || part.leaderDemoted)}
 	}
 	s.setTrafficLimits()
 	s.recountTraffic()
-	quiet := 0.25 / p.meanLeaders // This is an eighth of the mean partition's traffic.
+	minBusyTraffic := 0.25 / p.meanLeaders // This is an eighth of the mean partition's traffic.
 	for i := range s.partitionLoads {
-		if part := &s.partitionLoads[i]; part.reorderable && part.leaderTraffic() > quiet {
-			s.byTraffic = append(s.byTraffic, part)
+		if part := &s.partitionLoads[i]; part.mayChange && part.leaderTraffic() > minBusyTraffic {
+			s.busyPartitions = append(s.busyPartitions, part)
 		}
 	}
-	slices.SortStableFunc(s.byTraffic, func(a, b *partitionLoad) int { return cmp.Compare(b.leaderTraffic(), a.leaderTraffic()) })
-	s.byTraffic = s.byTraffic[:min(len(s.byTraffic), exchangePartitions*len(s.brokerLoads)/2)]
+	slices.SortStableFunc(s.busyPartitions, func(a, b *partitionLoad) int { return cmp.Compare(b.leaderTraffic(), a.leaderTraffic()) })
+	s.busyPartitions = s.busyPartitions[:min(len(s.busyPartitions), exchangePartitions*len(s.brokerLoads)/2)]
 	return s
 }
 
@@ -126,7 +129,7 @@ func (part *partitionLoad) leaderTraffic() float64 {
 
 func (s *trafficSearch) recountTraffic() {
 	for b := range s.brokerLoads {
-		s.brokerLoads[b].traffic = s.brokerLoads[b].unplanned
+		s.brokerLoads[b].traffic = s.brokerLoads[b].unplannedTraffic
 		s.brokerLoads[b].hotLeaders = 0
 	}
 	for i := range s.partitionLoads {
@@ -135,8 +138,8 @@ func (s *trafficSearch) recountTraffic() {
 }
 
 // run searches for a better placement, and reports whether it changed anything. If the plan has no changes yet
-// (alreadyChanged is false), run accepts only a clear gain. No two traffic measurements are equal, and a balanced cluster
-// must not get a new plan for that noise alone.
+// (alreadyChanged is false), run accepts only a clear gain. Traffic differs a little between any two measurements, and a
+// balanced cluster must not get a new plan for that noise alone.
 func (s *trafficSearch) run(alreadyChanged bool) (changed bool) {
 	start := s.saveCheckpoint(s.assess())
 	if !alreadyChanged && start.isTolerable() {
@@ -161,18 +164,19 @@ func (s *trafficSearch) optimizeLeadersFirst(start *checkpoint) *checkpoint {
 	if s.op.Mode.OnlyReorders() {
 		return s.optimize(start, false)
 	}
-	if s.op.Mode == RemoveBrokers || start.worst(bytesIn) > 1+measurementNoise {
+	if s.op.Mode == RemoveBrokers || start.peakRatio(bytesIn) > 1+measurementNoise {
 		return s.optimize(start, true)
 	}
-	led := s.optimize(start, false)
-	if led.meetsAims() {
-		return led
+	leadersOnly := s.optimize(start, false)
+	if leadersOnly.meetsAims() {
+		return leadersOnly
 	}
 	s.restoreCheckpoint(start)
-	if copied := s.optimize(led, true); copied.isClearlyBetterThan(&led.assessment) || copied.fees-led.fees < smallCopyFraction {
-		return copied
+	if withCopies := s.optimize(leadersOnly, true); withCopies.isClearlyBetterThan(&leadersOnly.assessment) ||
+		withCopies.fees-leadersOnly.fees < smallCopyFraction {
+		return withCopies
 	}
-	return led
+	return leadersOnly
 }
 
 // optimize sweeps with growing weights until all aims are met, and returns the best checkpoint so far.
@@ -180,32 +184,34 @@ func (s *trafficSearch) optimize(best *checkpoint, allowCopies bool) *checkpoint
 	s.setTrafficWeights(trafficWeightSchedule.initial, limitMargin)
 	s.setWeights(diskWeightSchedule.initial, replicaWeightSchedule.initial, leaderWeightSchedule.initial)
 	if s.op.Mode == RemoveBrokers {
-		s.setWeights(diskWeightSchedule.initial, diskWeightSchedule.initial, leaderWeightSchedule.initial) // Replica counts weigh as much as disks, as they do without traffic.
+		// In a removal, replica counts weigh as much as disk usage, as they do in a removal without measured traffic.
+		s.setWeights(diskWeightSchedule.initial, diskWeightSchedule.initial, leaderWeightSchedule.initial)
 	}
 	for range maxSearchSweeps {
 		s.sweep(allowCopies)
 		s.tryExchanges(allowCopies)
-		now := s.assess()
-		if now.isBetterThan(&best.assessment) {
-			best = s.saveCheckpoint(now)
+		current := s.assess()
+		if current.isBetterThan(&best.assessment) {
+			best = s.saveCheckpoint(current)
 		}
-		if !s.raiseWeights(&now, allowCopies) {
+		if !s.raiseWeights(&current, allowCopies) {
 			break
 		}
 	}
 	return s.undoNeedlessChanges(best, allowCopies)
 }
 
-// undoNeedlessChanges reverts the changes that the limits do not require. Such changes exist because the search aims at
-// limitMargin below each limit, and so takes more traffic off a broker than necessary.
+// undoNeedlessChanges reverts the changes that the traffic limits do not require. Such changes exist because the search tries
+// to bring each broker limitMargin below its limit, and so takes more traffic off the broker than necessary. One more sweep
+// with a much smaller margin reverts them, because reverting a change refunds its fee.
 func (s *trafficSearch) undoNeedlessChanges(best *checkpoint, allowCopies bool) *checkpoint {
 	if !best.meetsAims() {
 		return best
 	}
-	// With this weight, no saved fee makes up for exceeding a limit.
-	const wall = 1e6
+	// This weight is so high that no refunded fee makes up for exceeding a limit.
+	const prohibitiveWeight = 1e6
 	s.restoreCheckpoint(best)
-	s.setTrafficWeights(wall, limitMargin/20)
+	s.setTrafficWeights(prohibitiveWeight, limitMargin/20)
 	for b := range s.brokerLoads {
 		l := &s.brokerLoads[b]
 		for k := range l.threshold {
@@ -213,14 +219,14 @@ func (s *trafficSearch) undoNeedlessChanges(best *checkpoint, allowCopies bool) 
 		}
 	}
 	s.sweep(allowCopies)
-	if now := s.assess(); now.isBetterThan(&best.assessment) {
-		return s.saveCheckpoint(now)
+	if current := s.assess(); current.isBetterThan(&best.assessment) {
+		return s.saveCheckpoint(current)
 	}
 	return best
 }
 
-// setTrafficWeights resets the traffic term of all brokers: traffic starts to cost at margin below the broker's limit, with
-// the given weight.
+// setTrafficWeights gives the traffic of all brokers the same weight in the cost. A broker's traffic costs nothing up to its
+// limit minus margin.
 func (s *trafficSearch) setTrafficWeights(weight, margin float64) {
 	for b := range s.brokerLoads {
 		l := &s.brokerLoads[b]
@@ -231,10 +237,10 @@ func (s *trafficSearch) setTrafficWeights(weight, margin float64) {
 	}
 }
 
-// raiseWeights raises the weights of the aims that are missed, and reports whether any could still grow. Each broker has
-// its own traffic weights, so a broker that stays above its limit eventually pushes a partition to another broker, which in
+// raiseWeights raises the weights of the aims that are missed, and reports whether any weight grew. Each broker has its own
+// traffic weights. A broker that stays above its limit therefore ends up pushing a partition to another busy broker, which in
 // turn gives up a partition with less traffic.
-func (s *trafficSearch) raiseWeights(now *assessment, allowCopies bool) (raised bool) {
+func (s *trafficSearch) raiseWeights(current *assessment, allowCopies bool) (raised bool) {
 	for b := range s.brokerLoads {
 		l := &s.brokerLoads[b]
 		for k := range l.traffic {
@@ -244,26 +250,26 @@ func (s *trafficSearch) raiseWeights(now *assessment, allowCopies bool) (raised 
 			}
 		}
 	}
-	fill := s.diskWeight
-	replicas := s.replicaWeight
-	leaders := leaderWeightSchedule.next(s.leaderWeight, now.leaders)
+	diskWeight := s.diskWeight
+	replicaWeight := s.replicaWeight
+	leaderWeight := leaderWeightSchedule.next(s.leaderWeight, current.leaderRatio)
 	if allowCopies {
-		fill = diskWeightSchedule.next(fill, now.disks)
-		replicas = replicaWeightSchedule.next(replicas, now.replicas)
+		diskWeight = diskWeightSchedule.next(diskWeight, current.diskRatio)
+		replicaWeight = replicaWeightSchedule.next(replicaWeight, current.replicaRatio)
 	}
-	raised = raised || fill > s.diskWeight || replicas > s.replicaWeight || leaders > s.leaderWeight
-	s.setWeights(fill, replicas, leaders)
+	raised = raised || diskWeight > s.diskWeight || replicaWeight > s.replicaWeight || leaderWeight > s.leaderWeight
+	s.setWeights(diskWeight, replicaWeight, leaderWeight)
 	return raised
 }
 
-// setWeights sets the weights of uneven disk usage (fill), replica counts and leader counts, and updates the costs that
-// depend on them.
-func (s *trafficSearch) setWeights(fill, replicas, leaders float64) {
-	s.diskWeight = fill
-	s.replicaWeight = replicas
-	s.leaderWeight = leaders
-	s.replicaCostStep = 2 * replicas / (s.meanReplicas * s.meanReplicas)
-	s.leaderCostStep = 2 * leaders / (s.meanLeaders * s.meanLeaders)
+// setWeights sets the weights of uneven disk usage, replica counts and leader counts, and updates the costs that depend on
+// them.
+func (s *trafficSearch) setWeights(diskWeight, replicaWeight, leaderWeight float64) {
+	s.diskWeight = diskWeight
+	s.replicaWeight = replicaWeight
+	s.leaderWeight = leaderWeight
+	s.replicaCostStep = 2 * replicaWeight / (s.meanReplicas * s.meanReplicas)
+	s.leaderCostStep = 2 * leaderWeight / (s.meanLeaders * s.meanLeaders)
 	for b := range s.brokers {
 		s.updateCost(int32(b))
 	}
@@ -279,8 +285,8 @@ func (s *trafficSearch) saveCheckpoint(a assessment) *checkpoint {
 	return &checkpoint{a, slices.Clone(s.assignmentBuffer)}
 }
 
-func (s *trafficSearch) restoreCheckpoint(kept *checkpoint) {
-	copy(s.assignmentBuffer, kept.assignments)
+func (s *trafficSearch) restoreCheckpoint(saved *checkpoint) {
+	copy(s.assignmentBuffer, saved.assignments)
 	for i := range s.partitions {
 		part := &s.partitions[i]
 		part.moved = !slices.Equal(part.target, part.baseline)

@@ -2,14 +2,14 @@ package placement
 
 import "slices"
 
-// This file implements the sweep of the traffic search: one pass over the partitions that changes leaders and moves
-// replicas. It makes each change that lowers the cost, a measure of imbalance, by more than the change's fee. Changes are
-// counted against the baseline, the assignment at the start of the current round of planning.
+// This file implements the sweep for plans with measured traffic: one pass over the partitions that changes leaders and moves
+// replicas. Each change has a fee, and the sweep makes a change if it lowers the cost, a measure of imbalance, by more than
+// that fee. Planning runs in rounds, and a change is any difference from the baseline, the assignment at the start of the
+// round.
 
-// These constants belong to the cost model with traffic, which the package comment explains. The fee for a copy is
-// its size relative to the mean broker, plus copyFee divided by the mean replica count. The fee for a leader change
-// is leaderFee divided by the mean leader count.
 const (
+	// The fee for a copy is the replica's size divided by the mean bytes per broker, plus copyFee divided by the mean replica
+	// count. The fee for a leader change is leaderFee divided by the mean leader count.
 	copyFee, leaderFee = 0.07, 0.05
 	// limitMargin is how far below its limit the traffic of a broker starts to cost something.
 	limitMargin = 0.02
@@ -20,27 +20,28 @@ const (
 
 // brokerLoad is the traffic of a broker, as multiples of the mean of all brokers.
 type brokerLoad struct {
-	// traffic is the broker's traffic as planned so far. It includes unplanned, the traffic of partitions that are not part
-	// of the plan. limit is the traffic to stay below, and weight is the factor in the cost of exceeding threshold.
-	traffic, unplanned, limit, weight rates
-	// threshold is the traffic above which more traffic has a cost.
+	// traffic is the broker's traffic as planned so far. It includes unplannedTraffic, which comes from partitions that are
+	// not part of the plan. limit is the traffic to stay below. weight multiplies the cost of the traffic above threshold.
+	traffic, unplannedTraffic, limit, weight rates
+	// threshold is slightly below limit. Traffic up to the threshold costs nothing.
 	threshold rates
-	// busiest are the broker's busiest partitions that may change.
-	busiest []*partitionLoad
-	// hotLeaders counts the partitions that the broker leads and that have partitionLoad.hot set.
+	// busiestPartitions are the broker's busiest partitions that may change.
+	busiestPartitions []*partitionLoad
+	// hotLeaders counts the hot partitions that the broker leads; see partitionLoad.hot.
 	hotLeaders int
 }
 
-// costOfAdding returns the cost of more traffic of one kind, on top of the existing traffic.
-func (l *brokerLoad) costOfAdding(kind int, existing, more float64) float64 {
-	before := existing - l.threshold[kind]
-	switch after := before + more; {
-	case after <= 0:
+// costOfAdding returns the cost of more traffic of one kind, on top of the existing traffic. The cost of a broker's traffic
+// is its weight times the square of the traffic above the threshold.
+func (l *brokerLoad) costOfAdding(kind int, existing, added float64) float64 {
+	excessBefore := existing - l.threshold[kind]
+	switch excessAfter := excessBefore + added; {
+	case excessAfter <= 0:
 		return 0
-	case before <= 0:
-		return l.weight[kind] * after * after
+	case excessBefore <= 0:
+		return l.weight[kind] * excessAfter * excessAfter
 	default:
-		return l.weight[kind] * more * (before + after)
+		return l.weight[kind] * added * (excessBefore + excessAfter)
 	}
 }
 
@@ -48,9 +49,9 @@ func (l *brokerLoad) costOfAdding(kind int, existing, more float64) float64 {
 type partitionLoad struct {
 	*partition
 	rates rates
-	// reorderable reports that the search may change the partition's assignment.
-	reorderable bool
-	// hot reports that the partition alone takes its leader close to the limit.
+	// mayChange reports that the search may change the partition's assignment.
+	mayChange bool
+	// hot reports that the partition's traffic alone takes its leader close to the traffic limit.
 	hot bool
 }
 
@@ -66,7 +67,7 @@ func (s *trafficSearch) countTraffic(part *partitionLoad, sign float64) {
 }
 
 func (s *trafficSearch) mayCopy(part *partitionLoad, replica int) bool {
-	return !s.op.Mode.OnlyReorders() && part.reorderable && s.mayMove(part.partition, replica)
+	return !s.op.Mode.OnlyReorders() && part.mayChange && s.mayMove(part.partition, replica)
 }
 
 // isEligibleLeader reports whether a broker may be the preferred leader in the target assignment.
@@ -88,13 +89,14 @@ func (s *trafficSearch) leaderCost(part *partitionLoad, b int32) float64 {
 		out -= part.rates[bytesOut]
 		leaders--
 	}
-	// A broker that leads a hot partition leads few others. Idle partitions, such as those of __consumer_offsets, would
-	// gather on this busiest broker to even out the leader counts. Prevent that by treating it as if it had far too many
-	// leaders.
+	// A broker that leads a hot partition leads few others. To even out the leader counts, the search would give this busiest
+	// broker idle partitions, such as those of __consumer_offsets. Prevent that by treating the broker as if it had far too
+	// many leaders.
 	if l.hotLeaders > 0 && !part.hot && b != part.baselineLeader {
 		leaders = max(leaders, int(2*s.meanLeaders)+1)
 	}
-	cost := s.nextLeaderCost(leaders) + l.costOfAdding(leaderBytesIn, in, part.rates[leaderBytesIn]) + l.costOfAdding(bytesOut, out, part.rates[bytesOut])
+	cost := s.nextLeaderCost(leaders) + l.costOfAdding(leaderBytesIn, in, part.rates[leaderBytesIn]) +
+		l.costOfAdding(bytesOut, out, part.rates[bytesOut])
 	if b != part.baselineLeader {
 		cost += s.feePerLeaderChange
 	}
@@ -113,10 +115,10 @@ func (s *trafficSearch) skewCost(part *partitionLoad, b int32) float64 {
 		return forbiddenCost
 	}
 	t := &s.topics[part.topic]
-	if t.leadersOn == nil {
+	if t.leadersByBroker == nil {
 		return 0
 	}
-	excess := t.leadersOn[b] - t.maxLeaders
+	excess := t.leadersByBroker[b] - t.maxLeaders
 	if b != part.target[0] {
 		excess++
 	}
@@ -126,23 +128,23 @@ func (s *trafficSearch) skewCost(part *partitionLoad, b int32) float64 {
 // sweep tries to improve each partition. It starts with the leaders of the busiest partitions, because one change there
 // shifts as much traffic as many changes of quiet partitions.
 func (s *trafficSearch) sweep(allowCopies bool) {
-	for _, part := range s.byTraffic {
+	for _, part := range s.busyPartitions {
 		s.chooseLeader(part)
 	}
 	s.updateMinCrowding()
 	for block := range slices.Chunk(s.partitionLoads, blockSize) {
 		s.resetBounds(block[len(block)-1].bytes, block[0].bytes)
 		for i := range block {
-			if block[i].reorderable {
-				s.improve(&block[i], allowCopies)
+			if block[i].mayChange {
+				s.improvePartition(&block[i], allowCopies)
 			}
 		}
 	}
 }
 
-// improve gives a partition its cheapest leader. If copies are allowed, it then repeats the most profitable
+// improvePartition gives a partition its cheapest leader. If copies are allowed, it then repeats the most profitable
 // replica move, each with the best leader, while one lowers the cost.
-func (s *trafficSearch) improve(part *partitionLoad, allowCopies bool) {
+func (s *trafficSearch) improvePartition(part *partitionLoad, allowCopies bool) {
 	costs := s.chooseLeader(part)
 	for moves := 0; allowCopies && moves < len(part.target); moves++ {
 		best := candidateMove{to: -1, costChange: -epsilon}
@@ -157,8 +159,9 @@ func (s *trafficSearch) improve(part *partitionLoad, allowCopies bool) {
 	}
 }
 
-func (s *trafficSearch) resetBounds(small, large int64) {
-	s.bounds.reset(s.planner, small, large)
+// resetBounds recomputes s.bounds for replicas with sizes from minSize to maxSize, and s.fewestLeaders.
+func (s *trafficSearch) resetBounds(minSize, maxSize int64) {
+	s.bounds.reset(s.planner, minSize, maxSize)
 	s.fewestLeaders = len(s.partitionLoads)
 	for i := range s.brokers {
 		if b := &s.brokers[i]; b.isDestination && b.acceptsLeaders() {
@@ -174,9 +177,9 @@ type leaderCosts struct{ leader, runnerUp float64 }
 // chooseLeader makes the cheapest replica the preferred leader.
 func (s *trafficSearch) chooseLeader(part *partitionLoad) leaderCosts {
 	s.evaluations += len(part.target)
-	before := s.leaderCost(part, part.target[0]) + s.skewCost(part, part.target[0])
+	costBefore := s.leaderCost(part, part.target[0]) + s.skewCost(part, part.target[0])
 	best := 0
-	costs := leaderCosts{before, forbiddenCost}
+	costs := leaderCosts{costBefore, forbiddenCost}
 	for i, b := range part.target[1:] {
 		cost := s.leaderCost(part, b) + s.skewCost(part, b)
 		if cost < costs.leader-epsilon && cost < forbiddenCost/2 {
@@ -188,13 +191,13 @@ func (s *trafficSearch) chooseLeader(part *partitionLoad) leaderCosts {
 		}
 	}
 	if best > 0 {
-		s.setLeader(part, best, costs.leader-before)
+		s.setLeader(part, best, costs.leader-costBefore)
 	}
 	return costs
 }
 
-func (s *trafficSearch) setLeader(part *partitionLoad, replica int, change float64) {
-	s.undo.record(part, change)
+func (s *trafficSearch) setLeader(part *partitionLoad, replica int, costChange float64) {
+	s.undo.record(part, costChange)
 	s.countTraffic(part, -1)
 	s.setPreferredLeader(part.partition, replica)
 	s.countTraffic(part, 1)
@@ -206,16 +209,16 @@ type candidateMove struct {
 	to      int32
 	// costChange is negative if the move is worthwhile.
 	costChange float64
-	// leads reports that the moved replica becomes the preferred leader.
-	leads bool
+	// becomesLeader reports that the moved replica becomes the preferred leader.
+	becomesLeader bool
 }
 
 // removal describes the effect of taking a replica off its broker.
 type removal struct {
 	replica int
-	// saved is the cost that the removal saves, including leadership. otherLeader is the cost of the best leader among
-	// the remaining replicas.
-	saved, otherLeader float64
+	// savedCost is the cost that the removal saves, including the cost of the partition's leader. otherLeaderCost is the cost
+	// of the best leader among the remaining replicas.
+	savedCost, otherLeaderCost float64
 }
 
 // findBestMove updates best if it finds a better move for a replica.
@@ -227,50 +230,51 @@ func (s *trafficSearch) findBestMove(part *partitionLoad, replica int, costs lea
 	fee := float64(part.bytes)/s.meanBytes + s.feePerCopy
 	l := &s.brokerLoads[from]
 	in := part.rates[bytesIn]
-	saved, _ := s.removalGain(part.partition, from, fee, 0)
-	removed := removal{replica, saved + l.costOfAdding(bytesIn, l.traffic[bytesIn]-in, in) + costs.leader, costs.leader}
+	gain, _ := s.removalGain(part.partition, from, fee, 0)
+	removed := removal{replica, gain + l.costOfAdding(bytesIn, l.traffic[bytesIn]-in, in) + costs.leader, costs.leader}
 	if replica == 0 {
-		removed.otherLeader = costs.runnerUp
+		removed.otherLeaderCost = costs.runnerUp
 	}
 	s.tryDestinations(part, &removed, best)
 	s.tryBaselineBrokers(part, &removed, fee, best)
 }
 
 // applyMove moves a replica, and sets the leader that the move was evaluated with.
-func (s *trafficSearch) applyMove(part *partitionLoad, o candidateMove) {
-	from := part.target[o.replica]
-	s.undo.record(part, o.costChange)
+func (s *trafficSearch) applyMove(part *partitionLoad, move candidateMove) {
+	from := part.target[move.replica]
+	s.undo.record(part, move.costChange)
 	s.countTraffic(part, -1)
-	s.moveReplica(part.partition, o.replica, o.to)
+	s.moveReplica(part.partition, move.replica, move.to)
 	s.countTraffic(part, 1)
 	if s.brokers[from].isDestination {
-		s.bounds.include(&s.costs[from])
+		s.bounds.includeBroker(&s.costs[from])
 	}
-	if change := s.undo.costChange; o.leads {
-		s.setLeader(part, o.replica, 0)
+	if costChange := s.undo.costChange; move.becomesLeader {
+		s.setLeader(part, move.replica, 0)
 	} else {
 		s.chooseLeader(part)
-		s.undo.costChange = change // The move's cost change already includes the new leader.
+		s.undo.costChange = costChange // The move's cost change already includes the new leader.
 	}
 }
 
-// tryDestinations evaluates the brokers to which a move may be worthwhile. It skips racks by means of s.bounds, lower
-// bounds for the cost that ignore traffic. They are valid here too, because traffic only adds to the cost of a new replica.
+// tryDestinations evaluates the brokers to which a move may be worthwhile. It skips a rack if even the lower bound for the
+// cost there, from s.bounds, is too high. These bounds ignore traffic, but still hold, because traffic only adds to the cost.
 func (s *trafficSearch) tryDestinations(part *partitionLoad, removed *removal, best *candidateMove) {
-	least := min(removed.otherLeader, s.nextLeaderCost(s.fewestLeaders)+s.feePerLeaderChange) + s.topics[part.topic].minCrowding - removed.saved
-	if s.bounds.lowest+least >= best.costChange {
+	minOtherCosts := min(removed.otherLeaderCost, s.nextLeaderCost(s.fewestLeaders)+s.feePerLeaderChange) +
+		s.topics[part.topic].minCrowding - removed.savedCost
+	if s.bounds.lowest+minOtherCosts >= best.costChange {
 		return // This is the fast path for most replicas.
 	}
 	bytes := float64(part.bytes)
 	ownRackPeers := s.rackPeers(part.partition, removed.replica, s.costs[part.target[removed.replica]].rack)
 	s.bounds.setSize(bytes)
 	for r, rack := range s.racks {
-		if s.bounds.forSize[r]+least >= best.costChange || s.rackPeers(part.partition, removed.replica, int32(r)) > ownRackPeers {
+		if s.bounds.forSize[r]+minOtherCosts >= best.costChange || s.rackPeers(part.partition, removed.replica, int32(r)) > ownRackPeers {
 			continue
 		}
 		s.evaluations += int(rack.end - rack.first)
 		for to := rack.first; to < rack.end; to++ {
-			if cost := s.costs[to].at(bytes); cost+least < best.costChange {
+			if cost := s.costs[to].forSize(bytes); cost+minOtherCosts < best.costChange {
 				s.tryBroker(part, removed, to, cost, best)
 			}
 		}
@@ -284,8 +288,9 @@ func (s *trafficSearch) tryBaselineBrokers(part *partitionLoad, removed *removal
 	}
 	ownRackPeers := s.rackPeers(part.partition, removed.replica, s.costs[part.target[removed.replica]].rack)
 	for i, to := range part.baseline {
-		if e := &s.costs[to]; to != part.target[i] && !e.leaving && s.rackPeers(part.partition, removed.replica, e.rack) <= ownRackPeers {
-			s.tryBroker(part, removed, to, e.at(float64(part.bytes))-fee, best)
+		if curve := &s.costs[to]; to != part.target[i] && !curve.leaving &&
+			s.rackPeers(part.partition, removed.replica, curve.rack) <= ownRackPeers {
+			s.tryBroker(part, removed, to, curve.forSize(float64(part.bytes))-fee, best)
 		}
 	}
 }
@@ -295,13 +300,13 @@ func (s *trafficSearch) tryBaselineBrokers(part *partitionLoad, removed *removal
 // many replicas of one topic on the broker.
 func (s *trafficSearch) tryBroker(part *partitionLoad, removed *removal, to int32, cost float64, best *candidateMove) {
 	l := &s.brokerLoads[to]
-	cost += l.costOfAdding(bytesIn, l.traffic[bytesIn], part.rates[bytesIn]) + s.addedCrowding(part.partition, to) - removed.saved
-	leader := s.leaderCost(part, to)
-	if leader < removed.otherLeader {
-		leader += s.skewCost(part, to)
+	cost += l.costOfAdding(bytesIn, l.traffic[bytesIn], part.rates[bytesIn]) + s.addedCrowding(part.partition, to) - removed.savedCost
+	leaderCost := s.leaderCost(part, to)
+	if leaderCost < removed.otherLeaderCost {
+		leaderCost += s.skewCost(part, to)
 	}
-	cost += min(leader, removed.otherLeader)
-	if cost < best.costChange && s.fits(part.partition, to) {
-		*best = candidateMove{removed.replica, to, cost, leader < removed.otherLeader}
+	cost += min(leaderCost, removed.otherLeaderCost)
+	if cost < best.costChange && s.canTakeReplica(part.partition, to) {
+		*best = candidateMove{removed.replica, to, cost, leaderCost < removed.otherLeaderCost}
 	}
 }

@@ -59,7 +59,7 @@ func (w world) busiest() (most placement.Traffic) {
 	return most
 }
 
-func TestBrokerTrafficIsEvenedOutByLeaderChangesAndOnlyIfNeededByReplicaMoves(t *testing.T) {
+func TestBalancingTrafficMovesReplicasOnlyIfLeaderChangesAreNotEnough(t *testing.T) {
 	for name, c := range map[string]struct {
 		world  world
 		want   placement.Traffic
@@ -116,7 +116,7 @@ func TestBusyPartitionsAreSwappedIfNoSingleMoveHelps(t *testing.T) {
 	}
 }
 
-func TestHotPartitionIsReportedAndOtherBrokersAreStillBalanced(t *testing.T) {
+func TestOneHotPartitionDoesNotPreventBalancingTheOtherBrokers(t *testing.T) {
 	w := busyWorld(4, 4, 12, placement.Leaders)
 	w.partitions[1].BytesIn, w.partitions[1].BytesOut = 12*mb, 12*mb
 	made, _ := w.planned(t)
@@ -142,7 +142,7 @@ func TestNegligibleTrafficCausesNoMoves(t *testing.T) {
 	}
 }
 
-func TestBrokerBusyWithPartitionsOutsideThePlanLeadsNoFurtherBusyPartitions(t *testing.T) {
+func TestTrafficOfPartitionsOutsideThePlanCountsWhenChoosingLeaders(t *testing.T) {
 	w := busyWorld(3, 3, 12, placement.Leaders)
 	w.brokers[1].Unplanned = placement.ReplicaTraffic(6*mb, 6*mb, 3, true)
 	_, after := w.planned(t)
