@@ -59,8 +59,8 @@ func BenchmarkKafka(b *testing.B) {
 	}
 }
 
-// TestBenchmarkWorkloadIsValid keeps the benchmarks from measuring refusals.
-func TestBenchmarkWorkloadIsValid(t *testing.T) {
+// TestResourcesUsedInBenchmarksPassValidation keeps the benchmarks from measuring refusals.
+func TestResourcesUsedInBenchmarksPassValidation(t *testing.T) {
 	t.Parallel()
 	var facts rule.Related
 	k := workload.Kafka("bench")

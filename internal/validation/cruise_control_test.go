@@ -65,7 +65,7 @@ func TestInvalidOrUnusedCruiseControlAnnotationsAreReported(t *testing.T) {
 	}
 }
 
-func TestCruiseControlSpecWarnsThatSluiceDoesNotStartIt(t *testing.T) {
+func TestKafkaWithCruiseControlGetsAWarningIfSluiceRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	empty := func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }
 	auto := func(k *apiv1.Kafka) {
@@ -83,7 +83,7 @@ func TestCruiseControlSpecWarnsThatSluiceDoesNotStartIt(t *testing.T) {
 	wantFindings(t, validation.Validate(kafka(empty), nil, rule.Related{}, rule.Options{}))
 }
 
-func TestRebalanceSettingsAreReportedIfTheBuiltInEngineOrCruiseControlCannotUseThem(t *testing.T) {
+func TestKafkaRebalanceSettingIsReportedIfTheClustersRebalancerDoesNotSupportIt(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		spec                           apiv1.KafkaRebalanceSpec

@@ -71,7 +71,7 @@ func TestALoadBalancerThatMayBeMoreOpenThanIntendedCausesAWarning(t *testing.T) 
 	}
 }
 
-func TestPoolChangeWarnsIfABrokersLoadBalancerWouldLackTheInternalAnnotation(t *testing.T) {
+func TestNodePoolChangeThatCouldMakeALoadBalancerPublicCausesAWarning(t *testing.T) {
 	t.Parallel()
 	two := pool("brokers", 2, nodeIDs(0, 1))
 	templated := withLoadBalancers(`{"createBootstrapService": false}`, kafkaTemplate(perPodService(`{"annotations": `+isInternal+`}`)))

@@ -302,7 +302,7 @@ func TestInvalidPodFieldsAreRefusedOnlyIfSluiceRunsTheCluster(t *testing.T) {
 	wantFindings(t, validation.Validate(p, nil, rule.Related{}, rule.Options{}))
 }
 
-func TestSluiceVolumeNamesAreReservedOnlyIfSluiceRunsTheCluster(t *testing.T) {
+func TestReservedVolumeNameIsRefusedOnlyIfSluiceRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	own := kafkaTemplate(template(secret("sluice-config", "x")))
 	wantFindings(t, validation.Validate(kafka(own), nil, rule.Related{}, rule.Options{}))

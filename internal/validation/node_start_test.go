@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestMemoryDNSAndFSGroupSettingsThatCanKeepKafkaFromStartingAreReported(t *testing.T) {
+func TestPodSettingsThatCanKeepKafkaFromStartingAreReported(t *testing.T) {
 	t.Parallel()
 	const (
 		limit   = " node-memory spec.resources.limits[memory]"

@@ -40,7 +40,7 @@ func relatedWith(k *apiv1.Kafka, published *facts.Cluster) rule.Related {
 	return rule.Related{Kafka: k, Monitored: published}
 }
 
-func TestScaleDownWarningEstimatesDataToMoveDurationAndResultingDiskUsage(t *testing.T) {
+func TestScaleDownWarningEstimatesTheTimeAndDiskSpaceNeededToMoveReplicas(t *testing.T) {
 	t.Parallel()
 	six := pool("a", 6, nodeIDs(0, 1, 2, 3, 4, 5))
 	for name, tc := range map[string]struct {
@@ -133,7 +133,7 @@ func TestEstimatedScaleDownTimeUsesTheEffectiveThrottle(t *testing.T) {
 	}
 }
 
-func TestRemovingStrimziVolumesOrBrokersIsRefusedIfTheirReplicasWouldBeStranded(t *testing.T) {
+func TestShrinkingAStrimziNodePoolIsRefusedIfItsReplicasCannotBeMoved(t *testing.T) {
 	t.Parallel()
 	old := pool("a", 4, jbod("0:1Gi", "1:1Gi"), nodeIDs(0, 1, 2, 3))
 	related := relatedWith(kafka(running, sluiceMovesReplicas), observe(3, 0, 1, 2, 3))
@@ -173,7 +173,7 @@ func TestRemovingAStrimziVolumeOrPoolIsStillReportedIfItsBrokersLookEmpty(t *tes
 	}
 }
 
-func TestRemovingTheMetadataVolumeOfStrimziControllersWarnsEvenWithoutReplicas(t *testing.T) {
+func TestRemovingAStrimziControllersMetadataVolumeWarnsEvenIfItHoldsNoReplicas(t *testing.T) {
 	t.Parallel()
 	both := roles(apiv1.RoleBroker, apiv1.RoleController)
 	emptied := observe(1, 0)
@@ -183,7 +183,7 @@ func TestRemovingTheMetadataVolumeOfStrimziControllersWarnsEvenWithoutReplicas(t
 	wantText(t, r, "metadata log")
 }
 
-func TestStorageAndDeletionMessagesAdviseScalingToZeroOnlyForPoolsWithoutControllers(t *testing.T) {
+func TestMessagesSuggestScalingANodePoolToZeroOnlyIfItHasNoControllers(t *testing.T) {
 	t.Parallel()
 	single := storage("persistent-claim", "2Gi")
 	for _, list := range [][]string{{apiv1.RoleBroker}, {apiv1.RoleController}, {apiv1.RoleBroker, apiv1.RoleController}} {

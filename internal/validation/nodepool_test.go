@@ -174,7 +174,7 @@ func TestInvalidPoolsAreReportedEvenIfTheirKafkaIsUnknown(t *testing.T) {
 	}
 }
 
-func TestStorageClassChangeWarnsThatStrimziIgnoresItOrSluiceAppliesItOnlyToNewNodes(t *testing.T) {
+func TestChangingTheStorageClassOfANodePoolCausesAWarning(t *testing.T) {
 	t.Parallel()
 	old, changed := pool("a", 3, storage("persistent-claim", "1Gi")), pool("a", 3, storage("persistent-claim", "1Gi"), class("fast"))
 	for name, tc := range map[string]struct {
@@ -438,7 +438,7 @@ func TestMovingTheMetadataLogToAnotherVolumeIsRefused(t *testing.T) {
 	}
 }
 
-func TestChangedOrEvenNumberOfControllersIsReported(t *testing.T) {
+func TestControllerCountIsReportedIfItChangesOrIsAnEvenNumber(t *testing.T) {
 	t.Parallel()
 	three := pool("c", 3, roles("controller"))
 	silent := func(p *apiv1.KafkaNodePool) { p.Spec.Replicas = nil }
@@ -565,7 +565,7 @@ func TestDeletingAPoolWithControllersOrReplicasIsRefused(t *testing.T) {
 	wantFindings(t, validation.ValidateDeletion(voters, known), controllers...)
 }
 
-func TestRefusedPoolDeletionSuggestsScalingToZeroDeletingTheKafkaOrSkippingTheCheck(t *testing.T) {
+func TestRefusalToDeleteANodePoolExplainsHowToProceed(t *testing.T) {
 	t.Parallel()
 	r := validation.ValidateDeletion(pool("a", 2, nodeIDs(3, 4)), rule.Related{Kafka: kafka(running)})
 	for _, text := range []string{"brokers 3, 4 of this pool may hold replicas", "scale the pool to 0 first", "delete the Kafka first", apiv1.AnnotationSkipScaleDownCheck + "=true"} {

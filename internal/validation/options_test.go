@@ -182,7 +182,7 @@ func TestInvalidAndUnknownBrokerConfigsAreReported(t *testing.T) {
 }
 
 // A custom image or a pending upgrade may bring a Kafka that has the config.
-func TestUnknownTopicConfigOnlyWarnsDuringUpgradesOrWithACustomImageOrUnknownVersion(t *testing.T) {
+func TestUnknownTopicConfigIsRefusedOnlyIfTheKafkaVersionIsCertain(t *testing.T) {
 	t.Parallel()
 	running := func(version string) mod[apiv1.Kafka] { return func(k *apiv1.Kafka) { k.Status.KafkaVersion = version } }
 	for name, tc := range map[string]struct {
@@ -276,7 +276,7 @@ func TestTopicConfigsAreCheckedAgainstTheRunningKafkaVersion(t *testing.T) {
 }
 
 // This test uses thousands of config names that resemble no known config.
-func TestManyUnknownConfigsTakeBoundedTime(t *testing.T) {
+func TestValidatingThousandsOfUnknownBrokerConfigsTakesBoundedTime(t *testing.T) {
 	t.Parallel()
 	const n = 10_000
 	k, plugged := kafka(), kafka(brokerOption("metric.reporters", `"com.example.Reporter"`))

@@ -17,6 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
+// Many admission rules compare the validated object with other objects, such as a node pool with its Kafka. This file looks up
+// those related objects for each kind, and collects them in a rule.Related.
+
 // Source finds the objects that the rules need in addition to the validated object. The webhooks read them from the manager's
 // cache, and `sluice validate` reads them from files. An error means that an object could not be read, not that it does not
 // exist.
@@ -25,22 +28,23 @@ type Source interface {
 	Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error)
 	// Connect returns the KafkaConnect with that name; nil if it does not exist or is unknown.
 	Connect(ctx context.Context, namespace, name string) (*apiv1.KafkaConnect, error)
-	// Cluster returns a rule.Related in which Pools, AllPools, SameSource, Observed and Live are set for the Kafka with that
-	// name. kafka is that Kafka resource, or nil if it is unknown.
+	// Cluster returns the node pools and the known state of the Kafka with that name, in the fields Pools, AllPools,
+	// SameSource, Observed and Live. kafka is that Kafka resource, or nil if it is unknown.
 	Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error)
 	// Pools returns the node pools of a Kafka, and whether that list is complete. It is cheaper than Cluster.
 	Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, all bool, err error)
-	// Clusters returns the names that the object's label strimzi.io/cluster could have, to suggest one for a typo. It returns
-	// nil if the label already names an existing Kafka.
+	// Clusters returns the valid values for the object's label strimzi.io/cluster, so that a rule can suggest one for a typo.
+	// It returns nil if the label already names an existing Kafka.
 	Clusters(ctx context.Context, object metav1.Object) ([]string, error)
-	// Topics returns a rule.Related in which Topics, External, ReplicasEngine, Alterable, OldKafka, Live, Policies and
-	// BudgetUsed are set for a topic.
+	// Topics returns what the rules need to know about a topic's cluster, in the fields Topics, External, ReplicasEngine,
+	// Alterable, OldKafka, Live, Policies and BudgetUsed.
 	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Related, error)
 	// AllTopics returns the topics of a Kafka.
 	AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error)
-	// PoolsWithPodNames returns the node pools whose pod names have the same prefix as those of the given pool.
+	// PoolsWithPodNames returns the node pools whose pod names have the same prefix as the pod names of the given pool.
 	PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNodePool) ([]apiv1.KafkaNodePool, error)
-	// Template returns a KafkaRebalance if it exists and is a template. If known is true, nil means that no such template exists.
+	// Template returns the KafkaRebalance with that name if it exists and is marked as a template. known is false if the Source
+	// cannot tell whether the template exists.
 	Template(ctx context.Context, namespace, name string) (template *apiv1.KafkaRebalance, known bool, err error)
 }
 
@@ -50,72 +54,76 @@ func FindRelated(ctx context.Context, s Source, object, old metav1.Object) (rule
 	cluster := object.GetLabels()[apiv1.LabelCluster]
 	switch o := object.(type) {
 	case *apiv1.Kafka:
-		was, _ := old.(*apiv1.Kafka)
-		return ofKafka(ctx, s, o, was)
+		typedOld, _ := old.(*apiv1.Kafka)
+		return relatedToKafka(ctx, s, o, typedOld)
 	case *apiv1.KafkaTopic:
-		was, _ := old.(*apiv1.KafkaTopic)
-		return ofTopicUpdate(ctx, s, o, was)
+		typedOld, _ := old.(*apiv1.KafkaTopic)
+		return relatedToTopic(ctx, s, o, typedOld)
 	}
 	if cluster == "" {
 		return rule.Related{}, nil
 	}
 	switch o := object.(type) {
 	case *apiv1.KafkaNodePool:
-		return ofPool(ctx, s, o, cluster)
+		return relatedToPool(ctx, s, o, cluster)
 	case *apiv1.KafkaRebalance:
-		return withKafka(ctx, s, o, cluster)
+		return findKafkaWithPoolsAndFacts(ctx, s, o, cluster)
 	case *untyped.Object:
-		return ofUntyped(ctx, s, o, cluster), nil
+		return relatedToUserOrConnector(ctx, s, o, cluster), nil
 	}
 	return rule.Related{}, nil
 }
 
-// ofUntyped finds the related objects of a KafkaUser or KafkaConnector, and ignores read errors. The rules that need these
-// objects only warn, and a failure of Sluice must not block these kinds.
-func ofUntyped(ctx context.Context, s Source, o *untyped.Object, cluster string) rule.Related {
-	var n rule.Related
+// relatedToUserOrConnector finds the related objects of a KafkaUser or KafkaConnector, and ignores read errors. The rules that
+// need these objects only warn, and a failure of Sluice must not block these kinds.
+func relatedToUserOrConnector(ctx context.Context, s Source, o *untyped.Object, cluster string) rule.Related {
+	var related rule.Related
 	switch o.Kind {
 	case apiv1.KindKafkaUser:
 		var err error
-		if n.Kafka, err = s.Kafka(ctx, o.Namespace, cluster); err == nil && n.Kafka == nil {
-			n.Clusters, _ = s.Clusters(ctx, o)
+		if related.Kafka, err = s.Kafka(ctx, o.Namespace, cluster); err == nil && related.Kafka == nil {
+			related.Clusters, _ = s.Clusters(ctx, o)
 		}
 	case apiv1.KindKafkaConnector:
-		n.Connect, _ = s.Connect(ctx, o.Namespace, cluster)
+		related.Connect, _ = s.Connect(ctx, o.Namespace, cluster)
 	}
-	return n
+	return related
 }
 
-// ofCluster finds the pools of a cluster and its facts, which are the observed state of Kafka that Sluice publishes in a
-// ConfigMap. Facts without an expiry come from the cluster controller, and become Related.Observed if Sluice runs the Kafka.
-// Facts with an expiry come from Sluice's monitor of a Strimzi cluster. They become Related.Monitored if they have not expired
-// and Sluice still moves that cluster's replicas. All other facts are outdated and are dropped. If kafka is nil, only the
-// expiry is checked.
-func ofCluster(ctx context.Context, s Source, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
-	n, err := s.Cluster(ctx, namespace, name, kafka)
-	published := n.Observed
-	n.Observed = nil
+// findPoolsAndFacts finds the node pools of a cluster and its facts, which are the observed state of Kafka that Sluice
+// publishes in a ConfigMap. The facts have two possible authors, and are dropped as outdated if their author is not responsible
+// for the cluster anymore:
+//   - The cluster controller writes facts without an expiry. They become Related.Observed if Sluice runs the Kafka.
+//   - Sluice's monitor of a Strimzi cluster writes facts with an expiry. They become Related.Monitored if they have not expired
+//     and Sluice still moves the replicas of that cluster.
+//
+// If kafka is nil, only the expiry is checked.
+func findPoolsAndFacts(ctx context.Context, s Source, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
+	related, err := s.Cluster(ctx, namespace, name, kafka)
+	published := related.Observed
+	related.Observed = nil
 	switch {
 	case published == nil:
 	case published.ExpiresAt == nil:
 		if kafka == nil || kafka.HandedOver() {
-			n.Observed = published
+			related.Observed = published
 		}
 	case time.Now().Before(*published.ExpiresAt) && (kafka == nil || moves.PolicyOf(kafka).Owner() == moves.SluiceBesideStrimzi):
-		n.Monitored = published
+		related.Monitored = published
 	}
-	return n, err
+	return related, err
 }
 
-func ofKafka(ctx context.Context, s Source, k, old *apiv1.Kafka) (rule.Related, error) {
-	n, err := ofCluster(ctx, s, k.Namespace, k.Name, k)
-	if err == nil && kafka.NeedsTopics(k, old, n.Live) {
-		n.AllTopics, err = s.AllTopics(ctx, k)
+// relatedToKafka finds the node pools and facts of a Kafka, its auto-rebalance templates and, if a rule needs them, its topics.
+func relatedToKafka(ctx context.Context, s Source, k, old *apiv1.Kafka) (rule.Related, error) {
+	related, err := findPoolsAndFacts(ctx, s, k.Namespace, k.Name, k)
+	if err == nil && kafka.NeedsTopics(k, old, related.Live) {
+		related.AllTopics, err = s.AllTopics(ctx, k)
 	}
 	if err != nil || k.Spec.CruiseControl == nil {
-		return n, err
+		return related, err
 	}
-	n.Templates = map[string]bool{}
+	related.Templates = map[string]bool{}
 	var names []string
 	for _, a := range k.Spec.CruiseControl.AutoRebalance {
 		// At most three templates are looked up: there are three modes, and a repeated mode is refused regardless of its template.
@@ -125,70 +133,77 @@ func ofKafka(ctx context.Context, s Source, k, old *apiv1.Kafka) (rule.Related, 
 		names = append(names, a.Template.Name)
 		template, known, err := s.Template(ctx, k.Namespace, a.Template.Name)
 		if err != nil {
-			return n, err
+			return related, err
 		}
 		if known {
-			n.Templates[a.Template.Name] = template != nil
+			related.Templates[a.Template.Name] = template != nil
 		}
 	}
-	return n, nil
+	return related, nil
 }
 
-// withKafka returns the related objects of an object's cluster, including the Kafka itself.
-func withKafka(ctx context.Context, s Source, object metav1.Object, cluster string) (rule.Related, error) {
+// findKafkaWithPoolsAndFacts finds the Kafka named cluster that an object belongs to, and that Kafka's node pools and facts.
+func findKafkaWithPoolsAndFacts(ctx context.Context, s Source, object metav1.Object, cluster string) (rule.Related, error) {
 	kafka, err := s.Kafka(ctx, object.GetNamespace(), cluster)
 	if err != nil {
 		return rule.Related{}, err
 	}
-	n, err := ofCluster(ctx, s, object.GetNamespace(), cluster, kafka)
+	related, err := findPoolsAndFacts(ctx, s, object.GetNamespace(), cluster, kafka)
 	if err == nil && kafka == nil {
-		n.Clusters, err = s.Clusters(ctx, object)
+		related.Clusters, err = s.Clusters(ctx, object)
 	}
-	n.Kafka = kafka
-	return n, err
+	related.Kafka = kafka
+	return related, err
 }
 
-func ofPool(ctx context.Context, s Source, p *apiv1.KafkaNodePool, cluster string) (rule.Related, error) {
-	n, err := withKafka(ctx, s, p, cluster)
+// relatedToPool finds the cluster of a node pool, the KafkaRebalance template for draining its brokers, and the pools whose pod
+// names could collide with its own.
+func relatedToPool(ctx context.Context, s Source, p *apiv1.KafkaNodePool, cluster string) (rule.Related, error) {
+	related, err := findKafkaWithPoolsAndFacts(ctx, s, p, cluster)
 	if err != nil {
-		return n, err
+		return related, err
 	}
-	if n.Kafka != nil {
-		if name := autorebalance.TemplateOf(n.Kafka, apiv1.ModeRemoveBrokers); name != "" {
-			if n.DrainTemplate, _, err = s.Template(ctx, p.Namespace, name); err != nil {
-				return n, err
+	if related.Kafka != nil {
+		if name := autorebalance.TemplateOf(related.Kafka, apiv1.ModeRemoveBrokers); name != "" {
+			if related.DrainTemplate, _, err = s.Template(ctx, p.Namespace, name); err != nil {
+				return related, err
 			}
 		}
 	}
-	n.SamePodNames, err = s.PoolsWithPodNames(ctx, p)
-	return n, err
+	related.SamePodNames, err = s.PoolsWithPodNames(ctx, p)
+	return related, err
 }
 
-func ofTopicUpdate(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rule.Related, error) {
-	n, err := ofTopic(ctx, s, t, old)
+// relatedToTopic finds the related objects of a KafkaTopic. If an update changes the label strimzi.io/cluster, it also finds
+// the related objects in the previous cluster, and stores them in Related.Former.
+func relatedToTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rule.Related, error) {
+	related, err := relatedInTopicCluster(ctx, s, t, old)
 	if err != nil || old == nil || old.Labels[apiv1.LabelCluster] == t.Labels[apiv1.LabelCluster] {
-		return n, err
+		return related, err
 	}
-	former, err := ofTopic(ctx, s, old, old)
-	n.Former = &former
-	return n, err
+	former, err := relatedInTopicCluster(ctx, s, old, old)
+	related.Former = &former
+	return related, err
 }
 
-func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rule.Related, error) {
+// relatedInTopicCluster finds the related objects in the cluster that the topic's label names. It reads the Kafka and the node
+// pools only if a rule needs them.
+func relatedInTopicCluster(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rule.Related, error) {
 	cluster := t.Labels[apiv1.LabelCluster]
-	n, err := s.Topics(ctx, t)
-	if err != nil || cluster == "" || n.External { // a Kafka resource with an external cluster's name is unrelated
-		return n, err
+	related, err := s.Topics(ctx, t)
+	if err != nil || cluster == "" || related.External { // an external cluster has no Kafka resource, even if one has its name
+		return related, err
 	}
-	if topic.NeedsKafka(t, old) || annotations.NeedsKafka(t) || topic.HasDuplicate(t, n.Topics) || n.Live != nil || len(n.Policies) > 0 {
-		n.Kafka, err = s.Kafka(ctx, t.Namespace, cluster)
+	if topic.NeedsKafka(t, old) || annotations.NeedsKafka(t) || topic.HasDuplicate(t, related.Topics) || related.Live != nil ||
+		len(related.Policies) > 0 {
+		related.Kafka, err = s.Kafka(ctx, t.Namespace, cluster)
 	}
 	switch {
 	case err != nil:
-	case n.Kafka == nil:
-		n.Clusters, err = s.Clusters(ctx, t)
+	case related.Kafka == nil:
+		related.Clusters, err = s.Clusters(ctx, t)
 	case topic.NeedsPools(t, old):
-		n.Pools, n.AllPools, err = s.Pools(ctx, n.Kafka)
+		related.Pools, related.AllPools, err = s.Pools(ctx, related.Kafka)
 	}
-	return n, err
+	return related, err
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
 
-// Rules describes all rules, sorted by name. A rule with checks for several kinds is
-// listed once, with all of these kinds.
+// Rules returns the descriptions of all rules, sorted by name. Several kinds can each define a rule with the same name. These
+// definitions are merged into one description that lists all of the kinds.
 func Rules() []rule.Description {
 	all := slices.Concat(fields.Rules(), kafka.Rules(), nodepool.Rules(), pause.Rules(), topic.Rules(), rebalance.Rules(), volumes.Rules(),
 		clients.Rules(), user.Rules(), protection.Rules(), annotations.Rules())
@@ -29,7 +29,7 @@ func Rules() []rule.Description {
 	for _, d := range all {
 		if last := len(merged) - 1; last >= 0 && merged[last].Name == d.Name {
 			kinds := slices.Concat(merged[last].Kinds, d.Kinds)
-			if d.Summary != "" { // of the rules with this name, the one with the summary declares the properties
+			if d.Summary != "" { // only the definition with the summary sets the rule's other properties
 				d.Example = cmp.Or(merged[last].Example, d.Example)
 				merged[last] = d
 			}

@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
 
-func TestEveryRuleIsDescribedOnce(t *testing.T) {
+func TestEveryAdmissionRuleHasASummaryAndAnExample(t *testing.T) {
 	t.Parallel()
 	examples, err := filepath.Glob("*/examples/*.yaml")
 	if err != nil {
@@ -54,7 +54,7 @@ func TestRuleNamesAreUnique(t *testing.T) {
 }
 
 // A rule with checks for several kinds would otherwise lose the properties that one of the other checks declares.
-func TestRuleWithSeveralDefinitionsSetsItsPropertiesOnlyInTheDocumentedOne(t *testing.T) {
+func TestOnlyRuleDefinitionsWithASummarySetEnforcementProperties(t *testing.T) {
 	t.Parallel()
 	for _, r := range slices.Concat(kafkarules.Rules(), nodepool.Rules(), topicrules.Rules(), rebalance.Rules(), volumes.Rules()) {
 		if r.Summary == "" && (r.StopsCluster || r.AlwaysEnforced != "" || r.Reads != rule.ReadsObject) {
@@ -64,7 +64,7 @@ func TestRuleWithSeveralDefinitionsSetsItsPropertiesOnlyInTheDocumentedOne(t *te
 }
 
 // After an upgrade of Sluice, an existing cluster that breaks such a rule stops being updated. Think twice before you add one.
-func TestRulesWhoseViolationHaltsClusterReconciliationMatchAFixedList(t *testing.T) {
+func TestOnlyTheExpectedRulesStopClusterReconciliationWhenViolated(t *testing.T) {
 	t.Parallel()
 	want := strings.Fields(`
 		join-mount-of-no-volume join-pools-rejected join-role-missing join-templated-volume-expansion kafka-authorization

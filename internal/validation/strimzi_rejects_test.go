@@ -161,7 +161,7 @@ func TestNewBrokerWithoutAnIngressHostCausesAWarning(t *testing.T) {
 	wantText(t, scale(3), "has no host for broker 2")
 }
 
-func TestPoolSettingsAreRefusedOnlyIfTheClustersOperatorCannotRunThem(t *testing.T) {
+func TestNodePoolSettingIsRefusedOnlyIfTheResponsibleOperatorCannotApplyIt(t *testing.T) {
 	t.Parallel()
 	const (
 		zero  = "resources: {requests: {cpu: 0}}"

@@ -55,7 +55,7 @@ func TestVendorSpecificTopicConfigsAndValuesOnlyWarnOnAnExternalCluster(t *testi
 	}
 }
 
-func TestVendorConfigsListedInAnnotationsGetNoWarning(t *testing.T) {
+func TestVendorSpecificTopicConfigsMarkedAsUnmanagedOrKeptGetNoWarning(t *testing.T) {
 	t.Parallel()
 	const own = "confluent.placement.constraints"
 	external := rule.Related{External: true}
@@ -65,7 +65,7 @@ func TestVendorConfigsListedInAnnotationsGetNoWarning(t *testing.T) {
 		"warn topic-option-left-alone metadata.annotations[sluice.dev/unmanaged-config]")
 }
 
-func TestRemovingAKeyFromTheUnmanagedConfigOrKeptConfigAnnotationWarnsOfItsReset(t *testing.T) {
+func TestTopicConfigThatStopsBeingUnmanagedGetsAWarningThatItWillBeReset(t *testing.T) {
 	t.Parallel()
 	none, err := topicplan.ParseAlterable("NONE")
 	if err != nil {

@@ -15,7 +15,7 @@ func atAnnotation(finding, annotation string) []string {
 	return []string{finding + " metadata.annotations[" + annotation + "]"}
 }
 
-func TestInvalidTrafficDemotionAndMaintenanceWindowSettingsAreReported(t *testing.T) {
+func TestInvalidSettingsForLeaderBalancingOrMaintenanceWindowsAreReported(t *testing.T) {
 	t.Parallel()
 	const traffic, keep, demote = apiv1.AnnotationTraffic, apiv1.AnnotationKeepBalanced, apiv1.AnnotationDemote
 	with, at, imbalance := withAnnotation, atAnnotation, withAnnotation(apiv1.AnnotationAutoRebalance, "imbalance")

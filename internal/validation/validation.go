@@ -20,8 +20,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/user"
 )
 
-// Validate returns what the rules find in an object; old is its version before an update,
-// nil on creation. Objects of other kinds have no rules.
+// Validate returns the refusals and warnings for an object. old is the object before an update, or nil on creation. The result
+// is empty for a kind that has no rules.
 func Validate(object, old metav1.Object, related rule.Related, opts rule.Options) rule.Result {
 	return annotations.AddWarnings(validateKind(object, old, related, opts), object, old, &related)
 }
@@ -29,34 +29,34 @@ func Validate(object, old metav1.Object, related rule.Related, opts rule.Options
 func validateKind(object, old metav1.Object, related rule.Related, opts rule.Options) rule.Result {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
-		was, _ := old.(*apiv1.Kafka)
-		return kafka.Validate(o, was, related, opts).With(protection.CheckUpdate(o, was))
+		typedOld, _ := old.(*apiv1.Kafka)
+		return kafka.Validate(o, typedOld, related, opts).With(protection.CheckUpdate(o, typedOld))
 	case *apiv1.KafkaNodePool:
-		was, _ := old.(*apiv1.KafkaNodePool)
-		return nodepool.Validate(o, was, related, opts)
+		typedOld, _ := old.(*apiv1.KafkaNodePool)
+		return nodepool.Validate(o, typedOld, related, opts)
 	case *apiv1.KafkaTopic:
-		was, _ := old.(*apiv1.KafkaTopic)
-		return topic.Validate(o, was, related, opts)
+		typedOld, _ := old.(*apiv1.KafkaTopic)
+		return topic.Validate(o, typedOld, related, opts)
 	case *apiv1.KafkaRebalance:
-		was, _ := old.(*apiv1.KafkaRebalance)
-		return rebalance.Validate(o, was, related)
+		typedOld, _ := old.(*apiv1.KafkaRebalance)
+		return rebalance.Validate(o, typedOld, related)
 	case *apiv1.KafkaConnect:
-		was, _ := old.(*apiv1.KafkaConnect)
-		return clients.ValidateConnect(o, was)
+		typedOld, _ := old.(*apiv1.KafkaConnect)
+		return clients.ValidateConnect(o, typedOld)
 	case *apiv1.KafkaMirrorMaker2:
-		was, _ := old.(*apiv1.KafkaMirrorMaker2)
-		return clients.ValidateMirrorMaker2(o, was)
+		typedOld, _ := old.(*apiv1.KafkaMirrorMaker2)
+		return clients.ValidateMirrorMaker2(o, typedOld)
 	case *untyped.Object:
-		was, _ := old.(*untyped.Object)
+		typedOld, _ := old.(*untyped.Object)
 		if o.Kind == apiv1.KindKafkaUser {
-			return user.Validate(o, was, related)
+			return user.Validate(o, typedOld, related)
 		}
-		return clients.Validate(o, was, related)
+		return clients.Validate(o, typedOld, related)
 	}
 	return rule.Result{}
 }
 
-// ValidateDeletion returns what the rules find in the deletion of an object. A PVC, a namespace or a CRD is given as
+// ValidateDeletion returns the refusals and warnings for the deletion of an object. A PVC, a namespace or a CRD is passed as
 // PartialObjectMetadata.
 func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
 	// If the object is protected by sluice.dev/deletion-policy: protect, only that finding is reported. The other rules would

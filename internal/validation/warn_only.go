@@ -3,18 +3,18 @@ package validation
 import "github.com/sluice-kafka/sluice/internal/validation/rule"
 
 // WarnOnly implements the webhook's warn-only mode. It turns refusals into warnings, except for the rules that have
-// AlwaysEnforced set. waived has the refusals that became warnings. In result, they come before the other warnings, because an
-// admission response shows only the first few.
-func WarnOnly(r rule.Result) (result rule.Result, waived []rule.Finding) {
+// AlwaysEnforced set, and also returns these refusals in downgraded. The new warnings come first in result, because an
+// admission response shows only the first few warnings.
+func WarnOnly(r rule.Result) (result rule.Result, downgraded []rule.Finding) {
 	for _, f := range r.Refusals {
 		if RuleOf(f).AlwaysEnforced != "" {
 			result.Refusals = append(result.Refusals, f)
 			continue
 		}
-		waived = append(waived, f)
+		downgraded = append(downgraded, f)
 		f.Severity, f.Message = rule.Warn, "would be refused: "+f.Message
 		result.Warnings = append(result.Warnings, f)
 	}
 	result.Warnings = append(result.Warnings, r.Warnings...)
-	return result, waived
+	return result, downgraded
 }

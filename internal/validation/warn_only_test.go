@@ -43,7 +43,7 @@ const (
 		user-authentication user-quota volume-name-duplicate volume-name-illegal volume-name-reserved`
 )
 
-func TestRulesThatStillRefuseInWarnOnlyModeMatchAFixedList(t *testing.T) {
+func TestOnlyTheExpectedRulesStillRefuseInWarnOnlyMode(t *testing.T) {
 	t.Parallel()
 	var enforced, waived []string
 	for _, r := range validation.Rules() {

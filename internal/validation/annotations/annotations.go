@@ -26,9 +26,9 @@ type input struct {
 	entries []entry
 }
 
-var rules = []rule.Rule[input]{unknown, misplaced, withoutEffect, valueUnknown}
+var rules = []rule.Rule[input]{unknownKeyRule, misplacedRule, withoutEffectRule, unknownValueRule}
 
-// AddWarnings adds the warnings about the annotations and labels of an object to what the other rules have found; old is nil on
+// AddWarnings adds the warnings about an object's annotations and labels to the result of the other rules; old is nil on
 // creation. A key that another rule has already reported gets no second warning, because that rule's message is more specific.
 func AddWarnings(result rule.Result, object, old metav1.Object, related *rule.Related) rule.Result {
 	kind := kindOf(object)
@@ -73,16 +73,16 @@ func kindOf(object metav1.Object) string {
 	return ""
 }
 
-// each returns a check that warns about every entry for which the given function returns a message.
-func each(check func(input, entry) string) func(input) []rule.Finding {
+// warnForEachEntry returns a check that warns about every entry for which the given function returns a message.
+func warnForEachEntry(check func(input, entry) string) func(input) []rule.Finding {
 	return func(in input) (found []rule.Finding) {
 		for _, e := range in.entries {
 			if message := check(in, e); message != "" {
-				// The annotation's value goes into Element, which is only compared and never shown, because the value of a
-				// misspelled key may contain a password.
+				// The value of a misspelled key may contain a password, so the finding shows only "given". The real value goes
+				// into Element, which is never shown and only serves to notice that an update has changed the value.
 				f := rule.Finding{Path: e.path(), Message: message}
 				f.Element = f.Path.String() + "=" + e.value
-				if e.value != "" { // an empty value may be a null, with which a patch removes the key
+				if e.value != "" { // an empty value counts as not given: it may be the null with which a patch removes a key
 					f.Value = "given"
 				}
 				found = append(found, f)
@@ -92,12 +92,12 @@ func each(check func(input, entry) string) func(input) []rule.Finding {
 	}
 }
 
-var unknown = rule.Rule[input]{
+var unknownKeyRule = rule.Rule[input]{
 	Name: "annotation-unknown",
 	Summary: "An annotation or label begins with `sluice.dev/` but is not one of [Sluice's keys](../annotations.md), or it has the name of such a key " +
 		"with the wrong prefix. The warning suggests the nearest key.",
 	Reads: rule.ReadsValue,
-	Check: each(checkUnknown),
+	Check: warnForEachEntry(checkUnknown),
 }
 
 func checkUnknown(in input, e entry) string {
@@ -105,52 +105,53 @@ func checkUnknown(in input, e entry) string {
 		return ""
 	}
 	const problem = "has no effect, because Sluice does not know this key: "
-	switch meant := nearest(e.key, in.kind); {
-	case meant == nil:
+	switch suggestion := mostSimilarSetting(e.key, in.kind); {
+	case suggestion == nil:
 		return problem + "remove it, or look it up in docs/reference/annotations.md"
-	case !slices.Contains(meant.kinds, in.kind) || e.template != nil:
-		return problem + "did you mean " + meant.described() + " on " + meant.places() + "?"
+	case !slices.Contains(suggestion.kinds, in.kind) || e.templatePath != nil:
+		return problem + "did you mean " + suggestion.describe() + " on " + suggestion.describeKinds() + "?"
 	default:
-		return problem + "did you mean " + meant.described() + "?"
+		return problem + "did you mean " + suggestion.describe() + "?"
 	}
 }
 
-var misplaced = rule.Rule[input]{
+var misplacedRule = rule.Rule[input]{
 	Name:    "annotation-misplaced",
 	Summary: "An annotation is among the labels, on a kind that does not have it, or in a template of the `spec`, so nothing reads it.",
 	Reads:   rule.ReadsValue,
-	Check:   each(checkMisplaced),
+	Check:   warnForEachEntry(checkMisplaced),
 }
 
 func checkMisplaced(in input, e entry) string {
 	s := e.setting
 	switch {
-	case s == nil || in.reads(e):
+	case s == nil || in.isCorrectlyPlaced(e):
 		return ""
 	case e.isLabel && !s.isLabel && in.isAlsoAnnotation(e):
 		return "" // the label repeats the annotation, probably so that label selectors can match it
-	case e.template != nil && e.key == apiv1.AnnotationDeletionPolicy && e.isOfPVC && !e.isLabel:
+	case e.templatePath != nil && e.key == apiv1.AnnotationDeletionPolicy && e.inPVCTemplate && !e.isLabel:
 		if strings.EqualFold(strings.TrimSpace(e.value), apiv1.DeletionPolicyDelete) {
 			return ""
 		}
 		return `has no effect, because a PVC has only the value "delete": to protect the disks, set "protect" on the Kafka`
-	case slices.Contains(s.kinds, in.kind) && e.template != nil:
+	case slices.Contains(s.kinds, in.kind) && e.templatePath != nil:
 		return "has no effect in a template: move it to metadata.annotations of the " + in.kind
 	case slices.Contains(s.kinds, in.kind):
 		return "has no effect as a label: move it to metadata.annotations"
-	case e.template != nil:
-		return "has no effect in a template: set " + s.described() + " on " + s.places()
+	case e.templatePath != nil:
+		return "has no effect in a template: set " + s.describe() + " on " + s.describeKinds()
 	}
-	message := "has no effect on a " + in.kind + ": set " + s.described() + " on " + s.places()
-	if other := nearest(e.key, in.kind); other != nil && other != s && nameOf(other.key) == nameOf(s.key) {
+	message := "has no effect on a " + in.kind + ": set " + s.describe() + " on " + s.describeKinds()
+	if other := mostSimilarSetting(e.key, in.kind); other != nil && other != s &&
+		nameWithoutPrefix(other.key) == nameWithoutPrefix(s.key) {
 		message += ", or use " + other.key + " here"
 	}
 	return message
 }
 
-// reads reports whether an entry is a known setting in a place where Sluice reads it.
-func (in input) reads(e entry) bool {
-	return e.setting != nil && e.template == nil && e.isLabel == e.setting.isLabel && slices.Contains(e.setting.kinds, in.kind)
+// isCorrectlyPlaced reports whether an entry is one of Sluice's keys, and is in a place where Sluice reads it.
+func (in input) isCorrectlyPlaced(e entry) bool {
+	return e.setting != nil && e.templatePath == nil && e.isLabel == e.setting.isLabel && slices.Contains(e.setting.kinds, in.kind)
 }
 
 func (in input) isAlsoAnnotation(e entry) bool {
@@ -158,37 +159,40 @@ func (in input) isAlsoAnnotation(e entry) bool {
 	return exists && value == e.value
 }
 
-var withoutEffect = rule.Rule[input]{
+var withoutEffectRule = rule.Rule[input]{
 	Name: "annotation-without-effect",
 	Summary: "An annotation has no effect in this cluster, for example because it works only if Sluice runs the cluster, moves its replicas or " +
 		"manages its topics.",
-	Check: each(checkWithoutEffect),
+	Check: warnForEachEntry(checkWithoutEffect),
 }
 
 func checkWithoutEffect(in input, e entry) string {
-	if !in.reads(e) || e.setting.unused == nil || e.value == "" {
+	if !in.isCorrectlyPlaced(e) || e.setting.explainNoEffect == nil || e.value == "" {
 		return ""
 	}
-	return e.setting.unused(in, e.value)
+	return e.setting.explainNoEffect(in, e.value)
 }
 
-var valueUnknown = rule.Rule[input]{
+var unknownValueRule = rule.Rule[input]{
 	Name:    "annotation-value",
 	Summary: "An annotation that turns something on has a value other than `true` or `false`, or has the value `false` although it can only be `true`.",
-	Kinds:   slices.Concat(withVolumes, onRebalance),
+	Kinds:   slices.Concat(onKindsWithVolumes, onRebalance),
 	Reads:   rule.ReadsValue,
-	Check:   each(checkValue),
+	Check:   warnForEachEntry(checkValue),
 }
 
 func checkValue(in input, e entry) string {
-	if !in.reads(e) || e.setting.values == nil || slices.Contains(e.setting.values, e.value) || checkWithoutEffect(in, e) != "" {
+	if !in.isCorrectlyPlaced(e) || e.setting.allowedValues == nil || slices.Contains(e.setting.allowedValues, e.value) ||
+		checkWithoutEffect(in, e) != "" {
 		return ""
 	}
-	// Strimzi ignores the case of its annotations' values (booleanAnnotation in its Annotations.java), but Sluice does not.
-	if strings.HasPrefix(e.key, strimziDomain) && !in.kafka.HandedOver() && slices.Contains(e.setting.values, strings.ToLower(e.value)) {
+	// Strimzi ignores the case of its annotations' values (booleanAnnotation in its Annotations.java), but Sluice does not. So
+	// a value such as "True" is valid unless Sluice runs the cluster.
+	if strings.HasPrefix(e.key, strimziDomain) && !in.kafka.HandedOver() &&
+		slices.Contains(e.setting.allowedValues, strings.ToLower(e.value)) {
 		return ""
 	}
-	return `must be "` + strings.Join(e.setting.values, `" or "`) + `", not ` + words.Quote(e.value) + ": correct or remove it"
+	return `must be "` + strings.Join(e.setting.allowedValues, `" or "`) + `", not ` + words.Quote(e.value) + ": correct or remove it"
 }
 
 //go:embed examples

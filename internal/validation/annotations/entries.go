@@ -13,16 +13,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// entry is an annotation or a label that is meant for Sluice.
+// This file collects the annotations and labels that the rules of this package check. It also searches the templates in the
+// spec, such as spec.template.pod.metadata, because users put Sluice's annotations there by mistake.
+
+// entry is an annotation or a label of the validated object whose key is one of Sluice's, or looks like one.
 type entry struct {
 	key, value string
 	// setting is the key's row in the table of Sluice's annotations and labels. It is nil if the key is unknown.
 	setting *setting
 	isLabel bool
-	// template is the path of the template in the spec, such as spec.template.pod, whose metadata has the entry. It is nil for
-	// an entry in the object's own metadata. isOfPVC reports that this is the template of the PVCs.
-	template *field.Path
-	isOfPVC  bool
+	// templatePath is the path of the template in the spec, such as spec.template.pod, whose metadata has the entry. It is nil
+	// for an entry in the object's own metadata. inPVCTemplate reports that the template is persistentVolumeClaim.
+	templatePath  *field.Path
+	inPVCTemplate bool
 }
 
 func (e entry) path() *field.Path {
@@ -30,26 +33,26 @@ func (e entry) path() *field.Path {
 	if e.isLabel {
 		name = "labels"
 	}
-	if e.template != nil {
-		return e.template.Child("metadata", name).Key(e.key)
+	if e.templatePath != nil {
+		return e.templatePath.Child("metadata", name).Key(e.key)
 	}
 	return field.NewPath("metadata", name).Key(e.key)
 }
 
 const (
-	// maxUnknown limits how many unknown keys are reported, because each of them is compared with all settings.
-	maxUnknown = 100
-	// maxFieldName is longer than any real field name of a component or a template in a spec. Fields with longer names are
-	// skipped.
-	maxFieldName = 40
+	// maxUnknownKeys limits how many unknown keys are reported, because each is compared with all known keys to suggest a fix.
+	maxUnknownKeys = 100
+	// maxFieldNameLength exceeds the length of every real component or template name in a spec, such as entityOperator or
+	// persistentVolumeClaim. The search skips fields with longer names.
+	maxFieldNameLength = 40
 )
 
 // entriesOf returns the annotations and labels that are meant for Sluice, from the object's metadata and from the templates in
-// its spec. It includes at most maxUnknown unknown keys.
+// its spec. It includes at most maxUnknownKeys unknown keys.
 func entriesOf(kind string, object metav1.Object) []entry {
 	var all []entry
 	add := func(e entry, key, value string) {
-		if e.setting = byKey[key]; e.setting != nil || looksLikeSetting(key) {
+		if e.setting = settingsByKey[key]; e.setting != nil || looksLikeSetting(key) {
 			e.key, e.value = key, value
 			all = append(all, e)
 		}
@@ -67,7 +70,8 @@ func entriesOf(kind string, object metav1.Object) []entry {
 			for _, place := range []string{"annotations", "labels"} {
 				keys := template.Get("metadata." + place)
 				for _, key := range keys.Keys() {
-					add(entry{isLabel: place == "labels", template: template.Path, isOfPVC: name == "persistentVolumeClaim"}, key, keys.Key(key).Text())
+					add(entry{isLabel: place == "labels", templatePath: template.Path, inPVCTemplate: name == "persistentVolumeClaim"},
+						key, keys.Key(key).Text())
 				}
 			}
 		}
@@ -77,7 +81,7 @@ func entriesOf(kind string, object metav1.Object) []entry {
 		if e.setting == nil {
 			unknownKeys++
 		}
-		return e.setting == nil && unknownKeys > maxUnknown
+		return e.setting == nil && unknownKeys > maxUnknownKeys
 	})
 }
 
@@ -119,14 +123,14 @@ func withoutVolumes(template *apiv1.KafkaTemplate) *apiv1.KafkaTemplate {
 	if template == nil {
 		return nil
 	}
-	rest := *template
-	rest.KafkaContainer, rest.InitContainer = nil, nil
+	trimmed := *template
+	trimmed.KafkaContainer, trimmed.InitContainer = nil, nil
 	if template.Pod != nil {
-		rest.Pod = &apiv1.PodTemplate{Metadata: template.Pod.Metadata}
+		trimmed.Pod = &apiv1.PodTemplate{Metadata: template.Pod.Metadata}
 	}
-	return &rest
+	return &trimmed
 }
 
 func fieldNames(v untyped.Value) []string {
-	return slices.DeleteFunc(v.Keys(), func(name string) bool { return len(name) > maxFieldName })
+	return slices.DeleteFunc(v.Keys(), func(name string) bool { return len(name) > maxFieldNameLength })
 }

@@ -10,63 +10,69 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file recognizes misspelled annotation and label keys, and finds the key that the user probably meant. A setting is one
+// of the keys that users can set for Sluice; table.go lists them all.
+
 const (
 	sluiceDomain  = "sluice.dev"
 	strimziDomain = "strimzi.io"
 )
 
-// byKey indexes the settings, which are the annotations and labels that users set for Sluice, by their full key, such as
-// sluice.dev/cordon. names is the set of these keys without their prefix, such as cordon.
-var byKey, names = func() (map[string]*setting, map[string]bool) {
+// settingsByKey indexes the settings by their full key, such as sluice.dev/cordon. settingNames is the set of these keys
+// without their prefix, such as cordon.
+var settingsByKey, settingNames = func() (map[string]*setting, map[string]bool) {
 	byKey, names := map[string]*setting{}, map[string]bool{}
 	for i := range settings {
 		byKey[settings[i].key] = &settings[i]
-		names[nameOf(settings[i].key)] = true
+		names[nameWithoutPrefix(settings[i].key)] = true
 	}
 	return byKey, names
 }()
 
-func nameOf(key string) string { return key[strings.IndexByte(key, '/')+1:] }
+func nameWithoutPrefix(key string) string { return key[strings.IndexByte(key, '/')+1:] }
 
 // looksLikeSetting reports whether an unknown key was probably meant as a setting. Every key with the prefix sluice.dev/
-// counts, except the keys that Sluice itself writes to objects (isWritten). Any other key must have the exact name of a
-// setting, and a prefix that is Strimzi's or resembles Sluice's. This is stricter, because other tools and later versions of
-// Strimzi have keys that Sluice does not know.
+// counts, except the keys that Sluice itself writes to objects.
+//
+// Keys with other prefixes may belong to other tools or to later versions of Strimzi. Such a key counts only if it has the
+// exact name of a setting, and its prefix is Strimzi's or resembles Sluice's, as in sluice.io/cordon.
 func looksLikeSetting(key string) bool {
 	domain, name, _ := strings.Cut(key, "/")
 	switch {
 	case domain == sluiceDomain:
-		return !isWritten(key)
-	case !names[name]:
+		return !isWrittenBySluice(key)
+	case !settingNames[name]:
 		return false
 	}
 	return domain == strimziDomain || domain == "sluice" || domain == "sluice.io" || strings.HasSuffix(domain, "."+sluiceDomain) ||
 		len(words.Similar(domain, []string{sluiceDomain})) > 0
 }
 
-// nearest returns the setting that a key resembles most, or nil if it resembles none. Two names resemble each other if at most a
-// third of their letters differ, or else if one contains the other. In a tie, a setting of the given kind wins.
-func nearest(key, kind string) *setting {
-	name := strings.ToLower(nameOf(key))
+// mostSimilarSetting returns the setting that a key resembles most, or nil if it resembles none. Two names resemble each other
+// if at most a third of their letters differ, or if one name contains the other. In a tie, a setting that applies to the given
+// kind of resource wins.
+func mostSimilarSetting(key, kind string) *setting {
+	name := strings.ToLower(nameWithoutPrefix(key))
 	if len(name) > validation.LabelValueMaxLength {
 		return nil
 	}
-	// Each similar setting gets a score, and the lowest score wins. A name must have at least shortestPart characters to match
-	// by containment. partOnly is the penalty for such a match, so that it ranks behind every match by spelling.
-	const shortestPart, partOnly = 5, 1000
+	// Each similar setting gets a score, and the lowest score wins. A partial match, in which one name only contains the other,
+	// gets a penalty so that it ranks behind every match with a similar spelling.
+	const minPartialMatchLength, partialMatchPenalty = 5, 1000
 	var best *setting
-	var lowest int
+	var bestScore int
 	for i := range settings {
 		s := &settings[i]
-		right := nameOf(s.key)
-		distance := levenshtein.ComputeDistance(name, right)
+		settingName := nameWithoutPrefix(s.key)
+		distance := levenshtein.ComputeDistance(name, settingName)
+		// The distance is doubled so that the extra point for a setting of another kind, below, only breaks ties.
 		score := 2 * distance
 		switch {
-		case distance <= max(len(name), len(right))/3:
-		case len(name) >= shortestPart && (strings.Contains(right, name) || strings.Contains(name, right)):
-			score = partOnly + distance
+		case distance <= max(len(name), len(settingName))/3:
+		case len(name) >= minPartialMatchLength && (strings.Contains(settingName, name) || strings.Contains(name, settingName)):
+			score = partialMatchPenalty + distance
 			if !slices.Contains(s.kinds, kind) {
-				score += partOnly
+				score += partialMatchPenalty
 			}
 		default:
 			continue
@@ -74,23 +80,23 @@ func nearest(key, kind string) *setting {
 		if !slices.Contains(s.kinds, kind) {
 			score++
 		}
-		if best == nil || score < lowest {
-			best, lowest = s, score
+		if best == nil || score < bestScore {
+			best, bestScore = s, score
 		}
 	}
 	return best
 }
 
-// described names the setting for a message, as in "the annotation sluice.dev/cordon".
-func (s *setting) described() string {
+// describe names the setting for a message, as in "the annotation sluice.dev/cordon".
+func (s *setting) describe() string {
 	if s.isLabel {
 		return "the label " + s.key
 	}
 	return "the annotation " + s.key
 }
 
-// places says, for a message, on which resources the setting belongs, as in "a Kafka".
-func (s *setting) places() string {
+// describeKinds says, for a message, on which resources the setting belongs, as in "a Kafka".
+func (s *setting) describeKinds() string {
 	if len(s.kinds) == len(allKinds) {
 		return "the resource itself"
 	}

@@ -151,7 +151,7 @@ func TestSupportedAnnotationsMisplacedInLabelsOrPodTemplatesAreReported(t *testi
 	}
 }
 
-func TestAnnotationsDeclaredToAffectDeletionChangeWhetherADeleteRequestIsRefused(t *testing.T) {
+func TestDeletionAnnotationsChangeWhetherADeleteRequestIsRefused(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ObjectIsDeleted, func(t *testing.T, c settings.Case) string {
 		k := kafkaOf(t, c)
@@ -237,7 +237,7 @@ func TestEveryUserAnnotationIsDocumentedAndTested(t *testing.T) {
 }
 
 // A scene that no test runs would count as an effect although nothing verifies that effect.
-func TestEveryDeclaredEffectOfAnAnnotationHasATest(t *testing.T) {
+func TestEveryEffectListedInTheAnnotationTestTableIsTested(t *testing.T) {
 	t.Parallel()
 	for _, s := range settings.All {
 		for _, e := range s.Effects {

@@ -13,45 +13,50 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// This rule only warns, because a shared address works behind a proxy that rewrites Kafka's metadata, and in a cluster with one broker.
-var listenerSharedAddress = rule.Rule[input]{
+// listenerSharedAddressRule only warns, because a shared address works behind a proxy that rewrites Kafka's metadata, and in a
+// cluster with one broker.
+var listenerSharedAddressRule = rule.Rule[input]{
 	Name:    "kafka-listener-shared-address",
 	Summary: "Two brokers would advertise the same host and port, so clients could reach only one of them.",
 	Reads:   rule.ReadsSection,
 	Check:   checkListenerSharedAddress,
 }
 
-// These limits bound the time and memory of the check. maxComparedAddresses is the most broker addresses that are compared
-// across all listeners. A listener is skipped if its advertised host and port templates together are longer than
-// maxAddressTemplates bytes, which is too long to be valid.
+// These limits bound the time and memory of the check.
 const (
+	// maxComparedAddresses limits how many broker addresses are compared across all listeners.
 	maxComparedAddresses = 1000
-	maxAddressTemplates  = 1000
+	// maxAddressTemplateBytes limits the combined length of a listener's advertised host and port templates. Longer templates
+	// cannot be valid, so the listener is skipped.
+	maxAddressTemplateBytes = 1000
 )
 
 func checkListenerSharedAddress(in input) []rule.Finding {
 	var found []rule.Finding
-	owners, left := map[string]int32{}, maxComparedAddresses
+	brokerByAddress, remainingAddresses := map[string]int32{}, maxComparedAddresses
 	for _, l := range in.listeners {
-		if left == 0 || l.Type != apiv1.ListenerInternal && !brokerconfig.IsExternal(l.KafkaListener) {
+		if remainingAddresses == 0 || l.Type != apiv1.ListenerInternal && !brokerconfig.IsExternal(l.KafkaListener) {
 			continue
 		}
 		c := brokerconfig.ConfigurationOf(l.KafkaListener)
-		if c.AdvertisedHostTemplate == "" && len(c.Brokers) == 0 || len(c.AdvertisedHostTemplate)+len(c.AdvertisedPortTemplate) > maxAddressTemplates {
+		if c.AdvertisedHostTemplate == "" && len(c.Brokers) == 0 ||
+			len(c.AdvertisedHostTemplate)+len(c.AdvertisedPortTemplate) > maxAddressTemplateBytes {
 			continue
 		}
-		c.AnnotationsTemplate, c.LabelsTemplate, c.Brokers = nil, nil, c.Brokers[:min(len(c.Brokers), left)]
-		ids := in.comparedBrokers(c)
-		ids = ids[:min(len(ids), left)]
-		left -= len(ids)
+		// Drop the parts that are costly to expand for each broker: the templates that do not affect the address, and the
+		// broker entries beyond the limit.
+		c.AnnotationsTemplate, c.LabelsTemplate, c.Brokers = nil, nil, c.Brokers[:min(len(c.Brokers), remainingAddresses)]
+		ids := in.brokerIDsToCompare(c)
+		ids = ids[:min(len(ids), remainingAddresses)]
+		remainingAddresses -= len(ids)
 		for _, id := range ids {
 			address := configuredAddress(l.KafkaListener, c, id)
-			other, taken := owners[address]
+			other, taken := brokerByAddress[address]
 			if address == "" || taken && other == id {
 				continue
 			}
 			if !taken {
-				owners[address] = id
+				brokerByAddress[address] = id
 				continue
 			}
 			found = append(found, rule.Finding{
@@ -65,9 +70,10 @@ func checkListenerSharedAddress(in input) []rule.Finding {
 	return found
 }
 
-// comparedBrokers returns the IDs of the cluster's brokers. If they are unknown, it returns the IDs in configuration.brokers, and
-// two more IDs that stand for brokers which only use the templates.
-func (in input) comparedBrokers(c brokerconfig.ListenerConfiguration) []int32 {
+// brokerIDsToCompare returns the IDs of the cluster's brokers. If they are unknown, it returns the IDs in
+// configuration.brokers, plus two made-up IDs. These two stand for brokers without an entry, and reveal a template that gives
+// all such brokers one address.
+func (in input) brokerIDsToCompare(c brokerconfig.ListenerConfiguration) []int32 {
 	ids := slices.Collect(maps.Keys(in.related.Brokers()))
 	if len(ids) == 0 {
 		for _, b := range c.Brokers {
@@ -88,12 +94,12 @@ func (in input) comparedBrokers(c brokerconfig.ListenerConfiguration) []int32 {
 // configuredAddress returns the host and port that a broker advertises on a listener. It returns an empty string if Kubernetes
 // assigns the host or the port.
 func configuredAddress(l apiv1.KafkaListener, c brokerconfig.ListenerConfiguration, id int32) string {
-	own, err := c.Of(nodepool.Node{ID: id, Pod: fmt.Sprint("pod-", id)})
+	brokerSettings, err := c.Of(nodepool.Node{ID: id, Pod: fmt.Sprint("pod-", id)})
 	port := l.Port
 	if l.Type == apiv1.ListenerNodePort {
-		port = int64(own.NodePort)
+		port = int64(brokerSettings.NodePort)
 	}
-	a := apiv1.ListenerAddress{Host: strings.ToLower(own.AdvertisedHost), Port: cmp.Or(own.AdvertisedPort, port)}
+	a := apiv1.ListenerAddress{Host: strings.ToLower(brokerSettings.AdvertisedHost), Port: cmp.Or(brokerSettings.AdvertisedPort, port)}
 	if err != nil || a.Host == "" || a.Port == 0 {
 		return ""
 	}

@@ -6,7 +6,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var kafkaChoices = []rule.Choice{
+// This file has the rules that check the values of Sluice's annotations on a Kafka. Package annotations checks their keys.
+
+var allowedAnnotationValues = []rule.Choice{
 	{Annotation: apiv1.AnnotationSluiceManaged, Values: rule.TrueOrFalse, Otherwise: "Sluice does not run this Kafka"},
 	{Annotation: apiv1.AnnotationSluiceTopics, Values: rule.TrueOrFalse, Otherwise: "Sluice does not manage the topics"},
 	{Annotation: apiv1.AnnotationSluiceRebalance, Values: rule.TrueOrFalse, Otherwise: "no replicas are moved when Strimzi scales this Kafka"},
@@ -16,7 +18,7 @@ var kafkaChoices = []rule.Choice{
 	{Annotation: apiv1.AnnotationRollVolumes, Values: rule.TrueOrFalse, Otherwise: "no pod is restarted for its volumes"},
 }
 
-var annotationValue = rule.Rule[input]{
+var annotationValueRule = rule.Rule[input]{
 	Name:    "kafka-annotation-value",
 	Summary: "An annotation has an unknown value, so the default applies. Values are case-sensitive, except those of `sluice.dev/deletion-policy`.",
 	Reads:   rule.ReadsValue,
@@ -24,10 +26,11 @@ var annotationValue = rule.Rule[input]{
 }
 
 func checkAnnotationValue(in input) []rule.Finding {
-	return append(rule.CheckChoices(in.kafka.Annotations, kafkaChoices, func(a, b string) bool { return a == b }), protection.CheckAnnotation(in.kafka)...)
+	return append(rule.CheckChoices(in.kafka.Annotations, allowedAnnotationValues, func(a, b string) bool { return a == b }),
+		protection.CheckAnnotation(in.kafka)...)
 }
 
-var diskLimit = rule.Rule[input]{
+var diskLimitRule = rule.Rule[input]{
 	Name:         "kafka-disk-limit",
 	Summary:      "`sluice.dev/disk-limit` must be a percentage.",
 	Reads:        rule.ReadsValue,

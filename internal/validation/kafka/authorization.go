@@ -15,7 +15,7 @@ import (
 
 func authorizationPath() *field.Path { return field.NewPath("spec", "kafka", "authorization") }
 
-var authorizationCertificates = rule.Rule[input]{
+var authorizationCertificatesRule = rule.Rule[input]{
 	Name:           "kafka-authorization",
 	Summary:        "Authorization in clusters that Sluice runs needs cert-manager, because nodes identify each other by certificates.",
 	Clusters:       rule.OfSluice,
@@ -25,13 +25,15 @@ var authorizationCertificates = rule.Rule[input]{
 	Check:          checkAuthorization,
 }
 
+// checkAuthorization refuses simple authorization in a cluster that Sluice runs (HandedOver) if the nodes would have no
+// certificates.
 func checkAuthorization(in input) []rule.Finding {
 	if !in.kafka.HandedOver() || brokerconfig.AuthorizationOf(in.kafka).Type != brokerconfig.AuthorizationSimple {
 		return nil
 	}
 	f := rule.Finding{Path: authorizationPath().Child("type"), Value: brokerconfig.AuthorizationSimple}
 	switch {
-	case in.withoutCertificates():
+	case in.cannotGetCertificates():
 		f.Severity = rule.Refuse
 		f.Message = fmt.Sprintf("needs certificates, but %s, or remove spec.kafka.authorization", in.opts.NoCertificates)
 	case in.kafka.Annotations[apiv1.AnnotationEncryption] == "false":
@@ -46,7 +48,7 @@ func checkAuthorization(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-var superUser = rule.Rule[input]{
+var superUserRule = rule.Rule[input]{
 	Name: "kafka-super-user",
 	Summary: "`superUsers` contains a name that would never match a user. A user with a certificate is identified by the full subject, such as `CN=my-user`, and a " +
 		"user with a password by the plain username. Names that contain `;` are refused.",
@@ -66,7 +68,7 @@ func checkSuperUser(in input) []rule.Finding {
 		case prefixed:
 			f.Message = fmt.Sprintf("the operator adds User: itself: write %s", rest)
 		default:
-			f.Message = in.unlikelyUser(name)
+			f.Message = in.explainSuperUserMismatch(name)
 		}
 		if f.Message != "" {
 			found = append(found, f)
@@ -75,28 +77,28 @@ func checkSuperUser(in input) []rule.Finding {
 	return found
 }
 
-// unlikelyUser returns a warning if a super user's name does not fit the authentication type that all authenticating listeners
-// share, such as a certificate subject where users have passwords. It returns an empty string if the name fits, or if the
-// listeners use several types or none.
-func (in input) unlikelyUser(name string) string {
+// explainSuperUserMismatch returns a warning if a super user's name can match no client, such as CN=admin in a cluster where
+// all users have passwords. It returns an empty string if the name fits the listeners' authentication type, or if the listeners
+// use several types or none.
+func (in input) explainSuperUserMismatch(name string) string {
 	var types []string
 	for _, l := range in.kafka.Spec.Kafka.Listeners {
 		if t := brokerconfig.AuthenticationType(l); t != "" && !slices.Contains(types, t) {
 			types = append(types, t)
 		}
 	}
-	subject := strings.Contains(name, "=")
+	isCertificateSubject := strings.Contains(name, "=")
 	switch {
 	case len(types) != 1 || name == brokerconfig.Anonymous:
-	case types[0] == brokerconfig.AuthenticationScram && subject:
+	case types[0] == brokerconfig.AuthenticationScram && isCertificateSubject:
 		return fmt.Sprintf("all listeners authenticate users by a password, and such names have no %q: write only the user name", "CN=")
-	case types[0] == brokerconfig.AuthenticationTLS && !subject:
+	case types[0] == brokerconfig.AuthenticationTLS && !isCertificateSubject:
 		return fmt.Sprintf("all listeners authenticate users by a certificate, whose subject is their name: write CN=%s", name)
 	}
 	return ""
 }
 
-var listenerAnonymous = rule.Rule[input]{
+var listenerAnonymousRule = rule.Rule[input]{
 	Name:    "kafka-listener-anonymous",
 	Summary: "The cluster uses authorization, but a listener has no authentication, so its clients are denied all access.",
 	Check:   checkListenerAnonymous,

@@ -20,7 +20,7 @@ func autoRebalances(k *apiv1.Kafka) []apiv1.AutoRebalance {
 	return k.Spec.CruiseControl.AutoRebalance
 }
 
-var autoRebalanceMode = rule.Rule[input]{
+var autoRebalanceModeRule = rule.Rule[input]{
 	Name:         "kafka-auto-rebalance-mode",
 	Summary:      "An auto-rebalance mode is unknown or listed twice.",
 	Reads:        rule.ReadsValue,
@@ -30,11 +30,11 @@ var autoRebalanceMode = rule.Rule[input]{
 
 func checkAutoRebalanceMode(in input) []rule.Finding {
 	var found []rule.Finding
-	seen := map[string]int{}
+	firstIndexByMode := map[string]int{}
 	for i, a := range autoRebalances(in.kafka) {
 		path := autoRebalancePath().Index(i).Child("mode")
 		found = append(found, rule.CheckSupported(path, a.Mode, a.Mode, apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeImbalance)...)
-		first, dup := seen[a.Mode]
+		first, dup := firstIndexByMode[a.Mode]
 		switch {
 		case a.Mode == "":
 		case dup:
@@ -43,13 +43,13 @@ func checkAutoRebalanceMode(in input) []rule.Finding {
 				Message: fmt.Sprintf("%s has this mode too: keep one of them", autoRebalancePath().Index(first)),
 			})
 		default:
-			seen[a.Mode] = i
+			firstIndexByMode[a.Mode] = i
 		}
 	}
 	return found
 }
 
-var autoRebalanceTemplateMissing = rule.Rule[input]{
+var autoRebalanceTemplateMissingRule = rule.Rule[input]{
 	Name:    "kafka-auto-rebalance-template-missing",
 	Summary: "The KafkaRebalance that auto-rebalance uses as its template does not exist.",
 	Check:   checkAutoRebalanceTemplateMissing,
@@ -61,7 +61,7 @@ func checkAutoRebalanceTemplateMissing(in input) []rule.Finding {
 		if a.Template == nil || a.Template.Name == "" {
 			continue
 		}
-		if there, known := in.related.Templates[a.Template.Name]; there || !known {
+		if exists, known := in.related.Templates[a.Template.Name]; exists || !known {
 			continue
 		}
 		found = append(found, rule.Finding{
@@ -73,7 +73,7 @@ func checkAutoRebalanceTemplateMissing(in input) []rule.Finding {
 	return found
 }
 
-var autoRebalanceAnnotation = rule.Rule[input]{
+var autoRebalanceAnnotationRule = rule.Rule[input]{
 	Name:         "kafka-auto-rebalance-annotation",
 	Summary:      "`sluice.dev/auto-rebalance` must be a list of auto-rebalance modes, or `none`.",
 	Reads:        rule.ReadsValue,

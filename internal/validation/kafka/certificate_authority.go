@@ -25,7 +25,7 @@ type certificateAuthority struct {
 	RenewalDays                  int64  `json:"renewalDays"`
 }
 
-func authorityOf(j *apiextensionsv1.JSON) certificateAuthority {
+func decodeCertificateAuthority(j *apiextensionsv1.JSON) certificateAuthority {
 	var ca certificateAuthority
 	if j != nil {
 		_ = json.Unmarshal(j.Raw, &ca) // the check against the CRD's schema reports malformed values
@@ -33,7 +33,7 @@ func authorityOf(j *apiextensionsv1.JSON) certificateAuthority {
 	return ca
 }
 
-var certificateRenewal = rule.Rule[input]{
+var certificateRenewalRule = rule.Rule[input]{
 	Name:         "kafka-certificate-renewal",
 	Summary:      "`renewalDays` must be less than `validityDays`, or certificates would be renewed continuously.",
 	Reads:        rule.ReadsSection,
@@ -43,23 +43,25 @@ var certificateRenewal = rule.Rule[input]{
 
 func checkCertificateRenewal(in input) []rule.Finding {
 	var found []rule.Finding
-	for _, of := range []struct {
+	for _, section := range []struct {
 		name string
 		ca   certificateAuthority
-	}{{"clusterCa", authorityOf(in.kafka.Spec.ClusterCA)}, {"clientsCa", authorityOf(in.kafka.Spec.ClientsCA)}} {
-		validity, renewal := cmp.Or(of.ca.ValidityDays, apiv1.DefaultValidityDays), cmp.Or(of.ca.RenewalDays, apiv1.DefaultRenewalDays)
+	}{{"clusterCa", decodeCertificateAuthority(in.kafka.Spec.ClusterCA)}, {"clientsCa", decodeCertificateAuthority(in.kafka.Spec.ClientsCA)}} {
+		validity, renewal := cmp.Or(section.ca.ValidityDays, apiv1.DefaultValidityDays),
+			cmp.Or(section.ca.RenewalDays, apiv1.DefaultRenewalDays)
 		if renewal < validity {
 			continue
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: field.NewPath("spec", of.name, "renewalDays"), Element: of.name, Value: strconv.FormatInt(renewal, 10),
+			Severity: rule.Refuse, Path: field.NewPath("spec", section.name, "renewalDays"), Element: section.name,
+			Value:   strconv.FormatInt(renewal, 10),
 			Message: fmt.Sprintf("must be less than validityDays, which is %d: certificates are renewed this many days before they expire", validity),
 		})
 	}
 	return found
 }
 
-var ownCA = rule.Rule[input]{
+var ownCARule = rule.Rule[input]{
 	Name: "kafka-own-ca",
 	Summary: "With `generateCertificateAuthority: false`, you must provide and renew [the CA](../certificates.md#your-own-ca) yourself. You do not " +
 		"need this setting to use cert-manager.",
@@ -67,27 +69,29 @@ var ownCA = rule.Rule[input]{
 	Check:    checkOwnCA,
 }
 
+// checkOwnCA tells the user which Secrets to create for a user-provided CA in a cluster that Sluice runs (HandedOver).
 func checkOwnCA(in input) []rule.Finding {
 	var found []rule.Finding
-	for _, of := range []struct {
+	for _, section := range []struct {
 		name, secrets, advice string
 		ca                    *apiextensionsv1.JSON
 	}{
 		{"clusterCa", "the Secrets %[1]s-cluster-ca and %[1]s-cluster-ca-cert", "; to use an issuer of cert-manager, remove this field and name it in " + apiv1.AnnotationClusterIssuer, in.kafka.Spec.ClusterCA},
 		{"clientsCa", "the Secret %s-clients-ca-cert", "", in.kafka.Spec.ClientsCA},
 	} {
-		if in.kafka.HandedOver() && isFalse(authorityOf(of.ca).GenerateCertificateAuthority) {
+		if in.kafka.HandedOver() && isFalse(decodeCertificateAuthority(section.ca).GenerateCertificateAuthority) {
 			found = append(found, rule.Finding{
-				Path: field.NewPath("spec", of.name, "generateCertificateAuthority"), Element: of.name, Value: "false",
+				Path: field.NewPath("spec", section.name, "generateCertificateAuthority"), Element: section.name, Value: "false",
 				Message: fmt.Sprintf("a new cluster waits until your CA is in %s, with the labels %s=%s and %s=%s%s",
-					fmt.Sprintf(of.secrets, in.kafka.Name), apiv1.LabelKind, apiv1.KindKafka, apiv1.LabelCluster, in.kafka.Name, of.advice),
+					fmt.Sprintf(section.secrets, in.kafka.Name), apiv1.LabelKind, apiv1.KindKafka, apiv1.LabelCluster,
+					in.kafka.Name, section.advice),
 			})
 		}
 	}
 	return found
 }
 
-var issuer = rule.Rule[input]{
+var issuerRule = rule.Rule[input]{
 	Name:         "kafka-issuer",
 	Summary:      "The cert-manager issuer reference is incomplete or malformed.",
 	Clusters:     rule.OfSluice,

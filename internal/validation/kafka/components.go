@@ -13,33 +13,34 @@ import (
 )
 
 // checkComponents applies the shared rules for resources, JVM options, logging, metrics and labels to each component of a
-// Kafka, such as the nodes, the entity operator and Cruise Control. If Sluice runs the cluster, only the JVM options of the
-// nodes are checked, because Sluice starts no other component.
+// Kafka, such as the nodes, the entity operator and Cruise Control. If Sluice runs the cluster (HandedOver), only the JVM
+// options of the nodes are checked, because Sluice starts no other component.
 func checkComponents(in input) []rule.Finding {
 	k, nodes := in.kafka, in.kafka.Spec.Kafka
 	path := field.NewPath("spec", "kafka")
 	found := compute.Check(compute.Container{Path: path, JVMOptions: nodes.JVMOptions})
 	if !slices.ContainsFunc(in.related.Pools, func(p apiv1.KafkaNodePool) bool { return p.Spec.JVMOptions == nil && hasNodes(&p) }) {
-		rule.OnlyWarn(found) // no known node inherits these JVM options
+		rule.OnlyWarn(found) // no known pool with nodes inherits the Kafka's JVM options, so they cannot break a node
 	}
 	if k.HandedOver() {
 		return found
 	}
-	ofStrimzi := slices.Concat(
+	strimziFindings := slices.Concat(
 		component.CheckLabels(k),
-		component.Check(component.Spec{Path: path, Logging: nodes.Logging, MetricsConfig: nodes.MetricsConfig, Template: templateWithLabels(nodes.Template)}),
+		component.Check(component.Spec{Path: path, Logging: nodes.Logging, MetricsConfig: nodes.MetricsConfig,
+			Template: templateForLabelCheck(nodes.Template)}),
 		eachListener(checkListenerLabels)(in),
 		checkOtherComponents(k.Spec),
 	)
 	if StrimziRejects(k) == rule.Warn {
-		rule.OnlyWarn(ofStrimzi)
+		rule.OnlyWarn(strimziFindings)
 	}
-	return append(found, ofStrimzi...)
+	return append(found, strimziFindings...)
 }
 
-// templateWithLabels returns the template as JSON for the check of its labels and annotations. It leaves out the containers and
+// templateForLabelCheck returns the template as JSON for the check of its labels and annotations. It leaves out the containers and
 // the volumes, which have no labels and can make up most of a Kafka resource.
-func templateWithLabels(template *apiv1.KafkaTemplate) *apiextensionsv1.JSON {
+func templateForLabelCheck(template *apiv1.KafkaTemplate) *apiextensionsv1.JSON {
 	if template == nil {
 		return nil
 	}
@@ -51,15 +52,15 @@ func templateWithLabels(template *apiv1.KafkaTemplate) *apiextensionsv1.JSON {
 	return component.JSON(&t)
 }
 
-// checkListenerLabels checks the labels and annotations of routes and ingresses, because Strimzi merges them with its own and
-// rejects keys with its prefix. The labels and annotations of Services are not merged in this way, so other listener types are
-// skipped.
+// checkListenerLabels checks the labels and annotations that a listener sets for its routes or ingresses. Strimzi merges these
+// with its own, and rejects keys with Strimzi's prefix. Other listener types are skipped, because Strimzi does not merge the
+// labels and annotations of Services in this way.
 func checkListenerLabels(l listener) []rule.Finding {
-	if !slices.Contains(withHosts, l.Type) {
+	if !slices.Contains(typesWithHosts, l.Type) {
 		return nil
 	}
 	var found []rule.Finding
-	for _, a := range l.addresses() {
+	for _, a := range l.addressEntries() {
 		found = append(found, component.CheckMerged(a.path, a.options)...)
 	}
 	return found

@@ -11,6 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// This file has the rules for the names and values of the broker configs in spec.kafka.config.
+
 // brokerVersions returns the Kafka versions against which the broker configs are checked.
 func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions {
 	switch {
@@ -18,7 +20,7 @@ func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions 
 		return kafkaoption.VersionsOf(kafka.Spec.Kafka.Version)
 	case opts.KafkaVersion != "":
 		return kafkaoption.VersionsOf(opts.KafkaVersion)
-	case kafka.HandedOver():
+	case kafka.HandedOver(): // Sluice runs the cluster, and defaults to the latest version
 		return kafkaoption.VersionsOf(configdef.Latest())
 	default:
 		// Strimzi has its own default version, which Sluice does not know.
@@ -26,34 +28,34 @@ func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions 
 	}
 }
 
-// userOptions returns the broker configs that reach the brokers, sorted by key. The operator ignores the configs that it sets
-// itself, so they are left out here, and the rule optionOwned reports them.
-func userOptions(kafka *apiv1.Kafka) []userOption {
+// userConfigsOf returns the entries of spec.kafka.config that reach the brokers, sorted by key. It leaves out the configs that
+// the operator sets itself, because the user's values for them are ignored. The rule kafka-option-owned reports those.
+func userConfigsOf(kafka *apiv1.Kafka) []userConfig {
 	config := kafka.Spec.Kafka.Config
-	list := make([]userOption, 0, len(config))
+	list := make([]userConfig, 0, len(config))
 	owned := brokerconfig.OwnedIn(kafka)
 	for _, key := range kafkaoption.Keys(config) {
 		if owned.Prefix(key) != "" {
 			continue
 		}
-		o := userOption{key: key, name: brokerconfig.OptionName(key)}
+		o := userConfig{key: key, name: brokerconfig.OptionName(key)}
 		if _, option, ok := configdef.OfListener(o.name); ok {
-			o.name, o.ofListener = option, true
+			o.name, o.isPerListener = option, true
 		}
 		list = append(list, o)
 	}
 	return list
 }
 
-// userOption is an entry of spec.kafka.config. key is the key as the user wrote it, and name is the broker config that it sets,
+// userConfig is an entry of spec.kafka.config. key is the key as the user wrote it, and name is the broker config that it sets,
 // without any listener prefix.
-type userOption struct {
+type userConfig struct {
 	key, name string
-	// ofListener reports that the key sets the config for a single listener.
-	ofListener bool
+	// isPerListener reports that the key sets the config for a single listener.
+	isPerListener bool
 }
 
-var optionValue = rule.Rule[input]{
+var optionValueRule = rule.Rule[input]{
 	Name:         "kafka-option-value",
 	Summary:      "A broker config has an invalid value that would prevent the brokers from starting. Config provider placeholders are not checked.",
 	Reads:        rule.ReadsValue,
@@ -64,7 +66,7 @@ var optionValue = rule.Rule[input]{
 func checkOptionValue(in input) []rule.Finding {
 	config := in.kafka.Spec.Kafka.Config
 	var found []rule.Finding
-	for _, o := range in.options {
+	for _, o := range in.userConfigs {
 		value, err := kafkaoption.Render(config[o.key])
 		if err == nil && !configdef.HasPlaceholder(value) {
 			err = in.versions.Check(kafkaoption.BrokerOptions, o.name, value)
@@ -82,14 +84,14 @@ func checkOptionValue(in input) []rule.Finding {
 // reporter (KIP-606), Kafka's authorizer, Cruise Control's reporter, and Strimzi's plugins.
 var pluginPrefixes = []string{brokerconfig.AllowWithoutACL, "config.providers", "metrics.jmx.", "cruise.control.metrics.", "client.quota.callback.", "strimzi."}
 
-// remotePrefixes describes the config prefixes of the tiered storage plugins. Each key is the broker config with which a user
-// can choose a plugin's prefix, and its value is the default prefix (RemoteLogManagerConfig in Kafka).
-var remotePrefixes = map[string]string{
+// tieredStoragePrefixes describes the config prefixes of the tiered storage plugins. Each key is the broker config with which a
+// user can choose a plugin's prefix, and its value is the default prefix (RemoteLogManagerConfig in Kafka).
+var tieredStoragePrefixes = map[string]string{
 	"remote.log.storage.manager.impl.prefix":  "rsm.config.",
 	"remote.log.metadata.manager.impl.prefix": "rlmm.config.",
 }
 
-var optionUnknown = rule.Rule[input]{
+var optionUnknownRule = rule.Rule[input]{
 	Name:    "kafka-option-unknown",
 	Summary: "Kafka has no broker config with this name.",
 	Reads:   rule.ReadsValue,
@@ -98,28 +100,28 @@ var optionUnknown = rule.Rule[input]{
 
 func checkOptionUnknown(in input) []rule.Finding {
 	config := in.kafka.Spec.Kafka.Config
-	var unknown []userOption
-	for _, o := range in.options {
-		if !o.ofListener && in.versions.Unknown(kafkaoption.BrokerOptions, o.name) {
+	var unknown []userConfig
+	for _, o := range in.userConfigs {
+		if !o.isPerListener && in.versions.Unknown(kafkaoption.BrokerOptions, o.name) {
 			unknown = append(unknown, o)
 		}
 	}
 	if len(unknown) == 0 {
 		return nil
 	}
-	prefixes := openPrefixes(config)
-	open := in.versions.Open || hasPlugins(in.kafka)
+	prefixes := allPluginPrefixes(config)
+	mayHaveOtherConfigs := in.versions.Open || hasPlugins(in.kafka)
 	var found []rule.Finding
-	compared := 0
+	suggestionAttempts := 0
 	for _, o := range unknown {
-		if hasPrefix(o.name, prefixes) {
+		if hasAnyPrefix(o.name, prefixes) {
 			continue
 		}
 		fix := ""
-		if compared++; compared <= kafkaoption.MaxFixes {
+		if suggestionAttempts++; suggestionAttempts <= kafkaoption.MaxFixes {
 			fix = kafkaoption.Fix(kafkaoption.BrokerOptions, kafkaoption.TopicOptions, o.name)
 		}
-		if open && fix == "" {
+		if mayHaveOtherConfigs && fix == "" {
 			continue // probably not a typo: a plugin, or a Kafka version that Sluice does not know, may have this config
 		}
 		found = append(found, rule.Finding{
@@ -130,22 +132,22 @@ func checkOptionUnknown(in input) []rule.Finding {
 	return found
 }
 
-// openPrefixes returns the prefixes under which plugins have their own configs, so that any name with such a prefix is
+// allPluginPrefixes returns the prefixes under which plugins have their own configs, so that any name with such a prefix is
 // accepted.
-func openPrefixes(config apiv1.Config) []string {
-	open := slices.Clone(pluginPrefixes)
-	for option, prefix := range remotePrefixes {
+func allPluginPrefixes(config apiv1.Config) []string {
+	prefixes := slices.Clone(pluginPrefixes)
+	for option, prefix := range tieredStoragePrefixes {
 		if v, ok := config[option]; ok {
 			if text, err := kafkaoption.Render(v); err == nil && strings.TrimSpace(text) != "" {
 				prefix = strings.TrimSpace(text)
 			}
 		}
-		open = append(open, prefix)
+		prefixes = append(prefixes, prefix)
 	}
-	return open
+	return prefixes
 }
 
-func hasPrefix(name string, prefixes []string) bool {
+func hasAnyPrefix(name string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
@@ -160,16 +162,17 @@ func hasPlugins(k *apiv1.Kafka) bool {
 		if !ok {
 			continue
 		}
-		names := option.Type == configdef.Class || strings.HasSuffix(option.Name, ".class.name") || strings.HasSuffix(option.Name, ".class") ||
+		holdsClassNames := option.Type == configdef.Class ||
+			strings.HasSuffix(option.Name, ".class.name") || strings.HasSuffix(option.Name, ".class") ||
 			slices.Contains([]string{"metric.reporters", "kafka.metrics.reporters", "security.providers"}, option.Name)
-		if text, err := kafkaoption.Render(v); names && err == nil && foreignClass(text) {
+		if text, err := kafkaoption.Render(v); holdsClassNames && err == nil && hasThirdPartyClass(text) {
 			return true
 		}
 	}
 	return false
 }
 
-func foreignClass(list string) bool {
+func hasThirdPartyClass(list string) bool {
 	for class := range strings.SplitSeq(list, ",") {
 		class = strings.TrimSpace(class)
 		if class != "" && !strings.HasPrefix(class, "org.apache.kafka.") {

@@ -9,7 +9,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var topicsListener = rule.Rule[input]{
+// Sluice connects to a Kafka as an admin client to manage its topics and move its replicas. The rules in this file warn if
+// Sluice would find no listener or no credentials for that connection.
+
+var topicsListenerRule = rule.Rule[input]{
 	Name: "kafka-topics-listener",
 	Summary: "The Kafka has no [listener that Sluice can use](../../guides/credentials.md#which-listener-is-used), or lacks the listener that " +
 		"`sluice.dev/topics-listener` names.",
@@ -25,15 +28,16 @@ func checkTopicsListener(in input) []rule.Finding {
 	case in.kafka.HandedOver() && a[apiv1.AnnotationTopicsCredentials] != "":
 		annotations = []string{apiv1.AnnotationTopicsCredentials}
 	case len(in.kafka.Spec.Kafka.Listeners) > 0: // the schema check reports a Kafka without any listener
-		annotations = in.tasksBesideStrimzi()
+		annotations = in.annotationsNeedingStrimziConnection()
 	}
-	// If Sluice runs the cluster, this rule reports every connection problem, including missing credentials. Sluice has its own
-	// certificate for such a cluster, so it needs credentials only if the user names a listener. If Strimzi runs the cluster,
-	// the rule topicsCredentials reports missing credentials.
-	return in.connectionProblem(annotations, func(c adminlistener.Cause) bool { return c == adminlistener.NoListener || in.kafka.HandedOver() })
+	// If Strimzi runs the cluster, this rule reports only a missing listener, and topicsCredentialsRule reports missing
+	// credentials. If Sluice runs the cluster (HandedOver), this rule reports both. Sluice has its own certificate for such a
+	// cluster, so credentials can be missing only if the user names a listener.
+	return in.warnAboutConnection(annotations,
+		func(c adminlistener.Cause) bool { return c == adminlistener.NoListener || in.kafka.HandedOver() })
 }
 
-var topicsCredentials = rule.Rule[input]{
+var topicsCredentialsRule = rule.Rule[input]{
 	Name: "kafka-topics-credentials",
 	Summary: "Sluice is configured to move replicas or manage topics, but [has no credentials](../../guides/credentials.md#beside-strimzi) for the " +
 		"cluster.",
@@ -42,28 +46,28 @@ var topicsCredentials = rule.Rule[input]{
 }
 
 func checkTopicsCredentials(in input) []rule.Finding {
-	return in.connectionProblem(in.tasksBesideStrimzi(), func(c adminlistener.Cause) bool { return c == adminlistener.NoCredentials })
+	return in.warnAboutConnection(in.annotationsNeedingStrimziConnection(),
+		func(c adminlistener.Cause) bool { return c == adminlistener.NoCredentials })
 }
 
-// tasksBesideStrimzi returns the annotations that make Sluice connect to a Kafka that it does not run.
-func (in input) tasksBesideStrimzi() []string {
+// annotationsNeedingStrimziConnection returns the annotations that make Sluice connect to a Kafka that it does not run.
+func (in input) annotationsNeedingStrimziConnection() []string {
 	if in.kafka.HandedOver() {
 		return nil
 	}
 	return slices.DeleteFunc([]string{apiv1.AnnotationSluiceRebalance, apiv1.AnnotationSluiceTopics}, func(name string) bool { return in.kafka.Annotations[name] != "true" })
 }
 
-// connectionProblem returns a warning if Sluice could not connect to the Kafka for a cause that the function reports accepts.
-// annotations are the Kafka's annotations that ask for the connection, and the warning is placed at the first of them. The
-// finding's Element, which decides whether a fault is new, lists all of them, so an update that adds another such annotation
-// gets the warning again.
-func (in input) connectionProblem(annotations []string, reports func(adminlistener.Cause) bool) []rule.Finding {
+// warnAboutConnection returns a warning if Sluice could not connect to the Kafka, and shouldReport is true for the cause.
+// annotations are the keys of the annotations that require the connection, and the warning points at the first key.
+func (in input) warnAboutConnection(annotations []string, shouldReport func(adminlistener.Cause) bool) []rule.Finding {
 	if len(annotations) == 0 {
 		return nil
 	}
 	problem := adminlistener.Of(in.kafka).Check()
-	if problem == nil || !reports(problem.Cause) {
+	if problem == nil || !shouldReport(problem.Cause) {
 		return nil
 	}
+	// An update is warned only about new findings. Element lists all keys, so that adding a key makes the finding count as new.
 	return []rule.Finding{{Path: rule.AnnotationPath(annotations[0]), Element: strings.Join(annotations, ","), Value: problem.Message, Message: problem.Message}}
 }

@@ -13,13 +13,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file has the rules for the annotation sluice.dev/cordon, which lists the brokers that should get no new replicas.
+
 func cordonPath() *field.Path {
 	return rule.AnnotationPath(apiv1.AnnotationCordon)
 }
 
-// cordoned returns the broker IDs in the annotation sluice.dev/cordon, which lists the brokers that should get no new replicas.
-// It returns none if the annotation is invalid, or if Sluice does not run the cluster.
-func (in input) cordoned() nodepool.IDs {
+// cordonedBrokers returns the broker IDs in the annotation. It returns none if the annotation is invalid, or if Sluice does not
+// run the cluster (HandedOver is false).
+func (in input) cordonedBrokers() nodepool.IDs {
 	ids, err := nodepool.ParseCordon(in.kafka.Annotations[apiv1.AnnotationCordon])
 	if err != nil || !in.kafka.HandedOver() {
 		return nodepool.IDs{}
@@ -27,7 +29,7 @@ func (in input) cordoned() nodepool.IDs {
 	return ids
 }
 
-var cordonUnreadable = rule.Rule[input]{
+var cordonUnreadableRule = rule.Rule[input]{
 	Name:         "kafka-cordon-unreadable",
 	Summary:      "`sluice.dev/cordon` must be a list of broker IDs.",
 	Reads:        rule.ReadsValue,
@@ -47,7 +49,7 @@ func checkCordonUnreadable(in input) []rule.Finding {
 	}}
 }
 
-var cordonUnknownBroker = rule.Rule[input]{
+var cordonUnknownBrokerRule = rule.Rule[input]{
 	Name:     "kafka-cordon-unknown-broker",
 	Summary:  "`sluice.dev/cordon` lists a broker that does not exist.",
 	Clusters: rule.OfSluice,
@@ -60,9 +62,9 @@ func checkCordonUnknownBroker(in input) []rule.Finding {
 	if known == nil {
 		return nil
 	}
-	// enough limits how many unknown IDs are collected for the message, because a range of IDs can be huge.
-	const enough = 6
-	unknown := in.cordoned().Without(known, enough)
+	// maxUnknownIDs limits how many unknown IDs are collected for the message, because a range of IDs can be huge.
+	const maxUnknownIDs = 6
+	unknown := in.cordonedBrokers().Without(known, maxUnknownIDs)
 	if len(unknown) == 0 {
 		return nil
 	}
@@ -72,7 +74,7 @@ func checkCordonUnknownBroker(in input) []rule.Finding {
 	}}
 }
 
-var cordonTooMany = rule.Rule[input]{
+var cordonTooManyRule = rule.Rule[input]{
 	Name:     "kafka-cordon-too-many",
 	Summary:  "So many brokers would be cordoned that Kafka could not create topics with the replication factor that is in use.",
 	Clusters: rule.OfSluice,
@@ -83,35 +85,35 @@ var cordonTooMany = rule.Rule[input]{
 // checkCordonTooMany warns if too few brokers remain uncordoned. Kafka places each replica of a new partition on a different
 // uncordoned broker.
 func checkCordonTooMany(in input) []rule.Finding {
-	observed, ids := in.related.Observed, in.cordoned()
+	observed, ids := in.related.Observed, in.cordonedBrokers()
 	if observed == nil || observed.HighestFactor == nil || ids.Empty() {
 		return nil
 	}
-	var left int64
+	var availableBrokers int64
 	for _, b := range observed.Brokers {
 		if !b.Draining && !ids.Contains(b.ID) {
-			left++
+			availableBrokers++
 		}
 	}
-	if left >= observed.HighestFactor.Factor {
+	if availableBrokers >= observed.HighestFactor.Factor {
 		return nil
 	}
 	return []rule.Finding{{
 		Path: cordonPath(), Value: in.kafka.Annotations[apiv1.AnnotationCordon],
 		Message: fmt.Sprintf("only %s would take new replicas, and topic %s has replication factor %d: such topics cannot be created or get more partitions until brokers are uncordoned",
-			words.Count(left, "broker"), words.Quote(observed.HighestFactor.Topic), observed.HighestFactor.Factor),
+			words.Count(availableBrokers, "broker"), words.Quote(observed.HighestFactor.Topic), observed.HighestFactor.Factor),
 	}}
 }
 
-var cordonWithoutEffect = rule.Rule[input]{
+var cordonWithoutEffectRule = rule.Rule[input]{
 	Name:    "kafka-cordon-without-effect",
 	Summary: "Cordoning works only in clusters that Sluice runs, and requires Kafka 4.3 or newer.",
 	Check:   checkCordonWithoutEffect,
 }
 
 func checkCordonWithoutEffect(in input) []rule.Finding {
-	text, there := in.kafka.Annotations[apiv1.AnnotationCordon]
-	if !there {
+	text, exists := in.kafka.Annotations[apiv1.AnnotationCordon]
+	if !exists {
 		return nil
 	}
 	f := rule.Finding{Path: cordonPath(), Value: text}
@@ -120,11 +122,11 @@ func checkCordonWithoutEffect(in input) []rule.Finding {
 			apiv1.AnnotationSluiceManaged)
 		return []rule.Finding{f}
 	}
-	kafka := in.kafka.Spec.Kafka.Version
-	if _, err := version.ParseGeneric(kafka); err != nil || brokerconfig.CanCordon(kafka) {
+	kafkaVersion := in.kafka.Spec.Kafka.Version
+	if _, err := version.ParseGeneric(kafkaVersion); err != nil || brokerconfig.CanCordon(kafkaVersion) {
 		return nil
 	}
-	f.Element = kafka
-	f.Message = fmt.Sprintf("no effect before an upgrade: Kafka %s cannot cordon brokers, which needs 4.3 or later", kafka)
+	f.Element = kafkaVersion
+	f.Message = fmt.Sprintf("no effect before an upgrade: Kafka %s cannot cordon brokers, which needs 4.3 or later", kafkaVersion)
 	return []rule.Finding{f}
 }

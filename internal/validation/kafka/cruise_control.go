@@ -9,15 +9,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// notShown is what a finding shows instead of an annotation value that may contain a password. The real value goes into the
-// finding's Element, which is never printed, and only serves to tell whether an update has changed the fault.
-const notShown = "(not shown)"
+// Annotations on a Kafka can tell Sluice to move replicas through an existing Cruise Control instead of its built-in engine.
+// This file has the rules for these annotations.
+
+// redactedValue is shown in a finding instead of an annotation value that may contain a password. The real value goes into the
+// finding's Element, which is never printed, and only serves to tell whether an update has changed the value.
+const redactedValue = "(not shown)"
 
 func (in input) cruiseControlURL() string {
 	return in.kafka.Annotations[apiv1.AnnotationCruiseControlURL]
 }
 
-var cruiseControlURL = rule.Rule[input]{
+var cruiseControlURLRule = rule.Rule[input]{
 	Name:         "kafka-cruise-control-url",
 	Summary:      "`sluice.dev/cruise-control-url` must be the URL of a Service in the Kafka's namespace.",
 	StopsCluster: true,
@@ -34,11 +37,12 @@ func checkCruiseControlURL(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlURL), Element: text, Value: notShown, Message: err.Error(),
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlURL), Element: text, Value: redactedValue,
+		Message: err.Error(),
 	}}
 }
 
-var cruiseControlSecret = rule.Rule[input]{
+var cruiseControlSecretRule = rule.Rule[input]{
 	Name:         "kafka-cruise-control-secret",
 	Summary:      "`sluice.dev/cruise-control-credentials` must be the name of a Secret.",
 	Reads:        rule.ReadsValue,
@@ -52,12 +56,12 @@ func checkCruiseControlSecret(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlCredentials), Element: name, Value: notShown,
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlCredentials), Element: name, Value: redactedValue,
 		Message: "must be the name of a Secret in the Kafka's namespace, such as cruise-control-login",
 	}}
 }
 
-var cruiseControlConflict = rule.Rule[input]{
+var cruiseControlConflictRule = rule.Rule[input]{
 	Name:         "kafka-cruise-control-conflict",
 	Summary:      "Two annotations conflict: one says that Cruise Control moves the replicas, and the other says that Sluice does.",
 	StopsCluster: true,
@@ -69,13 +73,13 @@ func checkCruiseControlConflict(in input) []rule.Finding {
 		return nil
 	}
 	var found []rule.Finding
-	for _, builtin := range []struct{ name, value string }{
+	for _, conflicting := range []struct{ name, value string }{
 		{apiv1.AnnotationRebalanceEngine, apiv1.EngineBuiltin},
 		{apiv1.AnnotationSluiceRebalance, "true"},
 	} {
-		if in.kafka.Annotations[builtin.name] == builtin.value {
+		if in.kafka.Annotations[conflicting.name] == conflicting.value {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: rule.AnnotationPath(builtin.name), Element: builtin.name, Value: builtin.value,
+				Severity: rule.Refuse, Path: rule.AnnotationPath(conflicting.name), Element: conflicting.name, Value: conflicting.value,
 				Message: "Sluice and Cruise Control cannot both move replicas: remove this annotation, or " + apiv1.AnnotationCruiseControlURL,
 			})
 		}
@@ -83,7 +87,7 @@ func checkCruiseControlConflict(in input) []rule.Finding {
 	return found
 }
 
-var cruiseControlUnencrypted = rule.Rule[input]{
+var cruiseControlUnencryptedRule = rule.Rule[input]{
 	Name:    "kafka-cruise-control-unencrypted",
 	Summary: "Cruise Control credentials are configured, but the Cruise Control URL does not use TLS.",
 	Check:   checkCruiseControlUnencrypted,
@@ -99,7 +103,7 @@ func checkCruiseControlUnencrypted(in input) []rule.Finding {
 	}}
 }
 
-var cruiseControlUnused = rule.Rule[input]{
+var cruiseControlUnusedRule = rule.Rule[input]{
 	Name: "kafka-cruise-control-unused",
 	Summary: "A Cruise Control annotation has no effect. The credentials require a URL, and the URL is used only if Sluice runs the cluster or " +
 		"manages its topics.",

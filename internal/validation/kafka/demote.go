@@ -12,11 +12,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file has the rules for the annotation sluice.dev/demote, which lists the brokers that should give up their partition
+// leadership.
+
 func (in input) demoteFinding(severity rule.Severity, message string) []rule.Finding {
 	return []rule.Finding{{Severity: severity, Path: rule.AnnotationPath(apiv1.AnnotationDemote), Value: in.kafka.Annotations[apiv1.AnnotationDemote], Message: message}}
 }
 
-var demoteUnreadable = rule.Rule[input]{
+var demoteUnreadableRule = rule.Rule[input]{
 	Name:         "kafka-demote-unreadable",
 	Summary:      "`sluice.dev/demote` must be a list of broker IDs.",
 	StopsCluster: true,
@@ -30,16 +33,15 @@ func checkDemoteUnreadable(in input) []rule.Finding {
 	return nil
 }
 
-var demoteBrokers = rule.Rule[input]{
+var demoteBrokersRule = rule.Rule[input]{
 	Name:    "kafka-demote-brokers",
 	Summary: "`sluice.dev/demote` lists all brokers, or a broker that does not exist.",
 	Needs:   rule.NeedsState,
 	Check:   checkDemoteBrokers,
 }
 
-// checkDemoteBrokers warns if the annotation sluice.dev/demote, which lists the brokers that should give up their partition
-// leadership, names all brokers or a broker that does not exist. It does not refuse, because a node pool that adds brokers may
-// be applied right after the Kafka.
+// checkDemoteBrokers warns if the annotation names all brokers, or a broker that does not exist. It does not refuse, because a
+// node pool that adds brokers may be applied right after the Kafka.
 func checkDemoteBrokers(in input) []rule.Finding {
 	ids, _ := moves.PolicyOf(in.kafka).Demoted()
 	if len(ids) == 0 {

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var imageVersion = rule.Rule[input]{
+var imageVersionRule = rule.Rule[input]{
 	Name: "kafka-image-version",
 	Summary: "The image's tag names a different minor version of Kafka than `spec.kafka.version` or its default. The rule refuses an image that is too old " +
 		"for the metadata version, because the nodes would not start, and otherwise warns. It also only warns if the image has a digest, or if the tag is " +
@@ -24,6 +24,8 @@ var imageVersion = rule.Rule[input]{
 	Check:        checkImageVersion,
 }
 
+// checkImageVersion compares the Kafka version in the tag of spec.kafka.image with spec.kafka.version, in a cluster that Sluice
+// runs (HandedOver).
 func checkImageVersion(in input) []rule.Finding {
 	spec := in.kafka.Spec.Kafka
 	if !in.kafka.HandedOver() || spec.Image == "" {
@@ -31,18 +33,19 @@ func checkImageVersion(in input) []rule.Finding {
 	}
 	version := cmp.Or(spec.Version, configdef.Latest())
 	release, _, supported := configdef.ReleaseOf(version)
-	tagged, certain := kafkaInImage(spec.Image)
-	if !supported || tagged == "" || tagged == minorOf(version) {
+	imageMinor, certain := kafkaVersionInImage(spec.Image)
+	if !supported || imageMinor == "" || imageMinor == minorVersionOf(version) {
 		return nil
 	}
-	f := rule.Finding{Severity: rule.Warn, Path: field.NewPath("spec", "kafka", "image"), Element: minorOf(version), Value: spec.Image}
+	f := rule.Finding{Severity: rule.Warn, Path: field.NewPath("spec", "kafka", "image"), Element: minorVersionOf(version),
+		Value: spec.Image}
 	verb := "is"
 	if spec.Version == "" {
 		verb = "defaults to"
 	}
-	f.Message = fmt.Sprintf("the tag names Kafka %s, but spec.kafka.version %s %s", tagged, verb, version)
+	f.Message = fmt.Sprintf("the tag names Kafka %s, but spec.kafka.version %s %s", imageMinor, verb, version)
 	metadata := metadataVersionAtStart(in.kafka, release)
-	if needed, _, _ := strings.Cut(metadata, "-"); certain && configdef.CompareMetadataVersions(tagged, needed) < 0 {
+	if metadataMinor, _, _ := strings.Cut(metadata, "-"); certain && configdef.CompareMetadataVersions(imageMinor, metadataMinor) < 0 {
 		f.Severity = rule.Refuse
 		f.Message += ", and the nodes would not start with metadata version " + metadata
 	}
@@ -50,9 +53,10 @@ func checkImageVersion(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// metadataVersionAtStart returns the metadata version that the nodes pass to Kafka's storage tool at every start. This is the
-// version in the spec, by default the latest of the release, unless the cluster has already finalized a higher version. The
-// tool fails on a version that it does not know, even if the disk is already formatted.
+// metadataVersionAtStart returns the metadata version that the nodes pass to Kafka's storage tool at every start. Normally this
+// is spec.kafka.metadataVersion, which defaults to the latest metadata version of the release. If the cluster has already
+// finalized a higher version, that version is used. The tool fails on a version that it does not know, even if the disk is
+// already formatted.
 func metadataVersionAtStart(kafka *apiv1.Kafka, release configdef.Release) string {
 	desired, finalized := kafka.Spec.Kafka.MetadataVersion, kafka.Status.KafkaMetadataVersion
 	if !configdef.MetadataVersionForm(desired) {
@@ -69,34 +73,35 @@ func metadataVersionAtStart(kafka *apiv1.Kafka, release configdef.Release) strin
 const versionInTag = `v?(\d{1,2}\.\d{1,2})(\.\d+)?(?:$|[-_])`
 
 var (
-	// labeledVersion matches Strimzi's tags, such as 0.48.0-kafka-4.1.0.
-	labeledVersion = regexp.MustCompile(`(?:^|[-_])kafka-` + versionInTag)
-	// leadingVersion matches tags such as 4.3, 4.3.2 and 4.4.0-rc1.
-	leadingVersion = regexp.MustCompile(`^` + versionInTag)
+	// versionAfterKafkaPrefix matches Strimzi's tags, such as 0.48.0-kafka-4.1.0.
+	versionAfterKafkaPrefix = regexp.MustCompile(`(?:^|[-_])kafka-` + versionInTag)
+	// versionAtTagStart matches tags such as 4.3, 4.3.2 and 4.4.0-rc1.
+	versionAtTagStart = regexp.MustCompile(`^` + versionInTag)
 )
 
-// kafkaInImage returns the minor version of Kafka that an image's tag names; empty if the tag names none. The version
-// is not certain if the number could be the vendor's own, or if a digest overrides the tag.
-func kafkaInImage(image string) (minor string, certain bool) {
+// kafkaVersionInImage returns the minor version of Kafka in an image's tag, such as 4.3 for apache/kafka:4.3.2, or an empty
+// string if the tag has none. certain is false if the number could be the vendor's own version, or if the image has a digest,
+// which overrides the tag.
+func kafkaVersionInImage(image string) (minor string, certain bool) {
 	reference, _, hasDigest := strings.Cut(image, "@")
-	parent, last := path.Split(reference) // split first, so that a registry's port is not mistaken for the tag
-	name, tag, _ := strings.Cut(last, ":")
+	parent, nameAndTag := path.Split(reference) // split first, so that a registry's port is not mistaken for the tag
+	name, tag, _ := strings.Cut(nameAndTag, ":")
 	publisher := path.Base(parent)
 
-	match := labeledVersion.FindStringSubmatch(tag)
-	labeled := match != nil
-	if !labeled {
-		match = leadingVersion.FindStringSubmatch(tag)
+	match := versionAfterKafkaPrefix.FindStringSubmatch(tag)
+	hasKafkaPrefix := match != nil
+	if !hasKafkaPrefix {
+		match = versionAtTagStart.FindStringSubmatch(tag)
 	}
 	if match == nil {
 		return "", false
 	}
-	_, released, supported := configdef.ReleaseOf(match[1] + cmp.Or(match[2], ".0"))
+	_, isKnownRelease, supported := configdef.ReleaseOf(match[1] + cmp.Or(match[2], ".0"))
 	switch {
-	case name == "kafka" && (publisher == "apache" || publisher == "strimzi" && labeled):
+	case name == "kafka" && (publisher == "apache" || publisher == "strimzi" && hasKafkaPrefix):
 		return match[1], !hasDigest
 	case supported:
-		return match[1], !hasDigest && (labeled || name == "kafka" && released)
+		return match[1], !hasDigest && (hasKafkaPrefix || name == "kafka" && isKnownRelease)
 	}
 	return "", false
 }

@@ -1,4 +1,4 @@
-// Package kafka has the rules for Kafkas.
+// Package kafka has the admission rules for the Kafka resource.
 package kafka
 
 import (
@@ -22,91 +22,93 @@ type input struct {
 	kafka, old *apiv1.Kafka
 	related    rule.Related
 	opts       rule.Options
-	// options are the broker configs that reach the brokers, and versions are the Kafka versions that may read them.
-	versions  kafkaoption.Versions
-	options   []userOption
-	listeners []listener
+	// userConfigs are the entries of spec.kafka.config that reach the brokers, and versions are the Kafka versions that may
+	// read them.
+	versions    kafkaoption.Versions
+	userConfigs []userConfig
+	listeners   []listener
 }
 
 func newInput(kafka *apiv1.Kafka, related rule.Related, opts rule.Options) input {
 	return input{
 		kafka: kafka, related: related, opts: opts,
-		versions: brokerVersions(kafka, opts), options: userOptions(kafka), listeners: listenersOf(kafka),
+		versions: brokerVersions(kafka, opts), userConfigs: userConfigsOf(kafka), listeners: listenersOf(kafka),
 	}
 }
 
 var rules = []rule.Rule[input]{
-	cordonedLogDirs,
-	optionOwned,
-	optionValue,
-	optionUnknown,
-	threadPool,
-	settingRejected,
-	minISRAboveFactor,
-	versionUnknown,
-	versionDowngrade,
-	imageVersion,
-	metadataVersion,
-	listenerName,
-	listenerDuplicate,
-	listenerSharedAddress,
-	listenerPort,
-	listenerTypeUnknown,
-	listenerOption,
-	listenerIncomplete,
-	listenerClosed,
-	listenerMoved,
-	listenerClass,
-	listenerNodePort,
-	listenerTLS,
-	listenerAuthentication,
-	listenerAnonymous,
-	encryption,
-	authorizationCertificates,
-	superUser,
-	certificateRenewal,
-	ownCA,
-	issuer,
-	userOperator,
-	autoRebalanceMode,
-	autoRebalanceAnnotation,
-	diskLimit,
-	autoRebalanceTemplateMissing,
-	cruiseControlURL,
-	cruiseControlSecret,
-	cruiseControlConflict,
-	cruiseControlUnencrypted,
-	cruiseControlUnused,
-	annotationValue,
-	topicsListener,
-	topicsCredentials,
-	rebalanceValue,
-	rebalanceUnused,
-	rebalanceBesideCruiseControl,
-	cordonUnreadable,
-	cordonUnknownBroker,
-	cordonTooMany,
-	cordonWithoutEffect,
-	demoteUnreadable,
-	demoteBrokers,
-	leadersUnchanged,
-	trafficImplied,
-	maintenanceWindow,
-	fieldWithoutEffect,
-	fieldUnreadable,
-	podSecurity,
-	nodeMemory,
-	replicationFactor,
-	roleMissing,
-	poolsRejected,
-	listenerServices,
+	cordonedLogDirsRule,
+	optionOwnedRule,
+	optionValueRule,
+	optionUnknownRule,
+	threadPoolRule,
+	settingRejectedRule,
+	minISRAboveFactorRule,
+	versionUnknownRule,
+	versionDowngradeRule,
+	imageVersionRule,
+	metadataVersionRule,
+	listenerNameRule,
+	listenerDuplicateRule,
+	listenerSharedAddressRule,
+	listenerPortRule,
+	listenerTypeUnknownRule,
+	listenerOptionRule,
+	listenerIncompleteRule,
+	listenerClosedRule,
+	listenerMovedRule,
+	listenerClassRule,
+	listenerNodePortRule,
+	listenerTLSRule,
+	listenerAuthenticationRule,
+	listenerAnonymousRule,
+	encryptionRule,
+	authorizationCertificatesRule,
+	superUserRule,
+	certificateRenewalRule,
+	ownCARule,
+	issuerRule,
+	userOperatorRule,
+	autoRebalanceModeRule,
+	autoRebalanceAnnotationRule,
+	diskLimitRule,
+	autoRebalanceTemplateMissingRule,
+	cruiseControlURLRule,
+	cruiseControlSecretRule,
+	cruiseControlConflictRule,
+	cruiseControlUnencryptedRule,
+	cruiseControlUnusedRule,
+	annotationValueRule,
+	topicsListenerRule,
+	topicsCredentialsRule,
+	rebalanceValueRule,
+	rebalanceUnusedRule,
+	rebalanceBesideCruiseControlRule,
+	cordonUnreadableRule,
+	cordonUnknownBrokerRule,
+	cordonTooManyRule,
+	cordonWithoutEffectRule,
+	demoteUnreadableRule,
+	demoteBrokersRule,
+	leadersUnchangedRule,
+	trafficImpliedRule,
+	maintenanceWindowRule,
+	fieldWithoutEffectRule,
+	fieldUnreadableRule,
+	podSecurityRule,
+	nodeMemoryRule,
+	replicationFactorRule,
+	roleMissingRule,
+	poolsRejectedRule,
+	listenerServicesRule,
 }
 
-// Validate returns the findings for a Kafka; old is nil on creation. Rules that compare the Kafka with its pools refuse only if
-// the stored Kafka has been reconciled (see rule.Settled), or if the Kafka and its pools come from the same manifests.
-// Otherwise they warn, because more pools may still be applied.
+// Validate returns the findings for a Kafka; old is nil on creation.
+//
+// The rules that compare the Kafka with its node pools only warn while more pools may still be applied. They refuse once the
+// operator has reconciled the stored Kafka (rule.Settled), or if the Kafka and its pools come from the same manifests.
 func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) rule.Result {
-	settled := rule.Settled(old) || related.SameSource
+	allPoolsApplied := rule.Settled(old) || related.SameSource
 	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
 		in := newInput(kafka, related, opts)
 		in.old = old
@@ -114,7 +116,7 @@ func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) 
 		found = append(found, checkNodeTemplate(in)...)
 		found = append(found, volumes.CheckKafka(kafka, old, related)...)
 		found = append(found, pause.Check(kafka.Annotations)...)
-		return rule.Settle(found, settled)
+		return rule.Settle(found, allPoolsApplied)
 	}).With(checkEffectOnTopics(kafka, old, related, opts))
 }
 

@@ -11,9 +11,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-const addSecondListener = "add a second listener, move the clients to it, and then remove this one"
+// This file has the rules for updates to an external listener that clients may already be using.
 
-var listenerMoved = rule.Rule[input]{
+const secondListenerAdvice = "add a second listener, move the clients to it, and then remove this one"
+
+var listenerMovedRule = rule.Rule[input]{
 	Name:     "kafka-listener-moved",
 	Summary:  "Changing the name, port or type of an external listener replaces or changes its Services before the brokers restart, which cuts off all its clients at once.",
 	Clusters: rule.OfSluice,
@@ -25,27 +27,28 @@ func checkListenerMoved(in input) []rule.Finding {
 	byName, byPort := in.externalListenersInUse()
 	var found []rule.Finding
 	for _, l := range in.listeners {
-		was, changed := byName[l.Name], ""
+		oldListener, changedField := byName[l.Name], ""
 		switch {
-		case brokerconfig.WhyClosed(l.KafkaListener) != "": // the rule kafka-listener-closed refuses this change
-		case was != nil && was.Port != l.Port:
-			changed = "port"
-		case was != nil && was.Type != l.Type:
-			changed = "type"
-		case was == nil && byPort[l.Port] != nil:
-			was, changed = byPort[l.Port], "name"
+		case brokerconfig.WhyClosed(l.KafkaListener) != "": // Sluice would not open it; kafka-listener-closed refuses that
+		case oldListener != nil && oldListener.Port != l.Port:
+			changedField = "port"
+		case oldListener != nil && oldListener.Type != l.Type:
+			changedField = "type"
+		case oldListener == nil && byPort[l.Port] != nil:
+			oldListener, changedField = byPort[l.Port], "name"
 		}
-		if changed != "" {
+		if changedField != "" {
 			found = append(found, rule.Finding{
-				Path: l.path.Child(changed), Element: l.Name, Value: changed,
-				Message: fmt.Sprintf("the change cuts off all clients of listener %s at once. To avoid that, %s", was.Name, addSecondListener),
+				Path: l.path.Child(changedField), Element: l.Name, Value: changedField,
+				Message: fmt.Sprintf("the change cuts off all clients of listener %s at once. To avoid that, %s",
+					oldListener.Name, secondListenerAdvice),
 			})
 		}
 	}
 	return found
 }
 
-var listenerClass = rule.Rule[input]{
+var listenerClassRule = rule.Rule[input]{
 	Name: "kafka-listener-class",
 	Summary: "Kubernetes cannot change the `class` of a load balancer. The change is accepted while the listener has no address, and while the `Kafka` has the warning " +
 		"`LoadBalancerClassNotChanged`, so that you can correct a mistake.",
@@ -61,15 +64,15 @@ func checkListenerClass(in input) []rule.Finding {
 	}
 	var found []rule.Finding
 	for _, l := range in.listeners {
-		was := byName[l.Name]
-		if was == nil || was.Type != apiv1.ListenerLoadBalancer || l.Type != apiv1.ListenerLoadBalancer {
+		oldListener := byName[l.Name]
+		if oldListener == nil || oldListener.Type != apiv1.ListenerLoadBalancer || l.Type != apiv1.ListenerLoadBalancer {
 			continue
 		}
 		delete(byName, l.Name) // check each name once; the rule kafka-listener-duplicate refuses a repeated name
-		if class := brokerconfig.ConfigurationOf(l.KafkaListener).Class; !ptr.Equal(class, brokerconfig.ConfigurationOf(*was).Class) {
+		if class := brokerconfig.ConfigurationOf(l.KafkaListener).Class; !ptr.Equal(class, brokerconfig.ConfigurationOf(*oldListener).Class) {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: l.path.Child("configuration", "class"), Element: l.Name, Value: ptr.Deref(class, "removed"), Forbidden: true,
-				Message: "Kubernetes cannot change the class of a load balancer: keep the class, or " + addSecondListener,
+				Message: "Kubernetes cannot change the class of a load balancer: keep the class, or " + secondListenerAdvice,
 			})
 		}
 	}
@@ -77,20 +80,22 @@ func checkListenerClass(in input) []rule.Finding {
 }
 
 // externalListenersInUse returns the external listeners of the old Kafka that clients may be using, by name and by port. It
-// returns nil unless Sluice runs the cluster before and after the update. A listener is in use if the status lists it, which is
-// not the case while it waits for its address or for the annotation that enables external access. If the old Kafka has no
-// cluster ID in its status, as in a manifest file, all its external listeners count.
+// returns nil unless Sluice runs the cluster (HandedOver) both before and after the update.
+//
+// A listener is in use if the status lists it. The status omits a listener that still waits for its address, or for the
+// annotation that enables external access. A Kafka from a manifest file has no status, and so no cluster ID; all its external
+// listeners count as in use.
 func (in input) externalListenersInUse() (byName map[string]*apiv1.KafkaListener, byPort map[int64]*apiv1.KafkaListener) {
 	if in.old == nil || !in.old.HandedOver() || !in.kafka.HandedOver() {
 		return nil, nil
 	}
-	published := map[string]bool{}
+	inStatus := map[string]bool{}
 	for _, l := range in.old.Status.Listeners {
-		published[l.Name] = true
+		inStatus[l.Name] = true
 	}
 	byName, byPort = map[string]*apiv1.KafkaListener{}, map[int64]*apiv1.KafkaListener{}
-	for _, l := range slices.Backward(brokerconfig.Listeners(in.old)) {
-		if brokerconfig.IsExternal(l) && (published[l.Name] || in.old.Status.ClusterID == "") {
+	for _, l := range slices.Backward(brokerconfig.Listeners(in.old)) { // backward, so that the first of two duplicates wins
+		if brokerconfig.IsExternal(l) && (inStatus[l.Name] || in.old.Status.ClusterID == "") {
 			byName[l.Name], byPort[l.Port] = &l, &l
 		}
 	}

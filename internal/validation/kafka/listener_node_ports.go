@@ -17,7 +17,7 @@ const (
 	highestNodePort = 32767
 )
 
-var listenerNodePort = rule.Rule[input]{
+var listenerNodePortRule = rule.Rule[input]{
 	Name: "kafka-listener-node-port",
 	Summary: "Two Services have the same `nodePort`, so Kubernetes would refuse one of them. A node port outside 30000 to 32767 causes a warning, " +
 		"because Kubernetes refuses it unless the cluster has another range.",
@@ -27,14 +27,14 @@ var listenerNodePort = rule.Rule[input]{
 
 func checkNodePorts(in input) []rule.Finding {
 	var found []rule.Finding
-	first := map[int64]*field.Path{}
+	firstPathByPort := map[int64]*field.Path{}
 	for _, l := range in.listeners {
 		if !brokerconfig.IsExternal(l.KafkaListener) {
 			continue
 		}
-		addresses := l.addresses()
+		addresses := l.addressEntries()
 		if !brokerpod.HasBootstrapService(l.KafkaListener) {
-			addresses = addresses[1:]
+			addresses = addresses[1:] // the first entry is configuration.bootstrap
 		}
 		for _, a := range addresses {
 			port, _ := a.options["nodePort"].(int64)
@@ -42,15 +42,16 @@ func checkNodePorts(in input) []rule.Finding {
 			switch {
 			case port == 0: // no node port is set, so Kubernetes chooses a free one
 				continue
-			case first[port] != nil:
-				f.Severity, f.Message = rule.Refuse, fmt.Sprintf("%s has this node port too: give each Service its own, or remove the field", first[port])
+			case firstPathByPort[port] != nil:
+				f.Severity, f.Message = rule.Refuse,
+					fmt.Sprintf("%s has this node port too: give each Service its own, or remove the field", firstPathByPort[port])
 				found = append(found, f)
 				continue
 			case port < lowestNodePort || port > highestNodePort:
 				f.Message = fmt.Sprintf("by default, Kubernetes refuses node ports outside %d to %d: use one in that range, unless your cluster has another", lowestNodePort, highestNodePort)
 				found = append(found, f)
 			}
-			first[port] = a.path
+			firstPathByPort[port] = a.path
 		}
 	}
 	return found

@@ -14,19 +14,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file finds the settings in a listener's configuration that Strimzi rejects, mostly because they belong to another
+// listener type.
+
 // Groups of listener types that support the same settings: host names, node ports, or a Service for each broker.
 var (
-	withHosts       = []string{listenerIngress, listenerRoute, listenerTLSRoute}
-	withNodePorts   = []string{apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer}
-	withOwnServices = []string{listenerClusterIP, apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
+	typesWithHosts             = []string{listenerIngress, listenerRoute, listenerTLSRoute}
+	typesWithNodePorts         = []string{apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer}
+	typesWithPerBrokerServices = []string{listenerClusterIP, apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer, listenerIngress,
+		listenerRoute, listenerTLSRoute}
 )
 
-// typedOption is a setting that only some listener types support.
-type typedOption struct {
+// typeSpecificOption is a setting that only some listener types support.
+type typeSpecificOption struct {
 	name  string
 	types []string
-	// harmless, if set, reports whether a value has no effect, so that all listener types accept it.
-	harmless func(value any) bool
+	// isNoOp, if set, reports whether a value has no effect, such as an empty list. All listener types accept such a value.
+	isNoOp func(value any) bool
 }
 
 func isEmpty(value any) bool {
@@ -38,41 +42,42 @@ func isEmpty(value any) bool {
 // listenerOptions are the settings directly in a listener's configuration. addressOptions are the settings in
 // configuration.bootstrap and in each entry of configuration.brokers (ListenersValidator in Strimzi).
 var (
-	listenerOptions = []typedOption{
+	listenerOptions = []typeSpecificOption{
 		{name: "allocateLoadBalancerNodePorts", types: []string{apiv1.ListenerLoadBalancer}},
 		{name: "class", types: []string{listenerIngress, apiv1.ListenerLoadBalancer}},
-		{name: "createBootstrapService", types: []string{apiv1.ListenerLoadBalancer}, harmless: func(value any) bool { return value != any(false) }},
-		{name: "externalTrafficPolicy", types: withNodePorts},
-		{name: "finalizers", types: []string{apiv1.ListenerLoadBalancer}, harmless: isEmpty},
-		{name: "hostTemplate", types: withHosts},
-		{name: "ipFamilies", types: withOwnServices},
-		{name: "ipFamilyPolicy", types: withOwnServices},
-		{name: "loadBalancerSourceRanges", types: []string{apiv1.ListenerLoadBalancer}, harmless: isEmpty},
+		{name: "createBootstrapService", types: []string{apiv1.ListenerLoadBalancer},
+			isNoOp: func(value any) bool { return value != any(false) }},
+		{name: "externalTrafficPolicy", types: typesWithNodePorts},
+		{name: "finalizers", types: []string{apiv1.ListenerLoadBalancer}, isNoOp: isEmpty},
+		{name: "hostTemplate", types: typesWithHosts},
+		{name: "ipFamilies", types: typesWithPerBrokerServices},
+		{name: "ipFamilyPolicy", types: typesWithPerBrokerServices},
+		{name: "loadBalancerSourceRanges", types: []string{apiv1.ListenerLoadBalancer}, isNoOp: isEmpty},
 		{name: "parentRefs", types: []string{listenerTLSRoute}},
-		{name: "perBrokerAnnotationsTemplate", types: withOwnServices, harmless: isEmpty},
-		{name: "perBrokerLabelsTemplate", types: withOwnServices, harmless: isEmpty},
+		{name: "perBrokerAnnotationsTemplate", types: typesWithPerBrokerServices, isNoOp: isEmpty},
+		{name: "perBrokerLabelsTemplate", types: typesWithPerBrokerServices, isNoOp: isEmpty},
 		{name: "preferredNodePortAddressType", types: []string{apiv1.ListenerNodePort}},
-		{name: "publishNotReadyAddresses", types: withOwnServices},
+		{name: "publishNotReadyAddresses", types: typesWithPerBrokerServices},
 		{name: "useServiceDnsDomain", types: []string{apiv1.ListenerInternal, listenerClusterIP}},
 	}
-	addressOptions = []typedOption{
-		{name: "annotations", types: withOwnServices, harmless: isEmpty},
+	addressOptions = []typeSpecificOption{
+		{name: "annotations", types: typesWithPerBrokerServices, isNoOp: isEmpty},
 		{name: "externalIPs", types: []string{apiv1.ListenerNodePort}},
-		{name: "host", types: withHosts},
-		{name: "labels", types: withOwnServices, harmless: isEmpty},
+		{name: "host", types: typesWithHosts},
+		{name: "labels", types: typesWithPerBrokerServices, isNoOp: isEmpty},
 		{name: "loadBalancerIP", types: []string{apiv1.ListenerLoadBalancer}},
-		{name: "nodePort", types: withNodePorts},
+		{name: "nodePort", types: typesWithNodePorts},
 	}
 )
 
-var listenerOption = rule.Rule[input]{
+var listenerOptionRule = rule.Rule[input]{
 	Name: "kafka-listener-option",
 	Summary: "Strimzi rejects this listener setting. The setting belongs to another listener type, requires `tls: true`, or is an " +
 		"`advertisedPortTemplate` that does not evaluate to a number.",
 	Clusters:     rule.OfStrimzi,
 	Reads:        rule.ReadsSection,
 	StopsCluster: true,
-	Check:        ofStrimzi(eachListener(checkListenerOptions)),
+	Check:        onlyInStrimziClusters(eachListener(checkListenerOptions)),
 }
 
 func checkListenerOptions(l listener) []rule.Finding {
@@ -81,9 +86,9 @@ func checkListenerOptions(l listener) []rule.Finding {
 
 func (l listener) checkMisplacedOptions() []rule.Finding {
 	path := l.path.Child("configuration")
-	found := l.checkTypes(listenerOptions, l.configuration, path, "")
-	for _, a := range l.addresses() {
-		found = append(found, l.checkTypes(addressOptions, a.options, a.path, a.element)...)
+	found := l.checkOptionsFitType(listenerOptions, l.configuration, path, "")
+	for _, a := range l.addressEntries() {
+		found = append(found, l.checkOptionsFitType(addressOptions, a.options, a.path, a.element)...)
 	}
 	if !l.TLS && l.configuration["brokerCertChainAndKey"] != nil {
 		found = append(found, rule.Finding{
@@ -94,31 +99,32 @@ func (l listener) checkMisplacedOptions() []rule.Finding {
 	return found
 }
 
-// address is the entry configuration.bootstrap, or one entry of configuration.brokers, of a listener. options has the entry's
+// addressEntry is the entry configuration.bootstrap, or one entry of configuration.brokers, of a listener. options has the entry's
 // fields, and element names the entry in findings, as in "broker 3".
-type address struct {
+type addressEntry struct {
 	options map[string]any
 	path    *field.Path
 	element string
 }
 
-func (l listener) addresses() []address {
+// addressEntries returns the listener's bootstrap entry, even if it is not set, followed by its broker entries.
+func (l listener) addressEntries() []addressEntry {
 	path := l.path.Child("configuration")
 	bootstrap, _ := l.configuration["bootstrap"].(map[string]any)
-	all := []address{{bootstrap, path.Child("bootstrap"), "bootstrap"}}
-	for i, broker := range l.brokers() {
+	all := []addressEntry{{bootstrap, path.Child("bootstrap"), "bootstrap"}}
+	for i, broker := range l.brokerEntries() {
 		id, _ := broker["broker"].(int64)
-		all = append(all, address{broker, path.Child("brokers").Index(i), fmt.Sprint("broker ", id)})
+		all = append(all, addressEntry{broker, path.Child("brokers").Index(i), fmt.Sprint("broker ", id)})
 	}
 	return all
 }
 
-// checkTypes refuses the settings in one part of a listener's configuration that the listener's type does not support.
-func (l listener) checkTypes(options []typedOption, part map[string]any, path *field.Path, element string) []rule.Finding {
+// checkOptionsFitType refuses the settings in one part of a listener's configuration that the listener's type does not support.
+func (l listener) checkOptionsFitType(options []typeSpecificOption, part map[string]any, path *field.Path, element string) []rule.Finding {
 	var found []rule.Finding
 	for _, o := range options {
 		value := part[o.name]
-		if value == nil || slices.Contains(o.types, l.Type) || o.harmless != nil && o.harmless(value) {
+		if value == nil || slices.Contains(o.types, l.Type) || o.isNoOp != nil && o.isNoOp(value) {
 			continue
 		}
 		found = append(found, rule.Finding{
@@ -129,24 +135,24 @@ func (l listener) checkTypes(options []typedOption, part map[string]any, path *f
 	return found
 }
 
-// operand matches a number in a port formula, together with any spaces and parentheses around it.
-const operand = `[\s(]*(?:[0-9][0-9,]*\.?[0-9]*|\.[0-9]+)(?:E[0-9]+)?[\s)]*`
+// operandPattern matches a number in a port formula, together with any spaces and parentheses around it.
+const operandPattern = `[\s(]*(?:[0-9][0-9,]*\.?[0-9]*|\.[0-9]+)(?:E[0-9]+)?[\s)]*`
 
-var portFormula = regexp.MustCompile(`^` + operand + `(?:[-+*]` + operand + `)*$`)
+var portFormula = regexp.MustCompile(`^` + operandPattern + `(?:[-+*]` + operandPattern + `)*$`)
 
 // isPortFormula reports whether an advertisedPortTemplate is arithmetic that Strimzi can evaluate, such as 9000 + {nodeId}
 // (ListenersUtils in Strimzi).
 func isPortFormula(template string) bool {
-	open := 0
-	for i := 0; i < len(template) && open >= 0; i++ {
+	openParentheses := 0
+	for i := 0; i < len(template) && openParentheses >= 0; i++ {
 		switch template[i] {
 		case '(':
-			open++
+			openParentheses++
 		case ')':
-			open--
+			openParentheses--
 		}
 	}
-	return open == 0 && portFormula.MatchString(strings.ReplaceAll(template, "{nodeId}", "0"))
+	return openParentheses == 0 && portFormula.MatchString(strings.ReplaceAll(template, "{nodeId}", "0"))
 }
 
 func (l listener) checkPortTemplate() []rule.Finding {
@@ -158,7 +164,7 @@ func (l listener) checkPortTemplate() []rule.Finding {
 		Severity: rule.Refuse, Path: l.path.Child("configuration", "advertisedPortTemplate"), Element: l.Name, Value: template,
 		Message: "may have only numbers, {nodeId}, +, -, * and parentheses: write a formula such as 9000 + {nodeId}",
 	}
-	if slices.ContainsFunc(l.brokers(), func(b map[string]any) bool { return b["advertisedPort"] != nil }) {
+	if slices.ContainsFunc(l.brokerEntries(), func(b map[string]any) bool { return b["advertisedPort"] != nil }) {
 		f.Severity = rule.Warn // the template is unused if every broker has its own advertisedPort
 	}
 	return []rule.Finding{f}

@@ -14,10 +14,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// Each broker's load balancer gets its annotations from several places in the Kafka and its node pools, so one load balancer
+// can easily miss the annotation that makes it private. brokerpod.ReviewListener finds such inconsistencies, and this file
+// turns the result of that review into warnings.
+
 // RuleListenerServices is the name of the rule whose check is CheckListenerServices.
 const RuleListenerServices = "join-listener-services"
 
-var listenerServices = rule.Rule[input]{
+var listenerServicesRule = rule.Rule[input]{
 	Name: RuleListenerServices,
 	Summary: "A listener may be [more open than you intend](../../guides/external-access.md#keep-load-balancers-private). One of its load balancers lacks an annotation " +
 		"that the others have, the listener and a Service template give different values to an annotation or label, or an entry in `configuration.brokers` applies to no broker.",
@@ -26,42 +30,42 @@ var listenerServices = rule.Rule[input]{
 	},
 }
 
-// maxReviewCost bounds the work of CheckListenerServices for a huge Kafka, roughly in bytes read. Admission skips the listeners
-// beyond this limit, and leaves them to the cluster controller, which runs the same review.
+// maxReviewCost bounds the work of CheckListenerServices for a huge Kafka, roughly in bytes read. The listeners beyond this
+// limit are skipped at admission. The cluster controller still reviews them later.
 const maxReviewCost = 4 << 20
 
 // CheckListenerServices warns about inconsistent settings for the Services of a Kafka's external listeners, such as a load
 // balancer that lacks an annotation that the others have, and so may be public. pools determine which brokers get a Service.
 func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Related) []rule.Finding {
 	var found []rule.Finding
-	var ofPools []brokerpod.Broker
-	cost, assigned := 0, false
-	for i, kl := range k.Spec.Kafka.Listeners {
-		applies := brokerconfig.IsExternal(kl)
-		if k.HandedOver() {
-			applies = brokerconfig.NeedsExternalAccess(kl) && brokerconfig.WhyClosed(kl) == ""
+	var poolBrokers []brokerpod.Broker
+	cost, poolBrokersComputed := 0, false
+	for i, l := range k.Spec.Kafka.Listeners {
+		applies := brokerconfig.IsExternal(l)
+		if k.HandedOver() { // Sluice runs the cluster, and does not open every listener
+			applies = brokerconfig.NeedsExternalAccess(l) && brokerconfig.WhyClosed(l) == ""
 		}
-		if !applies || !listenerNameForm.MatchString(kl.Name) {
+		if !applies || !listenerNamePattern.MatchString(l.Name) {
 			continue
 		}
-		if !assigned {
-			ofPools, assigned = brokersOf(k, pools, related), true
+		if !poolBrokersComputed {
+			poolBrokers, poolBrokersComputed = brokersOf(k, pools, related), true
 		}
-		c, brokers := brokerconfig.ConfigurationOf(kl), ofPools
-		if len(ofPools) == 0 {
-			brokers = assumedBrokers(c)
+		c, brokers := brokerconfig.ConfigurationOf(l), poolBrokers
+		if len(poolBrokers) == 0 {
+			brokers = placeholderBrokers(c)
 		}
 		if cost += reviewCost(k, c, brokers); cost > maxReviewCost {
 			break
 		}
-		review := brokerpod.ReviewListener(k, kl, brokers)
-		if len(ofPools) == 0 {
-			review.Missing = nil
+		review := brokerpod.ReviewListener(k, l, brokers)
+		if len(poolBrokers) == 0 {
+			review.Missing = nil // the warning would name placeholder brokers, which may not exist
 		}
 		if !k.HandedOver() {
 			review.Repeated = nil // Strimzi merges several entries for the same broker, so they are not a fault
 		}
-		found = append(found, reviewFindings(k, kl.Name, listenersPath().Index(i).Child("configuration"), review)...)
+		found = append(found, warningsFromReview(k, l.Name, listenersPath().Index(i).Child("configuration"), review)...)
 	}
 	return found
 }
@@ -76,10 +80,10 @@ func brokersOf(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Relat
 	return brokers
 }
 
-// assumedBrokers returns placeholder brokers for a cluster whose pools are unknown: one for each entry in
-// configuration.brokers, and one more, with the ID -1, that stands for all brokers without an entry. That broker is added only
-// if there are no entries, or if the listener has a per-broker template for annotations or labels.
-func assumedBrokers(c brokerconfig.ListenerConfiguration) (brokers []brokerpod.Broker) {
+// placeholderBrokers returns stand-in brokers for a cluster whose node pools are unknown, one for each entry in
+// configuration.brokers. It adds a broker with the ID -1, which represents all brokers without an entry, if there are no
+// entries or if the listener has a per-broker template for annotations or labels.
+func placeholderBrokers(c brokerconfig.ListenerConfiguration) (brokers []brokerpod.Broker) {
 	ids := map[int32]bool{}
 	for _, entry := range c.Brokers {
 		if entry.Broker != nil && !ids[*entry.Broker] {
@@ -93,9 +97,9 @@ func assumedBrokers(c brokerconfig.ListenerConfiguration) (brokers []brokerpod.B
 	return brokers
 }
 
-// reviewCost estimates how many bytes ReviewListener reads for all brokers.
+// reviewCost estimates how many bytes ReviewListener reads: the number of brokers times the most that one broker can need.
 func reviewCost(k *apiv1.Kafka, c brokerconfig.ListenerConfiguration, brokers []brokerpod.Broker) (cost int) {
-	const perObject = 200
+	const baseBytesPerBroker = 200
 	size := func(m map[string]string) (bytes int) {
 		for key, value := range m {
 			bytes += len(key) + len(value) + 1
@@ -115,16 +119,16 @@ func reviewCost(k *apiv1.Kafka, c brokerconfig.ListenerConfiguration, brokers []
 	for _, entry := range c.Brokers {
 		largestEntry = max(largestEntry, size(entry.Annotations))
 	}
-	shared := perObject + len(c.Brokers) + largestEntry + size(c.AnnotationsTemplate) + size(c.LabelsTemplate) +
+	bytesPerBroker := baseBytesPerBroker + len(c.Brokers) + largestEntry + size(c.AnnotationsTemplate) + size(c.LabelsTemplate) +
 		len(c.AdvertisedHostTemplate) + len(c.AdvertisedPortTemplate) + templateSize(k.Spec.Kafka.Template)
-	largestPool := 0
+	largestPoolTemplate := 0
 	for _, b := range brokers {
-		largestPool = max(largestPool, templateSize(b.Template))
+		largestPoolTemplate = max(largestPoolTemplate, templateSize(b.Template))
 	}
-	return len(brokers) * (shared + largestPool)
+	return len(brokers) * (bytesPerBroker + largestPoolTemplate)
 }
 
-func reviewFindings(k *apiv1.Kafka, listener string, path *field.Path, r brokerpod.ListenerReview) []rule.Finding {
+func warningsFromReview(k *apiv1.Kafka, listener string, path *field.Path, r brokerpod.ListenerReview) []rule.Finding {
 	var found []rule.Finding
 	warn := func(at *field.Path, kind string, value any, format string, args ...any) {
 		found = append(found, rule.Finding{Path: at, Element: listener + " " + kind, Value: fmt.Sprint(value), Message: fmt.Sprintf(format, args...)})
@@ -142,11 +146,12 @@ func reviewFindings(k *apiv1.Kafka, listener string, path *field.Path, r brokerp
 			words.Named("annotation", keys, 1))
 	}
 	if len(r.Conflicts) > 0 {
-		wins := "the template wins"
+		precedence := "the template wins"
 		if k.HandedOver() {
-			wins += " unless Sluice 0.3.0 opened the listener"
+			precedence += " unless Sluice 0.3.0 opened the listener"
 		}
-		warn(path, "conflict", strings.Join(r.Conflicts, ", "), "the %s has another value, and %s: remove one value", words.List(r.Conflicts, 1), wins)
+		warn(path, "conflict", strings.Join(r.Conflicts, ", "), "the %s has another value, and %s: remove one value",
+			words.List(r.Conflicts, 1), precedence)
 	}
 	if len(r.Unknown) > 0 {
 		warn(path.Child("brokers"), "unknown", r.Unknown, "no broker has the %s: correct or remove such entries unless they are for a scale-up, or choose IDs with %s",

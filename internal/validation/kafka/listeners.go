@@ -13,6 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// This file has the basic rules for spec.kafka.listeners, which check names, ports and types. It also has the type listener,
+// which the other listener rules share.
+
 // The listener types that Strimzi supports and Sluice does not.
 const (
 	listenerClusterIP = "cluster-ip"
@@ -24,10 +27,10 @@ const (
 // Names and ports of listeners as Strimzi's operator accepts them
 // (GenericKafkaListener and ListenersValidator).
 var (
-	listenerNameForm = regexp.MustCompile(`^[a-z0-9]{1,11}$`)
-	// operatorPorts are reserved in every Kafka pod. In order, they are the ports for the control plane, replication, metrics,
+	listenerNamePattern = regexp.MustCompile(`^[a-z0-9]{1,11}$`)
+	// reservedPorts are reserved in every Kafka pod. In order, they are the ports for the control plane, replication, metrics,
 	// JMX and health checks.
-	operatorPorts = []int64{9090, 9091, 9404, 9999, 8080}
+	reservedPorts = []int64{9090, 9091, 9404, 9999, 8080}
 	listenerTypes = []string{apiv1.ListenerInternal, listenerClusterIP, apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
 )
 
@@ -46,7 +49,7 @@ func listenersOf(k *apiv1.Kafka) []listener {
 	var all []listener
 	for i, l := range k.Spec.Kafka.Listeners {
 		// Listeners with invalid names are skipped, because every finding would repeat a name that may be very long.
-		if slices.Contains(listenerTypes, l.Type) && listenerNameForm.MatchString(l.Name) {
+		if slices.Contains(listenerTypes, l.Type) && listenerNamePattern.MatchString(l.Name) {
 			all = append(all, listener{l, listenersPath().Index(i), component.Decode[map[string]any](l.Configuration)})
 		}
 	}
@@ -64,8 +67,8 @@ func eachListener(check func(listener) []rule.Finding) func(input) []rule.Findin
 	}
 }
 
-// brokers returns the items of configuration.brokers.
-func (l listener) brokers() []map[string]any {
+// brokerEntries returns the items of configuration.brokers.
+func (l listener) brokerEntries() []map[string]any {
 	items, _ := l.configuration["brokers"].([]any)
 	all := make([]map[string]any, len(items))
 	for i, item := range items {
@@ -74,7 +77,7 @@ func (l listener) brokers() []map[string]any {
 	return all
 }
 
-var listenerName = rule.Rule[input]{
+var listenerNameRule = rule.Rule[input]{
 	Name:         "kafka-listener-name",
 	Summary:      "A listener's name must be 1 to 11 lowercase letters and digits.",
 	Reads:        rule.ReadsValue,
@@ -85,7 +88,7 @@ var listenerName = rule.Rule[input]{
 func checkListenerName(in input) []rule.Finding {
 	var found []rule.Finding
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
-		if !listenerNameForm.MatchString(l.Name) {
+		if !listenerNamePattern.MatchString(l.Name) {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: listenersPath().Index(i).Child("name"), Element: l.Name, Value: l.Name,
 				Message: "must be 1 to 11 lowercase letters and digits, because names in Kafka and Kubernetes contain it",
@@ -95,7 +98,7 @@ func checkListenerName(in input) []rule.Finding {
 	return found
 }
 
-var listenerDuplicate = rule.Rule[input]{
+var listenerDuplicateRule = rule.Rule[input]{
 	Name:         "kafka-listener-duplicate",
 	Summary:      "Two listeners have the same name or port.",
 	Reads:        rule.ReadsValue,
@@ -105,30 +108,30 @@ var listenerDuplicate = rule.Rule[input]{
 
 func checkListenerDuplicate(in input) []rule.Finding {
 	var found []rule.Finding
-	names, ports := map[string]int{}, map[int64]int{}
+	indexByName, indexByPort := map[string]int{}, map[int64]int{}
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		path := listenersPath().Index(i)
-		if first, dup := names[l.Name]; dup && l.Name != "" {
+		if first, dup := indexByName[l.Name]; dup && l.Name != "" {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: path.Child("name"), Element: l.Name, Value: l.Name,
 				Message: fmt.Sprintf("%s has this name too: rename one of them", listenersPath().Index(first)),
 			})
 		} else if !dup {
-			names[l.Name] = i
+			indexByName[l.Name] = i
 		}
-		if first, dup := ports[l.Port]; dup && l.Port != 0 {
+		if first, dup := indexByPort[l.Port]; dup && l.Port != 0 {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: path.Child("port"), Value: strconv.FormatInt(l.Port, 10),
 				Message: fmt.Sprintf("%s has this port too: give each listener its own", listenersPath().Index(first)),
 			})
 		} else if !dup {
-			ports[l.Port] = i
+			indexByPort[l.Port] = i
 		}
 	}
 	return found
 }
 
-var listenerPort = rule.Rule[input]{
+var listenerPortRule = rule.Rule[input]{
 	Name:         "kafka-listener-port",
 	Summary:      "A listener port must be 9092 or higher, and must not be reserved by the operator.",
 	Reads:        rule.ReadsValue,
@@ -141,7 +144,7 @@ func checkListenerPort(in input) []rule.Finding {
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		f := rule.Finding{Severity: rule.Refuse, Path: listenersPath().Index(i).Child("port"), Element: l.Name, Value: strconv.FormatInt(l.Port, 10)}
 		switch {
-		case slices.Contains(operatorPorts, l.Port):
+		case slices.Contains(reservedPorts, l.Port):
 			f.Message = fmt.Sprintf("the operator uses this port itself: use one from %d on, except for 9404 and 9999", lowestListenerPort)
 		case l.Port < lowestListenerPort || l.Port > 65535:
 			f.Message = fmt.Sprintf("must be %d to 65535", lowestListenerPort)
@@ -153,7 +156,7 @@ func checkListenerPort(in input) []rule.Finding {
 	return found
 }
 
-var listenerTypeUnknown = rule.Rule[input]{
+var listenerTypeUnknownRule = rule.Rule[input]{
 	Name:         "kafka-listener-type-unknown",
 	Summary:      "The listener type is unknown.",
 	Reads:        rule.ReadsValue,

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var maintenanceWindow = rule.Rule[input]{
+var maintenanceWindowRule = rule.Rule[input]{
 	Name:     "kafka-maintenance-window",
 	Summary:  "A [maintenance window](../../guides/scaling.md#maintenance-windows) is not a valid Quartz cron expression, so it never opens.",
 	Clusters: rule.OfSluice,
@@ -18,7 +18,7 @@ var maintenanceWindow = rule.Rule[input]{
 // refuse, because earlier releases of Sluice accepted any text. It skips clusters that Strimzi runs, because Strimzi's cron
 // library, Quartz, tolerates some mistakes.
 func checkMaintenanceWindow(in input) []rule.Finding {
-	if !in.kafka.HandedOver() {
+	if !in.kafka.HandedOver() { // Sluice does not run this cluster
 		return nil
 	}
 	var found []rule.Finding

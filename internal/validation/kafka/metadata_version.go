@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var metadataVersion = rule.Rule[input]{
+var metadataVersionRule = rule.Rule[input]{
 	Name:         "kafka-metadata-version",
 	Summary:      "This Kafka version does not support the metadata version.",
 	StopsCluster: true,
@@ -25,7 +25,7 @@ func checkMetadataVersion(in input) []rule.Finding {
 	if desired == "" {
 		return nil
 	}
-	message := metadataFault(desired, in.versions.Named)
+	message := explainInvalidMetadataVersion(desired, in.versions.Named)
 	if message == "" {
 		return nil
 	}
@@ -34,35 +34,35 @@ func checkMetadataVersion(in input) []rule.Finding {
 	}}
 }
 
-func metadataFault(desired, version string) string {
+func explainInvalidMetadataVersion(desired, kafkaVersion string) string {
 	if !configdef.MetadataVersionForm(desired) {
-		r, _, ok := configdef.ReleaseOf(version)
+		release, _, ok := configdef.ReleaseOf(kafkaVersion)
 		if !ok {
-			r, _, _ = configdef.ReleaseOf(configdef.Latest())
+			release, _, _ = configdef.ReleaseOf(configdef.Latest())
 		}
 		return fmt.Sprintf("must be a minor version of Kafka with a number, as in %s; leave it out for the latest one",
-			r.LatestMetadataVersion())
+			release.LatestMetadataVersion())
 	}
-	r, _, ok := configdef.ReleaseOf(version)
+	release, _, ok := configdef.ReleaseOf(kafkaVersion)
 	switch {
-	case ok && r.RunsAt(desired):
+	case ok && release.RunsAt(desired):
 		return ""
-	case ok && configdef.CompareMetadataVersions(desired, r.LatestMetadataVersion()) > 0:
+	case ok && configdef.CompareMetadataVersions(desired, release.LatestMetadataVersion()) > 0:
 		return fmt.Sprintf("Kafka %s supports metadata version %s at most: use that or an older one, or upgrade spec.kafka.version first",
-			version, r.LatestMetadataVersion())
+			kafkaVersion, release.LatestMetadataVersion())
 	case ok:
 		return fmt.Sprintf("Kafka %s supports metadata versions from %s to %s, and not this one: use %s",
-			version, r.MetadataVersions[0], r.LatestMetadataVersion(), r.LatestMetadataVersion())
+			kafkaVersion, release.MetadataVersions[0], release.LatestMetadataVersion(), release.LatestMetadataVersion())
 	}
-	minor := minorOf(version)
+	minor := minorVersionOf(kafkaVersion)
 	if minor == "" || !configdef.MetadataVersionForm(minor) || configdef.CompareMetadataVersions(desired, minor) <= 0 {
 		return "" // Sluice does not know this Kafka version
 	}
-	return fmt.Sprintf("newer than Kafka %s, which could not read its own metadata: use %s or an older one", version, minor)
+	return fmt.Sprintf("newer than Kafka %s, which could not read its own metadata: use %s or an older one", kafkaVersion, minor)
 }
 
-// minorOf returns the minor version, such as 3.9 for 3.9.1. It returns an empty string for a version of another form.
-func minorOf(version string) string {
+// minorVersionOf returns the minor version, such as 3.9 for 3.9.1. It returns an empty string for a version of another form.
+func minorVersionOf(version string) string {
 	major, rest, ok := strings.Cut(version, ".")
 	minor, _, ok2 := strings.Cut(rest, ".")
 	if !ok || !ok2 {

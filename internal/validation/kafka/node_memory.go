@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var nodeMemory = rule.Rule[input]{
+var nodeMemoryRule = rule.Rule[input]{
 	Name:         "node-memory",
 	Summary:      "Kafka does not start with 64Mi of memory or less, and is killed if its heap outgrows its memory.",
 	Clusters:     rule.OfSluice,
@@ -21,11 +21,12 @@ var nodeMemory = rule.Rule[input]{
 	Check:        checkInheritedHeap,
 }
 
-// tooLittleMemory is the memory limit, 64 MiB, at or below which a node cannot start. Whatever the heap size, the JVM needs
-// more than that for Kafka's classes and threads.
-const tooLittleMemory = 64 << 20
+// insufficientMemoryLimit is the memory limit, 64 MiB, at or below which a node cannot start. Whatever the heap size, the JVM
+// needs more than that for Kafka's classes and threads.
+const insufficientMemoryLimit = 64 << 20
 
-// checkInheritedHeap compares the heap size in the Kafka with the memory limit of each pool that has no jvmOptions of its own.
+// checkInheritedHeap warns if the heap size in spec.kafka.jvmOptions reaches the memory limit of a node pool that inherits it.
+// A pool inherits the heap size if it has no jvmOptions of its own. Only clusters that Sluice runs (HandedOver) are checked.
 func checkInheritedHeap(in input) []rule.Finding {
 	option, value, heap := compute.Container{JVMOptions: in.kafka.Spec.Kafka.JVMOptions}.Heap()
 	if !in.kafka.HandedOver() || heap == 0 {
@@ -44,15 +45,16 @@ func checkInheritedHeap(in input) []rule.Finding {
 	return found
 }
 
-// CheckMemory returns the findings for the memory of a pool whose Kafka Sluice runs.
+// CheckMemory checks a node pool's memory limit and request against its heap size. It is for pools in a cluster that Sluice
+// runs.
 func CheckMemory(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
 	c := compute.Container{Resources: pool.Spec.Resources, JVMOptions: cmp.Or(pool.Spec.JVMOptions, k.Spec.Kafka.JVMOptions)}
 	request, limit := c.Memory()
 	option, value, heap := c.Heap()
 	f := rule.Finding{Path: field.NewPath("spec", "resources", "limits").Key("memory"), Value: limit.Written}
 	switch {
-	case limit.Bytes > 0 && limit.Bytes <= tooLittleMemory:
-		f.Severity, f.Message = rule.Refuse, "Kafka does not start with so little memory: "+moreMemory(limit.Written)
+	case limit.Bytes > 0 && limit.Bytes <= insufficientMemoryLimit:
+		f.Severity, f.Message = rule.Refuse, "Kafka does not start with so little memory: "+describeMemoryFix(limit.Written)
 	case limit.Bytes > 0 && heap >= limit.Bytes:
 		f.Element = value
 		f.Message = fmt.Sprintf("the nodes are killed when their heap (%s %s) grows to this limit: raise it to about twice the heap, or lower %[1]s", option, value)
@@ -65,8 +67,9 @@ func CheckMemory(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-func moreMemory(written string) string {
-	if number, milli := strings.CutSuffix(written, "m"); milli {
+// describeMemoryFix returns the advice for a memory limit that is too low. A common mistake is to write 512m for 512Mi.
+func describeMemoryFix(limit string) string {
+	if number, milli := strings.CutSuffix(limit, "m"); milli {
 		return fmt.Sprintf("m stands for a thousandth of a byte here; write %sMi", number)
 	}
 	return "write 512Mi or more"

@@ -14,7 +14,7 @@ import (
 // RuleRoleMissing is the name of the rule that a cluster needs brokers and controllers.
 const RuleRoleMissing = "join-role-missing"
 
-var roleMissing = rule.Rule[input]{
+var roleMissingRule = rule.Rule[input]{
 	Name: RuleRoleMissing,
 	Summary: "A Kafka needs nodes with the role `controller` and nodes with the role `broker`. " +
 		"If the node pools are created before the Kafka, `kubectl apply` succeeds with a warning. Otherwise, the missing role is reported in the Kafka's status.",
@@ -24,26 +24,29 @@ var roleMissing = rule.Rule[input]{
 
 // checkRoleMissing runs only for a Kafka and not for a pool, because the pool with the missing role may be the next one to be created.
 func checkRoleMissing(in input) []rule.Finding {
-	n := in.related
-	if n.PoolsUnclear || !n.AllPools && len(n.Pools) == 0 {
+	related := in.related
+	if related.PoolsUnclear || !related.AllPools && len(related.Pools) == 0 {
 		return nil
 	}
 	if untyped.IsOld(in.kafka.TypeMeta) {
-		return nil // before version v1 a cluster can have ZooKeeper instead of controllers
+		return nil // with an API version before v1, a cluster can have ZooKeeper instead of controllers
 	}
 	var found []rule.Finding
 	for _, role := range []string{apiv1.RoleBroker, apiv1.RoleController} {
-		with := poolsWithRole(n.Pools, role)
-		// A cluster that Sluice runs may have its broker pools scaled to zero.
-		if role == apiv1.RoleBroker && in.kafka.HandedOver() && len(with) > 0 || slices.ContainsFunc(with, hasNodes) {
+		rolePools := poolsWithRole(related.Pools, role)
+		// A role normally needs a pool with nodes. In a cluster that Sluice runs (HandedOver), a broker pool is enough even if
+		// it is scaled to zero.
+		if role == apiv1.RoleBroker && in.kafka.HandedOver() && len(rolePools) > 0 || slices.ContainsFunc(rolePools, hasNodes) {
 			continue
 		}
+		// Joining makes the refusal a warning while more node pools may still be applied.
 		f := rule.Finding{
 			Severity: rule.Refuse, Joining: true, Path: field.NewPath("spec"), Element: role,
 			Message: fmt.Sprintf("the cluster needs a node pool with the role %s: add it to spec.roles of a pool, or apply another pool", role),
 		}
-		if len(with) > 0 {
-			f.Message = fmt.Sprintf("the cluster needs a node with the role %s: increase spec.replicas of KafkaNodePool %s", role, with[0].Name)
+		if len(rolePools) > 0 {
+			f.Message = fmt.Sprintf("the cluster needs a node with the role %s: increase spec.replicas of KafkaNodePool %s",
+				role, rolePools[0].Name)
 		}
 		found = append(found, f)
 	}
@@ -51,13 +54,13 @@ func checkRoleMissing(in input) []rule.Finding {
 }
 
 func poolsWithRole(pools []apiv1.KafkaNodePool, role string) []*apiv1.KafkaNodePool {
-	var with []*apiv1.KafkaNodePool
+	var rolePools []*apiv1.KafkaNodePool
 	for i := range pools {
 		if slices.Contains(pools[i].Spec.Roles, role) {
-			with = append(with, &pools[i])
+			rolePools = append(rolePools, &pools[i])
 		}
 	}
-	return with
+	return rolePools
 }
 
 // hasNodes reports whether a pool has nodes or will get some. The nodes in the status count even if spec.replicas is 0, because

@@ -21,7 +21,7 @@ import (
 type NodeTemplate struct {
 	*apiv1.KafkaTemplate
 	Path *field.Path
-	// DefaultImage reports that the nodes run Kafka's own image. Persistent reports that they may have PVCs.
+	// DefaultImage reports that the nodes run the default Apache Kafka image. Persistent reports that the nodes may have PVCs.
 	DefaultImage, Persistent bool
 	Options                  rule.Options
 }
@@ -56,6 +56,7 @@ func (t NodeTemplate) Check() []rule.Finding {
 	return rule.Run(nodeTemplateRules, t)
 }
 
+// checkNodeTemplate checks spec.kafka.template of a Kafka that Sluice runs (HandedOver).
 func checkNodeTemplate(in input) []rule.Finding {
 	if !in.kafka.HandedOver() {
 		return nil
@@ -64,9 +65,9 @@ func checkNodeTemplate(in input) []rule.Finding {
 	return NodeTemplate{spec.Template, field.NewPath("spec", "kafka", "template"), spec.Image == "", true, in.opts}.Check()
 }
 
-// decoded decodes a raw JSON field. It returns nil if the field is missing or cannot be decoded; another rule reports the
+// decodeOrNil decodes a raw JSON field. It returns nil if the field is missing or cannot be decoded; another rule reports the
 // latter.
-func decoded[T any](j *apiextensionsv1.JSON) *T {
+func decodeOrNil[T any](j *apiextensionsv1.JSON) *T {
 	var v *T
 	if j == nil || json.Unmarshal(j.Raw, &v) != nil {
 		return nil
@@ -78,7 +79,7 @@ func checkNdots(t NodeTemplate) []rule.Finding {
 	if t.Pod == nil {
 		return nil
 	}
-	value, tooFew := brokerpod.TooFewNdots(decoded[corev1.PodDNSConfig](t.Pod.DNSConfig))
+	value, tooFew := brokerpod.TooFewNdots(decodeOrNil[corev1.PodDNSConfig](t.Pod.DNSConfig))
 	if !tooFew {
 		return nil
 	}
@@ -92,19 +93,20 @@ func checkNdots(t NodeTemplate) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// checkFSGroup warns about a missing fsGroup, unless the node runs as root, or Sluice chooses both the user and the group.
+// checkFSGroup warns if the pod's securityContext has no fsGroup, without which the node may be unable to write to its volume.
 func checkFSGroup(t NodeTemplate) []rule.Finding {
 	if t.Pod == nil || !t.Persistent {
 		return nil
 	}
-	s := decoded[corev1.PodSecurityContext](t.Pod.SecurityContext)
+	s := decodeOrNil[corev1.PodSecurityContext](t.Pod.SecurityContext)
 	if s == nil || s.FSGroup != nil {
 		return nil
 	}
 	user := s.RunAsUser
 	if c := t.KafkaContainer; c != nil {
-		user = cmp.Or(ptr.Deref(decoded[corev1.SecurityContext](c.SecurityContext), corev1.SecurityContext{}).RunAsUser, user)
+		user = cmp.Or(ptr.Deref(decodeOrNil[corev1.SecurityContext](c.SecurityContext), corev1.SecurityContext{}).RunAsUser, user)
 	}
+	// No fsGroup is needed if Sluice chooses both the user and the group, or if the node runs as root.
 	if user == nil && t.DefaultImage && !t.Options.AllowPrivilegedPods || ptr.Equal(user, ptr.To[int64](0)) {
 		return nil
 	}
@@ -123,7 +125,7 @@ func checkEnvironment(t NodeTemplate) []rule.Finding {
 	}
 	var found []rule.Finding
 	for i := range t.KafkaContainer.Env {
-		if e := decoded[corev1.EnvVar](&t.KafkaContainer.Env[i]); e != nil && slices.Contains(scriptVariables, e.Name) {
+		if e := decodeOrNil[corev1.EnvVar](&t.KafkaContainer.Env[i]); e != nil && slices.Contains(scriptVariables, e.Name) {
 			found = append(found, rule.Finding{
 				Path: t.Path.Child("kafkaContainer", "env").Index(i).Child("name"), Element: e.Name, Value: e.Name,
 				Message: "it has no effect on the node, which starts without Kafka's scripts: use jvmOptions, or the variable JDK_JAVA_OPTIONS",

@@ -7,28 +7,32 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// otherContainers describes the containers that Strimzi runs in addition to the Kafka nodes. For each part of the spec, it maps
-// the field that enables a container to the container's name in that part's template.
-var otherContainers = map[string]map[string]string{
+// componentContainers lists the containers that Strimzi runs in addition to the Kafka nodes. The outer key is a component in
+// the Kafka's spec. The inner map leads from the spec field that enables a container to that container's field in the
+// component's template.
+var componentContainers = map[string]map[string]string{
 	"entityOperator": {"entityOperator.topicOperator": "topicOperatorContainer", "entityOperator.userOperator": "userOperatorContainer"},
 	"cruiseControl":  {"cruiseControl": "cruiseControlContainer"},
 	"kafkaExporter":  {"kafkaExporter": "container"},
 }
 
-func checkOtherVolumes(of apiv1.KafkaSpec) []rule.Finding {
-	others := apiv1.KafkaSpec{EntityOperator: of.EntityOperator, CruiseControl: of.CruiseControl, KafkaExporter: of.KafkaExporter}
-	spec := untyped.Spec(component.JSON(&others).Raw)
+// checkComponentVolumes checks the volumes and mounts in the pod templates of the entity operator, Cruise Control and Kafka
+// Exporter. Containers that are not enabled are skipped.
+func checkComponentVolumes(kafkaSpec apiv1.KafkaSpec) []rule.Finding {
+	componentsOnly := apiv1.KafkaSpec{EntityOperator: kafkaSpec.EntityOperator, CruiseControl: kafkaSpec.CruiseControl,
+		KafkaExporter: kafkaSpec.KafkaExporter}
+	spec := untyped.Spec(component.JSON(&componentsOnly).Raw)
 	var found []rule.Finding
-	for part, containers := range otherContainers {
+	for part, containers := range componentContainers {
 		template := spec.Get(part + ".template")
-		var started []untyped.Value
+		var enabledContainers []untyped.Value
 		for field, name := range containers {
 			if spec.Get(field).Exists() {
-				started = append(started, template.Get(name))
+				enabledContainers = append(enabledContainers, template.Get(name))
 			}
 		}
-		if len(started) > 0 {
-			found = append(found, component.CheckVolumes(template.Get("pod"), nil, started...)...)
+		if len(enabledContainers) > 0 {
+			found = append(found, component.CheckVolumes(template.Get("pod"), nil, enabledContainers...)...)
 		}
 	}
 	return found

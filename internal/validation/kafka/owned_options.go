@@ -8,7 +8,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var cordonedLogDirs = rule.Rule[input]{
+// Some broker configs are reserved for the operator, which sets them itself. The rules in this file report such configs in
+// spec.kafka.config.
+
+var cordonedLogDirsRule = rule.Rule[input]{
 	Name:         "kafka-cordoned-log-dirs",
 	Summary:      "The operator sets `cordoned.log.dirs` itself when it removes brokers.",
 	Reads:        rule.ReadsValue,
@@ -20,10 +23,10 @@ var cordonedLogDirs = rule.Rule[input]{
 // operator sets it temporarily during a scale-down, whereas a value in the broker's config file would apply permanently. The
 // key is also refused with spaces around it, because java.util.Properties drops the spaces.
 func checkCordonedLogDirs(in input) []rule.Finding {
-	var owned brokerconfig.Owned
+	var reserved brokerconfig.Owned
 	var found []rule.Finding
 	for _, key := range kafkaoption.Keys(in.kafka.Spec.Kafka.Config) {
-		if owned.Prefix(key) != brokerconfig.CordonedLogDirs {
+		if reserved.Prefix(key) != brokerconfig.CordonedLogDirs {
 			continue
 		}
 		found = append(found, rule.Finding{
@@ -36,7 +39,7 @@ func checkCordonedLogDirs(in input) []rule.Finding {
 	return found
 }
 
-var optionOwned = rule.Rule[input]{
+var optionOwnedRule = rule.Rule[input]{
 	Name:    "kafka-option-owned",
 	Summary: "The operator manages this broker config and ignores your value.",
 	Reads:   rule.ReadsValue,
@@ -44,14 +47,14 @@ var optionOwned = rule.Rule[input]{
 }
 
 func checkOptionOwned(in input) []rule.Finding {
-	owned := brokerconfig.OwnedIn(in.kafka)
+	reserved := brokerconfig.OwnedIn(in.kafka)
 	severity := rule.Warn
 	if in.opts.StrictConfig {
 		severity = rule.Refuse
 	}
 	var found []rule.Finding
 	for _, key := range kafkaoption.Keys(in.kafka.Spec.Kafka.Config) {
-		prefix := owned.Prefix(key)
+		prefix := reserved.Prefix(key)
 		if prefix == "" || prefix == brokerconfig.CordonedLogDirs {
 			continue
 		}

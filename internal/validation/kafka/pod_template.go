@@ -5,7 +5,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var fieldUnreadable = rule.Rule[input]{
+// Package brokerpod finds the faults in the pods and other objects that Sluice would create for a Kafka. The rules in this file
+// turn these faults into refusals. They apply only to clusters that Sluice runs (Kafka.HandedOver).
+
+var fieldUnreadableRule = rule.Rule[input]{
 	Name:         "kafka-field-unreadable",
 	Summary:      "Kubernetes would reject what Sluice creates from this field.",
 	Clusters:     rule.OfSluice,
@@ -31,7 +34,7 @@ func InvalidFields(faults []brokerpod.Fault) []rule.Finding {
 	return found
 }
 
-var podSecurity = rule.Rule[input]{
+var podSecurityRule = rule.Rule[input]{
 	Name:           "kafka-pod-security",
 	Summary:        "The pods would violate the restricted Pod Security Standard. The Helm value `clusters.allowPrivilegedPods` allows them.",
 	Clusters:       rule.OfSluice,
@@ -47,8 +50,8 @@ func checkPodSecurity(in input) []rule.Finding {
 	return InsecureFields(brokerpod.CheckSecurityOfKafka(in.kafka))
 }
 
-// InsecureFields returns a refusal for each violation of the restricted Pod Security Standard. Sluice creates the pods on behalf
-// of users who may write a Kafka but may not be allowed to create pods themselves.
+// InsecureFields returns a refusal for each violation of the restricted Pod Security Standard. Sluice creates the pods with its
+// own permissions, so a user who may only edit a Kafka could otherwise get a privileged pod.
 func InsecureFields(faults []brokerpod.Fault) []rule.Finding {
 	var found []rule.Finding
 	for _, f := range faults {

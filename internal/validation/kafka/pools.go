@@ -15,12 +15,12 @@ import (
 // RulePoolsRejected is the name of the rule whose check is CheckPools.
 const RulePoolsRejected = "join-pools-rejected"
 
-var poolsRejected = rule.Rule[input]{
+var poolsRejectedRule = rule.Rule[input]{
 	Name:         RulePoolsRejected,
 	Summary:      "Strimzi rejects this combination of a Kafka and its node pools for one of these reasons: an `ingress` or `tlsroute` listener has no host for a broker, Cruise Control is enabled in a cluster with only one broker, or the metadata version is too old for multiple disks. A change to a node pool only causes a warning.",
 	Clusters:     rule.OfStrimzi,
 	StopsCluster: true,
-	Check:        ofStrimzi(func(in input) []rule.Finding { return CheckPools(in.kafka, in.related.StayingPools()) }),
+	Check:        onlyInStrimziClusters(func(in input) []rule.Finding { return CheckPools(in.kafka, in.related.StayingPools()) }),
 }
 
 // CheckPools returns a finding for each reason why Strimzi would reject the combination of a Kafka and these node pools.
@@ -29,7 +29,7 @@ func CheckPools(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 	if !ok {
 		return nil
 	}
-	found := slices.Concat(checkBrokerHosts(k, pools), checkSeveralDisks(k, pools))
+	found := slices.Concat(checkBrokerHosts(k, pools), checkJBODMetadataVersion(k, pools))
 	if k.Spec.CruiseControl != nil && brokers == 1 { // Strimzi checks this in CruiseControlMetricsReporter
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: "given", Forbidden: true,
@@ -37,24 +37,25 @@ func CheckPools(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 		})
 	}
 	for i := range found {
-		found[i].Joining = true
+		found[i].Joining = true // only warn while more node pools may still be applied
 	}
 	return found
 }
 
+// checkBrokerHosts refuses an ingress or tlsroute listener that lists its hosts broker by broker, but leaves out a broker.
 func checkBrokerHosts(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 	var found []rule.Finding
 	var ids []int32
-	var certain bool
+	var idsAreCertain bool
 	for _, l := range listenersOf(k) {
-		if !slices.Contains(withoutDefaultHosts, l.Type) || l.has("hostTemplate") || !l.has("brokers") {
+		if !slices.Contains(typesWithoutDefaultHosts, l.Type) || l.hasOption("hostTemplate") || !l.hasOption("brokers") {
 			continue
 		}
 		if ids == nil {
-			ids, certain = brokerIDs(pools)
+			ids, idsAreCertain = brokerIDs(pools)
 		}
-		hosts := l.brokersWithHost()
-		i := slices.IndexFunc(ids, func(id int32) bool { return !hosts[int64(id)] })
+		hasHost := l.brokersWithHost()
+		i := slices.IndexFunc(ids, func(id int32) bool { return !hasHost[int64(id)] })
 		if i < 0 {
 			continue
 		}
@@ -62,7 +63,8 @@ func checkBrokerHosts(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Findi
 			Severity: rule.Refuse, Path: l.path.Child("configuration", "brokers"), Element: l.Name, Value: fmt.Sprint("without ", ids[i]),
 			Message: fmt.Sprintf("has no host for broker %d: add one for each broker, or set hostTemplate", ids[i]),
 		}
-		if !certain && len(hosts) >= len(ids) {
+		// With enough hosts for all brokers, the predicted IDs may be what is wrong, so only warn.
+		if !idsAreCertain && len(hasHost) >= len(ids) {
 			f.Severity = rule.Warn
 			f.Message = fmt.Sprintf("has no host for ID %d, which a new broker would get: add one, set hostTemplate, or choose the IDs with %s", ids[i], apiv1.AnnotationNextNodeIDs)
 		}
@@ -73,7 +75,7 @@ func checkBrokerHosts(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Findi
 
 func (l listener) brokersWithHost() map[int64]bool {
 	hosts := map[int64]bool{}
-	for _, b := range l.brokers() {
+	for _, b := range l.brokerEntries() {
 		if id, ok := b["broker"].(int64); ok && b["host"] != nil {
 			hosts[id] = true
 		}
@@ -97,21 +99,22 @@ func brokerIDs(pools []*apiv1.KafkaNodePool) (ids []int32, certain bool) {
 	return ids, certain
 }
 
-// firstWithSeveralDisks is the first metadata version that supports JBOD (KIP-858).
-const firstWithSeveralDisks = "3.7-IV2"
+// minJBODMetadataVersion is the first metadata version that supports JBOD (KIP-858).
+const minJBODMetadataVersion = "3.7-IV2"
 
-// checkSeveralDisks refuses a metadata version that is too old for a pool with several JBOD volumes, as Strimzi does in
+// checkJBODMetadataVersion refuses a metadata version that is too old for a pool with several JBOD volumes, as Strimzi does in
 // NodePoolUtils.
-func checkSeveralDisks(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
+func checkJBODMetadataVersion(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 	version := k.Spec.Kafka.MetadataVersion
-	if !configdef.MetadataVersionForm(version) || configdef.CompareMetadataVersions(version, firstWithSeveralDisks) >= 0 {
+	if !configdef.MetadataVersionForm(version) || configdef.CompareMetadataVersions(version, minJBODMetadataVersion) >= 0 {
 		return nil
 	}
 	for _, p := range pools {
 		if s := p.Spec.Storage; s != nil && s.Type == apiv1.StorageJBOD && len(s.Volumes) > 1 {
 			return []rule.Finding{{
 				Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "metadataVersion"), Element: "metadataVersion", Value: version,
-				Message: fmt.Sprintf("KafkaNodePool %s has several disks, which need %s or newer: raise the version, or keep one disk", p.Name, firstWithSeveralDisks),
+				Message: fmt.Sprintf("KafkaNodePool %s has several disks, which need %s or newer: raise the version, or keep one disk",
+					p.Name, minJBODMetadataVersion),
 			}}
 		}
 	}

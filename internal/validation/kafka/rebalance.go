@@ -9,7 +9,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var rebalanceValue = rule.Rule[input]{
+// In a cluster that Strimzi runs, users control Sluice's rebalances through annotations on the Kafka. The rules in this file
+// report such annotations if they are invalid or have no effect.
+
+var rebalanceValueRule = rule.Rule[input]{
 	Name:         "kafka-rebalance-value",
 	Summary:      "An annotation that [requests, approves](../../guides/beside-strimzi.md#rebalancing-on-request), [throttles or pauses](../../guides/beside-strimzi.md#throttling-and-pausing) a rebalance has an invalid value.",
 	Reads:        rule.ReadsValue,
@@ -28,7 +31,7 @@ func checkRebalanceValue(in input) []rule.Finding {
 	return found
 }
 
-var rebalanceUnused = rule.Rule[input]{
+var rebalanceUnusedRule = rule.Rule[input]{
 	Name:    "kafka-rebalance-unused",
 	Summary: "The annotations that request, approve, throttle or pause a rebalance work only on a Strimzi cluster with `sluice.dev/rebalance`. The exception is pausing: in a cluster that Sluice runs, it stops `sluice.dev/keep-balanced` and `sluice.dev/demote`.",
 	Check:   checkRebalanceUnused,
@@ -45,17 +48,18 @@ func checkRebalanceUnused(in input) []rule.Finding {
 	default:
 		return nil
 	}
-	pausesLeaders := owner == moves.SluiceAlone && (in.kafka.KeepsBalanced() || in.kafka.Annotations[apiv1.AnnotationDemote] != "")
+	// In a cluster that Sluice runs, the pause annotation still has an effect if it stops leader balancing or a demotion.
+	changesLeaders := owner == moves.SluiceAlone && (in.kafka.KeepsBalanced() || in.kafka.Annotations[apiv1.AnnotationDemote] != "")
 	var found []rule.Finding
 	for _, name := range kafkaannotations.Names {
-		if value := in.kafka.Annotations[name]; value != "" && (name != apiv1.AnnotationPauseRebalance || !pausesLeaders) {
+		if value := in.kafka.Annotations[name]; value != "" && (name != apiv1.AnnotationPauseRebalance || !changesLeaders) {
 			found = append(found, rule.Finding{Path: rule.AnnotationPath(name), Element: name, Value: value, Message: message})
 		}
 	}
 	return found
 }
 
-var rebalanceBesideCruiseControl = rule.Rule[input]{
+var rebalanceBesideCruiseControlRule = rule.Rule[input]{
 	Name:     "kafka-rebalance-beside-cruise-control",
 	Summary:  "`sluice.dev/rebalance` has no effect while Strimzi runs Cruise Control for the cluster.",
 	Clusters: rule.OfStrimzi,

@@ -14,17 +14,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var settingRejected = rule.Rule[input]{
+// This file repeats assorted checks that Strimzi's operator makes during reconciliation, so that users learn about the faults
+// when they apply a Kafka. Class names in parentheses refer to Strimzi's source code.
+
+var settingRejectedRule = rule.Rule[input]{
 	Name: "kafka-setting-rejected",
 	Summary: "Strimzi rejects this setting. The rule finds a list used as a config value, a config provider with a reserved name, both `minAvailableBytesPerVolume` and `minAvailableRatioPerVolume`, tiered storage without a storage manager, and invalid Cruise Control settings. It also finds invalid or duplicate volume " +
 		"names and mount paths in the entity operator, Cruise Control and the exporter.",
 	Clusters:     rule.OfStrimzi,
 	StopsCluster: true,
-	Check: ofStrimzi(func(in input) []rule.Finding {
+	Check: onlyInStrimziClusters(func(in input) []rule.Finding {
 		k := in.kafka
 		return slices.Concat(
-			checkScalars(k.Spec.Kafka.Config, ConfigPath), checkProviders(k), checkNumbers(k), checkQuotas(k), checkTieredStorage(k),
-			checkCruiseControl(k), checkOtherVolumes(k.Spec))
+			checkNoListValues(k.Spec.Kafka.Config, ConfigPath), checkConfigProviderNames(k), checkNumericConfigs(k),
+			checkQuotas(k), checkTieredStorage(k), checkCruiseControl(k), checkComponentVolumes(k.Spec))
 	}),
 }
 
@@ -32,9 +35,9 @@ func refuseOption(path *field.Path, value apiextensionsv1.JSON, message string) 
 	return rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String(), Value: kafkaoption.Text(value), Message: message}
 }
 
-// checkScalars refuses list values, because Strimzi does not join their items (OrderedProperties). The rule optionValue checks
-// the other values of broker configs.
-func checkScalars(config apiv1.Config, path func(key string) *field.Path) []rule.Finding {
+// checkNoListValues refuses config values that are lists, because Strimzi does not join their items into one string
+// (OrderedProperties). The rule kafka-option-value checks the other values of broker configs.
+func checkNoListValues(config apiv1.Config, path func(key string) *field.Path) []rule.Finding {
 	var found []rule.Finding
 	for key, value := range config {
 		if kafkaoption.ShapeOf(value) == kafkaoption.ShapeList {
@@ -44,15 +47,15 @@ func checkScalars(config apiv1.Config, path func(key string) *field.Path) []rule
 	return found
 }
 
-// ownProviders are the names of the config providers that Strimzi defines itself, and that users therefore cannot use
+// strimziConfigProviders are the names of the config providers that Strimzi defines itself, and that users therefore cannot use
 // (KafkaBrokerConfigurationBuilder).
-var ownProviders = []string{"strimzienv", "strimzisecrets", "strimzifile", "strimzidir"}
+var strimziConfigProviders = []string{"strimzienv", "strimzisecrets", "strimzifile", "strimzidir"}
 
-func checkProviders(k *apiv1.Kafka) []rule.Finding {
+func checkConfigProviderNames(k *apiv1.Kafka) []rule.Finding {
 	const key = "config.providers"
 	value := k.Spec.Kafka.Config[key]
 	for name := range strings.SplitSeq(kafkaoption.Text(value), ",") {
-		if slices.Contains(ownProviders, name) {
+		if slices.Contains(strimziConfigProviders, name) {
 			return []rule.Finding{refuseOption(ConfigPath(key), value, fmt.Sprintf("Strimzi has a provider named %s itself: give yours another name", name))}
 		}
 	}
@@ -61,21 +64,22 @@ func checkProviders(k *apiv1.Kafka) []rule.Finding {
 
 // Configs of the topic to which brokers write the metrics for Cruise Control.
 const (
-	metricsTopicFactor = "cruise.control.metrics.topic.replication.factor"
-	metricsTopicMinISR = "cruise.control.metrics.topic.min.insync.replicas"
+	metricsTopicFactorKey = "cruise.control.metrics.topic.replication.factor"
+	metricsTopicMinISRKey = "cruise.control.metrics.topic.min.insync.replicas"
 )
 
-// checkNumbers checks the configs that Strimzi itself parses as numbers (KafkaCluster and CruiseControlMetricsReporter).
-// Strimzi does not resolve config provider placeholders such as ${env:X} in them. For Kafka's own configs, only such
-// placeholders are reported here, because the rule optionValue reports all other invalid values.
-func checkNumbers(k *apiv1.Kafka) []rule.Finding {
-	ofKafka := []string{defaultFactor, offsetsFactor, transactionsFactor, transactionsMinISR}
-	var ofReporter []string
+// checkNumericConfigs checks the configs that Strimzi itself parses as numbers (KafkaCluster and CruiseControlMetricsReporter).
+// A config provider placeholder such as ${env:X} gets a warning, because Strimzi does not resolve it. Other non-numeric values
+// are refused here only for Cruise Control's metrics reporter, because the rule kafka-option-value already covers Kafka's own
+// configs.
+func checkNumericConfigs(k *apiv1.Kafka) []rule.Finding {
+	kafkaKeys := []string{defaultFactorKey, offsetsFactorKey, transactionsFactorKey, transactionsMinISRKey}
+	var reporterKeys []string
 	if k.Spec.CruiseControl != nil {
-		ofReporter = []string{"cruise.control.metrics.topic.num.partitions", metricsTopicFactor, metricsTopicMinISR}
+		reporterKeys = []string{"cruise.control.metrics.topic.num.partitions", metricsTopicFactorKey, metricsTopicMinISRKey}
 	}
 	var found []rule.Finding
-	for _, key := range slices.Concat(ofKafka, ofReporter) {
+	for _, key := range slices.Concat(kafkaKeys, reporterKeys) {
 		value := k.Spec.Kafka.Config[key]
 		if _, ok := kafkaoption.Int(k.Spec.Kafka.Config, key); ok || kafkaoption.ShapeOf(value) != kafkaoption.ShapeScalar {
 			continue
@@ -83,7 +87,7 @@ func checkNumbers(k *apiv1.Kafka) []rule.Finding {
 		f := refuseOption(ConfigPath(key), value, "Strimzi reads this option itself, without config providers: write a whole number")
 		if strings.Contains(f.Value, "${") {
 			f.Severity = rule.Warn // a tool such as envsubst may replace the placeholder before the manifest is applied
-		} else if !slices.Contains(ofReporter, key) {
+		} else if !slices.Contains(reporterKeys, key) {
 			continue
 		}
 		found = append(found, f)
@@ -125,7 +129,7 @@ func checkCruiseControl(k *apiv1.Kafka) []rule.Finding {
 		return nil
 	}
 	config := component.Decode[apiv1.Config](spec.Config)
-	found := append(checkScalars(config, path.Child("config").Key), checkMetricsTopic(k.Spec.Kafka.Config)...)
+	found := append(checkNoListValues(config, path.Child("config").Key), checkMetricsTopic(k.Spec.Kafka.Config)...)
 	for key, value := range config {
 		if shape := kafkaoption.ShapeOf(value); shape == kafkaoption.ShapeMap || shape == kafkaoption.ShapeNestedList {
 			found = append(found, refuseOption(path.Child("config").Key(key), value, "must be a string, a number or a boolean: write the whole name of the option, with dots, as one key"))
@@ -146,14 +150,15 @@ func checkCruiseControl(k *apiv1.Kafka) []rule.Finding {
 // factor (CruiseControlMetricsReporter in Strimzi).
 func checkMetricsTopic(config apiv1.Config) []rule.Finding {
 	factor, known := int64(1), true
-	for _, key := range []string{defaultFactor, metricsTopicFactor} { // the topic's own factor overrides the default
+	for _, key := range []string{defaultFactorKey, metricsTopicFactorKey} { // the topic's own factor overrides the default
 		if _, set := config[key]; set {
 			factor, known = kafkaoption.Int(config, key)
 		}
 	}
-	if isr, set := kafkaoption.Int(config, metricsTopicMinISR); !set || !known || isr <= factor {
+	if isr, set := kafkaoption.Int(config, metricsTopicMinISRKey); !set || !known || isr <= factor {
 		return nil
 	}
-	return []rule.Finding{refuseOption(ConfigPath(metricsTopicMinISR), config[metricsTopicMinISR],
-		fmt.Sprintf("must not be above the replication factor of the topic, which is %d: lower it, or raise %s", factor, metricsTopicFactor))}
+	return []rule.Finding{refuseOption(ConfigPath(metricsTopicMinISRKey), config[metricsTopicMinISRKey],
+		fmt.Sprintf("must not be above the replication factor of the topic, which is %d: lower it, or raise %s",
+			factor, metricsTopicFactorKey))}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-var minISRAboveFactor = rule.Rule[input]{
+var minISRAboveFactorRule = rule.Rule[input]{
 	Name:    "kafka-min-isr-above-factor",
 	Summary: "`min.insync.replicas` is higher than `default.replication.factor`: writes with `acks=all` to new topics fail while any replica is down.",
 	Reads:   rule.ReadsSection,
@@ -21,43 +21,43 @@ var minISRAboveFactor = rule.Rule[input]{
 
 func checkMinISRAboveFactor(in input) []rule.Finding {
 	isr, haveISR := kafkaoption.Int(in.kafka.Spec.Kafka.Config, topic.MinInsyncReplicas)
-	factor, haveFactor := kafkaoption.Int(in.kafka.Spec.Kafka.Config, defaultFactor)
+	factor, haveFactor := kafkaoption.Int(in.kafka.Spec.Kafka.Config, defaultFactorKey)
 	if !haveISR || !haveFactor || isr <= factor {
 		return nil
 	}
-	return []rule.Finding{topic.MinISRFinding(in.opts, ConfigPath(topic.MinInsyncReplicas), isr, factor, defaultFactor)}
+	return []rule.Finding{topic.MinISRFinding(in.opts, ConfigPath(topic.MinInsyncReplicas), isr, factor, defaultFactorKey)}
 }
 
 // Broker configs whose replica count Strimzi compares with the number of brokers (KafkaCluster).
 const (
-	defaultFactor      = "default.replication.factor"
-	offsetsFactor      = "offsets.topic.replication.factor"
-	transactionsFactor = "transaction.state.log.replication.factor"
-	transactionsMinISR = "transaction.state.log.min.isr"
+	defaultFactorKey      = "default.replication.factor"
+	offsetsFactorKey      = "offsets.topic.replication.factor"
+	transactionsFactorKey = "transaction.state.log.replication.factor"
+	transactionsMinISRKey = "transaction.state.log.min.isr"
 )
 
-// factorOptions are the broker configs that hold a replica count, each with the severity of a value above the number of
-// brokers. A minimum ISR size that is too high is refused only where Strimzi rejects it, because Kafka itself starts with any
-// such value.
-var factorOptions = []struct {
+// replicaCountConfigs are the broker configs that hold a replica count. severity says how to report a value above the number of
+// brokers. A replication factor is always refused. A minimum ISR size is refused only if Strimzi rejects it, because Kafka
+// itself starts with any such value.
+var replicaCountConfigs = []struct {
 	name     string
 	severity func(*apiv1.Kafka) rule.Severity
 }{
-	{defaultFactor, always(rule.Refuse)},
-	{offsetsFactor, always(rule.Refuse)},
-	{"share.coordinator.state.topic.replication.factor", always(rule.Refuse)},
-	{transactionsFactor, always(rule.Refuse)},
-	{metricsTopicFactor, always(rule.Refuse)},
-	{transactionsMinISR, StrimziRejects},
-	{"share.coordinator.state.topic.min.isr", always(rule.Warn)},
-	{topic.MinInsyncReplicas, always(rule.Warn)},
+	{defaultFactorKey, fixedSeverity(rule.Refuse)},
+	{offsetsFactorKey, fixedSeverity(rule.Refuse)},
+	{"share.coordinator.state.topic.replication.factor", fixedSeverity(rule.Refuse)},
+	{transactionsFactorKey, fixedSeverity(rule.Refuse)},
+	{metricsTopicFactorKey, fixedSeverity(rule.Refuse)},
+	{transactionsMinISRKey, StrimziRejects},
+	{"share.coordinator.state.topic.min.isr", fixedSeverity(rule.Warn)},
+	{topic.MinInsyncReplicas, fixedSeverity(rule.Warn)},
 }
 
-func always(s rule.Severity) func(*apiv1.Kafka) rule.Severity {
+func fixedSeverity(s rule.Severity) func(*apiv1.Kafka) rule.Severity {
 	return func(*apiv1.Kafka) rule.Severity { return s }
 }
 
-var replicationFactor = rule.Rule[input]{
+var replicationFactorRule = rule.Rule[input]{
 	Name:         "join-replication-factor",
 	Summary:      "A replication factor or minimum ISR size is higher than the number of brokers.",
 	StopsCluster: false, // the nodes still run, and only the creation of topics with this factor fails
@@ -82,12 +82,13 @@ func checkReplicationFactor(in input) []rule.Finding {
 // finding for one config.
 func FactorsAbove(brokers int64, k *apiv1.Kafka, describe func(option string, factor int64) rule.Finding) []rule.Finding {
 	var found []rule.Finding
-	for _, option := range factorOptions {
+	for _, option := range replicaCountConfigs {
 		factor, ok := kafkaoption.Int(k.Spec.Kafka.Config, option.name)
 		if !ok || factor <= brokers {
 			continue
 		}
 		f := describe(option.name, factor)
+		// Joining makes a refusal a warning while more node pools may still be applied.
 		f.Severity, f.Joining, f.Element = option.severity(k), true, option.name
 		found = append(found, f)
 	}

@@ -6,9 +6,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// StrimziRejects returns the severity of a fault that only Strimzi's operator rejects. The severity is Warn whenever the
-// resource may still work: if the Kafka is unknown, if Sluice runs it, or if it uses an API version before v1, and so may be
-// meant for an older Strimzi release that has fewer checks.
+// StrimziRejects returns the severity of a fault that only Strimzi's operator rejects. This is normally Refuse. It is Warn if
+// the resource may still work:
+//   - The Kafka is unknown (nil).
+//   - Sluice runs the cluster (HandedOver).
+//   - The Kafka has an API version before v1, so it may be meant for an older Strimzi release that has fewer checks.
 func StrimziRejects(k *apiv1.Kafka) rule.Severity {
 	if k == nil || k.HandedOver() || untyped.IsOld(k.TypeMeta) {
 		return rule.Warn
@@ -16,9 +18,10 @@ func StrimziRejects(k *apiv1.Kafka) rule.Severity {
 	return rule.Refuse
 }
 
-// ofStrimzi limits a check to the clusters that Strimzi runs. In clusters that Sluice runs, the rule fieldWithoutEffect warns
-// about the fields that Sluice ignores. The check's refusals become warnings if StrimziRejects returns Warn.
-func ofStrimzi(check func(input) []rule.Finding) func(input) []rule.Finding {
+// onlyInStrimziClusters wraps a check so that it is skipped in clusters that Sluice runs, where the rule
+// kafka-field-without-effect warns about ignored fields instead. The check's refusals become warnings if StrimziRejects returns
+// Warn.
+func onlyInStrimziClusters(check func(input) []rule.Finding) func(input) []rule.Finding {
 	return func(in input) []rule.Finding {
 		if in.kafka.HandedOver() {
 			return nil

@@ -12,19 +12,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var threadPool = rule.Rule[input]{
+var threadPoolRule = rule.Rule[input]{
 	Name: "kafka-thread-pool",
 	Summary: "An update more than doubles or halves a thread pool, such as `num.replica.fetchers`, or does so by removing the config. Running nodes " +
 		"refuse such a change, and Strimzi may then [restart the brokers endlessly](../../guides/troubleshooting.md#strimzi-keeps-restarting-the-brokers). " +
 		"Change the size in steps.",
 	Clusters: rule.OfStrimzi,
 	Needs:    rule.NeedsOldObject,
-	Check:    ofStrimzi(checkThreadPools),
+	Check:    onlyInStrimziClusters(checkThreadPools),
 }
 
-// poolsOfControllers are the configs of the thread pools that dedicated controllers have, too. Strimzi sends a new size to such
-// a controller first. The controller stores any value, but keeps its old number of threads if the change is too large.
-var poolsOfControllers = map[string]bool{"num.io.threads": true, "num.network.threads": true}
+// controllerThreadPools are the configs of the thread pools that exist on dedicated controllers as well as on brokers. Strimzi
+// first tries to apply a new size to such a controller as a dynamic config. The controller stores any value, but keeps its old
+// number of threads if the change is too large.
+var controllerThreadPools = map[string]bool{"num.io.threads": true, "num.network.threads": true}
 
 // checkThreadPools warns if an update more than doubles or halves a thread pool, which a running node refuses as a dynamic
 // config update. Strimzi then restarts the broker (KafkaRoller). If the old size was itself set dynamically, it overrides the
@@ -36,14 +37,14 @@ func checkThreadPools(in input) []rule.Finding {
 	}
 	var found []rule.Finding
 	for _, name := range brokerconfig.ThreadPools() {
-		from, to := poolSize(in.old, name), poolSize(in.kafka, name)
+		from, to := threadPoolSize(in.old, name), threadPoolSize(in.kafka, name)
 		low, high := brokerconfig.PoolSizesFrom(from)
 		if from < 1 || to < 1 || low <= to && to <= high {
 			continue
 		}
 		_, wasSet := in.old.Spec.Kafka.Config[name]
-		if !wasSet && !poolsOfControllers[name] {
-			continue // there is no dynamic value, so one rolling restart applies the change
+		if !wasSet && !controllerThreadPools[name] {
+			continue // the old size was the default and not a dynamic config, so one rolling restart applies the change
 		}
 		target := strconv.FormatInt(to, 10)
 		if _, isSet := in.kafka.Spec.Kafka.Config[name]; !isSet {
@@ -53,7 +54,7 @@ func checkThreadPools(in input) []rule.Finding {
 		switch {
 		case !wasSet:
 			effect = fmt.Sprintf("dedicated controllers would stay at %d", from)
-		case poolsOfControllers[name]:
+		case controllerThreadPools[name]:
 			effect += fmt.Sprintf(", or controllers stay at %d", from)
 		}
 		found = append(found, rule.Finding{
@@ -65,8 +66,8 @@ func checkThreadPools(in input) []rule.Finding {
 	return found
 }
 
-// poolSize returns the configured size of a thread pool or its default, or 0 if the size is unknown or invalid.
-func poolSize(kafka *apiv1.Kafka, name string) int64 {
+// threadPoolSize returns the configured size of a thread pool or its default, or 0 if the size is unknown or invalid.
+func threadPoolSize(kafka *apiv1.Kafka, name string) int64 {
 	version := kafkaoption.RunningVersion(kafka)
 	if _, _, known := configdef.ReleaseOf(version); !known {
 		version = configdef.Latest()

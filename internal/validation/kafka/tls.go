@@ -12,19 +12,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// This file has the rules for the settings of a Kafka that depend on TLS certificates. In a cluster that Sluice runs
+// (Kafka.HandedOver), these certificates come from cert-manager.
+
 // NeedsCertificates reports whether a Kafka that Sluice runs has a field that needs certificates.
 func NeedsCertificates(k *apiv1.Kafka) bool {
 	return k.HandedOver() && (k.Annotations[apiv1.AnnotationEncryption] == "true" || brokerconfig.AuthorizationOf(k).Type == brokerconfig.AuthorizationSimple ||
 		slices.ContainsFunc(k.Spec.Kafka.Listeners, func(l apiv1.KafkaListener) bool { return l.TLS }))
 }
 
-// withoutCertificates reports whether Sluice runs the Kafka and is known to be unable to get TLS certificates for its nodes,
+// cannotGetCertificates reports whether Sluice runs the Kafka and is known to be unable to get TLS certificates for its nodes,
 // for example because cert-manager is not installed.
-func (in input) withoutCertificates() bool {
+func (in input) cannotGetCertificates() bool {
 	return in.kafka.HandedOver() && in.opts.NoCertificates != ""
 }
 
-var listenerTLS = rule.Rule[input]{
+var listenerTLSRule = rule.Rule[input]{
 	Name:         "kafka-listener-tls",
 	Summary:      "TLS listeners of clusters that Sluice runs need [cert-manager](https://cert-manager.io).",
 	Clusters:     rule.OfSluice,
@@ -34,7 +37,7 @@ var listenerTLS = rule.Rule[input]{
 }
 
 func checkListenerTLS(in input) []rule.Finding {
-	if !in.withoutCertificates() {
+	if !in.cannotGetCertificates() {
 		return nil
 	}
 	var found []rule.Finding
@@ -49,7 +52,7 @@ func checkListenerTLS(in input) []rule.Finding {
 	return found
 }
 
-var listenerAuthentication = rule.Rule[input]{
+var listenerAuthenticationRule = rule.Rule[input]{
 	Name:         "kafka-listener-authentication",
 	Summary:      "A listener with `tls` authentication also requires `tls: true`.",
 	Reads:        rule.ReadsSection,
@@ -72,7 +75,7 @@ func checkListenerAuthentication(in input) []rule.Finding {
 	return found
 }
 
-var encryption = rule.Rule[input]{
+var encryptionRule = rule.Rule[input]{
 	Name:           "kafka-encryption",
 	Summary:        "`sluice.dev/encryption` must be \"true\" or \"false\", and \"true\" needs cert-manager.",
 	Clusters:       rule.OfSluice,
@@ -92,7 +95,7 @@ func checkEncryption(in input) []rule.Finding {
 	switch {
 	case !slices.Contains(rule.TrueOrFalse, value):
 		f.Message = `must be "true" or "false"`
-	case value == "true" && in.withoutCertificates():
+	case value == "true" && in.cannotGetCertificates():
 		f.Message = fmt.Sprintf("needs certificates, but %s, or remove this annotation", in.opts.NoCertificates)
 	default:
 		return nil
@@ -100,7 +103,7 @@ func checkEncryption(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-var userOperator = rule.Rule[input]{
+var userOperatorRule = rule.Rule[input]{
 	Name:     "kafka-user-operator",
 	Summary:  "Sluice does not start Strimzi's user operator, but creates the Secrets for it: see [Users](../../guides/tls.md#users).",
 	Clusters: rule.OfSluice,

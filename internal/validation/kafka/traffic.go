@@ -8,7 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var leadersUnchanged = rule.Rule[input]{
+// This file warns about annotations for leader balancing, broker demotion and traffic measurement that have no effect.
+
+var leadersUnchangedRule = rule.Rule[input]{
 	Name:    "kafka-leaders-unchanged",
 	Summary: "`sluice.dev/keep-balanced` and `sluice.dev/demote` change leaders only in clusters in which Sluice itself moves the replicas.",
 	Check:   checkLeadersUnchanged,
@@ -34,7 +36,7 @@ func checkLeadersUnchanged(in input) []rule.Finding {
 	return found
 }
 
-var trafficImplied = rule.Rule[input]{
+var trafficImpliedRule = rule.Rule[input]{
 	Name:    "kafka-traffic-implied",
 	Summary: "`sluice.dev/keep-balanced` turns on traffic measurement regardless of `sluice.dev/traffic`.",
 	Check:   checkTrafficImplied,

@@ -15,9 +15,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unsupported describes a field of Strimzi's API that has no effect in a cluster that Sluice runs. isSet reports whether the
+// Sluice accepts Strimzi's whole API, but does not implement every field in the clusters that it runs (Kafka.HandedOver). This
+// file has tables of the unsupported fields, and the rule that warns if one is set.
+
+// unsupportedField describes a field of Strimzi's API that has no effect in a cluster that Sluice runs. isSet reports whether the
 // user has set the field in T, which is a Kafka or a part of one.
-type unsupported[T any] struct {
+type unsupportedField[T any] struct {
 	path  *field.Path
 	isSet func(T) bool
 	// effect describes the consequence. Advice may follow after a semicolon; the default advice is to remove the field.
@@ -28,17 +31,17 @@ func isSet(j *apiextensionsv1.JSON) bool { return j != nil }
 
 func isFalse(b *bool) bool { return b != nil && !*b }
 
-// ofKafka are the unsupported fields outside of listeners and templates.
-var ofKafka = func() []unsupported[*apiv1.Kafka] {
-	kafka := func(name string, of func(apiv1.KafkaClusterSpec) *apiextensionsv1.JSON, effect string) unsupported[*apiv1.Kafka] {
-		return unsupported[*apiv1.Kafka]{
+// unsupportedKafkaFields are the unsupported fields outside of listeners and templates.
+var unsupportedKafkaFields = func() []unsupportedField[*apiv1.Kafka] {
+	kafka := func(name string, of func(apiv1.KafkaClusterSpec) *apiextensionsv1.JSON, effect string) unsupportedField[*apiv1.Kafka] {
+		return unsupportedField[*apiv1.Kafka]{
 			field.NewPath("spec", "kafka", name), func(k *apiv1.Kafka) bool { return isSet(of(k.Spec.Kafka)) }, effect,
 		}
 	}
-	spec := func(name string, set func(apiv1.KafkaSpec) bool, effect string) unsupported[*apiv1.Kafka] {
-		return unsupported[*apiv1.Kafka]{field.NewPath("spec", name), func(k *apiv1.Kafka) bool { return set(k.Spec) }, effect}
+	spec := func(name string, set func(apiv1.KafkaSpec) bool, effect string) unsupportedField[*apiv1.Kafka] {
+		return unsupportedField[*apiv1.Kafka]{field.NewPath("spec", name), func(k *apiv1.Kafka) bool { return set(k.Spec) }, effect}
 	}
-	return []unsupported[*apiv1.Kafka]{
+	return []unsupportedField[*apiv1.Kafka]{
 		{field.NewPath("spec", "kafka", "authorization", "type"), func(k *apiv1.Kafka) bool {
 			return isSet(k.Spec.Kafka.Authorization) && brokerconfig.AuthorizationOf(k).Type != brokerconfig.AuthorizationSimple
 		}, "clients are not restricted; use type: simple"},
@@ -60,7 +63,9 @@ var ofKafka = func() []unsupported[*apiv1.Kafka] {
 		{field.NewPath("spec", "maintenanceTimeWindows"), func(k *apiv1.Kafka) bool {
 			return isSet(k.Spec.MaintenanceTimeWindows) && !autorebalance.Enabled(k, apiv1.ModeImbalance)
 		}, "certificates are renewed at any time; keep this field only for the auto-rebalance mode imbalance, which heeds it"},
-		{field.NewPath("spec", "clientsCa", "type"), func(k *apiv1.Kafka) bool { return authorityOf(k.Spec.ClientsCA).Type == "cert-manager.io" },
+		{field.NewPath("spec", "clientsCa", "type"), func(k *apiv1.Kafka) bool {
+			return decodeCertificateAuthority(k.Spec.ClientsCA).Type == "cert-manager.io"
+		},
 			"brokers accept only certificates from the cluster's own clients CA"},
 		spec("kafkaExporter", func(s apiv1.KafkaSpec) bool { return s.KafkaExporter != nil }, "the exporter is not started"),
 	}
@@ -70,8 +75,8 @@ var ofKafka = func() []unsupported[*apiv1.Kafka] {
 // its work that Sluice does not take over.
 func watchesOtherNamespace(k *apiv1.Kafka) bool { return effective.WatchedNamespace(k) != k.Namespace }
 
-// ofListener are the unsupported fields of a listener, with paths relative to the listener.
-var ofListener = []unsupported[apiv1.KafkaListener]{
+// unsupportedListenerFields are the unsupported fields of a listener, with paths relative to the listener.
+var unsupportedListenerFields = []unsupportedField[apiv1.KafkaListener]{
 	{field.NewPath("type"), func(l apiv1.KafkaListener) bool {
 		return l.Type != apiv1.ListenerInternal && !brokerconfig.IsExternal(l)
 	},
@@ -81,20 +86,20 @@ var ofListener = []unsupported[apiv1.KafkaListener]{
 	}, "the listener is not opened, because it would be open to everyone; use type tls or scram-sha-512"},
 }
 
-// ofAuthority are the unsupported fields of spec.clusterCa and spec.clientsCa, with relative paths.
-var ofAuthority = []unsupported[certificateAuthority]{
+// unsupportedCAFields are the unsupported fields of spec.clusterCa and spec.clientsCa, with relative paths.
+var unsupportedCAFields = []unsupportedField[certificateAuthority]{
 	{field.NewPath("certificateExpirationPolicy"), func(ca certificateAuthority) bool { return ca.CertificateExpirationPolicy == "replace-key" }, "a renewed CA keeps its key"},
 	{field.NewPath("generateSecretOwnerReference"), func(ca certificateAuthority) bool { return isFalse(ca.GenerateSecretOwnerReference) }, "the Secrets that Sluice creates are deleted with this Kafka"},
 }
 
-// ofTemplate are the unsupported fields in the template of a Kafka or a node pool, with relative paths.
-var ofTemplate = func() []unsupported[*apiv1.KafkaTemplate] {
-	part := func(name string, of func(*apiv1.KafkaTemplate) *apiextensionsv1.JSON) unsupported[*apiv1.KafkaTemplate] {
-		return unsupported[*apiv1.KafkaTemplate]{
+// unsupportedTemplateFields are the unsupported fields in the template of a Kafka or a node pool, with relative paths.
+var unsupportedTemplateFields = func() []unsupportedField[*apiv1.KafkaTemplate] {
+	part := func(name string, of func(*apiv1.KafkaTemplate) *apiextensionsv1.JSON) unsupportedField[*apiv1.KafkaTemplate] {
+		return unsupportedField[*apiv1.KafkaTemplate]{
 			field.NewPath(name), func(t *apiv1.KafkaTemplate) bool { return isSet(of(t)) }, "no such object is created",
 		}
 	}
-	return []unsupported[*apiv1.KafkaTemplate]{
+	return []unsupportedField[*apiv1.KafkaTemplate]{
 		{field.NewPath("initContainer"), func(t *apiv1.KafkaTemplate) bool { return t.InitContainer != nil }, "init containers get the settings of the Kafka container"},
 		{field.NewPath("podDisruptionBudget", "maxUnavailable"), func(t *apiv1.KafkaTemplate) bool {
 			return t.PodDisruptionBudget != nil && isSet(t.PodDisruptionBudget.MaxUnavailable)
@@ -111,8 +116,9 @@ var ofTemplate = func() []unsupported[*apiv1.KafkaTemplate] {
 	}
 }()
 
-// checkUnsupported warns about each field in the table that is set. The table's paths are relative to base.
-func checkUnsupported[T any](table []unsupported[T], obj T, element string, base *field.Path) []rule.Finding {
+// checkUnsupported warns about each field in the table that is set in obj. The table's paths are relative to base, and element
+// names obj in the findings, for example by the listener's name.
+func checkUnsupported[T any](table []unsupportedField[T], obj T, element string, base *field.Path) []rule.Finding {
 	var found []rule.Finding
 	for _, u := range table {
 		if !u.isSet(obj) {
@@ -134,7 +140,7 @@ func checkUnsupported[T any](table []unsupported[T], obj T, element string, base
 	return found
 }
 
-var fieldWithoutEffect = rule.Rule[input]{
+var fieldWithoutEffectRule = rule.Rule[input]{
 	Name:     "kafka-field-without-effect",
 	Summary:  "Sluice does not support this Strimzi field in clusters that it runs.",
 	Clusters: rule.OfSluice,
@@ -145,18 +151,20 @@ func checkFieldWithoutEffect(in input) []rule.Finding {
 	if !in.kafka.HandedOver() {
 		return nil
 	}
-	found := append(checkUnsupported(ofKafka, in.kafka, "", nil), checkCruiseControlNotStarted(in)...)
-	found = append(found, checkUnsupported(ofAuthority, authorityOf(in.kafka.Spec.ClusterCA), "clusterCa", field.NewPath("spec", "clusterCa"))...)
-	found = append(found, checkUnsupported(ofAuthority, authorityOf(in.kafka.Spec.ClientsCA), "clientsCa", field.NewPath("spec", "clientsCa"))...)
+	found := append(checkUnsupported(unsupportedKafkaFields, in.kafka, "", nil), checkCruiseControlNotStarted(in)...)
+	found = append(found, checkUnsupported(unsupportedCAFields, decodeCertificateAuthority(in.kafka.Spec.ClusterCA), "clusterCa",
+		field.NewPath("spec", "clusterCa"))...)
+	found = append(found, checkUnsupported(unsupportedCAFields, decodeCertificateAuthority(in.kafka.Spec.ClientsCA), "clientsCa",
+		field.NewPath("spec", "clientsCa"))...)
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
-		found = append(found, checkUnsupported(ofListener, l, l.Name, listenersPath().Index(i))...)
+		found = append(found, checkUnsupported(unsupportedListenerFields, l, l.Name, listenersPath().Index(i))...)
 	}
 	found = append(found, eachListener(checkIgnoredListenerOptions)(in)...)
 	return append(found, CheckUnsupportedTemplate(in.kafka.Spec.Kafka.Template, field.NewPath("spec", "kafka", "template"))...)
 }
 
-// checkCruiseControlNotStarted warns that Sluice does not start Cruise Control. spec.cruiseControl is not in the table ofKafka
-// and has its own message, because Sluice does support one of its fields, autoRebalance.
+// checkCruiseControlNotStarted warns that Sluice does not start Cruise Control. spec.cruiseControl has its own message instead
+// of a row in unsupportedKafkaFields, because Sluice does support one of its fields, autoRebalance.
 func checkCruiseControlNotStarted(in input) []rule.Finding {
 	if in.kafka.Spec.CruiseControl == nil {
 		return nil
@@ -180,5 +188,5 @@ func CheckUnsupportedTemplate(t *apiv1.KafkaTemplate, at *field.Path) []rule.Fin
 	if t == nil {
 		return nil
 	}
-	return checkUnsupported(ofTemplate, t, "template", at)
+	return checkUnsupported(unsupportedTemplateFields, t, "template", at)
 }

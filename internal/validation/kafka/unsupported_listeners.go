@@ -12,21 +12,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// This file has the checks for listener settings that Sluice does not support in the clusters that it runs (Kafka.HandedOver).
+// Most such settings are ignored. A listener with an unsupported type or authentication is closed: the brokers do not open its
+// port.
+
 // unsupportedOption describes a setting that Sluice does not support in a listener's configuration, or in its entries for the
 // bootstrap address and the brokers. effect tells the user the consequence.
-func unsupportedOption(name, effect string) unsupported[map[string]any] {
-	return unsupported[map[string]any]{field.NewPath(name), func(options map[string]any) bool { return options[name] != nil && options[name] != any(false) }, effect}
+func unsupportedOption(name, effect string) unsupportedField[map[string]any] {
+	return unsupportedField[map[string]any]{field.NewPath(name),
+		func(options map[string]any) bool { return options[name] != nil && options[name] != any(false) }, effect}
 }
 
 var (
-	ofListenerConfiguration = []unsupported[map[string]any]{
+	unsupportedConfigurationFields = []unsupportedField[map[string]any]{
 		unsupportedOption("maxConnections", "connections are not limited; set listener.name.NAME-PORT.max.connections in spec.kafka.config"),
 		unsupportedOption("maxConnectionCreationRate", "the rate is not limited; set listener.name.NAME-PORT.max.connection.creation.rate in spec.kafka.config"),
 		unsupportedOption("useServiceDnsDomain", "brokers advertise names that end with .svc"),
 	}
 	// Sluice ignores externalIPs on purpose: with them, anyone who can edit a Kafka could intercept the traffic of other pods
 	// (CVE-2020-8554).
-	ofListenerAddress = []unsupported[map[string]any]{unsupportedOption("externalIPs", "the Service gets no external IPs")}
+	unsupportedAddressFields = []unsupportedField[map[string]any]{unsupportedOption("externalIPs", "the Service gets no external IPs")}
 )
 
 // checkIgnoredListenerOptions warns about the listener settings that Sluice ignores. These include the settings of other listener
@@ -37,14 +42,14 @@ func checkIgnoredListenerOptions(l listener) []rule.Finding {
 	}
 	found := l.checkMisplacedOptions()
 	rule.OnlyWarn(found)
-	found = append(found, checkUnsupported(ofListenerConfiguration, l.configuration, l.Name, l.path.Child("configuration"))...)
-	for _, a := range l.addresses() {
-		found = append(found, checkUnsupported(ofListenerAddress, a.options, l.Name+" "+a.element, a.path)...)
+	found = append(found, checkUnsupported(unsupportedConfigurationFields, l.configuration, l.Name, l.path.Child("configuration"))...)
+	for _, a := range l.addressEntries() {
+		found = append(found, checkUnsupported(unsupportedAddressFields, a.options, l.Name+" "+a.element, a.path)...)
 	}
 	return found
 }
 
-var listenerClosed = rule.Rule[input]{
+var listenerClosedRule = rule.Rule[input]{
 	Name:     "kafka-listener-closed",
 	Summary:  "An open listener cannot change to a type or an authentication that Sluice does not support, because its port would close. To close it, remove it.",
 	Clusters: rule.OfSluice,
@@ -56,21 +61,21 @@ func checkListenerClosed(in input) []rule.Finding {
 	if in.old == nil || !in.old.HandedOver() || !in.kafka.HandedOver() {
 		return nil
 	}
-	// Find the listeners that are open before the update. An external listener is open only if the status lists it, which is
-	// not the case while it waits for its address or for the annotation that enables external access. A Kafka from a manifest
-	// file has no status and so no cluster ID, and all its listeners count as open.
-	published := map[string]bool{}
+	// Find the listeners that are open before the update. An external listener is open only if the status lists it. The status
+	// omits a listener that still waits for its address, or for the annotation that enables external access. A Kafka from a
+	// manifest file has no status, and so no cluster ID; all its listeners count as open.
+	inStatus := map[string]bool{}
 	for _, l := range in.old.Status.Listeners {
-		published[l.Name] = true
+		inStatus[l.Name] = true
 	}
-	names, ports := map[string]bool{}, map[int64]bool{}
+	wasOpenByName, wasOpenByPort := map[string]bool{}, map[int64]bool{}
 	for _, l := range brokerconfig.Listeners(in.old) {
-		open := !brokerconfig.IsExternal(l) || published[l.Name] || in.old.Status.ClusterID == ""
-		names[l.Name], ports[l.Port] = open, open
+		open := !brokerconfig.IsExternal(l) || inStatus[l.Name] || in.old.Status.ClusterID == ""
+		wasOpenByName[l.Name], wasOpenByPort[l.Port] = open, open
 	}
 	var found []rule.Finding
 	for _, l := range in.listeners {
-		if why := in.whyClosed(l.KafkaListener); why != "" && (names[l.Name] || ports[l.Port]) {
+		if why := in.explainWhyClosed(l.KafkaListener); why != "" && (wasOpenByName[l.Name] || wasOpenByPort[l.Port]) {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: l.path, Element: l.Name, Value: l.Name, Forbidden: true,
 				Message: fmt.Sprintf("the clients of listener %s would be cut off, because %s", l.Name, why),
@@ -80,8 +85,8 @@ func checkListenerClosed(in input) []rule.Finding {
 	return found
 }
 
-// whyClosed says why Sluice would not open a listener after the update. It returns an empty string if Sluice would open it.
-func (in input) whyClosed(l apiv1.KafkaListener) string {
+// explainWhyClosed says why Sluice would not open a listener after the update. It returns an empty string if Sluice would open it.
+func (in input) explainWhyClosed(l apiv1.KafkaListener) string {
 	awaitsOptIn := in.kafka.Annotations[apiv1.AnnotationExternalAccess] != "true" && slices.ContainsFunc(in.old.Status.Conditions, func(c apiv1.Condition) bool {
 		return c.Reason == apiv1.ReasonOptInRequired && strings.Contains(c.Message, apiv1.AnnotationExternalAccess)
 	})

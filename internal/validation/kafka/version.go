@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-var versionUnknown = rule.Rule[input]{
+var versionUnknownRule = rule.Rule[input]{
 	Name: "kafka-version-unknown",
 	Summary: "Sluice does not support this Kafka version. In a Strimzi cluster, the rule never refuses a version. It warns if no Strimzi release with the `v1` API " +
 		"supports the version.",
@@ -33,18 +33,18 @@ func checkVersionUnknown(in input) []rule.Finding {
 	}
 	f := rule.Finding{Path: field.NewPath("spec", "kafka", "version"), Value: version}
 	switch {
-	case in.kafka.HandedOver():
+	case in.kafka.HandedOver(): // Sluice runs the cluster
 		f.Severity = rule.Refuse
 		f.Message = "Sluice does not support this version of Kafka: use one of " + strings.Join(configdef.Versions(), ", ") + " or another patch of these"
 	case untyped.IsOld(in.kafka.TypeMeta) || kafka4OrNewer.MatchString(version):
-		return nil // Sluice does not know this version, but the installed Strimzi may support it
+		return nil // the API version is before v1, or Kafka is 4 or newer, so the installed Strimzi may support it
 	default:
 		f.Message = "Strimzi with the API v1 runs only Kafka 4 and newer: write a whole version that your release supports, or remove this field"
 	}
 	return []rule.Finding{f}
 }
 
-var versionDowngrade = rule.Rule[input]{
+var versionDowngradeRule = rule.Rule[input]{
 	Name:     "kafka-version-downgrade",
 	Summary:  "This Kafka version does not support the cluster's metadata version.",
 	Clusters: rule.OfSluice,

@@ -9,11 +9,11 @@ import (
 // CheckDowngrade returns an error if a version of Kafka does not support the metadata
 // version that a cluster has finalized: its nodes could not read the metadata log, and
 // would not start. Unknown versions are not checked.
-func CheckDowngrade(version, finalized string) error {
+func CheckDowngrade(version, metadataVersion string) error {
 	release, _, ok := configdef.ReleaseOf(version)
-	if !ok || finalized == "" || release.RunsAt(finalized) {
+	if !ok || metadataVersion == "" || release.RunsAt(metadataVersion) {
 		return nil
 	}
 	return fmt.Errorf("the cluster cannot be downgraded to Kafka %s, which does not support its metadata version %s: "+
-		"set the previous version, or a later one", version, finalized)
+		"set the previous version, or a later one", version, metadataVersion)
 }

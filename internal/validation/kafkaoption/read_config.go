@@ -13,6 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
+// The values in a resource's config map, such as spec.kafka.config, are raw JSON. This file has the helpers that read them.
+
 // Shape is the JSON form of a config value.
 type Shape int
 

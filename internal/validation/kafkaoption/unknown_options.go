@@ -9,21 +9,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Unknown reports whether none of the Kafka versions in v has a config with this name. set is TopicOptions or BrokerOptions.
-func (v Versions) Unknown(set set, name string) bool {
-	return !slices.ContainsFunc(v.ofNames, func(version string) bool {
-		_, ok := set.find(version, name)
+// This file recognizes config names that Kafka does not have, and suggests the name that the user probably meant.
+
+// Unknown reports whether none of the Kafka versions in v has a config with this name. catalog is TopicOptions or
+// BrokerOptions.
+func (v Versions) Unknown(catalog configCatalog, name string) bool {
+	return !slices.ContainsFunc(v.nameVersions, func(version string) bool {
+		_, ok := catalog.find(version, name)
 		return ok
 	})
 }
 
 // ExplainUnknown returns the message for an unknown config name. fix is the result of Fix, and may be empty.
-func (v Versions) ExplainUnknown(set set, name, fix string) string {
-	text := fmt.Sprintf("no Kafka from %s to %s has a %s option with this name", v.ofNames[len(v.ofNames)-1], v.ofNames[0], set.of)
+func (v Versions) ExplainUnknown(catalog configCatalog, name, fix string) string {
+	text := fmt.Sprintf("no Kafka from %s to %s has a %s option with this name",
+		v.nameVersions[len(v.nameVersions)-1], v.nameVersions[0], catalog.kind)
 	if v.Exact() {
-		text = fmt.Sprintf("Kafka %s has no %s option with this name", v.ofNames[0], set.of)
-		if having := versionsWith(set, name); len(having) > 0 {
-			return text + ", only Kafka " + words.List(having, words.Few) + " has: remove it"
+		text = fmt.Sprintf("Kafka %s has no %s option with this name", v.nameVersions[0], catalog.kind)
+		if otherVersions := versionsWithConfig(catalog, name); len(otherVersions) > 0 {
+			return text + ", only Kafka " + words.List(otherVersions, words.Few) + " has: remove it"
 		}
 	}
 	if fix == "" {
@@ -32,43 +36,44 @@ func (v Versions) ExplainUnknown(set set, name, fix string) string {
 	return text + ": " + fix
 }
 
-// Fix suggests a replacement for a config name that is unknown in set. It returns an empty string if no name is similar. other is
-// the set that the user may have confused it with, such as the broker configs for a topic.
-func Fix(set, other set, name string) string {
-	switch like, certain := Meant(set, other, name); {
-	case like == "":
+// Fix returns advice such as "write retention.ms" for a config name that is not in catalog, or an empty string if no name is
+// similar. otherCatalog has the configs that the user may have used by mistake, such as the broker configs for a topic.
+func Fix(catalog, otherCatalog configCatalog, name string) string {
+	switch suggestion, certain := Meant(catalog, otherCatalog, name); {
+	case suggestion == "":
 		return ""
 	case certain:
-		return "write " + like
+		return "write " + suggestion
 	default:
-		return "write " + like + " if that was meant, or remove it"
+		return "write " + suggestion + " if that was meant, or remove it"
 	}
 }
 
-// Meant returns the config in set that an unknown name probably stands for, or an empty string if no name is similar. certain
-// is true if the user has taken the name from the other set, such as the broker's log.retention.hours for the topic's
-// retention.ms. If the two configs differ in their unit, as these do, the result ends with ", in milliseconds".
-func Meant(set, other set, name string) (like string, certain bool) {
-	if like = counterpart(set, other, name); like != "" {
-		if strings.HasSuffix(like, ".ms") && !strings.HasSuffix(name, ".ms") {
-			like += ", in milliseconds"
+// Meant returns the config in catalog that the user probably meant by an unknown name, or an empty string if no name is
+// similar. certain is true if the name is the equivalent config from otherCatalog, such as the broker's log.retention.hours for
+// the topic's retention.ms. If the two configs differ in their unit, as these do, the suggestion ends with ", in milliseconds".
+func Meant(catalog, otherCatalog configCatalog, name string) (suggestion string, certain bool) {
+	if suggestion = equivalentConfigName(catalog, otherCatalog, name); suggestion != "" {
+		if strings.HasSuffix(suggestion, ".ms") && !strings.HasSuffix(name, ".ms") {
+			suggestion += ", in milliseconds"
 		}
-		return like, true
+		return suggestion, true
 	}
-	like, _ = words.Nearest(name, set.names())
-	return like, false
+	suggestion, _ = words.Nearest(name, catalog.names())
+	return suggestion, false
 }
 
-func versionsWith(set set, name string) []string {
+func versionsWithConfig(catalog configCatalog, name string) []string {
 	return slices.DeleteFunc(configdef.Versions(), func(version string) bool {
-		_, ok := set.find(version, name)
+		_, ok := catalog.find(version, name)
 		return !ok
 	})
 }
 
-// counterpart translates a config name from the other set, for example from the broker's log.retention.ms to the topic's retention.ms.
-func counterpart(set, other set, name string) string {
-	if len(versionsWith(other, name)) == 0 {
+// equivalentConfigName translates a config name from otherCatalog to catalog, for example from the broker's log.retention.ms to
+// the topic's retention.ms. It returns an empty string if there is no equivalent.
+func equivalentConfigName(catalog, otherCatalog configCatalog, name string) string {
+	if len(versionsWithConfig(otherCatalog, name)) == 0 {
 		return ""
 	}
 	var candidates []string
@@ -78,9 +83,9 @@ func counterpart(set, other set, name string) string {
 	if option, ok := configdef.TopicOfSynonym(name); ok {
 		candidates = append(candidates, option.Name)
 	}
-	for _, like := range candidates {
-		if like != name && len(versionsWith(set, like)) > 0 {
-			return like
+	for _, suggestion := range candidates {
+		if suggestion != name && len(versionsWithConfig(catalog, suggestion)) > 0 {
+			return suggestion
 		}
 	}
 	return ""

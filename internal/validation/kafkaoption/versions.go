@@ -9,29 +9,30 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// set is the catalog of either all topic configs or all broker configs. of is the word "topic" or "broker", for messages.
-type set struct {
-	of    string
+// configCatalog looks up either topic configs or broker configs. kind is the word "topic" or "broker", for messages.
+type configCatalog struct {
+	kind  string
 	find  func(version, name string) (configdef.Option, bool)
 	names func() []string
 }
 
 // The topic configs and the broker configs.
 var (
-	TopicOptions  = set{"topic", configdef.Topic, configdef.TopicNames}
-	BrokerOptions = set{"broker", configdef.Broker, configdef.BrokerNames}
+	TopicOptions  = configCatalog{"topic", configdef.Topic, configdef.TopicNames}
+	BrokerOptions = configCatalog{"broker", configdef.Broker, configdef.BrokerNames}
 )
 
 // Versions are the Kafka versions that may read the configs of an object, newest first. This is a single version if the object's
 // Kafka specifies one, and otherwise all known versions. A config is invalid only if all of these versions reject it.
 type Versions struct {
-	// Named is the version of the object's Kafka, or empty if that is unknown.
+	// Named is the version that the object's Kafka specifies, or empty if that is unknown.
 	Named string
 	// Open reports that the Kafka version may be one that Sluice does not know. An unknown config name may then still be valid.
 	Open bool
-	// ofValues are the versions against which values are checked, and ofNames the versions against which names are checked.
-	ofValues, ofNames []string
-	// typesOnly limits the check to the type of a value. It is set for an unknown version, where ranges may differ but types rarely do.
+	// valueVersions are the versions against which config values are checked, and nameVersions are those for config names.
+	valueVersions, nameVersions []string
+	// typesOnly limits the check of a value to its type. It is set for a Kafka version that Sluice does not know, because
+	// allowed ranges differ between versions but types rarely do.
 	typesOnly bool
 }
 
@@ -45,23 +46,24 @@ var allVersions = sync.OnceValue(func() []string {
 // VersionsOf returns the versions to check configs against for a Kafka with the given version, which is empty if it is unknown.
 func VersionsOf(version string) Versions {
 	all := allVersions()
-	v := Versions{Named: version, ofValues: all, ofNames: all}
+	v := Versions{Named: version, valueVersions: all, nameVersions: all}
 	_, exact, known := configdef.ReleaseOf(version)
 	switch {
 	case version == "":
 	case !known:
 		v.typesOnly, v.Open = true, true
 	case exact:
-		v.ofValues, v.ofNames = []string{version}, []string{version}
+		v.valueVersions, v.nameVersions = []string{version}, []string{version}
 	default:
 		// Names are checked against all versions, because an unknown patch release may have gained a config from another version.
-		v.ofValues = []string{version}
+		v.valueVersions = []string{version}
 	}
 	return v
 }
 
-// DefaultVersions returns the versions to check configs against if the Kafka version is unknown. A manifest with an old API
-// version may be meant for a Kafka that is older than all versions that Sluice knows.
+// DefaultVersions returns the versions to check configs against if the Kafka version is unknown. If the manifest's apiVersion
+// is not the current one, the check is more lenient, because the manifest may be meant for a Kafka that is older than all
+// versions that Sluice knows.
 func DefaultVersions(apiVersion string) Versions {
 	v := VersionsOf("")
 	v.Open = apiVersion != "" && apiVersion != apiv1.GroupVersion.String()
@@ -69,15 +71,15 @@ func DefaultVersions(apiVersion string) Versions {
 	return v
 }
 
-// Exact reports whether the set of valid config names is known exactly.
-func (v Versions) Exact() bool { return len(v.ofNames) == 1 }
+// Exact reports whether config names are checked against a single Kafka version.
+func (v Versions) Exact() bool { return len(v.nameVersions) == 1 }
 
 // Check returns an error if no version accepts a value. It returns nil if any version accepts the value, or if no version has the
 // config.
-func (v Versions) Check(set set, name, value string) error {
-	var newest error
-	for _, version := range v.ofValues {
-		option, ok := set.find(version, name)
+func (v Versions) Check(catalog configCatalog, name, value string) error {
+	var newestErr error
+	for _, version := range v.valueVersions {
+		option, ok := catalog.find(version, name)
 		if !ok {
 			continue
 		}
@@ -85,11 +87,11 @@ func (v Versions) Check(set set, name, value string) error {
 		if err == nil || v.typesOnly && !errors.Is(err, configdef.ErrType) {
 			return nil
 		}
-		if newest == nil {
-			newest = err
+		if newestErr == nil {
+			newestErr = err
 		}
 	}
-	return newest
+	return newestErr
 }
 
 // RunningVersion returns the Kafka version in the status, or else the version in the spec. It is empty if neither is set.

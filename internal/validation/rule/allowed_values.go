@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Choice is an annotation with a few possible values.
+// Choice describes an annotation that has a fixed list of allowed values.
 type Choice struct {
 	Annotation string
 	Values     []string
@@ -60,8 +60,8 @@ func CheckPercentages(annotations map[string]string, names ...string) []Finding 
 	return found
 }
 
-// CheckSupported refuses a value that is not among the supported values. An empty value is not checked. path and element become
-// the Path and the Element of the finding.
+// CheckSupported refuses a value that is not among the supported values. An empty value is not checked. path is the field, and
+// element is the name of the list item that has the field, such as a listener's name (see Finding.Element).
 func CheckSupported(path *field.Path, element, value string, supported ...string) []Finding {
 	if value == "" || slices.Contains(supported, value) {
 		return nil

@@ -23,9 +23,10 @@ func CheckClusterLabel(object metav1.Object, related Related) []Finding {
 	if name == "" || slices.Contains(related.Clusters, name) {
 		return nil
 	}
-	// Names that differ only in their digits are intentional: kafka-2 is not a typo for kafka-1.
-	others := slices.DeleteFunc(slices.Clone(related.Clusters), func(other string) bool { return withoutDigits(other) == withoutDigits(name) })
-	similar := words.Similar(name, others)
+	// A name that differs only in its digits is not suggested, because kafka-2 is another cluster and not a typo for kafka-1.
+	candidates := slices.DeleteFunc(slices.Clone(related.Clusters),
+		func(other string) bool { return withoutDigits(other) == withoutDigits(name) })
+	similar := words.Similar(name, candidates)
 	if len(similar) == 0 {
 		return nil
 	}

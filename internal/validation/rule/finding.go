@@ -35,15 +35,15 @@ type Finding struct {
 	Message string
 	// Forbidden marks a field that must not be there, whatever its value is.
 	Forbidden bool
-	// Joining marks a finding that results from joining two objects, such as a Kafka and one of its node pools. The other
-	// object may still be applied later, so Settle turns such a refusal into a warning until the operator has reconciled the
-	// Kafka.
+	// Joining is true if the fault is in the combination of two objects, such as a Kafka and one of its node pools. Objects can
+	// be applied in any order, so the other object may be about to change. The function Settle therefore turns such a refusal
+	// into a warning until the operator has reconciled the Kafka.
 	Joining bool
-	// Losses are the changes to topics that the finding is about and that make Kafka delete records. They let a caller count
+	// Losses lists the topic config changes behind this finding that make Kafka delete records. A caller can use them to count
 	// the records that would be deleted.
 	Losses []loss.Change
-	// Policy is the name of the violated topic policy, which the user's organization has defined, and Suggestion is a value
-	// that this policy accepts. Both are empty for the findings of built-in rules.
+	// Policy is the name of the violated topic policy, which is a rule for topics that the user's organization has defined.
+	// Suggestion is a value that this policy accepts. Both are empty for the findings of built-in rules.
 	Policy, Suggestion string
 }
 
@@ -54,17 +54,17 @@ func OnlyWarn(found []Finding) {
 	}
 }
 
-// identity decides whether a fault in the new object is the same as a fault in the old object. It includes the severity, so that
-// a warning that becomes a refusal counts as new, for example when a topic becomes managed.
-type identity struct {
+// faultIdentity is the key by which the findings of an updated object are matched with those of the old object, to tell new
+// faults from existing ones. It includes the severity, so that a warning that turns into a refusal counts as a new fault.
+type faultIdentity struct {
 	rule     string
 	severity Severity
 	element  string
 	value    string
 }
 
-func (f Finding) identity() identity {
-	return identity{rule: f.Rule, severity: f.Severity, element: f.Element, value: f.Value}
+func (f Finding) identity() faultIdentity {
+	return faultIdentity{rule: f.Rule, severity: f.Severity, element: f.Element, value: f.Value}
 }
 
 // Text returns the text that follows a finding's path. For a refusal, this is the body of the field error that AsError returns.
@@ -73,11 +73,11 @@ func (f Finding) Text() string {
 	if f.Severity == Refuse {
 		return f.AsError().ErrorBody()
 	}
-	return words.Printable(f.Message) + f.ruleName()
+	return words.Printable(f.Message) + f.ruleNameSuffix()
 }
 
-// ruleName returns the suffix of a finding's text: the name of its rule in docs/reference/rules.md, in brackets.
-func (f Finding) ruleName() string {
+// ruleNameSuffix returns the suffix of a finding's text: the name of its rule in docs/reference/rules.md, in brackets.
+func (f Finding) ruleNameSuffix() string {
 	if f.Rule == "" {
 		return ""
 	}

@@ -13,13 +13,13 @@ import (
 // Status returns the API status that refuses a request, with one cause for each refusal.
 //
 // Creations and deletions get the status Invalid, which kubectl prints most readably. Updates get Forbidden, because
-// these tools answer Invalid and Conflict by deleting the object in order to create it again:
+// the following tools react to Invalid and Conflict by deleting the object and creating it again:
 //   - `kubectl apply --force`, and Argo CD's Force=true, which uses the same code (Patcher.Patch in k8s.io/kubectl)
 //   - Flux with force (IsImmutableError in github.com/fluxcd/pkg/ssa)
-func (r Result) Status(kind schema.GroupKind, name string, update bool) metav1.Status {
+func (r Result) Status(kind schema.GroupKind, name string, isUpdate bool) metav1.Status {
 	refusals := r.Errors()
 	status := apierrors.NewInvalid(kind, name, refusals).Status()
-	if !update {
+	if !isUpdate {
 		return status
 	}
 	// When an update is forbidden, kubectl prints the whole patch and then the message, but not the causes. So the message
@@ -34,15 +34,16 @@ func (r Result) Status(kind schema.GroupKind, name string, update bool) metav1.S
 }
 
 var (
-	isImmutable    = regexp.MustCompile(`is\simmutable`)
-	immutableField = regexp.MustCompile(`immutable\sfield`)
+	isImmutablePattern    = regexp.MustCompile(`is\simmutable`)
+	immutableFieldPattern = regexp.MustCompile(`immutable\sfield`)
 )
 
-// WithoutRecreateHint returns a message that reads the same, but that Flux does not take as a reason to recreate the
-// object. Whatever the status is, Flux looks for "is immutable" and "immutable field", and a message can quote these words
-// from a user's value or policy. They are therefore joined with a non-breaking space.
+// WithoutRecreateHint keeps Flux from deleting and recreating an object because of the wording of an error. Flux does that if a
+// message contains "is immutable" or "immutable field", whatever the status is, and a refusal can quote these phrases from user
+// input. The space in each phrase is therefore replaced with a non-breaking space, which looks the same.
 func WithoutRecreateHint(message string) string {
-	return immutableField.ReplaceAllString(isImmutable.ReplaceAllString(message, "is\u00a0immutable"), "immutable\u00a0field")
+	return immutableFieldPattern.ReplaceAllString(isImmutablePattern.ReplaceAllString(message, "is\u00a0immutable"),
+		"immutable\u00a0field")
 }
 
 // IsRefusal reports whether the API server or admission refused the content of a request. That is the case for the status

@@ -8,14 +8,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxRefusals is the most refusals that Errors lists. It bounds the size of the response for an object with very many faults.
+// maxRefusals limits how many refusals Errors lists. It bounds the size of the response for an object with very many faults.
 const maxRefusals = 100
 
 // The maximum lengths of a refusal's field path, value and message, in characters.
 const (
-	maxField  = 400
-	maxValue  = 300
-	maxDetail = 1000
+	maxFieldLength  = 400
+	maxValueLength  = 300
+	maxDetailLength = 1000
 )
 
 // Errors returns the refusals as field errors, each with path, value, reason and fix. The list is empty if nothing is refused.
@@ -23,9 +23,9 @@ func (r Result) Errors() field.ErrorList {
 	var list field.ErrorList
 	for i, f := range r.Refusals {
 		if i == maxRefusals {
-			more := f.AsError()
-			more.Detail = fmt.Sprintf("and %d more faults that are not shown", len(r.Refusals)-i)
-			return append(list, more)
+			summary := f.AsError()
+			summary.Detail = fmt.Sprintf("and %d more faults that are not shown", len(r.Refusals)-i)
+			return append(list, summary)
 		}
 		list = append(list, f.AsError())
 	}
@@ -36,8 +36,9 @@ func (r Result) Errors() field.ErrorList {
 // shortened.
 func (f Finding) AsError() *field.Error {
 	e := &field.Error{
-		Type: field.ErrorTypeInvalid, Field: words.CutMiddle(words.Printable(f.Path.String()), maxField),
-		BadValue: words.CutEnd(words.Printable(f.Value), maxValue), Detail: words.CutEnd(words.Printable(f.Message), maxDetail) + f.ruleName(),
+		Type: field.ErrorTypeInvalid, Field: words.CutMiddle(words.Printable(f.Path.String()), maxFieldLength),
+		BadValue: words.CutEnd(words.Printable(f.Value), maxValueLength),
+		Detail:   words.CutEnd(words.Printable(f.Message), maxDetailLength) + f.ruleNameSuffix(),
 	}
 	switch {
 	case f.Forbidden:

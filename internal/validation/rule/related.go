@@ -15,14 +15,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Related has the other objects that the rules compare the validated object with, as far as they are known.
+// Related has the other objects and the cluster state that the rules compare the validated object with. Only the fields that
+// matter for the object's kind are set, and only as far as they are known.
 type Related struct {
 	// Kafka is the Kafka resource that the validated object, such as a topic or a node pool, belongs to; nil if it is unknown.
 	Kafka *apiv1.Kafka
 	// Kafkas is set for the deletion of a namespace or a CRD, and has the clusters that may depend on that object. For the
 	// deletion of a CRD, the fields Pools and AllTopics cover all namespaces.
 	Kafkas []apiv1.Kafka
-	// OldKafka is the Kafka resource before the change, if a topic is applied together with a change of its Kafka.
+	// OldKafka is the previous version of the field Kafka. It is set if a topic and its Kafka resource are changed together.
 	OldKafka *apiv1.Kafka
 	// Live is the state of the topics in Kafka. Only `sluice validate --bootstrap-server` has it.
 	Live *Live
@@ -31,9 +32,10 @@ type Related struct {
 	// External reports that a topic belongs to a Kafka cluster outside of Kubernetes,
 	// which the operator is configured to manage topics in.
 	External bool
-	// ReplicasEngine reports that Sluice may change replication factors in the external cluster.
+	// ReplicasEngine reports that Sluice may reassign replicas in the external cluster to change replication factors.
 	ReplicasEngine bool
-	// Alterable, if set, overrides Options.Alterable for the external cluster.
+	// Alterable lists the topic configs that the operator may alter in the external cluster. If set, it overrides
+	// Options.Alterable.
 	Alterable *topicplan.Alterable
 	// Clusters are the valid values for the validated object's label strimzi.io/cluster. They are set only if the label matches no Kafka.
 	Clusters []string
@@ -43,11 +45,12 @@ type Related struct {
 	// Former is set if an update changes a topic's label strimzi.io/cluster. It has the related objects in the cluster that the
 	// old label names.
 	Former *Related
-	// AllTopics are all topics of a validated Kafka. They are set if the Kafka is to be deleted, changes a default that decides
-	// which records are deleted, or hands its topics over to another operator.
+	// AllTopics are all KafkaTopics of a validated Kafka. They are set only if the Kafka is being deleted, changes a topic
+	// default that can delete records, such as log.retention.ms, or switches to another topic operator.
 	AllTopics []apiv1.KafkaTopic
-	// Policies are the organization's own rules for topics. BudgetUsed returns how much of a policy's budget the
-	// other resources in the namespace of the validated topic use.
+	// Policies are the rules for topics that the user's organization has defined. A policy can have a budget, which limits the
+	// total number of partitions in a namespace. BudgetUsed returns how much of a budget the other KafkaTopics in the validated
+	// topic's namespace use.
 	Policies   policy.Set
 	BudgetUsed policy.Used
 
@@ -57,26 +60,27 @@ type Related struct {
 	AllPools bool
 	// PoolsUnclear reports that more pools exist whose content is unknown, so brokers and controllers cannot be counted.
 	PoolsUnclear bool
-	// PVCs has the metadata of the PVCs of Kafka clusters by namespace, if a deletion may take the disks of a protected topic with
-	// it. It lacks the namespaces whose PVCs could not be read.
+	// PVCs has the metadata of the Kafka clusters' PVCs, by namespace. It is set for a deletion that may also delete the disks
+	// of a protected topic. A namespace is absent if its PVCs could not be read.
 	PVCs map[string][]metav1.PartialObjectMetadata
 	// SameSource reports that the Kafka and its pools come from the same set of manifests. No further pool is then expected to
 	// follow, so the rules that compare a Kafka with its pools can refuse instead of only warning.
 	SameSource bool
-	// SamePodNames are the pools in the namespace whose pod names have the same prefix as those of the validated pool, which may
-	// be among them.
+	// SamePodNames are the pools in the namespace whose pod names have the same prefix as the pod names of the validated pool.
+	// The validated pool may be among them.
 	SamePodNames []apiv1.KafkaNodePool
 	// Observed has the facts of a cluster that Sluice runs; nil if they are unknown. The facts are the state that the operator
 	// last observed in Kafka and published in a ConfigMap, such as the brokers and their replica counts.
 	Observed *facts.Cluster
-	// Monitored has the facts of a cluster that Strimzi runs; nil if there are no current facts. A rule may use them to refuse
-	// a change, or to add numbers to a warning. It must not conclude from them that a change is safe, because they may be
-	// outdated, and Strimzi does not check again before it deletes a pool or a volume.
+	// Monitored has the facts of a cluster that Strimzi runs; nil if there are no current facts. A rule may use these facts to
+	// refuse a change, or to add numbers to a warning, but never to conclude that a change is safe. The facts may be outdated,
+	// and Strimzi does not check again before it deletes a pool or a volume.
 	Monitored *facts.Cluster
 	// DrainTemplate is the KafkaRebalance template that is used to drain a pool's brokers; nil if there is none.
 	DrainTemplate *apiv1.KafkaRebalance
 
-	// Templates says, by name, whether each KafkaRebalance that a Kafka uses as a template exists. If a name is absent, that is unknown.
+	// Templates maps the name of each auto-rebalance template of a Kafka to whether that KafkaRebalance exists. A name is
+	// absent if the template's existence is unknown.
 	Templates map[string]bool
 }
 
@@ -93,7 +97,7 @@ type Live struct {
 	KnowsOld bool
 }
 
-// Facts returns Observed or Monitored, for a rule that works in both kinds of cluster.
+// Facts returns Observed or Monitored, whichever is set. It is for rules that apply whether Sluice or Strimzi runs the cluster.
 func (r *Related) Facts() *facts.Cluster { return cmp.Or(r.Observed, r.Monitored) }
 
 // TopicOperator returns who manages a topic.
@@ -104,11 +108,12 @@ func (r *Related) TopicOperator() effective.Operator {
 	return effective.AssumedOperator(r.Kafka)
 }
 
-// Guarded reports whether every write to a topic passes the check of Sluice's topic controller. If not, Strimzi's Topic
-// Operator may write, and only admission stands between a change and a loss.
+// Guarded reports whether only Sluice's topic controller, which has its own check against data loss, writes to the topics.
+// Otherwise Strimzi's Topic Operator may write, and only the admission webhook can stop a change that deletes records.
 func (r *Related) Guarded() bool { return r.External || effective.Guarded(r.Kafka) }
 
-// TopicCluster returns what the effective configs of a topic depend on.
+// TopicCluster returns the properties of the cluster that determine a topic's effective configs: the broker defaults, the
+// operator that manages the topic, and the configs that it may alter.
 func (r *Related) TopicCluster(opts Options) effective.Cluster {
 	c := effective.Cluster{Defaults: effective.DefaultsOf(r.Kafka), Operator: r.TopicOperator(), Alterable: ptr.Deref(r.Alterable, opts.Alterable)}
 	if !r.External && r.Kafka == nil && r.Live != nil {

@@ -14,16 +14,18 @@ type Result struct {
 	Warnings []Finding
 }
 
-// NewResult sorts findings into refusals and warnings. A warning is dropped if a refusal has the same path. The exception is a
-// refusal by one of the organization's topic policies: Kafka accepts such a value, and it is applied if the webhook runs in
-// warn-only mode, so the warnings about it still matter.
+// NewResult sorts findings into refusals and warnings. A warning is dropped if a refusal has the same path, because that value
+// will never be applied.
+//
+// A refusal by an organization's own topic policy (Finding.Policy) does not drop warnings. Kafka accepts such a value, and the
+// webhook lets it through in warn-only mode, so the warnings about it still matter.
 func NewResult(found []Finding) Result {
 	all := make([]findingWithPath, len(found))
-	refused := map[string]bool{}
+	refusedPaths := map[string]bool{}
 	for i := range found {
 		all[i] = findingWithPath{Finding: &found[i], path: found[i].Path.String()}
 		if found[i].Severity == Refuse && found[i].Policy == "" {
-			refused[all[i].path] = true
+			refusedPaths[all[i].path] = true
 		}
 	}
 	slices.SortStableFunc(all, compareFindings)
@@ -32,7 +34,7 @@ func NewResult(found []Finding) Result {
 		switch {
 		case f.Severity == Refuse:
 			r.Refusals = append(r.Refusals, *f.Finding)
-		case !refused[f.path]:
+		case !refusedPaths[f.path]:
 			r.Warnings = append(r.Warnings, *f.Finding)
 		}
 	}
@@ -54,55 +56,57 @@ func (r Result) WithSchemaFindings(found []Finding) Result {
 		return r
 	}
 	all := slices.Concat(r.Refusals, r.Warnings)
-	e := explanations{reported: map[string]bool{}, refused: map[string]bool{}, incomplete: map[string]bool{}}
+	existing := findingIndex{hasFinding: map[string]bool{}, hasRefusal: map[string]bool{}, hasMissingValue: map[string]bool{}}
 	for _, f := range all {
-		e.add(f)
+		existing.add(f)
 	}
 	for _, f := range found {
-		if !e.explain(f) {
+		if !existing.covers(f) {
 			all = append(all, f)
 		}
 	}
 	return NewResult(all)
 }
 
-// explanations records the paths of the existing findings. reported has all paths, refused has the refused paths, and incomplete has
-// the paths at or below which a refusal reports a missing value.
-type explanations struct{ reported, refused, incomplete map[string]bool }
+// findingIndex indexes the existing findings by path. hasFinding has the paths of all findings, and hasRefusal those of the
+// refusals. hasMissingValue has the path of each refusal for a missing value, and all paths that enclose it.
+type findingIndex struct{ hasFinding, hasRefusal, hasMissingValue map[string]bool }
 
-func (e explanations) add(f Finding) {
+func (index findingIndex) add(f Finding) {
 	path := f.Path.String()
-	e.reported[path] = true
+	index.hasFinding[path] = true
 	if f.Severity != Refuse {
 		return
 	}
-	e.refused[path] = true
+	index.hasRefusal[path] = true
 	if f.Value == "" && !f.Forbidden {
 		for _, outer := range enclosingPaths(path) {
-			e.incomplete[outer] = true
+			index.hasMissingValue[outer] = true
 		}
 	}
 }
 
-// explain reports whether the existing findings already cover a schema finding. An unknown field is covered only by a finding
-// at the same path. Any other schema finding is covered if its path or an enclosing path is refused, if it is a warning and its
-// path already has a finding, or if it reports a missing value and a refusal already reports a missing value at or below its
-// path.
-func (e explanations) explain(f Finding) bool {
+// covers reports whether the existing findings make the schema finding f redundant. An unknown field is redundant only if
+// another finding has the same path. Any other schema finding is redundant in each of these cases:
+//   - f is a warning, and its path already has a finding.
+//   - f reports a missing value, and a refusal already reports a missing value at or below its path.
+//   - f's path or an enclosing path is already refused.
+func (index findingIndex) covers(f Finding) bool {
 	path := f.Path.String()
 	switch {
 	case f.Forbidden:
-		return e.reported[path]
-	case f.Severity == Warn && e.reported[path], f.Value == "" && e.incomplete[path]:
+		return index.hasFinding[path]
+	case f.Severity == Warn && index.hasFinding[path], f.Value == "" && index.hasMissingValue[path]:
 		return true
 	}
-	return slices.ContainsFunc(enclosingPaths(path), func(outer string) bool { return e.refused[outer] })
+	return slices.ContainsFunc(enclosingPaths(path), func(outer string) bool { return index.hasRefusal[outer] })
 }
 
-// enclosingPaths returns a path, and the paths of all objects and lists that contain it.
+// enclosingPaths returns a path, and the paths of all objects and lists that contain it. For spec.roles[0], these are the path
+// itself, spec and spec.roles.
 func enclosingPaths(path string) []string {
 	all := []string{path}
-	for end, c := range path[:min(len(path), maxField)] { // only a long map key makes a path exceed maxField
+	for end, c := range path[:min(len(path), maxFieldLength)] { // only a long map key makes a path this long
 		if c == '.' || c == '[' {
 			all = append(all, path[:end])
 		}
@@ -127,13 +131,14 @@ func compareFindings(a, b findingWithPath) int {
 // compareNatural compares strings, and orders the numbers in them by value, so that volumes[2] comes before volumes[10].
 func compareNatural(a, b string) int {
 	for a != "" && b != "" {
-		da, db := digits(a), digits(b)
-		if da > 0 && db > 0 {
-			na, nb := strings.TrimLeft(a[:da], "0"), strings.TrimLeft(b[:db], "0")
-			if c := cmp.Or(cmp.Compare(len(na), len(nb)), cmp.Compare(na, nb), cmp.Compare(da, db)); c != 0 {
+		digitsA, digitsB := countLeadingDigits(a), countLeadingDigits(b)
+		if digitsA > 0 && digitsB > 0 {
+			numberA, numberB := strings.TrimLeft(a[:digitsA], "0"), strings.TrimLeft(b[:digitsB], "0")
+			if c := cmp.Or(cmp.Compare(len(numberA), len(numberB)), cmp.Compare(numberA, numberB),
+				cmp.Compare(digitsA, digitsB)); c != 0 {
 				return c
 			}
-			a, b = a[da:], b[db:]
+			a, b = a[digitsA:], b[digitsB:]
 			continue
 		}
 		if a[0] != b[0] {
@@ -144,8 +149,8 @@ func compareNatural(a, b string) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// digits returns how many digits s begins with.
-func digits(s string) int {
+// countLeadingDigits returns how many digits s begins with.
+func countLeadingDigits(s string) int {
 	n := 0
 	for n < len(s) && s[n] >= '0' && s[n] <= '9' {
 		n++

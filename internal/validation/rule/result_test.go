@@ -153,7 +153,7 @@ func TestUpdateReportsOnlyErrorsAndWarningsThatTheOldObjectDidNotHave(t *testing
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := introduced(tc.now, tc.before); len(got) != tc.want {
+			if got := introducedFindings(tc.now, tc.before); len(got) != tc.want {
 				t.Errorf("got %v, want %d", got, tc.want)
 			}
 		})
@@ -214,7 +214,7 @@ func TestSchemaFindingIsDroppedIfAnotherRuleCoversIt(t *testing.T) {
 func TestWarningsWithResourceNamesKeepTheirMessageAndFitTheAPIServerLimit(t *testing.T) {
 	t.Parallel()
 	const ruleName = "kafka-deletion-protected-topics"
-	fits := strings.Repeat("ä", maxWarning-len("spec: end")) + "end"
+	fits := strings.Repeat("ä", maxWarningLength-len("spec: end")) + "end"
 	short := Resource{Kind: "KafkaTopic", Namespace: "kafka", Name: "orders"}
 	long := Resource{Kind: "KafkaMirrorMaker2", Namespace: strings.Repeat("n", 63), Name: strings.Repeat("x", 250) + "-eu"}
 	for name, tc := range map[string]struct {

@@ -22,8 +22,8 @@ type Options struct {
 	// AllowPrivilegedPods allows pods that violate the restricted Pod Security
 	// Standard in clusters that Sluice runs.
 	AllowPrivilegedPods bool
-	// NoCertificates is a part of an error message. It says why Sluice cannot get TLS certificates for the Kafka nodes that it
-	// runs, and how to change that. It is empty if Sluice can get certificates, or if this is unknown.
+	// NoCertificates says why Sluice cannot get TLS certificates for the Kafka nodes that it runs, and how to fix that. The
+	// text is inserted into error messages. It is empty if Sluice can get certificates, or if that is unknown.
 	NoCertificates string
 }
 
@@ -33,8 +33,8 @@ const (
 	CertificatesDisabled = "the operator runs with --cluster-certificates=false: change that"
 )
 
-// Rule is one check. In is what it reads: the object, its old version and its
-// related objects.
+// Rule is one admission check with its documentation. In is the input of the check, which holds the object, its old version and
+// its related objects.
 type Rule[In any] struct {
 	// Name is stable: findings, metrics and docs/reference/rules.md carry it.
 	Name string
@@ -53,14 +53,17 @@ type Rule[In any] struct {
 	// Reads says how much of an object the rule depends on, and so whether its findings hold for an incomplete manifest, such
 	// as a patch.
 	Reads Reads
-	// StopsCluster keeps the cluster controller from changing any pod while the rule refuses a stored Kafka or pool. Set it only
-	// if the nodes cannot run with the mistake, because existing clusters that break the rule stop being updated after an upgrade
-	// of Sluice.
+	// StopsCluster makes the cluster controller stop changing pods while a stored Kafka or node pool violates the rule. Set it
+	// only if the nodes cannot run with the mistake. After an upgrade of Sluice that adds such a rule, existing clusters that
+	// violate it are not updated anymore.
 	StopsCluster bool
 	// AlwaysEnforced, if not empty, makes the rule refuse even in warn-only mode, in which the webhook turns other refusals
-	// into warnings. Its text describes the harm that a request could otherwise do. Set it if the rule protects other tenants,
-	// if data could be lost without the rule, or if breaking the rule bypasses such a rule. The other rules need no
-	// enforcement, because a controller, Kubernetes or Kafka later rejects or ignores the faults that they find.
+	// into warnings. The text describes the harm that the request could do. Set it in these cases:
+	//   - The rule protects other tenants.
+	//   - Data could be lost without the rule.
+	//   - Violating the rule would bypass a rule of the first two kinds.
+	//
+	// Other rules need no enforcement, because a controller, Kubernetes or Kafka later rejects or ignores their faults.
 	AlwaysEnforced string
 
 	Check func(In) []Finding
@@ -91,8 +94,8 @@ type Description struct {
 	Example string
 }
 
-// Describe returns the descriptions of rules for objects of some kinds. The
-// example of each rule is examples/<name>.yaml.
+// Describe returns the descriptions of rules. kinds is the default for the rules that do not set Kinds. The example of each
+// rule is read from examples/<name>.yaml.
 func Describe[In any](rules []Rule[In], examples fs.FS, kinds ...string) []Description {
 	all := make([]Description, 0, len(rules))
 	for _, r := range rules {
@@ -111,34 +114,35 @@ func Describe[In any](rules []Rule[In], examples fs.FS, kinds ...string) []Descr
 	return all
 }
 
-// Changes runs find on the new object and, in an update, also on the old object. It returns only the findings that the update
-// introduces, so an existing fault never blocks an unrelated change.
-func Changes[T metav1.Object](object, old T, update bool, find func(object, old T) []Finding) Result {
+// Changes returns the findings that a creation or an update introduces, so that an existing fault never blocks an unrelated
+// change. find runs the rules. For an update, it is called a second time with the old object in both arguments, and the faults
+// found that way are left out. An object that is being deleted gets no findings.
+func Changes[T metav1.Object](object, old T, isUpdate bool, find func(object, old T) []Finding) Result {
 	if object.GetDeletionTimestamp() != nil {
 		return Result{}
 	}
 	found := find(object, old)
-	if update && len(found) > 0 {
-		found = introduced(found, find(old, old))
+	if isUpdate && len(found) > 0 {
+		found = introducedFindings(found, find(old, old))
 	}
 	return NewResult(found)
 }
 
-// introduced returns the findings in now that are not in before. Equal findings are counted, so a third volume with the same
-// name is a new fault even if the old object already had two.
-func introduced(now, before []Finding) []Finding {
-	known := make(map[identity]int, len(before))
-	for _, f := range before {
-		known[f.identity()]++
+// introducedFindings returns the newFindings that are not among oldFindings. Equal findings are counted, so a third volume with
+// the same name is a new fault even if the old object already had two.
+func introducedFindings(newFindings, oldFindings []Finding) []Finding {
+	oldCounts := make(map[faultIdentity]int, len(oldFindings))
+	for _, f := range oldFindings {
+		oldCounts[f.identity()]++
 	}
-	var fresh []Finding
-	for _, f := range now {
+	var added []Finding
+	for _, f := range newFindings {
 		id := f.identity()
-		if known[id] > 0 {
-			known[id]--
+		if oldCounts[id] > 0 {
+			oldCounts[id]--
 			continue
 		}
-		fresh = append(fresh, f)
+		added = append(added, f)
 	}
-	return fresh
+	return added
 }

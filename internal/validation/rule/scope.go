@@ -1,10 +1,12 @@
 package rule
 
-// Clusters says in which clusters a rule applies. The rule's documentation shows this, and a test in internal/rulesdoc tries the
-// rule's example in both kinds of cluster.
+// This file has the types of three properties of an admission Rule, which together say where the rule can be applied.
+
+// Clusters says whether a rule applies to clusters that Sluice runs, to clusters that Strimzi runs, or to both. The rule's
+// documentation shows this, and a test in internal/rulesdoc tries the rule's example in both kinds of cluster.
 type Clusters int
 
-// Clusters of a rule.
+// The values of Clusters.
 const (
 	// AllClusters is the default.
 	AllClusters Clusters = iota
@@ -15,8 +17,9 @@ const (
 	OfStrimzi
 )
 
-// Needs says what a rule has to know besides the manifests. Admission has all of this information, but `sluice validate` has only
-// some. A test in internal/rulesdoc also tries the rule's example without the information.
+// Needs says what a rule has to know besides the manifests. The admission webhook has all of this information, but `sluice
+// validate` has only some. To verify the value, a test in internal/rulesdoc also runs the rule's example without that
+// information.
 type Needs int
 
 // The values of Needs. Each value includes the needs that are listed before it.
@@ -36,12 +39,12 @@ const (
 // as patches and templates, and reports only the findings that hold however the manifest is completed.
 type Reads int
 
-// What a rule reads.
+// The values of Reads.
 const (
 	// ReadsObject is the default. The rule needs a complete manifest.
 	ReadsObject Reads = iota
-	// ReadsSection is for a rule that reads only the part of an object that it reports, such as one listener. The rule
-	// does not apply to a patch, but a placeholder elsewhere in the manifest does not matter.
+	// ReadsSection is for a rule that reads only the section that it reports on, such as one listener. The rule is skipped for
+	// a patch, in which the section may be incomplete. It still applies to a template whose placeholders are in other sections.
 	ReadsSection
 	// ReadsValue is for a rule whose findings hold whatever else the object has. The rule applies to a partial manifest.
 	ReadsValue

@@ -8,11 +8,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Settle turns the refusals that depend on another object (see Finding.Joining) into warnings, unless settled is true.
-// Resources may be applied in any order, so a missing object may still follow. The caller sets settled if no more objects are
-// expected; see Settled.
-func Settle(found []Finding, settled bool) []Finding {
-	if settled {
+// A Kafka and its node pools can be applied in any order, so a fault in their combination may disappear with the next object.
+// Such faults only cause warnings until the operator has reconciled the Kafka, which is then called settled.
+
+// Settle turns the refusals that depend on another object (Finding.Joining) into warnings, in place, unless allObjectsApplied
+// is true. Callers usually get that argument from Settled.
+func Settle(found []Finding, allObjectsApplied bool) []Finding {
+	if allObjectsApplied {
 		return found
 	}
 	for i := range found {
@@ -25,8 +27,8 @@ func Settle(found []Finding, settled bool) []Finding {
 
 // ReadyAtGeneration reports whether the condition Ready is true for the current
 // generation of an object.
-func ReadyAtGeneration(conditions []apiv1.Condition, observed, generation int64) bool {
-	if observed != generation {
+func ReadyAtGeneration(conditions []apiv1.Condition, observedGeneration, generation int64) bool {
+	if observedGeneration != generation {
 		return false
 	}
 	for _, c := range conditions {
@@ -37,8 +39,8 @@ func ReadyAtGeneration(conditions []apiv1.Condition, observed, generation int64)
 	return false
 }
 
-// Settled reports whether the operator has reconciled this generation of a Kafka, or is
-// restarting its nodes for it. By then its node pools have been applied, too.
+// Settled reports whether the operator has reconciled the current generation of a Kafka, or is restarting the nodes for that
+// generation. By then the Kafka's node pools have been applied, too.
 func Settled(k *apiv1.Kafka) bool {
 	return k != nil && (ReadyAtGeneration(k.Status.Conditions, k.Status.ObservedGeneration, k.Generation) || isRolling(k))
 }
